@@ -1,20 +1,22 @@
 # Skiff: one binary a component. `make` builds all of them into build/bin/.
 #   make up / down      start / remove a cluster of five hosts on this machine
-#   make test / bench   all tests / figures beside the peers
+#   make package        build/skiff_VERSION_amd64.deb; make install DESTDIR=... PREFIX=/usr: the same files without a package manager
+#   make test / bench   all tests / figures beside the peers (make test SUITE='unit e2e-flow' runs some)
 #   make test-vm        a virtual machine beside other hosts, and three on their own (long, where KVM does not run)
+#   make test-debian    builds and tests on the other Debian release of the two supported, with a store of members of both, and a first start on each
 #   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; takes long)
 #   make chaos          half an hour of faults for the store
 #   make SAN=1          AddressSanitizer + UBSan build, under build/san/
 #   make SAN=thread     ThreadSanitizer build, under build/tsan/
 #   make fuzz           runs every fuzz target (clang's libFuzzer) for FUZZ_SECONDS each
-#   make lint           clang's warnings and cppcheck
+#   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
 SHELL := /bin/bash
 COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim dns ingress-controller
 
 ifeq ($(SAN),1)
 BUILD := build/san
 SANFLAGS := -fsanitize=address,undefined -fno-omit-frame-pointer -fno-sanitize-recover=undefined
-OPT := -O1 -g
+OPT := -O0 -g1 # builds in half the time, and tests run for a moment
 else ifeq ($(SAN),thread)
 BUILD := build/tsan
 SANFLAGS := -fsanitize=thread -fno-omit-frame-pointer
@@ -36,10 +38,16 @@ endif
 ifneq ($(V),1)
 Q = @echo "  $(if $(filter %.o,$@),CC,LD)  $@";
 endif
+# Libraries besides common, and who uses them.
+LIBRARIES      := cel
+USES_apiserver := cel
+USES_scheduler := cel
+
 PKGS_common             := libcjson gnutls yaml-0.1 zlib
-PKGS_etcd-lite          := raft libuv
-PKGS_apiserver          := libpcre2-8
-PKGS_scheduler          :=
+PKGS_cel                := libpcre2-8
+PKGS_etcd-lite          := libuv
+PKGS_apiserver          := libpcre2-8 libprotobuf-c libsodium
+PKGS_scheduler          := libpcre2-8
 PKGS_controller-manager :=
 PKGS_kubelet            := grpc_unsecure libprotobuf-c
 PKGS_kube-proxy         := libnftables libmnl libnetfilter_conntrack
@@ -47,15 +55,24 @@ PKGS_cni                := libmnl
 PKGS_dns                := ldns
 PKGS_ingress-controller := libpcre2-8
 PKGS_containerd-shim    := libprotobuf-c
-LIBS_common             := -lm -lhttp_parser
+LLHTTP                  := $(wildcard /usr/lib/*/libllhttp.so)
+LIBS_common             := -lm $(if $(LLHTTP),-lllhttp,-lhttp_parser) -lmicrohttpd
+# Debian's releases have libraft under different names: the program carries it, and runs on all of them.
+LIBS_etcd-lite          := -l:libraft.a -luv -llz4
 
-# Packages are asked for once, and only when something is compiled.
+# Packages are asked for once, and only when something is compiled: a variable takes its value when it is first read.
 pkg_cflags = $(shell pkg-config --cflags $(1) 2>/dev/null)
 pkg_libs   = $(shell pkg-config --libs $(1) 2>/dev/null | sed 's/-Wl,--no-undefined//')
+define package_flags
+CFLAGS_$(1) = $$(eval CFLAGS_$(1) := $$$$(call pkg_cflags,$$(PKGS_common) $$(PKGS_$(1))))$$(CFLAGS_$(1))
+LDLIBS_$(1) = $$(eval LDLIBS_$(1) := $$$$(call pkg_libs,$$(PKGS_$(1)) $$(PKGS_common)))$$(LDLIBS_$(1))
+LDLIBS_tests_$(1) = $$(eval LDLIBS_tests_$(1) := $$$$(call pkg_libs,$$(PKGS_tests) $$(PKGS_$(1)) $$(PKGS_common)))$$(LDLIBS_tests_$(1))
+endef
+$(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call package_flags,$(c))))
 
 WARN   := -Wall -Wextra -Werror
 CFLAGS_all = -std=c11 -D_GNU_SOURCE $(OPT) $(WARN) $(SANFLAGS) -fPIE -fstack-protector-strong -fvisibility=hidden -pthread \
-	-I. -I$(BUILD)/gen $(CFLAGS)
+	-I. -I$(BUILD)/gen $(if $(LLHTTP),-DHAVE_LLHTTP) $(CFLAGS)
 LDFLAGS_all = -pie -Wl,-z,relro,-z,now -Wl,--as-needed $(SANFLAGS) -pthread $(LDFLAGS)
 
 .SECONDARY:
@@ -63,8 +80,8 @@ LDFLAGS_all = -pie -Wl,-z,relro,-z,now -Wl,--as-needed $(SANFLAGS) -pthread $(LD
 all: $(addprefix $(BUILD)/bin/,$(COMPONENTS))
 
 # --- how a component is built -------------------------------------------------------------
-# All .c files of its folder (two levels), archived without main.c so that unit tests link them.
-sources = $(wildcard $(1)/*.c) $(wildcard $(1)/*/*.c)
+# All .c files of its folder (three levels), archived without main.c so that unit tests link them.
+sources = $(wildcard $(1)/*.c $(1)/*/*.c $(1)/*/*/*.c)
 objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out %/main.c $(wildcard $(1)/tools/*.c),$(call sources,$(1)))) $(GENOBJ_$(1))
 
 # Generated code: a component's own rules stand in <component>/build.mk; it may add to GENOBJ_<component>
@@ -72,7 +89,6 @@ objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out %/main.c $(wildcard $(1)/
 -include $(wildcard $(addsuffix /build.mk,common $(COMPONENTS)))
 
 define component_rules
-CFLAGS_$(1) := $(call pkg_cflags,$(PKGS_common) $(PKGS_$(1)))
 $(BUILD)/obj/$(1)/%.o: $(1)/%.c Makefile $$(GENHDR_$(1))
 	@mkdir -p $$(@D)
 	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) -MMD -MP -MT $$@ -MF $$(@:.o=.d) -c $$< -o $$@.$$$$$$$$ && mv -f $$@.$$$$$$$$ $$@
@@ -80,12 +96,12 @@ $(BUILD)/lib/$(1).a: $(call objects,$(1))
 	@mkdir -p $$(@D)
 	$$(Q)$$(AR) rcs $$@.$$$$$$$$ $$^ && mv -f $$@.$$$$$$$$ $$@
 endef
-$(foreach c,common $(COMPONENTS),$(eval $(call component_rules,$(c))))
+$(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call component_rules,$(c))))
 
 define binary_rules
-$(BUILD)/bin/$(1): $(BUILD)/obj/$(1)/main.o $(BUILD)/lib/$(1).a $(BUILD)/lib/common.a
+$(BUILD)/bin/$(1): $(BUILD)/obj/$(1)/main.o $(BUILD)/lib/$(1).a $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a
 	@mkdir -p $$(@D)
-	$$(Q)$$(CC) $$(LDFLAGS_all) -o $$@.$$$$$$$$ $$^ $(call pkg_libs,$(PKGS_$(1)) $(PKGS_common)) $(LIBS_common) $$(LIBS_$(1)) && mv -f $$@.$$$$$$$$ $$@
+	$$(Q)$$(CC) $$(LDFLAGS_all) -o $$@.$$$$$$$$ $$^ $$(LDLIBS_$(1)) $(LIBS_common) $$(LIBS_$(1)) && mv -f $$@.$$$$$$$$ $$@
 .PHONY: $(1)
 $(1): $(BUILD)/bin/$(1)
 endef
@@ -95,47 +111,49 @@ $(foreach c,$(COMPONENTS),$(eval $(call binary_rules,$(c))))
 # tests/unit/<component>/test_<thing>.c is one Check program, linked with that component's objects. libcurl: the HTTP server
 # is tested by a client that is not ours.
 PKGS_tests := check libcurl
+# The tests' own code runs for a moment: optimizing it takes longer than it saves. lld links in a third of the time.
+CFLAGS_tests := -O0 -g1 -U_FORTIFY_SOURCE $(if $(wildcard /usr/bin/ld.lld),-fuse-ld=lld)
 UNIT_SOURCES := $(wildcard tests/unit/*/test_*.c)
 UNIT_BINS := $(patsubst tests/unit/%.c,$(BUILD)/tests/unit/%,$(UNIT_SOURCES))
 define unit_rules
-$(BUILD)/tests/unit/$(1)/%: tests/unit/$(1)/%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(BUILD)/lib/common.a
+$(BUILD)/tests/unit/$(1)/%: tests/unit/$(1)/%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a
 	@mkdir -p $$(@D)
-	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) -MMD -MP -MT $$@ -MF $$@.d $$(LDFLAGS_all) -o $$@ $$< $$(filter %.a,$$^) $(call pkg_libs,$(PKGS_tests) $(PKGS_$(1)) $(PKGS_common)) $(LIBS_common) $$(LIBS_$(1))
+	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_tests) $$(CFLAGS_$(1)) -MMD -MP -MT $$@ -MF $$@.d $$(LDFLAGS_all) -o $$@ $$< $$(filter %.a,$$^) $$(LDLIBS_tests_$(1)) $(LIBS_common) $$(LIBS_$(1))
 endef
-$(foreach c,common $(COMPONENTS),$(eval $(call unit_rules,$(c))))
+$(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call unit_rules,$(c))))
 
 .PHONY: unit-tests unit
 unit-tests: $(UNIT_BINS)
 unit: unit-tests
 	@tests/unit/run $(UNIT_BINS)
 
-# Programs of the chaos tests.
--include $(wildcard tests/chaos/*/build.mk)
+# Programs of other tests.
+-include $(wildcard tests/bench/build.mk tests/chaos/*/build.mk tests/integration/*/build.mk)
 
 # --- fuzzing: tests/fuzz/<component>_<thing>.c is one libFuzzer target ----------------------------
 FUZZ_SECONDS ?= 30
 FUZZ_SOURCES := $(wildcard tests/fuzz/*_*.c)
 FUZZ_BINS := $(patsubst tests/fuzz/%.c,$(BUILD)/bin/%,$(FUZZ_SOURCES))
 define fuzz_rules
-$(BUILD)/bin/$(1)_%: tests/fuzz/$(1)_%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(BUILD)/lib/common.a
+$(BUILD)/bin/$(1)_%: tests/fuzz/$(1)_%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a
 	@mkdir -p $$(@D)
 	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) -fsanitize=fuzzer $$(LDFLAGS_all) -o $$@ $$< $$(filter %.a,$$^) $(call pkg_libs,$(PKGS_$(1)) $(PKGS_common)) $(LIBS_common) $$(LIBS_$(1))
 endef
 ifeq ($(SAN),fuzz)
-$(foreach c,common $(COMPONENTS),$(eval $(call fuzz_rules,$(c))))
+$(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call fuzz_rules,$(c))))
 .PHONY: fuzz-run
 fuzz-run: $(FUZZ_BINS)
-	@for f in $(FUZZ_BINS); do echo "== $$f"; mkdir -p build/fuzz/corpus/$$(basename $$f); \
+	@set -o pipefail; for f in $(FUZZ_BINS); do echo "== $$f"; mkdir -p build/fuzz/corpus/$$(basename $$f); \
 	  $$f -max_total_time=$(FUZZ_SECONDS) -print_final_stats=1 -artifact_prefix=build/fuzz/ build/fuzz/corpus/$$(basename $$f) 2>&1 | tail -n 12 || exit 1; done
 endif
-.PHONY: fuzz lint
+.PHONY: fuzz lint lint-flags
 fuzz:
 	@$(MAKE) --no-print-directory SAN=fuzz fuzz-run
-# What cppcheck does not understand: cleanup attributes, designated initializers, arguments of which one is never NULL.
-CPPCHECK_OFF := varFuncNullUB legacyUninitvar resourceLeak autoVariables nullPointerRedundantCheck ctunullpointer identicalInnerCondition
-lint:
-	cppcheck --quiet --enable=warning,portability --inline-suppr $(CPPCHECK_OFF:%=--suppress=%) --error-exitcode=1 -I. \
-	  --include=tests/tools/cppcheck.h common $(COMPONENTS)
+lint-flags:
+	@echo $(CFLAGS_all) $(CFLAGS_common)
+lint: all
+	@tests/lint/run
+	tests/lint/cppcheck common $(LIBRARIES) $(COMPONENTS)
 	@$(MAKE) --no-print-directory BUILD=build/clang CC=clang all
 
 # The store under faults for CHAOS_SECONDS; SEED=N repeats a run.
@@ -144,15 +162,30 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/etcd-lite.sh $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: up down test test-vm bench conformance clean format
+.PHONY: up down package install uninstall package-parts test test-vm test-debian bench conformance clean format
 up:
 	@deploy/up
 down:
-	@deploy/down
+	@deploy/down $(if $(KEEP_DATA),--keep-data)
+# Skiff for machines without its sources: programs, scripts, kubectl and images.
+PREFIX ?= /usr
+package-parts:
+	@deploy/install
+	@$(MAKE) --no-print-directory -s all
+	@deploy/tools --own-kubectl
+	@deploy/images/build
+package: package-parts
+	@deploy/package/build
+install: package-parts
+	@deploy/package/files "$(DESTDIR)" "$(PREFIX)"
+uninstall:
+	rm -rf "$(DESTDIR)$(PREFIX)/lib/skiff" "$(DESTDIR)$(PREFIX)/share/doc/skiff" "$(DESTDIR)$(PREFIX)/bin/skiff"
 test:
-	@tests/run
+	@tests/run $(SUITE)
+test-debian:
+	@deploy/install tests/packages.txt && tests/debian/run
 test-vm:
-	@tests/vm/worker.sh && tests/vm/machines.sh
+	@tests/vm/worker.sh && tests/vm/machines.sh && tests/vm/debian.sh
 bench:
 	@tests/bench/run
 conformance:

@@ -1,24 +1,46 @@
-/* The Kubernetes API server. */
+/* The Kubernetes API server: its flags and the order of its start. Configuration files are read
+ * first; then the watch caches are filled from the store; then authorization, admission, the
+ * bootstrap objects, custom resources and the aggregator start. The port opens last, so no request
+ * meets a half-started server. */
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-#include "apiserver/auth/token_file.h"
+#include "apiserver/admission/plugins.h"
+#include "apiserver/admission/policy.h"
+#include "apiserver/admission/webhook.h"
+#include "apiserver/aggregator/aggregator.h"
+#include "apiserver/auth/auth.h"
+#include "apiserver/auth/options.h"
+#include "apiserver/crd/controller.h"
+#include "apiserver/encryption/encryption.h"
+#include "apiserver/kinds/builtin.h"
+#include "apiserver/kinds/core/services.h"
+#include "apiserver/object/validate.h"
 #include "apiserver/server/server.h"
+#include "apiserver/validation/common.h"
 #include "common/component.h"
 #include "common/log.h"
 #include "common/mem.h"
 
+enum { INFLIGHT_MAX = 1000000000 }; /* seats times shares must fit 64 bits */
+
 struct options {
     char *etcd_servers, *etcd_ca, *etcd_cert, *etcd_key;
+    char *encryption_config;
+    bool encryption_reload;
     char *bind_address, *tls_cert, *tls_key;
     int64_t compaction_ms, request_timeout_ms, max_requests, max_mutating;
-    char *token_file;
-    char *authorization_mode; /* node and RBAC always; taken so that Kubernetes' manifests work */
-    bool allow_privileged, anonymous;
+    struct authentication_options authentication;
+    struct authorization_options authorization;
+    struct audit_options audit;
+    char *tracing_config;
+    char *enable_plugins, *disable_plugins, *admission_config;
+    bool allow_privileged, flow_control;
     struct api_config config;
 };
 
@@ -40,16 +62,35 @@ static char *own_address(void)
     return mem_strdup(text);
 }
 
-static bool parse(int argc, char **argv, struct options *o, struct error **err)
+/* As in Kubernetes, an empty path turns its feature off. */
+static void drop_empty_paths(struct options *o)
+{
+    char **paths[] = {&o->authentication.config_file, &o->authentication.webhook_file,
+                      &o->authorization.config_file,  &o->authorization.webhook_file,
+                      &o->audit.policy_file,          &o->audit.log_path,
+                      &o->audit.webhook_file,         &o->tracing_config};
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+        if (*paths[i] && !**paths[i]) {
+            free(*paths[i]);
+            *paths[i] = NULL;
+        }
+}
+
+static bool parse_options(int argc, char **argv, struct options *o, struct error **err)
 {
     *o = (struct options){
         .bind_address = mem_strdup("0.0.0.0"),
         .compaction_ms = 300000,
         .request_timeout_ms = 60000,
+        .allow_privileged = true,
+        .flow_control = true,
         .max_requests = 400,
         .max_mutating = 200,
-        .allow_privileged = true,
-        .anonymous = true,
+        .authentication = {.anonymous = true,
+                           .anonymous_given = component_flag_given(argc, argv, "anonymous-auth"),
+                           .webhook_ttl_ms = 120000},
+        .authorization = {.authorized_ttl_ms = 300000, .unauthorized_ttl_ms = 30000},
+        .audit = audit_default_options,
         .config = {.secure_port = 6443,
                    .service_cluster_ip_range = mem_strdup("10.96.0.0/16"),
                    .service_node_port_range = mem_strdup("30000-32767")},
@@ -63,6 +104,10 @@ static bool parse(int argc, char **argv, struct options *o, struct error **err)
         {"etcd-keyfile", FLAG_STRING, &o->etcd_key, "key of that certificate"},
         {"etcd-compaction-interval", FLAG_DURATION_MS, &o->compaction_ms,
          "how often old revisions are compacted away; 0: never"},
+        {"encryption-provider-config", FLAG_STRING, &o->encryption_config,
+         "EncryptionConfiguration: which resources are encrypted in the store, and with which keys"},
+        {"encryption-provider-config-automatic-reload", FLAG_BOOL, &o->encryption_reload,
+         "follow changes of that file"},
         {"secure-port", FLAG_INT, &c->secure_port, "port to serve on"},
         {"bind-address", FLAG_STRING, &o->bind_address, "address to serve on"},
         {"advertise-address", FLAG_STRING, &c->advertise_address,
@@ -70,6 +115,21 @@ static bool parse(int argc, char **argv, struct options *o, struct error **err)
         {"tls-cert-file", FLAG_STRING, &o->tls_cert, "serving certificate"},
         {"tls-private-key-file", FLAG_STRING, &o->tls_key, "key of the serving certificate"},
         {"client-ca-file", FLAG_STRING, &c->client_ca_file, "CA of client certificates"},
+        {"proxy-client-cert-file", FLAG_STRING, &c->front_proxy.cert_file,
+         "client certificate for extension servers"},
+        {"proxy-client-key-file", FLAG_STRING, &c->front_proxy.key_file, "key of that certificate"},
+        {"requestheader-client-ca-file", FLAG_STRING, &c->front_proxy.ca_file,
+         "told to extension servers: the CA of that certificate"},
+        {"requestheader-allowed-names", FLAG_STRINGS, &c->front_proxy.allowed_names,
+         "told to extension servers: the common names that it may have"},
+        {"requestheader-username-headers", FLAG_STRINGS, &c->front_proxy.username_headers,
+         "told to extension servers: where the user's name is; X-Remote-User by default"},
+        {"requestheader-uid-headers", FLAG_STRINGS, &c->front_proxy.uid_headers,
+         "the same for the uid; X-Remote-Uid by default"},
+        {"requestheader-group-headers", FLAG_STRINGS, &c->front_proxy.group_headers,
+         "the same for groups; X-Remote-Group by default"},
+        {"requestheader-extra-headers-prefix", FLAG_STRINGS, &c->front_proxy.extra_prefixes,
+         "the same for extra fields; X-Remote-Extra- by default"},
         {"service-account-key-file", FLAG_STRINGS, &c->service_account_key_file,
          "keys, public or private, that verify tokens of service accounts"},
         {"service-account-signing-key-file", FLAG_STRING, &c->service_account_signing_key_file,
@@ -90,14 +150,38 @@ static bool parse(int argc, char **argv, struct options *o, struct error **err)
         {"kubelet-certificate-authority", FLAG_STRING, &c->kubelet_certificate_authority,
          "CA of kubelets' certificates"},
         {"request-timeout", FLAG_DURATION_MS, &o->request_timeout_ms, "limit for one request"},
-        {"max-requests-inflight", FLAG_INT, &o->max_requests, "limit of reads at once"},
-        {"max-mutating-requests-inflight", FLAG_INT, &o->max_mutating, "limit of writes at once"},
-        {"token-auth-file", FLAG_STRING, &o->token_file,
-         "CSV file of fixed bearer tokens: token,user,uid,\"groups\""},
-        {"authorization-mode", FLAG_STRING, &o->authorization_mode, "Node,RBAC"},
+        {"enable-priority-and-fairness", FLAG_BOOL, &o->flow_control,
+         "priority levels share the sum of the next two limits, and queue what exceeds it"},
+        {"max-requests-inflight", FLAG_INT, &o->max_requests, "limit of reads at once; 0: none"},
+        {"max-mutating-requests-inflight", FLAG_INT, &o->max_mutating,
+         "limit of writes at once; 0: none"},
+        AUTHENTICATION_FLAGS(o->authentication),
+        AUTHORIZATION_FLAGS(o->authorization),
+        AUDIT_FLAGS(o->audit),
+        {"tracing-config-file", FLAG_STRING, &o->tracing_config,
+         "TracingConfiguration: where traces of requests go"},
+        {"enable-admission-plugins", FLAG_STRINGS, &o->enable_plugins,
+         "admission plug-ins to run beside the usual ones: AlwaysPullImages, "
+         "DenyServiceExternalIPs, EventRateLimit"},
+        {"disable-admission-plugins", FLAG_STRINGS, &o->disable_plugins,
+         "usual admission plug-ins that shall not run"},
+        {"admission-control-config-file", FLAG_STRING, &o->admission_config,
+         "configuration of EventRateLimit and PodSecurity"},
         {"allow-privileged", FLAG_BOOL, &o->allow_privileged, "allow privileged containers"},
-        {"anonymous-auth", FLAG_BOOL, &o->anonymous,
-         "let requests without credentials read health and version"},
+        FLAGS_MEANINGLESS_EVERYWHERE,
+        {"enable-aggregator-routing,enable-garbage-collector,"
+         "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
+         "service-account-lookup,service-account-extend-token-expiration,shutdown-send-retry-after,"
+         "watch-cache",
+         FLAG_MEANINGLESS_BOOL, NULL, NULL},
+        {"apiserver-count,cert-dir,default-watch-cache-size,delete-collection-workers,"
+         "endpoint-reconciler-type,etcd-count-metric-poll-period,etcd-db-metric-poll-interval,"
+         "etcd-healthcheck-timeout,etcd-readycheck-timeout,external-hostname,goaway-chance,"
+         "http2-max-streams-per-connection,kubelet-preferred-address-types,kubelet-timeout,"
+         "livez-grace-period,min-request-timeout,"
+         "runtime-config,shutdown-delay-duration,storage-backend,storage-media-type,"
+         "tls-cipher-suites,tls-min-version,watch-cache-sizes",
+         FLAG_MEANINGLESS, NULL, NULL},
         {0},
     };
     if (!component_parse_flags(argc, argv, flags,
@@ -111,6 +195,14 @@ static bool parse(int argc, char **argv, struct options *o, struct error **err)
         error_setf(err, "--tls-cert-file and --tls-private-key-file are needed");
         return false;
     }
+    if (o->request_timeout_ms <= 0 || o->max_requests < 0 || o->max_mutating < 0) {
+        error_setf(err, "--request-timeout must be positive, --max-requests-inflight and "
+                        "--max-mutating-requests-inflight must not be negative");
+        return false;
+    }
+    drop_empty_paths(o);
+    o->max_requests = MIN(o->max_requests, INFLIGHT_MAX);
+    o->max_mutating = MIN(o->max_mutating, INFLIGHT_MAX);
     if (!c->advertise_address)
         c->advertise_address = strcmp(o->bind_address, "0.0.0.0") && strcmp(o->bind_address, "::")
                                    ? mem_strdup(o->bind_address)
@@ -124,16 +216,35 @@ static unsigned io_threads(void)
     return cores < 2 ? 2 : cores > 16 ? 16 : (unsigned)cores;
 }
 
-static bool run(struct options *o, struct error **err)
+/* What follows or makes objects for as long as the server runs. */
+static bool start_controllers(const struct api_config *config, struct storage *storage,
+                              struct error **err)
 {
-    if (o->token_file && !token_file_load(o->token_file, err))
+    webhooks_start(storage);
+    policies_start(storage);
+    return services_start(config, err) && bootstrap_start(config, storage, err) &&
+           crd_start(storage, err);
+}
+
+static bool run_apiserver(struct options *o, struct error **err)
+{
+    if (!authentication_configure(&o->authentication, o->config.service_account_issuer, err) ||
+        !authorization_configure(&o->authorization, err) || !audit_start(&o->audit, err) ||
+        (o->tracing_config && !tracing_start(o->tracing_config, err)) ||
+        !admission_configure(o->enable_plugins, o->disable_plugins, o->admission_config, err))
         return false;
-    struct api_server server = {.config = o->config};
+    if (!o->allow_privileged)
+        validation_forbid_privileged();
+    static struct api_server server; /* threads use it until the process ends */
+    server.config = o->config;
     struct storage_options storage = {.servers = o->etcd_servers,
                                       .ca_file = o->etcd_ca,
                                       .cert_file = o->etcd_cert,
                                       .key_file = o->etcd_key,
-                                      .compaction_interval_ms = o->compaction_ms};
+                                      .compaction_interval_ms = o->compaction_ms,
+                                      .request_timeout_ms = o->request_timeout_ms};
+    if (o->encryption_config && !encryption_start(o->encryption_config, o->encryption_reload, err))
+        return false;
     server.storage = storage_start(&storage, err);
     if (!server.storage)
         return false;
@@ -141,7 +252,8 @@ static bool run(struct options *o, struct error **err)
         if (component_stopping())
             return true;
     if (!auth_start(&server.config, server.storage, err) ||
-        !registry_start(&server.config, server.storage, err))
+        !start_controllers(&server.config, server.storage, err) ||
+        !aggregator_start(&server.config, server.storage, err))
         return false;
     struct api_server_options options = {.bind_address = o->bind_address,
                                          .secure_port = o->config.secure_port,
@@ -150,13 +262,18 @@ static bool run(struct options *o, struct error **err)
                                          .client_ca_file = o->config.client_ca_file,
                                          .io_threads = io_threads(),
                                          .worker_threads = 32,
-                                         .request_timeout_ms = o->request_timeout_ms};
+                                         .request_timeout_ms = o->request_timeout_ms,
+                                         .flow_control = o->flow_control,
+                                         .max_reads = o->max_requests,
+                                         .max_writes = o->max_mutating};
     if (!server_start(&server, &options, err))
         return false;
     log_info("Serving the API", "address", o->bind_address, "port", log_int(o->config.secure_port));
     component_wait();
     log_info("Stopping");
     server_stop(&server);
+    audit_stop();
+    tracing_stop();
     return true;
 }
 
@@ -165,14 +282,15 @@ int main(int argc, char **argv)
     mem_tune(argv, MEM_BUSY);
     static struct options o; /* the configuration lives as long as the process */
     cleanup_error struct error *err = NULL;
-    if (!parse(argc, argv, &o, &err)) {
+    if (!parse_options(argc, argv, &o, &err)) {
         if (!err)
             return 0;
         fprintf(stderr, "apiserver: %s\n", error_message(err));
         return 2;
     }
     component_init_signals();
-    if (!run(&o, &err)) {
+    kinds_register();
+    if (!run_apiserver(&o, &err)) {
         log_error("The API server cannot run", "err", error_message(err));
         return 1;
     }

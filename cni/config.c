@@ -1,3 +1,6 @@
+/* Parses and checks the network's configuration before anything on the host is touched. The bridge
+ * defaults to cni0 and the data directory to /var/lib/cni/networks; a configuration of type
+ * loopback needs only its version and name. Unknown fields are ignored. */
 #include "cni/config.h"
 #include <ctype.h>
 #include <net/if.h>

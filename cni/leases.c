@@ -1,3 +1,7 @@
+/* IP address management for the node's pods. An address is taken by creating its file exclusively;
+ * the search begins after the one in last_reserved_ip.N and wraps around. Leases of containers that
+ * vanished without a DEL are reclaimed only when the range is full, and only if they are more than
+ * a minute old. */
 #include "cni/leases.h"
 #include <dirent.h>
 #include <errno.h>
@@ -95,7 +99,7 @@ static bool owned_by(const char *text, const char *container, const char *interf
 }
 
 /* Takes the address unless someone has it. */
-static int take(int dir, const char *file, const char *owner)
+static int create_lease_file(int dir, const char *file, const char *owner)
 {
     int fd = openat(dir, file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0 && errno == EEXIST) {
@@ -127,7 +131,7 @@ static bool take_next(int dir, const struct cni_range *range, struct address *la
         if (!usable(range, &a))
             continue;
         char file[ADDRESS_TEXT_MAX];
-        int failure = take(dir, address_text(&a, file), owner);
+        int failure = create_lease_file(dir, address_text(&a, file), owner);
         if (failure != EEXIST) {
             *last = a;
             errno = failure;

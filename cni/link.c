@@ -1,3 +1,7 @@
+/* The rtnetlink requests for the bridge, veth pairs, addresses and routes. Each is built with
+ * libmnl in a buffer on the stack, and the kernel's answer is awaited. Ensuring the bridge, adding
+ * an address and deleting an interface may be repeated; a veth pair or a default route that exists
+ * already is an error. */
 #include "cni/link.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +21,7 @@ struct message {
 };
 
 /* Begins a request with `size` bytes of its own kind of header, which it returns, zeroed. */
-static void *begin(struct message *m, uint16_t type, uint16_t flags, size_t size)
+static void *begin_request(struct message *m, uint16_t type, uint16_t flags, size_t size)
 {
     memset(m->bytes, 0, sizeof m->bytes);
     m->header = mnl_nlmsg_put_header(m->bytes);
@@ -48,7 +52,7 @@ bool link_find(struct netlink *n, const char *name, struct link *out, struct err
 {
     struct message m;
     *out = (struct link){0};
-    begin(&m, RTM_GETLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
+    begin_request(&m, RTM_GETLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
     mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
     if (netlink_exchange(n, m.header, on_link, out) || errno == ENODEV)
         return true;
@@ -65,8 +69,8 @@ bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struc
         return true;
     struct message m;
     bool make = out->index == 0;
-    struct ifinfomsg *info =
-        begin(&m, RTM_NEWLINK, NLM_F_ACK | (make ? NLM_F_CREATE | NLM_F_EXCL : 0), sizeof *info);
+    struct ifinfomsg *info = begin_request(
+        &m, RTM_NEWLINK, NLM_F_ACK | (make ? NLM_F_CREATE | NLM_F_EXCL : 0), sizeof *info);
     info->ifi_index = (int)out->index;
     info->ifi_flags = info->ifi_change = IFF_UP;
     if (make) {
@@ -81,6 +85,12 @@ bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struc
         }
         struct nlattr *kind = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
         mnl_attr_put_strz(m.header, IFLA_INFO_KIND, "bridge");
+        /* Answers between its pods pass the node's tables, where a Service's address is put back, whatever is the rule for other
+         * bridges (net.bridge.bridge-nf-call-iptables). */
+        struct nlattr *data = mnl_attr_nest_start(m.header, IFLA_INFO_DATA);
+        mnl_attr_put_u8(m.header, IFLA_BR_NF_CALL_IPTABLES, 1);
+        mnl_attr_put_u8(m.header, IFLA_BR_NF_CALL_IP6TABLES, 1);
+        mnl_attr_nest_end(m.header, data);
         mnl_attr_nest_end(m.header, kind);
     }
     if (!netlink_exchange(n, m.header, NULL, NULL)) {
@@ -96,7 +106,7 @@ bool link_make_pair(struct netlink *n, const char *outside, const struct link *b
 {
     struct message m;
     struct ifinfomsg *info =
-        begin(&m, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
+        begin_request(&m, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
     mnl_attr_put_strz(m.header, IFLA_IFNAME, outside);
     mnl_attr_put_u32(m.header, IFLA_MASTER, bridge->index);
     if (mtu)
@@ -122,7 +132,7 @@ bool link_make_pair(struct netlink *n, const char *outside, const struct link *b
      * it is up sooner. */
     link_set("ipv6", outside, "disable_ipv6", "1");
 
-    info = begin(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
+    info = begin_request(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
     info->ifi_flags = info->ifi_change = IFF_UP;
     mnl_attr_put_strz(m.header, IFLA_IFNAME, outside);
     kind = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
@@ -141,7 +151,7 @@ bool link_make_pair(struct netlink *n, const char *outside, const struct link *b
 bool link_switch_on(struct netlink *n, unsigned index, struct error **err)
 {
     struct message m;
-    struct ifinfomsg *info = begin(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
+    struct ifinfomsg *info = begin_request(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
     info->ifi_index = (int)index;
     info->ifi_flags = info->ifi_change = IFF_UP;
     if (netlink_exchange(n, m.header, NULL, NULL))
@@ -153,7 +163,7 @@ bool link_switch_on(struct netlink *n, unsigned index, struct error **err)
 bool link_delete(struct netlink *n, const char *name, struct error **err)
 {
     struct message m;
-    begin(&m, RTM_DELLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
+    begin_request(&m, RTM_DELLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
     mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
     if (netlink_exchange(n, m.header, NULL, NULL) || errno == ENODEV)
         return true;
@@ -172,7 +182,7 @@ bool link_add_address(struct netlink *n, unsigned index, const struct address *i
 {
     struct message m;
     struct ifaddrmsg *info =
-        begin(&m, RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
+        begin_request(&m, RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
     info->ifa_family = ip->family;
     info->ifa_prefixlen = prefix;
     info->ifa_flags = ip->family == AF_INET6 ? IFA_F_NODAD : 0;
@@ -231,7 +241,7 @@ static bool list_addresses(struct netlink *n, unsigned index, uint8_t family, st
 {
     struct message m;
     *out = (struct addresses){.index = index, .family = family};
-    struct ifaddrmsg *info = begin(&m, RTM_GETADDR, NLM_F_DUMP, sizeof *info);
+    struct ifaddrmsg *info = begin_request(&m, RTM_GETADDR, NLM_F_DUMP, sizeof *info);
     info->ifa_family = family;
     return netlink_exchange(n, m.header, on_address, out);
 }
@@ -245,7 +255,7 @@ bool link_keep_only_address(struct netlink *n, unsigned index, const struct addr
         if (address_equal(&list.items[i].ip, ip))
             continue;
         struct message m;
-        struct ifaddrmsg *info = begin(&m, RTM_DELADDR, NLM_F_ACK, sizeof *info);
+        struct ifaddrmsg *info = begin_request(&m, RTM_DELADDR, NLM_F_ACK, sizeof *info);
         info->ifa_family = ip->family;
         info->ifa_prefixlen = list.items[i].prefix;
         info->ifa_index = index;
@@ -273,7 +283,7 @@ bool link_add_default_route(struct netlink *n, unsigned index, const struct addr
 {
     struct message m;
     struct rtmsg *info =
-        begin(&m, RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
+        begin_request(&m, RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
     info->rtm_family = gateway->family;
     info->rtm_table = RT_TABLE_MAIN;
     info->rtm_protocol = RTPROT_BOOT;

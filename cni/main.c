@@ -53,7 +53,7 @@ static bool check_call(const struct cni_call *call, struct error **err)
 }
 
 /* version: of the configuration, for the answer; the caller frees. */
-static bool run(const char *command, char **version, struct error **err)
+static bool run_cni_command(const char *command, char **version, struct error **err)
 {
     const struct cni_call call = {getenv("CNI_CONTAINERID"), getenv("CNI_IFNAME"),
                                   getenv("CNI_NETNS")};
@@ -79,12 +79,14 @@ static bool run(const char *command, char **version, struct error **err)
     return false;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     const char *command = getenv("CNI_COMMAND");
-    if (!command) {
-        fputs("A CNI plugin, for container runtimes: CNI_COMMAND tells what to do.\n", stderr);
-        return 2;
+    bool help = argc == 2 && strcmp(argv[1], "--help") == 0;
+    if (!command || help) {
+        fputs("A CNI plugin, for container runtimes: CNI_COMMAND (ADD, DEL, CHECK, VERSION) tells what to do.\n",
+              help ? stdout : stderr);
+        return help ? 0 : 2;
     }
     if (strcmp(command, "VERSION") == 0) {
         print_versions();
@@ -92,7 +94,7 @@ int main(void)
     }
     cleanup_error struct error *err = NULL;
     cleanup_free char *version = mem_strdup("1.0.0");
-    if (run(command, &version, &err))
+    if (run_cni_command(command, &version, &err))
         return 0;
     print(cni_error(version, err));
     return 1;

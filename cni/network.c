@@ -1,3 +1,7 @@
+/* ADD, DEL and CHECK for a pod on the node's bridge. ADD first prepares the bridge, addresses and
+ * host ports under the leases' lock, then makes the veth pair, then enters the pod's namespace to
+ * set addresses and routes; on failure the pod's share is given back. DEL removes the interface
+ * before it releases the addresses. */
 #include "cni/network.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -151,7 +155,7 @@ static bool reserve(struct netlink *n, const struct cni_config *c, const struct 
                          &(struct network){c, n}, &ips[i], err);
     if (ok && ports_open(l.dir, c, call->container, ips, err))
         return true;
-    ports_close(l.dir, call->container, NULL);
+    ports_close(l.dir, c, call->container, NULL);
     leases_release(&l, call->container, call->interface, NULL);
     return false;
 }
@@ -161,7 +165,7 @@ static void give_back(const struct cni_config *c, const struct cni_call *call)
     cleanup_leases struct leases l;
     if (!leases_open(&l, c->data_dir, c->name, NULL))
         return;
-    ports_close(l.dir, call->container, NULL);
+    ports_close(l.dir, c, call->container, NULL);
     leases_release(&l, call->container, call->interface, NULL);
 }
 
@@ -222,7 +226,8 @@ bool network_delete(const struct cni_config *c, const struct cni_call *call, str
         return false;
     /* Only now, so that nobody gets an address that still answers. */
     cleanup_leases struct leases l;
-    return leases_open(&l, c->data_dir, c->name, err) && ports_close(l.dir, call->container, err) &&
+    return leases_open(&l, c->data_dir, c->name, err) &&
+           ports_close(l.dir, c, call->container, err) &&
            leases_release(&l, call->container, call->interface, err);
 }
 

@@ -1,3 +1,7 @@
+/* hostPort by DNAT: writes each pod's nftables rules and loads them with libnftables. Connections
+ * from the pods' own range or from 127.0.0.0/8 are masqueraded too, so that answers return through
+ * the host. When a port is opened, its old UDP conntrack entries are dropped, or existing flows
+ * would bypass the new rule. */
 #include "cni/ports.h"
 #include <dirent.h>
 #include <dlfcn.h>
@@ -79,7 +83,7 @@ void ports_print_tables(struct buf *out, const char *rules)
 
 /* libnftables is opened only when there is something for it to do: most pods have no such ports,
  * and loading it takes longer than all else. */
-static bool run(const char *commands, struct error **err)
+static bool run_nft_commands(const char *commands, struct error **err)
 {
     void *library = dlopen("libnftables.so.1", RTLD_NOW);
     if (!library) {
@@ -150,12 +154,32 @@ static void read_rules(const char *dir, struct buf *out)
     free(files);
 }
 
-static bool update_tables(const char *dir, struct error **err)
+/* Connections to 127.0.0.1:PORT lead through the bridge only while its `route_localnet` is on. That
+ * would lead pods to the host's own loopback services too, were it not for a rule of the tables: it
+ * is on only while they are there. */
+static bool update_tables(const char *dir, const char *bridge, struct error **err)
 {
     cleanup_buf struct buf rules = {0}, commands = {0};
     read_rules(dir, &rules);
     ports_print_tables(&commands, buf_str(&rules));
-    return run(buf_str(&commands), err);
+    bool guarded = strstr(buf_str(&rules), "add rule ip ") != NULL;
+    if (!guarded)
+        link_set("ipv4", bridge, "route_localnet", "0");
+    if (!run_nft_commands(buf_str(&commands), err))
+        return false;
+    if (guarded)
+        link_set("ipv4", bridge, "route_localnet", "1");
+    return true;
+}
+
+/* Earlier versions left the setting on when the last pod with such ports had ended. */
+static void leave_no_way_in(const char *dir, const char *bridge)
+{
+    cleanup_free char *folder = mem_printf("%s/host-ports", dir);
+    cleanup_buf struct buf rules = {0};
+    read_rules(folder, &rules);
+    if (rules.len == 0)
+        link_set("ipv4", bridge, "route_localnet", "0");
 }
 
 /* A container's ID may have dots. */
@@ -171,27 +195,29 @@ static char *file_of(const char *dir, const char *container)
 bool ports_open(const char *dir, const struct cni_config *c, const char *container,
                 const struct address *ips, struct error **err)
 {
-    if (c->port_count == 0)
+    if (c->port_count == 0) {
+        leave_no_way_in(dir, c->bridge);
         return true;
+    }
     cleanup_free char *folder = mem_printf("%s/host-ports", dir),
                       *path = file_of(folder, container);
     cleanup_buf struct buf rules = {0};
     ports_print_rules(&rules, c, ips);
     if (!make_directories(folder, 0755, err) ||
         !buf_write_file_atomic(path, buf_str(&rules), rules.len, 0600, err) ||
-        !update_tables(folder, err))
+        !update_tables(folder, c->bridge, err))
         return false;
-    link_set("ipv4", c->bridge, "route_localnet", "1"); /* for 127.0.0.1:PORT */
     conntrack_forget_udp(c->ports, c->port_count);
     return true;
 }
 
-bool ports_close(const char *dir, const char *container, struct error **err)
+bool ports_close(const char *dir, const struct cni_config *c, const char *container,
+                 struct error **err)
 {
     cleanup_free char *folder = mem_printf("%s/host-ports", dir),
                       *path = file_of(folder, container);
     if (unlink(path) == 0)
-        return update_tables(folder, err);
+        return update_tables(folder, c->bridge, err);
     if (errno == ENOENT)
         return true;
     error_set_errno(err, errno, "remove %s", path);

@@ -18,4 +18,5 @@ void ports_print_tables(struct buf *out, const char *rules);
 bool ports_open(const char *dir, const struct cni_config *c, const char *container,
                 const struct address *ips, struct error **err);
 /* Does nothing for a pod that had none. */
-bool ports_close(const char *dir, const char *container, struct error **err);
+bool ports_close(const char *dir, const struct cni_config *c, const char *container,
+                 struct error **err);

@@ -96,3 +96,13 @@ bool buf_add_base64_decoded(struct buf *b, const char *text, size_t n)
     b->len = (size_t)(o - b->data);
     return true;
 }
+
+void buf_add_base64_url(struct buf *b, const void *p, size_t n)
+{
+    size_t start = b->len;
+    buf_add_base64(b, p, n);
+    while (b->len > start && b->data[b->len - 1] == '=')
+        b->data[--b->len] = '\0';
+    for (char *c = b->data + start; c < b->data + b->len; c++)
+        *c = *c == '+' ? '-' : *c == '/' ? '_' : *c;
+}

@@ -1,3 +1,6 @@
+/* The growable byte buffer, and helpers that read and write whole files. Capacity grows by about
+ * half each time and always leaves room for a final NUL. An append reports no failure, but it may
+ * move the data, so a buffer's own bytes must not be appended to it. Base64 is in base64.c. */
 #include "common/buf.h"
 #include "common/mem.h"
 #include <errno.h>
@@ -8,16 +11,21 @@
 #include <string.h>
 #include <sys/stat.h>
 
-void buf_reserve(struct buf *b, size_t more)
+/* Out of line, so that the test for room is inlined into the functions that append. */
+__attribute__((noinline)) static void grow_buffer(struct buf *b, size_t need)
 {
-    size_t need = b->len + more + 1;
-    if (need <= b->cap)
-        return;
     size_t cap = b->cap ? b->cap : 64;
     while (cap < need)
         cap += cap / 2 + 64;
     b->data = mem_realloc(b->data, cap);
     b->cap = cap;
+}
+
+void buf_reserve(struct buf *b, size_t more)
+{
+    size_t need = b->len + more + 1;
+    if (need > b->cap)
+        grow_buffer(b, need);
 }
 
 void buf_add(struct buf *b, const void *p, size_t n)

@@ -28,6 +28,8 @@ const char *buf_str(const struct buf *b);
 void buf_add_urlencoded(struct buf *b, const char *s);
 /* Appends the standard, padded base64 (RFC 4648 section 4). */
 void buf_add_base64(struct buf *b, const void *p, size_t n);
+/* The same for URLs and tokens: its other alphabet, and no padding. */
+void buf_add_base64_url(struct buf *b, const void *p, size_t n);
 /* Decodes standard or URL-safe base64, padded or not; false (b unchanged) if it is neither. */
 bool buf_add_base64_decoded(struct buf *b, const char *s, size_t n);
 bool buf_read_file(struct buf *b, const char *path, struct error **err);

@@ -1,4 +1,7 @@
-/* Command-line flags in the manner of the Kubernetes components (pflag). */
+/* Command-line flags in the manner of the Kubernetes components (pflag): --name=value or --name
+ * value, with '_' and '-' alike; a boolean takes a value only after '='. Flags that have no meaning
+ * here are accepted with a warning, unknown ones are errors. Environment variables can set flags as
+ * in etcd; the command line wins. */
 #include "common/component.h"
 #include <ctype.h>
 #include <errno.h>
@@ -7,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "common/log.h"
 #include "common/mem.h"
 
@@ -22,6 +26,23 @@ static bool name_matches(const char *name, const char *typed, size_t n)
             return false;
     }
     return true;
+}
+
+static bool is_meaningless(const struct flag *f)
+{
+    return f->type == FLAG_MEANINGLESS || f->type == FLAG_MEANINGLESS_BOOL;
+}
+
+static bool flag_matches(const struct flag *f, const char *typed, size_t n)
+{
+    if (!is_meaningless(f))
+        return name_matches(f->name, typed, n);
+    cleanup_free char *names = mem_strdup(f->name);
+    char *save = NULL;
+    for (char *name = strtok_r(names, ",", &save); name; name = strtok_r(NULL, ",", &save))
+        if (name_matches(name, typed, n))
+            return true;
+    return false;
 }
 
 static bool parse_int(const char *text, int64_t *out)
@@ -131,6 +152,9 @@ bool component_set_flag(const struct flag *f, const char *value, struct error **
         ok = component_parse_duration(value, f->value);
         wanted = "a duration like \"1m30s\"";
         break;
+    case FLAG_MEANINGLESS:
+    case FLAG_MEANINGLESS_BOOL:
+        return true;
     }
     if (!ok)
         error_setf(err, "invalid argument \"%s\" for \"--%s\" flag: must be %s", value, f->name, wanted);
@@ -149,6 +173,8 @@ static const char *type_text(enum flag_type type)
     case FLAG_DURATION_MS:
         return " duration";
     case FLAG_BOOL:
+    case FLAG_MEANINGLESS:
+    case FLAG_MEANINGLESS_BOOL:
         break;
     }
     return "";
@@ -178,6 +204,8 @@ static void print_usage(const char *program, const struct flag *flags, const cha
     const char *slash = strrchr(program, '/');
     printf("%s\n\nUsage:\n  %s [flags]\n\nFlags:\n", description, slash ? slash + 1 : program);
     for (const struct flag *f = flags; f->name; f++) {
+        if (is_meaningless(f))
+            continue;
         printf("      --%s%s\n            %s", f->name, type_text(f->type), f->help ? f->help : "");
         print_default(f);
         putchar('\n');
@@ -192,6 +220,7 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
 {
     int64_t verbosity = log_verbosity;
     const struct flag verbosity_flag = {"v", FLAG_INT, &verbosity, ""};
+    cleanup_buf struct buf meaningless = {0};
     for (int i = 1; i < argc; i++) {
         const char *arg = argv[i];
         if (arg[0] != '-' || !arg[1]) {
@@ -219,17 +248,19 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
         }
         const struct flag *found = name_matches("v", typed, n) ? &verbosity_flag : NULL;
         for (const struct flag *f = flags; is_long && !found && f->name; f++)
-            if (name_matches(f->name, typed, n))
+            if (flag_matches(f, typed, n))
                 found = f;
         if (!found) {
             error_setf(err, "unknown flag: %s%.*s", is_long ? "--" : "-", (int)n, typed);
             return false;
         }
-        if (!value && found->type == FLAG_BOOL)
+        if (is_meaningless(found))
+            buf_printf(&meaningless, "%s--%.*s", meaningless.len ? ", " : "", (int)n, typed);
+        if (!value && (found->type == FLAG_BOOL || found->type == FLAG_MEANINGLESS_BOOL))
             value = "true";
         if (!value) {
             if (i + 1 >= argc) {
-                error_setf(err, "flag needs an argument: --%s", found->name);
+                error_setf(err, "flag needs an argument: --%.*s", (int)n, typed);
                 return false;
             }
             value = argv[++i];
@@ -240,6 +271,8 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
     if (verbosity < 0 || verbosity > INT_MAX)
         verbosity = 0;
     log_verbosity = (int)verbosity;
+    if (meaningless.len)
+        log_warn("Flags without a meaning here are ignored", "flags", buf_str(&meaningless));
     return true;
 }
 
@@ -249,4 +282,37 @@ bool component_flag_given(int argc, char **argv, const char *name)
         if (strncmp(argv[i], "--", 2) == 0 && name_matches(name, argv[i] + 2, strcspn(argv[i] + 2, "=")))
             return true;
     return false;
+}
+
+/* --data-dir and ETCD_DATA_DIR. n: length of the variable's name without the prefix. */
+static bool is_variable_of(const char *flag, const char *variable, size_t n)
+{
+    bool same = strlen(flag) == n;
+    for (size_t i = 0; same && i < n; i++)
+        same = variable[i] == (flag[i] == '-' ? '_' : (char)toupper((unsigned char)flag[i]));
+    return same;
+}
+
+bool component_read_environment(int argc, char **argv, const struct flag *flags, const char *prefix,
+                                struct error **err)
+{
+    size_t skip = strlen(prefix);
+    for (char *const *e = environ; *e; e++) {
+        const char *variable = *e + skip, *value = strchr(*e, '=');
+        if (strncmp(*e, prefix, skip) || !value || !value[1])
+            continue;
+        const struct flag *f = flags;
+        while (f->name && !is_variable_of(f->name, variable, (size_t)(value - variable)))
+            f++;
+        cleanup_free char *name = mem_strndup(*e, (size_t)(value - *e));
+        if (!f->name) {
+            log_warn("An environment variable is not known, and has no effect", "name", name);
+        } else if (component_flag_given(argc, argv, f->name)) {
+            log_warn("An environment variable has no effect beside the flag", "name", name);
+        } else if (!component_set_flag(f, value + 1, err)) {
+            error_wrap(err, "environment variable %s", name);
+            return false;
+        }
+    }
+    return true;
 }

@@ -1,4 +1,6 @@
-/* Counters, gauges and histograms in Prometheus' text form.
+/* Counters, gauges and histograms in Prometheus' text form, in one registry for the process. Any
+ * thread may update a metric; each has its own lock. A series is made at its first use and never
+ * freed, so label values must come from a bounded set.
  * https://prometheus.io/docs/instrumenting/exposition_formats/ */
 #include "common/component.h"
 #include <inttypes.h>
@@ -115,6 +117,18 @@ void metric_observe(struct metric *m, const char *label_values, double v)
     s->buckets[i]++;
     s->count++;
     s->value += v;
+    pthread_mutex_unlock(&m->lock);
+}
+
+void metric_observe_counts(struct metric *m, const char *label_values, const uint64_t *counts, double sum)
+{
+    pthread_mutex_lock(&m->lock);
+    struct series *s = series_get(m, label_values);
+    for (size_t i = 0; i <= m->bound_count; i++) {
+        s->buckets[i] += counts[i];
+        s->count += counts[i];
+    }
+    s->value += sum;
     pthread_mutex_unlock(&m->lock);
 }
 

@@ -1,8 +1,13 @@
+/* Outgoing connections. Opening resolves the name, tries its addresses in turn and does the TLS
+ * handshake, with one deadline for all attempts and the handshake. TLS input is read ahead, so
+ * bytes may be waiting though the socket is not readable; connection_wait looks for those before it
+ * polls. */
 #include "common/connection.h"
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
 #include <limits.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
@@ -12,72 +17,47 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 #include "common/mem.h"
 #include "common/read_ahead.h"
 #include "common/timefmt.h"
-#include "common/tls_memory.h"
-
-/* --- credentials --- */
-
-/* One reading of the files. Each connection that uses it holds a count. */
-struct credentials {
-    unsigned users;
-    gnutls_certificate_credentials_t x509;
-    gnutls_priority_t priority;
-};
+#include "common/tls_files.h"
 
 struct tls_client {
-    char *ca_file, *cert_file, *key_file;
+    struct tls_files *files;
+    char *server_name; /* NULL: the host that is dialled */
     bool insecure;
-    pthread_mutex_t mutex; /* of what follows */
-    struct credentials *current;
-    struct timespec read_at[3]; /* modification times of the files */
 };
-
-/* Counts are changed rarely and by any thread. */
-static pthread_mutex_t users_mutex = PTHREAD_MUTEX_INITIALIZER;
-
-static void credentials_release(struct credentials *c)
-{
-    if (!c)
-        return;
-    pthread_mutex_lock(&users_mutex);
-    bool last = --c->users == 0;
-    pthread_mutex_unlock(&users_mutex);
-    if (!last)
-        return;
-    if (c->x509)
-        gnutls_certificate_free_credentials(c->x509);
-    if (c->priority)
-        gnutls_priority_deinit(c->priority);
-    free(c);
-}
 
 struct tls_client *tls_client_new(const char *ca_file, const char *cert_file, const char *key_file,
                                   bool insecure)
 {
-    tls_memory_init();
     struct tls_client *t = mem_alloc(sizeof *t);
-    *t = (struct tls_client){.ca_file = mem_strdup(ca_file),
-                             .cert_file = mem_strdup(cert_file),
-                             .key_file = mem_strdup(key_file ? key_file : cert_file),
-                             .insecure = insecure,
-                             .mutex = PTHREAD_MUTEX_INITIALIZER};
+    *t = (struct tls_client){
+        .files = tls_files_new(&(struct tls_files_options){.ca_file = insecure ? NULL : ca_file,
+                                                           .cert_file = cert_file,
+                                                           .key_file = key_file,
+                                                           .system_trust = !insecure}),
+        .insecure = insecure};
     return t;
+}
+
+struct tls_client *tls_client_new_named(const char *server_name, const char *ca_text,
+                                        const char *cert_file, const char *key_file, bool insecure)
+{
+    struct tls_files_options files = {
+        .ca_text = ca_text, .cert_file = cert_file, .key_file = key_file, .system_trust = !insecure};
+    struct tls_client t = {tls_files_new(&files), mem_strdup(server_name), insecure};
+    return mem_dup(&t, sizeof t);
 }
 
 void tls_client_free(struct tls_client *t)
 {
     if (!t)
         return;
-    credentials_release(t->current);
-    pthread_mutex_destroy(&t->mutex);
-    free(t->ca_file);
-    free(t->cert_file);
-    free(t->key_file);
+    tls_files_free(t->files);
+    free(t->server_name);
     free(t);
 }
 
@@ -87,71 +67,6 @@ static bool fail_tls(struct error **err, int rc, const char *what)
     return false;
 }
 
-static bool read_credentials(const struct tls_client *t, struct credentials *c, struct error **err)
-{
-    int rc = gnutls_certificate_allocate_credentials(&c->x509);
-    if (rc >= 0)
-        rc = gnutls_priority_init(&c->priority, NULL, NULL);
-    if (rc < 0)
-        return fail_tls(err, rc, "TLS");
-    if (!t->insecure) {
-        rc = t->ca_file
-                 ? gnutls_certificate_set_x509_trust_file(c->x509, t->ca_file, GNUTLS_X509_FMT_PEM)
-                 : gnutls_certificate_set_x509_system_trust(c->x509);
-        if (rc <= 0)
-            return fail_tls(err, rc ? rc : GNUTLS_E_NO_CERTIFICATE_FOUND,
-                            t->ca_file ? t->ca_file : "system trust");
-    }
-    if (t->cert_file) {
-        rc = gnutls_certificate_set_x509_key_file(c->x509, t->cert_file, t->key_file,
-                                                  GNUTLS_X509_FMT_PEM);
-        if (rc < 0)
-            return fail_tls(err, rc, t->cert_file);
-    }
-    return true;
-}
-
-/* Have the files changed? Notes how they are now. */
-static bool files_changed(struct tls_client *t)
-{
-    const char *files[] = {t->ca_file, t->cert_file, t->key_file};
-    bool changed = false;
-    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
-        struct stat st;
-        if (!files[i] || stat(files[i], &st) != 0)
-            continue; /* reading says what is wrong */
-        changed |= st.st_mtim.tv_sec != t->read_at[i].tv_sec ||
-                   st.st_mtim.tv_nsec != t->read_at[i].tv_nsec;
-        t->read_at[i] = st.st_mtim;
-    }
-    return changed;
-}
-
-/* The caller releases what it gets. */
-static struct credentials *credentials_get(struct tls_client *t, struct error **err)
-{
-    pthread_mutex_lock(&t->mutex);
-    if (files_changed(t) || !t->current) {
-        struct credentials *fresh = mem_alloc(sizeof *fresh);
-        *fresh = (struct credentials){.users = 1};
-        if (read_credentials(t, fresh, err)) {
-            credentials_release(t->current);
-            t->current = fresh;
-        } else {
-            credentials_release(fresh);
-            memset(t->read_at, 0, sizeof t->read_at); /* half-written, perhaps: again next time */
-            pthread_mutex_unlock(&t->mutex);
-            return NULL;
-        }
-    }
-    struct credentials *c = t->current;
-    pthread_mutex_lock(&users_mutex);
-    c->users++;
-    pthread_mutex_unlock(&users_mutex);
-    pthread_mutex_unlock(&t->mutex);
-    return c;
-}
-
 /* --- connections --- */
 
 #define AHEAD ((size_t)4096) /* on the stack of who reads */
@@ -159,7 +74,7 @@ static struct credentials *credentials_get(struct tls_client *t, struct error **
 struct connection {
     int fd;
     gnutls_session_t tls; /* NULL: plain */
-    struct credentials *credentials;
+    struct tls_credentials *credentials;
     char *authority;
     struct read_ahead ahead; /* for TLS */
     char *room;              /* where it is read to; there while somebody reads */
@@ -184,7 +99,7 @@ void connection_close(struct connection *c)
     if (c->fd >= 0)
         close(c->fd);
     read_ahead_clear(&c->ahead);
-    credentials_release(c->credentials);
+    tls_credentials_release(c->credentials);
     free(c->authority);
     free(c);
 }
@@ -311,18 +226,24 @@ static ssize_t read_tls(struct connection *c, void *bytes, size_t len)
 static bool start_tls(struct connection *c, struct tls_client *t, const char *host,
                       int64_t deadline_ms, int wake_fd, struct error **err)
 {
+    if (t->server_name)
+        host = t->server_name;
     unsigned char address[sizeof(struct in6_addr)];
     bool numeric =
         inet_pton(AF_INET, host, address) == 1 || inet_pton(AF_INET6, host, address) == 1;
-    c->credentials = credentials_get(t, err);
+    c->credentials = tls_files_read(t->files, err);
     if (!c->credentials)
         return false;
     int rc = gnutls_init(&c->tls,
                          GNUTLS_CLIENT | GNUTLS_NONBLOCK | GNUTLS_NO_TICKETS | GNUTLS_NO_SIGNAL);
     if (rc < 0)
         return fail_tls(err, rc, "TLS");
+    /* A certificate for clients, which any user may have, makes nobody a server. */
+    gnutls_typed_vdata_st wanted[] = {
+        {GNUTLS_DT_DNS_HOSTNAME, (unsigned char *)(uintptr_t)host, 0},
+        {GNUTLS_DT_KEY_PURPOSE_OID, (unsigned char *)GNUTLS_KP_TLS_WWW_SERVER, 0}};
     if (!t->insecure)
-        gnutls_session_set_verify_cert(c->tls, host, 0);
+        gnutls_session_set_verify_cert2(c->tls, wanted, ARRAY_LEN(wanted), 0);
     rc = gnutls_priority_set(c->tls, c->credentials->priority);
     if (rc >= 0)
         rc = gnutls_credentials_set(c->tls, GNUTLS_CRD_CERTIFICATE, c->credentials->x509);
@@ -354,6 +275,8 @@ static bool start_tls(struct connection *c, struct tls_client *t, const char *ho
         gnutls_free(text.data);
         return false;
     }
+    if (!t->insecure)
+        gnutls_session_set_verify_cert2(c->tls, NULL, 0, 0); /* it ends with this function */
     gnutls_transport_set_ptr2(c->tls, c, (gnutls_transport_ptr_t)(intptr_t)c->fd);
     gnutls_transport_set_pull_function(c->tls, pull);
     return true;

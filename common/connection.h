@@ -14,6 +14,9 @@ struct tls_client;
  * insecure: the server is not checked. */
 struct tls_client *tls_client_new(const char *ca_file, const char *cert_file, const char *key_file,
                                   bool insecure);
+/* For a server that must prove this name whatever address is dialled. ca_text: PEM, or NULL. */
+struct tls_client *tls_client_new_named(const char *server_name, const char *ca_text,
+                                        const char *cert_file, const char *key_file, bool insecure);
 /* Connections that are open stay good. */
 void tls_client_free(struct tls_client *t);
 

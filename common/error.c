@@ -53,6 +53,12 @@ void error_set_errno(struct error **err, int errno_value, const char *fmt, ...)
                 mem_printf("%s: %s", text, strerror_r(errno_value, reason, sizeof(reason))));
 }
 
+void error_set_reason(struct error *e, const char *reason)
+{
+    free(e->own_reason);
+    e->reason = e->own_reason = mem_strdup(reason);
+}
+
 void error_wrap(struct error **err, const char *fmt, ...)
 {
     if (!err || !*err)
@@ -90,6 +96,7 @@ void error_free(struct error *e)
         return;
     free(e->message);
     free(e->details);
+    free(e->own_reason);
     free(e);
 }
 

@@ -10,9 +10,10 @@
 
 struct error {
     int code;           /* HTTP status that this error maps to; 0 when none does */
-    const char *reason; /* static string: a metav1.StatusReason such as "NotFound"; "" when none */
+    const char *reason; /* a metav1.StatusReason such as "NotFound"; "" when none */
     char *message;      /* for people; never NULL */
     char *details;      /* JSON text of metav1.StatusDetails, or NULL */
+    char *own_reason;   /* where reason points to when others have chosen it; else NULL */
 };
 
 void error_set(struct error **err, int code, const char *reason, const char *fmt, ...)
@@ -22,6 +23,8 @@ void error_setf(struct error **err, const char *fmt, ...) __attribute__((format(
 /* As error_setf, with ": " and strerror(errno_value) appended. */
 void error_set_errno(struct error **err, int errno_value, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* reason: copied; those of the functions above are static strings. */
+void error_set_reason(struct error *e, const char *reason);
 /* Puts "<context>: " before the message. Does nothing when err or *err is NULL. */
 void error_wrap(struct error **err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Moves src (owned) to *dst; frees it when dst is NULL. */

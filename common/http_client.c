@@ -1,9 +1,12 @@
+/* The blocking HTTP client: a pool of idle connections, and exchanges that run wholly on the
+ * calling thread, with http_parser reading the answer. Only the pool is locked. A connection goes
+ * back to it only after a complete answer that allows keep-alive, with no bytes left over. */
 #include "common/http_client.h"
-#include <http_parser.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "common/http_reader.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 
@@ -12,7 +15,7 @@
 #define RESERVE_MAX                                                                                \
     ((size_t)1 << 20) /* what a server's word on its answer's length is worth in memory */
 #define BODY_MAX    ((size_t)512 << 20)
-#define HEADERS_MAX ((size_t)128 << 10) /* http_parser itself takes 80 KB */
+#define HEADERS_MAX ((size_t)128 << 10)
 #define TRUSTED_MS  10 /* a connection that was used just now is not looked at first */
 
 /* --- kept connections --- */
@@ -222,7 +225,7 @@ struct exchange {
     const struct http_request *q;
     struct http_response *r;
     struct connection *to;
-    http_parser parser;
+    http_reader parser;
     int64_t deadline_ms; /* INT64_MAX: none */
     int wake_fd;
     bool in_value, headers_done, heard, complete, keep;
@@ -254,7 +257,7 @@ static void end_header(struct exchange *x)
     x->in_value = false;
 }
 
-static int on_header_field(http_parser *parser, const char *p, size_t n)
+static int on_header_field(http_reader *parser, const char *p, size_t n)
 {
     struct exchange *x = parser->data;
     if (x->headers_done)
@@ -263,7 +266,7 @@ static int on_header_field(http_parser *parser, const char *p, size_t n)
     return add_header_text(x, p, n);
 }
 
-static int on_header_value(http_parser *parser, const char *p, size_t n)
+static int on_header_value(http_reader *parser, const char *p, size_t n)
 {
     struct exchange *x = parser->data;
     if (!x->in_value && add_header_text(x, ": ", 2))
@@ -272,7 +275,7 @@ static int on_header_value(http_parser *parser, const char *p, size_t n)
     return add_header_text(x, p, n);
 }
 
-static int on_headers_complete(http_parser *parser)
+static int on_headers_complete(http_reader *parser)
 {
     struct exchange *x = parser->data;
     end_header(x);
@@ -286,13 +289,12 @@ static int on_headers_complete(http_parser *parser)
     }
     if (!strcmp(x->q->method, "HEAD") || x->r->status == 204 || x->r->status == 304)
         return 1; /* no body, whatever its length */
-    if (!x->q->on_body && parser->content_length != UINT64_MAX &&
-        parser->content_length <= RESERVE_MAX)
+    if (!x->q->on_body && http_reader_knows_length(parser) && parser->content_length <= RESERVE_MAX)
         buf_reserve(&x->r->body, (size_t)parser->content_length);
     return 0;
 }
 
-static int on_body(http_parser *parser, const char *p, size_t n)
+static int on_body(http_reader *parser, const char *p, size_t n)
 {
     struct exchange *x = parser->data;
     if (x->q->on_body) {
@@ -307,7 +309,7 @@ static int on_body(http_parser *parser, const char *p, size_t n)
     return 0;
 }
 
-static int on_complete(http_parser *parser)
+static int on_complete(http_reader *parser)
 {
     struct exchange *x = parser->data;
     if (parser->status_code < 200 && parser->status_code != 101) {
@@ -315,24 +317,24 @@ static int on_complete(http_parser *parser)
         return 0;
     }
     x->complete = true;
-    x->keep = http_should_keep_alive(parser);
-    http_parser_pause(parser, 1); /* so that what comes behind it is noticed */
-    return 0;
+    x->keep = http_reader_keeps_alive(parser);
+    return http_reader_pause(parser); /* so that what comes behind it is noticed */
 }
 
-static const http_parser_settings settings = {.on_header_field = on_header_field,
-                                              .on_header_value = on_header_value,
-                                              .on_headers_complete = on_headers_complete,
-                                              .on_body = on_body,
-                                              .on_message_complete = on_complete};
+static const http_callbacks settings = {.on_header_field = on_header_field,
+                                        .on_header_value = on_header_value,
+                                        .on_headers_complete = on_headers_complete,
+                                        .on_body = on_body,
+                                        .on_message_complete = on_complete};
 
 /* Bytes of the answer; len 0: the connection has ended. False with an error unless there is more to
  * come or the answer is complete. */
-static bool take(struct exchange *x, const char *bytes, size_t len, struct error **err)
+static bool parse_response_bytes(struct exchange *x, const char *bytes, size_t len,
+                                 struct error **err)
 {
     x->heard |= len > 0;
-    size_t used = http_parser_execute(&x->parser, &settings, bytes, len);
-    enum http_errno e = HTTP_PARSER_ERRNO(&x->parser);
+    size_t used = http_reader_feed(&x->parser, &settings, bytes, len);
+    const char *why = http_reader_error(&x->parser);
     if (x->stopped)
         return failed(x, HTTP_STOPPED, err, "request canceled");
     if (x->too_large)
@@ -345,21 +347,22 @@ static bool take(struct exchange *x, const char *bytes, size_t len, struct error
     }
     if (!len)
         return failed(x, HTTP_BROKEN, err, x->heard ? "unexpected EOF" : "EOF");
-    if (e == HPE_OK && used == len)
+    if (!why && used == len)
         return true;
     x->r->failure = HTTP_MALFORMED;
     error_setf(err, "net/http: HTTP/1.x transport connection broken: malformed HTTP response (%s)",
-               http_errno_description(e));
+               why ? why : "unexpected upgrade");
     return false;
 }
 
-/* Reads what there is. False as take(); *more: there may be more to read at once. */
+/* Reads what there is. False as parse_response_bytes(); *more: there may be more to read at once.
+ */
 static bool read_some(struct exchange *x, bool *more, struct error **err)
 {
     char bytes[READ_SIZE];
     ssize_t n = connection_read(x->to, bytes, sizeof bytes);
     *more = n == sizeof bytes;
-    return n == 0 || take(x, bytes, n < 0 ? 0 : (size_t)n, err);
+    return n == 0 || parse_response_bytes(x, bytes, n < 0 ? 0 : (size_t)n, err);
 }
 
 static bool wait_for(struct exchange *x, enum connection_direction direction, struct error **err)
@@ -414,8 +417,7 @@ static bool converse(struct exchange *x, struct buf *head, struct error **err)
     bool broken = false, together = goes_together(q);
     if (together)
         buf_add(head, q->body, q->body_len);
-    http_parser_init(&x->parser, HTTP_RESPONSE);
-    x->parser.data = x;
+    http_reader_start(&x->parser, HTTP_RESPONSE, x);
     bool ok = send_bytes(x, head->data, head->len, &broken, err) &&
               (together || !q->body || send_bytes(x, q->body, q->body_len, &broken, err));
     bool early = x->complete || broken;

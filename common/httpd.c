@@ -1,35 +1,30 @@
-/* Start, stop, and the I/O threads: which connection has to be looked at. */
+/* The HTTP server's start, stop and I/O threads. The first thread accepts, and connections are
+ * dealt out in turn; each stays with its thread's edge-triggered epoll. While a handler or an
+ * upgrade has a connection, its events are only noted in `missed`, to be acted on when it is handed
+ * back. */
 #include "common/httpd.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "common/httpd_internal.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
-#include "common/tls_memory.h"
 
 #define CONNECTION_LIMIT 16384U
 #define ACCEPTS_MAX      64    /* at one go */
 #define DEAF_MS          100   /* after running out of descriptors */
-#define SWEEP_MS         5000  /* how often silent clients are looked for */
+#define SWEEP_MS         5000  /* how often silent clients are looked for, at least */
 #define GREETING_MS      10000 /* for the handshake */
+#define READ_SECONDS     60    /* for a request, unless the options say otherwise */
 #define LEAVE_MS         2000  /* until the client has gone too */
 #define LAST_ANSWERS_MS  2000  /* a stop waits that long for clients to take their answers */
-#define TLS_PRIORITIES                                                                             \
-    "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-"  \
-    "POLY1305:"                                                                                    \
-    "%SERVER_PRECEDENCE"
 
 static _Thread_local struct httpd_loop *own_loop; /* the I/O thread's */
 
@@ -123,7 +118,7 @@ static void look_at_queue(struct httpd_loop *l)
 }
 
 /* Those that are closed, unless they are queued once more. */
-static void bury(struct httpd_loop *l)
+static void free_closed_connections(struct httpd_loop *l)
 {
     struct httpd_connection **link = &l->closed, *c;
     while ((c = *link)) {
@@ -145,13 +140,17 @@ static void bury(struct httpd_loop *l)
 static bool is_late(const struct httpd_connection *c, int64_t now)
 {
     int64_t silent_ms = now - c->active_ms;
-    int64_t patience_ms = (int64_t)c->loop->server->options.idle_timeout_seconds * 1000;
+    const struct httpd_options *o = &c->loop->server->options;
+    int64_t patience_ms = (int64_t)o->idle_timeout_seconds * 1000;
     switch (c->phase) {
     case HTTPD_HANDSHAKE:
         return silent_ms > GREETING_MS;
     case HTTPD_LEAVING:
         return silent_ms > LEAVE_MS;
     case HTTPD_READING:
+        if (c->request)
+            return silent_ms > (int64_t)o->read_timeout_seconds * 1000;
+        /* fall through */
     case HTTPD_SENDING:
         return patience_ms && silent_ms > patience_ms;
     default:
@@ -167,10 +166,10 @@ static bool must_end(const struct httpd_connection *c, int64_t now)
            (c->phase != HTTPD_SENDING || now - atomic_load(&h->ending_ms) > LAST_ANSWERS_MS);
 }
 
-static void sweep(struct httpd_loop *l)
+static void close_late_connections(struct httpd_loop *l)
 {
     int64_t now = time_monotonic_ms();
-    if (now - l->swept_ms < SWEEP_MS && !atomic_load(&l->server->ending))
+    if (now - l->swept_ms < l->server->sweep_ms && !atomic_load(&l->server->ending))
         return;
     l->swept_ms = now;
     for (struct httpd_connection *c = l->connections, *next; c; c = next) {
@@ -232,11 +231,11 @@ static int may_sleep(struct httpd_loop *l, bool deaf)
     pthread_mutex_unlock(&l->mutex);
     return work                                      ? 0
            : atomic_load(&l->server->ending) || deaf ? DEAF_MS
-           : l->connections                          ? SWEEP_MS
+           : l->connections                          ? l->server->sweep_ms
                                                      : -1;
 }
 
-static void *run(void *arg)
+static void *serve_connections(void *arg)
 {
     struct httpd_loop *l = own_loop = arg;
     struct httpd *h = l->server;
@@ -263,117 +262,29 @@ static void *run(void *arg)
             h->listener = -1;
         }
         look_at_queue(l);
-        sweep(l);
-        bury(l);
+        close_late_connections(l);
+        free_closed_connections(l);
     }
     look_at_queue(l); /* who came just now is closed at once */
-    bury(l);
+    free_closed_connections(l);
     return NULL;
 }
 
 /* --- start and stop --- */
 
-/* Only this user may connect. */
-static int listen_unix(const char *path, struct error **err)
-{
-    struct sockaddr_un at = {.sun_family = AF_UNIX};
-    struct stat st;
-    if (strlen(path) >= sizeof at.sun_path) {
-        error_set_errno(err, ENAMETOOLONG, "listen on %s", path);
-        return -1;
-    }
-    strcpy(at.sun_path, path);
-    if (lstat(path, &st) == 0 && S_ISSOCK(st.st_mode))
-        unlink(path); /* of one that was killed */
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && !bind(fd, (struct sockaddr *)&at, sizeof at) && !chmod(path, 0600) &&
-        !listen(fd, 1024))
-        return fd;
-    error_set_errno(err, errno, "listen on %s", path);
-    if (fd >= 0)
-        close(fd);
-    return -1;
-}
-
-int httpd_listen(const char *address, int *port, struct error **err)
-{
-    static const char unix_scheme[] = "unix://";
-    if (!strncmp(address, unix_scheme, sizeof unix_scheme - 1)) {
-        *port = 0;
-        return listen_unix(address + sizeof unix_scheme - 1, err);
-    }
-    cleanup_free char *host = mem_strdup(address);
-    char *colon = strrchr(host, ':');
-    if (!colon) {
-        error_setf(err, "listen address %s has no port", address);
-        return -1;
-    }
-    *colon = 0;
-    char *name = host;
-    if (*name == '[' && colon > name && colon[-1] == ']') {
-        colon[-1] = 0;
-        name++;
-    }
-    struct addrinfo hints = {.ai_family = AF_UNSPEC,
-                             .ai_socktype = SOCK_STREAM,
-                             .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
-    struct addrinfo *info = NULL;
-    int rc = getaddrinfo(*name ? name : "::", colon + 1, &hints, &info);
-    if (rc) {
-        error_setf(err, "listen address %s: %s", address, gai_strerror(rc));
-        return -1;
-    }
-    bool ipv6 = info->ai_family == AF_INET6;
-    int fd = socket(info->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int on = 1, off = 0;
-    bool ok = fd >= 0 && !setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) &&
-              (!ipv6 || !setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off)) &&
-              !bind(fd, info->ai_addr, info->ai_addrlen) && !listen(fd, 1024);
-    int saved = errno;
-    freeaddrinfo(info);
-    if (!ok) {
-        error_set_errno(err, saved, "listen on %s", address);
-        if (fd >= 0)
-            close(fd);
-        return -1;
-    }
-    struct sockaddr_storage bound;
-    socklen_t len = sizeof bound;
-    getsockname(fd, (struct sockaddr *)&bound, &len);
-    *port = ntohs(ipv6 ? ((struct sockaddr_in6 *)&bound)->sin6_port
-                       : ((struct sockaddr_in *)&bound)->sin_port);
-    return fd;
-}
-
-static void raise_fd_limit(void)
-{
-    struct rlimit limit;
-    if (!getrlimit(RLIMIT_NOFILE, &limit) && limit.rlim_cur < limit.rlim_max) {
-        limit.rlim_cur = limit.rlim_max;
-        setrlimit(RLIMIT_NOFILE, &limit);
-    }
-}
-
+/* Reads them once, so that what is wrong is said at the start. */
 static bool load_credentials(struct httpd *h, struct error **err)
 {
     const struct httpd_options *o = &h->options;
-    const char *what = o->cert_file;
-    tls_memory_init();
-    int rc = gnutls_certificate_allocate_credentials(&h->credentials);
-    if (rc >= 0)
-        rc = gnutls_certificate_set_x509_key_file(h->credentials, o->cert_file, o->key_file,
-                                                  GNUTLS_X509_FMT_PEM);
-    if (rc >= 0 && o->client_ca_file) {
-        what = o->client_ca_file;
-        rc = gnutls_certificate_set_x509_trust_file(h->credentials, o->client_ca_file,
-                                                    GNUTLS_X509_FMT_PEM);
-        rc = rc ? rc : GNUTLS_E_NO_CERTIFICATE_FOUND;
-    }
-    if (rc >= 0)
-        rc = gnutls_priority_init(&h->priority, TLS_PRIORITIES, NULL);
-    if (rc < 0)
-        error_setf(err, "cannot load %s: %s", what, gnutls_strerror(rc));
-    return rc >= 0;
+    h->files = tls_files_new(&(struct tls_files_options){.cert_file = o->cert_file,
+                                                         .key_file = o->key_file,
+                                                         .ca_file = o->client_ca_file,
+                                                         .crl_file = o->client_crl_file,
+                                                         .system_trust = o->require_client_cert,
+                                                         .priorities = TLS_SERVER_PRIORITIES});
+    struct tls_credentials *c = tls_files_read(h->files, err);
+    tls_credentials_release(c);
+    return c != NULL;
 }
 
 static void httpd_free(struct httpd *h)
@@ -388,10 +299,7 @@ static void httpd_free(struct httpd *h)
     }
     if (h->listener >= 0)
         close(h->listener);
-    if (h->credentials)
-        gnutls_certificate_free_credentials(h->credentials);
-    if (h->priority)
-        gnutls_priority_deinit(h->priority);
+    tls_files_free(h->files);
     pthread_cond_destroy(&h->idle);
     pthread_mutex_destroy(&h->mutex);
     free(h);
@@ -412,7 +320,7 @@ static bool start_loop(struct httpd *h, struct error **err)
     l->cipher = mem_alloc(HTTPD_CIPHER);
     pthread_mutex_init(&l->mutex, NULL);
     h->loop_count++;
-    if (!rc && (rc = pthread_create(&l->thread, NULL, run, l)))
+    if (!rc && (rc = pthread_create(&l->thread, NULL, serve_connections, l)))
         l->thread = 0;
     if (rc)
         error_set_errno(err, rc, "start an I/O thread");
@@ -421,10 +329,13 @@ static bool start_loop(struct httpd *h, struct error **err)
 
 struct httpd *httpd_start(const struct httpd_options *o, struct error **err)
 {
-    raise_fd_limit();
     struct httpd *h = mem_alloc(sizeof *h);
     h->options = *o;
-    h->asks_certificate = o->client_ca_file != NULL;
+    if (!o->read_timeout_seconds)
+        h->options.read_timeout_seconds = READ_SECONDS;
+    unsigned tenth_ms = h->options.read_timeout_seconds * 100;
+    h->sweep_ms = tenth_ms < SWEEP_MS ? (int)tenth_ms : SWEEP_MS;
+    h->asks_certificate = o->client_ca_file || o->require_client_cert;
     h->listener = -1;
     pthread_mutex_init(&h->mutex, NULL);
     pthread_cond_init(&h->idle, NULL);
@@ -448,7 +359,7 @@ struct httpd *httpd_start(const struct httpd_options *o, struct error **err)
     }
     /* What was pointed to is the caller's. */
     h->options.address = h->options.cert_file = h->options.key_file = h->options.client_ca_file =
-        NULL;
+        h->options.client_crl_file = NULL;
     return h;
 }
 

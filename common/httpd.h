@@ -1,9 +1,9 @@
-/* An HTTP/1.1 server over TLS or plain TCP (http_parser, GnuTLS, epoll threads).
+/* An HTTP/1.1 server over TLS or plain TCP (http_reader, GnuTLS, epoll threads).
  *
  * A handler runs on an I/O thread when headers and body have arrived. It must not block. It either
  * answers at once (httpd_reply*), or keeps the request and answers later from any thread, or turns
- * it into a stream (httpd_stream_*), also from any thread. Exactly one answer per request. A request
- * stays valid until it is answered (after that only a stream handle is).
+ * it into a stream (httpd_stream_*), also from any thread. Exactly one answer per request. A
+ * request stays valid until it is answered (after that only a stream handle is).
  *
  * Whoever answers sends the answer himself, as far as the client takes it at once: that costs a few
  * microseconds, and spares waking another thread. */
@@ -18,6 +18,7 @@
 struct httpd;
 struct httpd_request;
 struct httpd_stream;
+struct tls_allowed; /* tls_files.h */
 typedef void httpd_handler(struct httpd_request *req, void *userdata);
 
 struct httpd_options {
@@ -26,10 +27,16 @@ struct httpd_options {
     const char *cert_file;     /* PEM chain; NULL for plain HTTP */
     const char *key_file;      /* PEM */
     const char *client_ca_file; /* PEM; clients may then present certificates, checked against it */
+    const char *client_crl_file; /* PEM; of those certificates, the revoked ones; NULL: none */
     bool require_client_cert;  /* refuse connections without a valid client certificate */
+    const struct tls_allowed *allowed_clients; /* then: only these; outlives the server; NULL: any */
     unsigned threads;          /* I/O threads, at least 1 */
     size_t max_body;           /* bytes; a larger body never reaches the handler but is answered 413 */
     unsigned idle_timeout_seconds; /* keep-alive connections; 0 for none */
+    unsigned read_timeout_seconds; /* from a request's first byte to its last; 0: 60 */
+    /* Asked on the I/O thread when a request's headers are there and its body is not: shall it be read? When not, the handler
+     * gets the request at once, without a body, and the connection ends with the answer. NULL: every body is read. */
+    bool (*wants_body)(struct httpd_request *req, void *userdata);
     httpd_handler *handler;
     /* Writes the body of a 413 answer (Kubernetes wants a Status); NULL for a plain text. */
     void (*too_large)(struct httpd_request *req, void *userdata);
@@ -63,6 +70,7 @@ const char *httpd_header_first_of(const struct httpd_request *r, const char *nam
 void httpd_headers_prefixed(const struct httpd_request *r, const char *prefix,
                             void (*fn)(void *ctx, const char *rest, const char *value), void *ctx);
 const char *httpd_body(const struct httpd_request *r, size_t *len); /* NUL-terminated */
+bool httpd_body_unread(const struct httpd_request *r); /* there is one, but it was not wanted */
 /* Puts another body (malloc'd, NUL-terminated, taken) in the place of the one that was sent: for handlers that translate
  * it. httpd_header then gives content_type (static) for Content-Type. */
 void httpd_replace_body(struct httpd_request *r, char *body, size_t len, const char *content_type);
@@ -70,6 +78,7 @@ void httpd_replace_body(struct httpd_request *r, char *body, size_t len, const c
  * cn: common name; orgs: all organizations, NULL-terminated array. */
 const char *httpd_client_cn(const struct httpd_request *r);
 const char *const *httpd_client_orgs(const struct httpd_request *r);
+const char *httpd_client_cert_sha256(const struct httpd_request *r); /* of the certificate, in hex; "" when none */
 bool httpd_client_cert_invalid(const struct httpd_request *r); /* presented but did not verify */
 const char *httpd_client_address(const struct httpd_request *r); /* "10.0.0.7:4711" */
 
@@ -88,6 +97,11 @@ void httpd_reply_shared(struct httpd_request *r, int status, const char *content
 void httpd_reply_pieces(struct httpd_request *r, int status, const char *content_type, uint64_t len,
                         size_t (*fill)(void *owner, uint64_t at, char *out, size_t max), void (*release)(void *),
                         void *owner);
+/* Makes the request's httpd_reply* call `held` instead of sending; the answer goes out when httpd_send_held is called, once,
+ * from any thread. Streams and upgrades are not held. */
+struct httpd_connection;
+void httpd_hold_answer(struct httpd_request *r, void (*held)(void *userdata, struct httpd_connection *c), void *userdata);
+void httpd_send_held(struct httpd_connection *c);
 /* For a thread that others wait for: from now on I/O threads send what it answers. */
 void httpd_leave_sending(void);
 

@@ -1,5 +1,6 @@
-/* Answers: whoever gives one sends it himself, as far as the client takes it at once; the I/O
- * thread sends the rest. */
+/* HTTP answers of known length. The thread that answers also sends, as far as the client takes the
+ * bytes at once; then it hands the connection back, and the I/O thread sends the rest. The request
+ * is freed before anything is sent. Chunked answers are in httpd_stream.c. */
 #include <string.h>
 #include <time.h>
 
@@ -7,7 +8,8 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 
-#define HEAD_MAX 1024 /* without the headers that were added */
+#define HEAD_MAX      1024 /* without the headers that were added */
+#define HEADERS_USUAL 224  /* room for those that follow the first */
 
 static _Thread_local bool busy; /* others wait for this thread */
 
@@ -18,12 +20,14 @@ void httpd_leave_sending(void)
 
 void httpd_add_header(struct httpd_request *r, const char *name, const char *value)
 {
-    if (name[strcspn(name, "\r\n")] || value[strcspn(value, "\r\n")])
-        return; /* it would be two */
-    buf_adds(&r->answer_headers, name);
-    buf_adds(&r->answer_headers, ": ");
-    buf_adds(&r->answer_headers, value);
-    buf_adds(&r->answer_headers, "\r\n");
+    size_t name_len = strcspn(name, "\r\n"), value_len = strcspn(value, "\r\n");
+    if (name[name_len] || value[value_len])
+        return; /* a line break would inject another header */
+    struct buf *lines = &r->answer_headers;
+    buf_reserve(lines, name_len + value_len + (lines->cap ? 4 : HEADERS_USUAL));
+    char *end = mempcpy(lines->data + lines->len, name, name_len);
+    end = mempcpy(stpcpy(end, ": "), value, value_len);
+    lines->len = (size_t)(stpcpy(end, "\r\n") - lines->data);
 }
 
 /* --- the head --- */
@@ -145,6 +149,8 @@ static void answer(struct httpd_request *r, int status, const char *content_type
 {
     struct httpd_connection *c = r->connection;
     bool has_body = status >= 200 && status != 204 && status != 304;
+    if (!body.fill && body.len < HTTPD_RECORD)
+        buf_reserve(&c->head, 256 + r->answer_headers.len + (size_t)body.len);
     httpd_print_head(r, status, content_type, &c->head);
     if (has_body) {
         buf_adds(&c->head, "Content-Length: ");
@@ -160,7 +166,24 @@ static void answer(struct httpd_request *r, int status, const char *content_type
         buf_add(&c->head, c->body.bytes, (size_t)c->body.len);
         httpd_body_clear(c);
     }
+    void (*held)(void *, struct httpd_connection *) = r->held;
+    void *userdata = r->held_userdata;
     httpd_request_free(r);
+    if (held)
+        held(userdata, c);
+    else
+        httpd_send_held(c);
+}
+
+void httpd_hold_answer(struct httpd_request *r, void (*held)(void *, struct httpd_connection *),
+                       void *userdata)
+{
+    r->held = held;
+    r->held_userdata = userdata;
+}
+
+void httpd_send_held(struct httpd_connection *c)
+{
     httpd_answered(c->loop->server);
     /* Pieces need the I/O thread's buffer. */
     if (httpd_on_thread_of(c) || (!busy && !c->body.fill))

@@ -1,4 +1,7 @@
-/* Bytes to and from one client, with or without TLS, and what to do when something happens. */
+/* One client's connection to the HTTP server: the TLS handshake, the client certificate, and reads
+ * and writes that never block. httpd_step, at the end, acts on an event according to the
+ * connection's phase. Events are edge-triggered, so `drained` records whether the socket has been
+ * read empty. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <gnutls/x509.h>
@@ -71,11 +74,13 @@ void httpd_keep_input(struct httpd_connection *c)
 static bool start_tls(struct httpd_connection *c)
 {
     const struct httpd *h = c->loop->server;
-    if (gnutls_init(&c->tls, GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL) < 0)
+    c->credentials = tls_files_read(h->files, NULL);
+    if (!c->credentials ||
+        gnutls_init(&c->tls, GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL) < 0)
         return false;
     const gnutls_datum_t protocol = {(unsigned char *)"http/1.1", 8};
-    gnutls_priority_set(c->tls, h->priority);
-    gnutls_credentials_set(c->tls, GNUTLS_CRD_CERTIFICATE, h->credentials);
+    gnutls_priority_set(c->tls, c->credentials->priority);
+    gnutls_credentials_set(c->tls, GNUTLS_CRD_CERTIFICATE, c->credentials->x509);
     gnutls_alpn_set_protocols(c->tls, &protocol, 1, 0);
     if (h->asks_certificate)
         gnutls_certificate_server_set_request(c->tls, GNUTLS_CERT_REQUEST);
@@ -116,6 +121,15 @@ static void read_subject(struct httpd_peer *p, gnutls_x509_crt_t cert)
     }
 }
 
+static void note_digest(struct httpd_peer *p, const gnutls_datum_t *der)
+{
+    unsigned char digest[32];
+    size_t size = sizeof digest;
+    if (gnutls_fingerprint(GNUTLS_DIG_SHA256, der, digest, &size) == GNUTLS_E_SUCCESS)
+        for (size_t i = 0; i < size; i++)
+            snprintf(p->sha256 + 2 * i, 3, "%02x", digest[i]);
+}
+
 static void check_peer(struct httpd_peer *p, gnutls_session_t session)
 {
     unsigned count = 0;
@@ -138,6 +152,7 @@ static void check_peer(struct httpd_peer *p, gnutls_session_t session)
     else
         p->invalid = true;
     gnutls_x509_crt_deinit(cert);
+    note_digest(p, &chain[0]);
 }
 
 /* --- reading and writing --- */
@@ -173,7 +188,7 @@ ssize_t httpd_receive(struct httpd_connection *c, char *out, size_t max)
 }
 
 /* Bytes taken; 0: none now, and the same must be given again; -1: broken. */
-static ssize_t give(struct httpd_connection *c, const char *bytes, size_t len)
+static ssize_t write_some(struct httpd_connection *c, const char *bytes, size_t len)
 {
     if (c->tls) {
         ssize_t n = gnutls_record_send(c->tls, bytes, len);
@@ -186,7 +201,7 @@ static ssize_t give(struct httpd_connection *c, const char *bytes, size_t len)
 bool httpd_send(struct httpd_connection *c, const char *bytes, size_t len)
 {
     while (len) {
-        ssize_t n = give(c, bytes, len);
+        ssize_t n = write_some(c, bytes, len);
         if (n < 0)
             return false;
         if (n == 0) {
@@ -203,7 +218,7 @@ bool httpd_send(struct httpd_connection *c, const char *bytes, size_t len)
 bool httpd_flush(struct httpd_connection *c)
 {
     while (c->unsent.len) {
-        ssize_t n = give(c, c->unsent.data, c->unsent.len);
+        ssize_t n = write_some(c, c->unsent.data, c->unsent.len);
         if (n <= 0)
             return n == 0;
         c->active_ms = time_monotonic_ms();
@@ -225,9 +240,8 @@ struct httpd_connection *httpd_connection_new(struct httpd_loop *l, int fd,
     c->fd = fd;
     c->active_ms = time_monotonic_ms();
     pthread_mutex_init(&c->mutex, NULL);
-    http_parser_init(&c->parser, HTTP_REQUEST);
-    c->parser.data = c;
-    c->phase = l->server->credentials ? HTTPD_HANDSHAKE : HTTPD_READING;
+    http_reader_start(&c->parser, HTTP_REQUEST, c);
+    c->phase = l->server->files ? HTTPD_HANDSHAKE : HTTPD_READING;
     char host[INET6_ADDRSTRLEN] = "";
     if (from && from->sa_family == AF_INET) {
         const struct sockaddr_in *in = (const struct sockaddr_in *)from;
@@ -239,7 +253,7 @@ struct httpd_connection *httpd_connection_new(struct httpd_loop *l, int fd,
         snprintf(c->peer.address, sizeof c->peer.address, "[%s]:%u", host, ntohs(in->sin6_port));
     }
     connection_socket_options(fd);
-    if (l->server->credentials && !start_tls(c)) {
+    if (l->server->files && !start_tls(c)) {
         c->fd = -1; /* the caller's */
         httpd_connection_free(c);
         return NULL;
@@ -251,6 +265,7 @@ void httpd_connection_free(struct httpd_connection *c)
 {
     if (c->tls)
         gnutls_deinit(c->tls);
+    tls_credentials_release(c->credentials);
     if (c->fd >= 0)
         close(c->fd);
     free(c->peer.cn);
@@ -318,7 +333,10 @@ static bool shake_hands(struct httpd_connection *c)
             return false;
     }
     check_peer(&c->peer, c->tls);
-    if (c->loop->server->options.require_client_cert && !c->peer.cn) {
+    const struct httpd_options *o = &c->loop->server->options;
+    if (o->require_client_cert &&
+        (!c->peer.cn ||
+         (o->allowed_clients && !tls_client_is_allowed(c->tls, o->allowed_clients)))) {
         httpd_close(c);
         return false;
     }
@@ -327,7 +345,7 @@ static bool shake_hands(struct httpd_connection *c)
 }
 
 /* All is said. What the client still sends is not read by anybody. */
-static void see_off(struct httpd_connection *c)
+static void drain_until_closed(struct httpd_connection *c)
 {
     for (int i = 0; i < 64; i++) {
         ssize_t n = recv(c->fd, c->loop->plain, HTTPD_RECORD, MSG_DONTWAIT);
@@ -364,7 +382,7 @@ void httpd_step(struct httpd_connection *c, uint32_t events)
             httpd_stream_continue(c);
         return;
     case HTTPD_LEAVING:
-        see_off(c);
+        drain_until_closed(c);
         return;
     case HTTPD_BROKEN:
         httpd_close(c);

@@ -2,24 +2,28 @@
  *
  *   httpd.c              start, stop, I/O threads: who has to be looked at
  *   httpd_connection.c   bytes to and from a client, TLS, the end
- *   httpd_request.c      requests as they arrive (http_parser), and their parts
+ *   httpd_request.c      requests as they arrive (http_reader), and their parts
  *   httpd_answer.c       answers
  *   httpd_stream.c       streams of unknown length    httpd_messages.c   the same as a WebSocket
  *   httpd_upgrade.c      connections that become tunnels
  *
- * Who has a connection. Each belongs to one I/O thread for good, but is only one thread's at any time: while its request is with
- * a handler or whoever answers (HANDED), it is theirs, and whoever answers sends the answer itself; httpd_hand_back returns it. An
- * event that comes meanwhile is kept in `missed`. So a request and its answer cost one read and one write, and no other thread is woken.
+ * Who has a connection. Each belongs to one I/O thread for good, but is only one thread's at any
+ * time: while its request is with a handler or whoever answers (HANDED), it is theirs, and whoever
+ * answers sends the answer itself; httpd_hand_back returns it. An event that comes meanwhile is
+ * kept in `missed`. So a request and its answer cost one read and one write, and no other thread is
+ * woken.
  *
- * The sockets' events are edge-triggered and asked for once: `drained` remembers that there was nothing left to read. */
+ * The sockets' events are edge-triggered and asked for once: `drained` remembers that there was
+ * nothing left to read. */
 #pragma once
 #include <gnutls/gnutls.h>
-#include <http_parser.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include "common/buf.h"
+#include "common/http_reader.h"
 #include "common/httpd.h"
 #include "common/read_ahead.h"
+#include "common/tls_files.h"
 
 #define HTTPD_RECORD ((size_t)16384)        /* bytes that TLS takes at once */
 #define HTTPD_CIPHER (HTTPD_RECORD + 512) /* and what they become at most */
@@ -42,6 +46,7 @@ struct httpd_peer {
     bool invalid; /* showed a certificate that is not good */
     char *cn;
     char **orgs;
+    char sha256[65]; /* of the certificate, in hex */
 };
 
 /* A body: bytes, or what fill() makes of them. */
@@ -58,6 +63,7 @@ struct httpd_connection {
     struct httpd_loop *loop;
     int fd;
     gnutls_session_t tls; /* NULL: plain */
+    struct tls_credentials *credentials;
     struct httpd_peer peer;
     struct httpd_connection *next, **link; /* among the loop's */
 
@@ -68,7 +74,7 @@ struct httpd_connection {
     struct httpd_connection *next_queued;
 
     /* From here on: of the thread that has the connection. */
-    int64_t active_ms;
+    int64_t active_ms; /* READING: when the request began, or the waiting for it; else when the client last took something */
     bool drained; /* nothing to read until an event says so */
     bool ended;   /* the client sends no more: after its last bytes there is the end to be read */
     bool blocked; /* the client takes no more now; what was given to send is kept */
@@ -76,7 +82,7 @@ struct httpd_connection {
     struct read_ahead ahead; /* for TLS; in the loop's buffer until it is kept */
     struct buf unsent;   /* without TLS, which keeps that itself */
     struct buf unparsed; /* read, belongs to the next request */
-    http_parser parser;
+    http_reader parser;
     struct httpd_request *request; /* while it arrives */
     bool arrived;                  /* it is complete */
     bool keep;                     /* goes on after the answer */
@@ -106,9 +112,9 @@ struct httpd {
     struct httpd_loop loops[HTTPD_MAX_LOOPS];
     unsigned loop_count;
     atomic_uint next_loop, connection_count;
-    gnutls_certificate_credentials_t credentials; /* NULL: no TLS */
-    bool asks_certificate;                        /* of clients */
-    gnutls_priority_t priority;
+    struct tls_files *files; /* NULL: no TLS */
+    bool asks_certificate;   /* of clients */
+    int sweep_ms;         /* how often silent clients are looked for */
     int listener, port; /* listener: the first loop's, -1 when there is none any more */
     atomic_bool stopping; /* no new connections and requests */
     atomic_bool ending;   /* all is answered: connections end */
@@ -142,9 +148,12 @@ struct httpd_request {
     size_t body_len, body_cap;
     size_t discarded; /* of a body that is too large */
     bool too_large;
-    bool unsent; /* its client waits with a body that we don't want */
+    bool judged; /* whether its body is wanted */
+    bool unsent; /* a body that we don't want is not read */
     const char *replaced_type; /* Content-Type of a replaced body */
     struct buf answer_headers; /* lines */
+    void (*held)(void *userdata, struct httpd_connection *c); /* httpd_hold_answer */
+    void *held_userdata;
 };
 
 /* --- httpd.c --- */

@@ -1,5 +1,6 @@
-/* Streams as messages of a WebSocket: a thread of its own has the connection and sends what is
- * queued. */
+/* Streams sent as WebSocket messages. Writers fill the same queue as for a chunked answer; a thread
+ * of the stream's own has the upgraded connection, frames what is queued and sends it. It also
+ * answers pings and close frames; the client's messages are dropped. */
 #include <poll.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -135,10 +136,13 @@ static void *run_sender(void *arg)
                         0);
     while (!x.over) {
         receive(&x);
+        bool was_full = x.out.len - x.sent > AHEAD_MAX;
         take_chunks(&x);
         bool all = send_some(&x);
         if (x.over || (all && x.closing))
             break;
+        if (all && was_full)
+            continue; /* the queue was left alone, and its wake-up may be spent */
         struct pollfd p[] = {{.fd = httpd_upgrade_fd(u), .events = POLLIN | (all ? 0 : POLLOUT)},
                              {.fd = s->wake_fd, .events = POLLIN}};
         poll(p, 2, -1);

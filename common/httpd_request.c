@@ -1,24 +1,21 @@
-/* Requests: as they arrive, and their parts. */
+/* Reads HTTP requests on the I/O thread, through http_parser's callbacks, and gives handlers their
+ * parts. A request goes to the handler once its body is complete, or without the body when the
+ * headers are enough to refuse it. Bytes that follow it are kept for the next request or an
+ * upgrade. */
 #include <string.h>
 #include <strings.h>
 
 #include "common/httpd_internal.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/timefmt.h"
 
 /* A client that sends a body beyond the limit gets its 413 after the body, because answering and
  * closing amid its writes would reset the connection and lose the answer; past this much it is cut
  * off. */
 #define DISCARD_LIMIT ((size_t)64 * 1024 * 1024)
+#define HEAD_MAX      ((size_t)80 * 1024)
 #define READS_MAX     64 /* then others have their turn */
-
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 /* In place. "%00" stays as it is, because strings end at NUL. */
 static void percent_decode(char *s, bool plus_is_space)
@@ -40,23 +37,29 @@ static void percent_decode(char *s, bool plus_is_space)
 
 /* --- from the parser --- */
 
-static int on_begin(http_parser *parser)
+static int on_begin(http_reader *parser)
 {
     struct httpd_connection *c = parser->data;
     c->request = mem_alloc(sizeof *c->request);
     c->request->connection = c;
+    c->active_ms = time_monotonic_ms();
     return 0;
 }
 
-static int on_url(http_parser *parser, const char *p, size_t n)
+static int add_to_head(struct httpd_request *r, const char *p, size_t n)
+{
+    buf_add(&r->text, p, n);
+    return r->text.len > HEAD_MAX || memchr(p, 0, n) ? -1 : 0;
+}
+
+static int on_url(http_reader *parser, const char *p, size_t n)
 {
     struct httpd_connection *c = parser->data;
-    buf_add(&c->request->text, p, n);
-    return memchr(p, 0, n) ? -1 : 0;
+    return add_to_head(c->request, p, n);
 }
 
 /* Names and values follow each other, each with a NUL behind it. */
-static int on_header_name(http_parser *parser, const char *p, size_t n)
+static int on_header_name(http_reader *parser, const char *p, size_t n)
 {
     struct httpd_request *r = ((struct httpd_connection *)parser->data)->request;
     if (r->headers)
@@ -66,11 +69,10 @@ static int on_header_name(http_parser *parser, const char *p, size_t n)
         r->header_count++;
         r->in_value = false;
     }
-    buf_add(&r->text, p, n);
-    return 0;
+    return add_to_head(r, p, n);
 }
 
-static int on_header_value(http_parser *parser, const char *p, size_t n)
+static int on_header_value(http_reader *parser, const char *p, size_t n)
 {
     struct httpd_request *r = ((struct httpd_connection *)parser->data)->request;
     if (r->headers)
@@ -78,8 +80,7 @@ static int on_header_value(http_parser *parser, const char *p, size_t n)
     if (!r->in_value)
         buf_addc(&r->text, 0);
     r->in_value = true;
-    buf_add(&r->text, p, n);
-    return memchr(p, 0, n) ? -1 : 0;
+    return add_to_head(r, p, n);
 }
 
 static void find_headers(struct httpd_request *r)
@@ -115,7 +116,14 @@ static void split_target(struct httpd_request *r)
     }
 }
 
-static int on_headers(http_parser *parser)
+static bool wants_body(struct httpd_request *r)
+{
+    const struct httpd_options *o = &r->connection->loop->server->options;
+    r->judged = true;
+    return !o->wants_body || o->wants_body(r, o->userdata);
+}
+
+static int on_headers(http_reader *parser)
 {
     struct httpd_connection *c = parser->data;
     struct httpd_request *r = c->request;
@@ -123,10 +131,10 @@ static int on_headers(http_parser *parser)
     buf_add(&r->text, "\0", 2); /* behind the last value, which may be missing */
     find_headers(r);
     split_target(r);
-    r->method = http_method_str((enum http_method)parser->method);
+    r->method = http_reader_method(parser);
     c->chunked = parser->http_major > 1 || (parser->http_major == 1 && parser->http_minor >= 1);
     c->head_only = parser->method == HTTP_HEAD;
-    bool known = parser->content_length != UINT64_MAX && !(parser->flags & F_CHUNKED);
+    bool known = http_reader_knows_length(parser);
     if (known && parser->content_length && parser->content_length <= max) {
         r->body_cap = (size_t)parser->content_length + 1;
         r->body = mem_alloc(r->body_cap);
@@ -135,15 +143,17 @@ static int on_headers(http_parser *parser)
     if (!expect || strcasecmp(expect, "100-continue") != 0 || !c->chunked)
         return 0;
     /* Refused before it is sent, when the client asks first. */
-    if (known && parser->content_length > max) {
-        r->too_large = r->unsent = true;
+    bool wanted = wants_body(r);
+    if (!wanted || (known && parser->content_length > max)) {
+        r->too_large = wanted;
+        r->unsent = true;
         return 1; /* no body follows, as far as the parser is concerned */
     }
     static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
     return httpd_send(c, go_on, sizeof go_on - 1) ? 0 : -1;
 }
 
-static int on_body(http_parser *parser, const char *data, size_t n)
+static int on_body(http_reader *parser, const char *data, size_t n)
 {
     struct httpd_connection *c = parser->data;
     struct httpd_request *r = c->request;
@@ -171,22 +181,21 @@ static int on_body(http_parser *parser, const char *data, size_t n)
     return 0;
 }
 
-static int on_complete(http_parser *parser)
+static int on_complete(http_reader *parser)
 {
     struct httpd_connection *c = parser->data;
     c->arrived = true;
-    c->keep = http_should_keep_alive(parser) && !c->request->unsent;
-    http_parser_pause(parser, 1); /* what follows is the next request's, or a tunnel's */
-    return 0;
+    c->keep = http_reader_keeps_alive(parser) && !c->request->unsent;
+    return http_reader_pause(parser); /* what follows is the next request's, or a tunnel's */
 }
 
-static const http_parser_settings settings = {.on_message_begin = on_begin,
-                                              .on_url = on_url,
-                                              .on_header_field = on_header_name,
-                                              .on_header_value = on_header_value,
-                                              .on_headers_complete = on_headers,
-                                              .on_body = on_body,
-                                              .on_message_complete = on_complete};
+static const http_callbacks settings = {.on_message_begin = on_begin,
+                                        .on_url = on_url,
+                                        .on_header_field = on_header_name,
+                                        .on_header_value = on_header_value,
+                                        .on_headers_complete = on_headers,
+                                        .on_body = on_body,
+                                        .on_message_complete = on_complete};
 
 /* --- reading --- */
 
@@ -196,7 +205,7 @@ static void hand_over(struct httpd_connection *c)
     struct httpd_request *r = c->request;
     c->request = NULL;
     c->arrived = false;
-    http_parser_init(&c->parser, HTTP_REQUEST);
+    http_reader_start(&c->parser, HTTP_REQUEST, c);
     httpd_keep_input(c);
     atomic_fetch_add(&h->unanswered, 1);
     if (atomic_load(&h->stopping)) {
@@ -216,10 +225,23 @@ static void hand_over(struct httpd_connection *c)
         httpd_reply(r, 413, "text/plain", "request body too large\n", 23);
 }
 
-/* What is no HTTP gets an answer, and the connection ends. */
-static void refuse(struct httpd_connection *c)
+/* The headers are enough to refuse the request. */
+static void hand_over_without_body(struct httpd_connection *c)
 {
-    const char *why = HTTP_PARSER_ERRNO(&c->parser) == HPE_HEADER_OVERFLOW
+    struct httpd_request *r = c->request;
+    free(r->body);
+    r->body = NULL;
+    r->body_len = r->body_cap = 0;
+    r->too_large = false;
+    r->unsent = true;
+    c->keep = false;
+    hand_over(c);
+}
+
+/* What is no HTTP gets an answer, and the connection ends. */
+static void refuse_malformed(struct httpd_connection *c)
+{
+    const char *why = c->request && c->request->text.len > HEAD_MAX
                           ? "431 Request Header Fields Too Large"
                           : "400 Bad Request";
     cleanup_buf struct buf answer = {0};
@@ -251,16 +273,19 @@ void httpd_read_request(struct httpd_connection *c)
             httpd_close(c);
         if (n <= 0)
             return;
-        c->active_ms = time_monotonic_ms();
-        size_t used = http_parser_execute(&c->parser, &settings, bytes, (size_t)n);
+        size_t used = http_reader_feed(&c->parser, &settings, bytes, (size_t)n);
         if (c->arrived) {
             if (used < (size_t)n)
                 buf_add(&c->unparsed, bytes + used, (size_t)n - used);
             hand_over(c);
             return;
         }
-        if (HTTP_PARSER_ERRNO(&c->parser) != HPE_OK || used != (size_t)n) {
-            refuse(c);
+        if (http_reader_error(&c->parser) || used != (size_t)n) {
+            refuse_malformed(c);
+            return;
+        }
+        if (c->request && c->request->headers && !c->request->judged && !wants_body(c->request)) {
+            hand_over_without_body(c);
             return;
         }
     }
@@ -412,8 +437,14 @@ void httpd_headers_prefixed(const struct httpd_request *r, const char *prefix,
 {
     size_t len = strlen(prefix);
     for (size_t i = 0; i < r->header_count; i++)
-        if (!strncasecmp(r->headers[i].name, prefix, len))
+        if (!len || (!((r->headers[i].name[0] ^ prefix[0]) & ~0x20) &&
+                     !strncasecmp(r->headers[i].name, prefix, len)))
             fn(ctx, r->headers[i].name + len, r->headers[i].value);
+}
+
+bool httpd_body_unread(const struct httpd_request *r)
+{
+    return r->unsent;
 }
 
 const char *httpd_body(const struct httpd_request *r, size_t *len)
@@ -432,6 +463,11 @@ const char *const *httpd_client_orgs(const struct httpd_request *r)
 {
     static const char *const none[] = {NULL};
     return r->connection->peer.orgs ? (const char *const *)r->connection->peer.orgs : none;
+}
+
+const char *httpd_client_cert_sha256(const struct httpd_request *r)
+{
+    return r->connection->peer.sha256;
 }
 
 bool httpd_client_cert_invalid(const struct httpd_request *r)

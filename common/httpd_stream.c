@@ -1,5 +1,6 @@
-/* Streams: a bounded queue of byte pieces between any number of writers and the I/O thread of one
- * connection, which sends all that has come together at once. */
+/* Streamed responses (watches, logs): a bounded queue between any number of writers and the I/O
+ * thread of one connection, which sends all that has accumulated at once. A write that overflows
+ * the queue kills the stream. Owner and connection each hold a reference; the last one frees it. */
 #include <assert.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -100,7 +101,7 @@ static bool send_chunk(struct httpd_connection *c, char *record, size_t n)
 }
 
 /* No more follows: the connection may go on. */
-static void finish(struct httpd_connection *c)
+static void finish_response(struct httpd_connection *c)
 {
     struct httpd_stream *s = c->stream;
     c->stream = NULL;
@@ -128,7 +129,7 @@ void httpd_stream_continue(struct httpd_connection *c)
         pthread_mutex_unlock(&s->mutex);
         httpd_chunks_free(done);
         if (ok && (c->head_only || (!n && ended))) {
-            finish(c);
+            finish_response(c);
             return;
         }
         if (!n)

@@ -1,5 +1,6 @@
-/* Upgrades: the connection is taken out of the I/O thread's hands, and its new owner sends the 101
- * and whatever follows himself. At the end the I/O thread gets it back, to close it. */
+/* Protocol upgrades (WebSocket, SPDY): the connection leaves the I/O thread's epoll set, and its
+ * new owner sends the 101 and whatever follows. At the end the I/O thread gets it back, to close
+ * it. A stopping server shuts these sockets down and waits for their owners. */
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -27,7 +28,7 @@ int httpd_upgrade_fd(const struct httpd_upgrade *u)
     return u->fd;
 }
 
-static ssize_t result(struct httpd_upgrade *u, ssize_t n)
+static ssize_t classify_io_result(struct httpd_upgrade *u, ssize_t n)
 {
     if (n >= 0)
         return n;
@@ -54,16 +55,16 @@ ssize_t httpd_upgrade_read(struct httpd_upgrade *u, void *p, size_t max)
     struct httpd_connection *c = u->connection;
     if (c->unparsed.len)
         return (ssize_t)read_early(&c->unparsed, p, max);
-    ssize_t n =
-        result(u, c->tls ? gnutls_record_recv(c->tls, p, max) : recv(u->fd, p, max, MSG_DONTWAIT));
+    ssize_t n = classify_io_result(u, c->tls ? gnutls_record_recv(c->tls, p, max)
+                                             : recv(u->fd, p, max, MSG_DONTWAIT));
     return n ? n : HTTPD_UPGRADE_OVER;
 }
 
 ssize_t httpd_upgrade_write(struct httpd_upgrade *u, const void *p, size_t len)
 {
     gnutls_session_t tls = u->connection->tls;
-    return result(u, tls ? gnutls_record_send(tls, p, len)
-                         : send(u->fd, p, len, MSG_DONTWAIT | MSG_NOSIGNAL));
+    return classify_io_result(u, tls ? gnutls_record_send(tls, p, len)
+                                     : send(u->fd, p, len, MSG_DONTWAIT | MSG_NOSIGNAL));
 }
 
 static bool wait_for(int fd, short events, int64_t deadline)
@@ -125,7 +126,7 @@ struct httpd_upgrade *httpd_upgrade(struct httpd_request *r)
 /* --- end --- */
 
 /* Closing while bytes of the client's are unread would reset the connection, and the client might
- * lose what it has not read yet: it goes first. */
+ * lose what it has not read yet: so wait for it to close first. */
 static void say_goodbye(struct httpd_upgrade *u)
 {
     if (u->failed)

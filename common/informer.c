@@ -1,4 +1,6 @@
-/* The reflector: list, then watch from there on, for ever.
+/* The reflector: list, then watch from that resourceVersion on, for ever. Only the informer's
+ * thread changes the store, and it calls handlers without the lock. A new list is compared with the
+ * store, so handlers hear only of what differs.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes */
 #include "common/informer.h"
 #include <pthread.h>
@@ -19,54 +21,10 @@
 #define WATCH_MIN_S    300   /* watches are ended by the server after 5 to 10 minutes, spread by chance */
 #define SILENCE_MAX_MS 90000 /* bookmarks come each minute; a longer silence is a dead server */
 
-/* --- objects --- */
-
-struct kube_object *kube_object_new(cJSON *json)
+static unsigned long long version(const char *resource_version)
 {
-    struct kube_object *o = mem_alloc(sizeof(*o));
-    o->refs = 1;
-    o->json = json;
-    cJSON *metadata = json_get(json, "metadata");
-    if (metadata)
-        cJSON_Delete(cJSON_DetachItemFromObjectCaseSensitive(metadata, "managedFields"));
-    o->ns = json_str_or(metadata, "namespace", "");
-    o->name = json_str_or(metadata, "name", "");
-    o->uid = json_str_or(metadata, "uid", "");
-    o->resource_version = json_str_or(metadata, "resourceVersion", "");
-    o->key = *o->ns ? mem_printf("%s/%s", o->ns, o->name) : mem_strdup(o->name);
-    return o;
+    return strtoull(resource_version, NULL, 10);
 }
-
-struct kube_object *kube_object_ref(struct kube_object *o)
-{
-    if (o)
-        __atomic_add_fetch(&o->refs, 1, __ATOMIC_RELAXED);
-    return o;
-}
-
-void kube_object_unref(struct kube_object *o)
-{
-    if (!o || __atomic_sub_fetch(&o->refs, 1, __ATOMIC_ACQ_REL) > 0)
-        return;
-    cJSON_Delete(o->json);
-    free(o->key);
-    free(o);
-}
-
-void kube_object_cleanup(struct kube_object **o)
-{
-    kube_object_unref(*o);
-}
-
-void kube_object_list_clear(struct kube_object_list *l)
-{
-    for (size_t i = 0; i < l->count; i++)
-        kube_object_unref(l->items[i]);
-    free(l->items);
-    *l = (struct kube_object_list){0};
-}
-
-/* --- the informer --- */
 
 struct handler {
     struct handler *next;
@@ -94,6 +52,7 @@ struct informer {
     /* The thread's own. */
     bool must_list;       /* no usable resourceVersion */
     bool list_consistent; /* the last resourceVersion was refused: ask for the newest state */
+    bool other_history;   /* the server went back to an older state: equal versions are not equal objects */
     bool heard;           /* the current watch brought something */
     bool failing;         /* an error was logged and nothing worked since */
     unsigned seed;
@@ -154,6 +113,12 @@ static void set_resource_version(struct informer *i, const char *rv)
         snprintf(i->resource_version, sizeof(i->resource_version), "%s", rv);
 }
 
+/* Does the server tell of something older than what it told before? Then its store was restored from a backup. */
+static bool is_past(const struct informer *i, const char *rv)
+{
+    return rv && *rv && version(rv) < version(i->resource_version);
+}
+
 /* Stores the object (its reference is taken), with the version that the store now has, and tells the
  * handlers. */
 static void upsert(struct informer *i, struct kube_object *o, const char *rv)
@@ -205,13 +170,12 @@ static void add_selectors(const struct informer *i, struct buf *path)
 
 static void replace_store(struct informer *i, cJSON *list)
 {
+    i->other_history |= is_past(i, json_str(list, "metadata.resourceVersion"));
     const char *list_kind = json_str_or(list, "kind", "");
     size_t n = strlen(list_kind);
     if (!i->kind && n > 4 && !strcmp(list_kind + n - 4, "List"))
         i->kind = mem_strndup(list_kind, n - 4);
-    pthread_mutex_lock(&i->lock);
-    store_begin_replace(&i->store);
-    pthread_mutex_unlock(&i->lock);
+    cleanup_strmap struct strmap listed = {0};
     cJSON *items = json_get(list, "items");
     for (cJSON *json; items && (json = items->child);) {
         cJSON_DetachItemViaPointer(items, json);
@@ -222,21 +186,22 @@ static void replace_store(struct informer *i, cJSON *list)
         struct kube_object *o = object_from(i, json);
         pthread_mutex_lock(&i->lock);
         struct kube_object *old = store_find(&i->store, o->key);
-        bool same = old && !strcmp(old->resource_version, o->resource_version) && !strcmp(old->uid, o->uid);
-        if (same)
-            store_touch(&i->store, o->key);
+        bool same = old && !i->other_history &&
+                    !strcmp(old->resource_version, o->resource_version) &&
+                    !strcmp(old->uid, o->uid);
         pthread_mutex_unlock(&i->lock);
+        strmap_add(&listed, o->key);
         if (same)
             kube_object_unref(o);
         else
             upsert(i, o, NULL);
     }
-    for (;;) {
+    STRMAP_EACH (known, &i->store.objects) { /* only this thread changes them */
+        if (strmap_has(&listed, known->key))
+            continue;
         pthread_mutex_lock(&i->lock);
-        cleanup_object struct kube_object *gone = store_take_stale(&i->store);
+        cleanup_object struct kube_object *gone = store_remove(&i->store, known->key);
         pthread_mutex_unlock(&i->lock);
-        if (!gone)
-            break;
         notify(i, INFORMER_DELETED, gone, NULL);
     }
     pthread_mutex_lock(&i->lock);
@@ -263,7 +228,7 @@ static bool list(struct informer *i, struct error **err)
         return false;
     }
     replace_store(i, answer);
-    i->must_list = i->list_consistent = false;
+    i->must_list = i->list_consistent = i->other_history = false;
     if (!atomic_load(&i->synced)) {
         pthread_mutex_lock(&i->lock);
         atomic_store(&i->synced, true);
@@ -276,7 +241,7 @@ static bool list(struct informer *i, struct error **err)
 static bool on_watch_line(void *userdata, const char *line, size_t len)
 {
     struct informer *i = userdata;
-    cleanup_json cJSON *event = json_parse(line, len, NULL);
+    cleanup_json cJSON *event = json_parse_watch_event(line, len, NULL);
     const char *type = json_str_or(event, "type", "");
     cJSON *object = json_get(event, "object");
     if (!cJSON_IsObject(object))
@@ -290,6 +255,12 @@ static bool on_watch_line(void *userdata, const char *line, size_t len)
     }
     i->heard = true;
     cleanup_free char *rv = mem_strdup(json_str_or(object, "metadata.resourceVersion", ""));
+    if (is_past(i, rv)) {
+        i->other_history = true;
+        error_set(&i->watch_error, 410, "Expired", "the server went back from resource version %s to %s",
+                  i->resource_version, rv);
+        return false;
+    }
     if (!strcmp(type, "ADDED") || !strcmp(type, "MODIFIED")) {
         cJSON_DetachItemViaPointer(event, object);
         upsert(i, object_from(i, object), rv);
@@ -337,7 +308,7 @@ static void pause_ms(struct informer *i, int ms)
     pthread_mutex_unlock(&i->lock);
 }
 
-static void *run(void *arg)
+static void *list_and_watch(void *arg)
 {
     struct informer *i = arg;
     int backoff = BACKOFF_MIN_MS;
@@ -387,7 +358,7 @@ static void *run(void *arg)
 
 void informer_start(struct informer *i)
 {
-    if (!i->started && thread_start(&i->thread, run, i))
+    if (!i->started && thread_start(&i->thread, list_and_watch, i))
         i->started = true;
     else if (!i->started)
         log_error("Cannot start a thread", "resource", i->resource);
@@ -441,7 +412,7 @@ void informer_by_index(struct informer *i, const char *index_name, const char *v
 unsigned long long informer_resource_version(struct informer *i)
 {
     pthread_mutex_lock(&i->lock);
-    unsigned long long rv = strtoull(i->resource_version, NULL, 10);
+    unsigned long long rv = version(i->resource_version);
     pthread_mutex_unlock(&i->lock);
     return rv;
 }
@@ -455,13 +426,19 @@ void informer_stop(struct informer *i)
     kube_stream_wake(i->client, &i->stop);
 }
 
+void informer_join(struct informer *i)
+{
+    informer_stop(i);
+    if (i->started)
+        pthread_join(i->thread, NULL);
+    i->started = false;
+}
+
 void informer_free(struct informer *i)
 {
     if (!i)
         return;
-    informer_stop(i);
-    if (i->started)
-        pthread_join(i->thread, NULL);
+    informer_join(i);
     for (struct handler *h = i->handlers, *next; h; h = next) {
         next = h->next;
         free(h);
@@ -480,16 +457,6 @@ void informer_free(struct informer *i)
 }
 
 /* --- index functions --- */
-
-void informer_index_owner_uid(const cJSON *object, void (*add)(void *, const char *), void *ctx)
-{
-    const cJSON *owner;
-    cJSON_ArrayForEach(owner, json_path(object, "metadata.ownerReferences")) {
-        const char *uid = json_str(owner, "uid");
-        if (uid)
-            add(ctx, uid);
-    }
-}
 
 void informer_index_controller_uid(const cJSON *object, void (*add)(void *, const char *), void *ctx)
 {

@@ -2,44 +2,21 @@
  *
  * Each informer has one thread. Objects in the store are immutable and reference-counted: a lister gives
  * references, and their JSON is never changed. Resumes from the last resourceVersion (bookmarks) after a lost
- * connection; lists again on 410 Gone; backs off up to 5 s while the server cannot be reached. */
+ * connection; lists again on 410 Gone, and when the server went back to an older state (a backup was restored);
+ * backs off up to 5 s while the server cannot be reached. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include "common/kube_client.h"
-
-struct kube_object {
-    int refs;         /* atomic */
-    char *key;        /* "namespace/name", or "name" for cluster-scoped objects */
-    const char *ns;   /* metadata.namespace; "" if none */
-    const char *name; /* metadata.name */
-    const char *uid;  /* metadata.uid */
-    const char *resource_version;
-    cJSON *json; /* the object, with apiVersion and kind */
-};
-struct kube_object *kube_object_new(cJSON *json_taken);
-struct kube_object *kube_object_ref(struct kube_object *o); /* NULL for NULL */
-void kube_object_unref(struct kube_object *o);
-void kube_object_cleanup(struct kube_object **o);
-#define cleanup_object __attribute__((cleanup(kube_object_cleanup)))
-
-/* A list of references, freed with kube_object_list_clear (or cleanup_objects). */
-struct kube_object_list {
-    struct kube_object **items;
-    size_t count;
-};
-void kube_object_list_clear(struct kube_object_list *l);
-#define cleanup_objects __attribute__((cleanup(kube_object_list_clear)))
+#include "common/kube_object.h"
 
 enum informer_event { INFORMER_ADDED, INFORMER_UPDATED, INFORMER_DELETED };
 /* Called on the informer's thread, one event at a time, after the store has changed. old is NULL for ADDED;
  * for DELETED, old is the last known state and new is NULL. Must not block for long; put a key in a work
  * queue. */
-typedef void informer_handler(void *userdata, enum informer_event event, const struct kube_object *old,
-                              const struct kube_object *new_object);
-/* Index values of an object: calls add(ctx, value) for each. */
-typedef void informer_index_fn(const cJSON *object, void (*add)(void *ctx, const char *value), void *ctx);
+typedef void informer_handler(void *userdata, enum informer_event event,
+                              const struct kube_object *old, const struct kube_object *new_object);
 
 struct informer;
 struct informer_options {
@@ -74,11 +51,11 @@ void informer_by_index(struct informer *i, const char *index_name, const char *v
 /* Resource version up to which the store is current (0 before the first list). */
 unsigned long long informer_resource_version(struct informer *i);
 void informer_stop(struct informer *i); /* asks the thread to end; does not wait */
-void informer_free(struct informer *i); /* stops, waits, frees */
+/* Stops, and waits until no handler is called any more. Where handlers look at other informers, all are joined before one is freed. */
+void informer_join(struct informer *i);
+void informer_free(struct informer *i); /* joins, frees */
 
 /* Ready-made index functions. */
-void informer_index_owner_uid(const cJSON *object, void (*add)(void *, const char *),
-                              void *ctx); /* each ownerReference's uid */
 void informer_index_controller_uid(const cJSON *object, void (*add)(void *, const char *),
                                    void *ctx); /* the controlling owner's uid */
 void informer_index_node_name(const cJSON *object, void (*add)(void *, const char *),

@@ -1,6 +1,10 @@
+/* Reading, changing, comparing and printing cJSON trees; the parser is in json_parse.c. Printing
+ * and comparing are our own because the trees hold two things that cJSON does not know: the exact
+ * digits of numbers that do not fit a double, and U+0000 within strings. */
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
+#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +12,7 @@
 
 cJSON *json_get(const cJSON *o, const char *key)
 {
-    if (!cJSON_IsObject(o))
+    if (!o || !(o->type & cJSON_Object))
         return NULL;
     for (cJSON *c = o->child; c; c = c->next)
         if (c->string && same_text(c->string, key))
@@ -18,7 +22,7 @@ cJSON *json_get(const cJSON *o, const char *key)
 
 static cJSON *get_n(const cJSON *o, const char *key, size_t n)
 {
-    if (!cJSON_IsObject(o))
+    if (!o || !(o->type & cJSON_Object))
         return NULL;
     for (cJSON *c = o->child; c; c = c->next)
         if (c->string && *c->string == *key && !strncmp(c->string, key, n) && c->string[n] == '\0')
@@ -53,13 +57,7 @@ const char *json_str_or(const cJSON *o, const char *dotted, const char *otherwis
 int64_t json_int(const cJSON *o, const char *dotted, int64_t otherwise)
 {
     const cJSON *v = json_path(o, dotted);
-    if (!cJSON_IsNumber(v) || isnan(v->valuedouble))
-        return otherwise;
-    if (v->valuedouble >= 9.2233720368547758e18)
-        return INT64_MAX;
-    if (v->valuedouble <= -9.2233720368547758e18)
-        return INT64_MIN;
-    return (int64_t)v->valuedouble;
+    return cJSON_IsNumber(v) ? json_number_int(v) : otherwise;
 }
 
 bool json_bool(const cJSON *o, const char *dotted, bool otherwise)
@@ -77,8 +75,7 @@ void json_map_set(cJSON *map, const char *key, cJSON *item)
 {
     cJSON *old = json_get(map, key);
     if (old) {
-        free(item->string);
-        item->string = mem_strdup(key);
+        json_set_key(item, key);
         cJSON_ReplaceItemViaPointer(map, old, item);
     } else {
         cJSON_AddItemToObject(map, key, item);
@@ -132,7 +129,7 @@ void json_set_str(cJSON *o, const char *dotted, const char *value)
 
 void json_set_int(cJSON *o, const char *dotted, int64_t value)
 {
-    json_set(o, dotted, cJSON_CreateNumber((double)value));
+    json_set(o, dotted, json_create_number(value));
 }
 
 void json_set_bool(cJSON *o, const char *dotted, bool value)
@@ -192,15 +189,36 @@ void json_keep_only(cJSON *o, const char *const *names)
     }
 }
 
+/* --- numbers --- */
+#define EXACT_BELOW 0x1p53 /* every whole number up to here is a double */
+
+cJSON *json_create_number(int64_t value)
+{
+    cJSON *v = cJSON_CreateNumber((double)value);
+    if (fabs(v->valuedouble) >= EXACT_BELOW)
+        v->valuestring = mem_printf("%" PRId64, value);
+    return v;
+}
+
+int64_t json_number_int(const cJSON *v)
+{
+    if (!cJSON_IsNumber(v) || isnan(v->valuedouble))
+        return 0;
+    if (v->valuestring && !strpbrk(v->valuestring, ".eE"))
+        return strtoll(v->valuestring, NULL, 10); /* the nearest that there is */
+    return v->valuedouble >= 0x1p63 ? INT64_MAX : v->valuedouble <= -0x1p63 ? INT64_MIN : (int64_t)v->valuedouble;
+}
+
 bool json_equal(const cJSON *a, const cJSON *b)
 {
-    if (!a || !b)
+    if (!a || !b || a == b)
         return a == b;
     if ((a->type & 0xff) != (b->type & 0xff))
         return false;
     switch (a->type & 0xff) {
     case cJSON_Number:
-        return a->valuedouble == b->valuedouble;
+        return a->valuedouble == b->valuedouble &&
+               (fabs(a->valuedouble) < EXACT_BELOW || json_number_int(a) == json_number_int(b));
     case cJSON_String:
     case cJSON_Raw:
         return !strcmp(a->valuestring, b->valuestring);
@@ -235,9 +253,9 @@ cJSON *json_dup(const cJSON *o)
     return o ? cJSON_Duplicate(o, true) : NULL;
 }
 
-/* Length of the UTF-8 sequence at s (n bytes left); 0 if it is none (overlong, surrogate, cut off). */
-static size_t utf8_length(const unsigned char *s, size_t n)
+size_t json_utf8_length(const char *text, size_t n)
 {
+    const unsigned char *s = (const unsigned char *)text;
     if (s[0] < 0x80)
         return 1;
     if (s[0] >= 0xc2 && s[0] <= 0xdf)
@@ -284,12 +302,17 @@ void json_print_string(const char *text, size_t len, struct buf *b)
     size_t plain = 0; /* start of the run that can be copied as it is */
     for (size_t i = 0; (i += json_plain_length(text + i, len - i)) < len;) {
         unsigned char c = s[i];
-        size_t sequence = utf8_length(s + i, len - i);
+        size_t sequence = json_utf8_length(text + i, len - i);
         if (sequence > 1) {
             i += sequence;
             continue;
         }
         buf_add(b, s + plain, i - plain);
+        if (c == 0xc0 && i + 1 < len && s[i + 1] == 0x80) {
+            buf_adds(b, "\\u0000");
+            plain = i += 2;
+            continue;
+        }
         switch (c) {
         case '"':
             buf_adds(b, "\\\"");
@@ -320,17 +343,44 @@ void json_print_string(const char *text, size_t len, struct buf *b)
     buf_addc(b, '"');
 }
 
-static void print_number(double d, struct buf *b)
+char *json_text_of_bytes(const void *bytes, size_t len)
 {
-    if (isnan(d) || isinf(d)) {
+    const char *at = bytes, *end = at + len;
+    struct buf b = {0};
+    buf_reserve(&b, len + 1);
+    for (const char *nul; (nul = memchr(at, 0, (size_t)(end - at))); at = nul + 1) {
+        buf_add(&b, at, (size_t)(nul - at));
+        buf_adds(&b, JSON_NUL);
+    }
+    buf_add(&b, at, (size_t)(end - at));
+    return buf_take(&b);
+}
+
+void json_add_bytes_of_text(struct buf *b, const char *text)
+{
+    for (const char *nul; (nul = strstr(text, JSON_NUL)); text = nul + strlen(JSON_NUL)) {
+        buf_add(b, text, (size_t)(nul - text));
+        buf_addc(b, 0);
+    }
+    buf_adds(b, text);
+}
+
+static void print_number(const cJSON *v, struct buf *b)
+{
+    double d = v->valuedouble;
+    if (v->valuestring) {
+        buf_adds(b, v->valuestring);
+    } else if (isnan(d) || isinf(d)) {
         buf_adds(b, "null");
     } else if (d == floor(d) && fabs(d) < 9.2e18) {
         buf_printf(b, "%lld", (long long)d);
     } else {
         char text[32];
-        snprintf(text, sizeof(text), "%.15g", d);
-        if (strtod(text, NULL) != d)
-            snprintf(text, sizeof(text), "%.17g", d);
+        for (int digits = 15; digits <= 17; digits++) {
+            snprintf(text, sizeof(text), "%.*g", digits, d);
+            if (strtod(text, NULL) == d)
+                break;
+        }
         buf_adds(b, text);
     }
 }
@@ -345,7 +395,7 @@ void json_print(const cJSON *o, struct buf *b)
         buf_adds(b, "true");
         break;
     case cJSON_Number:
-        print_number(o->valuedouble, b);
+        print_number(o, b);
         break;
     case cJSON_String:
         json_print_string(o->valuestring, strlen(o->valuestring), b);
@@ -378,6 +428,32 @@ void json_print(const cJSON *o, struct buf *b)
     }
 }
 
+void json_print_sorted(const cJSON *o, struct buf *b)
+{
+    if (!cJSON_IsArray(o) && !cJSON_IsObject(o)) {
+        json_print(o, b);
+        return;
+    }
+    bool object = cJSON_IsObject(o);
+    size_t n = 0;
+    cleanup_free const cJSON **members = mem_alloc(((size_t)cJSON_GetArraySize(o) + 1) * sizeof *members);
+    for (const cJSON *m = o->child; m; m = m->next)
+        members[n++] = m;
+    if (object)
+        qsort(members, n, sizeof *members, json_compare_keys);
+    buf_addc(b, object ? '{' : '[');
+    for (size_t i = 0; i < n; i++) {
+        if (i)
+            buf_addc(b, ',');
+        if (object) {
+            json_print_string(members[i]->string, strlen(members[i]->string), b);
+            buf_addc(b, ':');
+        }
+        json_print_sorted(members[i], b);
+    }
+    buf_addc(b, object ? '}' : ']');
+}
+
 char *json_text(const cJSON *o)
 {
     struct buf b = {0};
@@ -389,4 +465,48 @@ void json_cleanup(cJSON **o)
 {
     cJSON_Delete(*o);
     *o = NULL;
+}
+
+void json_append_str(cJSON *array, const char *text)
+{
+    cJSON_AddItemToArray(array, cJSON_CreateString(text));
+}
+
+cJSON *json_split_commas(const char *text)
+{
+    cJSON *parts = cJSON_CreateArray();
+    cleanup_free char *copy = mem_strdup(text);
+    char *rest = copy;
+    for (const char *part; (part = strsep(&rest, ","));)
+        if (*part)
+            json_append_str(parts, part);
+    return parts;
+}
+
+void json_omit_empty(cJSON *o)
+{
+    for (cJSON *m = o ? o->child : NULL, *next; m; m = next) {
+        next = m->next;
+        bool container = cJSON_IsArray(m) || cJSON_IsObject(m);
+        if (container ? !m->child : cJSON_IsString(m) && !*m->valuestring)
+            cJSON_Delete(cJSON_DetachItemViaPointer(o, m));
+    }
+}
+
+bool json_equal_at(const cJSON *a, const cJSON *b, const char *dotted)
+{
+    return json_equal(json_path(a, dotted), json_path(b, dotted));
+}
+
+void json_set_nonzero(cJSON *o, const char *dotted, int64_t value)
+{
+    if (value)
+        json_set_int(o, dotted, value);
+    else
+        json_remove(o, dotted);
+}
+
+int json_compare_keys(const void *a, const void *b)
+{
+    return strcmp((*(const cJSON *const *)a)->string, (*(const cJSON *const *)b)->string);
 }

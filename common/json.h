@@ -42,13 +42,36 @@ cJSON *json_ensure_array(cJSON *o, const char *dotted);
 
 /* Is one of an array's members this string? */
 bool json_has_str(const cJSON *array, const char *text);
+void json_append_str(cJSON *array, const char *text);
+/* A new array of the non-empty parts of "a,b,c"; NULL has none. */
+cJSON *json_split_commas(const char *text);
+/* Drops the members of an object that are "", [] or {}, as Go's omitempty does. */
+void json_omit_empty(cJSON *o);
 /* Drops the members of an object that are not named; names ends with NULL. Others than objects stay. */
 void json_keep_only(cJSON *o, const char *const *names);
+/* --- numbers ---
+ * A number of a tree is a double; digits that it cannot hold (64-bit integers, long fractions) stand beside it, in valuestring. Whoever
+ * makes a number of an integer, or an integer of a number, does it with these two. */
+cJSON *json_create_number(int64_t value);
+/* The nearest int64; 0 for what is no number. */
+int64_t json_number_int(const cJSON *v);
+
+/* --- text ---
+ * Strings of a tree are C strings: U+0000 stands in them as these two bytes, which are no UTF-8 and so mean nothing else. json_parse and
+ * json_print know them; who brings text from elsewhere, or writes it somewhere else than into JSON, uses these functions. */
+#define JSON_NUL "\xc0\x80"
+char *json_text_of_bytes(const void *bytes, size_t len); /* malloc'd */
+void json_add_bytes_of_text(struct buf *b, const char *text);
+/* Length of the UTF-8 sequence that begins at text (n > 0 bytes are left); 0 when it is none. */
+size_t json_utf8_length(const char *text, size_t n);
+
 /* Semantic equality: members in any order; absent and null differ. NULL equals NULL only. */
 bool json_equal(const cJSON *a, const cJSON *b);
 cJSON *json_dup(const cJSON *o);
-/* Compact text; integers up to 2^53 are printed exactly. Appends to b. */
+/* Compact text. Appends to b. */
 void json_print(const cJSON *o, struct buf *b);
+/* The same with the members of objects in the order of their names: equal values have equal text. */
+void json_print_sorted(const cJSON *o, struct buf *b);
 /* Compact text, caller frees. */
 char *json_text(const cJSON *o);
 /* Appends s as a JSON string with quotes. Bytes that are not UTF-8 become U+FFFD. */
@@ -62,3 +85,22 @@ size_t json_plain_length(const char *s, size_t len);
 
 void json_cleanup(cJSON **o);
 #define cleanup_json __attribute__((cleanup(json_cleanup)))
+
+/* Names of members are shared (json_keys.c), which a bit of item->type tells: change item->string
+ * and item->type by these alone. key may be NULL. */
+void json_set_key(cJSON *item, const char *key);
+void json_set_key_n(cJSON *item, const char *key, size_t len);
+static inline void json_set_type(cJSON *item, int type)
+{
+    item->type = type | (item->type & cJSON_StringIsConst);
+}
+
+/* A watch event. Its object's metadata.managedFields is null, and what stood there is not checked:
+ * half of an object, which controllers never read. */
+cJSON *json_parse_watch_event(const char *text, size_t len, struct error **err);
+
+bool json_equal_at(const cJSON *a, const cJSON *b, const char *dotted);
+/* Zero removes the member, as Go's omitempty does. */
+void json_set_nonzero(cJSON *o, const char *dotted, int64_t value);
+/* For qsort() in arrays of pointers to members. */
+int json_compare_keys(const void *a, const void *b);

@@ -2,15 +2,21 @@
  * without escapes is copied in one go. What is wrong is said in the words of Go's encoding/json,
  * which users of Kubernetes know. */
 #include <limits.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
+#include "common/json_skim.h"
 #include "common/mem.h"
+#include "common/text.h"
+
+enum { EVENT_METADATA_DEPTH = 3 }; /* {"object":{"metadata":{ */
 
 struct parser {
     const char *at, *end;
     struct error **err;
+    bool skips_managed_fields;
 };
 
 /* The character as Go quotes it, in its context; the end of the text when there is none. Always
@@ -58,14 +64,6 @@ static bool is_digit(int c)
 
 /* --- strings --- */
 
-static int hex_digit(int c)
-{
-    if (is_digit(c))
-        return c - '0';
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* The four digits behind "\u". */
 static bool parse_hex(struct parser *p, unsigned *code)
 {
@@ -81,6 +79,8 @@ static bool parse_hex(struct parser *p, unsigned *code)
 
 static char *put_utf8(char *out, unsigned code)
 {
+    if (!code)
+        return mempcpy(out, JSON_NUL, strlen(JSON_NUL));
     if (code < 0x80) {
         *out++ = (char)code;
         return out;
@@ -100,7 +100,7 @@ static bool parse_code_point(struct parser *p, char **out)
     if (!parse_hex(p, &code))
         return false;
     if (code >= 0xd800 && code < 0xe000) {
-        struct parser second = {p->at + 2, p->end, NULL};
+        struct parser second = {.at = p->at + 2, .end = p->end};
         unsigned low = 0;
         if (code < 0xdc00 && p->end - p->at >= 6 && p->at[0] == '\\' && p->at[1] == 'u' &&
             parse_hex(&second, &low) && low >= 0xdc00 && low < 0xe000) {
@@ -150,7 +150,8 @@ static char *parse_string(struct parser *p)
     while (quote < p->end && *quote != '"')
         quote += *quote == '\\' ? 2 : 1;
     size_t most = (size_t)((quote < p->end ? quote : p->end) - begin);
-    char *text = mem_alloc(most + 1), *out = text;
+    char *text = mem_realloc(NULL, most + 1), *out = text;
+    bool invalid = false;
     p->at = begin;
     for (;;) {
         size_t plain = json_plain_length(p->at, (size_t)(p->end - p->at));
@@ -164,8 +165,15 @@ static char *parse_string(struct parser *p)
             return text;
         }
         if (c >= 0x80) {
-            *out++ = (char)c;
-            p->at++;
+            size_t sequence = json_utf8_length(p->at, (size_t)(p->end - p->at));
+            if (!sequence && !invalid) { /* a byte that is no text becomes U+FFFD: three bytes */
+                size_t done = (size_t)(out - text);
+                text = mem_realloc(text, 3 * most + 1);
+                out = text + done;
+                invalid = true;
+            }
+            out = sequence ? mempcpy(out, p->at, sequence) : put_utf8(out, 0xfffd);
+            p->at += sequence ? sequence : 1;
         } else if (c != '\\') {
             fail(p, "in string literal");
             break;
@@ -212,9 +220,22 @@ static bool skip_number(struct parser *p, bool *whole)
     return true;
 }
 
+enum { EXACT_DIGITS = 15 }; /* as many as each double has */
+
+/* Would json_print write these digits of itself? Whole numbers are always written without a point or an exponent: that is how clients
+ * whose field is an integer read them. */
+static bool says_all(const char *digits, size_t len, bool whole, double value)
+{
+    if (whole)
+        return fabs(value) < 0x1p53;
+    if (value == floor(value))
+        return fabs(value) < 0x1p63;
+    return len <= EXACT_DIGITS + 1 && digits[len - 1] != '0' && fabs(value) >= 1e-4 && !memchr(digits, 'e', len) &&
+           !memchr(digits, 'E', len);
+}
+
 static bool parse_number(struct parser *p, cJSON *item)
 {
-    enum { EXACT_DIGITS = 15 }; /* as many as each double has */
     const char *begin = p->at;
     bool whole;
     if (!skip_number(p, &whole))
@@ -234,8 +255,14 @@ static bool parse_number(struct parser *p, cJSON *item)
             few[len] = '\0';
         }
         value = strtod(many ? many : few, NULL);
+        if (isinf(value)) {
+            error_setf(p->err, "json: cannot unmarshal number %.60s into Go value of type float64", many ? many : few);
+            return false;
+        }
+        if (!says_all(begin, len, whole, value))
+            item->valuestring = mem_strndup(begin, len);
     }
-    item->type = cJSON_Number;
+    json_set_type(item, cJSON_Number);
     item->valuedouble = value;
     item->valueint = value >= INT_MAX ? INT_MAX : value <= INT_MIN ? INT_MIN : (int)value;
     return true;
@@ -263,21 +290,21 @@ static bool begin_value(struct parser *p, cJSON *item)
     switch (c) {
     case '{':
     case '[':
-        item->type = c == '{' ? cJSON_Object : cJSON_Array;
+        json_set_type(item, c == '{' ? cJSON_Object : cJSON_Array);
         p->at++;
         return true;
     case '"':
-        item->type = cJSON_String;
+        json_set_type(item, cJSON_String);
         return (item->valuestring = parse_string(p)) != NULL;
     case 't':
-        item->type = cJSON_True;
+        json_set_type(item, cJSON_True);
         item->valueint = 1;
         return parse_word(p, "true");
     case 'f':
-        item->type = cJSON_False;
+        json_set_type(item, cJSON_False);
         return parse_word(p, "false");
     case 'n':
-        item->type = cJSON_NULL;
+        json_set_type(item, cJSON_NULL);
         return parse_word(p, "null");
     default:
         return is_digit(c) || c == '-' ? parse_number(p, item)
@@ -290,8 +317,14 @@ static bool parse_key(struct parser *p, cJSON *item)
     skip_space(p);
     if (peek(p) != '"')
         return fail(p, "looking for beginning of object key string");
-    if (!(item->string = parse_string(p)))
+    const char *begin = p->at + 1;
+    size_t len = json_plain_length(begin, (size_t)(p->end - begin));
+    if (begin + len < p->end && begin[len] == '"') {
+        json_set_key_n(item, begin, len);
+        p->at = begin + len + 1;
+    } else if (!(item->string = parse_string(p))) {
         return false;
+    }
     skip_space(p);
     if (peek(p) != ':')
         return fail(p, "after object key");
@@ -317,7 +350,7 @@ static cJSON *add_member(cJSON *to)
 
 static char closing(const cJSON *open)
 {
-    return open->type == cJSON_Object ? '}' : ']';
+    return (open->type & cJSON_Object) ? '}' : ']';
 }
 
 /* Behind a value: closes what ends here. False: an error, or all is closed. */
@@ -331,11 +364,23 @@ static bool go_on(struct parser *p, cJSON **open, int *depth)
             return true;
         }
         if (c != closing(open[*depth - 1]))
-            return fail(p, open[*depth - 1]->type == cJSON_Object ? "after object key:value pair"
-                                                                  : "after array element");
+            return fail(p, (open[*depth - 1]->type & cJSON_Object) ? "after object key:value pair"
+                                                                   : "after array element");
         p->at++;
     }
     return false;
+}
+
+static bool skip_managed_fields(struct parser *p, const cJSON *parent, cJSON *item)
+{
+    if (peek(p) != '[' || !item->string || !same_text(item->string, "managedFields") ||
+        !parent->string || !same_text(parent->string, "metadata"))
+        return false;
+    struct json_slice rest = {p->at, p->end};
+    json_skip_value(&rest);
+    p->at = rest.at;
+    json_set_type(item, cJSON_NULL);
+    return true;
 }
 
 static bool parse_tree(struct parser *p, cJSON *root)
@@ -344,9 +389,11 @@ static bool parse_tree(struct parser *p, cJSON *root)
     int depth = 0;
     for (;;) {
         skip_space(p);
-        if (!begin_value(p, item))
+        bool skipped = p->skips_managed_fields && depth == EVENT_METADATA_DEPTH &&
+                       skip_managed_fields(p, open[depth - 1], item);
+        if (!skipped && !begin_value(p, item))
             return false;
-        bool opened = item->type == cJSON_Object || item->type == cJSON_Array;
+        bool opened = (item->type & cJSON_Object) || (item->type & cJSON_Array);
         if (opened) {
             if (depth == JSON_DEPTH_MAX) {
                 error_setf(p->err, "exceeded max depth");
@@ -359,14 +406,13 @@ static bool parse_tree(struct parser *p, cJSON *root)
         if (!opened && !go_on(p, open, &depth))
             return depth == 0;
         item = add_member(open[depth - 1]);
-        if (open[depth - 1]->type == cJSON_Object && !parse_key(p, item))
+        if ((open[depth - 1]->type & cJSON_Object) && !parse_key(p, item))
             return false;
     }
 }
 
-cJSON *json_parse(const char *text, size_t len, struct error **err)
+static cJSON *parse_document(struct parser p)
 {
-    struct parser p = {text, text + len, err};
     cJSON *root = mem_alloc(sizeof *root);
     if (parse_tree(&p, root)) {
         skip_space(&p);
@@ -376,4 +422,14 @@ cJSON *json_parse(const char *text, size_t len, struct error **err)
     }
     cJSON_Delete(root);
     return NULL;
+}
+
+cJSON *json_parse(const char *text, size_t len, struct error **err)
+{
+    return parse_document((struct parser){text, text + len, err, false});
+}
+
+cJSON *json_parse_watch_event(const char *text, size_t len, struct error **err)
+{
+    return parse_document((struct parser){text, text + len, err, true});
 }

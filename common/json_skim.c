@@ -27,7 +27,7 @@ static void skip_string(struct json_slice *s)
     }
 }
 
-static void skip_value(struct json_slice *s)
+void json_skip_value(struct json_slice *s)
 {
     unsigned depth = 0;
     while (s->at < s->end) {
@@ -58,7 +58,7 @@ static bool take_value(struct json_slice *from, struct json_slice *value)
 {
     skip_space(from);
     value->at = from->at;
-    skip_value(from);
+    json_skip_value(from);
     value->end = from->at;
     return value->at < value->end;
 }

@@ -13,6 +13,8 @@ struct json_slice {
 bool json_next_member(struct json_slice *object, struct json_slice *name, struct json_slice *value);
 /* The same for an array. */
 bool json_next_item(struct json_slice *array, struct json_slice *value);
+/* Moves s->at behind the value that begins there. */
+void json_skip_value(struct json_slice *s);
 /* Is it this text? */
 bool json_slice_is(const struct json_slice *s, const char *text);
 /* What is between a string's quotes, escapes as they are; empty for anything else. */

@@ -1,4 +1,6 @@
-/* Requests: JSON there and back, and errors out of Status. */
+/* Blocking requests to the API server over pooled connections: JSON there and back, with a
+ * failure's Status turned into a struct error. Headers that carry the bearer token are wiped after
+ * use. Watches are in kube_client_stream.c, kubeconfig files in kube_client_config.c. */
 #include "common/kube_client_internal.h"
 #include <fcntl.h>
 #include <stdlib.h>
@@ -197,10 +199,10 @@ char *kube_client_authorization(struct kube_client *c)
     return header;
 }
 
-static void add_headers(struct kube_client *c, const char *content_type, struct buf *headers)
+static void add_headers(struct kube_client *c, const char *accept, const char *content_type, struct buf *headers)
 {
     http_add_header(headers, "User-Agent", c->config.user_agent);
-    http_add_header(headers, "Accept", "application/json");
+    http_add_header(headers, "Accept", accept);
     if (content_type)
         http_add_header(headers, "Content-Type", content_type);
     char *authorization = kube_client_authorization(c);
@@ -211,8 +213,8 @@ static void add_headers(struct kube_client *c, const char *content_type, struct 
     }
 }
 
-cJSON *kube_request_timeout(struct kube_client *c, const char *method, const char *path_and_query,
-                            const char *content_type, const cJSON *body, int timeout_ms, struct error **err)
+static cJSON *exchange(struct kube_client *c, const char *method, const char *path_and_query, const char *accept,
+                       const char *content_type, const cJSON *body, int timeout_ms, struct error **err)
 {
     cleanup_buf struct buf sent = {0}, headers = {0};
     cleanup_http_response struct http_response answer = {0};
@@ -225,8 +227,8 @@ cJSON *kube_request_timeout(struct kube_client *c, const char *method, const cha
     } else if (strcmp(method, "GET") && strcmp(method, "DELETE")) {
         q.body = "";
     }
-    buf_reserve(&headers, 4096); /* what is wiped below is then all that there was */
-    add_headers(c, !body ? NULL : content_type ? content_type : "application/json", &headers);
+    buf_reserve(&headers, 4096); /* no realloc, which would leave a copy of the token */
+    add_headers(c, accept, !body ? NULL : content_type ? content_type : "application/json", &headers);
     q.headers = buf_str(&headers);
     q.timeout_ms = timeout_ms;
     bool ok = http_exchange(c->http, &q, &answer, err);
@@ -246,6 +248,12 @@ cJSON *kube_request_timeout(struct kube_client *c, const char *method, const cha
     return result;
 }
 
+cJSON *kube_request_timeout(struct kube_client *c, const char *method, const char *path_and_query,
+                            const char *content_type, const cJSON *body, int timeout_ms, struct error **err)
+{
+    return exchange(c, method, path_and_query, "application/json", content_type, body, timeout_ms, err);
+}
+
 cJSON *kube_request(struct kube_client *c, const char *method, const char *path_and_query,
                     const char *content_type, const cJSON *body, struct error **err)
 {
@@ -255,6 +263,13 @@ cJSON *kube_request(struct kube_client *c, const char *method, const char *path_
 cJSON *kube_get(struct kube_client *c, const char *path, struct error **err)
 {
     return kube_request(c, "GET", path, NULL, NULL, err);
+}
+
+cJSON *kube_get_metadata(struct kube_client *c, const char *collection_path, struct error **err)
+{
+    return exchange(c, "GET", collection_path,
+                    "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json", NULL, NULL,
+                    REQUEST_TIMEOUT_MS, err);
 }
 
 cJSON *kube_create(struct kube_client *c, const char *collection_path, const cJSON *object,

@@ -51,6 +51,8 @@ cJSON *kube_request_timeout(struct kube_client *c, const char *method, const cha
                             const char *content_type, const cJSON *body, int timeout_ms, struct error **err);
 /* Shorthands. */
 cJSON *kube_get(struct kube_client *c, const char *path, struct error **err);
+/* A list whose items have nothing but their metadata. */
+cJSON *kube_get_metadata(struct kube_client *c, const char *collection_path, struct error **err);
 cJSON *kube_create(struct kube_client *c, const char *collection_path, const cJSON *object,
                    struct error **err);
 cJSON *kube_update(struct kube_client *c, const char *path, const cJSON *object, struct error **err);

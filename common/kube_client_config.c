@@ -1,4 +1,6 @@
-/* kubeconfig files: the current context's cluster and user.
+/* Finds the API server and the credentials for it: in a kubeconfig's current context, or in a pod's
+ * service account. Client certificates and tokens are supported; exec plugins, auth providers and
+ * proxies are ignored with a warning.
  * https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/ */
 #include "common/kube_client.h"
 #include <errno.h>
@@ -6,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 #include <yaml.h>
+#include "common/log.h"
 #include "common/mem.h"
 
 static void document_cleanup(yaml_document_t **d)
@@ -80,7 +83,16 @@ static bool credential(yaml_document_t *d, yaml_node_t *map, const char *kubecon
     return true;
 }
 
-static bool load(yaml_document_t *d, const char *path, struct kube_client_config *out, struct error **err)
+static void warn_of_unread(yaml_document_t *d, yaml_node_t *cluster, yaml_node_t *user, const char *path)
+{
+    static const char *const unread[] = {"proxy-url", "tls-server-name", "exec", "auth-provider", "password"};
+    for (size_t i = 0; i < ARRAY_LEN(unread); i++)
+        if (member(d, cluster, unread[i]) || member(d, user, unread[i]))
+            log_warn("A field of the kubeconfig is not supported and has no effect", "file", path, "field", unread[i]);
+}
+
+static bool load_current_context(yaml_document_t *d, const char *path,
+                                 struct kube_client_config *out, struct error **err)
 {
     yaml_node_t *root = yaml_document_get_root_node(d);
     const char *current = text(d, root, "current-context");
@@ -104,6 +116,7 @@ static bool load(yaml_document_t *d, const char *path, struct kube_client_config
     const char *insecure = text(d, cluster, "insecure-skip-tls-verify");
     out->insecure = insecure && !strcmp(insecure, "true");
     yaml_node_t *user = named(d, root, "users", "user", text(d, context, "user"));
+    warn_of_unread(d, cluster, user, path);
     if (!credential(d, cluster, path, "certificate-authority", &out->ca_data, &out->ca_file, err) ||
         !credential(d, user, path, "client-certificate", &out->cert_data, &out->cert_file, err) ||
         !credential(d, user, path, "client-key", &out->key_data, &out->key_file, err))
@@ -133,7 +146,7 @@ bool kube_client_config_load(const char *kubeconfig_path, struct kube_client_con
                    parser.problem ? parser.problem : "malformed");
     } else {
         __attribute__((cleanup(document_cleanup))) yaml_document_t *d = &document;
-        ok = load(d, kubeconfig_path, out, err);
+        ok = load_current_context(d, kubeconfig_path, out, err);
         if (!ok)
             error_wrap(err, "reading %s", kubeconfig_path);
     }

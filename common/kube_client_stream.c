@@ -1,7 +1,9 @@
-/* Watches: an answer without end, given out line by line. */
+/* Watches: a response without end, given out line by line on the caller's thread. Each has a
+ * connection of its own, outside the client's pool, and registers an eventfd with the client, by
+ * which another thread can interrupt its wait. */
+#include "common/http_reader.h"
 #include "common/kube_client_internal.h"
 #include <errno.h>
-#include <http_parser.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -21,13 +23,13 @@
 struct stream {
     bool (*on_line)(void *userdata, const char *line, size_t len);
     void *userdata;
-    http_parser parser;
+    http_reader parser;
     struct buf pending; /* an unfinished line, or the body of an error */
     bool stopped, too_long, complete;
     int64_t last_data_ms;
 };
 
-static int on_body(http_parser *parser, const char *p, size_t n)
+static int on_body(http_reader *parser, const char *p, size_t n)
 {
     struct stream *s = parser->data;
     if (s->pending.len + n > LINE_MAX_LEN) {
@@ -61,15 +63,14 @@ static int on_body(http_parser *parser, const char *p, size_t n)
     return 0;
 }
 
-static int on_complete(http_parser *parser)
+static int on_complete(http_reader *parser)
 {
     struct stream *s = parser->data;
     s->complete = true;
     return 0;
 }
 
-static const http_parser_settings settings = {.on_body = on_body,
-                                              .on_message_complete = on_complete};
+static const http_callbacks settings = {.on_body = on_body, .on_message_complete = on_complete};
 
 static void register_stream(struct kube_client *c, struct stream_wake *w)
 {
@@ -140,8 +141,8 @@ static bool send_all(struct connection *to, const char *text, int event_fd, int6
 }
 
 /* Reads the answer to its end. False with an error; s->stopped tells of the other endings. */
-static bool drive(struct stream *s, struct connection *from, const volatile bool *stop,
-                  int event_fd, int poll_ms, int idle_timeout_ms, struct error **err)
+static bool read_response(struct stream *s, struct connection *from, const volatile bool *stop,
+                          int event_fd, int poll_ms, int idle_timeout_ms, struct error **err)
 {
     char bytes[READ_SIZE];
     int64_t released = 0;
@@ -169,17 +170,17 @@ static bool drive(struct stream *s, struct connection *from, const volatile bool
         }
         s->last_data_ms = time_monotonic_ms();
         size_t len = n < 0 ? 0 : (size_t)n; /* 0 tells the parser of the end */
-        size_t used = http_parser_execute(&s->parser, &settings, bytes, len);
-        enum http_errno e = HTTP_PARSER_ERRNO(&s->parser);
+        size_t used = http_reader_feed(&s->parser, &settings, bytes, len);
+        const char *why = http_reader_error(&s->parser);
         if (s->stopped || s->complete)
             return true;
         if (s->too_long)
             error_setf(err, "line too long");
         else if (n < 0)
-            error_setf(err, e == HPE_OK && s->parser.status_code ? "unexpected EOF"
-                                                                 : "connection reset by peer");
-        else if (e != HPE_OK || used != len)
-            error_setf(err, "no HTTP answer: %s", http_errno_description(e));
+            error_setf(err, !why && s->parser.status_code ? "unexpected EOF"
+                                                          : "connection reset by peer");
+        else if (why || used != len)
+            error_setf(err, "no HTTP answer: %s", why ? why : "unexpected upgrade");
         else
             continue;
         return false;
@@ -193,8 +194,7 @@ static bool stream(struct kube_client *c, const char *path_and_query,
 {
     struct stream s = {
         .on_line = on_line, .userdata = userdata, .last_data_ms = time_monotonic_ms()};
-    http_parser_init(&s.parser, HTTP_RESPONSE);
-    s.parser.data = &s;
+    http_reader_start(&s.parser, HTTP_RESPONSE, &s);
     struct stream_wake wake = {.stop = stop, .event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     if (wake.event_fd < 0) {
         error_set_errno(err, errno, "watching %s", path_and_query);
@@ -212,7 +212,7 @@ static bool stream(struct kube_client *c, const char *path_and_query,
             error_setf(&why, "the request could not be sent");
         explicit_bzero(text, strlen(text));
     }
-    ok = ok && drive(&s, to, stop, wake.event_fd, poll_ms, idle_timeout_ms, &why);
+    ok = ok && read_response(&s, to, stop, wake.event_fd, poll_ms, idle_timeout_ms, &why);
     unregister_stream(c, &wake);
     close(wake.event_fd);
 

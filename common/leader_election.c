@@ -1,4 +1,7 @@
-/* https://kubernetes.io/docs/concepts/architecture/leases/#leader-election */
+/* One thread tries to acquire the Lease, then renews it until it is stopped, another holder appears
+ * or the renew deadline passes; it never campaigns a second time. Updates carry the resourceVersion
+ * last seen, so only one of two candidates wins.
+ * https://kubernetes.io/docs/concepts/architecture/leases/#leader-election */
 #include "common/leader_election.h"
 #include <fcntl.h>
 #include <pthread.h>
@@ -10,6 +13,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/recorder.h"
 #include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
@@ -17,6 +21,7 @@
 struct leader_election {
     struct kube_client *client;
     char *ns, *name, *identity, *path, *collection;
+    struct recorder *recorder; /* NULL: nobody is told */
     int lease_duration_ms, renew_deadline_ms, retry_period_ms;
     void (*started)(void *);
     void (*lost)(void *);
@@ -142,7 +147,13 @@ static bool pause_ms(struct leader_election *e, int64_t ms)
     return !stop;
 }
 
-static void *run(void *arg)
+static void record_leader_event(struct leader_election *e, const char *what)
+{
+    if (e->recorder)
+        recorder_event(e->recorder, e->observed, "Normal", "LeaderElection", "%s %s", e->identity, what);
+}
+
+static void *acquire_and_renew(void *arg)
 {
     struct leader_election *e = arg;
     log_info("Trying to become leader", "lease", e->name, "identity", e->identity);
@@ -164,6 +175,7 @@ static void *run(void *arg)
     if (stop)
         return NULL;
     log_info("Became leader", "lease", e->name, "identity", e->identity);
+    record_leader_event(e, "became leader");
     e->started(e->userdata);
     while (pause_ms(e, e->retry_period_ms)) {
         int64_t now = time_monotonic_ms(), left = renewed + e->renew_deadline_ms - now;
@@ -201,10 +213,11 @@ struct leader_election *leader_election_start(const struct leader_election_optio
     e->started = started;
     e->lost = lost;
     e->userdata = userdata;
+    e->recorder = o->component ? recorder_new(o->client, o->component, NULL) : NULL;
     e->seed = (unsigned)time_now_micros() ^ (unsigned)getpid();
     pthread_mutex_init(&e->lock, NULL);
     thread_cond_init(&e->wake);
-    e->running = thread_start(&e->thread, run, e);
+    e->running = thread_start(&e->thread, acquire_and_renew, e);
     return e;
 }
 
@@ -232,7 +245,11 @@ void leader_election_release(struct leader_election *e)
         cleanup_json cJSON *answer = kube_request_timeout(e->client, "PUT", e->path, NULL, lease, 3000, &err);
         if (!answer)
             log_warn("Cannot give the lease up", "lease", e->name, "error", error_message(err));
+        record_leader_event(e, "stopped leading");
+        if (e->recorder)
+            recorder_flush(e->recorder, 1000);
     }
+    recorder_free(e->recorder);
     cJSON_Delete(e->observed);
     pthread_mutex_destroy(&e->lock);
     pthread_cond_destroy(&e->wake);

@@ -11,6 +11,7 @@ struct leader_election_options {
     const char *ns;                                            /* "kube-system" */
     const char *name;                                          /* "kube-scheduler" */
     const char *identity;                                      /* "cp-1_<uuid>" */
+    const char *component; /* source of the events about who leads; NULL: there are none */
     int lease_duration_ms, renew_deadline_ms, retry_period_ms; /* Kubernetes: 15000, 10000, 2000 */
 };
 struct leader_election;

@@ -43,3 +43,18 @@ static inline void mem_cleanup_fclose(FILE **f)
 #define cleanup_fclose __attribute__((cleanup(mem_cleanup_fclose)))
 
 #define ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
+
+/* Growing arrays: both make room for one more than `count` items. An array without a capacity of
+ * its own starts as NULL and has as much room as the next power of two. */
+#define ARRAY_RESERVE(items, count, capacity)                                                      \
+    do {                                                                                           \
+        if ((count) == (capacity)) {                                                               \
+            (capacity) = (capacity) ? 2 * (capacity) : 4;                                          \
+            (items) = mem_realloc(items, (capacity) * sizeof(__typeof__(*(items))));               \
+        }                                                                                          \
+    } while (0)
+#define ARRAY_GROW(items, count) ((items) = mem_grow(items, count, sizeof(__typeof__(*(items)))))
+static inline void *mem_grow(void *items, size_t count, size_t item_size)
+{
+    return count & (count - 1) ? items : mem_realloc(items, (count ? 2 * count : 1) * item_size);
+}

@@ -63,3 +63,16 @@ bool node_selector_matches(const cJSON *selector, const cJSON *labels, const cha
     }
     return false;
 }
+
+bool node_suits_pod(const cJSON *pod_spec, const cJSON *labels, const char *name)
+{
+    const cJSON *wanted;
+    cJSON_ArrayForEach(wanted, json_get(pod_spec, "nodeSelector"))
+    {
+        const char *value = wanted->string ? json_map_str(labels, wanted->string) : NULL;
+        if (!value || !cJSON_IsString(wanted) || strcmp(value, wanted->valuestring) != 0)
+            return false;
+    }
+    return node_selector_matches(json_path(pod_spec, "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"), labels,
+                                 name);
+}

@@ -1,3 +1,6 @@
+/* Parses and prints resource quantities. Digits and suffix become a mantissa with powers of 2 and
+ * 10, which are multiplied out in 128-bit integers; floating point only detects overflow
+ * beforehand. Rounding is always away from zero. */
 #include "common/quantity.h"
 #include <stdio.h>
 #include <string.h>

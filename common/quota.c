@@ -1,3 +1,6 @@
+/* ResourceQuota's evaluators: what pods, Services and claims use, and which scopes a pod is in.
+ * Admission and the quota controller share them, so that both count alike. Sums are JSON maps from
+ * resource name to quantity, as in status.used; a terminal pod counts only towards count/pods. */
 #include "common/quota.h"
 #include <string.h>
 #include "common/json.h"
@@ -10,7 +13,7 @@ bool quota_amount(const cJSON *list, const char *name, struct quantity *q)
     return cJSON_IsString(v) && quantity_parse(v->valuestring, q);
 }
 
-static void put(cJSON *into, const char *name, struct quantity q)
+static void set_amount(cJSON *into, const char *name, struct quantity q)
 {
     char text[QUANTITY_TEXT_MAX];
     json_map_set_str(into, name, quantity_print(q, text));
@@ -30,7 +33,7 @@ static void add_amounts(cJSON *into, const cJSON *from, bool sum)
             else if (b.nano > a.nano)
                 a = b;
         }
-        put(into, m->string, a);
+        set_amount(into, m->string, a);
     }
 }
 
@@ -40,7 +43,7 @@ cJSON *quota_container_amounts(const cJSON *pod_spec, const char *list)
     const cJSON *c;
     cJSON_ArrayForEach(c, json_get(pod_spec, "containers"))
         add_amounts(all, json_get(json_get(c, "resources"), list), true);
-    cleanup_json cJSON *sidecars = cJSON_CreateObject();
+    cleanup_json cJSON *sidecars = cJSON_CreateObject(), *at_start = cJSON_CreateObject();
     cJSON_ArrayForEach(c, json_get(pod_spec, "initContainers"))
     {
         const cJSON *own = json_get(json_get(c, "resources"), list);
@@ -51,8 +54,9 @@ cJSON *quota_container_amounts(const cJSON *pod_spec, const char *list)
         }
         cleanup_json cJSON *with = own ? json_dup(own) : cJSON_CreateObject();
         add_amounts(with, sidecars, true);
-        add_amounts(all, with, false);
+        add_amounts(at_start, with, false);
     }
+    add_amounts(all, at_start, false);
     return all;
 }
 
@@ -65,7 +69,7 @@ cJSON *quota_pod_amounts(const cJSON *pod, const char *list)
     {
         struct quantity q;
         if (cJSON_IsString(c) && quantity_parse(c->valuestring, &q))
-            put(all, c->string, q);
+            set_amount(all, c->string, q);
     }
     add_amounts(all, json_path(pod, "spec.overhead"), true);
     return all;
@@ -81,20 +85,22 @@ void quota_sum(cJSON *into, const cJSON *from, const cJSON *only, bool subtract)
             continue;
         if (subtract)
             a.nano = -a.nano;
+        /* The sum is written in the units of what it is for: 100Mi, not 104857600. */
         if (quota_amount(into, m->string, &b)) {
-            b.nano += a.nano;
-            a = b;
+            a.nano += b.nano;
+            if (b.nano != 0)
+                a.format = b.format;
         }
-        put(into, m->string, a);
+        set_amount(into, m->string, a);
     }
 }
 
-static void count(cJSON *used, const char *name, int64_t n)
+static void add_count(cJSON *used, const char *name, int64_t n)
 {
     struct quantity q = {.nano = (__int128)n * 1000000000, .format = QUANTITY_DECIMAL_SI}, before;
     if (quota_amount(used, name, &before))
         q.nano += before.nano;
-    put(used, name, q);
+    set_amount(used, name, q);
 }
 
 static void add_as(cJSON *used, const char *prefix, const cJSON *amounts)
@@ -123,7 +129,7 @@ static void add_pod(const cJSON *pod, cJSON *used)
 {
     if (is_terminal(pod))
         return;
-    count(used, "pods", 1);
+    add_count(used, "pods", 1);
     cleanup_json cJSON *requests = quota_pod_amounts(pod, "requests"),
                        *limits = quota_pod_amounts(pod, "limits");
     add_as(used, "requests.", requests);
@@ -134,12 +140,12 @@ static void add_service(const cJSON *service, cJSON *used)
 {
     const char *type = json_str_or(service, "spec.type", "");
     bool balancer = !strcmp(type, "LoadBalancer");
-    count(used, "services", 1);
+    add_count(used, "services", 1);
     if (balancer)
-        count(used, "services.loadbalancers", 1);
+        add_count(used, "services.loadbalancers", 1);
     if (!strcmp(type, "NodePort") ||
         (balancer && json_bool(service, "spec.allocateLoadBalancerNodePorts", true)))
-        count(used, "services.nodeports", cJSON_GetArraySize(json_path(service, "spec.ports")));
+        add_count(used, "services.nodeports", cJSON_GetArraySize(json_path(service, "spec.ports")));
 }
 
 static void add_claim(const cJSON *claim, cJSON *used)
@@ -147,7 +153,7 @@ static void add_claim(const cJSON *claim, cJSON *used)
     const char *class = json_str_or(claim, "spec.storageClassName", "");
     const cJSON *storage = json_get(json_path(claim, "spec.resources.requests"), "storage");
     cleanup_json cJSON *one = cJSON_CreateObject();
-    count(used, "persistentvolumeclaims", 1);
+    add_count(used, "persistentvolumeclaims", 1);
     if (storage)
         json_map_set(one, "requests.storage", json_dup(storage));
     if (*class) {
@@ -155,7 +161,7 @@ static void add_claim(const cJSON *claim, cJSON *used)
             mem_printf("%s.storageclass.storage.k8s.io/persistentvolumeclaims", class);
         cleanup_free char *sizes =
             mem_printf("%s.storageclass.storage.k8s.io/requests.storage", class);
-        count(used, claims, 1);
+        add_count(used, claims, 1);
         if (storage)
             json_map_set(one, sizes, json_dup(storage));
     }
@@ -165,7 +171,7 @@ static void add_claim(const cJSON *claim, cJSON *used)
 void quota_add_usage(const char *group, const char *plural, const cJSON *object, cJSON *used)
 {
     cleanup_free char *name = mem_printf(*group ? "count/%s.%s" : "count/%s", plural, group);
-    count(used, name, 1);
+    add_count(used, name, 1);
     if (*group)
         return;
     if (!strcmp(plural, "pods"))
@@ -176,7 +182,7 @@ void quota_add_usage(const char *group, const char *plural, const cJSON *object,
         add_claim(object, used);
     else if (!strcmp(plural, "configmaps") || !strcmp(plural, "secrets") ||
              !strcmp(plural, "replicationcontrollers") || !strcmp(plural, "resourcequotas"))
-        count(used, plural, 1);
+        add_count(used, plural, 1);
 }
 
 /* --- scopes --- */

@@ -1,5 +1,6 @@
-/* Events about objects, with client-go's correlation: equal events are counted up, similar ones are combined,
- * and a source that floods one object is cut off. */
+/* Events about objects, with client-go's correlation, in this order: similar events are combined, a
+ * source that floods one object is cut off, and equal events are counted up. Callers only build and
+ * queue an event; correlation, its LRU cache and the requests belong to the recorder's thread. */
 #include "common/recorder.h"
 #include <pthread.h>
 #include <stdarg.h>
@@ -9,6 +10,8 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
+#include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
 
@@ -30,11 +33,7 @@ enum cached_kind { CACHED_EVENT, CACHED_SIMILAR, CACHED_SPAM };
 
 /* What is remembered of earlier events; the least recently used is forgotten first. */
 struct cached {
-    struct cached *newer, *older;
-    struct cached *chain;
-    enum cached_kind kind;
-    unsigned hash;
-    char *key;
+    const char *key; /* the map's */
     /* CACHED_EVENT: the event in the API. */
     char *name;
     int64_t count;
@@ -57,71 +56,28 @@ struct recorder {
     int queued;
     bool busy, stop, started;
     /* The thread's own. */
-    struct cached *slots[256];
-    struct cached *newest, *oldest;
-    int cached;
+    struct strmap cache; /* in the order of use */
 };
-
-static unsigned hash_text(const char *s)
-{
-    unsigned h = 2166136261u;
-    for (; *s; s++)
-        h = (h ^ (unsigned char)*s) * 16777619u;
-    return h;
-}
 
 /* --- the cache --- */
 
-static void lru_unlink(struct recorder *r, struct cached *c)
-{
-    *(c->newer ? &c->newer->older : &r->newest) = c->older;
-    *(c->older ? &c->older->newer : &r->oldest) = c->newer;
-}
-
-static void lru_push(struct recorder *r, struct cached *c)
-{
-    c->newer = NULL;
-    c->older = r->newest;
-    *(r->newest ? &r->newest->newer : &r->oldest) = c;
-    r->newest = c;
-}
-
 static void cache_drop(struct recorder *r, struct cached *c)
 {
-    struct cached **at = &r->slots[c->hash % ARRAY_LEN(r->slots)];
-    while (*at != c)
-        at = &(*at)->chain;
-    *at = c->chain;
-    lru_unlink(r, c);
-    r->cached--;
-    free(c->key);
+    strmap_remove(&r->cache, c->key);
     free(c->name);
     free(c);
 }
 
 static struct cached *cache_get(struct recorder *r, enum cached_kind kind, const char *key)
 {
-    unsigned h = hash_text(key) + (unsigned)kind;
-    struct cached *c = r->slots[h % ARRAY_LEN(r->slots)];
-    while (c && (c->hash != h || c->kind != kind || strcmp(c->key, key)))
-        c = c->chain;
-    if (c) {
-        lru_unlink(r, c);
-        lru_push(r, c);
-        return c;
-    }
-    if (r->cached >= CACHE_MAX)
-        cache_drop(r, r->oldest);
-    c = mem_alloc(sizeof(*c));
-    c->kind = kind;
-    c->hash = h;
-    c->key = mem_strdup(key);
-    c->chain = r->slots[h % ARRAY_LEN(r->slots)];
-    r->slots[h % ARRAY_LEN(r->slots)] = c;
-    r->cached++;
-    if (kind == CACHED_SPAM)
-        c->tokens = SPAM_BURST;
-    lru_push(r, c);
+    cleanup_free char *whole_key = mem_printf("%d%s", (int)kind, key);
+    struct cached *c = strmap_remove(&r->cache, whole_key);
+    if (r->cache.count >= CACHE_MAX)
+        cache_drop(r, r->cache.first->value);
+    if (!c)
+        c = mem_dup(&(struct cached){.tokens = SPAM_BURST}, sizeof *c);
+    strmap_put(&r->cache, whole_key, c);
+    c->key = r->cache.last->key;
     return c;
 }
 
@@ -142,6 +98,8 @@ static bool is_spam(struct recorder *r, const cJSON *event)
 {
     cleanup_buf struct buf key = {0};
     add_object_key(&key, event);
+    buf_adds(&key,
+             json_str_or(event, "type", "")); /* warnings do not drown the news of their end */
     struct cached *c = cache_get(r, CACHED_SPAM, key.data);
     int64_t now = time_monotonic_ms();
     if (c->refilled_ms) {
@@ -167,7 +125,7 @@ static bool is_one_of_many(struct recorder *r, const cJSON *event)
     if (now - c->last_s > SIMILAR_WINDOW_S)
         c->similar = 0;
     c->last_s = now;
-    unsigned h = hash_text(json_str_or(event, "message", ""));
+    unsigned h = (unsigned)text_hash(TEXT_HASH_START, json_str_or(event, "message", ""));
     for (int64_t i = 0; i < c->similar && i < SIMILAR_MAX; i++)
         if (c->messages[i] == h)
             return c->similar >= SIMILAR_MAX;
@@ -177,8 +135,8 @@ static bool is_one_of_many(struct recorder *r, const cJSON *event)
 }
 
 /* Tries until it is clear whether the API took it. True when it did. */
-static bool send(struct recorder *r, const char *method, const char *path, const cJSON *body,
-                 struct error **err)
+static bool send_with_retries(struct recorder *r, const char *method, const char *path,
+                              const cJSON *body, struct error **err)
 {
     for (int attempt = 1;; attempt++) {
         cleanup_error struct error *e = NULL;
@@ -229,7 +187,7 @@ static void record(struct recorder *r, cJSON *event)
         if (combined)
             json_set_str(patch, "message", message);
         cleanup_free char *path = kube_path_new("v1", "events", ns, c->name, NULL);
-        if (send(r, "PATCH", path, patch, &err)) {
+        if (send_with_retries(r, "PATCH", path, patch, &err)) {
             c->count++;
             return;
         }
@@ -244,7 +202,7 @@ static void record(struct recorder *r, cJSON *event)
         json_set_str(event, "firstTimestamp", c->first_timestamp);
     }
     cleanup_free char *path = kube_path_new("v1", "events", ns, NULL, NULL);
-    bool ok = send(r, "POST", path, event, &err);
+    bool ok = send_with_retries(r, "POST", path, event, &err);
     if (!ok && err->code != 409) {
         log_debug(1, "Cannot write an event", "error", err->message);
         cache_drop(r, c);
@@ -256,7 +214,7 @@ static void record(struct recorder *r, cJSON *event)
     snprintf(c->first_timestamp, sizeof(c->first_timestamp), "%s", json_str_or(event, "firstTimestamp", ""));
 }
 
-static void *run(void *arg)
+static void *write_queued_events(void *arg)
 {
     struct recorder *r = arg;
     pthread_mutex_lock(&r->lock);
@@ -297,7 +255,7 @@ struct recorder *recorder_new(struct kube_client *client, const char *component,
     thread_cond_init(&r->work);
     thread_cond_init(&r->idle);
     r->tail = &r->head;
-    r->started = thread_start(&r->thread, run, r);
+    r->started = thread_start(&r->thread, write_queued_events, r);
     return r;
 }
 
@@ -402,8 +360,9 @@ void recorder_free(struct recorder *r)
     pthread_mutex_unlock(&r->lock);
     if (r->started)
         pthread_join(r->thread, NULL);
-    while (r->newest)
-        cache_drop(r, r->newest);
+    STRMAP_EACH (e, &r->cache)
+        cache_drop(r, e->value);
+    strmap_clear(&r->cache, NULL);
     pthread_mutex_destroy(&r->lock);
     pthread_cond_destroy(&r->work);
     pthread_cond_destroy(&r->idle);

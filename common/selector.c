@@ -1,4 +1,6 @@
-/* Parses label and field selectors with the grammar and the messages of apimachinery. */
+/* Parses label and field selectors with the grammar and the messages of apimachinery. All forms of
+ * a label selector (query text, LabelSelector, plain map) become one list of requirements, sorted
+ * by key, all of which must hold. Field selectors are only parsed here; callers match them. */
 #include "common/selector.h"
 #include <ctype.h>
 #include <errno.h>
@@ -7,6 +9,7 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 
 enum selector_operator {
     OP_IN,
@@ -401,11 +404,6 @@ struct label_selector *label_selector_parse(const char *text, struct error **err
     return result;
 }
 
-static int compare_strings(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 struct label_selector *label_selector_from_json(const cJSON *selector, struct error **err)
 {
     cleanup_selector struct label_selector *s = mem_alloc(sizeof(*s));
@@ -441,7 +439,7 @@ struct label_selector *label_selector_from_json(const cJSON *selector, struct er
         cJSON_ArrayForEach(v, json_get(item, "values"))
             requirement_add_value(&r, cJSON_IsString(v) ? v->valuestring : "");
         if (r.count > 1)
-            qsort(r.values, r.count, sizeof(char *), compare_strings);
+            qsort(r.values, r.count, sizeof(char *), text_compare);
         if (!check_requirement(&r, err)) {
             requirement_clear(&r);
             return NULL;
@@ -561,6 +559,27 @@ char *label_selector_text(const struct label_selector *s)
             buf_addc(&b, ')');
     }
     return buf_take(&b);
+}
+
+cJSON *label_selector_requirements(const struct label_selector *s)
+{
+    static const char *const operators[OP_LESS + 1] = {
+        [OP_IN] = "In",         [OP_EQUALS] = "In",
+        [OP_NOT_IN] = "NotIn",  [OP_NOT_EQUALS] = "NotIn",
+        [OP_EXISTS] = "Exists", [OP_DOES_NOT_EXIST] = "DoesNotExist"};
+    cJSON *list = cJSON_CreateArray();
+    for (size_t i = 0; s && i < s->count; i++) {
+        const struct requirement *r = &s->requirements[i];
+        if (!operators[r->op])
+            continue;
+        cJSON *item = cJSON_CreateObject();
+        json_map_set_str(item, "key", r->key);
+        json_map_set_str(item, "operator", operators[r->op]);
+        for (size_t k = 0; k < r->count; k++)
+            json_append_str(json_ensure_array(item, "values"), r->values[k]);
+        cJSON_AddItemToArray(list, item);
+    }
+    return list;
 }
 
 /* --- field selectors --- */

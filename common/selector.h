@@ -26,6 +26,8 @@ bool label_selector_matches_flat(const struct label_selector *s, const char *con
 bool label_selector_empty(const struct label_selector *s); /* selects everything */
 /* The query form, caller frees. */
 char *label_selector_text(const struct label_selector *s);
+/* A new array of metav1.LabelSelectorRequirement; > and < have no such form and are left out. */
+cJSON *label_selector_requirements(const struct label_selector *s);
 void label_selector_free(struct label_selector *s);
 
 /* Field selectors: "metadata.name=x,status.phase!=Running". Terms joined by AND. */

@@ -1,4 +1,5 @@
 #include "common/text.h"
+#include <stdlib.h>
 #include <string.h>
 
 bool one_of(const char *s, const char *comma_separated)
@@ -25,4 +26,49 @@ void uuid_text(const unsigned char random[16], char out[37])
         *out++ = hex[byte & 15];
     }
     *out = '\0';
+}
+
+const char *text_after(const char *s, const char *prefix)
+{
+    size_t n = strlen(prefix);
+    return strncmp(s, prefix, n) == 0 ? s + n : NULL;
+}
+
+uint64_t text_hash(uint64_t hash, const char *s)
+{
+    for (; *s; s++)
+        hash = (hash ^ (unsigned char)*s) * 1099511628211u;
+    return hash;
+}
+
+uint32_t fnv32(uint32_t hash, const void *bytes, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        hash = (hash ^ ((const unsigned char *)bytes)[i]) * 16777619u;
+    return hash;
+}
+
+int text_compare(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void text_list_free(char **list)
+{
+    for (char **s = list; s && *s; s++)
+        free(*s);
+    free(list);
+}
+
+bool text_is_blank(const char *s)
+{
+    return !s[strspn(s, " \t\r\n")];
+}
+
+int hex_digit(int c)
+{
+    if (c >= '0' && c <= '9')
+        return c - '0';
+    c |= 0x20;
+    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }

@@ -1,6 +1,7 @@
 /* Small questions about strings. */
 #pragma once
 #include <stdbool.h>
+#include <stdint.h>
 #include <string.h>
 
 /* For looking through lists: most names differ in their first letter, which needs no call. */
@@ -10,5 +11,18 @@ static inline bool same_text(const char *a, const char *b)
 }
 /* Is s one of the names in a list joined by commas? */
 bool one_of(const char *s, const char *comma_separated);
+/* For qsort() and bsearch() in arrays of strings. */
+int text_compare(const void *a, const void *b);
+void text_list_free(char **list); /* ended by NULL, or NULL */
+bool text_is_blank(const char *s);
+int hex_digit(int c); /* its value; -1: it is none */
 /* The text of a random UUID (RFC 9562, version 4) made of these bytes, whatever they are. */
 void uuid_text(const unsigned char random[16], char out[37]);
+/* What follows the prefix in s; NULL when s does not begin with it. */
+const char *text_after(const char *s, const char *prefix);
+/* FNV-1a with 64 bits. Continues from `hash`: TEXT_HASH_START, or the hash of an earlier text. */
+#define TEXT_HASH_START UINT64_C(0xcbf29ce484222325)
+uint64_t text_hash(uint64_t hash, const char *s);
+/* The same with 32 bits, of any bytes. Names that must never change are made of it. */
+#define FNV32_START 2166136261u
+uint32_t fnv32(uint32_t hash, const void *bytes, size_t len);

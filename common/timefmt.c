@@ -1,3 +1,6 @@
+/* RFC 3339 timestamps, the clocks, and ages as kubectl prints them. Timestamps are printed and
+ * parsed digit by digit, whatever the process's time zone is: output is always UTC, input may have
+ * any offset, and fractions finer than a microsecond are cut off. */
 #include "common/timefmt.h"
 #include <ctype.h>
 #include <stdio.h>
@@ -5,7 +8,7 @@
 #include <time.h>
 
 /* n digits and what follows them. */
-static char *put(char *out, unsigned value, unsigned n, char end)
+static char *put_digits(char *out, unsigned value, unsigned n, char end)
 {
     for (unsigned i = n; i-- > 0; value /= 10)
         out[i] = (char)('0' + value % 10);
@@ -15,23 +18,23 @@ static char *put(char *out, unsigned value, unsigned n, char end)
 
 /* Up to the seconds, and end. Every object has several of these: no strftime, which also prints the
  * year 0001, Go's zero time, as 1. */
-static char *print(int64_t unix_seconds, char end, char *out)
+static char *print_date_time(int64_t unix_seconds, char end, char *out)
 {
     time_t t = (time_t)unix_seconds;
     struct tm tm;
     gmtime_r(&t, &tm);
     int year = tm.tm_year + 1900;
-    out = put(out, year < 0 ? 0 : (unsigned)year, 4, '-');
-    out = put(out, (unsigned)tm.tm_mon + 1, 2, '-');
-    out = put(out, (unsigned)tm.tm_mday, 2, 'T');
-    out = put(out, (unsigned)tm.tm_hour, 2, ':');
-    out = put(out, (unsigned)tm.tm_min, 2, ':');
-    return put(out, (unsigned)tm.tm_sec, 2, end);
+    out = put_digits(out, year < 0 ? 0 : (unsigned)year, 4, '-');
+    out = put_digits(out, (unsigned)tm.tm_mon + 1, 2, '-');
+    out = put_digits(out, (unsigned)tm.tm_mday, 2, 'T');
+    out = put_digits(out, (unsigned)tm.tm_hour, 2, ':');
+    out = put_digits(out, (unsigned)tm.tm_min, 2, ':');
+    return put_digits(out, (unsigned)tm.tm_sec, 2, end);
 }
 
 char *time_format(int64_t unix_seconds, char out[TIME_TEXT_MAX])
 {
-    *print(unix_seconds, 'Z', out) = '\0';
+    *print_date_time(unix_seconds, 'Z', out) = '\0';
     return out;
 }
 
@@ -42,7 +45,7 @@ char *time_format_micro(int64_t unix_micros, char out[TIME_TEXT_MAX])
         micros += 1000000;
         seconds--;
     }
-    *put(print(seconds, '.', out), (unsigned)micros, 6, 'Z') = '\0';
+    *put_digits(print_date_time(seconds, '.', out), (unsigned)micros, 6, 'Z') = '\0';
     return out;
 }
 
@@ -147,6 +150,13 @@ int64_t time_now_seconds(void)
 int64_t time_now_micros(void)
 {
     return clock_micros(CLOCK_REALTIME);
+}
+
+int64_t time_monotonic_us(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
 }
 
 int64_t time_monotonic_ms(void)

@@ -1,3 +1,6 @@
+/* Proxies an upgraded connection: replays the request to the next server, passes its answer back
+ * and, after a 101, relays both directions in one poll loop. "Up" is from the client to the server.
+ * A side is read only when its earlier bytes are written, so a slow receiver slows the sender. */
 #include "common/tunnel.h"
 
 #include <errno.h>
@@ -104,6 +107,8 @@ static void write_request(const struct httpd_request *r, const struct tunnel_tar
                to->path, host ? host + 3 : to->server);
     if (strcmp(httpd_method(r), "GET") != 0)
         buf_adds(b, "Content-Length: 0\r\n");
+    if (to->headers)
+        buf_adds(b, to->headers);
     if (to->codec) {
         buf_printf(b, "Upgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: %s\r\n\r\n",
                    to->codec->asked);

@@ -30,6 +30,7 @@ struct tunnel_target {
     const char *path;   /* with its query, percent-encoded */
     struct tls_client *tls; /* borrowed; NULL when the server is no https one */
     struct tunnel_codec *codec; /* must outlive the tunnel; NULL: bytes are passed on as they are */
+    const char *headers;        /* further lines, made by http_add_header; or NULL */
 };
 /* Does the client ask for another protocol? */
 bool tunnel_wanted(const struct httpd_request *r);

@@ -1,3 +1,6 @@
+/* Matches PersistentVolumes with claims and derives the names of ephemeral claims and CSI
+ * attachments, in one place because several components must agree on them. A volume fits by size,
+ * class, volume mode and access modes; of equally small ones the first by name is chosen. */
 #include "common/volumes.h"
 #include <stdlib.h>
 #include <gnutls/crypto.h>

@@ -34,7 +34,7 @@ void websocket_accept(struct buf *out, const char *key)
     buf_add_base64(out, digest, sizeof digest);
 }
 
-static bool end(struct websocket *w, unsigned status, struct buf *reply)
+static bool close_with_status(struct websocket *w, unsigned status, struct buf *reply)
 {
     w->closed = true;
     websocket_close_frame(reply, status);
@@ -91,7 +91,7 @@ static bool end_frame(struct websocket *w, struct buf *reply)
         w->in_message = !(w->head[0] & FIN);
     w->in_payload = false;
     w->head_len = 0;
-    return opcode != WEBSOCKET_CLOSE || end(w, STATUS_NORMAL, reply);
+    return opcode != WEBSOCKET_CLOSE || close_with_status(w, STATUS_NORMAL, reply);
 }
 
 bool websocket_feed(struct websocket *w, const void *bytes, size_t n,
@@ -105,7 +105,7 @@ bool websocket_feed(struct websocket *w, const void *bytes, size_t n,
             w->head[w->head_len++] = *p++;
             n--;
             if (w->head_len == 2 && !head_is_sound(w))
-                return end(w, STATUS_PROTOCOL, reply);
+                return close_with_status(w, STATUS_PROTOCOL, reply);
             if (w->head_len < head_wanted(w))
                 continue;
             begin_payload(w);

@@ -1,33 +1,34 @@
+/* The controllers' work queue. Each key has one entry, which may be in the list of ready keys and
+ * in the heap of delayed ones at once, and is dropped when it is idle and has no failures. There is
+ * no timer thread: a waiting worker sleeps until the earliest delayed key is due. */
 #include "common/workqueue.h"
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/component.h"
+#include "common/heap.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
 
 struct entry {
-    struct entry *chain;         /* in the hash bucket */
     struct entry *next;          /* in the queue of ready keys */
     bool queued, working, dirty; /* dirty: added while being worked on */
     int failures;
     int64_t due_ms; /* when delayed; 0: not delayed */
     size_t heap_at; /* index in the heap when delayed */
     double since;   /* seconds: when it was queued or, while being worked on, begun */
-    unsigned hash;
-    char key[];
+    const char *key; /* the map's */
 };
 
 struct workqueue {
     pthread_mutex_t lock;
     pthread_cond_t ready;
-    struct entry **slots;
-    size_t slot_count, count;
+    struct strmap entries;
     struct entry *head, **tail;
     int depth;
-    struct entry **heap; /* delayed entries, earliest first */
-    size_t heap_count, heap_cap;
+    struct heap delayed; /* earliest first */
     int base_ms, max_ms;
     bool down;
     char *name;
@@ -41,13 +42,17 @@ static double monotonic_seconds(void)
     return (double)ts.tv_sec + (double)ts.tv_nsec / 1e9;
 }
 
+static bool is_due_earlier(const void *a, const void *b)
+{
+    return ((const struct entry *)a)->due_ms < ((const struct entry *)b)->due_ms;
+}
+
 struct workqueue *workqueue_new(const char *name, int base_ms, int max_ms)
 {
     struct workqueue *q = mem_alloc(sizeof(*q));
     pthread_mutex_init(&q->lock, NULL);
     thread_cond_init(&q->ready);
-    q->slot_count = 64;
-    q->slots = mem_alloc(q->slot_count * sizeof(*q->slots));
+    q->delayed = HEAP_OF(struct entry, heap_at, is_due_earlier);
     q->tail = &q->head;
     q->base_ms = base_ms;
     q->max_ms = max_ms;
@@ -65,103 +70,19 @@ struct workqueue *workqueue_new(const char *name, int base_ms, int max_ms)
     return q;
 }
 
-static unsigned hash_text(const char *s)
-{
-    unsigned h = 2166136261u;
-    for (; *s; s++)
-        h = (h ^ (unsigned char)*s) * 16777619u;
-    return h;
-}
-
-static struct entry *find(struct workqueue *q, const char *key)
-{
-    unsigned h = hash_text(key);
-    struct entry *e = q->slots[h & (q->slot_count - 1)];
-    while (e && (e->hash != h || strcmp(e->key, key)))
-        e = e->chain;
-    return e;
-}
-
 static struct entry *find_or_add(struct workqueue *q, const char *key)
 {
-    struct entry *e = find(q, key);
-    if (e)
-        return e;
-    if (q->count >= q->slot_count) {
-        size_t n = q->slot_count * 2;
-        struct entry **slots = mem_alloc(n * sizeof(*slots));
-        for (size_t i = 0; i < q->slot_count; i++) {
-            for (struct entry *o = q->slots[i], *next; o; o = next) {
-                next = o->chain;
-                o->chain = slots[o->hash & (n - 1)];
-                slots[o->hash & (n - 1)] = o;
-            }
-        }
-        free(q->slots);
-        q->slots = slots;
-        q->slot_count = n;
-    }
-    size_t len = strlen(key);
-    e = mem_alloc(sizeof(*e) + len + 1);
-    memcpy(e->key, key, len + 1);
-    e->hash = hash_text(key);
-    e->chain = q->slots[e->hash & (q->slot_count - 1)];
-    q->slots[e->hash & (q->slot_count - 1)] = e;
-    q->count++;
-    return e;
+    struct strmap_entry *at = strmap_at(&q->entries, key);
+    if (!at->value)
+        at->value = mem_dup(&(struct entry){.key = at->key}, sizeof(struct entry));
+    return at->value;
 }
 
 /* Forgets an entry that nothing is known of any more. */
-static void drop_if_idle(struct workqueue *q, struct entry *e)
+static void drop_if_idle(struct workqueue *q, const struct entry *e)
 {
-    if (e->queued || e->working || e->due_ms || e->failures)
-        return;
-    struct entry **at = &q->slots[e->hash & (q->slot_count - 1)];
-    while (*at != e)
-        at = &(*at)->chain;
-    *at = e->chain;
-    q->count--;
-    free(e);
-}
-
-/* --- the heap of delayed entries --- */
-
-static void heap_put(struct workqueue *q, size_t at, struct entry *e)
-{
-    q->heap[at] = e;
-    e->heap_at = at;
-}
-
-static void heap_fix(struct workqueue *q, size_t at)
-{
-    struct entry *e = q->heap[at];
-    while (at > 0 && q->heap[(at - 1) / 2]->due_ms > e->due_ms) {
-        heap_put(q, at, q->heap[(at - 1) / 2]);
-        at = (at - 1) / 2;
-    }
-    for (;;) {
-        size_t child = at * 2 + 1;
-        if (child >= q->heap_count)
-            break;
-        if (child + 1 < q->heap_count && q->heap[child + 1]->due_ms < q->heap[child]->due_ms)
-            child++;
-        if (q->heap[child]->due_ms >= e->due_ms)
-            break;
-        heap_put(q, at, q->heap[child]);
-        at = child;
-    }
-    heap_put(q, at, e);
-}
-
-static void heap_remove(struct workqueue *q, struct entry *e)
-{
-    size_t at = e->heap_at;
-    e->due_ms = 0;
-    struct entry *last = q->heap[--q->heap_count];
-    if (last != e) {
-        heap_put(q, at, last);
-        heap_fix(q, at);
-    }
+    if (!e->queued && !e->working && !e->due_ms && !e->failures)
+        free(strmap_remove(&q->entries, e->key));
 }
 
 /* --- with the lock held --- */
@@ -201,22 +122,15 @@ static void add_entry_after(struct workqueue *q, struct entry *e, int64_t delay_
         return;
     }
     int64_t due = time_monotonic_ms() + delay_ms;
-    if (e->due_ms) {
-        if (due < e->due_ms) {
-            e->due_ms = due;
-            heap_fix(q, e->heap_at);
-        }
-    } else {
-        if (q->heap_count == q->heap_cap) {
-            q->heap_cap = q->heap_cap ? q->heap_cap * 2 : 16;
-            q->heap = mem_realloc(q->heap, q->heap_cap * sizeof(*q->heap));
-        }
+    if (!e->due_ms) {
         e->due_ms = due;
-        heap_put(q, q->heap_count++, e);
-        heap_fix(q, e->heap_at);
+        heap_push(&q->delayed, e);
+    } else if (due < e->due_ms) {
+        e->due_ms = due;
+        heap_fix(&q->delayed, e);
     }
     /* One worker must wait for the new earliest time. */
-    if (q->heap[0] == e)
+    if (heap_first(&q->delayed) == e)
         pthread_cond_signal(&q->ready);
 }
 
@@ -256,7 +170,7 @@ void workqueue_add_rate_limited(struct workqueue *q, const char *key)
 void workqueue_forget(struct workqueue *q, const char *key)
 {
     pthread_mutex_lock(&q->lock);
-    struct entry *e = find(q, key);
+    struct entry *e = strmap_get(&q->entries, key);
     if (e) {
         e->failures = 0;
         drop_if_idle(q, e);
@@ -267,7 +181,7 @@ void workqueue_forget(struct workqueue *q, const char *key)
 int workqueue_retries(struct workqueue *q, const char *key)
 {
     pthread_mutex_lock(&q->lock);
-    struct entry *e = find(q, key);
+    struct entry *e = strmap_get(&q->entries, key);
     int n = e ? e->failures : 0;
     pthread_mutex_unlock(&q->lock);
     return n;
@@ -278,16 +192,17 @@ char *workqueue_get(struct workqueue *q)
     char *key = NULL;
     pthread_mutex_lock(&q->lock);
     for (;;) {
-        int64_t now = q->heap_count ? time_monotonic_ms() : 0;
-        while (!q->down && q->heap_count && q->heap[0]->due_ms <= now) {
-            struct entry *due = q->heap[0];
-            heap_remove(q, due);
+        int64_t now = q->delayed.count ? time_monotonic_ms() : 0;
+        struct entry *due;
+        while ((due = heap_first(&q->delayed)) && !q->down && due->due_ms <= now) {
+            heap_remove(&q->delayed, due);
+            due->due_ms = 0;
             add_entry(q, due);
         }
         if (q->head || q->down)
             break;
-        if (q->heap_count)
-            thread_cond_wait_until(&q->ready, &q->lock, q->heap[0]->due_ms);
+        if (due)
+            thread_cond_wait_until(&q->ready, &q->lock, due->due_ms);
         else
             pthread_cond_wait(&q->ready, &q->lock);
     }
@@ -306,7 +221,7 @@ char *workqueue_get(struct workqueue *q)
         key = mem_strdup(e->key);
     }
     /* This worker may have been the one that watched the clock: another takes over. */
-    if (q->head || q->heap_count)
+    if (q->head || q->delayed.count)
         pthread_cond_signal(&q->ready);
     pthread_mutex_unlock(&q->lock);
     return key;
@@ -315,7 +230,7 @@ char *workqueue_get(struct workqueue *q)
 void workqueue_done(struct workqueue *q, const char *key)
 {
     pthread_mutex_lock(&q->lock);
-    struct entry *e = find(q, key);
+    struct entry *e = strmap_get(&q->entries, key);
     if (e && e->working) {
         e->working = false;
         metric_observe(q->works, q->name, monotonic_seconds() - e->since);
@@ -350,14 +265,8 @@ void workqueue_free(struct workqueue *q)
 {
     if (!q)
         return;
-    for (size_t i = 0; i < q->slot_count; i++) {
-        for (struct entry *e = q->slots[i], *next; e; e = next) {
-            next = e->chain;
-            free(e);
-        }
-    }
-    free(q->slots);
-    free(q->heap);
+    strmap_clear(&q->entries, free);
+    heap_clear(&q->delayed);
     free(q->name);
     pthread_mutex_destroy(&q->lock);
     pthread_cond_destroy(&q->ready);

@@ -1,3 +1,6 @@
+/* Converts libyaml's node graph into a cJSON tree: plain scalars get their YAML 1.1 types ("yes",
+ * 0755), and merge keys ("<<") are applied. An alias is copied wherever it is used, hence the limit
+ * on the number of values. Printing is in yaml_print.c. */
 #include "common/yaml.h"
 #include <errno.h>
 #include <math.h>
@@ -55,11 +58,10 @@ static cJSON *integer(const char *digits)
     unsigned long long v = strtoull(p, NULL, base);
     if (errno)
         return NULL;
-    if (v < 1ULL << 53)
-        return cJSON_CreateNumber(*digits == '-' ? -(double)v : (double)v);
-    char text[24];
-    snprintf(text, sizeof text, "%s%llu", *digits == '-' ? "-" : "", v);
-    return cJSON_CreateRaw(text);
+    cJSON *number = cJSON_CreateNumber(*digits == '-' ? -(double)v : (double)v);
+    if (v >= 1ULL << 53)
+        number->valuestring = mem_printf("%s%llu", *digits == '-' ? "-" : "", v);
+    return number;
 }
 
 static cJSON *real(const char *digits)
@@ -68,6 +70,9 @@ static cJSON *real(const char *digits)
     if (strspn(p, "0123456789.eE+-") != strlen(p) || (*p != '.' && (*p < '0' || *p > '9')) ||
         !strpbrk(p, "0123456789"))
         return NULL;
+    cJSON *number = json_parse(digits, strlen(digits), NULL); /* keeps what a double would lose */
+    if (number)
+        return number;
     char *end;
     double d = strtod(digits, &end);
     return *end || !isfinite(d) ? NULL : cJSON_CreateNumber(d);
@@ -97,13 +102,9 @@ cJSON *yaml_plain_scalar(const char *text)
     return cJSON_CreateString(text);
 }
 
-static cJSON *scalar(struct conversion *c, const yaml_node_t *n)
+static cJSON *scalar(const yaml_node_t *n)
 {
-    const char *text = (const char *)n->data.scalar.value;
-    if (strlen(text) != n->data.scalar.length) {
-        error_setf(c->err, "yaml: control characters are not allowed");
-        return NULL;
-    }
+    cleanup_free char *text = json_text_of_bytes(n->data.scalar.value, n->data.scalar.length);
     bool tagged = n->tag && strcmp((const char *)n->tag, YAML_STR_TAG) != 0;
     if (n->data.scalar.style == YAML_PLAIN_SCALAR_STYLE || tagged)
         return yaml_plain_scalar(text);
@@ -141,7 +142,8 @@ static int by_name(const void *a, const void *b)
 }
 
 /* Of pairs with one key the last stays, where that is allowed. Sorts, since a map may be large. */
-static bool one_each(struct conversion *c, cJSON *map, struct member *members, size_t n)
+static bool resolve_duplicate_keys(struct conversion *c, cJSON *map, struct member *members,
+                                   size_t n)
 {
     qsort(members, n, sizeof *members, by_name);
     for (size_t i = 1; i < n; i++) {
@@ -168,7 +170,7 @@ static bool convert_pair(struct conversion *c, const yaml_node_pair_t *p, int de
         error_setf(c->err, "yaml: invalid map key");
         return false;
     }
-    const char *name = (const char *)key->data.scalar.value;
+    cleanup_free char *name = json_text_of_bytes(key->data.scalar.value, key->data.scalar.length);
     cJSON *value = convert(c, p->value, depth + 1);
     if (!value)
         return false;
@@ -194,7 +196,7 @@ static cJSON *mapping(struct conversion *c, const yaml_node_t *n, int depth)
             return NULL;
         count += members[count].value != NULL;
     }
-    if (!one_each(c, map, members, count))
+    if (!resolve_duplicate_keys(c, map, members, count))
         return NULL;
     if (merged && !merge_into(map, merged)) {
         error_setf(c->err, "yaml: map merge requires map or sequence of maps as the value");
@@ -213,7 +215,7 @@ static cJSON *convert(struct conversion *c, int index, int depth)
         return NULL;
     }
     if (n->type == YAML_SCALAR_NODE)
-        return scalar(c, n);
+        return scalar(n);
     if (n->type == YAML_MAPPING_NODE)
         return mapping(c, n, depth);
     cJSON *list = cJSON_CreateArray();
@@ -227,6 +229,27 @@ static cJSON *convert(struct conversion *c, int index, int depth)
         cJSON_AddItemToArray(list, item);
     }
     return list;
+}
+
+/* In the node graph `!!str 1` looks like `1`. The events tell them apart, and begin nodes in the
+ * order of their numbers. */
+static void quote_tagged_strings(yaml_document_t *document, const char *text, size_t len)
+{
+    yaml_parser_t parser;
+    if (!memmem(text, len, "!!str", strlen("!!str")) || !yaml_parser_initialize(&parser))
+        return;
+    yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
+    yaml_node_t *node = document->nodes.start;
+    yaml_event_t e;
+    while (node != document->nodes.top && yaml_parser_parse(&parser, &e)) {
+        bool is_scalar = e.type == YAML_SCALAR_EVENT;
+        if (is_scalar && e.data.scalar.tag && !strcmp((char *)e.data.scalar.tag, YAML_STR_TAG))
+            node->data.scalar.style = YAML_DOUBLE_QUOTED_SCALAR_STYLE;
+        node +=
+            is_scalar || e.type == YAML_SEQUENCE_START_EVENT || e.type == YAML_MAPPING_START_EVENT;
+        yaml_event_delete(&e);
+    }
+    yaml_parser_delete(&parser);
 }
 
 cJSON *yaml_to_json(const char *text, size_t len, struct error **err)
@@ -248,6 +271,7 @@ cJSON *yaml_to_json_noting(const char *text, size_t len, struct buf *duplicates,
         error_setf(err, "yaml: line %zu: %s", parser.problem_mark.line + 1,
                    parser.problem ? parser.problem : "cannot be read");
     } else {
+        quote_tagged_strings(&c.document, text, len);
         if (yaml_document_get_root_node(&c.document))
             out = convert(&c, 1, 0);
         else

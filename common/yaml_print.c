@@ -23,7 +23,8 @@ static void emit_scalar(yaml_emitter_t *e, const char *text, size_t len, yaml_sc
 
 static void emit_string(yaml_emitter_t *e, const char *text)
 {
-    size_t len = strlen(text);
+    cleanup_buf struct buf bytes = {0};
+    json_add_bytes_of_text(&bytes, text);
     yaml_scalar_style_t style = YAML_ANY_SCALAR_STYLE;
     if (strchr(text, '\n')) {
         style = YAML_LITERAL_SCALAR_STYLE;
@@ -32,12 +33,7 @@ static void emit_string(yaml_emitter_t *e, const char *text)
         if (!cJSON_IsString(read))
             style = YAML_DOUBLE_QUOTED_SCALAR_STYLE;
     }
-    emit_scalar(e, text, len, style);
-}
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp((*(const cJSON *const *)a)->string, (*(const cJSON *const *)b)->string);
+    emit_scalar(e, buf_str(&bytes), bytes.len, style);
 }
 
 static void emit_value(yaml_emitter_t *e, const cJSON *v);
@@ -48,7 +44,7 @@ static void emit_map(yaml_emitter_t *e, const cJSON *map)
     cleanup_free const cJSON **members = mem_alloc((n + 1) * sizeof *members);
     for (const cJSON *m = map->child; m; m = m->next)
         members[i++] = m;
-    qsort(members, n, sizeof *members, by_name);
+    qsort(members, n, sizeof *members, json_compare_keys);
     yaml_event_t event;
     emit(e, &event,
          yaml_mapping_start_event_initialize(

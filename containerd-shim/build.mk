@@ -5,7 +5,7 @@ GENOBJ_containerd-shim := $(SHIM_PROTOS:%=$(BUILD)/obj/gen/%.pb-c.o)
 
 $(BUILD)/gen/containerd-shim/%.pb-c.h: containerd-shim/%.proto
 	@mkdir -p $(BUILD)/gen
-	protoc-c --proto_path=. --c_out=$(BUILD)/gen $<
+	protoc --proto_path=. --c_out=$(BUILD)/gen $<
 $(BUILD)/obj/gen/containerd-shim/%.pb-c.o: $(BUILD)/gen/containerd-shim/%.pb-c.h
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS_all) $(CFLAGS_containerd-shim) -c $(<:.h=.c) -o $@

@@ -1,6 +1,7 @@
 #include "containerd-shim/bundle.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include <string.h>
 
 bool bundle_read(struct bundle *b, const char *path, struct error **err)
 {
@@ -20,7 +21,9 @@ bool bundle_read(struct bundle *b, const char *path, struct error **err)
         mem_strdup(group ? group : json_map_str(annotations, "io.kubernetes.cri.sandbox-id"));
     b->of_pod = json_map_str(annotations, "io.kubernetes.cri.container-type");
     const char *cgroup = json_str_or(config, "linux.cgroupsPath", "");
-    if (*cgroup == '/') /* systemd's have another form */
+    const char *colon = *cgroup == '/' ? NULL : strchr(cgroup, ':');
+    b->systemd = colon && strchr(colon + 1, ':');
+    if (*cgroup == '/')
         b->cgroup = mem_strdup(cgroup);
     b->confined = *json_str_or(config, "process.apparmorProfile", "") ||
                   *json_str_or(config, "process.selinuxLabel", "");

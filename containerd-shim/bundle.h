@@ -6,6 +6,7 @@
 struct bundle {
     char *group;   /* whose shim is to take it: the pod's sandbox; NULL: its own */
     char *cgroup;  /* path of its control group; NULL: left to the runtime */
+    bool systemd;  /* systemd is to make that group: its path is "slice:prefix:name" */
     bool of_pod;   /* made by containerd's CRI, which asks for its pid only after the start */
     bool confined; /* by AppArmor or SELinux */
 };

@@ -1,3 +1,6 @@
+/* Finds a container's cgroup, reads its files and signals its processes; under cgroup v1 the memory
+ * hierarchy stands for all. A group that contains the shim itself is treated as unknown, so killing
+ * a container cannot hit containerd. The watch for OOM kills is in oom.c. */
 #include "containerd-shim/cgroup.h"
 #include "common/mem.h"
 #include <dirent.h>

@@ -45,7 +45,7 @@ static struct watch *missing(struct copy *c)
 
 /* Reads when all is written, writes what can be; false when there is no more to read or nobody
  * reads. */
-static bool proceed(struct copy *c)
+static bool transfer_bytes(struct copy *c)
 {
     if (c->pipes)
         return move_pages(c);
@@ -63,9 +63,9 @@ static bool proceed(struct copy *c)
     return true;
 }
 
-static void run(struct copy *c)
+static void continue_copy(struct copy *c)
 {
-    if (proceed(c)) {
+    if (transfer_bytes(c)) {
         wait_for(c, missing(c));
     } else {
         copy_stop(c);
@@ -76,13 +76,13 @@ static void run(struct copy *c)
 static void readable(struct watch *w, uint32_t unused)
 {
     (void)unused;
-    run((struct copy *)w);
+    continue_copy((struct copy *)w);
 }
 
 static void writable(struct watch *w, uint32_t unused)
 {
     (void)unused;
-    run((struct copy *)((char *)w - offsetof(struct copy, to)));
+    continue_copy((struct copy *)((char *)w - offsetof(struct copy, to)));
 }
 
 static bool is_pipe(int fd)

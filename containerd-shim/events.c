@@ -1,3 +1,6 @@
+/* The queue of task events and the ttrpc client that forwards them to containerd. An event leaves
+ * the queue only when it is answered, so after a lost connection it may arrive twice. The
+ * connection is opened on demand and closed after 10 s without events. */
 #include "containerd-shim/events.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -24,9 +27,9 @@ static struct {
     void (*finished)(void);
 } events; /* the process' only one; the loop's */
 
-static void proceed(void);
+static void send_next_event(void);
 
-static void finish(struct timer *unused)
+static void on_finish_deadline(struct timer *unused)
 {
     (void)unused;
     events.finished();
@@ -43,7 +46,7 @@ static void drop_first(void)
     events.sent = false;
 }
 
-static void answered(struct channel *c, const struct ttrpc_frame *frame)
+static void on_forward_response(struct channel *c, const struct ttrpc_frame *frame)
 {
     (void)c;
     if (frame->type != TTRPC_RESPONSE || !events.sent)
@@ -55,13 +58,13 @@ static void answered(struct channel *c, const struct ttrpc_frame *frame)
     if (r)
         shim__response__free_unpacked(r, NULL);
     drop_first();
-    proceed();
+    send_next_event();
 }
 
-static void lost(struct channel *c)
+static void on_channel_closed(struct channel *c)
 {
     (void)c;
-    events.sent = false; /* told again: who heard it is gone */
+    events.sent = false; /* unanswered: sent again after reconnecting */
     if (events.first)
         timer_set(&events.wait, RETRY_MS);
 }
@@ -79,12 +82,12 @@ static bool connect_channel(void)
         close(fd);
         return false;
     }
-    events.channel = (struct channel){.received = answered, .closed = lost};
+    events.channel = (struct channel){.received = on_forward_response, .closed = on_channel_closed};
     channel_open(&events.channel, fd);
     return true;
 }
 
-static void proceed(void)
+static void send_next_event(void)
 {
     if (events.sent)
         return;
@@ -111,11 +114,11 @@ static void proceed(void)
     stream += 2;
 }
 
-static void waited(struct timer *unused)
+static void on_retry_or_idle(struct timer *unused)
 {
     (void)unused;
     if (events.first)
-        proceed();
+        send_next_event();
     else
         channel_close(&events.channel);
 }
@@ -125,8 +128,8 @@ void events_init(const char *namespace, const char *address)
     events.namespace = namespace;
     events.address = address;
     events.last = &events.first;
-    events.wait.fired = waited;
-    events.deadline.fired = finish;
+    events.wait.fired = on_retry_or_idle;
+    events.deadline.fired = on_finish_deadline;
 }
 
 void events_publish(const char *topic, const char *type, const ProtobufCMessage *event)
@@ -150,12 +153,12 @@ void events_publish(const char *topic, const char *type, const ProtobufCMessage 
     ttrpc_pack(&e->request, &request.base);
     *events.last = e;
     events.last = &e->next;
-    proceed();
+    send_next_event();
 }
 
 void events_finish(void (*fn)(void))
 {
     events.finished = fn;
     timer_set(&events.deadline, FINISH_MS);
-    proceed();
+    send_next_event();
 }

@@ -1,11 +1,18 @@
+/* The task calls that need the OCI runtime. Each comes in two halves: one starts the runtime's
+ * command, and a callback publishes the event and answers when it has ended. For a pod's container
+ * under a plain runtime, Create runs nothing and reports pid 0; Start then does both in one
+ * "run". */
 #include "containerd-shim/lifecycle.h"
+#include "common/json.h"
 #include "common/mem.h"
 #include "containerd-shim/bundle.h"
 #include "containerd-shim/events.h"
+#include "containerd-shim/program.h"
 #include "containerd-shim/reaper.h"
 #include "containerd-shim/rootfs.h"
 #include "containerd-shim/runtime.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -155,7 +162,10 @@ void lifecycle_create(struct call *call)
     if (bundle.cgroup)
         cgroup_at(&c->cgroup, bundle.cgroup);
     p->streams.piped = bundle.confined;
-    bool later = bundle.of_pod;
+    c->runtime.systemd = bundle.systemd;
+    /* One command of the runtime that makes and starts costs half as much as two. Runtimes that add
+     * to a container when it is created (NVIDIA's) are asked to create it. */
+    bool later = bundle.of_pod && program_is_plain(c->runtime.program);
     bundle_free(&bundle);
     mem_release_heap(); /* a configuration is large beside all else that we have */
     if (!streams_set(&p->streams, r->stdin, r->stdout, r->stderr, r->terminal, &err)) {
@@ -165,7 +175,6 @@ void lifecycle_create(struct call *call)
     }
     c->request = r;
     call->request = NULL;
-    /* One command of the runtime that makes and starts costs half as much as two. */
     if (later)
         answer_created(call, p);
     else
@@ -204,6 +213,7 @@ static void never_started(struct process *p, struct call *call, const char *what
     p->exit_status = 255;
     clock_gettime(CLOCK_REALTIME, &p->exited_at);
     streams_exited(&p->streams);
+    p->told = true; /* to who waits; no event tells of what never was */
     process_answer_waits(p);
 }
 
@@ -284,6 +294,9 @@ static void exec_started(struct process *p, struct call *call, struct error *fai
         return;
     }
     p->state = PROCESS_RUNNING;
+    /* The container ended meanwhile, and with it all that was in its group then. */
+    if (!container_takes_processes(p->container))
+        cgroup_kill(&p->container->cgroup);
     Shim__TaskExec event = SHIM__TASK_EXEC__INIT;
     event.container_id = p->container->id;
     event.exec_id = p->id;
@@ -296,7 +309,9 @@ static void exec_started(struct process *p, struct call *call, struct error *fai
 void lifecycle_start_exec(struct call *call, struct process *p)
 {
     cleanup_error struct error *err = NULL;
-    if (!streams_prepare(&p->streams, p->container->bundle, &err)) {
+    if (!container_takes_processes(p->container))
+        error_setf(&err, "cannot exec in a stopped container");
+    if (err || !streams_prepare(&p->streams, p->container->bundle, &err)) {
         never_started(p, call, "exec", err);
         return;
     }
@@ -349,8 +364,12 @@ void lifecycle_delete(struct call *call, struct process *p)
         process_free(p);
         return;
     }
+    /* First the ends of all others: an exec that is on its way fails soon, as its container has
+     * ended; one that runs was killed, and has its end told before the container's. */
     for (struct process *other = p->next; other; other = other->next) {
-        if (other->command) { /* it fails soon, as its container has ended */
+        if (other->command || other->state == PROCESS_RUNNING) {
+            if (!other->command)
+                kill(other->pid, SIGKILL);
             process_queue(other, call);
             return;
         }
@@ -360,6 +379,8 @@ void lifecycle_delete(struct call *call, struct process *p)
         process_queue(p, call);
         return;
     }
+    if (p->state == PROCESS_STOPPED)
+        process_tell_exit(p);
     static const char *const args[] = {"delete", "--force", NULL};
     runtime_run(p, call, &(struct command){.args = args, .enter = enter_delete, .done = deleted});
 }
@@ -417,10 +438,31 @@ static void updated(struct process *p, struct call *call, struct error *err)
     process_settle(p);
 }
 
+/* crun cannot take a processor limit away in control groups of version 1 (it writes -1 without its
+ * sign). Done here, and left out of what the runtime is told; *text gets that. */
+static bool lift_cpu_limit(const struct container *c, const ProtobufCBinaryData *resources,
+                           struct buf *text)
+{
+    cleanup_json cJSON *r =
+        c->cgroup.v2 ? NULL : json_parse((const char *)resources->data, resources->len, NULL);
+    if (json_int(r, "cpu.quota", 0) >= 0)
+        return false;
+    cleanup_close int quota = cgroup_open(&c->cgroup, "cpu", "cpu.cfs_quota_us", O_WRONLY);
+    if (quota < 0 || write(quota, "-1", 2) != 2)
+        return false;
+    json_remove(r, "cpu.quota");
+    json_print(r, text);
+    return true;
+}
+
 void lifecycle_update(struct call *call, struct container *c, const Shim__AnyValue *resources)
 {
     struct process *p = c->processes;
-    p->spec = file_of(&resources->value);
+    cleanup_buf struct buf rest = {0};
+    ProtobufCBinaryData given = resources->value;
+    if (lift_cpu_limit(c, &resources->value, &rest))
+        given = (ProtobufCBinaryData){rest.len, (uint8_t *)rest.data};
+    p->spec = file_of(&given);
     char path[64];
     path_of(p->spec, path);
     const char *args[] = {"update", "--resources", path, NULL};

@@ -1,12 +1,17 @@
 /* containerd-shim: what stands between containerd and the containers of one pod.
  *   containerd-shim -namespace NS -address SOCKET -publish-binary PROGRAM -id ID start
  *     (in a bundle) starts the pod's shim unless it runs, and prints where it listens
- *   ... -bundle DIR delete      removes what a killed shim has left of a container */
+ *   ... -bundle DIR delete      removes what a killed shim has left of a container
+ *   -info                       tells containerd 2 what the runtime can do
+ *   -v                          prints the version */
+#include "common/component.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "containerd-shim/address.h"
 #include "containerd-shim/bundle.h"
+#include "containerd-shim/environment.h"
 #include "containerd-shim/events.h"
+#include "containerd-shim/info.h"
 #include "containerd-shim/lifecycle.h"
 #include "containerd-shim/loop.h"
 #include "containerd-shim/reaper.h"
@@ -24,6 +29,7 @@
 
 struct flags {
     const char *namespace, *address, *id, *bundle;
+    const char *events; /* containerd's socket for these */
 };
 
 static void stop(void)
@@ -65,10 +71,9 @@ static void serve(const struct flags *flags, int listening, const char *address)
     prctl(PR_SET_CHILD_SUBREAPER, 1); /* processes of containers, which the runtime leaves to us */
     raise_oom_score();
     redirect();
-    const char *containerd = getenv("TTRPC_ADDRESS");
     loop_init();
     reaper_init(stop);
-    events_init(flags->namespace, containerd ? containerd : "");
+    events_init(flags->namespace, flags->events);
     lifecycle_init(flags->namespace);
     service_init(listening, stop);
     loop_run();
@@ -156,6 +161,12 @@ static int clean_up(const struct flags *flags)
 
 int main(int argc, char **argv)
 {
+    if (argc == 2 && strcmp(argv[1], "--help") == 0) {
+        puts("Stands between containerd, which starts it, and the containers of one pod.\n\n"
+             "Usage:\n"
+             "  containerd-shim -namespace NS -address SOCKET -id ID [-bundle DIR] start|delete");
+        return 0;
+    }
     static const struct option options[] = {
         {"namespace", required_argument, NULL, 'n'},
         {"address", required_argument, NULL, 'a'},
@@ -163,9 +174,14 @@ int main(int argc, char **argv)
         {"id", required_argument, NULL, 'i'},
         {"bundle", required_argument, NULL, 'b'},
         {"debug", no_argument, NULL, 'd'},
+        {"info", no_argument, NULL, 'I'},
+        {"version", no_argument, NULL, 'v'},
         {0},
     };
-    struct flags flags = {0};
+    const char *events = getenv("TTRPC_ADDRESS");
+    struct flags flags = {.events = events ? events : ""};
+    environment_clear();
+    bool info = false;
     int option;
     while ((option = getopt_long_only(argc, argv, "", options, NULL)) != -1) {
         if (option == 'n')
@@ -178,9 +194,15 @@ int main(int argc, char **argv)
             flags.bundle = optarg;
         else if (option == 'd')
             log_verbosity = 2;
+        else if (option == 'I')
+            info = true;
+        else if (option == 'v')
+            return printf("containerd-shim %s\n", SKIFF_VERSION) < 0;
         else if (option == '?')
             return 2;
     }
+    if (info)
+        return info_print();
     const char *action = optind < argc ? argv[optind] : "";
     if (flags.namespace && flags.id && flags.address && strcmp(action, "start") == 0)
         return start(&flags);

@@ -65,3 +65,8 @@ void output_stop(struct output *o)
     }
     o->from = -1;
 }
+
+bool output_copies(const struct output *o)
+{
+    return o->from >= 0;
+}

@@ -16,6 +16,7 @@ struct output {
  * which it outlives containerd, or NULL. `ended` is called once, from the loop. */
 void output_start(struct output *o, int from, const char *path, int *hold,
                   void (*ended)(struct output *o));
-void output_stop(struct output *o); /* without a call of `ended`; also when it has ended */
+void output_stop(struct output *o);         /* without a call of `ended`; also when it has ended */
+bool output_copies(const struct output *o); /* may there be more? */
 /* Opens the writing end of an output: a path or file:///path. flags: O_NONBLOCK or 0. */
 int output_open(const char *path, int flags);

@@ -1,5 +1,6 @@
 #include "containerd-shim/program.h"
 #include "common/mem.h"
+#include <elf.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -20,6 +21,34 @@ static int open_read_only(const char *path)
     return -1;
 }
 
+char *program_find(const char *name)
+{
+    if (strchr(name, '/'))
+        return mem_strdup(name);
+    const char *path = getenv("PATH");
+    cleanup_free char *folders = mem_strdup(path ? path : "/usr/sbin:/usr/bin:/sbin:/bin");
+    char *rest = folders;
+    for (char *folder; (folder = strsep(&rest, ":"));) {
+        char *file = mem_printf("%s/%s", folder, name);
+        if (access(file, X_OK) == 0)
+            return file;
+        free(file);
+    }
+    return NULL;
+}
+
+bool program_is_plain(const char *name)
+{
+    const char *slash = strrchr(name, '/');
+    const char *base = slash ? slash + 1 : name;
+    if (strcmp(base, "crun") != 0 && strcmp(base, "runc") != 0)
+        return false;
+    cleanup_free char *file = program_find(name);
+    cleanup_close int fd = file ? open(file, O_RDONLY | O_CLOEXEC) : -1;
+    char magic[SELFMAG];
+    return fd >= 0 && read(fd, magic, SELFMAG) == SELFMAG && memcmp(magic, ELFMAG, SELFMAG) == 0;
+}
+
 void program_prepare(const char *name)
 {
     if (program.name && strcmp(program.name, name) == 0)
@@ -28,19 +57,9 @@ void program_prepare(const char *name)
     if (program.fd >= 0)
         close(program.fd);
     program.name = mem_strdup(name);
-    program.fd = -1;
-    if (strchr(name, '/')) {
-        program.fd = open_read_only(name);
-        return;
-    }
-    const char *path = getenv("PATH");
-    cleanup_free char *folders = mem_strdup(path ? path : "/usr/sbin:/usr/bin:/sbin:/bin");
-    char *rest = folders;
-    for (char *folder; program.fd < 0 && (folder = strsep(&rest, ":"));) {
-        cleanup_free char *file = mem_printf("%s/%s", folder, name);
-        if (access(file, X_OK) == 0)
-            program.fd = open_read_only(file);
-    }
+    /* A wrapper would hand on to the runtime that it is protected, which it is not. */
+    cleanup_free char *file = program_is_plain(name) ? program_find(name) : NULL;
+    program.fd = file ? open_read_only(file) : -1;
 }
 
 void program_execute(const char *const *argv)

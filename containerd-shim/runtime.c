@@ -1,3 +1,6 @@
+/* Forks the OCI runtime for one command and calls back when that child has been reaped. Steps that
+ * may block (mounting the rootfs, opening FIFOs) run in the child before the exec, not on the event
+ * loop. A failure's message is the last error in the runtime's JSON log. */
 #include "containerd-shim/runtime.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -166,7 +169,6 @@ void runtime_configure(struct runtime *r, const char *namespace, const Shim__Any
     if (runc) {
         program = *runc->binary_name ? runc->binary_name : program;
         root = *runc->root ? runc->root : root;
-        r->systemd = runc->systemd_cgroup;
         r->no_pivot = runc->no_pivot_root;
         r->no_new_keyring = runc->no_new_keyring;
     }

@@ -1,3 +1,6 @@
+/* The shim's ttrpc server: accepts connections of its own user only, unpacks requests and
+ * dispatches them to the methods of service.c, all on the event loop. A call may outlive its
+ * socket, so a connection is freed only when it is closed and its last call is answered. */
 #include "containerd-shim/server.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -19,7 +22,7 @@ static struct {
     void (*alone)(void);
 } server; /* the process' only one; the loop's */
 
-static void release(struct connection *c)
+static void free_if_unused(struct connection *c)
 {
     if (!c->channel.open && !c->calls)
         free(c);
@@ -33,7 +36,7 @@ static void call_end(struct call *call, const Shim__Response *response)
         protobuf_c_message_free_unpacked(call->request, NULL);
     free(call);
     c->calls--;
-    release(c);
+    free_if_unused(c);
 }
 
 void call_answer(struct call *call, const ProtobufCMessage *message)
@@ -95,7 +98,7 @@ static void received(struct channel *channel, const struct ttrpc_frame *frame)
 {
     struct connection *c = (struct connection *)channel;
     if (frame->type != TTRPC_REQUEST)
-        return; /* later versions' */
+        return; /* frame types of later ttrpc versions */
     struct call *call = mem_alloc(sizeof(*call));
     call->from = c;
     call->stream = frame->stream;
@@ -111,7 +114,7 @@ static void received(struct channel *channel, const struct ttrpc_frame *frame)
 
 static void closed(struct channel *channel)
 {
-    release((struct connection *)channel);
+    free_if_unused((struct connection *)channel);
     if (--server.connections == 0)
         server.alone();
 }

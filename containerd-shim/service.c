@@ -1,3 +1,6 @@
+/* The methods of containerd's Task service: each finds its process and checks its state, then
+ * answers or leaves the work to lifecycle.c. While a runtime command is under way for a process,
+ * calls that would change it are queued and later run again from the beginning. */
 #include "containerd-shim/service.h"
 #include "common/mem.h"
 #include "containerd-shim/events.h"
@@ -15,7 +18,7 @@ static struct {
 } service; /* the loop's */
 
 /* The process that a call is about, NULL after having answered that there is none. */
-static struct process *find(struct call *call, const char *id, const char *exec_id)
+static struct process *find_process(struct call *call, const char *id, const char *exec_id)
 {
     struct container *c = container_find(id);
     struct process *p = c ? process_find(c, exec_id) : NULL;
@@ -27,9 +30,9 @@ static struct process *find(struct call *call, const char *id, const char *exec_
 }
 
 /* As find; NULL also when a command works for the process: the call then comes again after that. */
-static struct process *find_free(struct call *call, const char *id, const char *exec_id)
+static struct process *find_idle_process(struct call *call, const char *id, const char *exec_id)
 {
-    struct process *p = find(call, id, exec_id);
+    struct process *p = find_process(call, id, exec_id);
     if (!p || !p->command)
         return p;
     process_queue(p, call);
@@ -39,7 +42,7 @@ static struct process *find_free(struct call *call, const char *id, const char *
 static void state(struct call *call)
 {
     const Shim__ProcessRequest *r = (const Shim__ProcessRequest *)call->request;
-    struct process *p = find(call, r->id, r->exec_id);
+    struct process *p = find_process(call, r->id, r->exec_id);
     if (!p)
         return;
     static const Shim__State states[] = {[PROCESS_NEW] = SHIM__STATE__CREATED,
@@ -76,7 +79,7 @@ static void create(struct call *call)
 static void start(struct call *call)
 {
     const Shim__ProcessRequest *r = (const Shim__ProcessRequest *)call->request;
-    struct process *p = find_free(call, r->id, r->exec_id);
+    struct process *p = find_idle_process(call, r->id, r->exec_id);
     if (!p)
         return;
     if (p->state != (*p->id ? PROCESS_NEW : PROCESS_CREATED))
@@ -90,7 +93,7 @@ static void start(struct call *call)
 static void delete_process(struct call *call)
 {
     const Shim__ProcessRequest *r = (const Shim__ProcessRequest *)call->request;
-    struct process *p = find(call, r->id, r->exec_id);
+    struct process *p = find_process(call, r->id, r->exec_id);
     if (!p)
         return;
     if (p->command) {
@@ -123,7 +126,7 @@ static void exec(struct call *call)
 static void kill_process(struct call *call)
 {
     const Shim__KillRequest *r = (const Shim__KillRequest *)call->request;
-    struct process *p = find_free(call, r->id, r->exec_id);
+    struct process *p = find_idle_process(call, r->id, r->exec_id);
     if (!p)
         return;
     struct container *c = p->container;
@@ -155,7 +158,7 @@ static void kill_process(struct call *call)
 static void resize(struct call *call)
 {
     const Shim__ResizeRequest *r = (const Shim__ResizeRequest *)call->request;
-    struct process *p = find_free(call, r->id, r->exec_id);
+    struct process *p = find_idle_process(call, r->id, r->exec_id);
     if (!p)
         return;
     if (p->streams.tty)
@@ -166,7 +169,7 @@ static void resize(struct call *call)
 static void close_io(struct call *call)
 {
     const Shim__CloseIORequest *r = (const Shim__CloseIORequest *)call->request;
-    struct process *p = find_free(call, r->id, r->exec_id);
+    struct process *p = find_idle_process(call, r->id, r->exec_id);
     if (!p)
         return;
     if (r->stdin)
@@ -177,19 +180,19 @@ static void close_io(struct call *call)
 static void wait_for_exit(struct call *call)
 {
     const Shim__ProcessRequest *r = (const Shim__ProcessRequest *)call->request;
-    struct process *p = find(call, r->id, r->exec_id);
+    struct process *p = find_process(call, r->id, r->exec_id);
     if (!p)
         return;
     call->next = p->waits;
     p->waits = call;
-    if (p->state == PROCESS_STOPPED)
+    if (p->told)
         process_answer_waits(p);
 }
 
 static void pause_container(struct call *call)
 {
     const Shim__ContainerRequest *r = (const Shim__ContainerRequest *)call->request;
-    struct process *p = find_free(call, r->id, "");
+    struct process *p = find_idle_process(call, r->id, "");
     if (!p)
         return;
     if (p->state != PROCESS_RUNNING)
@@ -201,7 +204,7 @@ static void pause_container(struct call *call)
 static void resume_container(struct call *call)
 {
     const Shim__ContainerRequest *r = (const Shim__ContainerRequest *)call->request;
-    struct process *p = find_free(call, r->id, "");
+    struct process *p = find_idle_process(call, r->id, "");
     if (!p)
         return;
     if (!p->container->paused)
@@ -213,7 +216,7 @@ static void resume_container(struct call *call)
 static void update(struct call *call)
 {
     const Shim__UpdateRequest *r = (const Shim__UpdateRequest *)call->request;
-    struct process *p = find_free(call, r->id, "");
+    struct process *p = find_idle_process(call, r->id, "");
     if (!p)
         return;
     if (!r->resources)
@@ -247,7 +250,7 @@ static void add_pid(void *userdata, pid_t pid)
 static void pids(struct call *call)
 {
     const Shim__ContainerRequest *r = (const Shim__ContainerRequest *)call->request;
-    struct process *p = find(call, r->id, "");
+    struct process *p = find_process(call, r->id, "");
     if (!p)
         return;
     Shim__PidsResponse *response = mem_alloc(sizeof(*response));
@@ -260,7 +263,7 @@ static void pids(struct call *call)
 static void stats(struct call *call)
 {
     const Shim__ContainerRequest *r = (const Shim__ContainerRequest *)call->request;
-    struct process *p = find(call, r->id, "");
+    struct process *p = find_process(call, r->id, "");
     if (!p)
         return;
     cleanup_buf struct buf value = {0};

@@ -1,8 +1,13 @@
+/* Connects a process's stdio to containerd's FIFOs, in three steps: before the fork, in the child
+ * that becomes the runtime, and after the runtime's command. The shim holds a writer of stdin, so
+ * that only CloseIO ends the input, and readers of a container's output, so that a restart of
+ * containerd causes no SIGPIPE. */
 #include "containerd-shim/streams.h"
 #include "common/mem.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 static void close_all(int *fds)
 {
@@ -144,6 +149,7 @@ static void start_pipes(struct streams *s, bool lasting)
 
 bool streams_started(struct streams *s, bool ok, bool lasting, struct error **error)
 {
+    s->lasting = lasting;
     close_all(s->given);
     if (ok && s->terminal) {
         ok = start_terminal(s, lasting, error);
@@ -171,4 +177,20 @@ void streams_exited(struct streams *s)
     streams_close_input(s);
     if (s->tty)
         terminal_exited(s->tty);
+}
+
+bool streams_read(const struct streams *s)
+{
+    if (!s->lasting)
+        return true;
+    if (s->tty && terminal_copies(s->tty))
+        return false;
+    for (int i = 1; i < 3; i++) {
+        int left = 0;
+        if (s->out[i - 1] && output_copies(s->out[i - 1]))
+            return false;
+        if (s->hold[i] >= 0 && ioctl(s->hold[i], FIONREAD, &left) == 0 && left > 0)
+            return false;
+    }
+    return true;
 }

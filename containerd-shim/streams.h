@@ -14,6 +14,7 @@
 struct streams {
     char *path[3]; /* "": none */
     bool terminal, piped;
+    bool lasting; /* the output survives containerd's end */
     int hold[3];
     int given[3], ours[3]; /* ends of pipes, while the process starts; -1: none */
     struct console console;
@@ -37,3 +38,6 @@ bool streams_enter(const struct streams *s, struct error **error);
 bool streams_started(struct streams *s, bool ok, bool lasting, struct error **error);
 void streams_close_input(struct streams *s);
 void streams_exited(struct streams *s);
+/* Has containerd read all that was written? Known of lasting output alone; of other it is said to
+ * be so. */
+bool streams_read(const struct streams *s);

@@ -1,8 +1,17 @@
+/* The shim's containers and processes, with the calls that wait on them. When a container's init
+ * process exits, the order matters: the rest of its cgroup is killed, an OOM kill is published, and
+ * the exit is published last, once containerd has read the output or 10 s have passed. */
 #include "containerd-shim/task.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 #include "containerd-shim/events.h"
+#include <assert.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/wait.h>
+
+/* Who does not read within this time is not waited for: the pod could not go on. */
+enum { TELL_WITHIN_MS = 10000 };
 
 static struct container *containers; /* the loop's */
 
@@ -17,6 +26,11 @@ struct container *container_find(const char *id)
 bool containers_any(void)
 {
     return containers;
+}
+
+bool container_takes_processes(const struct container *c)
+{
+    return c->processes->pid && c->processes->state != PROCESS_STOPPED;
 }
 
 struct container *container_new(const char *id, const char *bundle)
@@ -86,9 +100,11 @@ void process_answer_waits(struct process *p)
 void process_free(struct process *p)
 {
     struct process **before = &p->container->processes;
+    assert(!p->command); /* its end would find nobody */
     while (*before != p)
         before = &(*before)->next;
     *before = p->next;
+    timer_cancel(&p->tell);
     process_answer_waits(p);
     while (p->queue) {
         struct call *call = p->queue;
@@ -135,6 +151,38 @@ void process_run_queue(struct process *p)
     }
 }
 
+void process_tell_exit(struct process *p)
+{
+    if (p->told)
+        return;
+    p->told = true;
+    timer_cancel(&p->tell);
+    struct container *c = p->container;
+    Shim__TaskExit event = SHIM__TASK_EXIT__INIT;
+    event.container_id = c->id;
+    event.id = *p->id ? p->id : c->id;
+    event.pid = (uint32_t)p->pid;
+    event.exit_status = (uint32_t)p->exit_status;
+    event.exited_at = &SHIM_TIME(&p->exited_at);
+    events_publish("/tasks/exit", "containerd.events.TaskExit", &event.base);
+    process_answer_waits(p);
+}
+
+/* The kernel tells when a pipe has room, not when it is empty: that is looked up, ever less often.
+ * Most are at once. */
+static void tell_when_read(struct timer *t)
+{
+    struct process *p = (struct process *)((char *)t - offsetof(struct process, tell));
+    enum { MOST_MS = 50 };
+    int64_t left = p->tell_by - time_monotonic_ms();
+    if (left <= 0 || streams_read(&p->streams)) {
+        process_tell_exit(p);
+        return;
+    }
+    int64_t passed = TELL_WITHIN_MS - left;
+    timer_set(t, passed < 1 ? 1 : passed < MOST_MS ? (int)passed : MOST_MS);
+}
+
 void process_exited(struct process *p, int wait_status, const struct timespec *at)
 {
     struct container *c = p->container;
@@ -149,12 +197,7 @@ void process_exited(struct process *p, int wait_status, const struct timespec *a
         WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
     p->exited_at = *at;
     streams_exited(&p->streams);
-    Shim__TaskExit event = SHIM__TASK_EXIT__INIT;
-    event.container_id = c->id;
-    event.id = *p->id ? p->id : c->id;
-    event.pid = (uint32_t)p->pid;
-    event.exit_status = (uint32_t)p->exit_status;
-    event.exited_at = &SHIM_TIME(at);
-    events_publish("/tasks/exit", "containerd.events.TaskExit", &event.base);
-    process_answer_waits(p);
+    p->tell.fired = tell_when_read;
+    p->tell_by = time_monotonic_ms() + TELL_WITHIN_MS;
+    tell_when_read(&p->tell);
 }

@@ -6,6 +6,7 @@
 #include <sys/types.h>
 #include <time.h>
 #include "containerd-shim/cgroup.h"
+#include "containerd-shim/loop.h"
 #include "containerd-shim/messages.pb-c.h"
 #include "containerd-shim/server.h"
 #include "containerd-shim/streams.h"
@@ -13,7 +14,8 @@
 struct runtime {   /* the OCI runtime that a container was made with */
     char *program; /* a name to look for in PATH, or a path */
     char *root;    /* where it keeps its state */
-    bool no_pivot, no_new_keyring, systemd;
+    bool no_pivot, no_new_keyring;
+    bool systemd; /* which makes the container's control group, as the group's name says */
 };
 
 struct container;
@@ -26,6 +28,11 @@ struct process {
     pid_t pid;       /* a child of ours until it is stopped; 0: none yet */
     int exit_status; /* as a shell's: 128 + the signal */
     struct timespec exited_at;
+    /* Its end is told once containerd has read what it wrote: earlier versions close the streams on
+     * hearing of it. */
+    bool told;
+    struct timer tell;
+    int64_t tell_by; /* monotonic ms */
     struct streams streams;
     int spec; /* what to execute, as a file in memory; -1: none */
     /* A command of the runtime that works for this process, 0: none. Calls that come meanwhile wait
@@ -60,5 +67,9 @@ struct process *process_of_pid(pid_t pid);
 void process_queue(struct process *p, struct call *call);
 void process_run_queue(struct process *p);
 void process_answer_waits(struct process *p);
-/* Its end, with a status of waitpid(): told to containerd and to who waits. */
+/* Its end, with a status of waitpid(): told to containerd and to who waits, when its output was
+ * read. */
 void process_exited(struct process *p, int wait_status, const struct timespec *at);
+void process_tell_exit(struct process *p); /* at once, unless it was told */
+/* Can an exec start in the container? Its first process is there and has not ended. */
+bool container_takes_processes(const struct container *c);

@@ -75,6 +75,11 @@ void terminal_exited(struct terminal *t)
         timer_set(&t->hang_up, HANG_UP_MS);
 }
 
+bool terminal_copies(const struct terminal *t)
+{
+    return t->master >= 0;
+}
+
 void terminal_free(struct terminal *t)
 {
     if (!t)

@@ -10,13 +10,14 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "common/volumes.h"
+#include "controller-manager/claim.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/localvolumes.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
-#include "controller-manager/strmap.h"
 
 #define NODE_INDEX     "node"
 #define CLAIM_INDEX    "claim"
@@ -25,12 +26,15 @@
 enum {
     UNMOUNT_MAX_MS =
         360000, /* Kubernetes' maxWaitForUnmountDuration: for nodes that are not healthy */
+    CACHE_WAIT_MS = 20,
     WORKERS = 4
 };
 
 struct attach {
     struct informer *nodes, *pods, *claims, *volumes, *drivers, *attachments;
     struct recorder *recorder;
+    pthread_mutex_t attaching; /* from the look at other nodes until the attachment is made */
+    struct expectations *made; /* attachments, by their volume */
     pthread_mutex_t lock;
     struct strmap unwanted; /* attachment's name -> int64_t *, since when; guarded by lock */
 };
@@ -137,9 +141,15 @@ static bool is_elsewhere(struct attach *a, const struct wish *w, const char *nod
     return false;
 }
 
-static bool attach(struct controller *c, const struct wish *w, const char *node, struct error **err)
+static bool attach_if_free(struct controller *c, const struct wish *w, const char *node,
+                           struct error **err)
 {
     struct attach *a = c->state;
+    /* A cache that lacks our last attachment would show the volume as free. */
+    if (!expectations_met(a->made, w->volume->name, a->attachments)) {
+        workqueue_add_after(c->queue, node, CACHE_WAIT_MS);
+        return true;
+    }
     if (is_elsewhere(a, w, node)) {
         recorder_event(a->recorder, w->pod->json, "Warning", "FailedAttachVolume",
                        "Multi-Attach error for volume \"%s\" Volume is already exclusively "
@@ -159,7 +169,18 @@ static bool attach(struct controller *c, const struct wish *w, const char *node,
         kube_path_new("storage.k8s.io/v1", "volumeattachments", NULL, NULL, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *made = kube_create(c->client, path, o, &e);
+    if (made)
+        expectations_wrote(a->made, w->volume->name, meta_version(made));
     return write_settled(made, &e, "AlreadyExists", err);
+}
+
+static bool attach(struct controller *c, const struct wish *w, const char *node, struct error **err)
+{
+    struct attach *a = c->state;
+    pthread_mutex_lock(&a->attaching);
+    bool ok = attach_if_free(c, w, node, err);
+    pthread_mutex_unlock(&a->attaching);
+    return ok;
 }
 
 /* --- detaching --- */
@@ -320,7 +341,19 @@ static char *unique_of(struct attach *a, const cJSON *attachment)
     return handle ? volume_unique_name(json_str_or(attachment, "spec.attacher", ""), handle) : NULL;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+/* By its name: one that somebody else made is his to delete. */
+static bool is_ours(struct attach *a, const struct kube_object *va)
+{
+    cleanup_object struct kube_object *pv = informer_get(a->volumes, volume_of(va->json));
+    const char *handle = pv ? json_str(pv->json, "spec.csi.volumeHandle") : NULL;
+    cleanup_free char *name = volume_attachment_name(json_str_or(va->json, "spec.attacher", ""),
+                                                     handle ? handle : "", json_str_or(va->json, "spec.nodeName", ""));
+    /* Without its volume the name cannot be worked out again, only what it looks like. */
+    return handle ? strcmp(va->name, name) == 0
+                  : strlen(va->name) == strlen(name) && strncmp(va->name, "csi-", 4) == 0;
+}
+
+static bool sync_node_attachments(struct controller *c, const char *key, struct error **err)
 {
     struct attach *a = c->state;
     cleanup_object struct kube_object *node = informer_get(a->nodes, key);
@@ -340,7 +373,7 @@ static bool reconcile(struct controller *c, const char *key, struct error **err)
     for (size_t i = 0; i < all.count; i++) {
         struct kube_object *va = all.items[i];
         if (strcmp(json_str_or(va->json, "spec.nodeName", ""), key) != 0 || !*volume_of(va->json) ||
-            meta_deleting(va->json) || is_wished(&wishes, va->name))
+            meta_deleting(va->json) || is_wished(&wishes, va->name) || !is_ours(a, va))
             continue;
         cleanup_free char *unique = unique_of(a, va->json);
         if (may_detach(c, node ? node->json : NULL, key, va, unique))
@@ -401,7 +434,9 @@ static void on_claim(void *userdata, enum informer_event event, const struct kub
 static void on_volume(void *userdata, enum informer_event event, const struct kube_object *old,
                       const struct kube_object *new_object)
 {
-    (void)old;
+    const struct attach *a = ((struct controller *)userdata)->state;
+    if (event == INFORMER_DELETED)
+        expectations_forget(a->made, old->name);
     const cJSON *ref =
         event == INFORMER_DELETED ? NULL : json_path(new_object->json, "spec.claimRef");
     if (!ref || !json_path(new_object->json, "spec.csi"))
@@ -457,6 +492,8 @@ static void setup(struct controller *c)
     struct attach *a = mem_alloc(sizeof(*a));
     c->state = a;
     pthread_mutex_init(&a->lock, NULL);
+    pthread_mutex_init(&a->attaching, NULL);
+    a->made = expectations_new();
     a->recorder = manager_recorder(c->manager, "attachdetach-controller");
     a->nodes = manager_informer(c->manager, "v1", "nodes");
     a->pods = manager_informer(c->manager, "v1", "pods");
@@ -479,6 +516,8 @@ static void free_state(struct controller *c)
     struct attach *a = c->state;
     strmap_clear(&a->unwanted, free);
     pthread_mutex_destroy(&a->lock);
+    pthread_mutex_destroy(&a->attaching);
+    expectations_free(a->made);
     free(a);
 }
 
@@ -487,5 +526,5 @@ const struct controller_type attach_detach_controller = {
     .queue = "attachdetach",
     .workers = WORKERS,
     .setup = setup,
-    .reconcile = reconcile,
+    .reconcile = sync_node_attachments,
     .free_state = free_state};

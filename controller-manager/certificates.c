@@ -1,5 +1,7 @@
-/* CertificateSigningRequests: kubelets' are approved, those approved are signed, old ones are
- * removed. https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/ */
+/* Three controllers of CertificateSigningRequests: one approves kubelets' client certificates after
+ * a SubjectAccessReview, one signs what is approved (see signer.c), and one removes old requests
+ * every hour. Kubelets' serving certificates are never approved here.
+ * https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/ */
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
@@ -18,11 +20,6 @@ enum { LEAST_S = 600, KEPT_S = 3600, PENDING_KEPT_S = 24 * 3600, CLEAN_MS = 3600
 struct requests {
     struct informer *requests;
 };
-
-static bool has_condition(const cJSON *request, const char *type)
-{
-    return condition_find(json_path(request, "status.conditions"), type) != NULL;
-}
 
 static bool has_certificate(const cJSON *request)
 {
@@ -43,7 +40,8 @@ static const char **usages_of(const cJSON *request)
     return usages;
 }
 
-static bool put(struct controller *c, const cJSON *request, const char *sub, struct error **err)
+static bool update_subresource(struct controller *c, const cJSON *request, const char *sub,
+                               struct error **err)
 {
     cleanup_free char *path =
         kube_path_new(API, "certificatesigningrequests", NULL, meta_name(request), sub);
@@ -76,8 +74,8 @@ static bool sign(struct controller *c, const char *key, struct error **err)
     struct requests *r = c->state;
     const struct manager_options *o = manager_config(c->manager);
     cleanup_object struct kube_object *cached = informer_get(r->requests, key);
-    if (!cached || !has_condition(cached->json, "Approved") ||
-        has_condition(cached->json, "Failed") || has_certificate(cached->json))
+    if (!cached || !condition_of(cached->json, "Approved") ||
+        condition_of(cached->json, "Failed") || has_certificate(cached->json))
         return true;
     const char *signer = json_str_or(cached->json, "spec.signerName", "");
     if (!signer_known(signer) || !o->cluster_signing_cert_file || !o->cluster_signing_key_file)
@@ -106,7 +104,7 @@ static bool sign(struct controller *c, const char *key, struct error **err)
     } else {
         add_condition(request, "Failed", "SignerValidationFailure", why);
     }
-    return put(c, request, "status", err);
+    return update_subresource(c, request, "status", err);
 }
 
 /* --- approving --- */
@@ -148,8 +146,8 @@ static bool approve(struct controller *c, const char *key, struct error **err)
     };
     struct requests *r = c->state;
     cleanup_object struct kube_object *cached = informer_get(r->requests, key);
-    if (!cached || has_certificate(cached->json) || has_condition(cached->json, "Approved") ||
-        has_condition(cached->json, "Denied") ||
+    if (!cached || has_certificate(cached->json) || condition_of(cached->json, "Approved") ||
+        condition_of(cached->json, "Denied") ||
         strcmp(json_str_or(cached->json, "spec.signerName", ""), SIGNER_KUBELET_CLIENT) != 0)
         return true;
     cleanup_csr struct csr csr = {0};
@@ -170,17 +168,17 @@ static bool approve(struct controller *c, const char *key, struct error **err)
             continue;
         cleanup_json cJSON *request = json_dup(cached->json);
         add_condition(request, "Approved", "AutoApproved", ways[i].message);
-        return put(c, request, "approval", err);
+        return update_subresource(c, request, "approval", err);
     }
     log_debug(2, "A kubelet's request was not approved", "request", key);
-    return true;
+    return false; /* the right may be granted later */
 }
 
 /* --- cleaning --- */
 
 static int64_t condition_time(const cJSON *request, const char *type)
 {
-    const cJSON *c = condition_find(json_path(request, "status.conditions"), type);
+    const cJSON *c = condition_of(request, type);
     return c ? json_time(c, "lastUpdateTime", 0) : 0;
 }
 
@@ -248,25 +246,20 @@ static void start_cleaner(struct controller *c)
     workqueue_add(c->queue, TICK);
 }
 
-static void free_state(struct controller *c)
-{
-    free(c->state);
-}
-
 const struct controller_type csr_signing_controller = {
     .name = "certificatesigningrequest-signing-controller",
     .queue = "csrsigning",
     .workers = 1,
     .setup = setup,
     .reconcile = sign,
-    .free_state = free_state};
+    .free_state = controller_free_state};
 const struct controller_type csr_approving_controller = {
     .name = "certificatesigningrequest-approving-controller",
     .queue = "csrapproving",
     .workers = 1,
     .setup = setup,
     .reconcile = approve,
-    .free_state = free_state};
+    .free_state = controller_free_state};
 const struct controller_type csr_cleaner_controller = {
     .name = "certificatesigningrequest-cleaner-controller",
     .queue = "csrcleaner",
@@ -274,4 +267,4 @@ const struct controller_type csr_cleaner_controller = {
     .setup = setup_cleaner,
     .start = start_cleaner,
     .reconcile = clean,
-    .free_state = free_state};
+    .free_state = controller_free_state};

@@ -1,28 +1,60 @@
+/* Adoption and release of an owner's children (Kubernetes' ControllerRefManager), and expectations.
+ * The cache may be stale: before the first adoption the owner is read from the API server, and
+ * every patch of ownerReferences names the child's uid and resourceVersion. */
 #include "controller-manager/claim.h"
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "controller-manager/objects.h"
-#include "controller-manager/strmap.h"
+#include "controller-manager/requests.h"
+
+struct kube_object *known_controller(struct informer *owners, const char *kind, const cJSON *child)
+{
+    const cJSON *ref = controller_ref(child);
+    if (!ref || strcmp(json_str_or(ref, "kind", ""), kind) != 0)
+        return NULL;
+    struct kube_object *owner = informer_get_ns(owners, meta_ns(child), json_str_or(ref, "name", ""));
+    if (owner && strcmp(owner->uid, json_str_or(ref, "uid", "")) == 0)
+        return owner;
+    kube_object_unref(owner);
+    return NULL;
+}
 
 void object_list_add(struct kube_object_list *l, struct kube_object *o)
 {
-    if ((l->count & (l->count - 1)) == 0)
-        l->items = mem_realloc(l->items, (l->count ? l->count * 2 : 1) * sizeof(*l->items));
+    ARRAY_GROW(l->items, l->count);
     l->items[l->count++] = kube_object_ref(o);
+}
+
+/* The child's finalizers, with the claim's own or without it. */
+static cJSON *finalizers_of(const struct claim *c, const struct kube_object *child, bool adopted)
+{
+    cJSON *list = cJSON_CreateArray();
+    const cJSON *f;
+    cJSON_ArrayForEach(f, json_path(child->json, "metadata.finalizers"))
+    {
+        if (cJSON_IsString(f) && strcmp(f->valuestring, c->finalizer) != 0)
+            cJSON_AddItemToArray(list, json_dup(f));
+    }
+    if (adopted)
+        cJSON_AddItemToArray(list, cJSON_CreateString(c->finalizer));
+    return list;
 }
 
 /* Writes metadata.ownerReferences anew, on the version that we know only. */
 static bool write_owner_references(const struct claim *c, const struct kube_object *child,
-                                   cJSON *references_taken, struct error **err)
+                                   cJSON *references_taken, bool adopted, struct error **err)
 {
     cleanup_json cJSON *patch = cJSON_CreateObject();
     json_set_str(patch, "metadata.uid", child->uid);
     json_set_str(patch, "metadata.resourceVersion", child->resource_version);
     json_set(patch, "metadata.ownerReferences", references_taken);
+    if (c->finalizer)
+        json_set(patch, "metadata.finalizers", finalizers_of(c, child, adopted));
     cleanup_free char *path =
         kube_path_new(c->child_api_version, c->child_resource, child->ns, child->name, NULL);
     cleanup_json cJSON *answer = kube_merge_patch(c->client, path, patch, err);
@@ -56,7 +88,7 @@ static bool adopt(const struct claim *c, const struct kube_object *child, struct
     cJSON *references = cJSON_IsArray(old) ? json_dup(old) : cJSON_CreateArray();
     cJSON_AddItemToArray(references,
                          controller_ref_new(c->owner_api_version, c->owner_kind, c->owner));
-    return write_owner_references(c, child, references, err);
+    return write_owner_references(c, child, references, true, err);
 }
 
 static bool release(const struct claim *c, const struct kube_object *child, struct error **err)
@@ -69,12 +101,18 @@ static bool release(const struct claim *c, const struct kube_object *child, stru
                                                                        meta_uid(c->owner)) != 0)
         cJSON_AddItemToArray(references, json_dup(ref));
     cleanup_error struct error *e = NULL;
-    if (write_owner_references(c, child, references, &e) || kube_error_is(e, "NotFound") ||
+    if (write_owner_references(c, child, references, false, &e) || kube_error_is(e, "NotFound") ||
         kube_error_is(e, "Invalid"))
         return true; /* gone, or replaced by another of the same name */
     error_move(err, e);
     e = NULL;
     return false;
+}
+
+static bool matches(const struct claim *c, const cJSON *child)
+{
+    return label_selector_matches(c->selector, meta_labels(child)) &&
+           (!c->belongs || c->belongs(c->owner, child));
 }
 
 bool claim_children(const struct claim *c, struct informer *children, struct kube_object_list *out,
@@ -87,7 +125,7 @@ bool claim_children(const struct claim *c, struct informer *children, struct kub
     informer_by_index(children, "controller", meta_uid(c->owner), &mine);
     for (size_t i = 0; i < mine.count; i++) {
         struct kube_object *child = mine.items[i];
-        if (label_selector_matches(c->selector, meta_labels(child->json))) {
+        if (matches(c, child->json)) {
             object_list_add(out, child);
         } else if (!owner_deleting && !meta_deleting(child->json) &&
                    (!c->eligible || c->eligible(child->json))) {
@@ -104,8 +142,7 @@ bool claim_children(const struct claim *c, struct informer *children, struct kub
     int may_adopt = -1; /* not asked yet */
     for (size_t i = 0; i < orphans.count; i++) {
         struct kube_object *child = orphans.items[i];
-        if (meta_deleting(child->json) ||
-            !label_selector_matches(c->selector, meta_labels(child->json)) ||
+        if (meta_deleting(child->json) || !matches(c, child->json) ||
             (c->eligible && !c->eligible(child->json)))
             continue;
         struct error *e = NULL;
@@ -138,6 +175,7 @@ struct expectation {
     struct awaited_deletion *deletions;
     size_t deletion_count;
     int64_t since_ms;
+    struct strmap doubts; /* paths of objects -> the client to ask by */
 };
 struct expectations {
     pthread_mutex_t lock;
@@ -160,6 +198,7 @@ static void expectation_free(void *p)
     if (!p)
         return;
     drop_deletions(p);
+    strmap_clear(&((struct expectation *)p)->doubts, NULL);
     free(p);
 }
 
@@ -211,8 +250,43 @@ void expectations_deleted(struct expectations *e, const char *key, const char *o
     pthread_mutex_unlock(&e->lock);
 }
 
+void expectations_maybe_created(struct expectations *e, const char *key, struct kube_client *client,
+                                const char *path)
+{
+    pthread_mutex_lock(&e->lock);
+    strmap_put(&expectation_of(e, key)->doubts, path, client);
+    pthread_mutex_unlock(&e->lock);
+}
+
+/* False while the API does not say. */
+static bool resolve_doubts(struct expectations *e, const char *key)
+{
+    cleanup_strmap struct strmap doubts = {0};
+    pthread_mutex_lock(&e->lock);
+    struct expectation *x = strmap_get(&e->by_key, key);
+    if (x) {
+        doubts = x->doubts;
+        x->doubts = (struct strmap){0};
+    }
+    pthread_mutex_unlock(&e->lock);
+    bool resolved = true;
+    STRMAP_EACH (doubt, &doubts) {
+        cleanup_error struct error *why = NULL;
+        cleanup_json cJSON *object = kube_get(doubt->value, doubt->key, &why);
+        if (object) {
+            expectations_wrote(e, key, meta_version(object));
+        } else if (outcome_unknown(why) || why->code == 429) {
+            expectations_maybe_created(e, key, doubt->value, doubt->key);
+            resolved = false;
+        }
+    }
+    return resolved;
+}
+
 bool expectations_met(struct expectations *e, const char *key, struct informer *cache)
 {
+    if (!resolve_doubts(e, key))
+        return false;
     pthread_mutex_lock(&e->lock);
     struct expectation *x = strmap_get(&e->by_key, key);
     bool met = true;

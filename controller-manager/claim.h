@@ -11,12 +11,17 @@ struct claim {
     const char *child_api_version, *child_resource;
     const struct label_selector *selector;
     bool (*eligible)(const cJSON *child); /* only such are adopted or released; NULL: all */
+    const char *finalizer; /* comes with adoption and goes with release; NULL: none */
+    /* What a child must be beside having the labels; NULL: nothing. */
+    bool (*belongs)(const cJSON *owner, const cJSON *child);
 };
 /* Looks at the children known by the informer (index "controller", see index_controller) and
  * appends those that the owner has or could adopt. False when a child could not be adopted or
  * released; what was found is in out nonetheless. */
 bool claim_children(const struct claim *c, struct informer *children, struct kube_object_list *out,
                     struct error **err);
+/* The controller of a child, as the informer of such owners has it. NULL: it has none, one of another kind, or one that is gone. */
+struct kube_object *known_controller(struct informer *owners, const char *kind, const cJSON *child);
 void object_list_add(struct kube_object_list *l,
                      struct kube_object *o); /* takes its own reference */
 
@@ -32,6 +37,9 @@ void expectations_wrote(struct expectations *e, const char *key,
                         unsigned long long resource_version);
 void expectations_deleted(struct expectations *e, const char *key, const char *object_key,
                           const char *uid);
+/* The answer to a create was lost: expectations_met() asks the API for that path. */
+void expectations_maybe_created(struct expectations *e, const char *key, struct kube_client *client,
+                                const char *path);
 /* True when the cache shows all that was written for the key (or five minutes have passed:
  * something is odd, look again). */
 bool expectations_met(struct expectations *e, const char *key, struct informer *cache);

@@ -53,7 +53,7 @@ static cJSON *gather(struct aggregation *s, const cJSON *role)
     return rules;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_cluster_role(struct controller *c, const char *key, struct error **err)
 {
     struct aggregation *s = c->state;
     cleanup_object struct kube_object *role = informer_get(s->roles, key);
@@ -95,15 +95,10 @@ static void setup(struct controller *c)
     informer_add_handler(s->roles, on_role, c);
 }
 
-static void free_state(struct controller *c)
-{
-    free(c->state);
-}
-
 const struct controller_type clusterrole_aggregation_controller = {
     .name = "clusterrole-aggregation-controller",
     .queue = "ClusterRoleAggregator",
     .workers = 1,
     .setup = setup,
-    .reconcile = reconcile,
-    .free_state = free_state};
+    .reconcile = sync_cluster_role,
+    .free_state = controller_free_state};

@@ -39,13 +39,27 @@ struct controller {
     struct manager *manager;
     struct kube_client *client;
     struct workqueue *queue;
+    int workers;
     void *state; /* the controller's own */
+};
+
+/* For a controller whose type allows several: how many threads reconcile. */
+struct worker_count {
+    const char *controller; /* its name */
+    int64_t count;
+};
+
+/* Of HorizontalPodAutoscalers. */
+struct autoscaler_options {
+    int64_t sync_period_ms;             /* between two looks at one */
+    int64_t downscale_stabilization_ms; /* for so long it must have been too large, unless it says */
+    int64_t cpu_initialization_ms, initial_readiness_ms; /* see podautoscaler/replicas.h */
+    double tolerance; /* by this part metrics may miss their target, unless it says */
 };
 
 struct manager_options {
     struct kube_client *client;
-    const char *controllers;  /* "*", or names to run: "*,-podgc", "deployment-controller,..."; NULL
-                                 is "*" */
+    const char *controllers;  /* which of them run, see names.h; NULL is "*" */
     const char *cluster_cidr; /* for nodeipam: one range, or one of each IP family joined by a comma; NULL
                                  or "": none is assigned */
     const char *service_cidr; /* kept free of pod CIDRs; may be NULL */
@@ -60,7 +74,10 @@ struct manager_options {
     int64_t terminated_pod_gc_threshold; /* 12500; 0 or less: none is removed */
     int64_t pod_gc_period_ms, pod_gc_quarantine_ms;
     int64_t namespace_settle_ms; /* between the first sight of a deletion and finalizing */
+    const struct worker_count *worker_counts; /* ended by a NULL name; NULL: as the types say */
     int64_t discovery_period_ms; /* how often the garbage collector looks for new resources */
+    struct autoscaler_options autoscaler;
+    int64_t legacy_token_clean_up_ms; /* for so long nobody has used a token that goes */
 };
 /* Kubernetes' defaults, but for the client. */
 void manager_default_options(struct manager_options *o);
@@ -98,6 +115,8 @@ struct recorder *manager_recorder(struct manager *m, const char *component);
 /* A controller by its type's name, or NULL if it does not run. */
 struct controller *manager_controller(struct manager *m, const char *name);
 
+/* free_state for a state that is one allocation. */
+void controller_free_state(struct controller *c);
 /* A handler for controllers whose key is the object's own key; userdata: the struct controller. */
 void controller_enqueue_object(void *userdata, enum informer_event event,
                                const struct kube_object *old, const struct kube_object *new_object);
@@ -112,14 +131,19 @@ int run_slow_start(int count, bool (*fn)(void *ctx, int i, struct error **err), 
                    struct error **err);
 
 /* All controllers, in the order of their setup. */
-extern const struct controller_type replicaset_controller, replication_controller, deployment_controller,
-    endpoints_controller, endpointslice_controller, namespace_controller, serviceaccount_controller,
+extern const struct controller_type replicaset_controller, replication_controller,
+    deployment_controller, statefulset_controller, daemonset_controller, endpoints_controller,
+    endpointslice_controller, namespace_controller, serviceaccount_controller,
     clusterrole_aggregation_controller, root_ca_publisher, node_lifecycle_controller,
     node_monitor_controller, node_pods_controller, resource_quota_controller,
     taint_eviction_controller, pod_gc_controller, node_ipam_controller, service_lb_controller,
-    endpointslice_mirroring_controller, garbage_collector,
-    garbage_collector_orphan, garbage_collector_discovery, disruption_controller,
-    stale_disruption_controller, csr_signing_controller, csr_approving_controller,
-    csr_cleaner_controller, pvc_protection_controller, pv_protection_controller,
-    persistent_volume_binder, ephemeral_volume_controller, attach_detach_controller,
-    service_cidr_controller, service_ip_controller;
+    endpointslice_mirroring_controller, garbage_collector, garbage_collector_orphan,
+    garbage_collector_discovery, disruption_controller, stale_disruption_controller,
+    csr_signing_controller, csr_approving_controller, csr_cleaner_controller,
+    pvc_protection_controller, pv_protection_controller, persistent_volume_binder,
+    ephemeral_volume_controller, attach_detach_controller, service_cidr_controller,
+    service_ip_controller, horizontal_pod_autoscaler, job_controller, job_orphan_controller,
+    ttl_after_finished_controller, cronjob_controller, volume_expand_controller,
+    vac_protection_controller, resource_claim_controller, device_taint_eviction_controller,
+    storage_version_migrator, node_ttl_controller, bootstrap_signer_controller,
+    token_cleaner_controller, legacy_token_cleaner_controller;

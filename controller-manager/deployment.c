@@ -1,4 +1,6 @@
-/* Deployments: rolls ReplicaSets over from one pod template to the next. */
+/* Deployments: rolls ReplicaSets over from one pod template to the next, and never writes a pod. A
+ * sync takes one step of RollingUpdate or Recreate, or only scales if the Deployment is paused or
+ * resized; the ReplicaSets' events bring the next sync. The arithmetic is in rollout.c. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
@@ -178,7 +180,7 @@ static bool adopt_existing_new_set(struct sync *x, int64_t revision, struct erro
         replace_in_place(x->new_set, answer);
         return true; /* the next look, which this change brings about, writes the rest */
     }
-    bool announced = condition_find(json_path(x->d, "status.conditions"), "Progressing");
+    bool announced = condition_of(x->d, "Progressing");
     cleanup_free char *message = mem_printf("Found new replica set \"%s\"", meta_name(x->new_set));
     return announce_new_set(x, meta_annotation(x->new_set, REVISION_ANNOTATION),
                             announced ? NULL : "FoundNewReplicaSet", message, err);
@@ -287,7 +289,7 @@ static bool sync_revision(struct sync *x, bool create, struct error **err)
 
 static cJSON *first_failure(struct sync *x)
 {
-    cJSON *found = condition_find(json_path(x->new_set, "status.conditions"), "ReplicaFailure");
+    cJSON *found = condition_of(x->new_set, "ReplicaFailure");
     for (size_t i = 0; !found && i < x->count; i++)
         found = condition_find(json_path(x->sets[i], "status.conditions"), "ReplicaFailure");
     return found;
@@ -318,7 +320,7 @@ static void requeue_at_deadline(struct sync *x, const cJSON *status)
 
 static void set_progress(struct sync *x, cJSON *status)
 {
-    const cJSON *old = condition_find(json_path(x->d, "status.conditions"), "Progressing");
+    const cJSON *old = condition_of(x->d, "Progressing");
     const char *old_reason = json_str_or(old, "reason", "");
     bool was_complete = json_int(status, "replicas", 0) == json_int(status, "updatedReplicas", 0) &&
                         strcmp(old_reason, "NewReplicaSetAvailable") == 0;
@@ -451,7 +453,7 @@ static bool clean_up(struct sync *x, struct error **err)
 }
 
 /* Paused, or resized: no rollout now. */
-static bool sync_only(struct sync *x, struct error **err)
+static bool sync_without_rollout(struct sync *x, struct error **err)
 {
     if (!sync_revision(x, false, err) || !scale_deployment(x, err))
         return false;
@@ -564,7 +566,7 @@ static bool sync_paused_condition(struct sync *x, struct error **err)
 {
     if (!has_progress_deadline(x->d))
         return true;
-    const cJSON *c = condition_find(json_path(x->d, "status.conditions"), "Progressing");
+    const cJSON *c = condition_of(x->d, "Progressing");
     const char *reason = json_str_or(c, "reason", "");
     if (strcmp(reason, "ProgressDeadlineExceeded") == 0)
         return true; /* an explicit message is worth more than this one */
@@ -605,7 +607,7 @@ static bool gather_sets(struct sync *x, const struct label_selector *selector, s
     return true;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_deployment(struct controller *c, const char *key, struct error **err)
 {
     struct deployments *s = c->state;
     cleanup_object struct kube_object *cached = informer_get(s->deployments, key);
@@ -635,24 +637,11 @@ static bool reconcile(struct controller *c, const char *key, struct error **err)
     if (!sync_paused_condition(&x, err))
         return false;
     if (json_bool(x.d, "spec.paused", false) || scaling_wanted(&x))
-        return sync_only(&x, err);
+        return sync_without_rollout(&x, err);
     return rolling_update(x.d) ? roll(&x, err) : recreate(&x, err);
 }
 
 /* --- what feeds the queue --- */
-
-static struct kube_object *deployment_of_set(struct deployments *s, const cJSON *set)
-{
-    const cJSON *ref = controller_ref(set);
-    if (!ref || strcmp(json_str_or(ref, "kind", ""), "Deployment") != 0)
-        return NULL;
-    struct kube_object *d =
-        informer_get_ns(s->deployments, meta_ns(set), json_str_or(ref, "name", ""));
-    if (d && strcmp(d->uid, json_str_or(ref, "uid", "")) == 0)
-        return d;
-    kube_object_unref(d);
-    return NULL;
-}
 
 static void on_set(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
@@ -660,12 +649,10 @@ static void on_set(void *userdata, enum informer_event event, const struct kube_
     struct controller *c = userdata;
     struct deployments *s = c->state;
     (void)event;
-    if (old && new_object && strcmp(old->resource_version, new_object->resource_version) == 0)
-        return;
     const struct kube_object *states[] = {old, new_object};
     for (size_t i = 0; i < ARRAY_LEN(states); i++) {
         cleanup_object struct kube_object *d =
-            states[i] ? deployment_of_set(s, states[i]->json) : NULL;
+            states[i] ? known_controller(s->deployments, "Deployment", states[i]->json) : NULL;
         if (d)
             workqueue_add(c->queue, d->key);
     }
@@ -695,7 +682,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         return;
     cleanup_object struct kube_object *set =
         informer_get_ns(s->sets, old->ns, json_str_or(ref, "name", ""));
-    cleanup_object struct kube_object *d = set ? deployment_of_set(s, set->json) : NULL;
+    cleanup_object struct kube_object *d = set ? known_controller(s->deployments, "Deployment", set->json) : NULL;
     if (d && !rolling_update(d->json))
         workqueue_add(c->queue, d->key);
 }
@@ -715,14 +702,9 @@ static void setup(struct controller *c)
     informer_add_handler(s->pods, on_pod, c);
 }
 
-static void free_state(struct controller *c)
-{
-    free(c->state);
-}
-
 const struct controller_type deployment_controller = {.name = "deployment-controller",
                                                       .queue = "deployment",
                                                       .workers = 2,
                                                       .setup = setup,
-                                                      .reconcile = reconcile,
-                                                      .free_state = free_state};
+                                                      .reconcile = sync_deployment,
+                                                      .free_state = controller_free_state};

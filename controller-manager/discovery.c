@@ -3,6 +3,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 
 static bool has_verb(const cJSON *resource, const char *verb)
 {
@@ -13,16 +14,27 @@ static bool has_verb(const cJSON *resource, const char *verb)
     return false;
 }
 
+/* In a version that was asked before? */
+static bool is_known(const struct api_resources *r, const char *api_version, const char *resource)
+{
+    size_t n = strcspn(api_version, "/");
+    for (size_t i = 0; i < r->count; i++)
+        if (!strcmp(r->items[i].resource, resource) && strlen(r->items[i].group) == n &&
+            !strncmp(r->items[i].group, api_version, n))
+            return true;
+    return false;
+}
+
 static void add_resources(struct api_resources *out, const char *api_version, const cJSON *list)
 {
     const cJSON *r;
     cJSON_ArrayForEach(r, json_get(list, "resources"))
     {
         const char *name = json_str_or(r, "name", ""), *kind = json_str_or(r, "kind", "");
-        if (!*name || !*kind || strchr(name, '/'))
+        const char *slash = strchr(api_version, '/');
+        if (!*name || !*kind || strchr(name, '/') || (slash && is_known(out, api_version, name)))
             continue;
         out->items = mem_realloc(out->items, (out->count + 1) * sizeof(*out->items));
-        const char *slash = strchr(api_version, '/');
         out->items[out->count++] = (struct api_resource){
             .api_version = mem_strdup(api_version),
             .kind = mem_strdup(kind),
@@ -64,9 +76,16 @@ bool discover_resources(struct kube_client *client, struct api_resources *out, s
     const cJSON *g;
     cJSON_ArrayForEach(g, json_get(groups, "groups"))
     {
-        const char *preferred = json_str(g, "preferredVersion.groupVersion");
-        if (preferred)
+        const char *preferred = json_str_or(g, "preferredVersion.groupVersion", "");
+        const cJSON *v;
+        if (*preferred)
             ask_group(client, preferred, out);
+        cJSON_ArrayForEach(v, json_get(g, "versions"))
+        {
+            const char *version = json_str_or(v, "groupVersion", "");
+            if (*version && strcmp(version, preferred) != 0)
+                ask_group(client, version, out);
+        }
     }
     if (!out->count) {
         error_move(err, out->failed);
@@ -74,6 +93,20 @@ bool discover_resources(struct kube_client *client, struct api_resources *out, s
         return false;
     }
     return true;
+}
+
+const struct api_resources *discovery_recall(struct discovery *d, struct kube_client *client,
+                                             int64_t max_age_ms, struct error **err)
+{
+    int64_t now = time_monotonic_ms();
+    if (d->resources.count && now - d->asked_ms < max_age_ms)
+        return &d->resources;
+    struct api_resources found;
+    if (!discover_resources(client, &found, err))
+        return NULL;
+    api_resources_clear(&d->resources);
+    *d = (struct discovery){found, now};
+    return &d->resources;
 }
 
 void api_resources_clear(struct api_resources *r)

@@ -1,4 +1,5 @@
-/* Which resources the API serves: GET /api/v1, /apis and each group's preferred version. */
+/* Which resources the API serves: each one once, in its group's preferred version, or in another one
+ * when that does not have it. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,6 +20,16 @@ struct api_resources {
 bool discover_resources(struct kube_client *client, struct api_resources *out, struct error **err);
 void api_resources_clear(struct api_resources *r);
 #define cleanup_resources __attribute__((cleanup(api_resources_clear)))
+
+/* What was learned last, for who asks often. Zero-initialized; one thread at a time. */
+struct discovery {
+    struct api_resources resources;
+    int64_t asked_ms;
+};
+/* At most so old. NULL when nothing could be learned. Valid until the next call. */
+const struct api_resources *discovery_recall(struct discovery *d, struct kube_client *client,
+                                             int64_t max_age_ms, struct error **err);
+
 /* By kind, of this very version or else of the same group; NULL if none. */
 const struct api_resource *api_resource_of_kind(const struct api_resources *r,
                                                 const char *api_version, const char *kind);

@@ -6,12 +6,12 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/discovery.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
-#include "controller-manager/strmap.h"
 
 enum {
     DELETION_TIMEOUT_S = 120
@@ -20,6 +20,7 @@ enum {
 struct disruption {
     struct informer *budgets, *pods, *sets, *deployments;
     struct recorder *recorder;
+    struct discovery kinds; /* the worker's */
 };
 
 /* --- how many pods there should be --- */
@@ -49,10 +50,11 @@ static int64_t scale_of(struct controller *c, const cJSON *pod, const cJSON *ref
         *uid = mem_strdup(deployment->uid);
         return json_int(deployment->json, "spec.replicas", 0);
     }
-    cleanup_resources struct api_resources kinds = {0};
-    if (!discover_resources(c->client, &kinds, err))
+    const struct api_resources *kinds =
+        discovery_recall(&d->kinds, c->client, manager_config(c->manager)->discovery_period_ms, err);
+    if (!kinds)
         return -1;
-    const struct api_resource *r = api_resource_of_kind(&kinds, api_version, kind);
+    const struct api_resource *r = api_resource_of_kind(kinds, api_version, kind);
     if (!r) {
         error_setf(err, "found no controllers for pod \"%s\"", meta_name(pod));
         return -1;
@@ -112,7 +114,7 @@ static bool expect(struct controller *c, const cJSON *budget, const struct kube_
     *out = (struct expected){0};
     if (cJSON_IsNumber(min)) {
         out->count = (int64_t)pods->count;
-        out->healthy = (int64_t)min->valuedouble;
+        out->healthy = json_number_int(min);
         return true;
     }
     if ((!min && !max) || !sum_scales(c, pods, out, err))
@@ -219,8 +221,8 @@ static bool fail_safe(struct controller *c, const cJSON *budget, const char *why
     return write_status(c, budget, status, err);
 }
 
-static void tell(struct disruption *d, const cJSON *budget, const struct kube_object_list *pods,
-                 const struct expected *e)
+static void record_selector_events(struct disruption *d, const cJSON *budget,
+                                   const struct kube_object_list *pods, const struct expected *e)
 {
     if (!pods->count)
         recorder_event(d->recorder, budget, "Normal", "NoPods", "No matching pods found");
@@ -261,7 +263,7 @@ static cJSON *new_status(const cJSON *budget, const struct expected *e, int64_t 
     return status;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_budget(struct controller *c, const char *key, struct error **err)
 {
     struct disruption *d = c->state;
     cleanup_object struct kube_object *cached = informer_get(d->budgets, key);
@@ -274,7 +276,7 @@ static bool reconcile(struct controller *c, const char *key, struct error **err)
     cleanup_error struct error *e = NULL;
     bool known = expect(c, budget, &pods, &expected, &e);
     if (known) {
-        tell(d, budget, &pods, &expected);
+        record_selector_events(d, budget, &pods, &expected);
     } else {
         recorder_event(d->recorder, budget, "Warning", "CalculateExpectedPodCountFailed",
                        "Failed to calculate the number of expected pods: %s", error_message(e));
@@ -349,21 +351,23 @@ static void setup(struct controller *c)
 
 static void free_state(struct controller *c)
 {
-    free(c->state);
+    struct disruption *d = c->state;
+    api_resources_clear(&d->kinds.resources);
+    free(d);
 }
 
 const struct controller_type disruption_controller = {.name = "disruption-controller",
                                                       .queue = "disruption",
                                                       .workers = 1,
                                                       .setup = setup,
-                                                      .reconcile = reconcile,
+                                                      .reconcile = sync_budget,
                                                       .free_state = free_state};
 
 /* --- pods that were to be disrupted, and were not --- */
 
 static bool is_target(const cJSON *pod, int64_t *since)
 {
-    const cJSON *c = condition_find(json_path(pod, "status.conditions"), "DisruptionTarget");
+    const cJSON *c = condition_of(pod, "DisruptionTarget");
     *since = json_time(c, "lastTransitionTime", 0);
     return c && !strcmp(json_str_or(c, "status", ""), "True") && !meta_deleting(pod) &&
            !pod_terminal(pod);

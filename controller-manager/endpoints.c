@@ -1,4 +1,7 @@
-/* Endpoints objects (the old form): one per Service with a selector. */
+/* Endpoints objects (the form before EndpointSlices): one per Service with a selector, for its
+ * first IP family, cut off at 1000 addresses. A sync builds the subsets anew and writes only if
+ * something differs. Endpoints have no owner reference, so they are deleted here when their Service
+ * goes. */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,19 +56,29 @@ static cJSON *endpoint_port(const cJSON *service_port, int64_t number)
     return p;
 }
 
-/* Ready addresses are kept before others. */
-static bool limit_entries(struct subset_entry *entries, size_t *count)
+/* Addresses beyond the limit go with all their ports, those that are not ready first. Entries of one
+ * address stand together. */
+static bool limit_addresses(struct subset_entry *entries, size_t *count)
 {
-    if (*count <= MAX_ADDRESSES)
+    size_t addresses[2] = {0}; /* not ready, ready */
+    for (size_t i = 0; i < *count; i++)
+        addresses[entries[i].ready] += !i || entries[i].address != entries[i - 1].address;
+    if (addresses[0] + addresses[1] <= MAX_ADDRESSES)
         return false;
-    size_t kept = 0;
-    for (int pass = 1; pass >= 0; pass--)
-        for (size_t i = kept; i < *count && kept < MAX_ADDRESSES; i++)
-            if (entries[i].ready == (pass == 1)) {
-                struct subset_entry e = entries[i];
-                entries[i] = entries[kept];
-                entries[kept++] = e;
-            }
+    size_t ready = addresses[1] < MAX_ADDRESSES ? addresses[1] : MAX_ADDRESSES;
+    size_t room[2] = {MAX_ADDRESSES - ready, ready}, kept = 0;
+    const cJSON *last = NULL;
+    bool keep = false;
+    for (size_t i = 0; i < *count; i++) {
+        if (entries[i].address != last) {
+            size_t *left = &room[entries[i].ready];
+            keep = *left > 0;
+            *left -= keep;
+        }
+        last = entries[i].address;
+        if (keep)
+            entries[kept++] = entries[i];
+    }
     *count = kept;
     return true;
 }
@@ -102,7 +115,7 @@ static cJSON *wanted_subsets(const cJSON *service, const struct kube_object_list
                 (struct subset_entry){.address = address, .port = port, .ready = ready};
         }
     }
-    *over_capacity = limit_entries(entries, &count);
+    *over_capacity = limit_addresses(entries, &count);
     cJSON *subsets = subsets_pack(entries, count);
     cJSON_Delete(owned);
     free(entries);
@@ -145,7 +158,7 @@ static bool delete_endpoints(struct controller *c, const char *key, struct error
     return false;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_endpoints(struct controller *c, const char *key, struct error **err)
 {
     struct endpoints *s = c->state;
     cleanup_object struct kube_object *service = informer_get(s->services, key);
@@ -271,5 +284,5 @@ const struct controller_type endpoints_controller = {.name = "endpoints-controll
                                                      .queue = "endpoint",
                                                      .workers = 2,
                                                      .setup = setup,
-                                                     .reconcile = reconcile,
+                                                     .reconcile = sync_endpoints,
                                                      .free_state = free_state};

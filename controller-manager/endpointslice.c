@@ -1,4 +1,7 @@
-/* EndpointSlices of Services with a selector. */
+/* EndpointSlices of Services with a selector. For each IP family a sync turns the pods into
+ * endpoints and adds topology hints; slices.c lays them out and slice_writer.c writes them. The
+ * queue's keys are Services, and only slices with this controller's managed-by label are
+ * touched. */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -221,7 +224,7 @@ static void forget_topology(struct endpointslices *s, const char *key)
     }
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_service_slices(struct controller *c, const char *key, struct error **err)
 {
     struct endpointslices *s = c->state;
     cleanup_object struct kube_object *service = informer_get(s->services, key);
@@ -354,5 +357,5 @@ const struct controller_type endpointslice_controller = {.name = "endpointslice-
                                                          .queue = "endpoint_slice",
                                                          .workers = 2,
                                                          .setup = setup,
-                                                         .reconcile = reconcile,
+                                                         .reconcile = sync_service_slices,
                                                          .free_state = free_state};

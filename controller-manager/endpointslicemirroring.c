@@ -147,7 +147,7 @@ static bool mirror(struct slice_writer *w, const cJSON *endpoints,
     return true;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_mirrored_slices(struct controller *c, const char *key, struct error **err)
 {
     struct mirroring *s = c->state;
     cleanup_object struct kube_object *endpoints = informer_get(s->endpoints, key),
@@ -227,5 +227,5 @@ const struct controller_type endpointslice_mirroring_controller = {
     .queue = "endpoint_slice_mirroring",
     .workers = 1,
     .setup = setup,
-    .reconcile = reconcile,
+    .reconcile = sync_mirrored_slices,
     .free_state = free_state};

@@ -109,14 +109,9 @@ static void setup_ephemeral(struct controller *c)
     informer_add_handler(s->claims, on_claim_gone, c);
 }
 
-static void free_state(struct controller *c)
-{
-    free(c->state);
-}
-
 const struct controller_type ephemeral_volume_controller = {.name = "ephemeral-volume-controller",
                                                             .queue = "ephemeral_volume",
                                                             .workers = 1,
                                                             .setup = setup_ephemeral,
                                                             .reconcile = reconcile_pod,
-                                                            .free_state = free_state};
+                                                            .free_state = controller_free_state};

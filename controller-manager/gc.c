@@ -28,6 +28,7 @@ struct monitor {
 };
 
 struct gc {
+    struct recorder *recorder;
     struct controller *deletions, *orphans,
         *discovery; /* orphans and discovery are NULL when left out */
     pthread_mutex_t lock;
@@ -68,9 +69,7 @@ static bool item_of(struct gc *gc, const char *uid, struct item *out)
                              .being_deleted = n->being_deleted,
                              .deleting_dependents = n->deleting_dependents,
                              .has_dependents = n->dependents.count > 0};
-        size_t position = 0;
-        const struct strmap_entry *e;
-        while ((e = strmap_next(&n->dependents, &position)))
+        STRMAP_EACH (e, &n->dependents)
             out->dependents_wait =
                 out->dependents_wait || ((struct gc_node *)e->value)->deleting_dependents;
     }
@@ -241,8 +240,25 @@ static bool process_waiting_owner(struct gc *gc, const struct item *item, struct
     return !n || count > 0 || remove_finalizer(gc, item, FINALIZER_FOREGROUND, err);
 }
 
-static bool judge(struct gc *gc, const struct item *item, const char *path, const cJSON *live,
-                  struct error **err)
+/* An owner stands in the same namespace or in none: who named one of elsewhere is told. */
+static void tell_of_foreign_owner(struct gc *gc, const struct item *item, const cJSON *live,
+                                  const cJSON *ref)
+{
+    const char *uid = json_str_or(ref, "uid", "");
+    pthread_mutex_lock(&gc->lock);
+    const struct gc_node *owner = gc_graph_node(&gc->graph, uid);
+    bool foreign = owner && !owner->is_virtual && *owner->ns && strcmp(owner->ns, item->ns) != 0;
+    pthread_mutex_unlock(&gc->lock);
+    if (foreign)
+        recorder_event(gc->recorder, live, "Warning", "OwnerRefInvalidNamespace",
+                       "ownerRef [%s/%s, namespace: %s, name: %s, uid: %s] does not exist in "
+                       "namespace \"%s\"",
+                       json_str_or(ref, "apiVersion", ""), json_str_or(ref, "kind", ""), item->ns,
+                       json_str_or(ref, "name", ""), uid, item->ns);
+}
+
+static bool collect_if_unowned(struct gc *gc, const struct item *item, const char *path,
+                               const cJSON *live, struct error **err)
 {
     const cJSON *refs = json_path(live, "metadata.ownerReferences"), *ref;
     size_t count = cJSON_IsArray(refs) ? (size_t)cJSON_GetArraySize(refs) : 0, i = 0;
@@ -258,12 +274,14 @@ static bool judge(struct gc *gc, const struct item *item, const char *path, cons
             solid++;
             break;
         case OWNER_DANGLING:
+            tell_of_foreign_owner(gc, item, live, ref);
             dangling++;
             break;
         case OWNER_WAITING:
             waiting++;
             break;
         case OWNER_INVALID:
+            tell_of_foreign_owner(gc, item, live, ref);
             return true;
         case OWNER_UNKNOWN:
             return false;
@@ -327,7 +345,7 @@ static bool reconcile_deletion(struct controller *c, const char *key, struct err
         return false; /* it exists; its own event is on the way */
     if (item.deleting_dependents)
         return process_waiting_owner(gc, &item, err);
-    return judge(gc, &item, path, live, err);
+    return collect_if_unowned(gc, &item, path, live, err);
 }
 
 /* --- orphaning --- */
@@ -380,10 +398,9 @@ static bool reconcile_orphan(struct controller *c, const char *key, struct error
         return true;
     pthread_mutex_lock(&gc->lock);
     const struct gc_node *n = gc_graph_node(&gc->graph, key);
-    size_t count = 0, position = 0;
+    size_t count = 0;
     struct item *dependents = mem_alloc((n ? n->dependents.count + 1 : 1) * sizeof(*dependents));
-    const struct strmap_entry *e;
-    while (n && (e = strmap_next(&n->dependents, &position))) {
+    for (const struct strmap_entry *e = n ? n->dependents.first : NULL; e; e = e->next) {
         const struct gc_node *d = e->value;
         dependents[count++] = (struct item){.api_version = d->api_version,
                                             .kind = d->kind,
@@ -583,6 +600,7 @@ static void setup(struct controller *c)
     struct gc *gc = mem_alloc(sizeof(*gc));
     c->state = gc;
     gc->deletions = c;
+    gc->recorder = manager_recorder(c->manager, "garbage-collector-controller");
     pthread_mutex_init(&gc->lock, NULL);
     thread_cond_init(&gc->changed);
     gc->graph.look = on_look;

@@ -1,3 +1,7 @@
+/* Keeps the ownership graph up to date from informer events (Kubernetes' GraphBuilder) and queues
+ * for gc.c the objects that a change concerns. An edge is stored twice: among the dependent's
+ * owners and the owner's dependents. "Coordinates" are apiVersion, kind, namespace and name, which
+ * a reference may give wrongly for its uid. */
 #include "controller-manager/gc_graph.h"
 #include <stdlib.h>
 #include <string.h>
@@ -49,7 +53,7 @@ struct gc_node *gc_graph_node(const struct gc_graph *g, const char *uid)
     return strmap_get(&g->nodes, uid);
 }
 
-static void look(struct gc_graph *g, const struct gc_node *n, int kind)
+static void enqueue_node(struct gc_graph *g, const struct gc_node *n, int kind)
 {
     g->look(g->userdata, n, kind);
 }
@@ -123,7 +127,7 @@ static void add_to_owner(struct gc_graph *g, struct gc_node *n, const struct gc_
         if (!owner->is_virtual &&
             (strcmp(owner->name, o->name) != 0 || strcmp(owner->kind, o->kind) != 0 ||
              (*owner->ns && strcmp(owner->ns, n->ns) != 0)))
-            look(g, n, GC_LOOK_DELETE);
+            enqueue_node(g, n, GC_LOOK_DELETE);
         return;
     }
     owner = mem_alloc(sizeof(*owner));
@@ -135,7 +139,7 @@ static void add_to_owner(struct gc_graph *g, struct gc_node *n, const struct gc_
                               .is_virtual = true};
     strmap_put(&g->nodes, owner->uid, owner);
     strmap_put(&owner->dependents, n->uid, n);
-    look(g, owner, GC_LOOK_VIRTUAL);
+    enqueue_node(g, owner, GC_LOOK_VIRTUAL);
 }
 
 static void remove_from_owner(struct gc_graph *g, const struct gc_node *n, const char *owner_uid)
@@ -150,7 +154,7 @@ static void wake_unblocked_owner(struct gc_graph *g, const char *owner_uid)
 {
     const struct gc_node *owner = gc_graph_node(g, owner_uid);
     if (owner && owner->deleting_dependents)
-        look(g, owner, GC_LOOK_DELETE);
+        enqueue_node(g, owner, GC_LOOK_DELETE);
 }
 
 static void replace_owners(struct gc_graph *g, struct gc_node *n, const cJSON *object)
@@ -181,10 +185,8 @@ static void replace_owners(struct gc_graph *g, struct gc_node *n, const cJSON *o
 
 static void look_at_dependents(struct gc_graph *g, const struct gc_node *n)
 {
-    size_t position = 0;
-    const struct strmap_entry *e;
-    while ((e = strmap_next(&n->dependents, &position)))
-        look(g, e->value, GC_LOOK_DELETE);
+    STRMAP_EACH (e, &n->dependents)
+        enqueue_node(g, e->value, GC_LOOK_DELETE);
 }
 
 /* Did the object's deletion begin to wait for this finalizer with this event? */
@@ -200,11 +202,11 @@ static void note_transitions(struct gc_graph *g, struct gc_node *n, const cJSON 
 {
     n->being_deleted = n->being_deleted || meta_deleting(object);
     if (starts_waiting_for(old, object, FINALIZER_ORPHAN)) {
-        look(g, n, GC_LOOK_ORPHAN);
+        enqueue_node(g, n, GC_LOOK_ORPHAN);
     } else if (starts_waiting_for(old, object, FINALIZER_FOREGROUND)) {
         n->deleting_dependents = true;
         look_at_dependents(g, n);
-        look(g, n, GC_LOOK_DELETE);
+        enqueue_node(g, n, GC_LOOK_DELETE);
     }
 }
 
@@ -212,14 +214,12 @@ static void note_transitions(struct gc_graph *g, struct gc_node *n, const cJSON 
  * not exist. */
 static void look_at_mistaken_dependents(struct gc_graph *g, const struct gc_node *n)
 {
-    size_t position = 0;
-    const struct strmap_entry *e;
-    while ((e = strmap_next(&n->dependents, &position))) {
+    STRMAP_EACH (e, &n->dependents) {
         struct gc_node *d = e->value;
         const struct gc_owner *o = owner_with_uid(d->owners, d->owner_count, n->uid);
         if (o && (strcmp(o->name, n->name) != 0 || strcmp(o->kind, n->kind) != 0 ||
                   (*n->ns && strcmp(n->ns, d->ns) != 0)))
-            look(g, d, GC_LOOK_DELETE);
+            enqueue_node(g, d, GC_LOOK_DELETE);
     }
 }
 
@@ -281,9 +281,7 @@ static bool take_other_coordinates(struct gc_graph *g, struct gc_node *n, const 
     const struct gc_owner *other = NULL;
     const struct gc_node *by = NULL;
     for (int pass = 0; pass < 2; pass++) {
-        size_t position = 0;
-        const struct strmap_entry *e;
-        while ((e = strmap_next(&n->dependents, &position))) {
+        STRMAP_EACH (e, &n->dependents) {
             struct gc_node *d = e->value;
             const struct gc_owner *o = owner_with_uid(d->owners, d->owner_count, n->uid);
             bool same = o && strcmp(o->name, name) == 0 && strcmp(o->kind, kind) == 0 &&
@@ -293,7 +291,7 @@ static bool take_other_coordinates(struct gc_graph *g, struct gc_node *n, const 
                 other = o;
                 by = d;
             } else if (same && pass == 1) {
-                look(g, d, GC_LOOK_DELETE);
+                enqueue_node(g, d, GC_LOOK_DELETE);
             }
         }
         if (!other)
@@ -306,7 +304,7 @@ static bool take_other_coordinates(struct gc_graph *g, struct gc_node *n, const 
         n->name = mem_strdup(other->name);
         n->kind = other->kind;
         n->api_version = other->api_version;
-        look(g, n, GC_LOOK_VIRTUAL);
+        enqueue_node(g, n, GC_LOOK_VIRTUAL);
     }
     return true;
 }
@@ -331,9 +329,8 @@ void gc_graph_absent(struct gc_graph *g, const char *api_version, const char *ki
 
 size_t gc_graph_blocking_dependents(const struct gc_node *node, struct gc_node **out, size_t max)
 {
-    size_t count = 0, position = 0;
-    const struct strmap_entry *e;
-    while ((e = strmap_next(&node->dependents, &position))) {
+    size_t count = 0;
+    STRMAP_EACH (e, &node->dependents) {
         struct gc_node *d = e->value;
         const struct gc_owner *o = owner_with_uid(d->owners, d->owner_count, node->uid);
         if (!o || !o->blocks)

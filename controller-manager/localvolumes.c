@@ -1,9 +1,11 @@
+/* The API side of the local-path provisioner: picks a node and creates a PersistentVolume that is
+ * pinned to it and reserved for the claim. The name is "pvc-<claim's uid>", so a retry makes no
+ * second volume. Nothing here touches a disk: growing a volume only changes its stated capacity. */
 #include "controller-manager/localvolumes.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/quantity.h"
 #include "common/volumes.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
@@ -173,28 +175,25 @@ bool local_volume_provision(struct kube_client *client, struct recorder *recorde
     return false;
 }
 
-bool local_volume_grow(struct kube_client *client, struct recorder *recorder, cJSON **volume,
-                       const cJSON *claim, const cJSON *class, struct error **err)
+bool local_volume_is_ours(const cJSON *volume)
 {
-    const char *provisioner = meta_annotation(*volume, VOLUME_PROVISIONED_BY);
-    struct quantity has = {0}, wants = {0};
-    const char *size = json_str_or(claim, "spec.resources.requests.storage", "0");
-    quantity_parse(json_str_or(*volume, "spec.capacity.storage", "0"), &has);
-    quantity_parse(size, &wants);
-    if (wants.nano <= has.nano || !provisioner || strcmp(provisioner, LOCAL_PROVISIONER) != 0 ||
-        !json_bool(class, "allowVolumeExpansion", false))
-        return true;
+    const char *provisioner = meta_annotation(volume, VOLUME_PROVISIONED_BY);
+    return provisioner && !strcmp(provisioner, LOCAL_PROVISIONER);
+}
+
+bool local_volume_grow(struct kube_client *client, struct recorder *recorder, const cJSON *volume,
+                       const cJSON *claim, struct error **err)
+{
     recorder_event(recorder, claim, "Normal", "Resizing", "External resizer is resizing volume %s",
-                   meta_name(*volume));
-    cleanup_json cJSON *changed = json_dup(*volume);
-    json_set_str(changed, "spec.capacity.storage", size);
-    cJSON *answer = update_object(client, "v1", "persistentvolumes", changed, err);
-    if (!answer)
-        return false;
-    cJSON_Delete(*volume);
-    *volume = answer;
-    recorder_event(recorder, claim, "Normal", "VolumeResizeSuccessful", "Resize volume succeeded");
-    return true;
+                   meta_name(volume));
+    cleanup_json cJSON *changed = json_dup(volume);
+    json_set_str(changed, "spec.capacity.storage",
+                 json_str(claim, "spec.resources.requests.storage"));
+    cleanup_json cJSON *answer = update_object(client, "v1", "persistentvolumes", changed, err);
+    if (answer)
+        recorder_event(recorder, claim, "Normal", "VolumeResizeSuccessful",
+                       "Resize volume succeeded");
+    return answer != NULL;
 }
 
 bool local_volume_released(struct informer *nodes, const cJSON *volume)

@@ -15,8 +15,9 @@ void index_pod_claims(const cJSON *pod, void (*add)(void *ctx, const char *value
 bool local_volume_provision(struct kube_client *client, struct recorder *recorder,
                             struct informer *nodes, struct informer *volumes, cJSON **claim,
                             const cJSON *class, struct error **err);
+bool local_volume_is_ours(const cJSON *volume);
 /* Grows one of our volumes to what its bound claim asks for. */
-bool local_volume_grow(struct kube_client *client, struct recorder *recorder, cJSON **volume,
-                       const cJSON *claim, const cJSON *class, struct error **err);
+bool local_volume_grow(struct kube_client *client, struct recorder *recorder, const cJSON *volume,
+                       const cJSON *claim, struct error **err);
 /* No node has its directory any more. */
 bool local_volume_released(struct informer *nodes, const cJSON *volume);

@@ -1,5 +1,7 @@
 /* controller-manager: runs all controllers while it leads (Lease kube-controller-manager in
- * kube-system). */
+ * kube-system); a standby starts no informers. On a signal the workers finish before the Lease is
+ * given up. When leadership is lost the process exits at once, since another may lead by then. */
+#include <math.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -11,20 +13,24 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "controller-manager/controller.h"
+#include "controller-manager/names.h"
 
 enum { STOP_LIMIT_S = 6 };
 
 struct flags {
     char *kubeconfig, *bind_address, *tls_cert_file, *tls_private_key_file, *client_ca_file,
         *controllers;
-    char *cluster_cidr, *service_cidr, *root_ca_file, *elect_namespace, *elect_name, *ignored;
+    char *cluster_cidr, *service_cidr, *root_ca_file, *elect_namespace, *elect_name;
     int64_t secure_port, node_cidr_mask_size, node_cidr_mask_size_ipv6, terminated_pod_gc_threshold;
     char *load_balancer_ranges;
     int64_t node_monitor_period_ms, node_monitor_grace_period_ms, node_startup_grace_period_ms;
     int64_t lease_duration_ms, renew_deadline_ms, retry_period_ms;
+    struct autoscaler_options autoscaler;
+    char *autoscaler_tolerance;
+    int64_t legacy_token_clean_up_ms;
     char *node_eviction_rate, *signing_cert_file, *signing_key_file;
     int64_t signing_duration_ms;
-    bool leader_elect, allocate_node_cidrs, ignored_bool;
+    bool leader_elect, allocate_node_cidrs;
 };
 
 struct process {
@@ -51,6 +57,34 @@ static void on_lost(void *userdata)
     component_request_stop();
 }
 
+enum { WORKERS_MAX = 1000 };
+
+/* Set by the flags; these are the defaults. */
+static struct worker_count worker_counts[] = {
+    {"deployment-controller", 2},    {"replicaset-controller", 4},
+    {"replicationcontroller-controller", 2}, {"endpoints-controller", 2},
+    {"endpointslice-controller", 2}, {"namespace-controller", 2},
+    {"garbage-collector-controller", 4}, {"horizontal-pod-autoscaler-controller", 5},
+    {"job-controller", 4},           {"ttl-after-finished-controller", 1},
+    {"statefulset-controller", 5},   {"daemonset-controller", 2},
+    {"cronjob-controller", 2},
+    {0}};
+
+static bool worker_counts_are_good(void)
+{
+    bool good = true;
+    for (const struct worker_count *w = worker_counts; w->controller; w++)
+        good = good && w->count >= 1 && w->count <= WORKERS_MAX;
+    return good;
+}
+
+static bool is_amount(const char *text)
+{
+    char *end;
+    double n = strtod(text, &end);
+    return n >= 0 && isfinite(n) && end != text && !*end;
+}
+
 static bool parse_flags(int argc, char **argv, struct flags *f, struct error **err)
 {
     const struct flag table[] = {
@@ -72,7 +106,8 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         {"tls-cert-file", FLAG_STRING, &f->tls_cert_file, "Certificate of that port"},
         {"tls-private-key-file", FLAG_STRING, &f->tls_private_key_file, "Its key"},
         {"client-ca-file", FLAG_STRING, &f->client_ca_file, "CA of clients that may read metrics"},
-        {"controllers", FLAG_STRINGS, &f->controllers, "Controllers to run: '*', 'name', '-name'"},
+        {"controllers", FLAG_STRINGS, &f->controllers,
+         "Controllers to run: '*' (all but bootstrap-signer-controller and token-cleaner-controller), 'name', '-name'"},
         {"allocate-node-cidrs", FLAG_BOOL, &f->allocate_node_cidrs, "Assign pod CIDRs to nodes"},
         {"cluster-cidr", FLAG_STRING, &f->cluster_cidr, "Network of the cluster's pods, or one of each IP family"},
         {"node-cidr-mask-size", FLAG_INT, &f->node_cidr_mask_size, "Size of a node's pod CIDR"},
@@ -99,13 +134,56 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "Nodes per second and zone that are emptied on failure"},
         {"terminated-pod-gc-threshold", FLAG_INT, &f->terminated_pod_gc_threshold,
          "Terminated pods that may exist before some are removed; 0: any number"},
-        {"authentication-kubeconfig", FLAG_STRING, &f->ignored, "Accepted, without effect"},
-        {"authorization-kubeconfig", FLAG_STRING, &f->ignored, "Accepted, without effect"},
-        {"requestheader-client-ca-file", FLAG_STRING, &f->ignored, "Accepted, without effect"},
-        {"service-account-private-key-file", FLAG_STRING, &f->ignored, "Accepted, without effect"},
-        {"cluster-name", FLAG_STRING, &f->ignored, "Accepted, without effect"},
-        {"use-service-account-credentials", FLAG_BOOL, &f->ignored_bool,
-         "Accepted, without effect"},
+        {"horizontal-pod-autoscaler-sync-period", FLAG_DURATION_MS, &f->autoscaler.sync_period_ms,
+         "How often autoscalers measure and decide"},
+        {"horizontal-pod-autoscaler-downscale-stabilization", FLAG_DURATION_MS,
+         &f->autoscaler.downscale_stabilization_ms,
+         "For how long a size must have been too large before it shrinks"},
+        {"horizontal-pod-autoscaler-tolerance", FLAG_STRING, &f->autoscaler_tolerance,
+         "By which part metrics may miss their target before the size changes"},
+        {"horizontal-pod-autoscaler-cpu-initialization-period", FLAG_DURATION_MS,
+         &f->autoscaler.cpu_initialization_ms,
+         "For how long after their start the CPU of unready pods is ignored"},
+        {"horizontal-pod-autoscaler-initial-readiness-delay", FLAG_DURATION_MS,
+         &f->autoscaler.initial_readiness_ms,
+         "A pod that was unready from so early on was never ready"},
+        {"legacy-service-account-token-clean-up-period", FLAG_DURATION_MS,
+         &f->legacy_token_clean_up_ms,
+         "How long old tokens of service accounts may be unused before they are removed"},
+        {"concurrent-deployment-syncs", FLAG_INT, &worker_counts[0].count,
+         "Deployments that are reconciled at the same time"},
+        {"concurrent-replicaset-syncs", FLAG_INT, &worker_counts[1].count, "The same of ReplicaSets"},
+        {"concurrent-rc-syncs", FLAG_INT, &worker_counts[2].count,
+         "The same of ReplicationControllers"},
+        {"concurrent-endpoint-syncs", FLAG_INT, &worker_counts[3].count,
+         "The same of Services for their Endpoints"},
+        {"concurrent-service-endpoint-syncs", FLAG_INT, &worker_counts[4].count,
+         "The same of Services for their EndpointSlices"},
+        {"concurrent-namespace-syncs", FLAG_INT, &worker_counts[5].count,
+         "The same of namespaces that end"},
+        {"concurrent-gc-syncs", FLAG_INT, &worker_counts[6].count,
+         "Objects that are collected at the same time"},
+        {"concurrent-horizontal-pod-autoscaler-syncs", FLAG_INT, &worker_counts[7].count,
+         "Autoscalers that are looked at at the same time"},
+        {"concurrent-job-syncs", FLAG_INT, &worker_counts[8].count, "The same of Jobs"},
+        {"concurrent-ttl-after-finished-syncs", FLAG_INT, &worker_counts[9].count, "The same of Jobs that have had their time"},
+        {"concurrent-statefulset-syncs", FLAG_INT, &worker_counts[10].count,
+         "StatefulSets that are reconciled at the same time"},
+        {"concurrent-daemonset-syncs", FLAG_INT, &worker_counts[11].count, "The same of DaemonSets"},
+        {"concurrent-cron-job-syncs", FLAG_INT, &worker_counts[12].count, "The same of CronJobs"},
+        FLAGS_MEANINGLESS_EVERYWHERE,
+        FLAGS_MEANINGLESS_FOR_CLIENTS,
+        {"use-service-account-credentials,configure-cloud-routes,enable-garbage-collector,"
+         "enable-dynamic-provisioning,enable-hostpath-provisioner",
+         FLAG_MEANINGLESS_BOOL, NULL, NULL},
+        {"service-account-private-key-file,cluster-name,cloud-provider,cloud-config,"
+         "concurrent-ephemeralvolume-syncs,"
+         "concurrent-resource-quota-syncs,"
+         "concurrent-service-syncs,concurrent-serviceaccount-token-syncs,"
+         "concurrent-validating-admission-policy-status-syncs,"
+         "controller-start-interval,leader-elect-resource-lock,min-resync-period,"
+         "mirroring-concurrent-service-endpoint-syncs,node-sync-period",
+         FLAG_MEANINGLESS, NULL, NULL},
         {NULL, 0, NULL, NULL},
     };
     if (!component_parse_flags(argc, argv, table, "Runs the controllers of a Kubernetes cluster.",
@@ -113,10 +191,21 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         return false;
     if (!f->kubeconfig)
         error_setf(err, "--kubeconfig is required");
+    else if (!controller_names_are_known(f->controllers, err))
+        error_wrap(err, "--controllers");
+    else if (f->legacy_token_clean_up_ms <= 0)
+        error_setf(err, "--legacy-service-account-token-clean-up-period must be positive");
     else if (f->node_monitor_period_ms <= 0 || f->node_monitor_grace_period_ms <= 0 ||
              f->node_startup_grace_period_ms <= 0)
         error_setf(err, "--node-monitor-period, --node-monitor-grace-period and "
                         "--node-startup-grace-period must be positive");
+    else if (!worker_counts_are_good())
+        error_setf(err, "--concurrent-*-syncs must be between 1 and %d", WORKERS_MAX);
+    else if (f->autoscaler.sync_period_ms <= 0)
+        error_setf(err, "--horizontal-pod-autoscaler-sync-period must be positive");
+    else if (!is_amount(f->node_eviction_rate) || !is_amount(f->autoscaler_tolerance))
+        error_setf(err, "--node-eviction-rate and --horizontal-pod-autoscaler-tolerance must be "
+                        "numbers that are not negative");
     else if (f->secure_port < 0 || f->secure_port > 65535)
         error_setf(err, "--secure-port must be between 0 and 65535");
     else
@@ -127,6 +216,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
 static void use_flags(const struct flags *f, struct manager_options *o)
 {
     o->controllers = f->controllers;
+    o->worker_counts = worker_counts;
     o->cluster_cidr = f->allocate_node_cidrs ? f->cluster_cidr : NULL;
     o->service_cidr = f->service_cidr;
     o->node_cidr_mask_size = (int)f->node_cidr_mask_size;
@@ -141,6 +231,9 @@ static void use_flags(const struct flags *f, struct manager_options *o)
     o->node_startup_grace_period_ms = f->node_startup_grace_period_ms;
     o->node_eviction_rate = strtod(f->node_eviction_rate, NULL);
     o->terminated_pod_gc_threshold = f->terminated_pod_gc_threshold;
+    o->legacy_token_clean_up_ms = f->legacy_token_clean_up_ms;
+    o->autoscaler = f->autoscaler;
+    o->autoscaler.tolerance = strtod(f->autoscaler_tolerance, NULL);
 }
 
 static struct kube_client *make_client(const char *kubeconfig, struct error **err)
@@ -185,6 +278,9 @@ int main(int argc, char **argv)
                       .node_monitor_period_ms = p.options.node_monitor_period_ms,
                       .node_monitor_grace_period_ms = p.options.node_monitor_grace_period_ms,
                       .node_startup_grace_period_ms = p.options.node_startup_grace_period_ms,
+                      .autoscaler = p.options.autoscaler,
+                      .legacy_token_clean_up_ms = p.options.legacy_token_clean_up_ms,
+                      .autoscaler_tolerance = mem_strdup("0.1"),
                       .terminated_pod_gc_threshold = p.options.terminated_pod_gc_threshold};
     cleanup_error struct error *e = NULL;
     if (!parse_flags(argc, argv, &f, &e)) {
@@ -199,7 +295,8 @@ int main(int argc, char **argv)
                                                     .port = (int)f.secure_port,
                                                     .cert_file = f.tls_cert_file,
                                                     .key_file = f.tls_private_key_file,
-                                                    .client_ca_file = f.client_ca_file};
+                                                    .client_ca_file = f.client_ca_file,
+                                                    .client = p.client};
     if (!p.client || (f.secure_port && !component_serve(&server, &e))) {
         log_error("Cannot start", "err", error_message(e));
         return 1;
@@ -213,6 +310,7 @@ int main(int argc, char **argv)
                                                       .ns = f.elect_namespace,
                                                       .name = f.elect_name,
                                                       .identity = identity,
+                                                      .component = "kube-controller-manager",
                                                       .lease_duration_ms = (int)f.lease_duration_ms,
                                                       .renew_deadline_ms = (int)f.renew_deadline_ms,
                                                       .retry_period_ms = (int)f.retry_period_ms};

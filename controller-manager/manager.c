@@ -1,3 +1,6 @@
+/* What all controllers run on: shared informers and recorders, and a work queue with worker threads
+ * for each. First every controller is set up, then the informers start, and workers only when all
+ * caches have synced. A key whose sync fails is queued again with back-off. */
 #include "controller-manager/controller.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -7,26 +10,60 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/thread.h"
+#include "controller-manager/names.h"
 #include "controller-manager/objects.h"
 
 /* Setup in this order: the garbage collector comes last because it looks at every informer that the
  * others have made. */
 static const struct controller_type *const controller_types[] = {
-    &node_lifecycle_controller,   &node_monitor_controller,  &node_pods_controller,
-    &taint_eviction_controller,   &node_ipam_controller,     &serviceaccount_controller,
+    &node_lifecycle_controller,
+    &node_monitor_controller,
+    &node_pods_controller,
+    &taint_eviction_controller,
+    &node_ipam_controller,
+    &serviceaccount_controller,
     &clusterrole_aggregation_controller,
-    &root_ca_publisher,           &namespace_controller,     &replicaset_controller,
+    &root_ca_publisher,
+    &namespace_controller,
+    &replicaset_controller,
     &replication_controller,
-    &deployment_controller,       &endpointslice_controller, &endpoints_controller,
-    &endpointslice_mirroring_controller, &service_lb_controller,
-    &service_cidr_controller,     &service_ip_controller,
-    &pod_gc_controller,           &resource_quota_controller,
-    &disruption_controller,       &stale_disruption_controller,
-    &pvc_protection_controller,   &pv_protection_controller,
-    &csr_signing_controller,      &csr_approving_controller, &csr_cleaner_controller,
-    &persistent_volume_binder,    &ephemeral_volume_controller,
+    &deployment_controller,
+    &endpointslice_controller,
+    &endpoints_controller,
+    &statefulset_controller,
+    &daemonset_controller,
+    &endpointslice_mirroring_controller,
+    &service_lb_controller,
+    &service_cidr_controller,
+    &service_ip_controller,
+    &pod_gc_controller,
+    &resource_quota_controller,
+    &disruption_controller,
+    &stale_disruption_controller,
+    &pvc_protection_controller,
+    &pv_protection_controller,
+    &csr_signing_controller,
+    &csr_approving_controller,
+    &csr_cleaner_controller,
+    &persistent_volume_binder,
+    &ephemeral_volume_controller,
     &attach_detach_controller,
-    &garbage_collector,        &garbage_collector_orphan,
+    &horizontal_pod_autoscaler,
+    &job_controller,
+    &job_orphan_controller,
+    &ttl_after_finished_controller,
+    &cronjob_controller,
+    &volume_expand_controller,
+    &vac_protection_controller,
+    &resource_claim_controller,
+    &device_taint_eviction_controller,
+    &storage_version_migrator,
+    &node_ttl_controller,
+    &bootstrap_signer_controller,
+    &token_cleaner_controller,
+    &legacy_token_cleaner_controller,
+    &garbage_collector,
+    &garbage_collector_orphan,
     &garbage_collector_discovery,
 };
 
@@ -81,6 +118,12 @@ void manager_default_options(struct manager_options *o)
         .pod_gc_quarantine_ms = 40000,
         .namespace_settle_ms = 1000,
         .discovery_period_ms = 30000,
+        .autoscaler = {.sync_period_ms = 15000,
+                       .downscale_stabilization_ms = 300000,
+                       .cpu_initialization_ms = 300000,
+                       .initial_readiness_ms = 30000,
+                       .tolerance = 0.1},
+        .legacy_token_clean_up_ms = (int64_t)365 * 24 * 3600 * 1000,
     };
 }
 
@@ -160,7 +203,7 @@ void manager_index(struct manager *m, struct informer *i, const char *index_name
             if (strcmp(s->indexes[x], index_name) == 0)
                 return;
         if (s->index_count == MAX_INDEXES)
-            abort(); /* ours to raise */
+            abort(); /* raise MAX_INDEXES */
         s->indexes[s->index_count++] = index_name;
         informer_add_index(i, index_name, fn);
     }
@@ -196,23 +239,12 @@ void controller_enqueue_object(void *userdata, enum informer_event event,
 
 /* --- life --- */
 
-/* Kubernetes' --controllers: "*" is all, "name" chooses, "-name" leaves out. */
-static bool chosen(const char *list, const char *name)
+static int workers_of(const struct controller_type *type, const struct worker_count *counts)
 {
-    if (!list || !*list)
-        return true;
-    bool star = false;
-    for (const char *p = list; *p;) {
-        size_t n = strcspn(p, ",");
-        if (n == strlen(name) && strncmp(p, name, n) == 0)
-            return true;
-        if (n == strlen(name) + 1 && *p == '-' && strncmp(p + 1, name, n - 1) == 0)
-            return false;
-        star = star || (n == 1 && *p == '*');
-        p += n;
-        p += *p == ',';
-    }
-    return star;
+    for (; counts && counts->controller; counts++)
+        if (!strcmp(counts->controller, type->name))
+            return (int)counts->count;
+    return type->workers;
 }
 
 struct manager *manager_new(const struct manager_options *o)
@@ -221,12 +253,13 @@ struct manager *manager_new(const struct manager_options *o)
     m->options = *o;
     for (size_t i = 0; i < MAX_CONTROLLERS; i++) {
         const struct controller_type *type = controller_types[i];
-        if (!chosen(o->controllers, type->part_of ? type->part_of : type->name))
+        if (!controller_is_chosen(o->controllers, type->part_of ? type->part_of : type->name))
             continue;
         m->controllers[m->controller_count++] =
             (struct controller){.type = type,
                                 .manager = m,
                                 .client = o->client,
+                                .workers = workers_of(type, o->worker_counts),
                                 .queue = workqueue_new(type->queue, RETRY_BASE_MS, RETRY_MAX_MS)};
     }
     for (size_t i = 0; i < m->controller_count; i++)
@@ -234,7 +267,7 @@ struct manager *manager_new(const struct manager_options *o)
     return m;
 }
 
-static void *work(void *p)
+static void *run_worker(void *p)
 {
     struct controller *c = p;
     char *key;
@@ -274,14 +307,14 @@ static void *start_all(void *p)
             return NULL;
     size_t total = 0;
     for (size_t i = 0; i < m->controller_count; i++)
-        total += (size_t)m->controllers[i].type->workers;
+        total += (size_t)m->controllers[i].workers;
     m->workers = mem_alloc(total * sizeof(*m->workers));
     for (size_t i = 0; i < m->controller_count && !manager_stopping(m); i++) {
         struct controller *c = &m->controllers[i];
         if (c->type->start)
             c->type->start(c);
-        for (int w = 0; w < c->type->workers; w++) {
-            if (!thread_start(&m->workers[m->worker_count], work, c))
+        for (int w = 0; w < c->workers; w++) {
+            if (!thread_start(&m->workers[m->worker_count], run_worker, c))
                 abort();
             char name[16] = {0};
             strncpy(name, c->type->name, sizeof(name) - 1);
@@ -323,6 +356,8 @@ void manager_free(struct manager *m)
 {
     if (!m)
         return;
+    for (size_t i = 0; i < m->informer_count; i++)
+        informer_join(m->informers[i].informer);
     for (size_t i = 0; i < m->informer_count; i++) {
         informer_free(m->informers[i].informer);
         free(m->informers[i].api_version);
@@ -428,4 +463,9 @@ int run_slow_start(int count, bool (*fn)(void *ctx, int i, struct error **err), 
     if (first)
         error_move(err, first);
     return done;
+}
+
+void controller_free_state(struct controller *c)
+{
+    free(c->state);
 }

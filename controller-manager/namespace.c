@@ -7,14 +7,14 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/discovery.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
-#include "controller-manager/strmap.h"
 
-enum { FINALIZER_ESTIMATE_S = 15 };
+enum { FINALIZER_ESTIMATE_S = 15, PAGE = 500 };
 
 struct namespaces {
     struct informer *namespaces, *pods;
@@ -53,55 +53,92 @@ static void note_failure(struct pass *p, struct error *e)
     error_move(p->first_failure ? NULL : &p->first_failure, e);
 }
 
-static bool delete_all(struct pass *p, const struct api_resource *r, const cJSON *items)
+/* The names and metadata of what is left of a resource, page by page. *token: NULL at first, the
+ * caller's; NULL again after the last page. */
+static cJSON *next_page(struct pass *p, const struct api_resource *r, int limit, char **token)
 {
+    cleanup_free char *path = kube_path_new(r->api_version, r->resource, p->ns, NULL, NULL);
+    cleanup_free char *query = mem_printf("%s?limit=%d%s%s", path, limit, *token ? "&continue=" : "",
+                                          *token ? *token : "");
     cleanup_error struct error *e = NULL;
-    if (r->can_delete_collection) {
-        cleanup_free char *path = kube_path_new(r->api_version, r->resource, p->ns, NULL, NULL);
-        if (kube_delete(p->client, path, NULL, -1, "Background", &e))
-            return true;
-        if (e->code != 405 && e->code != 404) {
-            note_failure(p, e);
-            e = NULL;
-            return false;
-        }
+    cleanup_json cJSON *list = kube_get_metadata(p->client, query, &e);
+    free(*token);
+    *token = NULL;
+    if (list) {
+        const char *next = json_str_or(list, "metadata.continue", "");
+        *token = *next ? mem_strdup(next) : NULL;
+        return cJSON_DetachItemFromObjectCaseSensitive(list, "items");
     }
-    const cJSON *item;
-    cJSON_ArrayForEach(item, items)
-    {
-        cleanup_free char *path =
-            kube_path_new(r->api_version, r->resource, p->ns, meta_name(item), NULL);
-        struct error *each = NULL;
-        if (!kube_delete(p->client, path, NULL, -1, "Background", &each)) {
-            if (!kube_error_is(each, "NotFound")) {
-                note_failure(p, each);
-                return false;
-            }
-            error_free(each);
-        }
+    if (e->code != 404 && e->code != 405) {
+        note_failure(p, e);
+        e = NULL;
     }
-    return true;
+    return NULL;
 }
 
-static void count_remaining(struct pass *p, const struct api_resource *r, const cJSON *items)
+static bool delete_each(struct pass *p, const struct api_resource *r)
+{
+    char *token = NULL;
+    bool ok = true;
+    do {
+        cleanup_json cJSON *items = next_page(p, r, PAGE, &token);
+        const cJSON *item;
+        cJSON_ArrayForEach(item, items)
+        {
+            cleanup_free char *path =
+                kube_path_new(r->api_version, r->resource, p->ns, meta_name(item), NULL);
+            struct error *e = NULL;
+            if (kube_delete(p->client, path, NULL, -1, "Background", &e))
+                continue;
+            ok = ok && kube_error_is(e, "NotFound");
+            if (kube_error_is(e, "NotFound"))
+                error_free(e);
+            else
+                note_failure(p, e);
+        }
+    } while (token && ok);
+    free(token);
+    return ok;
+}
+
+static bool delete_all(struct pass *p, const struct api_resource *r)
+{
+    if (!r->can_delete_collection)
+        return delete_each(p, r);
+    cleanup_free char *path = kube_path_new(r->api_version, r->resource, p->ns, NULL, NULL);
+    cleanup_error struct error *e = NULL;
+    if (kube_delete(p->client, path, NULL, -1, "Background", &e))
+        return true;
+    if (e->code == 405 || e->code == 404)
+        return delete_each(p, r);
+    note_failure(p, e);
+    e = NULL;
+    return false;
+}
+
+static void count_remaining(struct pass *p, const struct api_resource *r)
 {
     int64_t n = 0, estimate = 0;
     bool pods = strcmp(r->resource, "pods") == 0 && !*r->group;
-    const cJSON *item, *f;
-    cJSON_ArrayForEach(item, items)
-    {
-        n++;
-        cJSON_ArrayForEach(f, json_path(item, "metadata.finalizers"))
+    char *token = NULL;
+    do {
+        cleanup_json cJSON *items = next_page(p, r, PAGE, &token);
+        const cJSON *item, *f;
+        cJSON_ArrayForEach(item, items)
         {
-            if (!cJSON_IsString(f))
-                continue;
-            intptr_t count = (intptr_t)strmap_get(&p->finalizer_counts, f->valuestring);
-            strmap_put(&p->finalizer_counts, f->valuestring, (void *)(count + 1));
-            estimate = estimate < FINALIZER_ESTIMATE_S ? FINALIZER_ESTIMATE_S : estimate;
+            n++;
+            cJSON_ArrayForEach(f, json_path(item, "metadata.finalizers"))
+            {
+                if (!cJSON_IsString(f))
+                    continue;
+                intptr_t count = (intptr_t)strmap_get(&p->finalizer_counts, f->valuestring);
+                strmap_put(&p->finalizer_counts, f->valuestring, (void *)(count + 1));
+                estimate = estimate < FINALIZER_ESTIMATE_S ? FINALIZER_ESTIMATE_S : estimate;
+            }
+            int64_t grace = pods ? json_int(item, "metadata.deletionGracePeriodSeconds", 0) : 0;
+            estimate = grace > estimate ? grace : estimate;
         }
-        int64_t grace = pods ? json_int(item, "metadata.deletionGracePeriodSeconds", 0) : 0;
-        estimate = grace > estimate ? grace : estimate;
-    }
+    } while (token);
     if (!n)
         return;
     buf_printf(&p->remaining, "%s%s.%s has %lld resource instances", p->remaining.len ? ", " : "",
@@ -110,27 +147,13 @@ static void count_remaining(struct pass *p, const struct api_resource *r, const 
     p->estimate_s = estimate > p->estimate_s ? estimate : p->estimate_s;
 }
 
-static cJSON *list_items(struct pass *p, const struct api_resource *r)
-{
-    cleanup_free char *path = kube_path_new(r->api_version, r->resource, p->ns, NULL, NULL);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *list = kube_get(p->client, path, &e);
-    if (list)
-        return cJSON_DetachItemFromObjectCaseSensitive(list, "items");
-    if (e->code != 404 && e->code != 405) {
-        note_failure(p, e);
-        e = NULL;
-    }
-    return NULL;
-}
-
 static void empty_resource(struct pass *p, const struct api_resource *r)
 {
-    cleanup_json cJSON *items = list_items(p, r);
-    if (!items || !items->child || !delete_all(p, r, items))
-        return;
-    cleanup_json cJSON *left = list_items(p, r);
-    count_remaining(p, r, left);
+    char *token = NULL;
+    cleanup_json cJSON *any = next_page(p, r, 1, &token);
+    free(token);
+    if (any && any->child && delete_all(p, r))
+        count_remaining(p, r);
 }
 
 static bool deletable(const struct api_resource *r)
@@ -174,9 +197,7 @@ static void empty_namespace(struct pass *p)
 
 static void set_conditions(struct pass *p, cJSON *conditions)
 {
-    size_t position = 0;
-    const struct strmap_entry *entry;
-    while ((entry = strmap_next(&p->finalizer_counts, &position)))
+    STRMAP_EACH (entry, &p->finalizer_counts)
         buf_printf(&p->finalizers, "%s%s in %lld resource instances", p->finalizers.len ? ", " : "",
                    entry->key, (long long)(intptr_t)entry->value);
     cleanup_free char *discovery =
@@ -262,7 +283,7 @@ static int64_t age_of_deletion(struct namespaces *s, const char *uid)
     return now - first;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_namespace(struct controller *c, const char *key, struct error **err)
 {
     struct namespaces *s = c->state;
     cleanup_object struct kube_object *cached = informer_get(s->namespaces, key);
@@ -358,5 +379,5 @@ const struct controller_type namespace_controller = {.name = "namespace-controll
                                                      .queue = "namespace",
                                                      .workers = 2,
                                                      .setup = setup,
-                                                     .reconcile = reconcile,
+                                                     .reconcile = sync_namespace,
                                                      .free_state = free_state};

@@ -6,7 +6,7 @@
 
 const char *node_ready_status(const cJSON *node)
 {
-    return json_str_or(condition_find(json_path(node, "status.conditions"), "Ready"), "status", "");
+    return json_str_or(condition_of(node, "Ready"), "status", "");
 }
 
 static cJSON *taint_new(const char *key, const char *effect, const char *now)
@@ -87,45 +87,47 @@ bool has_no_execute_taint(const cJSON *taints)
     return false;
 }
 
-enum eviction pod_eviction(const cJSON *pod, const cJSON *taints, int64_t now, int64_t *seconds,
-                           int64_t *since)
+/* As in Kubernetes the first toleration that matches counts. */
+static const cJSON *toleration_of(const cJSON *tolerations, const struct taint *t)
 {
-    const cJSON *tolerations = json_path(pod, "spec.tolerations"), *item, *toleration;
-    int64_t shortest = -1, latest = 0;
-    bool any = false, dated = true;
+    const cJSON *toleration;
+    cJSON_ArrayForEach (toleration, tolerations) {
+        if (toleration_tolerates(toleration, t))
+            return toleration;
+    }
+    return NULL;
+}
+
+static int64_t starts_to_count(const cJSON *object, const cJSON *taint, int64_t seen)
+{
+    int64_t added = json_time(taint, "timeAdded", 0), created = meta_created(object);
+    int64_t since = added > 0 && added <= seen ? added : seen;
+    return created > since && created <= seen ? created : since;
+}
+
+enum eviction taints_evict(const cJSON *object, const cJSON *tolerations, const cJSON *taints,
+                           int64_t seen, int64_t *at)
+{
+    bool limited = false;
+    const cJSON *item;
     cJSON_ArrayForEach(item, taints)
     {
         struct taint t = taint_from_json(item);
         if (strcmp(t.effect, "NoExecute") != 0)
             continue;
-        any = true;
-        int64_t added = json_time(item, "timeAdded", 0);
-        dated = dated && added > 0;
-        latest = added > latest ? added : latest;
-        /* As in Kubernetes the first toleration that matches counts. */
-        bool tolerated = false;
-        cJSON_ArrayForEach(toleration, tolerations)
-        {
-            if (!toleration_tolerates(toleration, &t))
-                continue;
-            tolerated = true;
-            const cJSON *limit = json_get(toleration, "tolerationSeconds");
-            if (cJSON_IsNumber(limit)) {
-                int64_t n = limit->valuedouble > 0 ? (int64_t)limit->valuedouble : 0;
-                shortest = shortest < 0 || n < shortest ? n : shortest;
-            }
-            break;
-        }
-        if (!tolerated)
+        const cJSON *toleration = toleration_of(tolerations, &t);
+        if (!toleration)
             return EVICT_NOW;
+        const cJSON *seconds = json_get(toleration, "tolerationSeconds");
+        if (!cJSON_IsNumber(seconds))
+            continue;
+        if (seconds->valuedouble <= 0)
+            return EVICT_NOW;
+        int64_t end = starts_to_count(object, item, seen) + json_number_int(seconds);
+        *at = limited && *at < end ? *at : end;
+        limited = true;
     }
-    if (!any || shortest < 0)
-        return EVICT_NEVER;
-    if (shortest == 0)
-        return EVICT_NOW;
-    *seconds = shortest;
-    *since = dated && latest <= now ? latest : now;
-    return EVICT_LATER;
+    return limited ? EVICT_LATER : EVICT_NEVER;
 }
 
 enum zone_state zone_state_of(size_t ready, size_t not_ready)

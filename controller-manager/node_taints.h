@@ -19,11 +19,11 @@ cJSON *taints_for_eviction(const cJSON *taints, const char *key, const char *now
 const char *node_ready_status(const cJSON *node);
 
 enum eviction { EVICT_NEVER, EVICT_NOW, EVICT_LATER };
-/* What the node's NoExecute taints mean for a pod. For EVICT_LATER, *seconds is how long the pod
- * may stay, counted from *since: the time at which the last of these taints was added, or now when
- * that is not known. */
-enum eviction pod_eviction(const cJSON *pod, const cJSON *taints, int64_t now, int64_t *seconds,
-                           int64_t *since);
+/* What NoExecute taints mean for a pod or a claim. For EVICT_LATER, *at is when the first of its
+ * tolerations is over: counted from when the taint was added, or from `seen` for one that does not
+ * say it (kubectl's do not), but never from before it was made. */
+enum eviction taints_evict(const cJSON *object, const cJSON *tolerations, const cJSON *taints,
+                           int64_t seen, int64_t *at);
 bool has_no_execute_taint(const cJSON *taints);
 
 enum zone_state { ZONE_NORMAL, ZONE_PARTIAL_DISRUPTION, ZONE_FULL_DISRUPTION };

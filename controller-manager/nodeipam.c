@@ -7,10 +7,10 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "controller-manager/cidr_set.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
-#include "controller-manager/strmap.h"
 
 enum { MAX_RANGES = 2 };
 
@@ -77,7 +77,7 @@ static bool allocate(struct node_ipam *s, const char *node, char out[MAX_RANGES]
     return ok;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_node_cidrs(struct controller *c, const char *key, struct error **err)
 {
     struct node_ipam *s = c->state;
     cleanup_object struct kube_object *node = informer_get(s->nodes, key);
@@ -225,5 +225,5 @@ const struct controller_type node_ipam_controller = {.name = "node-ipam-controll
                                                      .queue = "cidrallocator_node",
                                                      .workers = 1,
                                                      .setup = setup,
-                                                     .reconcile = reconcile,
+                                                     .reconcile = sync_node_cidrs,
                                                      .free_state = free_state};

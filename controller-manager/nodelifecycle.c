@@ -6,12 +6,12 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/node_taints.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
-#include "controller-manager/strmap.h"
 
 #define LEASE_NAMESPACE "kube-node-lease"
 #define MONITOR_KEY     "monitor"
@@ -57,11 +57,7 @@ static bool write_taints(struct controller *c, const struct kube_object *node, c
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, node->name, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = kube_merge_patch(c->client, path, patch, &e);
-    if (answer || kube_error_is(e, "NotFound"))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(answer != NULL, &e, "NotFound", err);
 }
 
 /* NoSchedule taints follow conditions at once; a node that is ready loses its NoExecute taints at
@@ -101,7 +97,7 @@ static char *sign_of_life(struct node_lifecycle *s, const struct kube_object *no
 {
     cleanup_object struct kube_object *lease =
         informer_get_ns(s->leases, LEASE_NAMESPACE, node->name);
-    const cJSON *ready = condition_find(json_path(node->json, "status.conditions"), "Ready");
+    const cJSON *ready = condition_of(node->json, "Ready");
     /* A status that we wrote ourselves is no sign of the kubelet's life: it leaves
      * lastHeartbeatTime alone. */
     return mem_printf("%s %s", json_str_or(ready, "lastHeartbeatTime", ""),
@@ -182,9 +178,7 @@ static void enqueue_pods_of(struct node_lifecycle *s, const char *node_name)
 /* We could not see for a while: every node gets its whole time again. */
 static void restart_all_timers(struct node_lifecycle *s)
 {
-    size_t position = 0;
-    const struct strmap_entry *e;
-    while ((e = strmap_next(&s->health, &position)))
+    STRMAP_EACH (e, &s->health)
         ((struct node_health *)e->value)->probe_ms = time_monotonic_ms();
     s->blind = false;
 }
@@ -273,9 +267,7 @@ static void forget_gone_nodes(struct node_lifecycle *s)
     bool again = true;
     while (again) {
         again = false;
-        size_t position = 0;
-        const struct strmap_entry *e;
-        while ((e = strmap_next(&s->health, &position))) {
+        STRMAP_EACH (e, &s->health) {
             cleanup_object struct kube_object *node = informer_get(s->nodes, e->key);
             if (node)
                 continue;
@@ -304,9 +296,7 @@ static int64_t eviction_interval(struct node_lifecycle *s, const struct zone *z,
 static void update_zones(struct node_lifecycle *s, struct kube_object **nodes, const char **ready,
                          size_t count)
 {
-    size_t position = 0;
-    const struct strmap_entry *e;
-    while ((e = strmap_next(&s->zones, &position)))
+    STRMAP_EACH (e, &s->zones)
         ((struct zone *)e->value)->ready = ((struct zone *)e->value)->not_ready = 0;
     for (size_t i = 0; i < count; i++) {
         struct node_health *h = strmap_get(&s->health, nodes[i]->name);
@@ -321,8 +311,7 @@ static void update_zones(struct node_lifecycle *s, struct kube_object **nodes, c
             z->not_ready++;
     }
     bool all = count > 0;
-    position = 0;
-    while ((e = strmap_next(&s->zones, &position))) {
+    STRMAP_EACH (e, &s->zones) {
         struct zone *z = e->value;
         z->state = zone_state_of(z->ready, z->not_ready);
         all = all && (z->state == ZONE_FULL_DISRUPTION || z->ready + z->not_ready == 0);
@@ -403,7 +392,7 @@ static bool reconcile_pod(struct controller *c, const char *key, struct error **
         strcmp(node_ready_status(node), "True") == 0)
         return true;
     cleanup_json cJSON *changed = json_dup(pod->json);
-    cJSON *ready = condition_find(json_path(changed, "status.conditions"), "Ready");
+    cJSON *ready = condition_of(changed, "Ready");
     char now[TIME_TEXT_MAX];
     json_map_set_str(ready, "status", "False");
     json_map_set_str(ready, "lastTransitionTime", time_now_text(now));

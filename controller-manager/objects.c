@@ -1,11 +1,14 @@
+/* The controllers' accessors for API objects as JSON, and pods made from templates. Templates are
+ * hashed and compared as canonical JSON, so the order of members and nulls do not matter. The hash
+ * has the form of Kubernetes' pod-template-hash, but not the same value. */
 #include "controller-manager/objects.h"
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/timefmt.h"
-#include "controller-manager/strmap.h"
 
 /* Characters of Kubernetes' generated names: no vowels and no look-alikes, so that no words come
  * out. */
@@ -148,42 +151,6 @@ void index_controller(const cJSON *object, void (*add)(void *, const char *), vo
 
 /* --- conditions --- */
 
-cJSON *condition_find(const cJSON *conditions, const char *type)
-{
-    cJSON *c;
-    cJSON_ArrayForEach(c, conditions) if (strcmp(string_member(c, "type", ""), type) == 0) return c;
-    return NULL;
-}
-
-bool condition_is(const cJSON *o, const char *type, const char *status)
-{
-    const cJSON *c = condition_find(json_path(o, "status.conditions"), type);
-    return c && strcmp(string_member(c, "status", ""), status) == 0;
-}
-
-bool condition_set(cJSON *conditions, const char *type, const char *status, const char *reason,
-                   const char *message)
-{
-    char now[TIME_TEXT_MAX];
-    cJSON *c = condition_find(conditions, type);
-    if (c && strcmp(string_member(c, "status", ""), status) == 0 &&
-        strcmp(string_member(c, "reason", ""), reason ? reason : "") == 0 &&
-        strcmp(string_member(c, "message", ""), message ? message : "") == 0)
-        return false;
-    bool moved = !c || strcmp(string_member(c, "status", ""), status) != 0;
-    if (!c) {
-        c = cJSON_CreateObject();
-        json_map_set_str(c, "type", type);
-        cJSON_AddItemToArray(conditions, c);
-    }
-    json_map_set_str(c, "status", status);
-    if (moved)
-        json_map_set_str(c, "lastTransitionTime", time_now_text(now));
-    json_map_set_str(c, "reason", reason);
-    json_map_set_str(c, "message", message);
-    return true;
-}
-
 /* --- pods --- */
 
 const char *pod_phase(const cJSON *pod)
@@ -209,7 +176,7 @@ bool pod_ready(const cJSON *pod)
 
 int64_t pod_available_in(const cJSON *pod, int64_t min_ready_seconds, int64_t now)
 {
-    const cJSON *c = condition_find(json_path(pod, "status.conditions"), "Ready");
+    const cJSON *c = condition_of(pod, "Ready");
     if (!c || strcmp(string_member(c, "status", ""), "True") != 0)
         return -1;
     if (min_ready_seconds <= 0)
@@ -226,7 +193,12 @@ bool pod_available(const cJSON *pod, int64_t min_ready_seconds, int64_t now)
 
 cJSON *pod_from_template(const cJSON *owner, const char *api_version, const char *kind)
 {
-    const cJSON *template = json_path(owner, "spec.template");
+    return pod_from_any_template(json_path(owner, "spec.template"), owner, api_version, kind);
+}
+
+cJSON *pod_from_any_template(const cJSON *template, const cJSON *owner, const char *api_version,
+                             const char *kind)
+{
     cJSON *pod = cJSON_CreateObject();
     json_map_set_str(pod, "apiVersion", "v1");
     json_map_set_str(pod, "kind", "Pod");
@@ -261,11 +233,6 @@ char *name_generate(const char *prefix)
 
 /* --- pod templates --- */
 
-static int by_key(const void *a, const void *b)
-{
-    return strcmp((*(const cJSON *const *)a)->string, (*(const cJSON *const *)b)->string);
-}
-
 static void print_canonical(const cJSON *o, struct buf *b)
 {
     if (cJSON_IsObject(o)) {
@@ -273,7 +240,7 @@ static void print_canonical(const cJSON *o, struct buf *b)
         cleanup_free const cJSON **members = mem_alloc(((size_t)n + 1) * sizeof(*members));
         const cJSON *c;
         cJSON_ArrayForEach(c, o) if (!cJSON_IsNull(c) && c->string) members[used++] = c;
-        qsort(members, (size_t)used, sizeof(*members), by_key);
+        qsort(members, (size_t)used, sizeof(*members), json_compare_keys);
         buf_addc(b, '{');
         for (int i = 0; i < used; i++) {
             if (i)
@@ -354,7 +321,7 @@ bool int_or_percent(const cJSON *value, int64_t total, bool round_up, int64_t *o
     if (!value || cJSON_IsNull(value))
         return true;
     if (cJSON_IsNumber(value)) {
-        *out = (int64_t)value->valuedouble;
+        *out = json_number_int(value);
         return true;
     }
     if (!cJSON_IsString(value))
@@ -365,38 +332,4 @@ bool int_or_percent(const cJSON *value, int64_t total, bool round_up, int64_t *o
         return false;
     *out = (percent * total + (round_up ? 99 : 0)) / 100;
     return true;
-}
-
-/* --- taints --- */
-
-struct taint taint_from_json(const cJSON *t)
-{
-    return (struct taint){.key = string_member(t, "key", ""),
-                          .value = string_member(t, "value", ""),
-                          .effect = string_member(t, "effect", ""),
-                          .time_added = string_member(t, "timeAdded", NULL)};
-}
-
-bool toleration_tolerates(const cJSON *toleration, const struct taint *t)
-{
-    const char *effect = string_member(toleration, "effect", "");
-    const char *key = string_member(toleration, "key", "");
-    const char *operator= string_member(toleration, "operator", "");
-    const char *value = string_member(toleration, "value", "");
-    if (*effect && strcmp(effect, t->effect) != 0)
-        return false;
-    if (*key && strcmp(key, t->key) != 0)
-        return false;
-    if (!*operator|| strcmp(operator, "Equal") == 0)
-        return strcmp(value, t->value) == 0;
-    if (strcmp(operator, "Exists") == 0)
-        return true;
-    if (strcmp(operator, "Lt") == 0 || strcmp(operator, "Gt") == 0) {
-        char *end_a, *end_b;
-        long long have = strtoll(t->value, &end_a, 10), bound = strtoll(value, &end_b, 10);
-        if (*end_a || *end_b || !*t->value || !*value)
-            return false;
-        return *operator== 'L' ? have < bound : have> bound;
-    }
-    return false;
 }

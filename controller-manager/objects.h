@@ -4,8 +4,10 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include "common/conditions.h"
 #include "common/informer.h"
 #include "common/selector.h"
+#include "common/taints.h"
 
 /* --- metadata; all strings are the object's --- */
 const char *meta_name(const cJSON *o);
@@ -34,15 +36,6 @@ cJSON *controller_ref_new(const char *api_version, const char *kind, const cJSON
 void index_controller(const cJSON *object, void (*add)(void *, const char *), void *ctx);
 char *orphan_index_value(const char *ns); /* caller frees */
 
-/* --- conditions (status.conditions) --- */
-cJSON *condition_find(const cJSON *conditions, const char *type);
-bool condition_is(const cJSON *o, const char *type,
-                  const char *status); /* of the object's status.conditions */
-/* Sets a condition of an object's list; lastTransitionTime changes only with the status. reason and
- * message may be NULL for none. True if anything changed. */
-bool condition_set(cJSON *conditions, const char *type, const char *status, const char *reason,
-                   const char *message);
-
 /* --- pods --- */
 const char *pod_phase(const cJSON *pod);
 bool pod_terminal(const cJSON *pod); /* Succeeded or Failed */
@@ -55,6 +48,9 @@ int64_t pod_available_in(const cJSON *pod, int64_t min_ready_seconds, int64_t no
 /* A pod from a template (spec.template of owner), with generateName, labels, annotations and
  * controller reference; no name. */
 cJSON *pod_from_template(const cJSON *owner, const char *api_version, const char *kind);
+/* The same from a template that the owner has or had. */
+cJSON *pod_from_any_template(const cJSON *template, const cJSON *owner, const char *api_version,
+                             const char *kind);
 /* A name that generateName would give: prefix (cut to fit) plus five random characters. Caller
  * frees. */
 char *name_generate(const char *prefix);
@@ -71,15 +67,6 @@ char *json_canonical_text(const cJSON *o);
 /* An int-or-string as a count: "25%" of total, rounded up or down; absent is 0. False if malformed.
  */
 bool int_or_percent(const cJSON *value, int64_t total, bool round_up, int64_t *out);
-
-/* --- taints --- */
-struct taint {
-    const char *key, *value, *effect;
-    const char *time_added; /* or NULL */
-};
-struct taint taint_from_json(const cJSON *t);
-/* https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/ */
-bool toleration_tolerates(const cJSON *toleration, const struct taint *t);
 
 /* A list of plain pointers to JSON, freed by the holder of the array only. */
 struct json_list {

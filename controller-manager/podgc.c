@@ -7,12 +7,12 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/node_taints.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
-#include "controller-manager/strmap.h"
 
 #define TICK "tick"
 
@@ -107,7 +107,7 @@ static void forget_known_nodes(struct pod_gc *s)
         strmap_remove(&s->missing_nodes, nodes.items[i]->name);
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool collect_pods(struct controller *c, const char *key, struct error **err)
 {
     struct pod_gc *s = c->state;
     (void)err;
@@ -158,5 +158,5 @@ const struct controller_type pod_gc_controller = {.name = "pod-garbage-collector
                                                   .workers = 1,
                                                   .setup = setup,
                                                   .start = start,
-                                                  .reconcile = reconcile,
+                                                  .reconcile = collect_pods,
                                                   .free_state = free_state};

@@ -1,4 +1,5 @@
-/* Volumes and claims in use do not go: their finalizer is taken away only when nobody uses them.
+/* Volumes, claims and classes of attributes in use do not go: their finalizer is taken away only
+ * when nobody uses them.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#storage-object-in-use-protection
  */
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 
 #define PVC_FINALIZER "kubernetes.io/pvc-protection"
 #define PV_FINALIZER  "kubernetes.io/pv-protection"
+#define VAC_FINALIZER "kubernetes.io/vac-protection"
 #define CLAIM_INDEX   "claim"
 
 struct protection {
@@ -67,7 +69,8 @@ static bool reconcile_claim(struct controller *c, const char *key, struct error 
     if (has == !going)
         return true;
     if (!going)
-        return set_finalizer(c->client, "v1", "persistentvolumeclaims", claim->json, PVC_FINALIZER, true, err);
+        return set_finalizer(c->client, "v1", "persistentvolumeclaims", claim->json, PVC_FINALIZER,
+                             true, err);
     cleanup_objects struct kube_object_list users = {0};
     informer_by_index(p->pods, CLAIM_INDEX, key, &users);
     bool used = false;
@@ -79,7 +82,8 @@ static bool reconcile_claim(struct controller *c, const char *key, struct error 
         log_debug(2, "A claim that is to go is in use", "claim", key);
         return true; /* the pod's end brings us back */
     }
-    return set_finalizer(c->client, "v1", "persistentvolumeclaims", claim->json, PVC_FINALIZER, false, err);
+    return set_finalizer(c->client, "v1", "persistentvolumeclaims", claim->json, PVC_FINALIZER,
+                         false, err);
 }
 
 static void enqueue(void *ctx, const char *key)
@@ -117,7 +121,8 @@ static bool reconcile_volume(struct controller *c, const char *key, struct error
     bool has = meta_has_finalizer(volume->json, PV_FINALIZER), going = meta_deleting(volume->json);
     if (has == !going || (going && !strcmp(json_str_or(volume->json, "status.phase", ""), "Bound")))
         return true;
-    return set_finalizer(c->client, "v1", "persistentvolumes", volume->json, PV_FINALIZER, !going, err);
+    return set_finalizer(c->client, "v1", "persistentvolumes", volume->json, PV_FINALIZER, !going,
+                         err);
 }
 
 static void setup_volumes(struct controller *c)
@@ -128,9 +133,70 @@ static void setup_volumes(struct controller *c)
     informer_add_handler(p->objects, controller_enqueue_object, c);
 }
 
-static void free_state(struct controller *c)
+/* --- VolumeAttributesClasses --- */
+
+struct attributes {
+    struct informer *classes, *claims, *volumes;
+};
+
+/* Where claims and volumes name one: as wanted, as it is, and as it is being changed to. */
+static const char *const class_paths[] = {
+    "spec.volumeAttributesClassName", "status.currentVolumeAttributesClassName",
+    "status.modifyVolumeStatus.targetVolumeAttributesClassName"};
+
+static bool names_class(const cJSON *user, const char *class)
 {
-    free(c->state);
+    for (size_t i = 0; i < ARRAY_LEN(class_paths); i++)
+        if (!strcmp(json_str_or(user, class_paths[i], ""), class))
+            return true;
+    return false;
+}
+
+static bool has_user(struct informer *users, const char *class)
+{
+    cleanup_objects struct kube_object_list all = {0};
+    informer_list(users, &all);
+    for (size_t i = 0; i < all.count; i++)
+        if (names_class(all.items[i]->json, class))
+            return true;
+    return false;
+}
+
+static bool reconcile_class(struct controller *c, const char *key, struct error **err)
+{
+    struct attributes *s = c->state;
+    cleanup_object struct kube_object *class = informer_get(s->classes, key);
+    if (!class)
+        return true;
+    bool has = meta_has_finalizer(class->json, VAC_FINALIZER), going = meta_deleting(class->json);
+    if (has == !going || (going && (has_user(s->claims, key) || has_user(s->volumes, key))))
+        return true;
+    return set_finalizer(c->client, "storage.k8s.io/v1", "volumeattributesclasses", class->json,
+                         VAC_FINALIZER, !going, err);
+}
+
+/* Who has let go of a class may have been its last user. */
+static void on_class_user(void *userdata, enum informer_event event, const struct kube_object *old,
+                          const struct kube_object *new_object)
+{
+    struct controller *c = userdata;
+    for (size_t i = 0; event != INFORMER_ADDED && i < ARRAY_LEN(class_paths); i++) {
+        const char *class = json_str_or(old->json, class_paths[i], "");
+        if (*class && !(new_object && names_class(new_object->json, class)))
+            workqueue_add(c->queue, class);
+    }
+}
+
+static void setup_classes(struct controller *c)
+{
+    struct attributes *s = mem_alloc(sizeof *s);
+    c->state = s;
+    s->classes = manager_informer(c->manager, "storage.k8s.io/v1", "volumeattributesclasses");
+    s->claims = manager_informer(c->manager, "v1", "persistentvolumeclaims");
+    s->volumes = manager_informer(c->manager, "v1", "persistentvolumes");
+    informer_add_handler(s->classes, controller_enqueue_object, c);
+    informer_add_handler(s->claims, on_class_user, c);
+    informer_add_handler(s->volumes, on_class_user, c);
 }
 
 const struct controller_type pvc_protection_controller = {
@@ -139,11 +205,18 @@ const struct controller_type pvc_protection_controller = {
     .workers = 1,
     .setup = setup_claims,
     .reconcile = reconcile_claim,
-    .free_state = free_state};
+    .free_state = controller_free_state};
 const struct controller_type pv_protection_controller = {
     .name = "persistentvolume-protection-controller",
     .queue = "pvprotection",
     .workers = 1,
     .setup = setup_volumes,
     .reconcile = reconcile_volume,
-    .free_state = free_state};
+    .free_state = controller_free_state};
+const struct controller_type vac_protection_controller = {
+    .name = "volumeattributesclass-protection-controller",
+    .queue = "vacprotection",
+    .workers = 1,
+    .setup = setup_classes,
+    .reconcile = reconcile_class,
+    .free_state = controller_free_state};

@@ -300,10 +300,7 @@ static bool sync_bound(struct controller *c, cJSON **claim, struct error **err)
     if (json_path(volume, "spec.claimRef") && !volume_names_claim(volume, *claim))
         return lose(c, claim, "ClaimMisbound",
                     "Two claims are bound to the same volume, this one is bound incorrectly", err);
-    cleanup_object struct kube_object *class = class_of(s, *claim);
-    return local_volume_grow(c->client, s->recorder, &volume, *claim, class ? class->json : NULL,
-                             err) &&
-           bind(c, &volume, claim, err);
+    return bind(c, &volume, claim, err);
 }
 
 static bool sync_claim(struct controller *c, const char *key, struct error **err)
@@ -335,8 +332,7 @@ static bool reclaim(struct controller *c, cJSON **volume, struct error **err)
             0 ||
         meta_deleting(*volume))
         return true; /* its data is the administrator's business */
-    const char *provisioner = meta_annotation(*volume, VOLUME_PROVISIONED_BY);
-    if (provisioner && strcmp(provisioner, LOCAL_PROVISIONER) == 0) {
+    if (local_volume_is_ours(*volume)) {
         if (!local_volume_released(s->nodes, *volume))
             return true; /* its node removes the directory first; we hear of that */
         log_info("Deleting a released volume", "volume", meta_name(*volume));
@@ -350,7 +346,7 @@ static bool reclaim(struct controller *c, cJSON **volume, struct error **err)
         e = NULL;
         return false;
     }
-    if (provisioner)
+    if (meta_annotation(*volume, VOLUME_PROVISIONED_BY))
         return true; /* its own provisioner does that */
     cleanup_free char *message =
         mem_printf("error getting deleter volume plugin for volume \"%s\": no deletable volume "
@@ -431,7 +427,7 @@ static bool sync_volume(struct controller *c, const char *name, struct error **e
            set_volume_phase(c, &volume, "Available", "", err);
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_claim_or_volume(struct controller *c, const char *key, struct error **err)
 {
     if (strncmp(key, CLAIM_KEY, strlen(CLAIM_KEY)) == 0)
         return sync_claim(c, key + strlen(CLAIM_KEY), err);
@@ -491,9 +487,9 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
 {
     struct controller *c = userdata;
     struct binder *s = c->state;
-    if (event == INFORMER_ADDED || (event == INFORMER_UPDATED &&
-                                    json_equal(json_path(old->json, "status.volumesInUse"),
-                                               json_path(new_object->json, "status.volumesInUse"))))
+    if (event == INFORMER_ADDED ||
+        (event == INFORMER_UPDATED &&
+         json_equal_at(old->json, new_object->json, "status.volumesInUse")))
         return;
     cleanup_objects struct kube_object_list volumes = {0};
     informer_list(s->volumes, &volumes);
@@ -519,15 +515,10 @@ static void setup(struct controller *c)
     informer_add_handler(s->nodes, on_node, c);
 }
 
-static void free_state(struct controller *c)
-{
-    free(c->state);
-}
-
 const struct controller_type persistent_volume_binder = {.name =
                                                              "persistentvolume-binder-controller",
                                                          .queue = "volumes",
                                                          .workers = 1,
                                                          .setup = setup,
-                                                         .reconcile = reconcile,
-                                                         .free_state = free_state};
+                                                         .reconcile = sync_claim_or_volume,
+                                                         .free_state = controller_free_state};

@@ -28,8 +28,7 @@ static int64_t deletion_cost(const cJSON *pod)
 
 static int64_t ready_since(const cJSON *pod)
 {
-    return json_time(condition_find(json_path(pod, "status.conditions"), "Ready"),
-                     "lastTransitionTime", 0);
+    return json_time(condition_of(pod, "Ready"), "lastTransitionTime", 0);
 }
 
 static int64_t restarts(const cJSON *pod)

@@ -1,6 +1,6 @@
 /* Keeps as many pods as a ReplicaSet wants, or a ReplicationController: the workload's kind is a
- * parameter. */
-#include <limits.h>
+ * parameter. A sync claims the pods, creates or deletes up to 500, and writes the status. While the
+ * cache lacks the last sync's writes, no pod is created or deleted. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
@@ -10,6 +10,7 @@
 #include "controller-manager/claim.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
+#include "controller-manager/pod_control.h"
 #include "controller-manager/ranking.h"
 #include "controller-manager/requests.h"
 
@@ -17,13 +18,25 @@ enum { BURST = 500, STALE_CACHE_RECHECK_MS = 1000 };
 
 struct replicas_kind {
     const char *api_version, *kind, *resource, *component;
-    bool plain_selector;     /* spec.selector is a map of labels */
-    bool counts_terminating; /* status.terminatingReplicas */
+    struct label_selector *(*selector_of)(const cJSON *set); /* NULL when it is invalid */
+    bool counts_terminating;                                 /* status.terminatingReplicas */
 };
+
+static struct label_selector *selector_of_set(const cJSON *set)
+{
+    return label_selector_from_json(json_path(set, "spec.selector"), NULL);
+}
+
+/* A map of labels. */
+static struct label_selector *selector_of_controller(const cJSON *set)
+{
+    return label_selector_from_map(json_path(set, "spec.selector"));
+}
+
 static const struct replicas_kind replicaset_kind = {
-    "apps/v1", "ReplicaSet", "replicasets", "replicaset-controller", false, true};
-static const struct replicas_kind replication_kind = {
-    "v1", "ReplicationController", "replicationcontrollers", "replication-controller", true, false};
+    "apps/v1", "ReplicaSet", "replicasets", "replicaset-controller", selector_of_set, true};
+static const struct replicas_kind replication_kind = {"v1", "ReplicationController", "replicationcontrollers",
+                                                      "replication-controller", selector_of_controller, false};
 
 struct replicas {
     const struct replicas_kind *kind;
@@ -32,44 +45,7 @@ struct replicas {
     struct expectations *expectations;
 };
 
-/* NULL when it is invalid. */
-static struct label_selector *selector_of(const struct replicas *r, const cJSON *set,
-                                          struct error **err)
-{
-    const cJSON *selector = json_path(set, "spec.selector");
-    return r->kind->plain_selector ? label_selector_from_map(selector)
-                                   : label_selector_from_json(selector, err);
-}
-
 /* --- what feeds the queue --- */
-
-static struct kube_object *set_of_pod(struct replicas *r, const cJSON *pod)
-{
-    const cJSON *ref = controller_ref(pod);
-    if (!ref || strcmp(json_str_or(ref, "kind", ""), r->kind->kind) != 0)
-        return NULL;
-    struct kube_object *set = informer_get_ns(r->sets, meta_ns(pod), json_str_or(ref, "name", ""));
-    if (set && strcmp(set->uid, json_str_or(ref, "uid", "")) == 0)
-        return set;
-    kube_object_unref(set);
-    return NULL;
-}
-
-static void enqueue_matching_sets(struct controller *c, const cJSON *pod)
-{
-    struct replicas *r = c->state;
-    cleanup_objects struct kube_object_list sets = {0};
-    if (!meta_labels(pod))
-        return;
-    informer_by_index(r->sets, "namespace", meta_ns(pod), &sets);
-    for (size_t i = 0; i < sets.count; i++) {
-        struct label_selector *selector = selector_of(r, sets.items[i]->json, NULL);
-        if (selector && !label_selector_empty(selector) &&
-            label_selector_matches(selector, meta_labels(pod)))
-            workqueue_add(c->queue, sets.items[i]->key);
-        label_selector_free(selector);
-    }
-}
 
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
@@ -77,21 +53,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     struct controller *c = userdata;
     struct replicas *r = c->state;
     (void)event;
-    const cJSON *states[] = {old ? old->json : NULL, new_object ? new_object->json : NULL};
-    if (old && new_object && strcmp(old->resource_version, new_object->resource_version) == 0)
-        return;
-    for (size_t i = 0; i < ARRAY_LEN(states); i++) {
-        cleanup_object struct kube_object *set = states[i] ? set_of_pod(r, states[i]) : NULL;
-        if (set)
-            workqueue_add(c->queue, set->key);
-    }
-    bool owned = new_object && controller_ref(new_object->json);
-    if (!new_object || owned || meta_deleting(new_object->json))
-        return;
-    bool same = old && json_equal(meta_labels(old->json), meta_labels(new_object->json)) &&
-                !controller_ref(old->json);
-    if (!same)
-        enqueue_matching_sets(c, new_object->json);
+    enqueue_pod_owners(c->queue, r->sets, r->kind->kind, r->kind->selector_of, old, new_object);
 }
 
 static void on_set(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -108,59 +70,28 @@ static void on_set(void *userdata, enum informer_event event, const struct kube_
 /* --- more and fewer pods --- */
 
 struct creation {
-    struct replicas *r;
-    struct kube_client *client;
-    const struct kube_object *set;
+    const struct replicas_kind *kind;
+    const struct pod_control *pods;
 };
 
 static bool create_one(void *ctx, int i, struct error **err)
 {
-    struct creation *x = ctx;
+    const struct creation *x = ctx;
     (void)i;
     cleanup_json cJSON *pod =
-        pod_from_template(x->set->json, x->r->kind->api_version, x->r->kind->kind);
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *created = create_pod(x->client, pod, &e);
-    if (created) {
-        expectations_wrote(x->r->expectations, x->set->key, meta_version(created));
-        recorder_event(x->r->recorder, x->set->json, "Normal", "SuccessfulCreate",
-                       "Created pod: %s", meta_name(created));
-        return true;
-    }
-    if (!refused_by_namespace_end(e))
-        recorder_event(x->r->recorder, x->set->json, "Warning", "FailedCreate",
-                       "Error creating: %s", error_message(e));
-    error_move(err, e);
-    e = NULL;
-    return false;
+        pod_from_template(x->pods->owner->json, x->kind->api_version, x->kind->kind);
+    return pod_control_create(x->pods, pod, err);
 }
 
 struct deletion {
-    struct replicas *r;
-    struct kube_client *client;
-    const struct kube_object *set;
-    const struct ranked_pod *pods;
+    const struct pod_control *pods;
+    const struct ranked_pod *ranked;
 };
 
 static bool delete_one(void *ctx, int i, struct error **err)
 {
-    struct deletion *x = ctx;
-    const cJSON *pod = x->pods[i].pod;
-    cleanup_free char *key = mem_printf("%s/%s", meta_ns(pod), meta_name(pod));
-    cleanup_error struct error *e = NULL;
-    if (delete_pod(x->client, pod, -1, &e)) {
-        expectations_deleted(x->r->expectations, x->set->key, key, meta_uid(pod));
-        recorder_event(x->r->recorder, x->set->json, "Normal", "SuccessfulDelete",
-                       "Deleted pod: %s", meta_name(pod));
-        return true;
-    }
-    if (kube_error_is(e, "Conflict"))
-        return true; /* another pod has the name by now: ours is gone */
-    recorder_event(x->r->recorder, x->set->json, "Warning", "FailedDelete", "Error deleting: %s",
-                   error_message(e));
-    error_move(err, e);
-    e = NULL;
-    return false;
+    const struct deletion *x = ctx;
+    return pod_control_delete(x->pods, x->ranked[i].pod, err);
 }
 
 /* Active pods of all sets with the same owner (a Deployment's other ReplicaSets): they double up on
@@ -191,13 +122,17 @@ static void count_related(struct replicas *r, const struct kube_object *set,
 }
 
 /* diff: pods too many (positive) or too few. */
-static bool manage(struct controller *c, const struct kube_object *set,
-                   const struct kube_object_list *active, int64_t diff, struct error **err)
+static bool manage_replicas(struct controller *c, const struct kube_object *set,
+                            const struct kube_object_list *active, int64_t diff, struct error **err)
 {
     struct replicas *r = c->state;
+    const struct pod_control control = {.client = c->client,
+                                        .recorder = r->recorder,
+                                        .expectations = r->expectations,
+                                        .owner = set};
     if (diff < 0) {
         int64_t missing = -diff < BURST ? -diff : BURST;
-        struct creation x = {.r = r, .client = c->client, .set = set};
+        struct creation x = {.kind = r->kind, .pods = &control};
         cleanup_error struct error *e = NULL;
         log_debug(2, "Too few replicas", "set", set->key, "creating", log_int(missing));
         run_slow_start((int)missing, create_one, &x, &e);
@@ -215,7 +150,7 @@ static bool manage(struct controller *c, const struct kube_object *set,
         count_related(r, set, active, ranked, active->count);
         rank_pods_for_deletion(ranked, active->count, time_now_seconds());
     }
-    struct deletion x = {.r = r, .client = c->client, .set = set, .pods = ranked};
+    struct deletion x = {.pods = &control, .ranked = ranked};
     struct error *e = NULL;
     log_debug(2, "Too many replicas", "set", set->key, "deleting", log_int(surplus));
     run_parallel((int)surplus, delete_one, &x, &e);
@@ -237,14 +172,6 @@ static bool labels_include(const cJSON *labels, const cJSON *wanted)
             return false;
     }
     return true;
-}
-
-static void set_count(cJSON *status, const char *field, int64_t n)
-{
-    if (n)
-        json_set_int(status, field, n);
-    else
-        json_remove(status, field);
 }
 
 static cJSON *new_status(const struct replicas *r, const cJSON *set,
@@ -273,66 +200,16 @@ static cJSON *new_status(const struct replicas *r, const cJSON *set,
             json_remove(status, "conditions");
     }
     json_set_int(status, "replicas", (int64_t)active->count);
-    set_count(status, "fullyLabeledReplicas", labeled);
-    set_count(status, "readyReplicas", ready);
-    set_count(status, "availableReplicas", available);
+    json_set_nonzero(status, "fullyLabeledReplicas", labeled);
+    json_set_nonzero(status, "readyReplicas", ready);
+    json_set_nonzero(status, "availableReplicas", available);
     if (r->kind->counts_terminating)
         json_set_int(status, "terminatingReplicas", terminating);
-    set_count(status, "observedGeneration", meta_generation(set));
+    json_set_nonzero(status, "observedGeneration", meta_generation(set));
     return status;
 }
 
-/* Writes the status when it differs; a conflict is retried once with the live object, because the
- * counts are ours alone. */
-static bool write_status(struct controller *c, const struct kube_object *set, cJSON *status_taken,
-                         struct error **err)
-{
-    struct replicas *r = c->state;
-    cleanup_json cJSON *status = status_taken;
-    if (json_equal(json_get(set->json, "status"), status))
-        return true;
-    cleanup_json cJSON *object = json_dup(set->json);
-    json_set(object, "status", json_dup(status));
-    cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *answer =
-        update_status(c->client, r->kind->api_version, r->kind->resource, object, &e);
-    if (answer || kube_error_is(e, "NotFound"))
-        return true;
-    if (kube_error_is(e, "Conflict")) {
-        cleanup_free char *path =
-            kube_path_new(r->kind->api_version, r->kind->resource, set->ns, set->name, NULL);
-        cleanup_error struct error *e2 = NULL;
-        cleanup_json cJSON *live = kube_get(c->client, path, &e2);
-        if (kube_error_is(e2, "NotFound") || (live && strcmp(meta_uid(live), set->uid) != 0))
-            return true;
-        if (live) {
-            json_set(live, "status", json_dup(status));
-            cleanup_json cJSON *second =
-                update_status(c->client, r->kind->api_version, r->kind->resource, live, &e2);
-            if (second || kube_error_is(e2, "NotFound"))
-                return true;
-        }
-    }
-    error_move(err, e);
-    e = NULL;
-    return false;
-}
-
-/* A pod that is ready but not for minReadySeconds yet: come again when it is. */
-static void requeue_when_available(struct controller *c, const struct kube_object *set,
-                                   const struct kube_object_list *active)
-{
-    int64_t min_ready = json_int(set->json, "spec.minReadySeconds", 0), soonest = INT64_MAX,
-            now = time_now_seconds();
-    for (size_t i = 0; min_ready > 0 && i < active->count; i++) {
-        int64_t in = pod_available_in(active->items[i]->json, min_ready, now);
-        soonest = in > 0 && in < soonest ? in : soonest;
-    }
-    if (soonest != INT64_MAX)
-        workqueue_add_after(c->queue, set->key, soonest * 1000);
-}
-
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_replicaset(struct controller *c, const char *key, struct error **err)
 {
     struct replicas *r = c->state;
     cleanup_object struct kube_object *set = informer_get(r->sets, key);
@@ -340,7 +217,7 @@ static bool reconcile(struct controller *c, const char *key, struct error **err)
         expectations_forget(r->expectations, key);
         return true;
     }
-    struct label_selector *selector = selector_of(r, set->json, err);
+    struct label_selector *selector = r->kind->selector_of(set->json);
     if (!selector)
         return true; /* validated by the API; waiting will not mend it */
     bool fresh = expectations_met(r->expectations, key, r->pods);
@@ -375,11 +252,12 @@ static bool reconcile(struct controller *c, const char *key, struct error **err)
         workqueue_add_after(c->queue, key,
                             STALE_CACHE_RECHECK_MS); /* the pods' events come first, as a rule */
     else if (!meta_deleting(set->json) && diff != 0)
-        manage(c, set, &active, diff, &failure);
+        manage_replicas(c, set, &active, diff, &failure);
 
     cleanup_error struct error *status_failure = NULL;
-    bool written = write_status(
-        c, set, new_status(r, set->json, &active, terminating, diff, failure), &status_failure);
+    bool written = write_counted_status(
+        c->client, r->kind->api_version, r->kind->resource, set,
+        new_status(r, set->json, &active, terminating, diff, failure), NULL, &status_failure);
     if (failure || !written) {
         error_move(err, failure ? failure : status_failure);
         if (failure)
@@ -388,7 +266,9 @@ static bool reconcile(struct controller *c, const char *key, struct error **err)
             status_failure = NULL;
         return false;
     }
-    requeue_when_available(c, set, &active);
+    int64_t next = pods_next_available(&active, json_int(set->json, "spec.minReadySeconds", 0));
+    if (next)
+        workqueue_add_after(c->queue, key, next * 1000);
     return true;
 }
 
@@ -428,11 +308,11 @@ const struct controller_type replicaset_controller = {.name = "replicaset-contro
                                                       .queue = "replicaset",
                                                       .workers = 4,
                                                       .setup = setup_replicasets,
-                                                      .reconcile = reconcile,
+                                                      .reconcile = sync_replicaset,
                                                       .free_state = free_state};
 const struct controller_type replication_controller = {.name = "replicationcontroller-controller",
                                                        .queue = "replicationmanager",
                                                        .workers = 2,
                                                        .setup = setup_replication,
-                                                       .reconcile = reconcile,
+                                                       .reconcile = sync_replicaset,
                                                        .free_state = free_state};

@@ -1,3 +1,6 @@
+/* The controllers' common writes: status, finalizers and pods. They start from cached objects, so
+ * each change or deletion carries the resourceVersion or the uid and cannot hit a successor of the
+ * same name. Only the creation of a pod is retried here; other failures go back to the caller. */
 #include "controller-manager/requests.h"
 #include <string.h>
 #include <time.h>
@@ -26,7 +29,7 @@ cJSON *update_object(struct kube_client *c, const char *api_version, const char 
 
 bool write_settled(bool done, struct error **e, const char *fine, struct error **err)
 {
-    if (done || kube_error_is(*e, fine))
+    if (done || (fine && kube_error_is(*e, fine)))
         return true;
     error_move(err, *e);
     *e = NULL;
@@ -51,14 +54,30 @@ bool set_finalizer(struct kube_client *c, const char *api_version, const char *r
     return write_settled(answer != NULL, &e, "NotFound", err);
 }
 
+bool remove_finalizer(struct kube_client *c, const char *api_version, const char *resource, const cJSON *object, const char *finalizer,
+                      unsigned long long *version, struct error **err)
+{
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    json_set_str(patch, "metadata.uid", meta_uid(object));
+    cJSON *list = cJSON_CreateArray();
+    cJSON_AddItemToArray(list, cJSON_CreateString(finalizer));
+    json_map_set(json_get(patch, "metadata"), "$deleteFromPrimitiveList/finalizers", list);
+    const char *ns = meta_ns(object);
+    cleanup_free char *path = kube_path_new(api_version, resource, *ns ? ns : NULL, meta_name(object), NULL);
+    cleanup_error struct error *e = NULL;
+    cleanup_json cJSON *answer = kube_request(c, "PATCH", path, "application/strategic-merge-patch+json", patch, &e);
+    if (answer)
+        *version = meta_version(answer);
+    return write_settled(answer || kube_error_is(e, "Conflict"), &e, "NotFound", err);
+}
+
 bool refused_by_namespace_end(const struct error *e)
 {
     return e && ((e->details && strstr(e->details, "NamespaceTerminating")) ||
                  strstr(e->message, "because it is being terminated"));
 }
 
-/* Nobody knows whether the write was done. */
-static bool outcome_unknown(const struct error *e)
+bool outcome_unknown(const struct error *e)
 {
     return e && (e->code == 0 || e->code == 500 || e->code == 503 || e->code == 504);
 }
@@ -126,11 +145,7 @@ bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *ph
     cleanup_free char *path = kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), "status");
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = kube_merge_patch(c, path, patch, &e);
-    if (answer || kube_error_is(e, "NotFound"))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(answer != NULL, &e, "NotFound", err);
 }
 
 bool delete_pod(struct kube_client *c, const cJSON *pod, int64_t grace_seconds, struct error **err)

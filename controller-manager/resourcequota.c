@@ -15,6 +15,7 @@ enum { COUNT_AGAIN_MS = 60000, ASK_AGAIN_MS = 10000 };
 
 struct quotas {
     struct informer *quotas, *pods;
+    struct discovery kinds; /* the worker's */
 };
 
 /* Adds what the namespace's objects of one informer use. */
@@ -28,26 +29,38 @@ static void add_objects(struct informer *i, const char *group, const char *plura
             quota_add_usage(group, plural, list.items[k]->json, used);
 }
 
-/* How many objects of a kind that nobody here follows ("count/widgets.example.com") there are: the
- * API says how many it left out of a list of one. -1 when it cannot be told. */
-static int64_t ask(struct controller *c, const struct api_resources *kinds, const char *name,
-                   const char *ns)
+/* "count/widgets.example.com". NULL: nothing of that name can be counted. */
+static const struct api_resource *counted_kind(const struct api_resources *kinds, const char *name)
 {
     const char *plural = name + strlen("count/"), *dot = strchr(plural, '.');
     size_t len = dot ? (size_t)(dot - plural) : strlen(plural);
-    for (size_t i = 0; i < kinds->count; i++) {
+    for (size_t i = 0; kinds && i < kinds->count; i++) {
         const struct api_resource *r = &kinds->items[i];
-        if (!r->namespaced || !r->can_list || strcmp(r->group, dot ? dot + 1 : "") != 0 ||
-            strlen(r->resource) != len || strncmp(r->resource, plural, len) != 0)
-            continue;
-        cleanup_free char *path = kube_path_new(r->api_version, r->resource, ns, NULL, NULL);
-        cleanup_free char *limited = mem_printf("%s?limit=1", path);
-        cleanup_json cJSON *list = kube_get(c->client, limited, NULL);
-        return list ? cJSON_GetArraySize(json_get(list, "items")) +
-                          json_int(list, "metadata.remainingItemCount", 0)
-                    : -1;
+        if (r->namespaced && r->can_list && strcmp(r->group, dot ? dot + 1 : "") == 0 &&
+            strlen(r->resource) == len && strncmp(r->resource, plural, len) == 0)
+            return r;
     }
-    return -1;
+    return NULL;
+}
+
+/* How many objects of a kind that nobody here follows there are: the API says how many it left out
+ * of a list of one. -1 when it cannot be told. */
+static int64_t fetch_object_count(struct controller *c, const char *name, const char *ns)
+{
+    struct quotas *s = c->state;
+    const int period_ms = manager_config(c->manager)->discovery_period_ms;
+    const struct api_resource *r =
+        counted_kind(discovery_recall(&s->kinds, c->client, period_ms, NULL), name);
+    if (!r) /* it may be new */
+        r = counted_kind(discovery_recall(&s->kinds, c->client, ASK_AGAIN_MS / 2, NULL), name);
+    if (!r)
+        return -1;
+    cleanup_free char *path = kube_path_new(r->api_version, r->resource, ns, NULL, NULL);
+    cleanup_free char *limited = mem_printf("%s?limit=1", path);
+    cleanup_json cJSON *list = kube_get_metadata(c->client, limited, NULL);
+    return list ? cJSON_GetArraySize(json_get(list, "items")) +
+                      json_int(list, "metadata.remainingItemCount", 0)
+                : -1;
 }
 
 /* *asked: something had to be asked for, of which no event tells. */
@@ -68,16 +81,13 @@ static cJSON *count(struct controller *c, const cJSON *quota, bool *asked)
     }
     cJSON *used = cJSON_CreateObject();
     const cJSON *hard;
-    cleanup_resources struct api_resources kinds = {0};
     cJSON_ArrayForEach(hard, json_path(quota, "spec.hard"))
     {
         const char *n = json_map_str(all, hard->string);
         cleanup_free char *number = NULL;
         if (!strncmp(hard->string, "count/", 6) && !json_get(followed, hard->string)) {
-            if (!kinds.count)
-                discover_resources(c->client, &kinds, NULL);
             int64_t found =
-                ask(c, &kinds, hard->string, json_str_or(quota, "metadata.namespace", ""));
+                fetch_object_count(c, hard->string, json_str_or(quota, "metadata.namespace", ""));
             number = found >= 0 ? mem_printf("%lld", (long long)found) : NULL;
             n = number ? number : json_map_str(json_path(quota, "status.used"), hard->string);
             *asked = true;
@@ -87,7 +97,7 @@ static cJSON *count(struct controller *c, const cJSON *quota, bool *asked)
     return used;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_quota(struct controller *c, const char *key, struct error **err)
 {
     struct quotas *s = c->state;
     cleanup_object struct kube_object *cached = informer_get(s->quotas, key);
@@ -194,12 +204,14 @@ static void setup(struct controller *c)
 
 static void free_state(struct controller *c)
 {
-    free(c->state);
+    struct quotas *s = c->state;
+    api_resources_clear(&s->kinds.resources);
+    free(s);
 }
 
 const struct controller_type resource_quota_controller = {.name = "resourcequota-controller",
                                                           .queue = "resourcequota_primary",
                                                           .workers = 1,
                                                           .setup = setup,
-                                                          .reconcile = reconcile,
+                                                          .reconcile = sync_quota,
                                                           .free_state = free_state};

@@ -1,3 +1,7 @@
+/* The calculations behind deployment.c: sizes of ReplicaSets, revisions, progress and status. A
+ * rolling update scales up only to replicas + maxSurge pods, and down only to replicas -
+ * maxUnavailable available ones. What must be remembered between syncs stands in the ReplicaSets'
+ * annotations and the Deployment's status. */
 #include "controller-manager/rollout.h"
 #include <limits.h>
 #include <math.h>
@@ -397,14 +401,6 @@ void deployment_condition_set(cJSON *status, const char *type, const char *value
     cJSON_AddItemToArray(json_ensure_array(status, "conditions"), c);
 }
 
-static void set_count(cJSON *status, const char *field, int64_t n)
-{
-    if (n)
-        json_set_int(status, field, n);
-    else
-        json_remove(status, field);
-}
-
 cJSON *deployment_status(const cJSON *deployment, cJSON *const *all_sets, size_t count,
                          const cJSON *new_set)
 {
@@ -412,12 +408,12 @@ cJSON *deployment_status(const cJSON *deployment, cJSON *const *all_sets, size_t
     cJSON *status = cJSON_IsObject(old) ? json_dup(old) : cJSON_CreateObject();
     int64_t available = sum_status(all_sets, count, "availableReplicas");
     int64_t unavailable = sum_spec_replicas(all_sets, count) - available;
-    set_count(status, "observedGeneration", meta_generation(deployment));
-    set_count(status, "replicas", sum_status(all_sets, count, "replicas"));
-    set_count(status, "updatedReplicas", status_count(new_set, "replicas"));
-    set_count(status, "readyReplicas", sum_status(all_sets, count, "readyReplicas"));
-    set_count(status, "availableReplicas", available);
-    set_count(status, "unavailableReplicas", unavailable > 0 ? unavailable : 0);
+    json_set_nonzero(status, "observedGeneration", meta_generation(deployment));
+    json_set_nonzero(status, "replicas", sum_status(all_sets, count, "replicas"));
+    json_set_nonzero(status, "updatedReplicas", status_count(new_set, "replicas"));
+    json_set_nonzero(status, "readyReplicas", sum_status(all_sets, count, "readyReplicas"));
+    json_set_nonzero(status, "availableReplicas", available);
+    json_set_nonzero(status, "unavailableReplicas", unavailable > 0 ? unavailable : 0);
     json_set_int(status, "terminatingReplicas", sum_status(all_sets, count, "terminatingReplicas"));
     if (available >= spec_replicas(deployment) - max_unavailable(deployment))
         deployment_condition_set(status, "Available", "True", "MinimumReplicasAvailable",

@@ -22,7 +22,7 @@ struct root_ca {
     char *pem; /* NULL: nothing to publish */
 };
 
-static cJSON *wanted(struct root_ca *s, const char *ns)
+static cJSON *build_configmap(struct root_ca *s, const char *ns)
 {
     cJSON *cm = cJSON_CreateObject();
     json_map_set_str(cm, "apiVersion", "v1");
@@ -34,14 +34,14 @@ static cJSON *wanted(struct root_ca *s, const char *ns)
     return cm;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_root_ca(struct controller *c, const char *key, struct error **err)
 {
     struct root_ca *s = c->state;
     cleanup_object struct kube_object *ns = informer_get(s->namespaces, key);
     if (!s->pem || !ns || meta_deleting(ns->json) ||
         strcmp(json_str_or(ns->json, "status.phase", "Active"), "Active") != 0)
         return true;
-    cleanup_json cJSON *cm = wanted(s, key);
+    cleanup_json cJSON *cm = build_configmap(s, key);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = NULL;
     cleanup_object struct kube_object *have = informer_get_ns(s->configmaps, key, CONFIGMAP_NAME);
@@ -112,5 +112,5 @@ const struct controller_type root_ca_publisher = {.name =
                                                   .queue = "root_ca_cert_publisher",
                                                   .workers = 1,
                                                   .setup = setup,
-                                                  .reconcile = reconcile,
+                                                  .reconcile = sync_root_ca,
                                                   .free_state = free_state};

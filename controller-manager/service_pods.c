@@ -1,3 +1,6 @@
+/* From a Service to its pods and from a pod to its Services, for Endpoints and EndpointSlices.
+ * There is no index by label: both directions scan the namespace in the informer's cache, so pod
+ * updates that change nothing of an endpoint are filtered out first. */
 #include "controller-manager/service_pods.h"
 #include <stdlib.h>
 #include <string.h>
@@ -172,8 +175,7 @@ static void free_times(void *p)
 
 static int64_t pod_trigger_time(const cJSON *pod)
 {
-    return json_time(condition_find(json_path(pod, "status.conditions"), "Ready"),
-                     "lastTransitionTime", meta_created(pod));
+    return json_time(condition_of(pod, "Ready"), "lastTransitionTime", meta_created(pod));
 }
 
 int64_t trigger_time(struct trigger_times *t, const char *key, const cJSON *service,

@@ -3,8 +3,8 @@
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
+#include "common/strmap.h"
 #include "controller-manager/controller.h"
-#include "controller-manager/strmap.h"
 
 bool service_has_selector(const cJSON *service); /* and is no ExternalName */
 bool service_headless(const cJSON *service);

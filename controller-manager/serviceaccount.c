@@ -13,7 +13,7 @@ struct serviceaccounts {
     struct informer *namespaces, *accounts;
 };
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool ensure_default_account(struct controller *c, const char *key, struct error **err)
 {
     struct serviceaccounts *s = c->state;
     cleanup_object struct kube_object *ns = informer_get(s->namespaces, key);
@@ -58,14 +58,9 @@ static void setup(struct controller *c)
     informer_add_handler(s->accounts, on_account, c);
 }
 
-static void free_state(struct controller *c)
-{
-    free(c->state);
-}
-
 const struct controller_type serviceaccount_controller = {.name = "serviceaccount-controller",
                                                           .queue = "serviceaccount",
                                                           .workers = 1,
                                                           .setup = setup,
-                                                          .reconcile = reconcile,
-                                                          .free_state = free_state};
+                                                          .reconcile = ensure_default_account,
+                                                          .free_state = controller_free_state};

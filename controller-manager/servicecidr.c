@@ -27,11 +27,6 @@ struct service_addresses {
     struct recorder *recorder;
 };
 
-static void free_state(struct controller *c)
-{
-    free(c->state);
-}
-
 /* --- ServiceCIDRs --- */
 
 static bool contains(const cJSON *service_cidr, const struct address *ip)
@@ -244,9 +239,8 @@ static void enqueue_soon(void *ctx, const char *ip)
 static void on_service(void *userdata, enum informer_event event, const struct kube_object *old,
                        const struct kube_object *new_object)
 {
-    if (event == INFORMER_ADDED ||
-        (event == INFORMER_UPDATED &&
-         !json_equal(json_path(old->json, "spec.clusterIPs"), json_path(new_object->json, "spec.clusterIPs"))))
+    if (event == INFORMER_ADDED || (event == INFORMER_UPDATED &&
+                                    !json_equal_at(old->json, new_object->json, "spec.clusterIPs")))
         each_ip(new_object->json, enqueue_soon, userdata);
 }
 
@@ -274,11 +268,11 @@ const struct controller_type service_cidr_controller = {.name = "service-cidr-co
                                                         .workers = 1,
                                                         .setup = setup_cidrs,
                                                         .reconcile = reconcile_cidr,
-                                                        .free_state = free_state};
+                                                        .free_state = controller_free_state};
 const struct controller_type service_ip_controller = {.name = "ipallocator-repair-controller",
                                                       .part_of = "service-cidr-controller",
                                                       .queue = "ipaddresses",
                                                       .workers = 1,
                                                       .setup = setup_ips,
                                                       .reconcile = reconcile_ip,
-                                                      .free_state = free_state};
+                                                      .free_state = controller_free_state};

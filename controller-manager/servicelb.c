@@ -8,12 +8,12 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "controller-manager/cidr_set.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
 #include "controller-manager/service_pods.h"
-#include "controller-manager/strmap.h"
 
 enum { MAX_RANGES = 2 };
 
@@ -53,7 +53,8 @@ static bool of_family(const char *ip, const char *family)
 /* --- who has what; with the lock held --- */
 
 /* Takes an address of the pool for a Service; true also if it has it already. */
-static bool take(struct service_lb *s, struct cidr_set *pool, const char *ip, const char *key)
+static bool reserve_address(struct service_lb *s, struct cidr_set *pool, const char *ip,
+                            const char *key)
 {
     const char *owner = strmap_get(&s->owners, ip);
     if (owner)
@@ -105,13 +106,13 @@ static bool address_for(struct service_lb *s, const cJSON *service, const char *
     {
         const char *ip = json_str(item, "ip");
         if (!ok && ip && strlen(ip) < CIDR_TEXT_MAX && of_family(ip, family) &&
-            (!asked || strcmp(asked, ip) == 0) && take(s, pool, ip, key)) {
+            (!asked || strcmp(asked, ip) == 0) && reserve_address(s, pool, ip, key)) {
             strcpy(out, ip);
             ok = true;
         }
     }
     if (!ok && asked) {
-        ok = strlen(asked) < CIDR_TEXT_MAX && take(s, pool, asked, key);
+        ok = strlen(asked) < CIDR_TEXT_MAX && reserve_address(s, pool, asked, key);
         if (ok)
             strcpy(out, asked);
         else
@@ -143,11 +144,7 @@ static bool write_ingress(struct controller *c, const struct kube_object *servic
     json_set(object, "status.loadBalancer", lb);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = update_status(c->client, "v1", "services", object, &e);
-    if (answer || kube_error_is(e, "NotFound"))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(answer != NULL, &e, "NotFound", err);
 }
 
 /* A Service that is no load balancer any more shows no address. */
@@ -166,7 +163,8 @@ static bool clean_up(struct controller *c, const struct kube_object *service, st
     return true;
 }
 
-static bool ensure(struct controller *c, const struct kube_object *service, struct error **err)
+static bool ensure_load_balancer(struct controller *c, const struct kube_object *service,
+                                 struct error **err)
 {
     struct service_lb *s = c->state;
     cleanup_json cJSON *ingress = cJSON_CreateArray();
@@ -206,7 +204,7 @@ static bool ensure(struct controller *c, const struct kube_object *service, stru
     return true;
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_load_balancer(struct controller *c, const char *key, struct error **err)
 {
     struct service_lb *s = c->state;
     cleanup_object struct kube_object *service = informer_get(s->services, key);
@@ -215,7 +213,7 @@ static bool reconcile(struct controller *c, const char *key, struct error **err)
     if (!is_ours(service->json))
         return json_str(service->json, "spec.loadBalancerClass") || clean_up(c, service, err);
     cleanup_error struct error *e = NULL;
-    if (ensure(c, service, &e))
+    if (ensure_load_balancer(c, service, &e))
         return true;
     if (!kube_error_is(e, "Conflict"))
         recorder_event(s->recorder, service->json, "Warning", "SyncLoadBalancerFailed",
@@ -237,7 +235,7 @@ static void occupy_shown(struct service_lb *s, const struct kube_object *service
         const char *ip = json_str(item, "ip");
         struct cidr_set *pool = ip ? pool_of(s, strchr(ip, ':') ? "IPv6" : "IPv4") : NULL;
         if (pool)
-            take(s, pool, ip, service->key);
+            reserve_address(s, pool, ip, service->key);
     }
     pthread_mutex_unlock(&s->lock);
 }
@@ -313,5 +311,5 @@ const struct controller_type service_lb_controller = {.name = "service-lb-contro
                                                       .queue = "service",
                                                       .workers = 1,
                                                       .setup = setup,
-                                                      .reconcile = reconcile,
+                                                      .reconcile = sync_load_balancer,
                                                       .free_state = free_state};

@@ -1,3 +1,6 @@
+/* The rules of Kubernetes' built-in signers, and X.509 signing with GnuTLS; the controllers are in
+ * certificates.c. Only subject, public key and subjectAltNames are copied from a request. Key
+ * usages come from spec.usages, and the certificate is never a CA's. */
 #include "controller-manager/signer.h"
 #include <gnutls/abstract.h>
 #include <gnutls/crypto.h>
@@ -15,7 +18,7 @@ bool signer_known(const char *signer)
            !strcmp(signer, SIGNER_KUBELET_SERVER) || !strcmp(signer, SIGNER_LEGACY);
 }
 
-static bool has(const char *const *list, const char *text)
+static bool has_usage(const char *const *list, const char *text)
 {
     for (; *list; list++)
         if (!strcmp(*list, text))
@@ -31,7 +34,7 @@ static bool usages_are(const char *const *usages, const char *main)
         if (strcmp(usages[n], main) && strcmp(usages[n], "digital signature") &&
             strcmp(usages[n], "key encipherment"))
             return false;
-    return has(usages, main) && has(usages, "digital signature");
+    return has_usage(usages, main) && has_usage(usages, "digital signature");
 }
 
 static const char *kubelet_fault(const struct csr *csr)
@@ -79,7 +82,7 @@ static char *client_fault(const char *const *usages)
         if (strcmp(*u, "client auth") && strcmp(*u, "digital signature") &&
             strcmp(*u, "key encipherment"))
             return mem_printf("invalid usage for client certificate: %s", *u);
-    return has(usages, "client auth")
+    return has_usage(usages, "client auth")
                ? NULL
                : mem_strdup("missing required usage for client certificate: client auth");
 }
@@ -206,7 +209,7 @@ static int set_validity(gnutls_x509_crt_t crt, const struct signer_terms *t, gnu
 {
     time_t end = (time_t)(t->now + t->seconds), ca_end = gnutls_x509_crt_get_expiration_time(ca);
     time_t begin = (time_t)(t->now - BACKDATE_S); /* clocks differ */
-    if (t->seconds < SHORT_S)                     /* the whole span counts when it is a short one */
+    if (t->seconds >= SHORT_S)                    /* a short life is not made shorter */
         end -= BACKDATE_S;
     if (ca_end != (time_t)-1 && end > ca_end)
         end = ca_end;

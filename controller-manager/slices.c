@@ -1,11 +1,14 @@
+/* Plans the changes to a Service's EndpointSlices; slice_writer.c makes them. Endpoints are grouped
+ * by their ports and stay in the slice where they are. New ones go first to slices that change
+ * anyway, then to the fullest slice with room for all the rest, and only then to new slices. */
 #include "controller-manager/slices.h"
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "controller-manager/objects.h"
-#include "controller-manager/strmap.h"
 
 struct draft {
     const cJSON *old;
@@ -104,7 +107,7 @@ static const struct slice_endpoint *next_homeless(struct port_group *g, size_t *
     return NULL;
 }
 
-static void fill(struct port_group *g, struct draft *d, size_t *at)
+static void fill_slice(struct port_group *g, struct draft *d, size_t *at)
 {
     while (size_of(d) < MAX_ENDPOINTS_PER_SLICE && g->wanted.count) {
         const struct slice_endpoint *w = next_homeless(g, at);
@@ -121,7 +124,7 @@ static void place_rest(struct port_group *g)
     /* Slices that must be written anyway take new endpoints first. */
     for (size_t i = 0; i < g->draft_count && g->wanted.count; i++)
         if (g->drafts[i].changed && size_of(&g->drafts[i]) > 0)
-            fill(g, &g->drafts[i], &at);
+            fill_slice(g, &g->drafts[i], &at);
     while (g->wanted.count) {
         /* Then the fullest one that has room for all that is left, rather than one more slice. */
         struct draft *best = NULL;
@@ -132,7 +135,7 @@ static void place_rest(struct port_group *g)
                 best = d;
         }
         size_t before = g->wanted.count;
-        fill(g, best ? best : add_draft(g, NULL), &at);
+        fill_slice(g, best ? best : add_draft(g, NULL), &at);
         if (g->wanted.count == before)
             return; /* duplicates only */
     }
@@ -205,9 +208,7 @@ struct slice_plan slices_plan(const cJSON *const *existing, size_t existing_coun
         }
     }
 
-    size_t position = 0;
-    const struct strmap_entry *entry;
-    while ((entry = strmap_next(&groups, &position))) {
+    STRMAP_EACH (entry, &groups) {
         struct port_group *g = entry->value;
         place_rest(g);
         for (size_t i = 0; i < g->draft_count; i++) {

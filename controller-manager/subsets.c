@@ -5,8 +5,8 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "controller-manager/objects.h"
-#include "controller-manager/strmap.h"
 
 struct subset_address {
     const cJSON *address;

@@ -1,33 +1,49 @@
 /* Deletes pods from nodes with NoExecute taints that they do not, or no longer, tolerate. The time
  * of a toleration counts from when the taint was added, so another leader goes on where this one
- * stopped. */
+ * stopped; for taints that do not say it, from when the pod was first seen with them. */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/node_taints.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
-#include "controller-manager/strmap.h"
 
 struct taint_eviction {
     struct informer *nodes, *pods;
     struct recorder *recorder;
     pthread_mutex_t lock;
-    struct strmap scheduled; /* keys of pods that wait for their end; value: not NULL */
+    struct strmap scheduled; /* keys of pods that wait for their end -> since when (seconds) */
 };
 
-static bool set_scheduled(struct taint_eviction *s, const char *key, bool scheduled)
+/* 0: it does not wait. */
+static int64_t waiting_since(struct taint_eviction *s, const char *key)
 {
     pthread_mutex_lock(&s->lock);
-    bool before = scheduled ? strmap_put(&s->scheduled, key, s) != NULL
-                            : strmap_remove(&s->scheduled, key) != NULL;
+    int64_t since = (intptr_t)strmap_get(&s->scheduled, key);
     pthread_mutex_unlock(&s->lock);
-    return before;
+    return since;
+}
+
+static void set_waiting(struct taint_eviction *s, const char *key, int64_t since)
+{
+    pthread_mutex_lock(&s->lock);
+    strmap_put(&s->scheduled, key, (void *)(intptr_t)since);
+    pthread_mutex_unlock(&s->lock);
+}
+
+/* Did it wait? */
+static bool end_waiting(struct taint_eviction *s, const char *key)
+{
+    pthread_mutex_lock(&s->lock);
+    bool waited = strmap_remove(&s->scheduled, key) != NULL;
+    pthread_mutex_unlock(&s->lock);
+    return waited;
 }
 
 static bool evict(struct controller *c, const struct kube_object *pod, struct error **err)
@@ -42,39 +58,35 @@ static bool evict(struct controller *c, const struct kube_object *pod, struct er
            delete_pod(c->client, pod->json, -1, err);
 }
 
-static bool reconcile(struct controller *c, const char *key, struct error **err)
+static bool sync_pod_eviction(struct controller *c, const char *key, struct error **err)
 {
     struct taint_eviction *s = c->state;
     cleanup_object struct kube_object *pod = informer_get(s->pods, key);
     const char *node_name = pod ? json_str_or(pod->json, "spec.nodeName", "") : "";
     if (!pod || !*node_name || meta_deleting(pod->json) || pod_terminal(pod->json)) {
-        set_scheduled(s, key, false);
+        end_waiting(s, key);
         return true;
     }
     cleanup_object struct kube_object *node = informer_get(s->nodes, node_name);
     const cJSON *taints = json_path(node ? node->json : NULL, "spec.taints");
-    int64_t now = time_now_seconds(), seconds = 0, since = now;
-    switch (pod_eviction(pod->json, taints, now, &seconds, &since)) {
+    int64_t now = time_now_seconds(), at = now, waiting = waiting_since(s, key);
+    int64_t seen = waiting ? waiting : now;
+    switch (taints_evict(pod->json, json_path(pod->json, "spec.tolerations"), taints, seen, &at)) {
     case EVICT_NEVER:
-        if (set_scheduled(s, key, false))
+        if (end_waiting(s, key))
             recorder_event(s->recorder, pod->json, "Normal", "TaintManagerEviction",
                            "Cancelling deletion of Pod %s", pod->key);
         return true;
     case EVICT_NOW:
-        set_scheduled(s, key, false);
-        return evict(c, pod, err);
+        at = now;
+        break;
     case EVICT_LATER:
         break;
     }
-    /* A pod that came when the taint was there has its whole time. */
-    int64_t created = meta_created(pod->json);
-    since = created > since && created <= now ? created : since;
-    if (since + seconds <= now) {
-        set_scheduled(s, key, false);
+    set_waiting(s, key, seen);
+    if (at <= now)
         return evict(c, pod, err);
-    }
-    set_scheduled(s, key, true);
-    workqueue_add_after(c->queue, key, (since + seconds - now) * 1000);
+    workqueue_add_after(c->queue, key, (at - now) * 1000);
     return true;
 }
 
@@ -84,7 +96,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     struct controller *c = userdata;
     struct taint_eviction *s = c->state;
     if (event == INFORMER_DELETED) {
-        set_scheduled(s, old->key, false);
+        end_waiting(s, old->key);
         return;
     }
     const char *node_name = json_str_or(new_object->json, "spec.nodeName", "");
@@ -159,5 +171,5 @@ const struct controller_type taint_eviction_controller = {.name = "taint-evictio
                                                           .workers = 2,
                                                           .setup = setup,
                                                           .start = start,
-                                                          .reconcile = reconcile,
+                                                          .reconcile = sync_pod_eviction,
                                                           .free_state = free_state};

@@ -1,3 +1,7 @@
+/* Zone hints for Services with topology-mode Auto (KEP-2433). A zone's share of the endpoints
+ * follows the allocatable CPU of its ready worker nodes; endpoints leave their own zone to bring
+ * others up to their minimum. If some endpoint would be overloaded by more than 20%, no hints are
+ * set at all. */
 #include "controller-manager/topology.h"
 #include <stdlib.h>
 #include <string.h>
@@ -82,7 +86,7 @@ static int compare_zones(const void *a, const void *b)
 }
 
 /* False: a node does not say where it is, or how large. */
-static bool sum_up(const struct kube_object_list *nodes, struct zones *z)
+static bool sum_cpu_by_zone(const struct kube_object_list *nodes, struct zones *z)
 {
     z->all = mem_alloc((nodes->count + 1) * sizeof(*z->all));
     for (size_t i = 0; i < nodes->count; i++) {
@@ -112,7 +116,7 @@ static size_t round_up(double value)
     return whole + ((double)whole < value - 1e-9);
 }
 
-static const char *share(struct zones *z, size_t endpoints)
+static const char *compute_zone_shares(struct zones *z, size_t endpoints)
 {
     int64_t cpu = 0;
     size_t minimum = 0;
@@ -222,7 +226,7 @@ const char *topology_add_hints(const struct kube_object_list *nodes,
                                struct slice_endpoint *endpoints, size_t count)
 {
     __attribute__((cleanup(zones_clear))) struct zones z = {0};
-    bool known = sum_up(nodes, &z);
+    bool known = sum_cpu_by_zone(nodes, &z);
     cleanup_free struct assignment *all = mem_alloc((count + 1) * sizeof(*all));
     size_t n = 0;
     if (!known)
@@ -235,7 +239,7 @@ const char *topology_add_hints(const struct kube_object_list *nodes,
             return NO_ZONE;
         all[n++] = (struct assignment){.address = json_get(e, "addresses")->child, .endpoint = e};
     }
-    const char *why = share(&z, n);
+    const char *why = compute_zone_shares(&z, n);
     if (why)
         return why;
     qsort(all, n, sizeof(*all), compare_assignments);

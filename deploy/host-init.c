@@ -1,17 +1,6 @@
-/* Process 1 of a simulated host, and the process above all hosts.
- *
- *   host-init NAME NETNS PIDFILE SETUP COMMAND [ARG...]
- *   host-init --supervise PIDFILE COMMAND [ARG...]
- *
- * The first form makes a host. It
- * enters the network namespace NETNS (a path), makes mount, pid, UTS and IPC namespaces, and becomes the init
- * of them in a child: runs SETUP NAME once (it prepares the mounts), then keeps COMMAND running and reaps
- * orphans, such as the containerd shims whose parents leave at once. The parent stays as the handle of the
- * host: PIDFILE tells the child's pid as seen from outside; SIGTERM to the parent shuts the host down,
- * SIGKILL is like pulling the plug, because the kernel kills everything in a pid namespace whose init dies.
- *
- * The second form keeps COMMAND running without namespaces and reaps what the processes below it leave
- * behind. When it is killed nothing else is. */
+/* A small init for the simulated hosts of a cluster on one machine: it makes a host's namespaces,
+ * restarts one command whenever it ends, and reaps orphans. There are no signal handlers: signals
+ * are blocked and waited for, and commands get the original mask back. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -24,6 +13,23 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+
+/* Process 1 of a simulated host, and the process above all hosts.
+ *
+ *   host-init NAME NETNS PIDFILE SETUP COMMAND [ARG...]
+ *   host-init --supervise PIDFILE COMMAND [ARG...]
+ *
+ * The first form makes a host. It
+ * enters the network namespace NETNS (a path), makes mount, pid, UTS and IPC namespaces, and
+ * becomes the init of them in a child: runs SETUP NAME once (it prepares the mounts), then keeps
+ * COMMAND running and reaps orphans, such as the containerd shims whose parents leave at once. The
+ * parent stays as the handle of the host: once SETUP has ended, PIDFILE tells the child's pid as
+ * seen from outside (who entered the host earlier would find the machine's own files there);
+ * SIGTERM to the parent shuts the host down, SIGKILL is like pulling the plug, because the kernel
+ * kills everything in a pid namespace whose init dies.
+ *
+ * The second form keeps COMMAND running without namespaces and reaps what the processes below it
+ * leave behind. When it is killed nothing else is. */
 
 enum { SHUTDOWN_SECONDS = 5 };
 
@@ -87,10 +93,12 @@ static int supervise(char *const *command, const sigset_t *signals, const sigset
     return 0;
 }
 
-static int init_main(const char *name, char *setup, char **command, const sigset_t *signals,
+static int init_main(const char *name, char *setup, char **command, int ready_fd, const sigset_t *signals,
                      const sigset_t *old)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (unshare(CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC) != 0)
+        return fail("unshare");
     if (sethostname(name, strlen(name)) != 0)
         return fail("sethostname");
     int status = 0;
@@ -99,6 +107,9 @@ static int init_main(const char *name, char *setup, char **command, const sigset
         fprintf(stderr, "host-init: %s failed with status %d\n", setup, status);
         return 1;
     }
+    if (write(ready_fd, "", 1) != 1)
+        return fail("telling that the host is ready");
+    close(ready_fd);
     return supervise(command, signals, old);
 }
 
@@ -116,10 +127,11 @@ static int supervise_main(const char *pidfile, char **command, const sigset_t *s
 int main(int argc, char **argv)
 {
     bool supervising = argc > 1 && strcmp(argv[1], "--supervise") == 0;
+    bool help = argc == 2 && strcmp(argv[1], "--help") == 0;
     if (argc < (supervising ? 4 : 6)) {
-        fprintf(stderr, "usage: host-init NAME NETNS PIDFILE SETUP COMMAND [ARG...]\n"
-                        "       host-init --supervise PIDFILE COMMAND [ARG...]\n");
-        return 2;
+        fprintf(help ? stdout : stderr, "usage: host-init NAME NETNS PIDFILE SETUP COMMAND [ARG...]\n"
+                                        "       host-init --supervise PIDFILE COMMAND [ARG...]\n");
+        return help ? 0 : 2;
     }
     sigset_t signals, old;
     sigemptyset(&signals);
@@ -134,14 +146,20 @@ int main(int argc, char **argv)
     if (ns < 0 || setns(ns, CLONE_NEWNET) != 0)
         return fail(argv[2]);
     close(ns);
-    if (unshare(CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS | CLONE_NEWIPC) != 0)
+    if (unshare(CLONE_NEWPID) != 0)
         return fail("unshare");
+    int ready[2];
+    if (pipe2(ready, O_CLOEXEC) != 0)
+        return fail("pipe");
+    unlink(argv[3]);
     pid_t child = fork();
     if (child < 0)
         return fail("fork");
     if (child == 0)
-        return init_main(argv[1], argv[4], argv + 5, &signals, &old);
-    if (write_pid(argv[3], child) != 0) {
+        return init_main(argv[1], argv[4], argv + 5, ready[1], &signals, &old);
+    close(ready[1]);
+    char byte;
+    if (read(ready[0], &byte, 1) == 1 && write_pid(argv[3], child) != 0) {
         kill(child, SIGKILL);
         return fail(argv[3]);
     }

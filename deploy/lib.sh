@@ -2,15 +2,35 @@
 # What the scripts here share: where things are, which hosts there are. Sourced, never run.
 set -euo pipefail
 
+# Every script answers --help: by the comment at its top.
+case ${1:-} in --help | -h)
+    sed -n '2,/^[^#]/{/^# shellcheck /d; s/^# \{0,1\}//p}' "$0"
+    exit
+    ;;
+esac
+
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 DEPLOY=$ROOT/deploy
-BUILD=${BUILD:-build}          # build/san runs the cluster with the sanitizers' binaries
-BIN=$ROOT/$BUILD/bin
-TOOLS=$ROOT/build/tools        # programs that only deploying needs
-IMAGES=${IMAGES:-$ROOT/build/images} # deploy/images/import brings all that is there to a worker
-CLUSTER=$ROOT/build/cluster    # all that belongs to the running cluster; `make down` removes it
+if [[ -d $DEPLOY/package ]]; then # the sources; hosts that are containers or machines see this folder of them
+    INSTALLED=
+    BUILD=${BUILD:-build}          # build/san runs the cluster with the sanitizers' binaries
+    BIN=$ROOT/$BUILD/bin
+    TOOLS=$ROOT/build/tools        # programs that only deploying needs
+    IMAGES=${IMAGES:-$ROOT/build/images} # deploy/images/import brings all that is there to a worker
+    CLUSTER=$ROOT/build/cluster    # all that belongs to the running cluster; `make down` removes it
+    SKIFF=deploy/skiff UP="make up" DOWN="make down" DOWN_KEEPING="make down KEEP_DATA=1" # what users type
+else # as `make install` lays it out
+    INSTALLED=1
+    BUILD=
+    BIN=$ROOT/bin
+    TOOLS=$ROOT/tools
+    IMAGES=$ROOT/images
+    CLUSTER=/var/lib/skiff/cluster
+    SKIFF=skiff UP="skiff up" DOWN="skiff down" DOWN_KEEPING="skiff down --keep-data"
+fi
 PKI=$CLUSTER/pki
 HOSTS_DIR=$CLUSTER/hosts
+export KUBECACHEDIR=$CLUSTER/kubectl-cache # not in the home directory, where it would stay
 RUN=$CLUSTER/run
 SERVICE=$CLUSTER/service       # what the supervisor outside of the hosts runs: the hosts and the load balancer
 
@@ -113,8 +133,33 @@ on_host() {
 # Is the host up, so that commands can be run on it? Virtual machines take a while.
 host_up() { host_pid "$1" && { [[ $(kind_of "$1") != vm ]] || on_host "$1" true; }; }
 
-# How many times longer than usual all may take.
-patience() { if [[ $(cat "$RUN/accelerator" 2>/dev/null) == tcg ]]; then echo 10; else echo 1; fi; }
+# Was the host switched off (host-stop), so that nothing but host-start brings it back?
+is_off() {
+    local status
+    if [[ $(kind_of "$1") == docker ]]; then
+        [[ $(docker inspect -f '{{.State.Status}}' "$(container_of "$1")" 2>/dev/null) == exited ]]
+    else
+        status=$(sv status "$SERVICE/$1" 2>/dev/null) || true
+        [[ $status == down:* && $status != *"want up"* ]]
+    fi
+}
+
+# Of the cluster's folder a host sees its own part alone: whoever reads its disk, a pod with a hostPath for one, finds neither an authority's
+# key nor the operator's. Runs on a host that shares this machine's files.
+hide_cluster_from() {
+    local dir=$HOSTS_DIR/$1 kept=/run/skiff-host
+    [[ -e $PKI ]] || return 0
+    mkdir -p "$kept"
+    mount --bind "$dir" "$kept"
+    mount -t tmpfs -o size=1m,mode=755,nosuid,nodev skiff "$CLUSTER"
+    mkdir -p "$dir"
+    mount --bind "$kept" "$dir"
+    umount "$kept"
+    mount -o remount,ro "$CLUSTER"
+}
+
+# How many times longer than usual all may take: PATIENCE tells of a busy machine.
+patience() { if [[ $(cat "$RUN/accelerator" 2>/dev/null) == tcg ]]; then echo 10; else echo "${PATIENCE:-1}"; fi; }
 
 # Can a file system be laid over a folder of DIR?
 overlay_works() {
@@ -149,13 +194,13 @@ link_cni_plugins() {
     ln -sfn "$BIN/cni" /run/cni/bin/skiff
 }
 
-# wait_for SECONDS WHAT COMMAND...: until the command succeeds. All takes longer on machines that are emulated.
+# [see=FILE] wait_for SECONDS WHAT COMMAND...: until the command succeeds; else says which log may tell why not. All takes longer on machines that are emulated.
 wait_for() {
     local deadline=$((SECONDS + $1 * $(patience))) what=$2
     shift 2
     until "$@" >/dev/null 2>&1; do
         if ((SECONDS >= deadline)); then
-            echo "gave up waiting for $what" >&2
+            echo "gave up waiting for $what${see:+; its log: $see}" >&2
             return 1
         fi
         sleep 0.05
@@ -167,3 +212,16 @@ pids_of() { pgrep -f "^$*" || true; }
 
 # The process that keeps the hosts and the load balancer running; nothing when there is none.
 supervisor_pid() { pids_of "$TOOLS/host-init --supervise $RUN/"; }
+
+# The folder of a cluster that another checkout, or the package, runs on this machine: addresses and names would collide.
+other_cluster() {
+    local pid folder
+    for pid in $(pgrep -f '^[^ ]*/host-init --supervise .*/cluster/run/supervisor\.pid'); do
+        folder=$(tr '\0' '\n' <"/proc/$pid/cmdline" | sed -n '3s|/run/supervisor\.pid$||p')
+        if [[ $folder != "$CLUSTER" && $(readlink "/proc/$pid/ns/net") == "$(readlink /proc/self/ns/net)" ]]; then
+            echo "$folder"
+            return
+        fi
+    done
+    return 1
+}

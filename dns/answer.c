@@ -1,3 +1,7 @@
+/* Builds the records for names of Services, endpoints and pods, and for reverse lookups, from the
+ * zone at each query. Labels are read from the right. Whether a name exists is tracked apart from
+ * its records, to tell NODATA from NXDOMAIN. CNAMEs are followed while they stay in the cluster's
+ * domain. */
 #include "dns/answer.h"
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +24,7 @@ struct reply {
     bool exists; /* the name does: NODATA instead of NXDOMAIN when there is no record of the type */
 };
 
-static bool is(const uint8_t *label, const char *text)
+static bool label_is(const uint8_t *label, const char *text)
 {
     size_t n = strlen(text);
     return label[0] == n && !memcmp(label + 1, text, n);
@@ -76,8 +80,8 @@ static bool wants(const struct reply *r, const struct zone_address *a)
     return r->type == (a->family == 4 ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_AAAA);
 }
 
-/* Where a list that is told in turns begins this time: clients take the first address. */
-static size_t turn(size_t count)
+/* Where a round-robin list begins this time: clients take the first address. */
+static size_t round_robin_start(size_t count)
 {
     static __thread uint32_t counter; /* only spreads load */
     return count ? counter++ % count : 0;
@@ -104,19 +108,21 @@ static void put_soa(struct reply *r, enum dns_section section)
     dns_writer_add(r->w, section, c->domain, LDNS_RR_TYPE_SOA, c->ttl, data, len);
 }
 
-/* A service's or an endpoint's own addresses. */
+/* The addresses that a Service's name stands for, or the name of one of its endpoints. */
 static void put_service_addresses(struct reply *r, const struct zone_service *s,
                                   const char *endpoint)
 {
     if (!endpoint) {
-        size_t first = turn(s->address_count);
+        size_t first = round_robin_start(s->address_count);
         for (size_t i = 0; i < s->address_count; i++) {
             const struct zone_address *a = &s->addresses[(first + i) % s->address_count];
             if (wants(r, a))
                 put_address(r, DNS_ANSWER, r->owner, a);
         }
+        if (s->kind != ZONE_HEADLESS)
+            return;
     }
-    size_t first = turn(s->endpoint_count);
+    size_t first = round_robin_start(s->endpoint_count);
     for (size_t i = 0; i < s->endpoint_count; i++) {
         const struct zone_endpoint *e = &s->endpoints[(first + i) % s->endpoint_count];
         if (endpoint && strcmp(e->name, endpoint))
@@ -152,7 +158,7 @@ static void put_service_ports(struct reply *r, const struct zone_service *s, con
     size_t count = 0, most = s->port_count * (s->endpoint_count ? s->endpoint_count : 1);
     struct srv *list = mem_alloc((most ? most : 1) * sizeof(*list));
     bool headless = s->kind == ZONE_HEADLESS;
-    size_t rounds = headless ? s->endpoint_count : 1, first_round = turn(rounds);
+    size_t rounds = headless ? s->endpoint_count : 1, first_round = round_robin_start(rounds);
     for (size_t i = 0; i < rounds; i++) {
         const struct zone_endpoint *e = headless ? &s->endpoints[(first_round + i) % rounds] : NULL;
         size_t first = e ? e->first_port : 0, last = e ? first + e->port_count : s->port_count;
@@ -228,7 +234,7 @@ static void answer_service(struct reply *r, const struct labels *l, uint8_t exte
         put_service_ports(r, s, left + 1, protocol + 1);
     else if (l->count == 4 && left[0] == '_')
         r->exists = has_protocol(s, left + 1);
-    else if (l->count == 4 && s->kind == ZONE_HEADLESS)
+    else if (l->count == 4)
         put_service_addresses(r, s, left);
 }
 
@@ -290,8 +296,9 @@ static void answer_domain(struct reply *r, const struct labels *l, uint8_t exter
     const uint8_t *last = l->at[l->count - 1];
     bool pods = r->c->pods != ANSWER_PODS_DISABLED;
     if (l->count == 1) {
-        r->exists = is(last, "svc") || (pods && is(last, "pod")) || is(last, "dns");
-        if (is(last, "dns-version")) {
+        r->exists =
+            label_is(last, "svc") || (pods && label_is(last, "pod")) || label_is(last, "dns");
+        if (label_is(last, "dns-version")) {
             r->exists = true;
             uint8_t data[sizeof(version)] = {sizeof(version) - 1};
             memcpy(data + 1, version, sizeof(version) - 1);
@@ -299,11 +306,11 @@ static void answer_domain(struct reply *r, const struct labels *l, uint8_t exter
                 dns_writer_add(r->w, DNS_ANSWER, r->owner, LDNS_RR_TYPE_TXT, r->c->ttl, data,
                                sizeof(data));
         }
-    } else if (is(last, "svc")) {
+    } else if (label_is(last, "svc")) {
         answer_service(r, l, external);
-    } else if (is(last, "pod")) {
+    } else if (label_is(last, "pod")) {
         answer_pod(r, l);
-    } else if (is(last, "dns") && l->count == 2 && is(l->at[0], "ns")) {
+    } else if (label_is(last, "dns") && l->count == 2 && label_is(l->at[0], "ns")) {
         r->exists = true;
         put_own_addresses(r, DNS_ANSWER, r->owner, false);
     }
@@ -389,8 +396,9 @@ enum answer_result answer(const struct answer_config *c, const struct dns_query 
         if (at < 0) {
             if (c->forwards)
                 return ANSWER_FORWARD;
-            /* What a CNAME leads to is for the client to find out. */
-            *rcode = cnames ? LDNS_RCODE_NOERROR : LDNS_RCODE_REFUSED;
+            /* What a CNAME leads to is for the client to find out. Another name there is none that
+             * this cluster knows: clients would ask again and again if it were refused. */
+            *rcode = cnames ? LDNS_RCODE_NOERROR : LDNS_RCODE_NXDOMAIN;
             return ANSWER_DONE;
         }
         w->authoritative = true;

@@ -1,5 +1,7 @@
-/* A cache of sets: an answer lives in one of the WAYS places of its set, where it takes the place
- * of what expires first. Its size is bounded, and nothing needs to be swept. */
+/* A set-associative cache of upstream answers: each lives in one of the WAYS places of its set,
+ * where it replaces what expires first. Its size is bounded, and nothing needs to be swept. Answers
+ * are kept in wire form with the offsets of their TTLs, so a hit is a copy with the TTLs counted
+ * down. */
 #include "dns/cache.h"
 #include <stdlib.h>
 #include <string.h>
@@ -53,7 +55,7 @@ int cached_rcode(const struct cached *c)
     return c->wire[3] & 0xf;
 }
 
-static bool answers(const ldns_pkt *p, const struct dns_query *q, uint16_t id)
+static bool matches_question(const ldns_pkt *p, const struct dns_query *q, uint16_t id)
 {
     const ldns_rr *rr = ldns_pkt_qdcount(p) == 1 ? ldns_rr_list_rr(ldns_pkt_question(p), 0) : NULL;
     if (!rr || !ldns_pkt_qr(p) || ldns_pkt_id(p) != id ||
@@ -137,7 +139,7 @@ struct cached *cached_new(const struct dns_query *q, uint16_t id, const uint8_t 
     if (ldns_wire2pkt(&p, wire, len) != LDNS_STATUS_OK)
         return NULL;
     struct cached *c = NULL;
-    if (answers(p, q, id) && ldns_pkt_edns_extended_rcode(p) == 0) {
+    if (matches_question(p, q, id) && ldns_pkt_edns_extended_rcode(p) == 0) {
         *truncated = ldns_pkt_tc(p);
         c = mem_alloc(sizeof(*c));
         *c = (struct cached){.refs = 1, .question = *q, .stored_ms = now_ms};

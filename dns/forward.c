@@ -1,3 +1,6 @@
+/* Forwards questions to the upstream servers, beginning with the one that answered last. Each
+ * attempt has a new socket and a random id, against forged answers, and gets 1.5 s before the next
+ * server is tried. After 5 s in all, the waiters are told that there is no answer. */
 #include "dns/forward.h"
 #include <arpa/inet.h>
 #include <assert.h>
@@ -47,8 +50,8 @@ struct forwarder {
     size_t ids_left;
 };
 
-static void answered(struct loop_source *s, uint32_t events);
-static void ask(struct question *q);
+static void on_upstream_ready(struct loop_source *s, uint32_t events);
+static void send_question(struct question *q);
 
 bool forward_servers_add(struct forward_servers *s, const char *text)
 {
@@ -123,7 +126,7 @@ static struct question **bucket(struct forwarder *f, const struct dns_query *q)
     return &f->buckets[cache_hash(q) % BUCKETS];
 }
 
-static void finish(struct question *q, struct cached *answer)
+static void finish_question(struct question *q, struct cached *answer)
 {
     struct forwarder *f = q->forwarder;
     loop_close(f->loop, &q->source);
@@ -145,7 +148,7 @@ void forwarder_free(struct forwarder *f)
 {
     for (size_t i = 0; f && i < BUCKETS; i++)
         while (f->buckets[i])
-            finish(f->buckets[i], NULL);
+            finish_question(f->buckets[i], NULL);
     free(f);
 }
 
@@ -159,11 +162,11 @@ static void next_server(struct question *q)
         f->preferred = (q->server + 1) % f->servers.count;
     q->server = (q->server + 1) % f->servers.count;
     if (++q->tries >= 2 * f->servers.count + 1 || f->loop->now_ms >= q->ends) {
-        finish(q, NULL);
+        finish_question(q, NULL);
         return;
     }
     q->tcp = false;
-    ask(q);
+    send_question(q);
 }
 
 static void compose(struct question *q)
@@ -187,7 +190,7 @@ static void compose(struct question *q)
     dns_put16(q->wire, (uint16_t)len);
 }
 
-static void ask(struct question *q)
+static void send_question(struct question *q)
 {
     struct forwarder *f = q->forwarder;
     const struct sockaddr_storage *to = &f->servers.addresses[q->server];
@@ -198,7 +201,7 @@ static void ask(struct question *q)
      * this question's. */
     int fd = socket(to->ss_family,
                     (q->tcp ? SOCK_STREAM : SOCK_DGRAM) | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    q->source = (struct loop_source){fd, answered};
+    q->source = (struct loop_source){fd, on_upstream_ready};
     socklen_t to_len =
         to->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
     bool ok = fd >= 0 &&
@@ -212,7 +215,7 @@ static void ask(struct question *q)
 }
 
 /* A whole message has come. True when the question is done with (or is asked anew). */
-static bool take(struct question *q, const uint8_t *wire, size_t len)
+static bool handle_response(struct question *q, const uint8_t *wire, size_t len)
 {
     struct forwarder *f = q->forwarder;
     bool truncated;
@@ -224,7 +227,7 @@ static bool take(struct question *q, const uint8_t *wire, size_t len)
         cached_unref(answer);
         loop_close(f->loop, &q->source);
         q->tcp = true;
-        ask(q);
+        send_question(q);
         return true;
     }
     int rcode = cached_rcode(answer);
@@ -236,7 +239,7 @@ static bool take(struct question *q, const uint8_t *wire, size_t len)
     }
     f->preferred = q->server;
     cache_put(f->cache, answer, f->loop->now_ms);
-    finish(q, answer);
+    finish_question(q, answer);
     cached_unref(answer);
     return true;
 }
@@ -254,7 +257,7 @@ static void answered_udp(struct question *q)
             next_server(q);
             return;
         }
-        if (take(q, wire, (size_t)n))
+        if (handle_response(q, wire, (size_t)n))
             return;
     }
 }
@@ -281,11 +284,12 @@ static void answered_tcp(struct question *q, uint32_t events)
         return;
     }
     q->in_len += (size_t)n;
-    if (q->in_len >= 2 && q->in_len == 2u + dns_get16(q->in) && !take(q, q->in + 2, q->in_len - 2))
+    if (q->in_len >= 2 && q->in_len == 2u + dns_get16(q->in) &&
+        !handle_response(q, q->in + 2, q->in_len - 2))
         next_server(q);
 }
 
-static void answered(struct loop_source *s, uint32_t events)
+static void on_upstream_ready(struct loop_source *s, uint32_t events)
 {
     struct question *q = (struct question *)((char *)s - offsetof(struct question, source));
     if (q->tcp)
@@ -321,7 +325,7 @@ bool forward(struct forwarder *f, const struct dns_query *query, struct forward_
     q->next = *b;
     *b = q;
     f->count++;
-    ask(q);
+    send_question(q);
     return true;
 }
 

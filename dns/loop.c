@@ -67,10 +67,7 @@ void loop_close(struct loop *l, struct loop_source *s)
 
 void loop_bury(struct loop *l, void *p)
 {
-    if (l->grave_count == l->grave_capacity) {
-        l->grave_capacity = l->grave_capacity ? 2 * l->grave_capacity : 16;
-        l->graves = mem_realloc(l->graves, l->grave_capacity * sizeof(*l->graves));
-    }
+    ARRAY_RESERVE(l->graves, l->grave_count, l->grave_capacity);
     l->graves[l->grave_count++] = p;
 }
 

@@ -1,4 +1,6 @@
-/* dns: the cluster's names. */
+/* dns: the cluster's name server, in CoreDNS's place. Informers keep one zone up to date, and each
+ * of the server threads answers from it. After SIGTERM /readyz fails, but queries are still
+ * answered for the lameduck time, until no node sends any here. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -110,7 +112,7 @@ static struct kube_client *connect_api(struct error **err)
     return component_connect(&config, "dns", err);
 }
 
-static bool run(struct error **err)
+static bool serve_dns(struct error **err)
 {
     struct answer_config c = {.zone = zone_new()};
     struct forward_servers servers = {0};
@@ -166,5 +168,6 @@ int main(int argc, char **argv)
     upstream = mem_strdup("");
     resolv_conf = mem_strdup("/etc/resolv.conf");
     metrics_address = mem_strdup("0.0.0.0");
-    return component_main(argc, argv, flags, "Answers for the names of Services and pods.", run);
+    return component_main(argc, argv, flags, "Answers for the names of Services and pods.",
+                          serve_dns);
 }

@@ -1,3 +1,6 @@
+/* The DNS wire format: queries in, answers out, and names. An answer is written front to back
+ * without allocating, and its header last, when counts and flags are known. The only name
+ * compression is a pointer to the question's name. */
 #include "dns/message.h"
 #include <assert.h>
 #include <string.h>

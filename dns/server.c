@@ -1,4 +1,6 @@
-/* One thread of the server: what is asked, and what is said. */
+/* The path of a query on one server thread, for UDP and TCP alike: it is parsed, then answered from
+ * the zone, else from the cache, else forwarded and answered later by a callback. Until the zone
+ * has synced, the answer is SERVFAIL. The transports are in server_udp.c and server_tcp.c. */
 #include "dns/server.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -51,7 +53,7 @@ static void tell_metrics(struct server *s)
     s->dirty = false;
 }
 
-static size_t counted(struct server *s, const uint8_t *wire, size_t len)
+static size_t count_response(struct server *s, const uint8_t *wire, size_t len)
 {
     s->rcodes[wire[3] & 0xf]++;
     return len;
@@ -65,14 +67,14 @@ static size_t write_cached(struct server *s, const struct request *r, struct dns
     if (w->counts[DNS_ANSWER] == 0) {
         if (!answer) {
             w->authoritative = false;
-            return counted(s, out, dns_writer_finish(w, LDNS_RCODE_SERVFAIL, true));
+            return count_response(s, out, dns_writer_finish(w, LDNS_RCODE_SERVFAIL, true));
         }
-        return counted(s, out, cached_write(answer, &r->query, out, limit, s->loop.now_ms));
+        return count_response(s, out, cached_write(answer, &r->query, out, limit, s->loop.now_ms));
     }
     if (answer)
         cached_append(answer, w, s->loop.now_ms);
-    return counted(s, out,
-                   dns_writer_finish(w, answer ? cached_rcode(answer) : LDNS_RCODE_SERVFAIL, true));
+    return count_response(
+        s, out, dns_writer_finish(w, answer ? cached_rcode(answer) : LDNS_RCODE_SERVFAIL, true));
 }
 
 static void forward_done(struct forward_waiter *waiter, struct cached *cached)
@@ -89,7 +91,7 @@ static void forward_done(struct forward_waiter *waiter, struct cached *cached)
     if (answer(s->options.answers, &r->query, &w, next, &rcode) == ANSWER_FORWARD)
         len = write_cached(s, r, &w, limit, s->scratch, cached);
     else
-        len = counted(s, s->scratch, dns_writer_finish(&w, rcode, true));
+        len = count_response(s, s->scratch, dns_writer_finish(&w, rcode, true));
     if (r->connection) {
         tcp_send(r->connection, s->scratch, len);
         tcp_let_go(r->connection);
@@ -110,7 +112,7 @@ size_t server_handle(struct server *s, const uint8_t *wire, size_t len, uint8_t 
     case DNS_IGNORE:
         return 0;
     case DNS_REFUSE:
-        return counted(s, out, dns_write_refusal(out, wire, rcode));
+        return count_response(s, out, dns_write_refusal(out, wire, rcode));
     case DNS_PARSED:
         break;
     }
@@ -120,11 +122,11 @@ size_t server_handle(struct server *s, const uint8_t *wire, size_t len, uint8_t 
     struct dns_query lookup = r.query;
     dns_writer_start(&w, &r.query, out, limit);
     if (!s->synced && !(s->synced = s->options.synced(s->options.userdata)))
-        return counted(s, out, dns_writer_finish(&w, LDNS_RCODE_SERVFAIL, forwards));
+        return count_response(s, out, dns_writer_finish(&w, LDNS_RCODE_SERVFAIL, forwards));
     if (answer(s->options.answers, &r.query, &w, lookup.name, &rcode) == ANSWER_DONE)
-        return counted(s, out, dns_writer_finish(&w, rcode, forwards));
+        return count_response(s, out, dns_writer_finish(&w, rcode, forwards));
     if (!r.query.recursion_desired && w.counts[DNS_ANSWER] == 0)
-        return counted(s, out, dns_writer_finish(&w, LDNS_RCODE_REFUSED, forwards));
+        return count_response(s, out, dns_writer_finish(&w, LDNS_RCODE_REFUSED, forwards));
     lookup.name_len = (uint8_t)dns_name_length(lookup.name);
     struct cached *known = cache_get(s->cache, &lookup, s->loop.now_ms);
     if (known) {
@@ -198,7 +200,7 @@ int server_socket(struct server *s, int type, struct error **err)
     return fd;
 }
 
-static void *run(void *arg)
+static void *run_server_loop(void *arg)
 {
     struct server *s = arg;
     loop_run(&s->loop);
@@ -236,7 +238,7 @@ struct server *server_start(const struct server_options *o, struct error **err)
         server_free(s);
         return NULL;
     }
-    if (!thread_start(&s->thread, run, s)) {
+    if (!thread_start(&s->thread, run_server_loop, s)) {
         error_setf(err, "cannot start a thread");
         server_free(s);
         return NULL;

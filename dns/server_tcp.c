@@ -1,5 +1,6 @@
-/* TCP: messages with two bytes of length before each, as many on a connection as the client likes
- * (RFC 7766). */
+/* DNS over TCP: messages with two bytes of length before each, as many on a connection as the
+ * client likes (RFC 7766). Forwarded queries may be answered out of order. Each holds a reference
+ * to its connection, whose memory therefore outlives the socket until the last one is done. */
 #include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -94,7 +95,7 @@ static void flush(struct connection *c)
     update_events(c);
 }
 
-static void queue(struct connection *c, const uint8_t *wire, size_t len)
+static void queue_message(struct connection *c, const uint8_t *wire, size_t len)
 {
     uint8_t prefix[2];
     dns_put16(prefix, (uint16_t)len);
@@ -106,7 +107,7 @@ void tcp_send(struct connection *c, const uint8_t *wire, size_t len)
 {
     if (c->over)
         return;
-    queue(c, wire, len);
+    queue_message(c, wire, len);
     flush(c);
 }
 
@@ -124,14 +125,14 @@ static void handle_messages(struct connection *c)
         struct request r = {.connection = c};
         size_t answer = server_handle(c->server, c->in + at + 2, len, c->server->scratch, &r);
         if (answer)
-            queue(c, c->server->scratch, answer);
+            queue_message(c, c->server->scratch, answer);
         at += 2 + len;
     }
     memmove(c->in, c->in + at, c->in_len - at);
     c->in_len -= at;
 }
 
-static void ready(struct loop_source *source, uint32_t events)
+static void on_connection_ready(struct loop_source *source, uint32_t events)
 {
     struct connection *c =
         (struct connection *)((char *)source - offsetof(struct connection, source));
@@ -167,7 +168,7 @@ static void accept_connections(struct loop_source *source, uint32_t events)
     while ((fd = accept4(source->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
         struct connection *c = mem_alloc(sizeof(*c));
         *c = (struct connection){.server = s,
-                                 .source = {fd, ready},
+                                 .source = {fd, on_connection_ready},
                                  .held = 1,
                                  .events = EPOLLIN,
                                  .active_ms = s->loop.now_ms};

@@ -1,4 +1,6 @@
-/* Handlers queue a Service's key; one worker makes its record anew from what the informers have. */
+/* Feeds the zone from informers. Handlers of Services and EndpointSlices queue the Service's key,
+ * and one worker builds its record anew; those of namespaces and pods write to the zone directly.
+ * Objects are stripped of what DNS does not need before they are cached. */
 #include "dns/watch.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -132,22 +134,22 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         zone_put_pod(w->zone, old->ns, &before, false);
 }
 
-static void reconcile(struct watch *w, const char *key)
+static void sync_service(struct watch *w, const char *key)
 {
     cleanup_object struct kube_object *service = informer_get(w->services, key);
     cleanup_objects struct kube_object_list slices = {0};
-    if (service && !strcmp(json_str_or(service->json, "spec.clusterIP", ""), "None"))
+    if (service)
         informer_by_index(w->slices, "service", key, &slices);
     zone_put_service(w->zone, key, service ? zone_service_new(service->json, &slices) : NULL);
 }
 
-static void *work(void *arg)
+static void *run_worker(void *arg)
 {
     struct watch *w = arg;
     char *key;
     while ((key = workqueue_get(w->queue))) {
         if (*key)
-            reconcile(w, key);
+            sync_service(w, key);
         else
             atomic_store(&w->synced, true);
         workqueue_done(w->queue, key);
@@ -193,7 +195,7 @@ struct watch *watch_start(struct kube_client *client, struct zone *zone, bool po
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         if (all[i])
             informer_start(all[i]);
-    if (!thread_start(&w->worker, work, w) || !thread_start(&w->waiter, wait_synced, w))
+    if (!thread_start(&w->worker, run_worker, w) || !thread_start(&w->waiter, wait_synced, w))
         abort(); /* no threads at the start of a process: nothing works */
     return w;
 }

@@ -1,5 +1,6 @@
-/* Trees of <search.h> under one lock: a lookup takes well below a microsecond, and changes are
- * rare. */
+/* The zone's indexes: trees of <search.h> under one read-write lock, since a lookup takes well
+ * below a microsecond and changes are rare. The index by address points into the Services' records
+ * without a reference, so both change under the same lock. Records are built in zone_service.c. */
 #include "dns/zone.h"
 #include <arpa/inet.h>
 #include <pthread.h>
@@ -132,8 +133,8 @@ void zone_free(struct zone *z)
     free(z);
 }
 
-static void hold(struct zone *z, const struct zone_address *address, const struct zone_service *s,
-                 const struct zone_endpoint *e)
+static void index_address(struct zone *z, const struct zone_address *address,
+                          const struct zone_service *s, const struct zone_endpoint *e)
 {
     struct by_address **found = tfind(address, &z->addresses, compare_addresses);
     if (!found) {
@@ -146,7 +147,8 @@ static void hold(struct zone *z, const struct zone_address *address, const struc
     (*found)->holders = h;
 }
 
-static void let_go(struct zone *z, const struct zone_address *address, const struct zone_service *s)
+static void unindex_address(struct zone *z, const struct zone_address *address,
+                            const struct zone_service *s)
 {
     struct by_address **found = tfind(address, &z->addresses, compare_addresses);
     if (!found)
@@ -175,17 +177,17 @@ void zone_put_service(struct zone *z, const char *key, struct zone_service *s)
     if (found) {
         old = *found;
         for (size_t i = 0; i < old->address_count; i++)
-            let_go(z, &old->addresses[i], old);
+            unindex_address(z, &old->addresses[i], old);
         for (size_t i = 0; i < old->endpoint_count; i++)
-            let_go(z, &old->endpoints[i].address, old);
+            unindex_address(z, &old->endpoints[i].address, old);
         tdelete(old, &z->services, compare_services);
     }
     if (s) {
         tsearch(s, &z->services, compare_services);
         for (size_t i = 0; i < s->address_count; i++)
-            hold(z, &s->addresses[i], s, NULL);
+            index_address(z, &s->addresses[i], s, NULL);
         for (size_t i = 0; i < s->endpoint_count; i++)
-            hold(z, &s->endpoints[i].address, s, &s->endpoints[i]);
+            index_address(z, &s->endpoints[i].address, s, &s->endpoints[i]);
     }
     pthread_rwlock_unlock(&z->lock);
     zone_service_unref(old);

@@ -29,7 +29,7 @@ struct zone_port {
 struct zone_endpoint {
     char name[64]; /* the pod's hostname, or the address with dashes */
     struct zone_address address;
-    size_t first_port, port_count; /* of the Service's ports */
+    size_t first_port, port_count; /* ZONE_HEADLESS: of the Service's ports */
 };
 enum zone_kind { ZONE_CLUSTER_IP, ZONE_HEADLESS, ZONE_EXTERNAL_NAME };
 struct zone_service {
@@ -41,7 +41,7 @@ struct zone_service {
     size_t address_count;
     struct zone_port *ports; /* ZONE_HEADLESS: those of the endpoints */
     size_t port_count;
-    struct zone_endpoint *endpoints; /* ZONE_HEADLESS: the ready ones */
+    struct zone_endpoint *endpoints; /* the ready ones */
     size_t endpoint_count;
 };
 /* NULL: a Service without names (an ExternalName that is no name). slices: of this Service. */
@@ -66,8 +66,8 @@ void zone_put_pod(struct zone *z, const char *ns, const struct zone_address *a, 
 struct zone_service *zone_find_service(struct zone *z, const char *ns, const char *name);
 bool zone_has_namespace(struct zone *z, const char *name);
 bool zone_has_pod(struct zone *z, const char *ns, const struct zone_address *a);
-/* Calls fn for each cluster IP and endpoint of a headless Service with this address (endpoint NULL:
- * the Service itself). */
+/* Calls fn for each cluster IP and endpoint with this address (endpoint NULL: the Service itself).
+ */
 void zone_by_address(struct zone *z, const struct zone_address *a,
                      void (*fn)(void *ctx, const struct zone_service *s,
                                 const struct zone_endpoint *endpoint),

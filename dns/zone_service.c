@@ -56,7 +56,8 @@ static void add_endpoints(struct zone_service *s, const cJSON *slice)
 {
     const cJSON *endpoints = json_get(slice, "endpoints"), *e;
     size_t first_port = s->port_count;
-    add_ports(s, json_get(slice, "ports"));
+    if (s->kind == ZONE_HEADLESS)
+        add_ports(s, json_get(slice, "ports"));
     size_t more = (size_t)(cJSON_IsArray(endpoints) ? cJSON_GetArraySize(endpoints) : 0);
     if (!more)
         return;
@@ -99,8 +100,6 @@ struct zone_service *zone_service_new(const cJSON *service, const struct kube_ob
         s->external_name = mem_dup(name, len);
     } else if (!strcmp(cluster_ip, "None")) {
         s->kind = ZONE_HEADLESS;
-        for (size_t i = 0; i < slices->count; i++)
-            add_endpoints(s, slices->items[i]->json);
     } else {
         s->kind = ZONE_CLUSTER_IP;
         add_address(s, cluster_ip);
@@ -109,5 +108,7 @@ struct zone_service *zone_service_new(const cJSON *service, const struct kube_ob
             add_address(s, ip->valuestring);
         add_ports(s, json_path(service, "spec.ports"));
     }
+    for (size_t i = 0; s->kind != ZONE_EXTERNAL_NAME && i < slices->count; i++)
+        add_endpoints(s, slices->items[i]->json);
     return s;
 }

@@ -1,3 +1,6 @@
+/* Descriptors of the messages in api.h: the tables by which msg.c and msg_json.c encode and decode
+ * them, in place of generated code. Messages of the same shape share a descriptor. Command, at the
+ * end, is stored in the raft log, so its field numbers must never change. */
 #include "etcd-lite/api.h"
 
 /* One line a field: its kind, its name and number in the protocol, its place in the struct. */

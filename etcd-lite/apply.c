@@ -1,7 +1,11 @@
-/* One command of the log -> the changed state and an answer. */
+/* The state machine: one command of the log -> the changed state and an answer. Every member
+ * applies the same commands and must come to the same keys and revisions. All changes of one
+ * command get one revision, and a command that fails changes nothing. Reading a range stands in
+ * range.c, membership in members.c, alarms in alarm.c. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
+#include "etcd-lite/members.h"
 #include "etcd-lite/state.h"
 
 static struct response_header *new_header(struct arena *a, int64_t revision)
@@ -36,7 +40,7 @@ static enum kv_status may_put(const struct state *s, const struct put_request *r
     return KV_OK;
 }
 
-static struct put_response *put(struct state *s, const struct put_request *r, struct arena *a)
+static struct put_response *apply_put(struct state *s, const struct put_request *r, struct arena *a)
 {
     struct put_response *resp = arena_alloc(a, sizeof(*resp));
     struct kv_key *k = mvcc_find(s->kv, r->key);
@@ -162,9 +166,7 @@ static void choose_path(const struct state *s, const struct txn_request *t, stru
     const struct compare *c = t->compare.items;
     for (size_t i = 0; i < t->compare.n && ok; i++)
         ok = compare_holds(s, &c[i]);
-    if (path->n == path->cap)
-        path->took_success = mem_realloc(
-            path->took_success, (path->cap = path->cap ? path->cap * 2 : 8) * sizeof(bool));
+    ARRAY_RESERVE(path->took_success, path->n, path->cap);
     path->took_success[path->n++] = ok;
     const struct msg_list *ops = branch(t, ok);
     for (size_t i = 0; i < ops->n; i++) {
@@ -207,7 +209,7 @@ static struct txn_response *run_path(struct state *s, const struct txn_request *
         const struct request_op *op = (const struct request_op *)ops->items + i;
         struct response_op *r = msg_list_add(&resp->responses, sizeof(*r), a);
         if (op->put) {
-            r->put = put(s, op->put, a);
+            r->put = apply_put(s, op->put, a);
         } else if (op->delete_range) {
             r->delete_range = delete_range(s, op->delete_range, a);
         } else if (op->txn) {
@@ -222,8 +224,8 @@ static struct txn_response *run_path(struct state *s, const struct txn_request *
     return resp;
 }
 
-static enum kv_status txn(struct state *s, const struct txn_request *t, struct arena *a,
-                          struct txn_response **out)
+static enum kv_status apply_txn(struct state *s, const struct txn_request *t, struct arena *a,
+                                struct txn_response **out)
 {
     struct path path = {0};
     size_t at = 0;
@@ -298,7 +300,7 @@ void state_apply(struct state *s, const struct command *c, struct arena *a,
         struct put_response *r = NULL;
         out->status = may_put(s, c->put);
         if (!out->status) {
-            r = put(s, c->put, a);
+            r = apply_put(s, c->put, a);
             *out = (struct apply_result){KV_OK, &put_response_type, r, r->header};
         }
     } else if (c->delete_range) {
@@ -306,7 +308,7 @@ void state_apply(struct state *s, const struct command *c, struct arena *a,
         *out = (struct apply_result){KV_OK, &delete_range_response_type, r, r->header};
     } else if (c->txn) {
         struct txn_response *r = NULL;
-        out->status = txn(s, c->txn, a, &r);
+        out->status = apply_txn(s, c->txn, a, &r);
         if (r)
             *out = (struct apply_result){KV_OK, &txn_response_type, r, r->header};
     } else if (c->compaction) {

@@ -1,3 +1,7 @@
+/* Builds a bbolt file from the bottom up, in one pass: leaves are written as they fill, a bucket's
+ * branches when it ends, then the root bucket, and last the two meta pages at the file's start. Of
+ * a written page only its number and first key are kept. The first write error is remembered and
+ * reported at the end. */
 #include "etcd-lite/bolt.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -44,7 +48,7 @@ struct bolt {
     struct children buckets;
 };
 
-static void put(char *p, uint64_t v, size_t bytes)
+static void put_little_endian(char *p, uint64_t v, size_t bytes)
 {
     for (size_t i = 0; i < bytes; i++)
         p[i] = (char)(v >> (8 * i));
@@ -82,8 +86,7 @@ static void flush(struct bolt *b)
 
 static void add_child(struct children *c, uint64_t page, char *key, size_t key_len)
 {
-    if (c->n == c->cap)
-        c->items = mem_realloc(c->items, (c->cap = c->cap ? c->cap * 2 : 16) * sizeof(*c->items));
+    ARRAY_RESERVE(c->items, c->n, c->cap);
     c->items[c->n++] = (struct child){page, key, key_len};
 }
 
@@ -100,10 +103,10 @@ static void end_page(struct bolt *b, int flags, struct children *level)
     struct node *n = &b->node;
     size_t size = HEADER + n->elements.len + n->data.len, pages = (size + PAGE - 1) / PAGE;
     char header[HEADER];
-    put(header, b->next_page, 8);
-    put(header + 8, (uint64_t)flags, 2);
-    put(header + 10, n->count, 2);
-    put(header + 12, pages - 1, 4);
+    put_little_endian(header, b->next_page, 8);
+    put_little_endian(header + 8, (uint64_t)flags, 2);
+    put_little_endian(header + 10, n->count, 2);
+    put_little_endian(header + 12, pages - 1, 4);
     buf_add(&b->out, header, HEADER);
     /* Where an element's bytes are, is counted from the element. */
     for (size_t i = 0; i < n->count; i++) {
@@ -111,7 +114,7 @@ static void end_page(struct bolt *b, int flags, struct children *level)
         size_t slot = flags == PAGE_BRANCH ? 0 : 4;
         uint32_t at;
         memcpy(&at, e + slot, 4);
-        put(e + slot, n->elements.len - i * ELEMENT + at, 4);
+        put_little_endian(e + slot, n->elements.len - i * ELEMENT + at, 4);
     }
     buf_add(&b->out, n->elements.data, n->elements.len);
     buf_add(&b->out, buf_str(&n->data), n->data.len);
@@ -144,13 +147,13 @@ static void add_element(struct bolt *b, int flags, struct children *level, uint6
     uint32_t at = (uint32_t)n->data.len;
     if (flags == PAGE_BRANCH) {
         memcpy(e, &at, 4);
-        put(e + 4, key_len, 4);
-        put(e + 8, page, 8);
+        put_little_endian(e + 4, key_len, 4);
+        put_little_endian(e + 8, page, 8);
     } else {
-        put(e, element_flags, 4);
+        put_little_endian(e, element_flags, 4);
         memcpy(e + 4, &at, 4);
-        put(e + 8, key_len, 4);
-        put(e + 12, value_len, 4);
+        put_little_endian(e + 8, key_len, 4);
+        put_little_endian(e + 12, value_len, 4);
     }
     buf_add(&n->elements, e, ELEMENT);
     buf_add(&n->data, key, key_len);
@@ -213,8 +216,8 @@ bool bolt_finish(struct bolt *b, uint64_t *size)
     for (size_t i = 0; i < b->buckets.n; i++) {
         const struct child *c = &b->buckets.items[i];
         char value[16 + HEADER] = {0}; /* root page, sequence; an empty bucket stands inline */
-        put(value, c->page, 8);
-        put(value + 16 + 8, PAGE_LEAF, 2);
+        put_little_endian(value, c->page, 8);
+        put_little_endian(value + 16 + 8, PAGE_LEAF, 2);
         add_element(b, PAGE_LEAF, &b->leaves, 0, ELEMENT_BUCKET, c->key, c->key_len, value,
                     c->page ? 16 : sizeof(value));
     }
@@ -223,19 +226,19 @@ bool bolt_finish(struct bolt *b, uint64_t *size)
     char pages[FIRST_PAGE * PAGE] = {0};
     for (uint64_t i = 0; i < 2; i++) {
         char *p = pages + i * PAGE, *m = p + HEADER;
-        put(p, i, 8);
-        put(p + 8, PAGE_META, 2);
-        put(m, META_MAGIC, 4);
-        put(m + 4, 2, 4); /* version */
-        put(m + 8, PAGE, 4);
-        put(m + 16, root, 8);
-        put(m + 32, 2, 8); /* the list of free pages */
-        put(m + 40, b->next_page, 8);
-        put(m + 48, i, 8); /* transaction */
-        put(m + META_LENGTH - 8, fnv1a(m, META_LENGTH - 8), 8);
+        put_little_endian(p, i, 8);
+        put_little_endian(p + 8, PAGE_META, 2);
+        put_little_endian(m, META_MAGIC, 4);
+        put_little_endian(m + 4, 2, 4); /* version */
+        put_little_endian(m + 8, PAGE, 4);
+        put_little_endian(m + 16, root, 8);
+        put_little_endian(m + 32, 2, 8); /* the list of free pages */
+        put_little_endian(m + 40, b->next_page, 8);
+        put_little_endian(m + 48, i, 8); /* transaction */
+        put_little_endian(m + META_LENGTH - 8, fnv1a(m, META_LENGTH - 8), 8);
     }
-    put(pages + 2 * PAGE, 2, 8);
-    put(pages + 2 * PAGE + 8, PAGE_FREELIST, 2);
+    put_little_endian(pages + 2 * PAGE, 2, 8);
+    put_little_endian(pages + 2 * PAGE + 8, PAGE_FREELIST, 2);
     write_at(b, pages, sizeof(pages), 0);
     *size = b->next_page * PAGE;
     errno = b->error;

@@ -1,3 +1,6 @@
+/* Walks one bucket of a bbolt file that lies in memory: from the newer valid meta page to the root
+ * bucket, and from there down the bucket's own tree. Every offset is checked against its page, and
+ * depth and pages visited are bounded, so a damaged file cannot make the walk loop. */
 #include "etcd-lite/bolt_read.h"
 #include <string.h>
 
@@ -19,7 +22,7 @@ struct database {
     bool stopped;
 };
 
-static uint64_t get(const uint8_t *p, size_t bytes)
+static uint64_t get_little_endian(const uint8_t *p, size_t bytes)
 {
     uint64_t v = 0;
     for (size_t i = 0; i < bytes; i++)
@@ -45,11 +48,13 @@ static uint64_t find_root(struct database *d)
             if (at + META_LENGTH > d->len)
                 continue;
             const uint8_t *m = d->data + at;
-            if (get(m, 4) != META_MAGIC || get(m + 4, 4) != 2 || get(m + 8, 4) != size ||
-                get(m + 56, 8) != fnv1a(m, META_LENGTH - 8) || (root && get(m + 48, 8) < latest))
+            if (get_little_endian(m, 4) != META_MAGIC || get_little_endian(m + 4, 4) != 2 ||
+                get_little_endian(m + 8, 4) != size ||
+                get_little_endian(m + 56, 8) != fnv1a(m, META_LENGTH - 8) ||
+                (root && get_little_endian(m + 48, 8) < latest))
                 continue;
-            latest = get(m + 48, 8);
-            root = get(m + 16, 8);
+            latest = get_little_endian(m + 48, 8);
+            root = get_little_endian(m + 16, 8);
             d->page_size = size;
         }
     return root;
@@ -59,23 +64,24 @@ static bool walk(struct database *d, uint64_t page, unsigned depth);
 
 static bool walk_elements(struct database *d, const uint8_t *p, size_t room, unsigned depth)
 {
-    uint64_t flags = get(p + 8, 2), n = get(p + 10, 2);
+    uint64_t flags = get_little_endian(p + 8, 2), n = get_little_endian(p + 10, 2);
     if ((flags != PAGE_BRANCH && flags != PAGE_LEAF) || n * ELEMENT > room - HEADER)
         return false;
     for (uint64_t i = 0; i < n && !d->stopped; i++) {
         size_t at = HEADER + i * ELEMENT, left = room - at;
         const uint8_t *e = p + at;
         if (flags == PAGE_BRANCH) {
-            if (!walk(d, get(e + 8, 8), depth + 1))
+            if (!walk(d, get_little_endian(e + 8, 8), depth + 1))
                 return false;
             continue;
         }
-        uint64_t pos = get(e + 4, 4), key = get(e + 8, 4), value = get(e + 12, 4);
+        uint64_t pos = get_little_endian(e + 4, 4), key = get_little_endian(e + 8, 4),
+                 value = get_little_endian(e + 12, 4);
         if (pos > left || key > left - pos || value > left - pos - key)
             return false;
         d->stopped = !d->item(d->userdata, (struct bytes){(const char *)e + pos, key},
                               (struct bytes){(const char *)e + pos + key, value},
-                              (get(e, 4) & ELEMENT_BUCKET) != 0);
+                              (get_little_endian(e, 4) & ELEMENT_BUCKET) != 0);
     }
     return true;
 }
@@ -86,7 +92,7 @@ static bool walk(struct database *d, uint64_t page, unsigned depth)
     if (page < 2 || page >= pages || depth > DEPTH_MAX || d->pages_left-- == 0)
         return false;
     const uint8_t *p = d->data + page * d->page_size;
-    uint64_t overflow = get(p + 12, 4);
+    uint64_t overflow = get_little_endian(p + 12, 4);
     if (overflow >= pages - page)
         return false;
     return walk_elements(d, p, (size_t)((overflow + 1) * d->page_size), depth);
@@ -137,8 +143,8 @@ bool bolt_read(const uint8_t *data, size_t len, const char *bucket,
         /* root page 8, sequence 8; a small bucket stands inline, behind them */
         if (s.found.n < 16)
             ok = false;
-        else if (get(v, 8))
-            ok = walk(&d, get(v, 8), 0);
+        else if (get_little_endian(v, 8))
+            ok = walk(&d, get_little_endian(v, 8), 0);
         else
             ok = s.found.n >= 16 + HEADER && walk_elements(&d, v + 16, s.found.n - 16, DEPTH_MAX);
         ok = ok && !d.stopped;

@@ -1,4 +1,6 @@
-/* What can be said about a request without looking at the store. */
+/* Validation of key-value requests: what can be said without looking at the store, with the errors
+ * that etcd gives. It runs before a request is proposed, so what fails here never reaches the log.
+ * What depends on the state (a missing lease, a compacted revision) is found in apply.c. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
@@ -82,18 +84,13 @@ struct key_set {
 
 static void add_put(struct key_set *s, struct bytes key)
 {
-    if (s->n_puts == s->cap_puts)
-        s->puts = mem_realloc(s->puts, (s->cap_puts = s->cap_puts ? s->cap_puts * 2 : 16) *
-                                           sizeof(*s->puts));
+    ARRAY_RESERVE(s->puts, s->n_puts, s->cap_puts);
     s->puts[s->n_puts++] = key;
 }
 
 static void add_delete(struct key_set *s, const struct delete_range_request *d)
 {
-    if (s->n_deletes == s->cap_deletes)
-        s->deletes =
-            mem_realloc(s->deletes, (s->cap_deletes = s->cap_deletes ? s->cap_deletes * 2 : 16) *
-                                        sizeof(*s->deletes));
+    ARRAY_RESERVE(s->deletes, s->n_deletes, s->cap_deletes);
     s->deletes[s->n_deletes++] = d;
 }
 

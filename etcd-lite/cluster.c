@@ -1,3 +1,7 @@
+/* Opens and locks the data directory, and settles the cluster's and the member's ID, which are kept
+ * in member/identity.json. All of it happens before raft starts, and may block while other members
+ * are asked (join.c). A member that has run before and comes without its data is refused: it has
+ * forgotten its votes. */
 #include "etcd-lite/cluster.h"
 #include <dirent.h>
 #include <errno.h>
@@ -13,6 +17,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/timefmt.h"
 
 #define MAX_MEMBERS  9
@@ -37,13 +42,6 @@ char **cluster_split(const char *list)
         p += len + (p[len] == ',');
     }
     return out;
-}
-
-void cluster_free_split(char **list)
-{
-    for (char **p = list; p && *p; p++)
-        free(*p);
-    free(list);
 }
 
 static int by_id(const void *a, const void *b)
@@ -88,7 +86,7 @@ static bool parse_members(struct cluster *c, const char *name, const char *initi
             ok = false;
         }
     }
-    cluster_free_split(items);
+    text_list_free(items);
     if (ok && !c->self) {
         error_setf(err, "--initial-cluster has no member named \"%s\"", name);
         ok = false;
@@ -396,9 +394,30 @@ bool cluster_created(struct cluster *c, const struct cluster_options *o, struct 
     return false;
 }
 
+/* etcd keeps its log in member/wal and its data in member/snap/db. */
+static bool is_etcds(const struct cluster_options *o, struct error **err)
+{
+    const char *dir = o->data_dir;
+    cleanup_free char *log = mem_printf("%s/member/wal", dir);
+    cleanup_free char *db = mem_printf("%s/member/snap/db", dir);
+    cleanup_free char *ours = mem_printf("%s/member/identity.json", dir);
+    if ((access(log, F_OK) < 0 && access(db, F_OK) < 0) || access(ours, F_OK) == 0)
+        return false;
+    error_setf(err,
+               "the data directory %s is etcd's. To take its data over, stop etcd, then run: mv %s "
+               "%s.etcd && etcd-lite restore %s.etcd/member/snap/db --skip-hash-check --name %s "
+               "--data-dir %s --initial-cluster %s --initial-cluster-token %s "
+               "--initial-advertise-peer-urls %s (of several members: on each, with a copy of one "
+               "member's file)",
+               dir, dir, dir, dir, o->name, dir, o->initial_cluster, o->token,
+               o->advertise_peer_url);
+    return true;
+}
+
 bool cluster_open(struct cluster *c, const struct cluster_options *o, struct error **err)
 {
-    if (!open_dir(c, o, err))
+    *c = (struct cluster){.lock_fd = -1};
+    if (is_etcds(o, err) || !open_dir(c, o, err))
         return false;
     cleanup_free char *mark = mem_printf("%s/member/" UNFINISHED, o->data_dir);
     if (access(mark, F_OK) == 0) {

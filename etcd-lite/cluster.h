@@ -15,7 +15,7 @@
 struct cluster_options {
     const char *data_dir, *name, *initial_cluster, *token, *advertise_peer_url;
     bool existing; /* --initial-cluster-state */
-    struct join_tls tls;
+    struct member_tls tls;
 };
 struct cluster {
     uint64_t id, self;
@@ -40,4 +40,3 @@ void cluster_close(struct cluster *c);
 
 /* Comma-separated -> NULL-terminated array. */
 char **cluster_split(const char *list);
-void cluster_free_split(char **list);

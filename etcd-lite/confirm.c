@@ -1,3 +1,11 @@
+/* Operations that need a confirmed leader: linearizable reads, and renewing or looking at a lease.
+ * They move from queue to queue on the raft thread and start again when the leader changes.
+ * Proposals that followers forward arrive here too. */
+#include <stdlib.h>
+#include <string.h>
+#include "common/mem.h"
+#include "etcd-lite/server_internal.h"
+
 /* Linearizable reads without writing to the log (Raft, section 6.4).
  *
  * The leader notes its commit index, then asks the members whether its term is still theirs. If a
@@ -6,10 +14,6 @@
  * before an entry of its own term is applied, for only then its commit index is known to be the
  * cluster's. Reads that come while a round is on its way share the next one. A follower asks the
  * leader for such an index and waits until its own state has reached it. */
-#include <stdlib.h>
-#include <string.h>
-#include "common/mem.h"
-#include "etcd-lite/server_internal.h"
 
 #define ROUND_RETRY_MS 100
 
@@ -34,7 +38,7 @@ static bool can_lead_reads(const struct server *s)
     return node_is_leader(s) && s->noop_applied == s->raft.current_term;
 }
 
-static void confirmed(struct server *s, struct op_queue *ops, uint64_t index)
+static void wait_until_applied(struct server *s, struct op_queue *ops, uint64_t index)
 {
     struct op_queue all = {0};
     queue_append(&all, ops);
@@ -88,7 +92,7 @@ static void start_round(struct server *s)
     s->round_acks = 0;
     queue_append(&s->round, &s->reads);
     if (node_voters(s) <= 1) {
-        confirmed(s, &s->round, s->round_index);
+        wait_until_applied(s, &s->round, s->round_index);
         return;
     }
     s->round_active = true;
@@ -117,7 +121,7 @@ static void on_pong(struct server *s, uint64_t from, uint64_t round, bool same_t
     s->acked[s->round_acks++] = from;
     if (s->round_acks + 1 > node_voters(s) / 2) {
         s->round_active = false;
-        confirmed(s, &s->round, s->round_index);
+        wait_until_applied(s, &s->round, s->round_index);
     }
 }
 
@@ -159,7 +163,7 @@ static void on_read_index_answer(struct server *s, uint64_t id, uint64_t status,
         return;
     s->asked_active = false;
     if (status == KV_OK)
-        confirmed(s, &s->asked, index);
+        wait_until_applied(s, &s->asked, index);
     else
         queue_append(&s->retry, &s->asked);
 }

@@ -1,3 +1,7 @@
+/* The corruption check. A comparison hashes our own store, asks all other members for their hash at
+ * that revision, and is judged when the last has answered or time is up; there is one at a time.
+ * Hashes, also those that members and clients ask for, wait in one queue and are calculated one by
+ * one in libuv's thread pool. */
 #include "etcd-lite/corruption.h"
 #include <inttypes.h>
 #include <stdio.h>
@@ -182,7 +186,7 @@ struct corruption_verdict corruption_judge(const struct member_hash *all, size_t
     return v;
 }
 
-static void tell(const struct corruption *c)
+static void log_member_hashes(const struct corruption *c)
 {
     for (size_t i = 0; i < c->n; i++) {
         char id[20], sum[12];
@@ -218,7 +222,7 @@ static void conclude(struct corruption *c)
                      log_int(c->checked_ms - c->began_ms));
         return;
     }
-    tell(c);
+    log_member_hashes(c);
     bool self = !v.certain || c->answers[0].hash != v.right;
     if (mode == MODE_INITIAL && self) {
         server_fail_advised(s, "This member's data differ from those of other members",
@@ -254,7 +258,7 @@ static void count_answer(struct corruption *c, uint64_t member, uint32_t hash)
         c->answers[c->n++] = (struct member_hash){member, hash};
 }
 
-static void answered(struct corruption *c, uint64_t member)
+static void stop_waiting_for(struct corruption *c, uint64_t member)
 {
     for (size_t i = 0; i < c->asked; i++)
         if (c->asked_members[i] == member) {
@@ -274,10 +278,10 @@ static void on_answer(struct corruption *c, uint64_t from, const uint8_t *p, siz
     if (frame_u64(p + 8) != KV_OK || (int64_t)frame_u64(p + 24) != c->revision ||
         compacted < c->compact_revision) {
         c->incomparable = true;
-        answered(c, from);
+        stop_waiting_for(c, from);
     } else if (compacted == c->compact_revision) {
         count_answer(c, from, hash);
-        answered(c, from);
+        stop_waiting_for(c, from);
     } else {
         struct again *a = mem_alloc(sizeof(*a));
         *a = (struct again){c->id, from, hash};
@@ -299,7 +303,7 @@ static void on_other_sum(struct server *s, void *data, const struct store_hash *
         count_answer(c, a.member,
                      h->hash == a.hash ? c->answers[0].hash
                                        : a.hash ^ h->hash ^ c->answers[0].hash);
-    answered(c, a.member);
+    stop_waiting_for(c, a.member);
 }
 
 static void on_own_sum(struct server *s, void *data, const struct store_hash *h)
@@ -327,7 +331,7 @@ static void on_own_sum(struct server *s, void *data, const struct store_hash *h)
         conclude(c);
 }
 
-static void begin(struct corruption *c, int mode, int64_t now)
+static void start_comparison(struct corruption *c, int mode, int64_t now)
 {
     c->mode = mode;
     c->sent = c->incomparable = false;
@@ -353,7 +357,7 @@ void corruption_work(struct corruption *c)
     if (c->questions)
         look_at_questions(c, server_now_ms());
     if (!c->initial_over && c->mode == MODE_NONE && atomic_load(&s->ready))
-        begin(c, MODE_INITIAL, server_now_ms());
+        start_comparison(c, MODE_INITIAL, server_now_ms());
     if (c->initial_over && !atomic_load(&s->initial_check_over))
         server_note_initial_check(s);
 }
@@ -375,7 +379,7 @@ void corruption_tick(struct corruption *c, int64_t now)
     bool compacted = mvcc_compact_revision(s->state.kv) > c->checked_compaction;
     if ((s->o.compact_check_ms && compacted && since >= s->o.compact_check_ms) ||
         (s->o.corrupt_check_ms && since >= s->o.corrupt_check_ms))
-        begin(c, MODE_LEADER, now);
+        start_comparison(c, MODE_LEADER, now);
 }
 
 /* --- start and stop --- */

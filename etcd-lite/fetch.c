@@ -1,3 +1,6 @@
+/* Snapshot files between members. The receiver pulls: it asks for one piece, writes it in libuv's
+ * thread pool, and only then asks for the next; a whole file is read back for its checksums. The
+ * sender keeps nothing per transfer, so a request without an answer is simply repeated. */
 #include "etcd-lite/fetch.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -69,7 +72,7 @@ static void abandon(struct fetch *f, const char *why)
     forget(f);
 }
 
-static void ask(struct fetch *f, int64_t now)
+static void request_piece(struct fetch *f, int64_t now)
 {
     const struct snapshot_file *file = &f->missing.files[f->at];
     char frame[8 + SNAPSHOT_NAME_MAX];
@@ -93,7 +96,7 @@ static void next_file(struct fetch *f)
     }
     f->out = snapshot_out_open(f->dir, f->missing.files[f->at].name, false, &e);
     if (f->out)
-        ask(f, now);
+        request_piece(f, now);
     else
         abandon(f, error_message(e));
 }
@@ -160,7 +163,7 @@ void fetch_tick(struct fetch *f, int64_t now)
     if (now - f->progress_ms > GIVE_UP)
         abandon(f, "no progress");
     else if (now - f->asked_ms > ASK_AGAIN)
-        ask(f, now);
+        request_piece(f, now);
 }
 
 /* --- pieces that come --- */
@@ -179,6 +182,9 @@ static void write_piece(uv_work_t *work)
         struct snapshot_out *out = f->out;
         f->out = NULL;
         ok = snapshot_out_finish(out, &e) && snapshot_file_read(f->dir, file, NULL, NULL, &e);
+        cleanup_free char *path = mem_printf("%s/%s", f->dir, file->name);
+        if (!ok)
+            unlink(path); /* the next offer would take it by its size */
     }
     if (!ok)
         log_warn("Cannot store a file of a snapshot", "err", error_message(e));
@@ -201,7 +207,7 @@ static void on_piece_written(uv_work_t *work, int status)
         f->at++;
         next_file(f);
     } else {
-        ask(f, f->progress_ms);
+        request_piece(f, f->progress_ms);
     }
 }
 

@@ -1,3 +1,7 @@
+/* The listener of one client URL, with a thread and an event loop of its own, on which the TLS
+ * pumps of gRPC connections run too. A new connection is a guest until its first bytes show the
+ * protocol (front_judge.c). They are only peeked at: whoever gets the socket reads from the
+ * start. */
 #include "etcd-lite/front.h"
 #include <errno.h>
 #include <netinet/in.h>
@@ -36,7 +40,6 @@ struct front {
     uv_async_t wake;
     uv_poll_t listener;
     uv_timer_t retry;
-    struct tls_credentials *tls;
     struct guest *guests; /* have not said enough yet */
     atomic_bool closing;
 };
@@ -60,8 +63,8 @@ static void hand_on(struct guest *g)
         setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
         setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof(interval));
         setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof(count));
-        if (f->tls)
-            fd = tls_pump_start(&f->loop, f->tls, fd, NULL, on_tls_failed);
+        if (f->o.tls)
+            fd = tls_pump_start(&f->loop, f->o.tls, fd, NULL, on_tls_failed);
         if (fd >= 0)
             f->o.grpc(f->o.userdata, fd);
     }
@@ -76,7 +79,7 @@ static void on_guest_closed(uv_handle_t *h)
     free(g);
 }
 
-static void settle(struct guest *g, enum front_verdict verdict)
+static void release_guest(struct guest *g, enum front_verdict verdict)
 {
     g->verdict = verdict;
     *g->link = g->next;
@@ -95,21 +98,21 @@ static void on_readable(uv_poll_t *h, int status, int events)
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (n <= 0 || (size_t)n == g->seen) { /* readable without news: the end */
-        settle(g, FRONT_MORE);
+        release_guest(g, FRONT_MORE);
         return;
     }
     g->seen = (size_t)n;
-    enum front_verdict verdict = front_judge(greeting, (size_t)n, g->front->tls != NULL);
+    enum front_verdict verdict = front_judge(greeting, (size_t)n, g->front->o.tls != NULL);
     /* Readable again only when there is more than was seen. */
     int more = verdict == FRONT_MORE ? (int)n + 1 : 1;
     setsockopt(g->fd, SOL_SOCKET, SO_RCVLOWAT, &more, sizeof(more));
     if (verdict != FRONT_MORE)
-        settle(g, verdict);
+        release_guest(g, verdict);
 }
 
 static void on_silence(uv_timer_t *t)
 {
-    settle(t->data, FRONT_MORE);
+    release_guest(t->data, FRONT_MORE);
 }
 
 static void watch_listener(struct front *f);
@@ -176,13 +179,13 @@ static void on_wake(uv_async_t *async)
     if (!atomic_load(&f->closing) || uv_is_closing((uv_handle_t *)async))
         return;
     while (f->guests)
-        settle(f->guests, FRONT_MORE);
+        release_guest(f->guests, FRONT_MORE);
     uv_close((uv_handle_t *)&f->listener, on_listener_closed);
     uv_close((uv_handle_t *)&f->retry, NULL);
     uv_close((uv_handle_t *)&f->wake, NULL); /* then only pumps keep the loop running */
 }
 
-static void *run(void *arg)
+static void *accept_clients(void *arg)
 {
     struct front *f = arg;
     pthread_setname_np(pthread_self(), "front");
@@ -194,14 +197,8 @@ struct front *front_start(const struct front_options *o, struct error **err)
 {
     struct front *f = mem_alloc(sizeof(*f));
     f->o = *o;
-    if (o->cert_file && !(f->tls = tls_credentials_load_server(o->cert_file, o->key_file, o->ca_file,
-                                                               o->client_cert_auth, "h2", err))) {
-        free(f);
-        return NULL;
-    }
     f->fd = httpd_listen(o->address, &f->port, err);
     if (f->fd < 0) {
-        tls_credentials_free(f->tls);
         free(f);
         return NULL;
     }
@@ -211,11 +208,11 @@ struct front *front_start(const struct front_options *o, struct error **err)
     uv_timer_init(&f->loop, &f->retry);
     f->wake.data = f->listener.data = f->retry.data = f;
     watch_listener(f);
-    if (!thread_start(&f->thread, run, f)) {
+    if (!thread_start(&f->thread, accept_clients, f)) {
         error_setf(err, "cannot start the thread that accepts clients");
         f->thread = 0;
         front_close(f);
-        run(f);
+        accept_clients(f);
         front_free(f);
         return NULL;
     }
@@ -238,6 +235,5 @@ void front_free(struct front *f)
     if (f->thread)
         pthread_join(f->thread, NULL);
     uv_loop_close(&f->loop);
-    tls_credentials_free(f->tls);
     free(f);
 }

@@ -1,3 +1,6 @@
+/* The client API of one listen URL: its HTTP routes, and the call (struct call) that lets one
+ * handler serve both JSON and gRPC. Answering a call, failing it, or failing to parse it frees it.
+ * The handlers stand in gateway_*.c, gRPC's methods in gateway_rpc.c. */
 #include "etcd-lite/gateway.h"
 #include <stdlib.h>
 #include <string.h>
@@ -200,7 +203,7 @@ bool call_refused_by_learner(struct call *c, gateway_handler *handler)
 }
 
 /* --- requests --- */
-static void handle(struct httpd_request *req, void *userdata)
+static void route_request(struct httpd_request *req, void *userdata)
 {
     struct gateway *g = userdata;
     const char *path = httpd_path(req);
@@ -242,6 +245,7 @@ static void gateway_free(struct gateway *g)
 {
     pthread_mutex_destroy(&g->lock);
     pthread_mutex_destroy(&g->rpc_lock);
+    tls_files_free(g->tls.files);
     free(g);
 }
 
@@ -253,14 +257,19 @@ struct gateway *gateway_start(struct server *s, const struct gateway_options *o,
     g->quota = o->quota;
     pthread_mutex_init(&g->lock, NULL);
     pthread_mutex_init(&g->rpc_lock, NULL);
-    struct httpd_options h = {.cert_file = o->cert_file,
-                              .key_file = o->key_file,
-                              .client_ca_file = o->ca_file,
-                              .require_client_cert = o->client_cert_auth,
+    const struct tls_files_options *files =
+        o->tls ? &o->tls->files : &(struct tls_files_options){0};
+    bool names = o->tls && (o->tls->allowed.common_names || o->tls->allowed.hostnames);
+    struct httpd_options h = {.cert_file = files->cert_file,
+                              .key_file = files->key_file,
+                              .client_ca_file = files->ca_file,
+                              .client_crl_file = files->crl_file,
+                              .require_client_cert = o->tls && (o->tls->required || files->ca_file),
+                              .allowed_clients = names ? &o->tls->allowed : NULL,
                               .threads = HTTP_THREADS,
                               /* base64 and JSON around what max_request counts */
                               .max_body = o->max_request * 2 + 65536,
-                              .handler = handle,
+                              .handler = route_request,
                               .too_large = too_large,
                               .userdata = g};
     g->httpd = httpd_start(&h, err);
@@ -268,11 +277,13 @@ struct gateway *gateway_start(struct server *s, const struct gateway_options *o,
         gateway_free(g);
         return NULL;
     }
+    g->tls = (struct tls_end){.open = !h.require_client_cert, .protocol = "h2"};
+    if (o->tls) {
+        g->tls.files = tls_files_new(files);
+        g->tls.allowed = o->tls->allowed;
+    }
     struct front_options f = {.address = o->address,
-                              .cert_file = o->cert_file,
-                              .key_file = o->key_file,
-                              .ca_file = o->ca_file,
-                              .client_cert_auth = o->client_cert_auth,
+                              .tls = o->tls ? &g->tls : NULL,
                               .http = add_http,
                               .grpc = gateway_add_rpc,
                               .userdata = g};

@@ -2,13 +2,20 @@
 #pragma once
 #include <stdbool.h>
 #include "common/error.h"
+#include "common/tls_files.h"
 #include "etcd-lite/server.h"
 
 struct gateway;
+/* What clients are shown, and who may come: with an authority for clients, or `required`, those
+ * with a good certificate. */
+struct client_tls {
+    struct tls_files_options files;
+    bool required;
+    struct tls_allowed allowed;
+};
 struct gateway_options {
-    const char *address; /* "0.0.0.0:2379" */
-    const char *cert_file, *key_file, *ca_file;
-    bool client_cert_auth;
+    const char *address;          /* "0.0.0.0:2379" */
+    const struct client_tls *tls; /* NULL without TLS; outlives the gateway */
     size_t max_request;
     size_t quota; /* bytes that the store may take; 0: any */
 };

@@ -1,4 +1,6 @@
-/* Cluster and maintenance calls, and what monitors ask for. */
+/* etcd's Maintenance service (status, alarms, defragmentation, hashes, moving the leader), the
+ * space quota, and what monitors ask for. /version, /health and /metrics are answered on the HTTP
+ * thread, without waiting for raft. Calls about members stand in gateway_member.c. */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>

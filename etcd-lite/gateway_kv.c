@@ -1,3 +1,7 @@
+/* etcd's KV service. Writes are checked (form, size, quota) and proposed to the log. Reads, and
+ * transactions that only read, bypass the log: unless serializable, they wait for the leader's
+ * confirmation (confirm.c). A range over many keys, or one that needs the disk, is then answered on
+ * a helper thread, so that it does not hold up raft. */
 #include <stdlib.h>
 #include <string.h>
 #include "etcd-lite/gateway_internal.h"

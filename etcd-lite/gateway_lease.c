@@ -1,3 +1,6 @@
+/* etcd's Lease service. Grants and revocations go through the log. Keep-alives and questions for
+ * the time to live do not: they are answered by the leader's clock (confirm.c), whichever member
+ * the client has asked. Leases that expire are revoked in server.c. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>

@@ -3,6 +3,7 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "etcd-lite/gateway_internal.h"
+#include "etcd-lite/members.h"
 
 static void on_member_list(struct server *s, struct op *op, enum kv_status status)
 {

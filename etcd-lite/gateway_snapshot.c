@@ -1,5 +1,7 @@
 /* Maintenance.Snapshot: the whole state as a database file, in pieces, then their SHA-256. By gRPC
- * a stream of messages, by HTTP one of JSON documents. */
+ * a stream of messages, by HTTP one of JSON documents. The store is held only while a helper thread
+ * writes the file (backup.c), and is given back before the first piece is sent: a slow client does
+ * not delay compaction. */
 #include <errno.h>
 #include <gnutls/crypto.h>
 #include <stdatomic.h>
@@ -34,7 +36,7 @@ struct download {
     atomic_int to_come;
 };
 
-static void finish(struct download *d, int code, const char *message)
+static void end_download(struct download *d, int code, const char *message)
 {
     if (d->call->rpc) {
         rpc_finish(d->call->rpc, code, message);
@@ -101,12 +103,12 @@ static void send_next(struct download *d)
     cleanup_free char *piece = NULL;
     struct snapshot_response resp = {0};
     if (d->lost || (d->call->rpc && rpc_is_gone(d->call->rpc))) {
-        finish(d, GRPC_UNKNOWN, SEND_FAILED);
+        end_download(d, GRPC_UNKNOWN, SEND_FAILED);
         return;
     }
     if (d->sent == d->size) {
         if (d->hash_sent) {
-            finish(d, 0, NULL);
+            end_download(d, 0, NULL);
             return;
         }
         gnutls_hash_output(d->hash, digest);
@@ -120,7 +122,7 @@ static void send_next(struct download *d)
             n = pread(d->fd, piece, want, (off_t)d->sent);
         while (n < 0 && errno == EINTR);
         if (n <= 0) {
-            finish(d, GRPC_UNKNOWN, SEND_FAILED);
+            end_download(d, GRPC_UNKNOWN, SEND_FAILED);
             return;
         }
         d->sent += (uint64_t)n;
@@ -140,7 +142,7 @@ static void on_given_back(struct server *s, struct op *op, enum kv_status status
     backup_end(d->backup);
     pthread_rwlock_unlock(&st->lock);
     if (d->fd < 0) {
-        finish(d, GRPC_UNKNOWN, "etcdserver: cannot write the snapshot");
+        end_download(d, GRPC_UNKNOWN, "etcdserver: cannot write the snapshot");
         return;
     }
     if (!d->call->rpc)
@@ -165,7 +167,7 @@ static void write_file(void *data)
     server_submit(s, &d->op);
 }
 
-static void begin(struct server *s, struct op *op, enum kv_status status)
+static void start_download(struct server *s, struct op *op, enum kv_status status)
 {
     struct call *c = (struct call *)op;
     if (status) {
@@ -183,5 +185,5 @@ static void begin(struct server *s, struct op *op, enum kv_status status)
 void handle_snapshot(struct call *c)
 {
     if (call_parse(c, &empty_type))
-        call_submit(c, OP_CALL, begin);
+        call_submit(c, OP_CALL, start_download);
 }

@@ -1,5 +1,7 @@
-/* Watches. Over HTTP the body brings one or more requests, and the answer is a stream of lines that
- * ends when the client goes; over gRPC requests come and answers go as long as the call lasts. */
+/* etcd's Watch service. Over HTTP the body brings one or more requests, and the answer is a stream
+ * of lines that ends when the client goes; over gRPC requests come and answers go as long as the
+ * call lasts. A stream's watchers (watch.c) belong to the raft thread, where a new event is encoded
+ * once in each form, however many watchers get it. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
@@ -233,7 +235,8 @@ static struct watcher *find_watcher(const struct watch_stream *w, int64_t id)
     return NULL;
 }
 
-static void create(struct server *s, struct watch_stream *w, const struct watch_create_request *r)
+static void create_watcher(struct server *s, struct watch_stream *w,
+                           const struct watch_create_request *r)
 {
     const struct mvcc *kv = server_state(s)->kv;
     int64_t id = r->watch_id;
@@ -275,7 +278,7 @@ static void run_request(struct server *s, struct watch_stream *w, const struct w
 {
     int64_t revision = mvcc_revision(server_state(s)->kv);
     if (r->create_request) {
-        create(s, w, r->create_request);
+        create_watcher(s, w, r->create_request);
     } else if (r->cancel_request) {
         struct watcher *watcher = find_watcher(w, r->cancel_request->watch_id);
         if (!watcher)

@@ -21,8 +21,7 @@ struct places {
 
 static void add(struct places *p, const struct kv_version *v)
 {
-    if (p->n == p->cap)
-        p->items = mem_realloc(p->items, (p->cap = p->cap * 2 + 1024) * sizeof(*p->items));
+    ARRAY_RESERVE(p->items, p->n, p->cap);
     p->items[p->n++] = (struct place){v->mod, v->sub, v};
 }
 

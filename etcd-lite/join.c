@@ -24,7 +24,7 @@ struct asking {
     void *userdata;
 };
 
-static void end(struct asking *a)
+static void stop_asking(struct asking *a)
 {
     if (a->ended)
         return;
@@ -49,7 +49,7 @@ static void close_question(struct question *q)
         q->stream = NULL;
     }
     if (--q->a->open == 0 || q->a->done)
-        end(q->a);
+        stop_asking(q->a);
 }
 
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
@@ -104,10 +104,10 @@ static void on_connected(void *userdata, uv_stream_t *stream)
 
 static void on_timeout(uv_timer_t *timer)
 {
-    end(timer->data);
+    stop_asking(timer->data);
 }
 
-bool join_ask(const struct join_tls *tls, char *const *urls, unsigned timeout_ms,
+bool join_ask(const struct member_tls *tls, char *const *urls, unsigned timeout_ms,
               bool (*found)(void *userdata, const struct member_list_response *answer),
               void *userdata, struct error **err)
 {
@@ -117,12 +117,8 @@ bool join_ask(const struct join_tls *tls, char *const *urls, unsigned timeout_ms
     if (a.n == 0)
         return false;
     uv_loop_init(&a.loop);
-    a.transport = transport_new(&(struct transport_options){.loop = &a.loop,
-                                                            .cert_file = tls->cert_file,
-                                                            .key_file = tls->key_file,
-                                                            .ca_file = tls->ca_file,
-                                                            .advertise_url = ""},
-                                err);
+    a.transport = transport_new(
+        &(struct transport_options){.loop = &a.loop, .tls = *tls, .advertise_url = ""}, err);
     if (!a.transport) {
         uv_loop_close(&a.loop);
         return false;

@@ -1,19 +1,33 @@
+/* The lessor: every lease stands in a hash table by ID and in a heap by expiry. A key knows its
+ * slot in its lease's list, so that detaching it needs no search. There is no clock and no lock
+ * here: callers pass the time, and server.c proposes the revocation of what has expired. */
 #include "etcd-lite/lease.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/heap.h"
 #include "common/mem.h"
 
 struct lessor {
     struct lease **buckets; /* by id; a power of two */
-    size_t n_buckets, count;
-    struct lease **heap; /* by expiry */
-    size_t cap_heap;
+    size_t n_buckets;
+    struct heap all; /* by expiry */
 };
+
+static bool expires_earlier(const void *a, const void *b)
+{
+    return ((const struct lease *)a)->expiry_ms < ((const struct lease *)b)->expiry_ms;
+}
+
+static struct lease *lease_at(const struct lessor *l, size_t i)
+{
+    return l->all.items[i];
+}
 
 struct lessor *lessor_new(void)
 {
     struct lessor *l = mem_alloc(sizeof(*l));
+    l->all = HEAP_OF(struct lease, heap_slot, expires_earlier);
     l->n_buckets = 16;
     l->buckets = mem_alloc(l->n_buckets * sizeof(*l->buckets));
     return l;
@@ -23,18 +37,18 @@ void lessor_free(struct lessor *l)
 {
     if (!l)
         return;
-    for (size_t i = 0; i < l->count; i++) {
-        free(l->heap[i]->keys);
-        free(l->heap[i]);
+    for (size_t i = 0; i < l->all.count; i++) {
+        free(lease_at(l, i)->keys);
+        free(lease_at(l, i));
     }
-    free(l->heap);
+    heap_clear(&l->all);
     free(l->buckets);
     free(l);
 }
 
 size_t lessor_count(const struct lessor *l)
 {
-    return l->count;
+    return l->all.count;
 }
 
 static struct lease **bucket(const struct lessor *l, int64_t id)
@@ -50,40 +64,16 @@ struct lease *lessor_find(const struct lessor *l, int64_t id)
     return e;
 }
 
-/* --- heap --- */
-static void place(struct lessor *l, struct lease *e, size_t i)
-{
-    l->heap[i] = e;
-    e->heap_slot = (uint32_t)i;
-}
-
-static void sift(struct lessor *l, struct lease *e)
-{
-    size_t i = e->heap_slot;
-    while (i > 0 && l->heap[(i - 1) / 2]->expiry_ms > e->expiry_ms) {
-        place(l, l->heap[(i - 1) / 2], i);
-        i = (i - 1) / 2;
-    }
-    for (size_t child; (child = 2 * i + 1) < l->count; i = child) {
-        if (child + 1 < l->count && l->heap[child + 1]->expiry_ms < l->heap[child]->expiry_ms)
-            child++;
-        if (l->heap[child]->expiry_ms >= e->expiry_ms)
-            break;
-        place(l, l->heap[child], i);
-    }
-    place(l, e, i);
-}
-
 static void grow(struct lessor *l)
 {
     size_t n = l->n_buckets * 2;
     free(l->buckets);
     l->buckets = mem_alloc(n * sizeof(*l->buckets));
     l->n_buckets = n;
-    for (size_t i = 0; i < l->count; i++) {
-        struct lease **b = bucket(l, l->heap[i]->id);
-        l->heap[i]->next_in_bucket = *b;
-        *b = l->heap[i];
+    for (size_t i = 0; i < l->all.count; i++) {
+        struct lease **b = bucket(l, lease_at(l, i)->id);
+        lease_at(l, i)->next_in_bucket = *b;
+        *b = lease_at(l, i);
     }
 }
 
@@ -91,12 +81,8 @@ struct lease *lessor_grant(struct lessor *l, int64_t id, int64_t ttl, int64_t no
 {
     if (lessor_find(l, id))
         return NULL;
-    if (l->count >= l->n_buckets)
+    if (l->all.count >= l->n_buckets)
         grow(l);
-    if (l->count == l->cap_heap) {
-        l->cap_heap = l->cap_heap ? l->cap_heap * 2 : 16;
-        l->heap = mem_realloc(l->heap, l->cap_heap * sizeof(*l->heap));
-    }
     struct lease *e = mem_alloc(sizeof(*e));
     e->id = id;
     e->ttl = ttl < LEASE_MIN_TTL ? LEASE_MIN_TTL : ttl;
@@ -104,8 +90,7 @@ struct lease *lessor_grant(struct lessor *l, int64_t id, int64_t ttl, int64_t no
     struct lease **b = bucket(l, id);
     e->next_in_bucket = *b;
     *b = e;
-    place(l, e, l->count++);
-    sift(l, e);
+    heap_push(&l->all, e);
     return e;
 }
 
@@ -115,21 +100,14 @@ void lessor_remove(struct lessor *l, struct lease *lease)
     while (*b != lease)
         b = &(*b)->next_in_bucket;
     *b = lease->next_in_bucket;
-    struct lease *last = l->heap[--l->count];
-    if (last != lease) {
-        place(l, last, lease->heap_slot);
-        sift(l, last);
-    }
+    heap_remove(&l->all, lease);
     free(lease->keys);
     free(lease);
 }
 
 void lessor_attach(struct lease *lease, struct kv_key *k)
 {
-    if (lease->n_keys == lease->cap_keys) {
-        lease->cap_keys = lease->cap_keys ? lease->cap_keys * 2 : 2;
-        lease->keys = mem_realloc(lease->keys, lease->cap_keys * sizeof(struct kv_key *));
-    }
+    ARRAY_RESERVE(lease->keys, lease->n_keys, lease->cap_keys);
     k->lease_slot = lease->n_keys;
     lease->keys[lease->n_keys++] = k;
 }
@@ -150,43 +128,41 @@ static int by_expiry(const void *a, const void *b)
 
 struct lease **lessor_list(const struct lessor *l, size_t *n)
 {
-    struct lease **all = mem_alloc((l->count + 1) * sizeof(struct lease *));
-    if (l->count) {
-        memcpy(all, l->heap, l->count * sizeof(struct lease *));
-        qsort(all, l->count, sizeof(struct lease *), by_expiry);
+    struct lease **all = mem_alloc((l->all.count + 1) * sizeof(struct lease *));
+    if (l->all.count) {
+        memcpy(all, l->all.items, l->all.count * sizeof(struct lease *));
+        qsort(all, l->all.count, sizeof(struct lease *), by_expiry);
     }
-    *n = l->count;
+    *n = l->all.count;
     return all;
 }
 
 /* --- the leader's clock --- */
 void lessor_promote(struct lessor *l, int64_t now_ms)
 {
-    for (size_t i = 0; i < l->count; i++) {
-        l->heap[i]->expiry_ms = now_ms + l->heap[i]->ttl * 1000;
-        l->heap[i]->revoking = false;
+    size_t count;
+    cleanup_free struct lease **leases = lessor_list(l, &count);
+    for (size_t i = 0; i < count; i++) {
+        leases[i]->revoking = false;
+        lessor_renew(l, leases[i], now_ms);
     }
-    if (l->count)
-        qsort(l->heap, l->count, sizeof(struct lease *), by_expiry); /* a sorted array is a heap */
-    for (size_t i = 0; i < l->count; i++)
-        l->heap[i]->heap_slot = (uint32_t)i;
 }
 
 void lessor_renew(struct lessor *l, struct lease *lease, int64_t now_ms)
 {
     lease->expiry_ms = now_ms + lease->ttl * 1000;
-    sift(l, lease);
+    heap_fix(&l->all, lease);
 }
 
 struct lease *lessor_expired(struct lessor *l, int64_t now_ms)
 {
-    if (l->count == 0 || l->heap[0]->expiry_ms > now_ms)
+    if (l->all.count == 0 || lease_at(l, 0)->expiry_ms > now_ms)
         return NULL;
-    struct lease *e = l->heap[0];
+    struct lease *e = lease_at(l, 0);
     /* Should the revocation be lost, it is proposed again in 3 s. */
     e->revoking = true;
     e->expiry_ms = now_ms + 3000;
-    sift(l, e);
+    heap_fix(&l->all, e);
     return e;
 }
 
@@ -196,11 +172,11 @@ void lessor_retry(struct lessor *l, int64_t id, int64_t now_ms)
     if (e && e->revoking) {
         e->revoking = false;
         e->expiry_ms = now_ms;
-        sift(l, e);
+        heap_fix(&l->all, e);
     }
 }
 
 int64_t lessor_next_expiry(const struct lessor *l)
 {
-    return l->count ? l->heap[0]->expiry_ms : INT64_MAX;
+    return l->all.count ? lease_at(l, 0)->expiry_ms : INT64_MAX;
 }

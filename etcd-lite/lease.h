@@ -17,7 +17,7 @@ struct lease {
     int64_t expiry_ms; /* monotonic; meaningful on the leader */
     struct kv_key **keys;
     uint32_t n_keys, cap_keys;
-    uint32_t heap_slot;
+    size_t heap_slot;
     bool revoking; /* a revocation has been proposed */
     struct lease *next_in_bucket;
 };

@@ -1,3 +1,6 @@
+/* Checks the open segments of the raft log before libraft loads them, with a reader of our own for
+ * its format on disk. Batches are followed as long as their checksums hold; behind the first bad
+ * one, every offset is tried for an intact batch. No entry is ever changed or cut off here. */
 #include "etcd-lite/log_files.h"
 #include <dirent.h>
 #include <errno.h>

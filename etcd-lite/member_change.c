@@ -1,3 +1,16 @@
+/* Adding, removing, promoting and updating members, on the raft thread. A request goes to the
+ * leader, which refuses what could cost the majority and proposes the rest. A removal or a
+ * promotion is answered only when libraft's configuration has it too. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/component.h"
+#include "common/log.h"
+#include "common/mem.h"
+#include "etcd-lite/members.h"
+#include "etcd-lite/server_internal.h"
+
 /* Changes of membership. A change is a command in the log, like any other; when it is applied, the
  * replicated state says who shall belong to the cluster (members.h). The leader then brings
  * libraft's configuration in line with it, one server at a time, whenever the two differ: so it
@@ -6,19 +19,10 @@
  * A member that is added as a voter first gets all data as a stand-by and votes from then on: until
  * it has started, it does not count, and the cluster needs it for nothing. A leader that shall go
  * makes another member lead, which then removes it. */
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include "common/component.h"
-#include "common/log.h"
-#include "common/mem.h"
-#include "etcd-lite/server_internal.h"
 
 #define RETRY_MS   500
-#define GOODBYE_MS 300          /* for answers that are on their way */
-#define NEARLY     512          /* entries that a member may be behind when it is made a voter */
-enum { PROGRESS_PIPELINE = 1 }; /* libraft's: the member follows, messages are not held back */
+#define GOODBYE_MS 300 /* for answers that are on their way */
+#define NEARLY     512 /* entries that a member may be behind when it is made a voter */
 enum { SETTLED_WHEN_APPLIED, SETTLED_WHEN_GONE, SETTLED_WHEN_VOTER };
 
 static const char *id_text(uint64_t id, char text[20])
@@ -38,11 +42,6 @@ static const struct raft_server *find_server(const struct server *s, uint64_t id
         if (s->raft.configuration.servers[i].id == id)
             return &s->raft.configuration.servers[i];
     return NULL;
-}
-
-static const struct raft_progress *progress_of(const struct server *s, const struct raft_server *r)
-{
-    return &s->raft.leader_state.progress[r - s->raft.configuration.servers];
 }
 
 /* --- where members are --- */
@@ -143,18 +142,19 @@ void members_on_refused(void *userdata, uint64_t by, enum transport_refusal why)
 }
 
 /* --- noticing --- */
-static void settle(struct server *s);
+static void finish_settled_changes(struct server *s);
 
 void members_look(struct server *s)
 {
     const struct raft *r = &s->raft;
-    if (r->configuration_index != s->seen_configuration[0] ||
+    if (libraft_committed_change(r) != s->seen_configuration[0] ||
         r->configuration_uncommitted_index != s->seen_configuration[1] || s->members_changed) {
-        s->seen_configuration[0] = r->configuration_index;
+        s->seen_configuration[0] = libraft_committed_change(r);
         s->seen_configuration[1] = r->configuration_uncommitted_index;
         s->members_changed = false;
         memset(s->told, 0, sizeof(s->told));
-        settle(s); /* a member that was removed may be waiting for the answer */
+        members_keep_data(s);
+        finish_settled_changes(s); /* a member that was removed may be waiting for the answer */
         connect_members(s);
     }
     if (s->o.joining && r->configuration.n > 0) {
@@ -186,7 +186,7 @@ static bool is_settled(const struct server *s, const struct op *op)
     }
 }
 
-static void settle(struct server *s)
+static void finish_settled_changes(struct server *s)
 {
     struct op_queue all = {0};
     queue_append(&all, &s->settling);
@@ -205,15 +205,13 @@ static enum kv_status check_promotion(const struct server *s, uint64_t id)
     const struct raft_server *r = find_server(s, id);
     if (!r || r->role != RAFT_STANDBY || !peers_is_up(s->peers, id))
         return KV_LEARNER_NOT_READY;
-    const struct raft_progress *p = progress_of(s, r);
-    return p->state == PROGRESS_PIPELINE &&
-                   p->match_index >= raft_last_index((struct raft *)&s->raft) / 10 * 9
+    return libraft_match_index(&s->raft, id) >= raft_last_index((struct raft *)&s->raft) / 10 * 9
                ? KV_OK
                : KV_LEARNER_NOT_READY;
 }
 
 /* As etcd with --strict-reconfig-check: no change that could cost the majority. */
-static enum kv_status check(const struct server *s, const struct command *c)
+static enum kv_status check_change(const struct server *s, const struct command *c)
 {
     if (c->member_update)
         return KV_OK;
@@ -255,8 +253,7 @@ static void on_applied(struct server *s, struct op *op, enum kv_status status)
     struct proposal *p = (struct proposal *)op;
     struct op *change = p->change;
     free(p);
-    /* This is called while the entry is being applied. */
-    change->index = raft_last_applied(&s->raft) + 1;
+    change->index = raft_last_applied(&s->raft); /* the entry is applied, or later ones are */
     if (status && !(change->was_sent && says_made(status)))
         op_finish(s, change, status);
     else
@@ -264,7 +261,7 @@ static void on_applied(struct server *s, struct op *op, enum kv_status status)
 }
 
 /* What a change is about; false when it is none. */
-static bool understand(struct op *op, struct command *c, struct arena *a)
+static bool decode_change(struct op *op, struct command *c, struct arena *a)
 {
     if (!msg_decode(&command_type, op->wire.data, op->wire.len, c, a) ||
         (!c->member_add && !c->member_remove && !c->member_promote && !c->member_update))
@@ -288,9 +285,9 @@ static bool is_made(const struct server *s, const struct op *op, const struct co
            (c->member_add && m) || (c->member_promote && m && !m->learner);
 }
 
-static void begin(struct server *s, struct op *op, const struct command *c)
+static void propose_change(struct server *s, struct op *op, const struct command *c)
 {
-    enum kv_status status = check(s, c);
+    enum kv_status status = check_change(s, c);
     if (status) {
         op_finish(s, op, status);
         return;
@@ -323,12 +320,12 @@ static void start_changes(struct server *s)
     for (struct op *op; (op = queue_pop(&all));) {
         cleanup_arena struct arena a = {0};
         struct command c = {0};
-        if (!understand(op, &c, &a))
+        if (!decode_change(op, &c, &a))
             op_finish(s, op, KV_INVALID_ARGUMENT);
         else if (op->was_sent && (s->removed || is_made(s, op, &c)))
             queue_push(&s->settling, op);
         else if (leads(s) && s->state.members_known)
-            begin(s, op, &c);
+            propose_change(s, op, &c);
         else if (op->remote_id && !node_is_leader(s))
             op_finish(s, op, KV_NOT_LEADER);
         else if (!op->remote_id && s->leader && !node_is_leader(s) && ask_leader(s, op))
@@ -431,7 +428,8 @@ static void step_aside(struct server *s)
         const struct raft_server *r = &s->raft.configuration.servers[i];
         if (r->role == RAFT_VOTER && r->id != s->o.member_id && state_member(&s->state, r->id) &&
             peers_is_up(s->peers, r->id) &&
-            (!heir || progress_of(s, r)->match_index > progress_of(s, heir)->match_index))
+            (!heir ||
+             libraft_match_index(&s->raft, r->id) > libraft_match_index(&s->raft, heir->id)))
             heir = r;
     }
     s->change_active = heir && server_move_leader(s, heir->id, on_moved_away, NULL) == KV_OK;
@@ -460,7 +458,7 @@ static void propose_init(struct server *s)
     server_propose(s, &(struct command){.members_init = &all});
 }
 
-static void reconcile(struct server *s)
+static void sync_raft_configuration(struct server *s)
 {
     struct raft *r = &s->raft;
     if (!leads(s) || s->change_active || r->configuration_uncommitted_index || r->transfer ||
@@ -503,9 +501,8 @@ static void reconcile(struct server *s)
                        raft_assign(r, &s->change, m->id, RAFT_STANDBY, on_changed));
             return;
         }
-        const struct raft_progress *p = progress_of(s, have);
-        if (have->role == RAFT_STANDBY && !m->learner && p->state == PROGRESS_PIPELINE &&
-            p->recent_recv && p->match_index + NEARLY >= raft_last_index(r)) {
+        if (have->role == RAFT_STANDBY && !m->learner && peers_is_up(s->peers, m->id) &&
+            libraft_match_index(r, m->id) + NEARLY >= raft_last_index(r)) {
             try_change(s, "let vote", m->id,
                        raft_assign(r, &s->change, m->id, RAFT_VOTER, on_changed));
             return;
@@ -518,8 +515,8 @@ void members_work(struct server *s)
     if (s->changes.head)
         start_changes(s);
     if (s->settling.head)
-        settle(s);
-    reconcile(s);
+        finish_settled_changes(s);
+    sync_raft_configuration(s);
 }
 
 void members_tick(struct server *s, int64_t now)

@@ -1,8 +1,12 @@
+/* Applies commands of membership to the replicated state, and checks them as etcd does. The IDs of
+ * removed members are kept for good, so that none of them comes back. Whether a member counts as
+ * started is told by its name alone; who can be reached right now is asked in member_change.c. */
 #include "etcd-lite/members.h"
 #include <raft.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
+#include "common/text.h"
 #include "etcd-lite/state.h"
 #include "etcd-lite/transport.h"
 
@@ -15,18 +19,11 @@ char **strings_copy(const struct msg_list *list)
     return out;
 }
 
-void strings_free(char **list)
-{
-    for (char **p = list; p && *p; p++)
-        free(*p);
-    free(list);
-}
-
 static void clear(struct member_info *m)
 {
     free(m->name);
-    strings_free(m->client_urls);
-    strings_free(m->peer_urls);
+    text_list_free(m->client_urls);
+    text_list_free(m->peer_urls);
     *m = (struct member_info){0};
 }
 
@@ -76,7 +73,7 @@ static struct member_info *add(struct state *s, uint64_t id)
 
 static void replace(char ***to, const struct msg_list *urls)
 {
-    strings_free(*to);
+    text_list_free(*to);
     *to = strings_copy(urls);
 }
 

@@ -5,19 +5,9 @@
  * (member_change.c): a change that was half-way when a leader died is finished by the next. */
 #pragma once
 #include "etcd-lite/api.h"
+#include "etcd-lite/state.h"
 #include "etcd-lite/status.h"
 
-struct state;
-
-#define MEMBERS_MAX  15
-#define LEARNERS_MAX 1 /* as etcd */
-
-struct member_info {
-    uint64_t id;
-    char *name;                      /* "" until the member has started for the first time */
-    char **client_urls, **peer_urls; /* NULL-terminated */
-    bool learner;
-};
 const struct member_info *state_member(const struct state *s, uint64_t id);
 bool state_member_removed(const struct state *s, uint64_t id);
 void state_clear_members(struct state *s);
@@ -34,4 +24,3 @@ void members_list(const struct state *s, struct arena *a, struct msg_list *out);
 /* The number of a member that is added now. */
 int64_t members_new_id(const struct msg_list *peer_urls, int64_t now_us);
 char **strings_copy(const struct msg_list *list); /* struct bytes -> NULL-terminated */
-void strings_free(char **list);

@@ -1,3 +1,6 @@
+/* The protobuf wire format, driven by the messages' tables; JSON stands in msg_json.c. As in
+ * proto3, zero values are not written and unknown fields are skipped. Repeated numbers are written
+ * one by one and read packed too. Input is not trusted: lengths and depth are checked. */
 #include "etcd-lite/msg.h"
 #include <string.h>
 

@@ -1,5 +1,6 @@
-/* The JSON side of messages. The parser reads the text directly into the struct, without a document
- * tree. */
+/* The JSON side of messages, driven by the same tables as protobuf (msg.c). The parser reads the
+ * text directly into the struct, without a document tree. Unknown fields and nulls are skipped, and
+ * syntax errors are worded like those of Go's encoding/json. */
 #include <errno.h>
 #include <limits.h>
 #include <string.h>

@@ -1,9 +1,13 @@
+/* The store's skip list, its chains of versions, and the revision log, a ring. A key's chain owns
+ * its versions; the log only points to them. Compaction just notes a revision: memory is freed
+ * later, in small steps from the log's front, and never while the store is held. No lock is taken
+ * here. */
 #include "etcd-lite/mvcc.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
-#include "etcd-lite/value_move.h"
+#include "etcd-lite/kv_version.h"
 
 #define MAX_LEVELS 16
 
@@ -362,10 +366,7 @@ static void drop_older(struct mvcc *m, struct kv_version *v)
 
 static void remember(struct mvcc *m, struct kv_version *v)
 {
-    if (m->n_unsaved == m->cap_unsaved) {
-        m->cap_unsaved = m->cap_unsaved ? m->cap_unsaved * 2 : 64;
-        m->unsaved = mem_realloc(m->unsaved, m->cap_unsaved * sizeof(*m->unsaved));
-    }
+    ARRAY_RESERVE(m->unsaved, m->n_unsaved, m->cap_unsaved);
     m->unsaved[m->n_unsaved++] = kv_ref(v);
 }
 
@@ -543,8 +544,7 @@ bool mvcc_load_done(struct mvcc *m, int64_t revision, int64_t compact_revision)
         good &= k->latest->mod <= revision;
         m->keys += !kv_is_delete(k->latest);
         for (struct kv_version *v = k->latest; v && v->mod >= compact_revision; v = v->prev) {
-            if (n == cap)
-                places = mem_realloc(places, (cap = cap ? cap * 2 : 1024) * sizeof(*places));
+            ARRAY_RESERVE(places, n, cap);
             places[n++] = (struct log_place){v->mod, v->sub, v};
         }
     }

@@ -13,46 +13,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include "etcd-lite/kv_version.h"
 #include "etcd-lite/msg.h"
-
-struct value_file;
-struct kv_key;
-struct kv_version {
-    struct kv_version *prev; /* the next older version of the key; NULL when none or compacted */
-    struct kv_key *key;      /* referenced */
-    int64_t mod, create;     /* main revisions */
-    int64_t version;         /* counts since creation; 0 marks a deletion */
-    int64_t lease;
-    uint32_t sub;
-    uint32_t value_len;
-    atomic_uint refs;
-    uint32_t sum;            /* CRC-32C of a value in a file */
-    const char *value;       /* read it by kv_value */
-    struct value_file *file; /* that has the value; NULL: it is in memory */
-    char here[];             /* a short value */
-};
-struct kv_key {
-    struct kv_version *latest;
-    atomic_uint refs;    /* the index, and each version */
-    uint32_t lease_slot; /* where in its lease's list of keys it stands */
-    uint32_t len;
-    uint8_t levels;
-    struct kv_key *next[]; /* then the key's bytes */
-};
-static inline struct bytes kv_key_bytes(const struct kv_key *k)
-{
-    return (struct bytes){(const char *)&k->next[k->levels], k->len};
-}
-static inline bool kv_is_delete(const struct kv_version *v)
-{
-    return v->version == 0;
-}
-/* While referenced, its value also stays where it is. */
-struct kv_version *kv_ref(struct kv_version *v);
-void kv_unref(struct kv_version *v);
-/* May wait for the disk (value_is_near). A file that is damaged ends the process: this member's
- * data are not what it acknowledged. */
-struct bytes kv_value(const struct kv_version *v);
 
 struct mvcc;
 struct mvcc *mvcc_new(void);
@@ -118,18 +80,6 @@ size_t mvcc_unsaved(const struct mvcc *m, size_t *position);
 struct kv_version *mvcc_unsaved_at(const struct mvcc *m, size_t position, size_t i);
 
 /* --- values that a file has now --- */
-struct kv_move {
-    struct kv_version *version;
-    uint64_t at; /* where its value begins in the file */
-};
-/* Keeps the versions alive. Zero-initialized is empty. */
-struct kv_moves {
-    struct kv_move *items;
-    size_t n, cap;
-};
-/* Any thread that may read v. */
-void kv_moves_add(struct kv_moves *l, struct kv_version *v, uint64_t at);
-void kv_moves_clear(struct kv_moves *l);
 /* From now on mvcc_collect moves these values there, as soon as nobody reads them. Takes what is in
  * l; the file stays the caller's. */
 void mvcc_move(struct mvcc *m, struct kv_moves *l, struct value_file *f);
@@ -137,13 +87,6 @@ void mvcc_move(struct mvcc *m, struct kv_moves *l, struct value_file *f);
 /* --- loading what was saved, into an empty store or one that is older ---
  * Keys in any order (in order is faster), a key's versions oldest first; what the store has
  * already is passed over. */
-struct kv_saved {
-    int64_t mod, create, version, lease;
-    uint32_t sub;
-    struct bytes value;
-    struct value_file *file; /* that has the value, */
-    uint64_t at;             /* there; NULL: none */
-};
 void mvcc_load_begin(struct mvcc *m, int64_t compact_revision); /* what it will be in the end */
 struct kv_key *mvcc_load_key(struct mvcc *m, struct bytes key);
 void mvcc_load_version(struct mvcc *m, struct kv_key *k, const struct kv_saved *v);

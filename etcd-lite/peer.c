@@ -1,3 +1,7 @@
+/* Frames between members over the connections of transport.c, on the raft thread. A lost connection
+ * is made again with backoff, trying the member's URLs in turn; no frame is kept for it or sent
+ * twice. Others know a connection by its serial number, never by a pointer, because any send may
+ * close and free it. */
 #include "etcd-lite/peer.h"
 #include <stdlib.h>
 #include <string.h>

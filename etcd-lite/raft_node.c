@@ -1,4 +1,7 @@
-/* libraft: how it is set up, what it applies. */
+/* The member's libraft node: its set-up, appending to the log, applying committed entries, and
+ * handing over the lead. Changes of role, term and leader are found by looking after each turn of
+ * the raft thread's loop, and published in atomics for other threads. Snapshots stand in
+ * raft_snapshot.c, workarounds for libraft in raft_guard.c. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,7 +12,10 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "etcd-lite/aio.h"
+#include "etcd-lite/corruption.h"
 #include "etcd-lite/log_files.h"
+#include "etcd-lite/members.h"
+#include "etcd-lite/raft_snapshot.h"
 #include "etcd-lite/server_internal.h"
 
 #define DAMAGE_ADVICE                                                                              \
@@ -22,6 +28,7 @@
 #define FIRST_ELECTION_MS 60
 #define CATCH_UP_MS       2000 /* a member that is to vote lacks little by then, or is gone */
 #define TICK_MS           25
+#define STALL_MS          5000 /* for so long a write may take without a word */
 
 /* libraft refuses to append at once more than a segment holds (8 MB), yet a leader sends all that a
  * member lacks in one message. */
@@ -63,6 +70,25 @@ static void cancel_failed_appends(struct server *s)
     }
 }
 
+/* libraft 0.22 waits for a full disk rather than fail. */
+void node_tick(struct server *s, int64_t now)
+{
+    if (s->appends == 0 || s->appends_stall || now - s->appended_ms < STALL_MS || s->stopping)
+        return;
+    s->appends_stall = true;
+    log_warn("The disk does not take the log: writes wait", "advice",
+             "make room on the disk (or check it)");
+}
+
+static void note_appended(struct server *s)
+{
+    s->appends--;
+    s->appended_ms = server_now_ms();
+    if (s->appends_stall)
+        log_info("The disk takes the log again");
+    s->appends_stall = false;
+}
+
 static void on_piece(struct raft_io_append *piece, int status)
 {
     struct split_append *sp = piece->data;
@@ -71,6 +97,7 @@ static void on_piece(struct raft_io_append *piece, int status)
         sp->status = status;
     if (--sp->left > 0)
         return;
+    note_appended(s);
     if (sp->status != 0 && sp->status != RAFT_CANCELED && !s->closing) {
         hold_failed_append(s, sp);
         return;
@@ -85,8 +112,6 @@ static int split_append(struct raft_io *io, struct raft_io_append *req,
                         const struct raft_entry entries[], unsigned n, raft_io_append_cb cb)
 {
     struct server *s = ((struct raft *)io->data)->data;
-    if (atomic_load(&s->failed))
-        return RAFT_IOERR;
     unsigned *cuts = mem_alloc((n + 1) * sizeof(*cuts)), count = 0;
     size_t size = 0;
     for (unsigned i = 0; i < n; i++) {
@@ -102,14 +127,15 @@ static int split_append(struct raft_io *io, struct raft_io_append *req,
     sp->server = s;
     sp->left = count;
     req->cb = cb;
-    int rc = 0;
+    if (s->appends++ == 0)
+        s->appended_ms = server_now_ms();
+    int rc = atomic_load(&s->failed) ? RAFT_IOERR : 0;
     for (unsigned k = 0, from = 0; k < count; from = cuts[k++]) {
         sp->pieces[k].data = sp;
         rc = rc ? rc : s->uv_append(io, &sp->pieces[k], entries + from, cuts[k] - from, on_piece);
         if (rc && k == 0) {
-            free(cuts);
-            free(sp);
-            return rc;
+            hold_failed_append(s, sp);
+            break;
         }
         if (rc) {
             /* What was given to the disk cannot be taken back; the whole has failed when that is
@@ -250,7 +276,7 @@ unsigned node_voters(const struct server *s)
 /* --- telling followers what is committed ---
  * A follower applies, and so answers its clients, when it hears from the leader that its entries
  * are committed. libraft tells it with the next entries or the next heartbeat, up to 100 ms later.
- * So a heartbeat is made due as soon as there is news, by way of libraft's own tick. */
+ * So it gets a heartbeat of ours as soon as there is news. */
 static void on_message(struct raft_io *io, struct raft_message *msg)
 {
     struct server *s = ((struct raft *)io->data)->data;
@@ -262,7 +288,6 @@ static int capture_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tic
                          raft_io_recv_cb recv)
 {
     struct server *s = ((struct raft *)io->data)->data;
-    s->raft_tick = tick;
     s->raft_recv = recv;
     s->receivers.io = io;
     s->receivers.on_message = on_message;
@@ -273,7 +298,7 @@ static int capture_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tic
  * reaches. */
 static raft_index tellable(const struct server *s, unsigned i)
 {
-    raft_index match = s->raft.leader_state.progress[i].match_index;
+    raft_index match = libraft_match_index(&s->raft, s->raft.configuration.servers[i].id);
     return match < s->raft.commit_index ? match : s->raft.commit_index;
 }
 
@@ -283,23 +308,40 @@ static void note_told(struct server *s)
         s->told[i] = tellable(s, i);
 }
 
+static void on_heartbeat_sent(struct raft_io_send *req, int status)
+{
+    (void)status;
+    free(req);
+}
+
+static void send_heartbeat(struct server *s, const struct raft_server *to, raft_index match)
+{
+    struct raft_message m = {
+        .type = RAFT_APPEND_ENTRIES, .server_id = to->id, .server_address = to->address};
+    m.append_entries =
+        (struct raft_append_entries){.term = s->raft.current_term,
+                                     .prev_log_index = match,
+                                     .prev_log_term = libraft_term_of(&s->raft, match),
+                                     .leader_commit = s->raft.commit_index};
+    if (m.append_entries.prev_log_term == 0)
+        return;
+    struct raft_io_send *req = mem_alloc(sizeof(*req));
+    if (s->io.send(&s->io, req, &m, on_heartbeat_sent) != 0)
+        free(req);
+}
+
 void node_tell_commit(struct server *s)
 {
-    enum { PROGRESS_PIPELINE = 1 }; /* libraft's: the member follows, messages are not held back */
-    if (!node_is_leader(s) || !s->raft_tick)
+    if (!node_is_leader(s))
         return;
-    bool news = false;
     for (unsigned i = 0; i < s->raft.configuration.n && i < MAX_MEMBERS; i++) {
-        struct raft_progress *p = &s->raft.leader_state.progress[i];
-        if (s->raft.configuration.servers[i].id == s->o.member_id ||
-            p->state != PROGRESS_PIPELINE || s->told[i] >= tellable(s, i))
+        const struct raft_server *to = &s->raft.configuration.servers[i];
+        raft_index news = tellable(s, i);
+        if (to->id == s->o.member_id || s->told[i] >= news || !peers_is_up(s->peers, to->id))
             continue;
-        s->told[i] = tellable(s, i);
-        p->last_send = 0;
-        news = true;
+        s->told[i] = news;
+        send_heartbeat(s, to, news);
     }
-    if (news)
-        s->raft_tick(&s->io);
 }
 
 static void on_proposed(struct raft_apply *req, int status, void *result)
@@ -367,12 +409,7 @@ void node_look(struct server *s)
         if (leader && s->fast_election) {
             s->fast_election = false;
             raft_set_heartbeat_timeout(&s->raft, s->o.heartbeat_ms);
-            /* libraft's call for this would keep a follower's drawn timeout, and start a leader's
-             * timer. */
-            s->raft.election_timeout = s->o.election_ms;
-            if (role == RAFT_FOLLOWER)
-                s->raft.follower_state.randomized_election_timeout =
-                    s->o.election_ms + (unsigned)rand() % s->o.election_ms;
+            libraft_set_election_timeout(&s->raft, s->o.election_ms);
         }
         reads_leader_changed(s);
         if (role == RAFT_UNAVAILABLE)
@@ -396,6 +433,17 @@ void node_look(struct server *s)
 void server_list_members(struct server *s, struct arena *a, struct msg_list *out)
 {
     members_list(&s->state, a, out);
+}
+
+void raft_guard_stopped(struct raft_io *io, enum raft_guard_fault why)
+{
+    struct server *s = ((struct raft *)io->data)->data;
+    if (why == GUARD_TERM_LOST)
+        server_fail_advised(s, "Cannot note a vote", io->errmsg,
+                            "make room on the disk (or check it), then start this member again");
+    else
+        server_fail_advised(s, "The cluster's log contradicts what was committed here",
+                            "members have begun anew without their data", LAST_COPY_ADVICE);
 }
 
 struct raft_guard *raft_guard_of(struct raft_io *io)
@@ -476,12 +524,13 @@ bool node_init(struct server *s, struct error **err)
 {
     aio_init();
     cleanup_free char *dir = mem_printf("%s/member/raft", s->o.data_dir);
+    s->data_ids = data_ids_open(s->o.data_dir, err);
+    if (!s->data_ids)
+        return false;
     struct transport_options to = {
         .loop = &s->loop,
         .listen_url = s->o.listen_peer_url,
-        .cert_file = s->o.peer_cert_file,
-        .key_file = s->o.peer_key_file,
-        .ca_file = s->o.peer_ca_file,
+        .tls = s->o.peer_tls,
         .cluster_id = s->o.cluster_id,
         .member_id = s->o.member_id,
         .advertise_url = s->o.advertise_peer_url,
@@ -490,6 +539,10 @@ bool node_init(struct server *s, struct error **err)
         .resolve = members_resolve,
         .is_removed = members_is_removed,
         .on_refused = members_on_refused,
+        .data_id = data_ids_own(s->data_ids),
+        .data_of = members_data_of,
+        .on_data = members_on_data,
+        .on_other_data = members_on_other_data,
         .on_query = members_on_query,
         .handshake_ms = 10 * s->o.election_ms, /* who set that knows how slow members are */
         .userdata = s};
@@ -505,14 +558,12 @@ bool node_init(struct server *s, struct error **err)
     }
     s->snapshots = snapshots_new(s, snapshots, dir);
     s->corruption = corruption_new(s);
-    s->fsm = (struct raft_fsm){.version = 3, .data = s, .apply = on_apply};
-    snapshots_set_fsm(s->snapshots, &s->fsm);
+    s->fsm = (struct raft_fsm){.version = 2, .data = s, .apply = on_apply};
     int rc = raft_uv_init(&s->io, &s->loop, dir, transport_raft(s->transport));
     if (rc != 0) {
         error_setf(err, "cannot use the directory %s: %s", dir, raft_strerror(rc));
         return false;
     }
-    s->io.version = 2; /* libraft 0.15 has async_work but forgets to say so */
     raft_uv_set_connect_retry_delay(&s->io, 50);
     raft_uv_set_snapshot_compression(&s->io, false);
     /* A damaged log must be told, not mended by throwing parts of it away. */
@@ -521,6 +572,7 @@ bool node_init(struct server *s, struct error **err)
     s->io.append = split_append;
     s->uv_start = s->io.start;
     s->io.start = capture_start;
+    snapshots_set_up(s->snapshots, &s->fsm, &s->io);
     raft_guard_init(&s->guard, &s->raft, &s->io);
     rc = raft_init(&s->raft, &s->io, &s->fsm, s->o.member_id, s->o.advertise_peer_url);
     if (rc != 0) {
@@ -531,6 +583,7 @@ bool node_init(struct server *s, struct error **err)
     }
     s->raft_inited = true;
     s->raft.data = s;
+    libraft_set_limits(&s->raft);
     if (s->o.fresh && !bootstrap(s, err))
         return false;
     s->fast_election = true;
@@ -624,16 +677,16 @@ void node_close(struct server *s)
     node_answer(s);
     if (s->peers)
         peers_stop(s->peers);
-    cancel_failed_appends(s);
     raft_receivers_close(&s->receivers);
     if (s->snapshots)
         snapshots_stop(s->snapshots);
     if (s->corruption)
         corruption_stop(s->corruption);
     if (s->raft_inited)
-        raft_close(&s->raft, on_raft_closed); /* stops the transport too */
+        libraft_close(&s->raft, on_raft_closed); /* stops the transport too */
     else if (s->transport)
         transport_stop(s->transport);
+    cancel_failed_appends(s);
 }
 
 void node_free(struct server *s)
@@ -643,4 +696,5 @@ void node_free(struct server *s)
     raft_guard_free(&s->guard);
     peers_free(s->peers);
     transport_free(s->transport);
+    data_ids_free(s->data_ids);
 }

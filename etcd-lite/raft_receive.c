@@ -1,3 +1,6 @@
+/* Reads and decodes raft's messages in libraft's place, on the raft thread. A message has up to
+ * three parts: preamble, header, payload. Each gives the length of the next, which is checked
+ * before it is allocated. What is handed on comes from libraft's allocator, as libraft frees it. */
 #include "etcd-lite/raft_receive.h"
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +12,8 @@
 #define ENTRY_BYTES 16 /* term (8), type (1), nothing (3), length (4) */
 #define UNUSED                                                                                     \
     8 /* at the end of the headers that a leader sends: libraft counts a field too many */
+
+#define ROOM_BYTES 8 /* libraft 0.22 says what room its disk has; 0.15 does not know of it */
 
 /* --- decoding --- */
 static uint64_t get64(const uint8_t *p)
@@ -84,15 +89,15 @@ static bool decode(uint64_t type, const uint8_t *p, size_t len, struct raft_mess
                    size_t *payload)
 {
     switch (type) {
-    case RAFT_IO_APPEND_ENTRIES:
+    case RAFT_APPEND_ENTRIES:
         return decode_append_entries(p, len, &m->append_entries, payload);
-    case RAFT_IO_APPEND_ENTRIES_RESULT:
-        if (len != 24)
+    case RAFT_APPEND_ENTRIES_RESULT:
+        if (len != 24 && len != 24 + ROOM_BYTES)
             return false;
-        m->append_entries_result =
-            (struct raft_append_entries_result){get64(p), get64(p + 8), get64(p + 16)};
+        m->append_entries_result = (struct raft_append_entries_result){
+            .term = get64(p), .rejected = get64(p + 8), .last_log_index = get64(p + 16)};
         return true;
-    case RAFT_IO_REQUEST_VOTE:
+    case RAFT_REQUEST_VOTE:
         if (len != 40)
             return false;
         m->request_vote = (struct raft_request_vote){.term = get64(p),
@@ -102,20 +107,20 @@ static bool decode(uint64_t type, const uint8_t *p, size_t len, struct raft_mess
                                                      .disrupt_leader = get64(p + 32) & 1,
                                                      .pre_vote = get64(p + 32) & 2};
         return true;
-    case RAFT_IO_REQUEST_VOTE_RESULT:
+    case RAFT_REQUEST_VOTE_RESULT:
         if (len != 24)
             return false;
         m->request_vote_result =
             (struct raft_request_vote_result){.term = get64(p), .vote_granted = get64(p + 8) != 0};
-        m->request_vote_result.pre_vote =
-            get64(p + 16) & 1 ? raft_tribool_true : raft_tribool_false;
+        libraft_set_pre_vote(&m->request_vote_result, get64(p + 16) & 1);
         return true;
-    case RAFT_IO_INSTALL_SNAPSHOT:
+    case RAFT_INSTALL_SNAPSHOT:
         return decode_install_snapshot(p, len, &m->install_snapshot, payload);
-    case RAFT_IO_TIMEOUT_NOW:
+    case RAFT_TIMEOUT_NOW:
         if (len != 24)
             return false;
-        m->timeout_now = (struct raft_timeout_now){get64(p), get64(p + 8), get64(p + 16)};
+        m->timeout_now = (struct raft_timeout_now){
+            .term = get64(p), .last_log_index = get64(p + 8), .last_log_term = get64(p + 16)};
         return true;
     default:
         return false;
@@ -131,15 +136,15 @@ bool raft_decode_header(uint64_t type, const uint8_t *header, size_t len, struct
         memset(msg, 0, sizeof(*msg));
         return false;
     }
-    msg->type = (unsigned short)type;
+    msg->type = (unsigned char)type;
     return true;
 }
 
 void raft_message_clear(struct raft_message *msg)
 {
-    if (msg->type == RAFT_IO_APPEND_ENTRIES)
+    if (msg->type == RAFT_APPEND_ENTRIES)
         raft_free(msg->append_entries.entries);
-    else if (msg->type == RAFT_IO_INSTALL_SNAPSHOT)
+    else if (msg->type == RAFT_INSTALL_SNAPSHOT)
         raft_configuration_close(&msg->install_snapshot.conf);
     memset(msg, 0, sizeof(*msg));
 }
@@ -159,7 +164,7 @@ static bool good_change(const struct raft_entry *e)
 bool raft_decode_payload(struct raft_message *msg, void *payload, size_t len)
 {
     bool good = true;
-    if (msg->type == RAFT_IO_APPEND_ENTRIES) {
+    if (msg->type == RAFT_APPEND_ENTRIES) {
         struct raft_append_entries *a = &msg->append_entries;
         uint8_t *p = payload, *end = p + len;
         for (unsigned i = 0; i < a->n_entries && good; i++) {
@@ -170,7 +175,7 @@ bool raft_decode_payload(struct raft_message *msg, void *payload, size_t len)
             p += good ? e->buf.len : 0;
             good = good && good_change(e);
         }
-    } else if (msg->type == RAFT_IO_INSTALL_SNAPSHOT) {
+    } else if (msg->type == RAFT_INSTALL_SNAPSHOT) {
         good = msg->install_snapshot.data.len == len;
         msg->install_snapshot.data.base = payload;
     }
@@ -196,7 +201,7 @@ struct raft_receiver {
     bool delivering, ended;
 };
 
-static void end(struct raft_receiver *r)
+static void close_receiver(struct raft_receiver *r)
 {
     if (r->delivering) { /* what is being delivered makes us stop */
         r->ended = true;
@@ -216,7 +221,7 @@ static void end(struct raft_receiver *r)
 }
 
 /* The part that comes next, and how long it is. */
-static uint8_t *part(struct raft_receiver *r, size_t *len)
+static uint8_t *current_part(struct raft_receiver *r, size_t *len)
 {
     if (r->payload) {
         *len = r->payload_len;
@@ -239,7 +244,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
         return;
     }
     size_t len;
-    uint8_t *p = part(r, &len);
+    uint8_t *p = current_part(r, &len);
     *buf = uv_buf_init((char *)p + r->have, (unsigned)(len - r->have));
 }
 
@@ -253,7 +258,7 @@ static bool begin_header(struct raft_receiver *r)
     return true;
 }
 
-static bool deliver(struct raft_receiver *r)
+static bool deliver_message(struct raft_receiver *r)
 {
     struct raft_message msg = r->msg;
     void *payload = r->payload;
@@ -274,17 +279,17 @@ static bool go_on(struct raft_receiver *r)
 {
     r->have = 0;
     if (r->payload)
-        return deliver(r);
+        return deliver_message(r);
     if (!r->header)
         return begin_header(r);
     bool good =
-        raft_decode_header(get64(r->preamble), r->header, r->header_len, &r->msg, &r->payload_len);
+        raft_decode_header(r->preamble[0], r->header, r->header_len, &r->msg, &r->payload_len);
     free(r->header);
     r->header = NULL;
     if (!good)
         return false;
     if (r->payload_len == 0)
-        return deliver(r);
+        return deliver_message(r);
     r->payload = raft_malloc(r->payload_len);
     return r->payload != NULL;
 }
@@ -296,22 +301,22 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (!r || n == 0)
         return;
     if (n < 0) {
-        end(r);
+        close_receiver(r);
         return;
     }
     size_t len;
-    part(r, &len);
+    current_part(r, &len);
     r->have += (size_t)n;
     if (r->have < len || go_on(r))
         return;
     if (r->ended) {
-        end(r);
+        close_receiver(r);
         return;
     }
     log_error("A member sends what is no message of raft: closing its connection", "member",
-              r->address, "type", log_int((long long)get64(r->preamble)), "bytes",
+              r->address, "type", log_int(r->preamble[0]), "bytes",
               log_int((long long)get64(r->preamble + 8)));
-    end(r);
+    close_receiver(r);
 }
 
 void raft_receive(struct raft_receivers *all, uint64_t from, const char *address,
@@ -329,13 +334,13 @@ void raft_receive(struct raft_receivers *all, uint64_t from, const char *address
     all->head = r;
     stream->data = r;
     if (uv_read_start(stream, on_alloc, on_read) != 0)
-        end(r);
+        close_receiver(r);
 }
 
 void raft_receivers_close(struct raft_receivers *all)
 {
     for (struct raft_receiver *r = all->head, *next; r; r = next) {
         next = r->next;
-        end(r);
+        close_receiver(r);
     }
 }

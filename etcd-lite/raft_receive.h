@@ -2,7 +2,7 @@
  * come, and so dies of a malformed message; this one checks them, and closes the connection.
  * (What libraft sends it still sends itself.) */
 #pragma once
-#include <raft.h>
+#include "etcd-lite/libraft.h"
 #include <raft/uv.h>
 #include <stdbool.h>
 #include <stddef.h>

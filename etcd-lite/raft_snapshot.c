@@ -1,3 +1,7 @@
+/* libraft's snapshot callbacks. It is made to take a snapshot by lowering its threshold to 1. Then,
+ * in order: the changes are fixed on the raft thread, written to a file in libuv's thread pool, and
+ * only after that libraft stores the list that names the file. Files that no list needs any more
+ * are removed with the next snapshot. */
 #include "etcd-lite/raft_snapshot.h"
 #include <fcntl.h>
 #include <inttypes.h>
@@ -34,6 +38,16 @@
     "one "                                                                                         \
     "(etcdctl member remove, member add), or restore a backup (etcd-lite restore)"
 
+/* What libraft wants stored. */
+struct put {
+    struct raft_io_snapshot_put req;
+    struct raft_io_snapshot_put *theirs;
+    raft_io_snapshot_put_cb done;
+    struct snapshots *snapshots;
+    unsigned trailing;
+    struct raft_snapshot *snapshot;
+};
+
 struct snapshots {
     struct server *server;
     char *dir, *raft_dir;
@@ -43,6 +57,7 @@ struct snapshots {
     int64_t rested_ms;
     unsigned names; /* given to files so far */
     struct snapshot_list saved;
+    bool started;
 
     /* Saving changes. */
     struct snapshot_changes *changes;
@@ -51,6 +66,11 @@ struct snapshots {
     bool taken_ok, may_sweep;
     struct buf list; /* what libraft stores */
     struct raft_buffer list_buffer;
+    uv_work_t save_work;
+    struct put saving;
+    unsigned puts; /* snapshots that libraft stores, taken or sent by others */
+    int (*put_to_disk)(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *req,
+                       const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb);
 
     /* A new base. */
     uv_work_t base_work;
@@ -137,7 +157,7 @@ void snapshots_note_applied(struct snapshots *sn, size_t bytes)
         raft_set_snapshot_threshold(&sn->server->raft, 1);
 }
 
-static void keep(struct snapshots *sn, const struct snapshot_list *l)
+static void keep_files(struct snapshots *sn, const struct snapshot_list *l)
 {
     for (size_t i = 0; i < l->n; i++)
         snapshot_list_add(&sn->kept, &l->files[i]);
@@ -159,7 +179,8 @@ static int on_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigne
 {
     struct server *s = fsm->data;
     struct snapshots *sn = s->snapshots;
-    if (sn->changes || s->raft.configuration_uncommitted_index) /* see raft_guard.c, 3 */
+    if (!sn->started || sn->changes ||
+        s->raft.configuration_uncommitted_index) /* see raft_guard_0_15.c, 7 */
         return RAFT_BUSY;
     *bufs = NULL;
     *n_bufs = 0;
@@ -180,8 +201,8 @@ static int on_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigne
     }
     new_name(sn, &sn->taken, "changes");
     snapshot_list_clear(&sn->kept);
-    keep(sn, &sn->saved);
-    keep(sn, &sn->taking);
+    keep_files(sn, &sn->saved);
+    keep_files(sn, &sn->taking);
     snapshot_list_add(&sn->kept, &sn->taken);
     snapshot_list_add(&sn->kept, &sn->base);
     fetch_keep(sn->fetch, &sn->kept);
@@ -191,24 +212,65 @@ static int on_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigne
     return 0;
 }
 
-static int on_snapshot_async(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_bufs)
+/* On a thread of its own: libraft 0.22 would have it done by the raft thread. */
+static void save_changes(uv_work_t *work)
 {
-    struct snapshots *sn = ((struct server *)fsm->data)->snapshots;
+    struct snapshots *sn = work->data;
     cleanup_error struct error *e = NULL;
     if (sn->may_sweep)
         snapshot_files_sweep(sn->dir, sn->raft_dir, &sn->kept);
     if (!snapshot_changes_write(sn->changes, sn->dir, &sn->taken, &e)) {
         log_warn("Cannot save what has changed; trying again later", "err", error_message(e));
-        return RAFT_IOERR;
+        return;
     }
     snapshot_list_add(&sn->taking, &sn->taken);
     buf_clear(&sn->list);
     snapshot_list_encode(&sn->taking, &sn->list);
     sn->list_buffer = (struct raft_buffer){sn->list.data, sn->list.len};
-    *bufs = &sn->list_buffer;
-    *n_bufs = 1;
     sn->taken_ok = true;
-    return 0;
+}
+
+static void on_put(struct raft_io_snapshot_put *req, int status)
+{
+    struct put *p = req->data;
+    struct snapshots *sn = p->snapshots;
+    struct raft_io_snapshot_put *theirs = p->theirs;
+    raft_io_snapshot_put_cb done = p->done;
+    sn->puts--;
+    if (p != &sn->saving)
+        free(p);
+    done(theirs, status);
+}
+
+static void on_saved(uv_work_t *work, int status)
+{
+    struct snapshots *sn = work->data;
+    struct put *p = &sn->saving;
+    (void)status;
+    int rc = sn->server->closing ? RAFT_CANCELED : sn->taken_ok ? 0 : RAFT_IOERR;
+    if (rc == 0) {
+        p->snapshot->bufs = &sn->list_buffer;
+        p->snapshot->n_bufs = 1;
+        rc = sn->put_to_disk(&sn->server->io, p->trailing, &p->req, p->snapshot, on_put);
+    }
+    if (rc != 0)
+        on_put(&p->req, rc);
+}
+
+/* Of a snapshot that this member takes, the file of changes is written before the list. */
+static int put_snapshot(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *req,
+                        const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
+{
+    struct snapshots *sn = ((struct server *)((struct raft *)io->data)->data)->snapshots;
+    struct put *p = sn->changes ? &sn->saving : mem_alloc(sizeof(*p));
+    *p = (struct put){{.data = p}, req, cb, sn, trailing, (struct raft_snapshot *)snapshot};
+    int rc = sn->changes ? uv_queue_work(&sn->server->loop, &sn->save_work, save_changes, on_saved)
+                         : sn->put_to_disk(io, trailing, &p->req, snapshot, on_put);
+    if (rc == 0)
+        sn->puts++;
+    else if (!sn->changes)
+        free(p);
+    return rc == 0 ? 0 : RAFT_IOERR;
 }
 
 /* Also when libraft could not store its part: our file is there, and the next list goes on from it.
@@ -273,11 +335,11 @@ static int on_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 /* --- messages --- */
 bool snapshots_take_message(struct snapshots *sn, const struct raft_message *msg)
 {
-    if (msg->type != RAFT_IO_INSTALL_SNAPSHOT || sn->server->stopping)
+    if (msg->type != RAFT_INSTALL_SNAPSHOT || sn->server->stopping)
         return false;
     const struct raft_install_snapshot *a = &msg->install_snapshot;
     if (a->term < sn->server->raft.current_term ||
-        a->last_index <= sn->server->raft.log.snapshot.last_index)
+        a->last_index <= libraft_snapshot_index(&sn->server->raft))
         return false; /* libraft will have none of it */
     fetch_offer(sn->fetch, msg, &sn->saved);
     return true;
@@ -285,9 +347,8 @@ bool snapshots_take_message(struct snapshots *sn, const struct raft_message *msg
 
 void snapshots_work(struct snapshots *sn)
 {
-    /* libraft ignores what comes while it stores a snapshot of its own. */
-    struct server *s = sn->server;
-    if (!sn->changes && !s->raft.snapshot.put.data && s->raft.snapshot.pending.term == 0)
+    /* libraft ignores what comes while it stores a snapshot (0.22 dies of it). */
+    if (!sn->changes && sn->puts == 0)
         fetch_deliver(sn->fetch);
 }
 
@@ -331,17 +392,19 @@ struct snapshots *snapshots_new(struct server *s, const char *dir, const char *r
     return sn;
 }
 
-void snapshots_set_fsm(struct snapshots *sn, struct raft_fsm *fsm)
+void snapshots_set_up(struct snapshots *sn, struct raft_fsm *fsm, struct raft_io *io)
 {
-    (void)sn;
+    sn->save_work.data = sn;
+    sn->put_to_disk = io->snapshot_put;
+    io->snapshot_put = put_snapshot;
     fsm->snapshot = on_snapshot;
-    fsm->snapshot_async = on_snapshot_async;
     fsm->snapshot_finalize = on_snapshot_finalize;
     fsm->restore = on_restore;
 }
 
 void snapshots_started(struct snapshots *sn)
 {
+    sn->started = true;
     snapshot_files_sweep(sn->dir, sn->raft_dir, &sn->saved);
     mvcc_saved(sn->server->state.kv, snapshot_list_revision(&sn->saved));
     raft_set_snapshot_threshold(&sn->server->raft, NEVER);

@@ -8,7 +8,7 @@
  * A member that is sent a list fetches the files that it lacks from the sender, piece by piece,
  * before libraft hears of the message. */
 #pragma once
-#include <raft.h>
+#include "etcd-lite/libraft.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -19,8 +19,8 @@ struct snapshots;
 /* The directories exist. */
 struct snapshots *snapshots_new(struct server *s, const char *dir, const char *raft_dir);
 void snapshots_free(struct snapshots *sn);
-/* Sets the parts of the state machine that concern snapshots. */
-void snapshots_set_fsm(struct snapshots *sn, struct raft_fsm *fsm);
+/* Sets the parts of the state machine and of the I/O that concern snapshots. */
+void snapshots_set_up(struct snapshots *sn, struct raft_fsm *fsm, struct raft_io *io);
 /* After libraft has loaded: removes what a crash has left. */
 void snapshots_started(struct snapshots *sn);
 /* An entry of so many bytes was applied. */

@@ -37,9 +37,7 @@ void version_pins_clear(struct version_pins *p)
 
 static void pin(struct version_pins *p, struct kv_version *v)
 {
-    if (p->n == p->cap)
-        p->items = mem_realloc(p->items,
-                               (p->cap = p->cap ? p->cap * 2 : 16) * sizeof(struct kv_version *));
+    ARRAY_RESERVE(p->items, p->n, p->cap);
     p->items[p->n++] = kv_ref(v);
 }
 

@@ -1,3 +1,7 @@
+/* `etcd-lite restore`: reads a backup into a fresh state, writes that as snapshot files, and makes
+ * a raft log that has the new members and this snapshot at index 1. Until all is on disk the
+ * directory is marked as unfinished, and no member starts on it. Keys, their history and leases are
+ * restored; users and roles are not. */
 #include "etcd-lite/restore.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -13,13 +17,15 @@
 #include "common/mem.h"
 #include "etcd-lite/api.h"
 #include "etcd-lite/bolt_read.h"
+#include "etcd-lite/restore_dir.h"
 #include "etcd-lite/snapshot.h"
 #include "etcd-lite/transport.h"
 
-#define SHA256   32
-#define SECTOR   512
-#define REVISION 17 /* etcd's name of one: main (8, big-endian), '_', sub (8); 't' for a deletion  \
-                     */
+#define SHA256 32
+#define SECTOR 512
+#define REVISION                                                                                   \
+    17 /* etcd's name of one: main (8, big-endian), '_', sub (8); 't' for a deletion               \
+        */
 
 /* --- reading --- */
 struct record {
@@ -59,10 +65,15 @@ static bool on_meta(void *userdata, struct bytes key, struct bytes value)
 static bool on_key(void *userdata, struct bytes key, struct bytes value)
 {
     struct reading *r = userdata;
-    if (r->n == r->cap)
-        r->records =
-            mem_realloc(r->records, (r->cap = r->cap ? r->cap * 2 : 1024) * sizeof(*r->records));
+    ARRAY_RESERVE(r->records, r->n, r->cap);
     struct record *x = &r->records[r->n];
+    /* What a recovery with --bump-revision leaves behind: a revision in which nothing has happened.
+     */
+    if (value.n == 0 && key.n == REVISION && (int64_t)big_endian(key.p) > 0) {
+        if ((int64_t)big_endian(key.p) > r->revision)
+            r->revision = (int64_t)big_endian(key.p);
+        return true;
+    }
     *x = (struct record){.deletion = key.n == REVISION + 1};
     if ((key.n != REVISION && !x->deletion) ||
         !msg_decode(&key_value_type, value.p, value.n, &x->kv, &r->arena) || x->kv.key.n == 0) {
@@ -316,12 +327,31 @@ static int64_t no_time(void)
     return 0;
 }
 
-bool restore_member(const char *backup, bool skip_hash_check, const struct cluster_options *o,
+/* Lets revisions go on where no client has been, and takes all before for compacted. */
+static bool bump(struct mvcc *kv, int64_t by, struct error **err)
+{
+    int64_t revision;
+    if (by == 0)
+        return true;
+    if (__builtin_add_overflow(mvcc_revision(kv), by, &revision)) {
+        error_setf(err, "--bump-revision: revisions would grow too large");
+        return false;
+    }
+    return mvcc_load_done(kv, revision, revision);
+}
+
+bool restore_member(const struct restore_options *r, const struct cluster_options *o,
                     struct error **err)
 {
     __attribute__((cleanup(unmap))) struct mapping m = {NULL, 0};
-    size_t len;
-    if (!map_file(backup, &m, err) || !check_hash(&m, &len, skip_hash_check, err))
+    size_t len = 0;
+    struct stat st;
+    bool is_dir = stat(r->backup, &st) == 0 && S_ISDIR(st.st_mode);
+    cleanup_close int lock = is_dir ? restore_lock_dir(r->backup, err) : -1;
+    if (is_dir && lock < 0)
+        return false;
+    if (!is_dir &&
+        (!map_file(r->backup, &m, err) || !check_hash(&m, &len, r->skip_hash_check, err)))
         return false;
     struct cluster c;
     if (!cluster_create(&c, o, err)) {
@@ -331,15 +361,18 @@ bool restore_member(const char *backup, bool skip_hash_check, const struct clust
     struct state s;
     struct snapshot_list list = {NULL, 0};
     cleanup_buf struct buf encoded = {0};
-    cleanup_free char *dir = mem_printf("%s/member/snap", o->data_dir);
+    cleanup_free char *dir = mem_printf("%s/member/snap", o->data_dir),
+                      *scratch = mem_printf("%s/member/old-log", o->data_dir);
     state_init(&s, no_time);
-    bool ok = restore_read(m.data, len, &s, err) && write_files(&s, dir, &list, err);
+    bool ok = (is_dir ? restore_read_dir(r->backup, scratch, &s, err)
+                      : restore_read(m.data, len, &s, err)) &&
+              bump(s.kv, r->bump_revision, err) && write_files(&s, dir, &list, err);
     if (ok) {
         snapshot_list_encode(&list, &encoded);
         ok = write_raft(&c, o, &encoded, err) && cluster_created(&c, o, err);
     }
     if (ok)
-        log_info("Restored", "backup", backup, "data-dir", o->data_dir, "revision",
+        log_info("Restored", "backup", r->backup, "data-dir", o->data_dir, "revision",
                  log_int(mvcc_revision(s.kv)), "keys", log_int((long long)mvcc_key_count(s.kv)));
     snapshot_list_clear(&list);
     state_clear(&s);

@@ -1,3 +1,7 @@
+/* gRPC calls on one completion queue, whose thread runs the methods' callbacks. A call has at most
+ * one send in flight and queues the rest; it is freed when its owner has finished it and the last
+ * event has come. gRPC core is loaded at run time (rpc_library.c) and listens on no port: it is
+ * given connected sockets. */
 #include "etcd-lite/rpc.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -83,7 +87,7 @@ static void unref(struct rpc *r)
 }
 
 /* Each batch ends in an event, whose reference is taken here. */
-static bool start(struct rpc *r, const grpc_op *ops, size_t n, struct event_tag *tag)
+static bool start_batch(struct rpc *r, const grpc_op *ops, size_t n, struct event_tag *tag)
 {
     atomic_fetch_add(&r->refs, 1);
     if (r->server->lib->grpc_call_start_batch(r->call, ops, n, tag, NULL) == GRPC_CALL_OK)
@@ -142,7 +146,7 @@ static struct outgoing *send_next(struct rpc *r)
     }
     r->greeted = r->busy = true;
     r->ended = end;
-    if (!start(r, ops, n, &r->sent_tag)) { /* the owner's reference is still there */
+    if (!start_batch(r, ops, n, &r->sent_tag)) { /* the owner's reference is still there */
         r->dead = true;
         if (m) {
             m->next = dropped;
@@ -220,7 +224,7 @@ void rpc_read(struct rpc *r)
 {
     grpc_op op = {.op = GRPC_OP_RECV_MESSAGE};
     op.data.recv_message.recv_message = &r->incoming;
-    start(r, &op, 1, &r->message_tag);
+    start_batch(r, &op, 1, &r->message_tag);
 }
 
 static void on_message(struct rpc *r)
@@ -341,7 +345,7 @@ static void on_call(struct rpc_server *s, struct waiting *w)
             r->method = &s->o.methods[i];
     grpc_op close = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER};
     close.data.recv_close_on_server.cancelled = &r->cancelled;
-    start(r, &close, 1, &r->closed_tag);
+    start_batch(r, &close, 1, &r->closed_tag);
     if (r->method)
         rpc_read(r);
     else
@@ -350,7 +354,7 @@ static void on_call(struct rpc_server *s, struct waiting *w)
 }
 
 /* --- the thread --- */
-static void *run(void *arg)
+static void *poll_completion_queue(void *arg)
 {
     struct rpc_server *s = arg;
     pthread_setname_np(pthread_self(), "grpc");
@@ -421,7 +425,7 @@ struct rpc_server *rpc_server_start(const struct rpc_server_options *o, struct e
     s->credentials = lib->grpc_insecure_server_credentials_create();
     lib->grpc_server_register_completion_queue(s->grpc, s->queue, NULL);
     lib->grpc_server_start(s->grpc);
-    if (!thread_start(&s->thread, run, s)) {
+    if (!thread_start(&s->thread, poll_completion_queue, s)) {
         error_setf(err, "cannot start the gRPC thread");
         s->thread = 0;
         rpc_server_stop(s);
@@ -454,7 +458,7 @@ void rpc_server_stop(struct rpc_server *s)
     if (s->thread)
         pthread_join(s->thread, NULL);
     else
-        run(s);
+        poll_completion_queue(s);
     s->lib->grpc_server_destroy(s->grpc);
     s->lib->grpc_completion_queue_destroy(s->queue);
     s->lib->grpc_server_credentials_release(s->credentials);

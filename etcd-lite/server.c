@@ -1,3 +1,7 @@
+/* The raft thread's event loop, and the way of a proposal: from the inbox to `unsent`, with others
+ * into one log entry (appended here, or forwarded to the leader), then `pending` under its sequence
+ * number until it is applied. Callbacks mostly just queue; server_work moves all on after each turn
+ * of the loop. Reads stand in confirm.c, libraft in raft_node.c. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -5,6 +9,9 @@
 #include "common/mem.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
+#include "etcd-lite/corruption.h"
+#include "etcd-lite/members.h"
+#include "etcd-lite/raft_snapshot.h"
 #include "etcd-lite/server_internal.h"
 
 #define TICK_MS 100
@@ -35,14 +42,6 @@ void queue_push(struct op_queue *q, struct op *op)
         q->tail = &q->head;
     *q->tail = op;
     q->tail = &op->next;
-}
-
-void queue_push_front(struct op_queue *q, struct op *op)
-{
-    if (!q->head)
-        q->tail = &op->next;
-    op->next = q->head;
-    q->head = op;
 }
 
 struct op *queue_pop(struct op_queue *q)
@@ -113,7 +112,7 @@ struct op *pending_take(struct server *s, uint64_t seq)
     return NULL;
 }
 
-/* Puts those that `lost` picks (all if NULL) into q, in order of their numbers. */
+/* Orders operations by their sequence numbers. */
 static int by_seq(const void *a, const void *b)
 {
     const struct op *x = *(struct op *const *)a, *y = *(struct op *const *)b;
@@ -428,6 +427,7 @@ static void on_tick(uv_timer_t *timer)
         proposals_settled(s);
     queue_fail(s, &late, KV_TIMEOUT);
     reads_tick(s, now);
+    node_tick(s, now);
     members_tick(s, now);
     snapshots_tick(s->snapshots, now);
     corruption_tick(s->corruption, now);
@@ -441,7 +441,7 @@ static void on_tick(uv_timer_t *timer)
     server_work(s);
 }
 
-static void *run(void *arg)
+static void *run_raft_loop(void *arg)
 {
     struct server *s = arg;
     pthread_setname_np(pthread_self(), "raft");
@@ -460,11 +460,7 @@ struct server *server_start(const struct server_options *o, struct error **err)
     if (getrandom(&s->origin.boot, sizeof(s->origin.boot), 0) != sizeof(s->origin.boot))
         s->origin.boot = (uint64_t)time_now_micros();
     pthread_mutex_init(&s->inbox_lock, NULL);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&s->initial_check_done, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    thread_cond_init(&s->initial_check_done);
     atomic_store(&s->initial_check_over, !o->initial_check);
     state_init(&s->state, server_now_ms);
     uv_loop_init(&s->loop);
@@ -477,7 +473,7 @@ struct server *server_start(const struct server_options *o, struct error **err)
     if (ok) {
         uv_timer_start(&s->tick, on_tick, TICK_MS, TICK_MS);
         uv_check_start(&s->check, on_check);
-        if (!thread_start(&s->thread, run, s)) {
+        if (!thread_start(&s->thread, run_raft_loop, s)) {
             error_setf(err, "cannot start the raft thread");
             ok = false;
         }
@@ -619,16 +615,15 @@ void server_note_initial_check(struct server *s)
 
 bool server_check_initially(struct server *s)
 {
-    int64_t end = server_now_ms() + INITIAL_CHECK_MS;
-    struct timespec until = {end / 1000, end % 1000 * 1000000};
+    int64_t until = server_now_ms() + INITIAL_CHECK_MS;
     pthread_mutex_lock(&s->inbox_lock);
     /* While no leader is known nothing can be compared: it is done when there is one. */
     while (!atomic_load(&s->initial_check_over) && !atomic_load(&s->failed)) {
-        bool late = pthread_cond_timedwait(&s->initial_check_done, &s->inbox_lock, &until) != 0;
+        bool late = !thread_cond_wait_until(&s->initial_check_done, &s->inbox_lock, until);
         if (late && !atomic_load(&s->ready))
             break;
         if (late)
-            until.tv_sec++; /* it is being compared */
+            until += 1000; /* it is being compared */
     }
     pthread_mutex_unlock(&s->inbox_lock);
     return !atomic_load(&s->failed);

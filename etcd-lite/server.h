@@ -15,6 +15,7 @@
 #include <stdint.h>
 #include "common/buf.h"
 #include "common/error.h"
+#include "etcd-lite/transport.h"
 #include "etcd-lite/hash.h"
 #include "etcd-lite/state.h"
 #include "etcd-lite/watch.h"
@@ -49,6 +50,13 @@ void op_set_command(struct op *op, const struct command *c);
 #define REMOVED_ADVICE                                                                             \
     "its data directory may be deleted; to take this host back, add it as a new member"
 
+#define LOST_DATA_ADVICE                                                                           \
+    "take the data directory that belongs to it, or remove the member, add it anew (etcdctl "      \
+    "member remove, member add), and start it with --initial-cluster-state=existing"
+#define LAST_COPY_ADVICE                                                                           \
+    "keep this data directory: it may be the last good copy; stop all members, and begin a new "   \
+    "cluster with it (etcd-lite restore DATA-DIRECTORY)"
+
 struct server_options {
     const char *name, *data_dir;
     uint64_t cluster_id, member_id;
@@ -64,7 +72,7 @@ struct server_options {
     void (*note)(void *data, bool removed);
     void *note_data;
     const char *listen_peer_url, *advertise_peer_url;
-    const char *peer_cert_file, *peer_key_file, *peer_ca_file;
+    struct member_tls peer_tls;
     const char *const *client_urls; /* advertised, NULL-terminated */
     unsigned heartbeat_ms, election_ms;
     /* Comparing data with other members: before clients are served; how long after a compaction, at

@@ -2,16 +2,15 @@
  * leases), raft_node.c (libraft). All on the raft thread. */
 #pragma once
 #include <pthread.h>
-#include <raft.h>
 #include <raft/uv.h>
 #include <stdatomic.h>
-#include "etcd-lite/corruption.h"
+#include "etcd-lite/data_ids.h"
 #include "etcd-lite/entry.h"
+#include "etcd-lite/libraft.h"
 #include "etcd-lite/peer.h"
 #include "etcd-lite/raft_guard.h"
 #include "etcd-lite/server.h"
 #include "etcd-lite/raft_receive.h"
-#include "etcd-lite/raft_snapshot.h"
 #include "etcd-lite/transport.h"
 
 #define PENDING_BUCKETS    4096
@@ -21,7 +20,6 @@ struct op_queue {
     struct op *head, **tail; /* tail NULL: empty */
 };
 void queue_push(struct op_queue *q, struct op *op);
-void queue_push_front(struct op_queue *q, struct op *op);
 struct op *queue_pop(struct op_queue *q);
 void queue_append(struct op_queue *q, struct op_queue *from); /* from is empty afterwards */
 
@@ -56,13 +54,15 @@ struct server {
     struct raft_fsm fsm;
     struct raft_guard guard;
     struct split_append *failed_appends;
+    unsigned appends; /* that the disk has not taken yet */
+    int64_t appended_ms;
+    bool appends_stall;
     struct answers *answers; /* to what is applied */
     bool has_news;           /* for watchers: all after this revision */
     int64_t news_after;
     int (*uv_append)(struct raft_io *io, struct raft_io_append *req,
                      const struct raft_entry entries[], unsigned n, raft_io_append_cb cb);
     int (*uv_start)(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, raft_io_recv_cb recv);
-    raft_io_tick_cb raft_tick;
     raft_index told[MAX_MEMBERS]; /* as the leader: what each member knows to be committed */
     bool raft_inited, stopping, closing;
     struct raft_transfer transfer;
@@ -84,6 +84,9 @@ struct server {
     raft_index seen_configuration[2];
     bool members_changed, removed, ever_had_leader;
     int64_t removed_at_ms;
+    struct data_ids *data_ids;
+    uint64_t lost[MAX_MEMBERS]; /* members that have other data than is remembered */
+    size_t n_lost;
     uint64_t strangers[MAX_MEMBERS]; /* members that say we belong to another cluster */
     size_t n_strangers;
 
@@ -167,6 +170,12 @@ bool members_is_removed(void *userdata, uint64_t id);
 void members_on_refused(void *userdata, uint64_t by, enum transport_refusal why);
 void members_on_query(void *userdata, uv_stream_t *stream);
 
+/* member_data.c; for the transport, too */
+void members_keep_data(struct server *s); /* remembers which data the members have that started */
+uint64_t members_data_of(void *userdata, uint64_t id);
+void members_on_data(void *userdata, uint64_t id, uint64_t data_id);
+void members_on_other_data(void *userdata, uint64_t peer, uint64_t lost);
+
 /* raft_node.c */
 bool node_init(struct server *s, struct error **err);
 void node_look(struct server *s); /* notices changes of role, term and leader */
@@ -179,5 +188,6 @@ bool node_propose(struct server *s, const void *entry, size_t len, int *rc);
 void node_tell_commit(struct server *s);
 /* True when another member is being made leader; then done is called. */
 bool node_hand_over(struct server *s, void (*done)(struct server *s));
+void node_tick(struct server *s, int64_t now);
 void node_close(struct server *s);
 void node_free(struct server *s);

@@ -1,8 +1,12 @@
+/* Encodes the state as the records of snapshot files, and loads it from them. Files are written
+ * beside the raft thread, with the read lock taken for a slice of keys at a time, so that writes go
+ * on. Where each value lands is noted: the store later reads it there and frees its copy. */
 #include "etcd-lite/snapshot.h"
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
+#include "etcd-lite/members.h"
 #include "etcd-lite/value_file.h"
 
 /* Records; integers are varints, strings and bytes a length and themselves, lists a count and the
@@ -223,8 +227,7 @@ struct slice {
 
 static void pick(struct slice *s, struct kv_version *v, size_t count)
 {
-    if (s->n == s->cap)
-        s->items = mem_realloc(s->items, (s->cap = s->cap * 2 + SLICE_KEYS) * sizeof(*s->items));
+    ARRAY_RESERVE(s->items, s->n, s->cap);
     s->items[s->n++] = (struct picked){kv_ref(v), count};
     s->bytes += v->value_len;
 }
@@ -241,8 +244,7 @@ static bool pick_key(struct slice *s, const struct mvcc *m, const struct kv_key 
         bool base = v->mod < compacted;
         if (base && kv_is_delete(v))
             break;
-        if (n == cap)
-            list = mem_realloc(list, (cap = cap ? cap * 2 : 8) * sizeof(*list));
+        ARRAY_RESERVE(list, n, cap);
         list[n++] = v;
         if (base)
             break;
@@ -598,8 +600,7 @@ const struct kv_version **snapshot_view_versions(struct snapshot_view *view, siz
             bool base = v->mod < view->compact_revision;
             if (base && kv_is_delete(v))
                 break;
-            if (*n == cap)
-                all = mem_realloc(all, (cap = cap * 2 + 1024) * sizeof(*all));
+            ARRAY_RESERVE(all, *n, cap);
             all[(*n)++] = v;
             if (base)
                 break;

@@ -1,3 +1,6 @@
+/* Snapshot files on disk, and the lists that name them; the records inside are snapshot.c's. A file
+ * is a magic and then blocks, each with its length and CRC-32. It is written as NAME.tmp, synced
+ * and renamed, so a crash leaves no half-written file under a final name. */
 #include "etcd-lite/snapshot_file.h"
 #include <dirent.h>
 #include <errno.h>

@@ -4,9 +4,18 @@
 #include <pthread.h>
 #include "etcd-lite/api.h"
 #include "etcd-lite/lease.h"
-#include "etcd-lite/members.h"
 #include "etcd-lite/mvcc.h"
 #include "etcd-lite/status.h"
+
+#define MEMBERS_MAX  15
+#define LEARNERS_MAX 1 /* as etcd */
+
+struct member_info {
+    uint64_t id;
+    char *name;                      /* "" until the member has started for the first time */
+    char **client_urls, **peer_urls; /* NULL-terminated */
+    bool learner;
+};
 
 struct state {
     /* The raft thread writes under the write lock and reads without; all others read under the read

@@ -1,5 +1,9 @@
+/* TLS by GnuTLS for code that wants a plain socket: libraft and gRPC core. Each direction has one
+ * buffer, which is filled again only when it is empty, so a slow reader slows the sender. There is
+ * no half-close: when one direction has ended and is drained, the whole connection ends. */
 #include "etcd-lite/tls_pump.h"
 #include <errno.h>
+#include <gnutls/x509.h>
 #include <netinet/in.h>
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -13,13 +17,6 @@
 /* GnuTLS asks for a record's header and its body by themselves: small messages come in one read. */
 #define AHEAD 4096
 
-struct tls_credentials {
-    gnutls_certificate_credentials_t x509;
-    gnutls_priority_t priority;
-    gnutls_certificate_request_t request; /* server: of the client's certificate */
-    const char *protocol;                 /* NULL: none is negotiated */
-};
-
 struct flow {
     char data[CHUNK];
     size_t start, len;
@@ -27,6 +24,9 @@ struct flow {
 };
 struct pump {
     gnutls_session_t session;
+    struct tls_credentials *credentials;
+    const struct tls_end *end;
+    gnutls_typed_vdata_st wanted[2]; /* of a server's certificate */
     uv_poll_t network, plain;
     int network_fd, plain_fd;
     int network_events, plain_events; /* that are watched for */
@@ -40,54 +40,13 @@ struct pump {
     struct flow in, out; /* in: network -> plain */
 };
 
-struct tls_credentials *tls_credentials_load_server(const char *cert_file, const char *key_file,
-                                                    const char *ca_file, bool require,
-                                                    const char *protocol, struct error **err)
+static void pump_free(struct pump *p)
 {
-    struct tls_credentials *c = mem_alloc(sizeof(*c));
-    c->protocol = protocol;
-    c->request = !ca_file  ? GNUTLS_CERT_IGNORE
-                 : require ? GNUTLS_CERT_REQUIRE
-                           : GNUTLS_CERT_REQUEST;
-    int rc = gnutls_certificate_allocate_credentials(&c->x509);
-    const char *what = ca_file;
-    if (rc >= 0 && ca_file) {
-        rc = gnutls_certificate_set_x509_trust_file(c->x509, ca_file, GNUTLS_X509_FMT_PEM);
-        if (rc == 0)
-            rc = GNUTLS_E_NO_CERTIFICATE_FOUND;
-    }
-    if (rc >= 0) {
-        what = cert_file;
-        rc =
-            gnutls_certificate_set_x509_key_file(c->x509, cert_file, key_file, GNUTLS_X509_FMT_PEM);
-    }
-    if (rc >= 0) {
-        what = "TLS priorities";
-        rc = gnutls_priority_init(&c->priority, "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2", NULL);
-    }
-    if (rc < 0) {
-        error_setf(err, "cannot load %s: %s", what, gnutls_strerror(rc));
-        tls_credentials_free(c);
-        return NULL;
-    }
-    return c;
-}
-
-struct tls_credentials *tls_credentials_load(const char *cert_file, const char *key_file,
-                                             const char *ca_file, struct error **err)
-{
-    return tls_credentials_load_server(cert_file, key_file, ca_file, true, NULL, err);
-}
-
-void tls_credentials_free(struct tls_credentials *c)
-{
-    if (!c)
-        return;
-    if (c->x509)
-        gnutls_certificate_free_credentials(c->x509);
-    if (c->priority)
-        gnutls_priority_deinit(c->priority);
-    free(c);
+    if (p->session)
+        gnutls_deinit(p->session);
+    tls_credentials_release(p->credentials);
+    free(p->host);
+    free(p);
 }
 
 static void on_handle_closed(uv_handle_t *h)
@@ -95,11 +54,9 @@ static void on_handle_closed(uv_handle_t *h)
     struct pump *p = h->data;
     if (--p->open_handles > 0)
         return;
-    gnutls_deinit(p->session);
     close(p->network_fd);
     close(p->plain_fd);
-    free(p->host);
-    free(p);
+    pump_free(p);
 }
 
 static void stop(struct pump *p)
@@ -244,7 +201,30 @@ static void watch(uv_poll_t *h, int *watched, int events)
         uv_poll_stop(h);
 }
 
-static void step(struct pump *p)
+static bool is_allowed(const struct pump *p)
+{
+    const struct tls_allowed *a = &p->end->allowed;
+    return p->host || p->end->open || (!a->common_names && !a->hostnames) ||
+           tls_client_is_allowed(p->session, a);
+}
+
+static void tell_failure(const struct pump *p, int rc)
+{
+    if (!p->on_failed)
+        return;
+    gnutls_datum_t text = {0};
+    unsigned verdict = gnutls_session_get_verify_cert_status(p->session);
+    if (rc >= 0)
+        p->on_failed("the client's certificate is of nobody who is allowed");
+    else if (rc == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR &&
+             gnutls_certificate_verification_status_print(verdict, GNUTLS_CRT_X509, &text, 0) == 0)
+        p->on_failed((const char *)text.data);
+    else
+        p->on_failed(gnutls_strerror(rc));
+    gnutls_free(text.data);
+}
+
+static void advance_pump(struct pump *p)
 {
     if (p->closing)
         return;
@@ -255,19 +235,8 @@ static void step(struct pump *p)
                   gnutls_record_get_direction(p->session) ? UV_WRITABLE : UV_READABLE);
             return;
         }
-        if (rc < 0) {
-            if (p->on_failed) {
-                gnutls_datum_t text = {0};
-                unsigned verdict = gnutls_session_get_verify_cert_status(p->session);
-                if (rc == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR &&
-                    gnutls_certificate_verification_status_print(verdict, GNUTLS_CRT_X509, &text,
-                                                                 0) == 0) {
-                    p->on_failed((const char *)text.data);
-                    gnutls_free(text.data);
-                } else {
-                    p->on_failed(gnutls_strerror(rc));
-                }
-            }
+        if (rc < 0 || !is_allowed(p)) {
+            tell_failure(p, rc);
             stop(p);
             return;
         }
@@ -305,20 +274,26 @@ static void on_event(uv_poll_t *h, int status, int events)
     if (status < 0 || (!p->handshaken && h == &p->plain))
         stop(p);
     else
-        step(p);
+        advance_pump(p);
 }
 
-static int verify_if_shown(gnutls_session_t session)
+/* Whose certificate is good for what. */
+static void set_verification(struct pump *p)
 {
-    unsigned verdict = 0, n = 0;
-    if (!gnutls_certificate_get_peers(session, &n) || n == 0)
-        return 0;
-    return gnutls_certificate_verify_peers2(session, &verdict) < 0 || verdict
-               ? GNUTLS_E_CERTIFICATE_ERROR
-               : 0;
+    static gnutls_typed_vdata_st client = {GNUTLS_DT_KEY_PURPOSE_OID,
+                                           (unsigned char *)GNUTLS_KP_TLS_WWW_CLIENT, 0};
+    if (p->host) {
+        p->wanted[0] = (gnutls_typed_vdata_st){GNUTLS_DT_DNS_HOSTNAME, (unsigned char *)p->host, 0};
+        p->wanted[1] = (gnutls_typed_vdata_st){GNUTLS_DT_KEY_PURPOSE_OID,
+                                               (unsigned char *)GNUTLS_KP_TLS_WWW_SERVER, 0};
+        gnutls_session_set_verify_cert2(p->session, p->wanted, 2, 0);
+    } else if (!p->end->open) {
+        gnutls_certificate_server_set_request(p->session, GNUTLS_CERT_REQUIRE);
+        gnutls_session_set_verify_cert2(p->session, &client, 1, 0);
+    }
 }
 
-int tls_pump_start(uv_loop_t *loop, struct tls_credentials *c, int fd, const char *host,
+int tls_pump_start(uv_loop_t *loop, const struct tls_end *end, int fd, const char *host,
                    void (*on_failed)(const char *why))
 {
     int pair[2];
@@ -327,22 +302,21 @@ int tls_pump_start(uv_loop_t *loop, struct tls_credentials *c, int fd, const cha
         return -1;
     }
     struct pump *p = mem_alloc(sizeof(*p));
+    p->end = end;
     p->network_fd = fd;
     p->plain_fd = pair[0];
     p->on_failed = on_failed;
     p->host = mem_strdup(host);
+    p->credentials = tls_files_read(end->files, NULL);
     unsigned flags = (host ? GNUTLS_CLIENT : GNUTLS_SERVER) | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL;
-    bool ok = gnutls_init(&p->session, flags) >= 0 &&
-              gnutls_priority_set(p->session, c->priority) >= 0 &&
-              gnutls_credentials_set(p->session, GNUTLS_CRD_CERTIFICATE, c->x509) >= 0;
+    bool ok = p->credentials && gnutls_init(&p->session, flags) >= 0 &&
+              gnutls_priority_set(p->session, p->credentials->priority) >= 0 &&
+              gnutls_credentials_set(p->session, GNUTLS_CRD_CERTIFICATE, p->credentials->x509) >= 0;
     if (!ok) {
-        if (p->session)
-            gnutls_deinit(p->session);
         close(fd);
         close(pair[0]);
         close(pair[1]);
-        free(p->host);
-        free(p);
+        pump_free(p);
         return -1;
     }
     gnutls_transport_set_ptr(p->session, p);
@@ -355,16 +329,10 @@ int tls_pump_start(uv_loop_t *loop, struct tls_credentials *c, int fd, const cha
         struct in6_addr address;
         if (inet_pton(AF_INET, host, &address) != 1 && inet_pton(AF_INET6, host, &address) != 1)
             gnutls_server_name_set(p->session, GNUTLS_NAME_DNS, host, strlen(host));
-        gnutls_session_set_verify_cert(p->session, p->host, 0);
-    } else {
-        gnutls_certificate_server_set_request(p->session, c->request);
-        if (c->request == GNUTLS_CERT_REQUIRE)
-            gnutls_session_set_verify_cert(p->session, NULL, 0);
-        else if (c->request == GNUTLS_CERT_REQUEST)
-            gnutls_session_set_verify_function(p->session, verify_if_shown);
     }
-    if (c->protocol) {
-        gnutls_datum_t name = {(unsigned char *)c->protocol, (unsigned)strlen(c->protocol)};
+    set_verification(p);
+    if (end->protocol) {
+        gnutls_datum_t name = {(unsigned char *)end->protocol, (unsigned)strlen(end->protocol)};
         gnutls_alpn_set_protocols(p->session, &name, 1, GNUTLS_ALPN_MANDATORY);
     }
     uv_poll_init(loop, &p->network, fd);
@@ -373,6 +341,6 @@ int tls_pump_start(uv_loop_t *loop, struct tls_credentials *c, int fd, const cha
     p->open_handles = 2;
     /* Whoever gives up during the handshake closes the plain end: that must be seen. */
     watch(&p->plain, &p->plain_events, UV_DISCONNECT);
-    step(p);
+    advance_pump(p);
     return pair[1];
 }

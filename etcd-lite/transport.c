@@ -1,3 +1,7 @@
+/* Makes and accepts connections between members: name lookup, TCP, TLS (tls_pump.c), the greeting,
+ * and one byte that accepts or refuses it, all under one timeout. After that the stream is its
+ * user's. A handshake finishes once, but is freed only when libuv's last callback for it has
+ * come. */
 #include "etcd-lite/transport.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -10,6 +14,7 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "common/mem.h"
+#include "etcd-lite/libraft.h"
 #include "etcd-lite/tls_pump.h"
 
 #define GREETING_MAGIC 0x31504b53u /* "SKP1" */
@@ -24,6 +29,10 @@ struct greeting {
     uint64_t cluster_id, from, to;
 };
 #define GREETING_OK 'Y' /* else a transport_refusal */
+/* Behind the URL, and a NUL where it ends for who does not know of them. */
+struct greeting_data {
+    uint64_t ours, yours; /* ids of data; 0: not known */
+};
 
 struct handshake {
     struct handshake *next, **link;
@@ -52,7 +61,7 @@ struct transport {
     struct transport_options o;
     struct raft_uv_transport raft;
     bool raft_listens; /* libraft has started */
-    struct tls_credentials *credentials;
+    struct tls_end tls;
     struct url listen;
     char *advertise_url;
     int listen_fd;
@@ -135,7 +144,7 @@ static void on_poll_closed(uv_handle_t *handle)
     release(h);
 }
 
-static void finish(struct handshake *h, bool ok)
+static void finish_handshake(struct handshake *h, bool ok)
 {
     if (h->finished)
         return;
@@ -173,7 +182,7 @@ static void finish(struct handshake *h, bool ok)
 
 static void on_timeout(uv_timer_t *timer)
 {
-    finish(timer->data, false);
+    finish_handshake(timer->data, false);
 }
 
 static struct handshake *new_handshake(struct transport *t, bool incoming)
@@ -210,9 +219,9 @@ static void on_written(uv_write_t *w, int status)
     struct handshake *h = w->data;
     h->written = status == 0;
     if (status != 0)
-        finish(h, false);
+        finish_handshake(h, false);
     else if (h->incoming)
-        finish(h, h->out[0] == GREETING_OK);
+        finish_handshake(h, h->out[0] == GREETING_OK);
     release(h);
 }
 
@@ -222,7 +231,7 @@ static void write_out(struct handshake *h)
     h->write.data = h;
     h->busy++;
     if (uv_write(&h->write, h->stream, &buf, 1, on_written) != 0) {
-        finish(h, false);
+        finish_handshake(h, false);
         release(h);
     }
 }
@@ -234,7 +243,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (!h || n == 0)
         return;
     if (n < 0) {
-        finish(h, false);
+        finish_handshake(h, false);
         return;
     }
     h->in_len += (size_t)n;
@@ -254,9 +263,34 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
                   "port", h->url.port);
     struct transport *t = h->t;
     uint64_t peer = h->peer;
-    finish(h, answer == GREETING_OK && h->written);
+    finish_handshake(h, answer == GREETING_OK && h->written);
+    if (answer == REFUSED_YOUR_DATA && !t->stopped)
+        t->o.on_other_data(t->o.userdata, peer, t->o.member_id);
+    if (answer == REFUSED_OUR_DATA && !t->stopped)
+        t->o.on_other_data(t->o.userdata, peer, peer);
     if (answer != GREETING_OK && t->o.on_refused && !t->stopped)
         t->o.on_refused(t->o.userdata, peer, (enum transport_refusal)answer);
+}
+
+/* Does each have the data that the other remembers? */
+static char check_data(const struct handshake *h, const struct greeting *g)
+{
+    const struct transport_options *o = &h->t->o;
+    const char *url = h->in + sizeof(*g);
+    size_t len = strnlen(url, g->url_len);
+    struct greeting_data d;
+    if (!o->data_id || g->url_len != len + 1 + sizeof(d))
+        return GREETING_OK;
+    memcpy(&d, url + len + 1, sizeof(d));
+    uint64_t known = o->data_of(o->userdata, g->from);
+    bool theirs = known && d.ours != known, ours = d.yours && d.yours != o->data_id;
+    if (theirs)
+        o->on_other_data(o->userdata, g->from, g->from);
+    if (ours)
+        o->on_other_data(o->userdata, g->from, o->member_id);
+    if (!theirs && !ours)
+        o->on_data(o->userdata, g->from, d.ours);
+    return (char)(theirs ? REFUSED_YOUR_DATA : ours ? REFUSED_OUR_DATA : GREETING_OK);
 }
 
 static void answer_greeting(struct handshake *h)
@@ -265,7 +299,7 @@ static void answer_greeting(struct handshake *h)
     memcpy(&g, h->in, sizeof(g));
     if (g.magic != GREETING_MAGIC || g.kind < CONNECTION_RAFT || g.kind > CONNECTION_MEMBERS ||
         g.url_len >= URL_MAX) {
-        finish(h, false);
+        finish_handshake(h, false);
         return;
     }
     h->in_want = sizeof(g) + g.url_len;
@@ -289,6 +323,8 @@ static void answer_greeting(struct handshake *h)
         h->out[0] = REFUSED_OTHER_MEMBER;
     } else if (h->t->o.is_removed(h->t->o.userdata, g.from)) {
         h->out[0] = (char)REFUSED_REMOVED;
+    } else {
+        h->out[0] = check_data(h, &g);
     }
     write_out(h);
 }
@@ -309,10 +345,10 @@ static void start_stream(struct handshake *h, int fd, bool tls)
     uv_stream_t *stream;
     int rc;
     if (tls) {
-        fd = tls_pump_start(h->t->o.loop, h->t->credentials, fd, h->incoming ? NULL : h->url.host,
+        fd = tls_pump_start(h->t->o.loop, &h->t->tls, fd, h->incoming ? NULL : h->url.host,
                             on_tls_failed);
         if (fd < 0) {
-            finish(h, false);
+            finish_handshake(h, false);
             return;
         }
         stream = raft_malloc(sizeof(uv_pipe_t));
@@ -331,7 +367,7 @@ static void start_stream(struct handshake *h, int fd, bool tls)
     stream->data = h;
     if (rc != 0) {
         close(fd);
-        finish(h, false);
+        finish_handshake(h, false);
         return;
     }
     if (h->incoming) {
@@ -341,13 +377,20 @@ static void start_stream(struct handshake *h, int fd, bool tls)
         size_t url_len = strlen(h->t->advertise_url);
         struct greeting g = {GREETING_MAGIC,     (uint16_t)h->kind, (uint16_t)url_len,
                              h->t->o.cluster_id, h->t->o.member_id, h->peer};
-        memcpy(h->out, &g, sizeof(g));
-        memcpy(h->out + sizeof(g), h->t->advertise_url, url_len);
         h->out_len = sizeof(g) + url_len;
+        memcpy(h->out + sizeof(g), h->t->advertise_url, url_len);
+        if (h->t->o.data_id && h->kind != CONNECTION_MEMBERS) {
+            struct greeting_data d = {h->t->o.data_id, h->t->o.data_of(h->t->o.userdata, h->peer)};
+            h->out[h->out_len++] = '\0';
+            memcpy(h->out + h->out_len, &d, sizeof(d));
+            h->out_len += sizeof(d);
+        }
+        g.url_len = (uint16_t)(h->out_len - sizeof(g));
+        memcpy(h->out, &g, sizeof(g));
         write_out(h);
     }
     if (!h->finished && uv_read_start(stream, on_alloc, on_read) != 0)
-        finish(h, false);
+        finish_handshake(h, false);
 }
 
 /* --- connecting --- */
@@ -360,7 +403,7 @@ static void on_connected(uv_poll_t *poll, int status, int events)
     int error = 0;
     socklen_t len = sizeof(error);
     if (status < 0 || getsockopt(h->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0 || error) {
-        finish(h, false);
+        finish_handshake(h, false);
         return;
     }
     int fd = h->fd;
@@ -373,7 +416,7 @@ static void on_connected(uv_poll_t *poll, int status, int events)
     h->fd = fd;
     uv_close((uv_handle_t *)poll, on_poll_closed);
     if (dup_fd < 0)
-        finish(h, false);
+        finish_handshake(h, false);
     else
         start_stream(h, dup_fd, h->url.tls);
 }
@@ -387,7 +430,7 @@ static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *r
         if (fd < 0 || (connect(fd, res->ai_addr, res->ai_addrlen) < 0 && errno != EINPROGRESS)) {
             if (fd >= 0)
                 close(fd);
-            finish(h, false);
+            finish_handshake(h, false);
         } else {
             h->fd = fd;
             uv_poll_init(h->t->o.loop, &h->poll, fd);
@@ -397,7 +440,7 @@ static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *r
             uv_poll_start(&h->poll, UV_WRITABLE, on_connected);
         }
     } else {
-        finish(h, false);
+        finish_handshake(h, false);
     }
     uv_freeaddrinfo(res);
     release(h);
@@ -407,7 +450,10 @@ bool transport_connect(struct transport *t, enum connection_kind kind, uint64_t 
                        transport_connected *done, void *userdata)
 {
     struct url parsed;
-    if (t->stopped || !url_parse(url, &parsed, NULL) || (parsed.tls && !t->credentials))
+    /* A member that took a lost one's place is where that one was. */
+    if (strcmp(url, t->advertise_url) == 0)
+        return false;
+    if (t->stopped || !url_parse(url, &parsed, NULL) || (parsed.tls && !t->tls.files))
         return false;
     struct handshake *h = new_handshake(t, false);
     h->kind = kind;
@@ -524,19 +570,22 @@ struct transport *transport_new(const struct transport_options *o, struct error 
     t->o = *o;
     t->listen_fd = -1;
     t->advertise_url = mem_strdup(o->advertise_url);
+    libraft_set_transport_version(&t->raft);
     t->raft.impl = t;
     t->raft.init = raft_init_transport;
     t->raft.listen = raft_listen;
     t->raft.connect = raft_connect;
     t->raft.close = raft_close_transport;
     bool ok = !o->listen_url || url_parse(o->listen_url, &t->listen, err);
-    if (ok && strlen(o->advertise_url) >= URL_MAX) {
+    if (ok && strlen(o->advertise_url) + 1 + sizeof(struct greeting_data) >= URL_MAX) {
         error_setf(err, "peer URL is too long");
         ok = false;
     }
-    if (ok && o->cert_file && *o->cert_file) {
-        t->credentials = tls_credentials_load(o->cert_file, o->key_file, o->ca_file, err);
-        ok = t->credentials != NULL;
+    if (ok && o->tls.files.cert_file && *o->tls.files.cert_file) {
+        t->tls = (struct tls_end){.files = tls_files_new(&o->tls.files), .allowed = o->tls.allowed};
+        struct tls_credentials *first = tls_files_read(t->tls.files, err);
+        tls_credentials_release(first);
+        ok = first != NULL;
     } else if (ok && t->listen.tls) {
         error_setf(
             err,
@@ -566,7 +615,7 @@ void transport_stop(struct transport *t)
     t->listening = false;
     for (struct handshake *h = t->handshakes, *next; h; h = next) {
         next = h->next;
-        finish(h, false);
+        finish_handshake(h, false);
     }
 }
 
@@ -576,7 +625,7 @@ void transport_free(struct transport *t)
         return;
     if (t->listen_fd >= 0)
         close(t->listen_fd);
-    tls_credentials_free(t->credentials);
+    tls_files_free(t->tls.files);
     free(t->advertise_url);
     free(t);
 }

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "common/error.h"
+#include "common/tls_files.h"
 
 #define URL_MAX 512
 
@@ -18,13 +19,21 @@ enum connection_kind {
 enum transport_refusal {
     REFUSED_OTHER_CLUSTER = 'C',
     REFUSED_OTHER_MEMBER = 'M',
-    REFUSED_REMOVED = 'R'
+    REFUSED_REMOVED = 'R',
+    REFUSED_YOUR_DATA = 'D', /* we remember other data of yours than you have */
+    REFUSED_OUR_DATA = 'N'   /* and this is what you say of us */
+};
+
+/* What members show each other, and whom they take for one. */
+struct member_tls {
+    struct tls_files_options files;
+    struct tls_allowed allowed;
 };
 
 struct transport_options {
     uv_loop_t *loop;
-    const char *listen_url;                     /* "https://10.0.0.1:2380"; NULL: only connects */
-    const char *cert_file, *key_file, *ca_file; /* for https */
+    const char *listen_url; /* "https://10.0.0.1:2380"; NULL: only connects */
+    struct member_tls tls;  /* for https */
     uint64_t cluster_id, member_id;
     const char *advertise_url;
     /* A member has opened an RPC connection to us; the stream is the receiver's. */
@@ -35,6 +44,12 @@ struct transport_options {
     const char *(*resolve)(void *userdata, uint64_t id, unsigned attempt);
     bool (*is_removed)(void *userdata, uint64_t id); /* such members are turned away */
     void (*on_refused)(void *userdata, uint64_t by, enum transport_refusal why);
+    /* Which data we have, and a member had (0: not known). */
+    uint64_t data_id;
+    uint64_t (*data_of)(void *userdata, uint64_t id);
+    void (*on_data)(void *userdata, uint64_t id, uint64_t data_id); /* it is as remembered */
+    /* What one of us has is not what the other remembers: lost is who has lost it. */
+    void (*on_other_data)(void *userdata, uint64_t peer, uint64_t lost);
     /* Somebody asks for the members; the stream is the receiver's. */
     void (*on_query)(void *userdata, uv_stream_t *stream);
     unsigned handshake_ms; /* how long a member may take for one; at least 5 s */

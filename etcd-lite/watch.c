@@ -1,3 +1,6 @@
+/* Matches the store's changes to watchers, on the raft thread; encoding and sending are the sink's
+ * (gateway_watch.c). A watcher is in exactly one list: by its key, of ranges, or of those behind.
+ * It gets whole revisions only, so next_revision is all it needs to go on after falling behind. */
 #include "etcd-lite/watch.h"
 #include <stdlib.h>
 #include <string.h>
@@ -206,11 +209,12 @@ static void fall_behind(struct watch_hub *h, struct watcher *w)
     attach(h, w, false);
 }
 
-static void deliver(struct watch_hub *h, struct watcher *w, struct watch_event *const *events,
-                    size_t n, int64_t revision)
+static void send_or_fall_behind(struct watch_hub *h, struct watcher *w,
+                                struct watch_event *const *events, size_t n, int64_t revision)
 {
     if (!h->sink.has_room(h->sink.userdata, w)) {
-        fall_behind(h, w); /* next_revision stays: it is fed from the log later */
+        w->next_revision = events[0]->version->mod; /* it has missed nothing older */
+        fall_behind(h, w);
         return;
     }
     w->next_revision = revision + 1;
@@ -234,7 +238,7 @@ void watch_notify(struct watch_hub *h, const struct mvcc *m, size_t from)
             if (concerns(w, h->events[i].version))
                 h->picked[picked++] = &h->events[i];
         if (picked)
-            deliver(h, w, h->picked, picked, revision);
+            send_or_fall_behind(h, w, h->picked, picked, revision);
     }
     for (size_t i = 0; i < n && h->n_single; i++) {
         /* A watcher whose key changed several times gets all of it at the first of them, and the
@@ -249,7 +253,7 @@ void watch_notify(struct watch_hub *h, const struct mvcc *m, size_t from)
                 if (h->events[k].version->key == h->events[i].version->key &&
                     concerns(w, h->events[k].version))
                     h->picked[picked++] = &h->events[k];
-            deliver(h, w, h->picked, picked, revision);
+            send_or_fall_behind(h, w, h->picked, picked, revision);
         }
     }
     forget_encoded(h, n);
@@ -318,7 +322,8 @@ bool watch_catch_up(struct watch_hub *h, const struct mvcc *m)
     return more;
 }
 
-static void tell(struct watch_hub *h, struct watcher *w, int64_t revision, const void *force_stream)
+static void notify_progress(struct watch_hub *h, struct watcher *w, int64_t revision,
+                            const void *force_stream)
 {
     bool forced = force_stream && w->o.stream == force_stream;
     if (force_stream ? !forced : !w->o.progress_notify || w->told_revision >= revision)
@@ -334,9 +339,9 @@ void watch_send_progress(struct watch_hub *h, const struct mvcc *m, const void *
 {
     int64_t revision = mvcc_revision(m);
     for (struct watcher *w = h->ranges; w; w = w->next)
-        tell(h, w, revision, force_stream);
+        notify_progress(h, w, revision, force_stream);
     if (h->n_single)
         for (size_t i = 0; i < h->n_buckets; i++)
             for (struct watcher *w = h->single[i]; w; w = w->next)
-                tell(h, w, revision, force_stream);
+                notify_progress(h, w, revision, force_stream);
 }

@@ -1,3 +1,7 @@
+/* The controller's sync loop. Every change queues the same key, and one worker builds all documents
+ * anew from the informers' caches. Those that differ from what nginx has are posted, certificates
+ * and backends before the routes that name them. Every replica does so for its own nginx; only the
+ * leader writes statuses. */
 #include "ingress-controller/controller.h"
 #include <stdlib.h>
 #include <string.h>
@@ -5,9 +9,11 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
 #include "ingress-controller/controller_internal.h"
+#include "ingress-controller/gateway_services.h"
 
 #define SERVICE_NAME_LABEL "kubernetes.io/service-name"
 #define SYNC_KEY           "sync"
@@ -15,6 +21,8 @@
 /* How long readiness waits for the Gateway API, which may be installed but kept from this
  * controller. */
 #define GATEWAY_MS 10000
+/* When a Secret is asked for again that could not be read. */
+#define CREDENTIALS_RETRY_MS 5000
 
 static const char *const document_names[DOCUMENTS] = {"certificates", "backends", "gateway",
                                                       "routes"};
@@ -28,14 +36,8 @@ static void on_change(void *userdata, enum informer_event event, const struct ku
     workqueue_add(((struct controller *)userdata)->queue, SYNC_KEY);
 }
 
-static void strip(cJSON *o)
-{
-    json_remove(o, "metadata.managedFields");
-}
-
 static void strip_secret(cJSON *o)
 {
-    strip(o);
     cJSON *data = json_get(o, "data");
     for (cJSON *d = data ? data->child : NULL, *next; d; d = next) {
         next = d->next;
@@ -62,7 +64,21 @@ static struct informer *watch(struct controller *c, const char *api_version, con
                                                 .api_version = api_version,
                                                 .resource = resource,
                                                 .field_selector = field_selector,
-                                                .strip = field_selector ? strip_secret : strip});
+                                                .strip = field_selector ? strip_secret : NULL});
+    informer_add_handler(i, on_change, c);
+    return i;
+}
+
+static struct informer *watch_config(struct controller *c)
+{
+    const char *key = c->options.config_map, *slash = strchr(key, '/');
+    cleanup_free char *ns = mem_strndup(key, slash ? (size_t)(slash - key) : 0),
+                      *selector = mem_printf("metadata.name=%s", slash ? slash + 1 : key);
+    struct informer *i = informer_new(&(struct informer_options){.client = c->options.client,
+                                                                 .api_version = "v1",
+                                                                 .resource = "configmaps",
+                                                                 .ns = slash ? ns : c->options.ns,
+                                                                 .field_selector = selector});
     informer_add_handler(i, on_change, c);
     return i;
 }
@@ -85,16 +101,6 @@ bool controller_takes(struct controller *c, const cJSON *ingress)
 
 /* --- one round --- */
 
-struct round {
-    struct controller *c;
-    struct kube_object_list objects; /* what the ingresses borrow from */
-    struct ingress **ingresses;
-    size_t count;
-    struct gateway_input gateway_input;
-    cJSON *gateway_addresses;
-    struct gateway_outcome gateway; /* all NULL: the Gateway API is not installed */
-};
-
 static void round_clear(struct round *r)
 {
     for (size_t i = 0; i < r->count; i++)
@@ -103,7 +109,23 @@ static void round_clear(struct round *r)
     kube_object_list_clear(&r->objects);
     gateway_outcome_clear(&r->gateway);
     gateway_input_clear(&r->gateway_input);
+    kube_object_list_clear(&r->gateway_services);
     cJSON_Delete(r->gateway_addresses);
+    cJSON_Delete(r->gateway_own);
+}
+
+/* An Ingress that must not be served open, or as it says: what its users are told. */
+static void report_ingress(struct controller *c, const struct ingress *i,
+                           const struct buf *warnings)
+{
+    if (i->settings.closed) {
+        cleanup_free char *text = mem_printf("its paths answer 503: %s", i->settings.closed);
+        report(c, i->object, "Warning", "Closed", text);
+    }
+    if (warnings->len)
+        report(c, i->object, "Warning", "Ignored", warnings->data);
+    else if (!i->settings.closed)
+        report(c, i->object, "Normal", "Sync", "Scheduled for sync");
 }
 
 static void translate(struct round *r)
@@ -116,16 +138,16 @@ static void translate(struct round *r)
             continue;
         cleanup_buf struct buf warnings = {0};
         cleanup_error struct error *err = NULL;
-        struct ingress *ingress = ingress_new(object, &warnings, &err);
+        struct ingress *ingress = ingress_new(object, &r->c->global.defaults, &warnings, &err);
         if (!ingress) {
             report(r->c, object, "Warning", "Rejected", error_message(err));
             continue;
         }
         r->ingresses[r->count++] = ingress;
-        if (warnings.len)
-            report(r->c, object, "Warning", "Ignored", warnings.data);
-        else
-            report(r->c, object, "Normal", "Sync", "Scheduled for sync");
+        credentials_add(r->c->credentials, ingress,
+                        json_get(r->c->global.document, "global-allowed-response-headers"));
+        ingress_warn_without_pages(ingress, *r->c->options.default_backend, &warnings);
+        report_ingress(r->c, ingress, &warnings);
     }
     model_sort(r->ingresses, r->count);
 }
@@ -134,12 +156,12 @@ static void on_conflict(void *ctx, const struct ingress *i, const char *what,
                         const struct ingress *holder)
 {
     cleanup_free char *text =
-        mem_printf("%s is served already by the older Ingress %s", what, holder->key);
+        holder ? mem_printf("%s is served already by the older Ingress %s", what, holder->key)
+               : mem_printf("no other Ingress serves %s, of which this one is a canary", what);
     report(ctx, i->object, "Warning", "Conflict", text);
 }
 
-/* The checked pair of a Secret, owned by the cache; NULL with the reason. */
-static const cJSON *key_pair(struct controller *c, const char *secret_key, struct error **err)
+const cJSON *controller_key_pair(struct controller *c, const char *secret_key, struct error **err)
 {
     cleanup_object struct kube_object *secret = informer_get(c->secrets, secret_key);
     if (!secret) {
@@ -159,12 +181,13 @@ static const cJSON *key_pair(struct controller *c, const char *secret_key, struc
     return pair;
 }
 
-static void add_certificate(struct round *r, cJSON *document, const char *host, const char *secret,
-                            const cJSON *ingress)
+/* hosts: the place for it in the document. */
+static void add_certificate(struct round *r, cJSON *document, cJSON *hosts, const char *host,
+                            const char *secret, const cJSON *ingress)
 {
-    cJSON *hosts = json_get(document, "hosts"), *pairs = json_get(document, "pairs");
+    cJSON *pairs = json_get(document, "pairs");
     cleanup_error struct error *err = NULL;
-    const cJSON *pair = key_pair(r->c, secret, &err);
+    const cJSON *pair = controller_key_pair(r->c, secret, &err);
     if (!pair) {
         cleanup_free char *text = mem_printf("certificate \"%s\" for \"%s\" is not used: %s",
                                              secret, host, error_message(err));
@@ -184,58 +207,94 @@ static void add_certificate(struct round *r, cJSON *document, const char *host, 
 
 static cJSON *certificates(struct round *r)
 {
-    cJSON *document = cJSON_CreateObject();
-    cJSON_AddObjectToObject(document, "hosts");
+    cJSON *document = cJSON_CreateObject(), *hosts = cJSON_AddObjectToObject(document, "hosts"),
+          *ports = cJSON_AddObjectToObject(document, "ports");
     cJSON_AddObjectToObject(document, "pairs");
     if (*r->c->options.default_certificate)
-        add_certificate(r, document, "", r->c->options.default_certificate, NULL);
+        add_certificate(r, document, hosts, "", r->c->options.default_certificate, NULL);
     for (size_t i = 0; i < r->count; i++)
         for (size_t j = 0; j < r->ingresses[i]->tls_count; j++) {
             const struct ingress_tls *t = &r->ingresses[i]->tls[j];
             if (t->secret && *t->host)
-                add_certificate(r, document, t->host, t->secret, r->ingresses[i]->object);
+                add_certificate(r, document, hosts, t->host, t->secret, r->ingresses[i]->object);
         }
     const cJSON *g;
-    cJSON_ArrayForEach(g, r->gateway.certificates) add_certificate(
-        r, document, json_str_or(g, "host", ""), json_str_or(g, "secret", ""), NULL);
-    return document;
-}
-
-static int compare_keys(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-static cJSON *backends(struct round *r)
-{
-    size_t total = 0, n = 0;
-    for (size_t i = 0; i < r->count; i++)
-        total += r->ingresses[i]->location_count;
-    const cJSON *g;
-    total += (size_t)cJSON_GetArraySize(r->gateway.backends);
-    cleanup_free const char **keys = mem_alloc((total + 1) * sizeof(*keys));
-    for (size_t i = 0; i < r->count; i++)
-        for (size_t j = 0; j < r->ingresses[i]->location_count; j++)
-            keys[n++] = r->ingresses[i]->locations[j].backend;
-    cJSON_ArrayForEach(g, r->gateway.backends) keys[n++] = g->string;
-    qsort(keys, n, sizeof(*keys), compare_keys);
-    cJSON *document = cJSON_CreateObject();
-    for (size_t i = 0; i < n; i++) {
-        if (i && !strcmp(keys[i], keys[i - 1]))
-            continue;
-        cleanup_free char *service_key =
-            mem_strndup(keys[i], (size_t)(strrchr(keys[i], '/') - keys[i]));
-        cleanup_object struct kube_object *service = informer_get(r->c->services, service_key);
-        cleanup_objects struct kube_object_list slices = {0};
-        informer_by_index(r->c->slices, "service", service_key, &slices);
-        cJSON_AddItemToObject(document, keys[i],
-                              model_endpoints(keys[i], service ? service->json : NULL, &slices));
+    cJSON_ArrayForEach(g, r->gateway.certificates)
+    {
+        char port[12];
+        snprintf(port, sizeof port, "%d", (int)json_int(g, "port", 0) + RELAY_TLS_OFFSET);
+        add_certificate(r, document, json_get(g, "port") ? json_ensure_object(ports, port) : hosts,
+                        json_str_or(g, "host", ""), json_str_or(g, "secret", ""), NULL);
     }
     return document;
 }
 
+/* Whose clients show certificates: {HOST: {"authority": PEM, "depth": number}}, for the handshake.
+ */
+static cJSON *clients_document(const cJSON *routes)
+{
+    cJSON *clients = cJSON_CreateObject();
+    const cJSON *server;
+    cJSON_ArrayForEach(server, json_get(routes, "servers"))
+    {
+        const cJSON *ingress = cJSON_GetArrayItem(json_get(routes, "ingresses"),
+                                                  (int)json_int(server, "client", 0) - 1);
+        const char *authority = json_str(ingress, "authority");
+        if (!authority)
+            continue;
+        cJSON *client = cJSON_CreateObject();
+        json_map_set_str(client, "authority", authority);
+        json_set_int(client, "depth", json_int(ingress, "auth-tls-verify-depth", 1));
+        cJSON_AddItemToObject(clients, server->string, client);
+    }
+    return clients;
+}
+
+struct key_list {
+    const char **items;
+    size_t count, size;
+};
+
+static void add_key(void *ctx, const char *key)
+{
+    struct key_list *l = ctx;
+    ARRAY_RESERVE(l->items, l->count, l->size);
+    l->items[l->count++] = key;
+}
+
+static cJSON *endpoints_of(struct controller *c, const char *backend)
+{
+    cleanup_free char *service_key =
+        mem_strndup(backend, (size_t)(strrchr(backend, '/') - backend));
+    cleanup_object struct kube_object *service = informer_get(c->services, service_key);
+    cleanup_objects struct kube_object_list slices = {0};
+    informer_by_index(c->slices, "service", service_key, &slices);
+    return model_endpoints(backend, service ? service->json : NULL, &slices);
+}
+
+static cJSON *backends(struct round *r)
+{
+    struct key_list keys = {0};
+    const cJSON *g;
+    for (size_t i = 0; i < r->count; i++)
+        ingress_each_backend(r->ingresses[i], add_key, &keys);
+    cJSON_ArrayForEach(g, r->gateway.backends) add_key(&keys, g->string);
+    cleanup_free char *fallback = mem_printf("%s/", r->c->options.default_backend);
+    if (fallback[0] != '/')
+        add_key(&keys, fallback);
+    if (keys.count)
+        qsort(keys.items, keys.count, sizeof(*keys.items), text_compare);
+    cJSON *document = cJSON_CreateObject();
+    for (size_t i = 0; i < keys.count; i++)
+        if (!i || strcmp(keys.items[i], keys.items[i - 1]))
+            cJSON_AddItemToObject(document, keys.items[i], endpoints_of(r->c, keys.items[i]));
+    free(keys.items);
+    return document;
+}
+
 /* Gives a document to nginx unless it has it. */
-static bool give(struct controller *c, int which, const cJSON *document, struct error **err)
+static bool post_if_changed(struct controller *c, int which, const cJSON *document,
+                            struct error **err)
 {
     cleanup_free char *text = json_text(document);
     if (c->posted[which] && !strcmp(c->posted[which], text))
@@ -259,63 +318,67 @@ static void forget_posted(struct controller *c)
     }
 }
 
-/* --- Gateway API --- */
-
-static struct kube_object *gateway_service(void *ctx, const char *key)
-{
-    return informer_get(((struct controller *)ctx)->services, key);
-}
-
-static bool gateway_certificate(void *ctx, const char *key, struct error **err)
-{
-    return key_pair(ctx, key, err) != NULL;
-}
-
-/* The shape of a Gateway's status. */
-static cJSON *gateway_addresses(struct controller *c)
-{
-    cleanup_json cJSON *addresses = status_addresses(c);
-    cJSON *list = cJSON_CreateArray();
-    const cJSON *a;
-    cJSON_ArrayForEach(a, addresses)
-    {
-        cJSON *e = cJSON_CreateObject();
-        json_map_set_str(e, "type", json_str(a, "ip") ? "IPAddress" : "Hostname");
-        json_map_set_str(e, "value", json_str_or(a, "ip", json_str_or(a, "hostname", "")));
-        cJSON_AddItemToArray(list, e);
-    }
-    return list;
-}
-
-static void translate_gateways(struct round *r)
-{
-    struct controller *c = r->c;
-    gateway_api_update(c->gateway);
-    if (!gateway_api_read(c->gateway, &r->gateway_input))
-        return;
-    if (*c->options.publish_service)
-        r->gateway_addresses = gateway_addresses(c);
-    r->gateway_input.controller_name = c->options.gateway_controller;
-    r->gateway_input.addresses = r->gateway_addresses;
-    r->gateway_input.service = gateway_service;
-    r->gateway_input.certificate = gateway_certificate;
-    r->gateway_input.ctx = c;
-    gateway_translate(&r->gateway_input, &r->gateway);
-}
-
-/* With its first documents nginx should have those of the Gateway API, too. */
-static bool gateway_awaited(struct controller *c)
+/* With its first documents nginx should have those of the Gateway API, too, and headers of
+ * ConfigMaps. */
+static bool more_awaited(struct controller *c)
 {
     int64_t left = c->started_ms + GATEWAY_MS - time_monotonic_ms();
-    if (gateway_api_synced(c->gateway) || left <= 0)
+    if ((gateway_api_synced(c->gateway) && !credentials_awaited(c->credentials)) || left <= 0)
         return false;
     workqueue_add_after(c->queue, SYNC_KEY, left);
     return true;
 }
 
-static void gateway_changed(void *userdata)
+static void something_changed(void *userdata)
 {
     workqueue_add(((struct controller *)userdata)->queue, SYNC_KEY);
+}
+
+static void read_global_settings(struct controller *c)
+{
+    cleanup_object struct kube_object *config = informer_get(c->config, c->options.config_map);
+    const char *version = config ? config->resource_version : "";
+    if (c->global_version && !strcmp(c->global_version, version))
+        return;
+    cleanup_buf struct buf resolv_conf = {0}, warnings = {0};
+    buf_read_file(&resolv_conf, "/etc/resolv.conf", NULL);
+    global_settings_clear(&c->global);
+    global_settings_read(config ? config->json : NULL, buf_str(&resolv_conf), &c->global,
+                         &warnings);
+    free(c->global_version);
+    c->global_version = mem_strdup(version);
+    if (warnings.len)
+        log_warn("Settings are not as the ConfigMap says", "configmap", c->options.config_map,
+                 "why", warnings.data);
+    if (warnings.len && config)
+        report(c, config->json, "Warning", "Ignored", warnings.data);
+}
+
+/* The ConfigMap that a setting names, in its place. */
+static void add_headers(struct controller *c, cJSON *global, const char *setting)
+{
+    const char *key = json_str_or(global, setting, "");
+    cleanup_error struct error *err = NULL;
+    cJSON *headers =
+        *key && strchr(key, '/') ? credentials_headers_of(c->credentials, key, &err) : NULL;
+    if (*key && !headers && !credentials_awaited(c->credentials))
+        log_warn("A ConfigMap with headers can't be used", "setting", setting, "configmap", key,
+                 "error", error_message(err));
+    json_map_set(global, setting, headers ? headers : cJSON_CreateObject());
+}
+
+static cJSON *route_document(struct round *r)
+{
+    cJSON *routes = model_routes(r->ingresses, r->count, on_conflict, r->c);
+    cJSON *global = json_dup(r->c->global.document);
+    if (*r->c->options.default_backend) {
+        cleanup_free char *fallback = mem_printf("%s/", r->c->options.default_backend);
+        json_map_set_str(global, "default-backend", fallback);
+    }
+    add_headers(r->c, global, "add-headers");
+    add_headers(r->c, global, "proxy-set-headers");
+    json_map_set(routes, "global", global);
+    return routes;
 }
 
 static bool sync_all(struct controller *c, struct error **err)
@@ -325,29 +388,36 @@ static bool sync_all(struct controller *c, struct error **err)
     if (generation != c->posted_to)
         forget_posted(c);
     c->posted_to = generation;
+    read_global_settings(c);
     translate(&r);
-    translate_gateways(&r);
-    if (!atomic_load(&c->ready) && gateway_awaited(c))
+    round_translate_gateways(&r);
+    if (!atomic_load(&c->ready) && more_awaited(c))
         return true;
     cleanup_json cJSON *no_gateway = cJSON_CreateObject();
     cleanup_json cJSON *certificate_document = certificates(&r);
     cleanup_json cJSON *backend_document = backends(&r);
-    cleanup_json cJSON *route_document = model_routes(r.ingresses, r.count, on_conflict, c);
-    if (!give(c, DOCUMENT_CERTIFICATES, certificate_document, err) ||
-        !give(c, DOCUMENT_BACKENDS, backend_document, err) ||
-        !give(c, DOCUMENT_GATEWAY, r.gateway.document ? r.gateway.document : no_gateway, err) ||
-        !give(c, DOCUMENT_ROUTES, route_document, err))
+    cleanup_json cJSON *routes = route_document(&r);
+    json_map_set(certificate_document, "clients", clients_document(routes));
+    if (!round_configure_relay(&r, backend_document, err))
         return false;
+    if (!post_if_changed(c, DOCUMENT_CERTIFICATES, certificate_document, err) ||
+        !post_if_changed(c, DOCUMENT_BACKENDS, backend_document, err) ||
+        !post_if_changed(c, DOCUMENT_GATEWAY, r.gateway.document ? r.gateway.document : no_gateway,
+                         err) ||
+        !post_if_changed(c, DOCUMENT_ROUTES, routes, err))
+        return false;
+    if (!credentials_sweep(c->credentials))
+        workqueue_add_after(c->queue, SYNC_KEY, CREDENTIALS_RETRY_MS);
     if (!atomic_exchange(&c->ready, true))
         log_info("Serving", "ingresses", log_int((long long)r.count));
     report_forget(c, &r.objects);
     status_sync(c, r.ingresses, r.count);
     if (atomic_load(&c->leader))
-        gateway_statuses_write(c->options.client, &r.gateway);
+        round_write_gateways(&r);
     return true;
 }
 
-static void *work(void *arg)
+static void *process_queue(void *arg)
 {
     struct controller *c = arg;
     char *key;
@@ -373,10 +443,13 @@ static void *work(void *arg)
 static void *wait_synced(void *arg)
 {
     struct controller *c = arg;
-    struct informer *all[] = {c->ingresses, c->classes, c->services, c->slices, c->secrets};
+    struct informer *all[] = {c->ingresses, c->classes, c->services,
+                              c->slices,    c->secrets, c->config};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         if (!informer_wait_synced(all[i]))
             return NULL;
+    if (!credentials_wait_synced(c->credentials))
+        return NULL;
     atomic_store(&c->synced, true);
     workqueue_add(c->queue, SYNC_KEY);
     workqueue_add(c->queue, ELECT_KEY);
@@ -398,27 +471,40 @@ struct controller *controller_start(const struct controller_options *o, struct e
     c->queue = workqueue_new("ingress", 20, 5000);
     c->key_pairs = cJSON_CreateObject();
     c->reported = cJSON_CreateObject();
+    /* Until the ConfigMap is known. */
+    cleanup_buf struct buf resolv_conf = {0}, warnings = {0};
+    buf_read_file(&resolv_conf, "/etc/resolv.conf", NULL);
+    global_settings_read(NULL, buf_str(&resolv_conf), &c->global, &warnings);
+    cleanup_free char *server = mem_printf("%s%s", c->global.server, c->global.tls_server);
     c->nginx = nginx_start(&(struct nginx_options){.program = o->nginx,
                                                    .configuration = o->nginx_conf,
                                                    .run_dir = o->run_dir,
                                                    .workers = o->workers,
+                                                   .http = c->global.http,
+                                                   .server = server,
                                                    .restarted = nginx_restarted,
                                                    .userdata = c},
                            err);
     if (!c->nginx)
         return NULL; /* the process ends */
+    if (!(c->relay = relay_start(o->run_dir, err)))
+        return NULL;
     c->recorder = recorder_new(o->client, "nginx-ingress-controller", NULL);
     c->ingresses = watch(c, "networking.k8s.io/v1", "ingresses", NULL);
     c->classes = watch(c, "networking.k8s.io/v1", "ingressclasses", NULL);
     c->services = watch(c, "v1", "services", NULL);
     c->slices = watch(c, "discovery.k8s.io/v1", "endpointslices", NULL);
     informer_add_index(c->slices, "service", index_by_service);
+    informer_add_index(c->services, GATEWAY_SERVICE_INDEX, gateway_services_index);
     c->secrets = watch(c, "v1", "secrets", "type=kubernetes.io/tls");
-    struct informer *all[] = {c->ingresses, c->classes, c->services, c->slices, c->secrets};
+    c->config = watch_config(c);
+    struct informer *all[] = {c->ingresses, c->classes, c->services,
+                              c->slices,    c->secrets, c->config};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         informer_start(all[i]);
-    c->gateway = gateway_api_start(o->client, gateway_changed, c);
-    if (!thread_start(&c->worker, work, c) || !thread_start(&c->waiter, wait_synced, c))
+    c->credentials = credentials_start(o->client, o->run_dir, something_changed, c);
+    c->gateway = gateway_api_start(o->client, something_changed, c);
+    if (!thread_start(&c->worker, process_queue, c) || !thread_start(&c->waiter, wait_synced, c))
         abort(); /* no threads at the start of a process: nothing works */
     return c;
 }
@@ -430,20 +516,28 @@ bool controller_ready(struct controller *c)
 
 void controller_stop(struct controller *c, int64_t grace_ms)
 {
-    struct informer *all[] = {c->ingresses, c->classes, c->services, c->slices, c->secrets};
+    struct informer *all[] = {c->ingresses, c->classes, c->services,
+                              c->slices,    c->secrets, c->config};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         informer_stop(all[i]);
     gateway_api_stop(c->gateway);
+    credentials_stop(c->credentials);
     pthread_join(c->waiter, NULL);
     workqueue_shut_down(c->queue);
     pthread_join(c->worker, NULL);
     leader_election_release(c->election);
+    int64_t until = time_monotonic_ms() + grace_ms;
+    relay_close(c->relay);
     nginx_stop(c->nginx, grace_ms);
+    relay_stop(c->relay, until);
     recorder_flush(c->recorder, 1000);
     recorder_free(c->recorder);
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         informer_free(all[i]);
     gateway_api_free(c->gateway);
+    credentials_free(c->credentials);
+    global_settings_clear(&c->global);
+    free(c->global_version);
     workqueue_free(c->queue);
     forget_posted(c);
     cJSON_Delete(c->key_pairs);

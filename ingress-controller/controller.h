@@ -14,6 +14,9 @@ struct controller_options {
     bool without_class;        /* take Ingresses too that name no class */
     const char *publish_service; /* "namespace/name": its addresses go into the status of Ingresses;
                                     "" for none */
+    const char *config_map;      /* "namespace/name" of the administrator's settings */
+    const char *default_backend; /* "namespace/name" of a Service: for what nobody serves, and for
+                                    pages of errors; "" for none */
     const char *default_certificate; /* "namespace/name" of a Secret; "" for nginx' own */
     const char *ns, *identity;       /* of the lease for who writes statuses and events */
     const char *nginx, *nginx_conf, *run_dir;

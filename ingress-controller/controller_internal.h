@@ -7,19 +7,25 @@
 #include "common/recorder.h"
 #include "common/workqueue.h"
 #include "ingress-controller/controller.h"
+#include "ingress-controller/credentials.h"
 #include "ingress-controller/gateway_api.h"
+#include "ingress-controller/global_settings.h"
 #include "ingress-controller/model.h"
 #include "ingress-controller/nginx.h"
+#include "ingress-controller/relay.h"
 
 enum { DOCUMENT_CERTIFICATES, DOCUMENT_BACKENDS, DOCUMENT_GATEWAY, DOCUMENT_ROUTES, DOCUMENTS };
 
 struct controller {
     struct controller_options options;
     struct informer *ingresses, *classes, *services, *slices, *secrets;
+    struct informer *config; /* the administrator's ConfigMap alone */
+    struct credentials *credentials;
     struct gateway_api *gateway;
     struct workqueue *queue;
     struct recorder *recorder;
     struct nginx *nginx;
+    struct relay *relay;
     pthread_t worker, waiter;
     atomic_bool synced, ready, leader;
     struct leader_election *election;
@@ -29,7 +35,32 @@ struct controller {
     unsigned posted_to; /* nginx' generation */
     cJSON *key_pairs;   /* by Secret: what was checked already */
     cJSON *reported;    /* by Ingress: what its last event was about */
+    struct global_settings global;
+    bool relays_tls;      /* an Ingress has asked for ssl-passthrough since the start */
+    bool shares_address;  /* Gateways can't have addresses of their own */
+    char *global_version; /* of the ConfigMap that it was read from; "" without one; NULL: not read
+                             yet */
 };
+
+/* One look at everything. */
+struct round {
+    struct controller *c;
+    struct kube_object_list objects; /* what the ingresses borrow from */
+    struct ingress **ingresses;
+    size_t count;
+    struct gateway_input gateway_input;
+    struct kube_object_list gateway_services;
+    cJSON *gateway_addresses, *gateway_own;
+    struct gateway_outcome gateway; /* all NULL: the Gateway API is not installed */
+};
+/* What Gateways and HTTPRoutes come to. */
+void round_translate_gateways(struct round *r);
+/* Statuses, and Services that give Gateways addresses; by the leader. */
+void round_write_gateways(struct round *r);
+/* What the relay listens on, and whose TLS it passes to applications. */
+bool round_configure_relay(struct round *r, const cJSON *backends, struct error **err);
+/* The checked pair of a Secret, owned by the cache; NULL with the reason. */
+const cJSON *controller_key_pair(struct controller *c, const char *secret_key, struct error **err);
 
 /* Is this Ingress for us? */
 bool controller_takes(struct controller *c, const cJSON *ingress);
@@ -41,6 +72,6 @@ void report(struct controller *c, const cJSON *ingress, const char *type, const 
 void report_forget(struct controller *c, const struct kube_object_list *ingresses);
 /* Puts the addresses of the controller's Service into the statuses. */
 void status_sync(struct controller *c, struct ingress *const *ingresses, size_t count);
-/* [{"ip": ...}, {"hostname": ...}, ...] of the controller's Service. */
-cJSON *status_addresses(struct controller *c);
+/* [{"ip": ...}, {"hostname": ...}, ...] of a Service; NULL: of none. */
+cJSON *status_addresses(const cJSON *service);
 void status_elect(struct controller *c);

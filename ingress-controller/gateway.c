@@ -1,3 +1,6 @@
+/* Translates Gateway API objects, in this order: GatewayClasses, Gateways and their listeners, the
+ * routes that attach to them (gateway_routes.c), nginx' document, and last the Gateways' statuses,
+ * which count those routes. Objects are taken oldest first, since the older one wins a conflict. */
 #include "ingress-controller/gateway.h"
 #include <stdlib.h>
 #include <string.h>
@@ -6,7 +9,7 @@
 #include "ingress-controller/gateway_internal.h"
 #include "ingress-controller/ingress.h"
 
-/* Where nginx listens, as clients of the controller's Service see it. */
+/* The shared address' ports, as clients of the controller's Service see them. */
 #define HTTP_PORT  80
 #define HTTPS_PORT 443
 
@@ -136,7 +139,7 @@ static bool class_ours(const struct translation *t, const char *name)
 
 bool listener_serves(const struct listener *l)
 {
-    return !l->unaccepted && !l->conflict && (!l->https || l->secret);
+    return !l->of->refused && !l->unaccepted && !l->conflict && (!l->https || l->secret);
 }
 
 /* A reason, with the message of the first one. */
@@ -199,7 +202,7 @@ static void read_listener(const struct translation *t, struct listener *l)
     if (!l->https && strcmp(protocol, "HTTP"))
         blame(l, &l->unaccepted, "UnsupportedProtocol",
               mem_printf("protocol \"%.50s\" is not supported", protocol));
-    else if (l->port != (l->https ? HTTPS_PORT : HTTP_PORT))
+    else if (!t->in->own && l->port != (l->https ? HTTPS_PORT : HTTP_PORT))
         blame(l, &l->unaccepted, "PortUnavailable",
               mem_printf("%s is served at port %d only", protocol,
                          l->https ? HTTPS_PORT : HTTP_PORT));
@@ -241,6 +244,47 @@ static void find_conflicts(struct gateway *g)
         }
 }
 
+/* Where all Gateways share one address, no namespace gets what another one's older Gateway has. */
+static void find_foreign_conflicts(struct translation *t, struct gateway *g)
+{
+    for (size_t i = 0; i < g->count; i++)
+        for (struct gateway *older = t->gateways; older < g; older++)
+            for (size_t j = 0; j < older->count; j++) {
+                struct listener *l = &g->listeners[i];
+                const struct listener *m = &older->listeners[j];
+                if (strcmp(g->ns, older->ns) && l->port == m->port && !strcmp(l->host, m->host) &&
+                    listener_serves(m))
+                    blame(l, &l->conflict, "HostnameConflict",
+                          mem_printf("the Gateway \"%.250s/%.250s\" has the same port and hostname",
+                                     older->ns, older->name));
+            }
+}
+
+static int own_port_of(const struct translation *t, const struct gateway *g, int port)
+{
+    cleanup_free char *key = mem_printf("%s/%s", g->ns, g->name);
+    char text[12];
+    snprintf(text, sizeof text, "%d", port);
+    return (int)json_number_int(json_get(json_get(json_get(t->in->own, key), "ports"), text));
+}
+
+/* An address can be chosen only where the Gateway has a Service of its own to ask for it. */
+static void read_addresses(const struct translation *t, struct gateway *g)
+{
+    const cJSON *address;
+    cJSON_ArrayForEach(address, json_path(g->object, "spec.addresses"))
+    {
+        const char *value = json_str_or(address, "value", "");
+        if (strcmp(json_str_or(address, "type", "IPAddress"), "IPAddress") != 0 ||
+            (*value && !t->in->own)) {
+            g->address_unsupported = true;
+        } else if (*value) {
+            g->asked_address = value;
+            g->asked_count++;
+        }
+    }
+}
+
 static void read_gateways(struct translation *t)
 {
     cleanup_free const cJSON **all = by_age(&t->in->gateways);
@@ -259,9 +303,15 @@ static void read_gateways(struct translation *t)
         cJSON_ArrayForEach(l, listeners)
         {
             g->listeners[g->count] = (struct listener){.of = g, .json = l};
-            read_listener(t, &g->listeners[g->count++]);
+            read_listener(t, &g->listeners[g->count]);
+            g->listeners[g->count].own_port = own_port_of(t, g, g->listeners[g->count].port);
+            g->count++;
         }
+        g->refused = json_path(all[i], "spec.infrastructure.parametersRef") != NULL;
+        read_addresses(t, g);
         find_conflicts(g);
+        if (!t->in->own)
+            find_foreign_conflicts(t, g);
     }
 }
 
@@ -272,7 +322,7 @@ static cJSON *listener_status(const struct gateway *g, const struct listener *l)
     cJSON *s = cJSON_CreateObject();
     json_map_set_str(s, "name", l->name);
     cJSON *kinds = cJSON_AddArrayToObject(s, "supportedKinds");
-    if (l->takes_routes) {
+    if (l->takes_routes && !protocol_unknown(l)) {
         cJSON *kind = cJSON_CreateObject();
         json_map_set_str(kind, "group", GATEWAY_GROUP);
         json_map_set_str(kind, "kind", "HTTPRoute");
@@ -296,6 +346,24 @@ static cJSON *listener_status(const struct gateway *g, const struct listener *l)
     return s;
 }
 
+/* The addresses at which a Gateway is reached; NULL: none are ever known. */
+static const cJSON *addresses_of(const struct translation *t, const struct gateway *g)
+{
+    cleanup_free char *key = mem_printf("%s/%s", g->ns, g->name);
+    return t->in->own ? json_get(json_get(t->in->own, key), "addresses") : t->in->addresses;
+}
+
+static bool has_asked_address(const struct gateway *g, const cJSON *addresses)
+{
+    const cJSON *address;
+    cJSON_ArrayForEach(address, addresses)
+    {
+        if (g->asked_count == 1 && !strcmp(json_str_or(address, "value", ""), g->asked_address))
+            return true;
+    }
+    return !g->asked_count;
+}
+
 static void gateway_status(struct translation *t, const struct gateway *g)
 {
     cJSON *status = cJSON_CreateObject(), *conditions = cJSON_CreateArray(),
@@ -305,25 +373,64 @@ static void gateway_status(struct translation *t, const struct gateway *g)
         serving += listener_serves(&g->listeners[i]);
         cJSON_AddItemToArray(listeners, listener_status(g, &g->listeners[i]));
     }
-    bool addressed = !t->in->addresses || cJSON_GetArraySize(t->in->addresses) > 0,
-         asks = cJSON_GetArraySize(json_path(g->object, "spec.addresses")) > 0;
-    if (asks)
+    const cJSON *addresses = addresses_of(t, g);
+    bool addressed = t->in->own ? cJSON_GetArraySize(addresses) > 0
+                                : !addresses || cJSON_GetArraySize(addresses) > 0,
+         usable = !g->address_unsupported && has_asked_address(g, addresses);
+    if (g->address_unsupported)
         add_condition(conditions, g->object, "Accepted", false, "UnsupportedAddress",
-                      "a Gateway's addresses cannot be chosen");
+                      t->in->own ? "only addresses of the type IPAddress are supported"
+                                 : "all Gateways share one address, which cannot be chosen");
+    else if (g->refused)
+        add_condition(conditions, g->object, "Accepted", false, "InvalidParameters",
+                      "infrastructure.parametersRef is not supported");
     else
         add_condition(conditions, g->object, "Accepted", serving > 0,
                       serving == g->count ? "Accepted" : "ListenersNotValid",
                       serving == g->count ? "" : "some listeners are not valid");
-    add_condition(conditions, g->object, "Programmed", !asks && serving > 0 && addressed,
-                  asks || !serving ? "Invalid"
-                  : addressed      ? "Programmed"
-                                   : "AddressNotAssigned",
-                  "");
+    if (g->address_unsupported || !serving)
+        add_condition(conditions, g->object, "Programmed", false, "Invalid", "");
+    else if (!usable)
+        add_condition(conditions, g->object, "Programmed", false, "AddressNotUsable",
+                      "one free address of the load balancers' range can be chosen");
+    else
+        add_condition(conditions, g->object, "Programmed", addressed,
+                      addressed ? "Programmed" : "AddressNotAssigned", "");
     json_map_set(status, "addresses",
-                 t->in->addresses && !asks ? json_dup(t->in->addresses) : cJSON_CreateArray());
+                 addresses && usable ? json_dup(addresses) : cJSON_CreateArray());
     json_map_set(status, "conditions", conditions);
     json_map_set(status, "listeners", listeners);
     add_status(t->out, g->object, "gateways", status);
+}
+
+/* What it needs of an address of its own. */
+static void want_ports(struct translation *t, const struct gateway *g)
+{
+    cleanup_free char *key = mem_printf("%s/%s", g->ns, g->name);
+    cJSON *ports = cJSON_CreateArray();
+    for (size_t i = 0; i < g->count; i++) {
+        bool known = g->listeners[i].unaccepted || g->listeners[i].conflict;
+        for (size_t j = 0; j < i; j++)
+            known |= g->listeners[j].port == g->listeners[i].port && !g->listeners[j].unaccepted &&
+                     !g->listeners[j].conflict;
+        if (!known)
+            cJSON_AddItemToArray(ports, cJSON_CreateNumber(g->listeners[i].port));
+    }
+    if (!cJSON_GetArraySize(ports) || g->refused) {
+        cJSON_Delete(ports);
+        return;
+    }
+    cJSON *wanted = cJSON_CreateObject();
+    json_map_set(wanted, "ports", ports);
+    if (g->asked_count == 1)
+        json_map_set_str(wanted, "address", g->asked_address);
+    static const char *const taken_over[] = {"labels", "annotations"};
+    for (size_t i = 0; i < ARRAY_LEN(taken_over); i++) {
+        const cJSON *of = json_get(json_path(g->object, "spec.infrastructure"), taken_over[i]);
+        if (of)
+            json_map_set(wanted, taken_over[i], json_dup(of));
+    }
+    json_map_set(t->out->wanted, key, wanted);
 }
 
 /* --- the document --- */
@@ -365,41 +472,98 @@ static cJSON *member(cJSON *o, const char *name, cJSON *(*create)(void))
     return m;
 }
 
-static cJSON *scheme_of(cJSON *document, const struct listener *l)
+static bool is_shared(const struct listener *l)
 {
-    return member(document, l->https ? "https" : "http", cJSON_CreateObject);
+    return l->port == (l->https ? HTTPS_PORT : HTTP_PORT);
+}
+
+static cJSON *shared_scheme(struct translation *t, const struct listener *l)
+{
+    return member(member(t->out->document, "shared", cJSON_CreateObject),
+                  l->https ? "https" : "http", cJSON_CreateObject);
+}
+
+/* At the shared address a host is that namespace's whose route had it first: nobody else's can take
+ * it over. */
+static void find_owners(struct translation *t)
+{
+    cleanup_json cJSON *ages = cJSON_CreateObject();
+    for (size_t i = 0; i < t->entry_count; i++) {
+        const struct route_entry *e = &t->entries[i];
+        if (!listener_serves(e->listener) || !is_shared(e->listener))
+            continue;
+        cleanup_free char *id = mem_printf("%d %s", e->listener->https, e->host);
+        cJSON *owners = member(shared_scheme(t, e->listener), "owners", cJSON_CreateObject);
+        if (!json_get(owners, e->host) || json_number_int(json_get(ages, id)) > (int64_t)e->age) {
+            json_map_set_str(owners, e->host, e->listener->of->ns);
+            json_map_set(ages, id, cJSON_CreateNumber((double)e->age));
+        }
+    }
+}
+
+/* The lists of matches for a listener's host: at its Gateway's own port, and at the shared address.
+ * NULL: there are none. */
+static cJSON *own_hosts(struct translation *t, const struct listener *l)
+{
+    char port[12];
+    if (!l->own_port)
+        return NULL;
+    snprintf(port, sizeof port, "%d", l->own_port);
+    cJSON *own =
+        member(member(t->out->document, "ports", cJSON_CreateObject), port, cJSON_CreateObject);
+    json_set_int(own, "port", l->port);
+    json_set_bool(own, "https", l->https);
+    return member(member(own, "listeners", cJSON_CreateObject), l->host, cJSON_CreateObject);
+}
+
+static cJSON *shared_hosts(struct translation *t, const struct listener *l)
+{
+    if (!is_shared(l))
+        return NULL;
+    cJSON *spaces = member(shared_scheme(t, l), "spaces", cJSON_CreateObject);
+    return member(member(spaces, l->of->ns, cJSON_CreateObject), l->host, cJSON_CreateObject);
+}
+
+static void add_certificate(struct translation *t, const struct listener *l, int port)
+{
+    cJSON *c = cJSON_CreateObject();
+    json_map_set_str(c, "host", l->host);
+    json_map_set_str(c, "secret", l->secret);
+    if (port)
+        json_set_int(c, "port", port);
+    cJSON_AddItemToArray(t->out->certificates, c);
 }
 
 static void fill_document(struct translation *t)
 {
-    cJSON *document = t->out->document;
     for (size_t i = 0; i < t->gateway_count; i++)
         for (size_t j = 0; j < t->gateways[i].count; j++) {
             const struct listener *l = &t->gateways[i].listeners[j];
             if (!listener_serves(l))
                 continue;
-            cJSON *listeners = member(scheme_of(document, l), "listeners", cJSON_CreateObject);
-            member(listeners, l->host, cJSON_CreateObject);
-            if (!l->https)
-                continue;
-            cJSON *c = cJSON_CreateObject();
-            json_map_set_str(c, "host", l->host);
-            json_map_set_str(c, "secret", l->secret);
-            cJSON_AddItemToArray(t->out->certificates, c);
+            if (own_hosts(t, l) && l->https)
+                add_certificate(t, l, l->own_port);
+            if (shared_hosts(t, l) && l->https)
+                add_certificate(t, l, 0);
         }
+    find_owners(t);
     if (t->entry_count)
         qsort(t->entries, t->entry_count, sizeof(*t->entries), compare_entries);
     for (size_t i = 0; i < t->entry_count; i++) {
         const struct route_entry *e = &t->entries[i];
         if (!listener_serves(e->listener))
             continue;
-        cJSON *scheme = scheme_of(document, e->listener),
-              *hosts = json_get(json_get(scheme, "listeners"), e->listener->host),
-              *match = json_dup(e->match);
-        json_set_int(match, "rule", e->rule);
-        cJSON_AddItemToArray(member(hosts, e->host, cJSON_CreateArray), match);
-        if (*e->host && *e->host != '*')
-            json_map_set(member(scheme, "exact", cJSON_CreateObject), e->host, cJSON_CreateTrue());
+        cJSON *places[] = {own_hosts(t, e->listener), shared_hosts(t, e->listener)};
+        for (size_t p = 0; p < ARRAY_LEN(places); p++) {
+            if (!places[p])
+                continue;
+            cJSON *match = json_dup(e->match);
+            json_set_int(match, "rule", e->rule);
+            cJSON_AddItemToArray(member(places[p], e->host, cJSON_CreateArray), match);
+        }
+        if (is_shared(e->listener) && *e->host && *e->host != '*')
+            json_map_set(member(shared_scheme(t, e->listener), "exact", cJSON_CreateObject),
+                         e->host, cJSON_CreateTrue());
     }
 }
 
@@ -429,14 +593,17 @@ void gateway_translate(const struct gateway_input *in, struct gateway_outcome *o
     __attribute__((cleanup(translation_clear))) struct translation t = {.in = in, .out = out};
     *out = (struct gateway_outcome){.document = cJSON_CreateObject(),
                                     .backends = cJSON_CreateObject(),
+                                    .wanted = cJSON_CreateObject(),
                                     .certificates = cJSON_CreateArray()};
     cJSON_AddArrayToObject(out->document, "rules");
     read_classes(&t);
     read_gateways(&t);
     attach_routes(&t);
     fill_document(&t);
-    for (size_t i = 0; i < t.gateway_count; i++)
+    for (size_t i = 0; i < t.gateway_count; i++) {
         gateway_status(&t, &t.gateways[i]);
+        want_ports(&t, &t.gateways[i]);
+    }
 }
 
 void gateway_outcome_clear(struct gateway_outcome *o)
@@ -444,6 +611,7 @@ void gateway_outcome_clear(struct gateway_outcome *o)
     cJSON_Delete(o->document);
     cJSON_Delete(o->backends);
     cJSON_Delete(o->certificates);
+    cJSON_Delete(o->wanted);
     for (size_t i = 0; i < o->status_count; i++)
         cJSON_Delete(o->statuses[i].status);
     free(o->statuses);

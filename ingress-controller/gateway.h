@@ -13,7 +13,12 @@
 struct gateway_input {
     struct kube_object_list classes, gateways, routes, grants, namespaces;
     const char *controller_name; /* spec.controllerName of the GatewayClasses that are ours */
-    const cJSON *addresses;      /* for status.addresses; NULL: none are ever known */
+    const cJSON
+        *addresses; /* that all Gateways share, for status.addresses; NULL: none are ever known */
+    /* Have Gateways addresses of their own? {"namespace/name": {"addresses": [...], "ports": {"80":
+     * the port in the controller's pods}}}: those that have one already. NULL: there is only the
+     * shared one, with its ports 80 and 443. */
+    const cJSON *own;
     /* "namespace/name" of a Service: a reference, NULL if there is none. */
     struct kube_object *(*service)(void *ctx, const char *key);
     /* Is there such a Secret, with a certificate and its key? */
@@ -26,12 +31,18 @@ struct gateway_status {
     cJSON *status;        /* conditions have no lastTransitionTime yet */
 };
 struct gateway_outcome {
-    /* {"rules": [...], "http": {"exact": {HOST: true}, "listeners": {HOST: {HOST: [match, ...]}}},
-     * "https": the same}. Matches are in the order in which they are tried; each has its rule's
-     * number, from 1 on. */
+    /* {"rules": [...], "ports": {PORT IN THE POD: {"port": ..., "listeners": LISTENERS}},
+     * "shared": {"http": {"exact": {HOST: true}, "owners": {HOST: NAMESPACE}, "spaces": {NAMESPACE:
+     * LISTENERS}}, "https": the same}}. LISTENERS are {HOST: {HOST: [match, ...]}}: the listener's
+     * host, and the routes' in it. Matches are in the order in which they are tried; each has its
+     * rule's number, from 1 on. */
     cJSON *document;
     cJSON *backends;     /* a member for each backend that is named */
-    cJSON *certificates; /* [{"host": ..., "secret": "namespace/name"}, ...] */
+    cJSON *certificates; /* [{"host": ..., "secret": "namespace/name", "port": in the pod, where it
+                            is one Gateway's own}, ...] */
+    /* The ports that Gateways want at addresses of their own: {"namespace/name": {"ports": [80,
+     * ...], "address": the one asked for, "labels": ..., "annotations": ...}} */
+    cJSON *wanted;
     struct gateway_status *statuses;
     size_t status_count;
 };

@@ -1,3 +1,6 @@
+/* Informers for the Gateway API, whose CustomResourceDefinitions may come and go at any time: when
+ * the set of served resources changes, all are stopped and started anew. Statuses are patched under
+ * the resourceVersion that was read, as other controllers write into the same lists. */
 #include "ingress-controller/gateway_api.h"
 #include <pthread.h>
 #include <stdlib.h>
@@ -36,16 +39,10 @@ static void on_change(void *userdata, enum informer_event event, const struct ku
     g->changed(g->userdata);
 }
 
-static void strip(cJSON *o)
-{
-    json_remove(o, "metadata.managedFields");
-}
-
 /* Of definitions only what tells whether a version is served. */
 static void strip_definition(cJSON *o)
 {
     cJSON *v;
-    strip(o);
     json_remove(o, "metadata.annotations");
     cJSON_ArrayForEach(v, json_path(o, "spec.versions"))
     {
@@ -151,11 +148,11 @@ void gateway_api_update(struct gateway_api *g)
         cleanup_free char *version =
             *resources[i].group ? mem_printf("%s/%s", resources[i].group, resources[i].version)
                                 : mem_strdup(resources[i].version);
-        g->informers[i] = informer_new(&(struct informer_options){.client = g->client,
-                                                                  .api_version = version,
-                                                                  .resource = resources[i].resource,
-                                                                  .metadata_only = i == NAMESPACES,
-                                                                  .strip = strip});
+        g->informers[i] =
+            informer_new(&(struct informer_options){.client = g->client,
+                                                    .api_version = version,
+                                                    .resource = resources[i].resource,
+                                                    .metadata_only = i == NAMESPACES});
         informer_add_handler(g->informers[i], on_change, g);
         informer_start(g->informers[i]);
     }

@@ -10,6 +10,7 @@ struct listener {
     const char *name, *host; /* host: "" is any */
     bool https, takes_routes;
     int port;
+    int own_port; /* in the controller's pods, for this Gateway alone; 0: none (yet) */
     char *secret; /* HTTPS: "namespace/name" of the certificate */
     /* Why it does not serve; NULL reasons: it does. */
     const char *unaccepted, *unresolved, *conflict;
@@ -18,6 +19,10 @@ struct listener {
 };
 struct gateway {
     const cJSON *object;
+    bool refused; /* parameters that are not understood */
+    bool address_unsupported;  /* spec.addresses asks for what cannot be given here */
+    const char *asked_address; /* the last that it names; NULL: any will do */
+    int asked_count;
     const char *ns, *name;
     struct listener *listeners;
     size_t count;

@@ -1,4 +1,7 @@
-/* HTTPRoutes: which listeners they attach to, at which hosts, and what their statuses say. */
+/* HTTPRoutes: which listeners they attach to, at which hosts, and what their statuses say. A route
+ * is attached while its status for that parent is made, and leaves one entry for each listener,
+ * host and match, which gateway.c sorts. An invalid rule is dropped alone; the others are
+ * served. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
@@ -22,7 +25,7 @@ struct route {
 /* --- references --- */
 
 static bool find_service(void *ctx, const char *from, const char *ns, const char *name, int port,
-                         const char **reason, struct error **err)
+                         bool *h2c, const char **reason, struct error **err)
 {
     const struct gateway_input *in = ctx;
     cleanup_free char *key = mem_printf("%s/%s", ns, name);
@@ -45,11 +48,7 @@ static bool find_service(void *ctx, const char *from, const char *ns, const char
                    key, port);
         return false;
     }
-    if (!strcmp(json_str_or(found, "appProtocol", ""), "kubernetes.io/h2c")) {
-        *reason = "UnsupportedProtocol";
-        error_setf(err, "Service \"%s\" wants HTTP/2 without TLS, which is not supported", key);
-        return false;
-    }
+    *h2c = !strcmp(json_str_or(found, "appProtocol", ""), "kubernetes.io/h2c");
     return true;
 }
 
@@ -79,6 +78,15 @@ static void read_rules(struct route *r)
     }
 }
 
+static void publish_mirrors(struct route *r, const cJSON *filters)
+{
+    const cJSON *m;
+    cJSON_ArrayForEach(m, json_get(filters, "mirrors"))
+    {
+        json_map_set(r->t->out->backends, json_str_or(m, "backend", ""), cJSON_CreateTrue());
+    }
+}
+
 /* Into the document, when the first listener takes the route. */
 static void publish_rules(struct route *r)
 {
@@ -89,15 +97,14 @@ static void publish_rules(struct route *r)
     for (size_t i = 0; i < r->rules->count; i++) {
         const cJSON *document = r->rules->rules[i].document, *b;
         cJSON_AddItemToArray(list, json_dup(document));
+        publish_mirrors(r, document);
         cJSON_ArrayForEach(b, json_get(document, "backends"))
         {
             const char *key = cJSON_GetArrayItem(b, 0)->valuestring;
             if (*key)
                 json_map_set(r->t->out->backends, key, cJSON_CreateTrue());
+            publish_mirrors(r, cJSON_GetArrayItem(b, 2));
         }
-        if (json_str(document, "mirror.backend"))
-            json_map_set(r->t->out->backends, json_str(document, "mirror.backend"),
-                         cJSON_CreateTrue());
     }
 }
 
@@ -111,9 +118,7 @@ static void add_entries(struct route *r, const struct listener *l, const char *h
         cJSON_ArrayForEach(m, r->rules->rules[i].matches)
         {
             /* Twice as much whenever it is full. */
-            if ((t->entry_count & (t->entry_count - 1)) == 0)
-                t->entries = mem_realloc(t->entries, (t->entry_count ? 2 * t->entry_count : 1) *
-                                                         sizeof(*t->entries));
+            ARRAY_GROW(t->entries, t->entry_count);
             t->entries[t->entry_count++] = (struct route_entry){.listener = l,
                                                                 .host = mem_strdup(host),
                                                                 .match = m,

@@ -9,17 +9,18 @@
 /* What a rule's references are looked up with. Each says why not: reason is one of the condition
  * ResolvedRefs. */
 struct http_rule_lookup {
-    /* May something in namespace `from` refer to this Service, and is it there with this port? */
+    /* May something in namespace `from` refer to this Service, and is it there with this port? h2c:
+     * wants it HTTP/2 without TLS? */
     bool (*service)(void *ctx, const char *from, const char *ns, const char *name, int port,
-                    const char **reason, struct error **err);
+                    bool *h2c, const char **reason, struct error **err);
     void *ctx;
 };
 
 struct http_rule {
-    /* {"backends": [["namespace/service/port", weight], ...], "total": sum of weights, "request":
-     * {...}, "response":
-     * "...", "redirect": {...}, "rewrite": {...}, "mirror": {...}, "timeouts": {...}}. A backend
-     * that cannot be asked is "": 500. */
+    /* {"backends": [["namespace/service/port", weight, FILTERS], ...], "total": sum of weights,
+     * "timeouts": {...}, "h2c": {BACKEND: true}}, and the rule's own FILTERS: {"request": {...},
+     * "response": "...", "redirect": {...}, "rewrite": {...}, "cors": {...}, "mirrors": [...]}. A
+     * backend that cannot be asked is "": 500. */
     cJSON *document;
     /* [{"type": "exact"|"prefix"|"regex", "path": ..., "length": ..., "method": ..., "headers":
      * [[name, value, is it an expression], ...], "query": the same}, ...]; never empty. */
@@ -32,5 +33,8 @@ struct http_rule {
 bool http_rule_read(const cJSON *rule, const char *ns, const struct http_rule_lookup *lookup,
                     struct http_rule *out, struct error **err);
 void http_rule_clear(struct http_rule *r);
+/* May somebody set this header? Not those that frame a message: whoever could change them could
+ * smuggle a request into another's connection. */
+bool http_header_settable(const char *name, const char *value);
 /* A duration of the Gateway API (GEP-2257): "10s", "1h30m", "500ms", "0s". */
 bool http_rule_duration(const char *text, int64_t *ms);

@@ -1,65 +1,16 @@
-#define PCRE2_CODE_UNIT_WIDTH 8
+/* Turns one Ingress into a flat list of locations (host, path, backend) and its TLS hosts.
+ * Annotations are read first, as they decide whether a path is a regular expression; aliases come
+ * after the rules, as they copy the first host's. Conflicts between Ingresses are left to
+ * model.c. */
 #include "ingress-controller/ingress.h"
-#include <pcre2.h>
+#include "ingress-controller/annotation_values.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
 
-#define REGEX_MAX 1024
-
-static bool label_valid(const char *s, size_t n)
-{
-    if (n == 0 || n > 63 || s[0] == '-' || s[n - 1] == '-')
-        return false;
-    for (size_t i = 0; i < n; i++)
-        if (!((s[i] >= 'a' && s[i] <= 'z') || (s[i] >= '0' && s[i] <= '9') || s[i] == '-'))
-            return false;
-    return true;
-}
-
-bool ingress_host_valid(const char *host)
-{
-    if (!*host)
-        return true;
-    if (strlen(host) > 253)
-        return false;
-    if (!strncmp(host, "*.", 2))
-        host += 2;
-    for (;;) {
-        size_t n = strcspn(host, ".");
-        if (!label_valid(host, n))
-            return false;
-        if (!host[n])
-            return true;
-        host += n + 1;
-    }
-}
-
-bool ingress_name_valid(const char *name)
-{
-    return *name && *name != '*' && ingress_host_valid(name);
-}
-
-bool ingress_regex_valid(const char *pattern, struct error **err)
-{
-    int code;
-    PCRE2_SIZE offset;
-    if (strlen(pattern) > REGEX_MAX) {
-        error_setf(err, "a regular expression has more than %d characters", REGEX_MAX);
-        return false;
-    }
-    pcre2_code *compiled = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED, PCRE2_CASELESS,
-                                         &code, &offset, NULL);
-    if (!compiled) {
-        PCRE2_UCHAR text[120];
-        pcre2_get_error_message(code, text, sizeof(text));
-        error_setf(err, "path \"%.200s\": %s", pattern, (const char *)text);
-        return false;
-    }
-    pcre2_code_free(compiled);
-    return true;
-}
+/* What makes a path of type Prefix an expression, where use-regex allows one. */
+#define REGEX_SIGNS "()[]*+?|^$\\"
 
 static bool regex_characters_valid(const char *path)
 {
@@ -113,7 +64,8 @@ static bool add_path(struct ingress *i, const char *host, const cJSON *p, struct
         path = "/";
     if (!strcmp(type, "Exact"))
         kind = PATH_EXACT;
-    else if (i->settings.use_regex && !strcmp(type, "ImplementationSpecific"))
+    else if (i->settings.use_regex && (!strcmp(type, "ImplementationSpecific") ||
+                                       (!strcmp(type, "Prefix") && strpbrk(path, REGEX_SIGNS))))
         kind = PATH_REGEX;
     else if (strcmp(type, "Prefix") && strcmp(type, "ImplementationSpecific")) {
         error_setf(err, "pathType \"%.50s\" is not known", type);
@@ -182,20 +134,159 @@ static bool add_tls_entry(struct ingress *i, const cJSON *entry, struct error **
     return true;
 }
 
-static bool fill(struct ingress *i, struct buf *warnings, struct error **err)
+/* "http://NAME.NAMESPACE[.svc[...]][:PORT]/..." is a Service's: its endpoints are asked, without
+ * DNS. */
+static char *service_of_url(const char *url)
+{
+    const char *host = strstr(url, "://") + 3;
+    size_t length = strcspn(host, "/?$");
+    cleanup_free char *authority = mem_strndup(host, length);
+    char *port = strchr(authority, ':'), *ns = strchr(authority, '.');
+    if (port)
+        *port++ = 0;
+    if (!ns)
+        return NULL;
+    *ns++ = 0;
+    char *rest = strchr(ns, '.');
+    if (rest)
+        *rest++ = 0;
+    if ((rest && strcmp(rest, "svc") && strncmp(rest, "svc.", 4)) ||
+        !ingress_name_valid(authority) || !ingress_name_valid(ns))
+        return NULL;
+    return mem_printf("%s/%s/%d", ns, authority,
+                      port                        ? atoi(port)
+                      : !strncmp(url, "https", 5) ? 443
+                                                  : 80);
+}
+
+static void add_backends_of_settings(struct ingress *i)
+{
+    const char *fallback = ingress_setting_text(&i->settings, "default-backend"),
+               *auth = ingress_setting_text(&i->settings, "auth-url"),
+               *mirror = ingress_setting_text(&i->settings, "mirror-target");
+    if (fallback && ingress_name_valid(fallback))
+        i->default_backend = mem_printf("%.*s/%s/", (int)strcspn(i->key, "/"), i->key, fallback);
+    if (auth)
+        i->auth_backend = service_of_url(auth);
+    if (mirror)
+        i->mirror_backend = service_of_url(mirror);
+}
+
+static bool serves(const struct ingress *i, const char *host)
+{
+    for (size_t n = 0; n < i->location_count; n++)
+        if (!strcmp(i->locations[n].host, host))
+            return true;
+    return false;
+}
+
+/* "~^www[0-9]+\\.a\\.test$" is an expression already, "app.*" has any end. False: it is neither. */
+static bool add_pattern(struct ingress *i, const char *alias)
+{
+    size_t n = strlen(alias);
+    cleanup_free char *start =
+        mem_strndup(alias, n > 2 && !strcmp(alias + n - 2, ".*") ? n - 2 : 0);
+    if (*alias != '~' && (!*start || !ingress_name_valid(start)))
+        return false;
+    cleanup_buf struct buf expression = {0};
+    for (const char *c = start; *c; c++)
+        buf_printf(&expression, *c == '.' ? "\\." : "%c", *c);
+    cleanup_free char *whole =
+        *alias == '~' ? mem_strdup(alias + 1) : mem_printf("^%s\\..+$", buf_str(&expression));
+    if (!ingress_text_valid(whole) || !ingress_regex_valid(whole, NULL))
+        return false;
+    if (!i->patterns)
+        i->patterns = cJSON_CreateArray();
+    cJSON_AddItemToArray(i->patterns, cJSON_CreateString(whole));
+    return true;
+}
+
+/* All that the Ingress has for its hosts is there for each alias too. */
+static void add_alias(struct ingress *i, const char *alias, struct buf *warnings)
+{
+    size_t count = i->location_count, tls_count = i->tls_count;
+    if (!*alias || !ingress_host_valid(alias)) {
+        if (add_pattern(i, alias))
+            return;
+        buf_printf(warnings, "server-alias: \"%.100s\" is not a DNS name and has no effect\n",
+                   alias);
+        return;
+    }
+    if (serves(i, alias))
+        return;
+    i->locations = mem_realloc(i->locations, 2 * count * sizeof(*i->locations));
+    for (size_t n = 0; n < count; n++) {
+        const struct ingress_location *l = &i->locations[n];
+        if (strcmp(l->host, i->locations[0].host))
+            continue; /* the first host's; the others' are the same paths or would conflict */
+        i->locations[i->location_count++] =
+            (struct ingress_location){.host = mem_strdup(alias),
+                                      .path = mem_strdup(l->path),
+                                      .kind = l->kind,
+                                      .backend = mem_strdup(l->backend),
+                                      .of = i};
+    }
+    for (size_t n = 0; n < tls_count; n++)
+        if (!strcmp(i->tls[n].host, i->locations[0].host)) {
+            add_tls(i, alias, "");
+            i->tls[i->tls_count - 1].secret =
+                i->tls[n].secret ? mem_strdup(i->tls[n].secret) : NULL;
+            break;
+        }
+}
+
+static void add_aliases(struct ingress *i, struct buf *warnings)
+{
+    const char *list = ingress_setting_text(&i->settings, "server-alias");
+    while (list && *list && i->location_count) {
+        list += strspn(list, ", ");
+        cleanup_free char *alias = mem_strndup(list, strcspn(list, ", "));
+        list += strlen(alias);
+        if (*alias)
+            add_alias(i, alias, warnings);
+    }
+}
+
+static bool read_ingress(struct ingress *i, const struct ingress_settings *defaults,
+                         struct buf *warnings, struct error **err)
 {
     const cJSON *spec = json_get(i->object, "spec"), *rules = json_get(spec, "rules"), *e;
-    if (!ingress_settings_read(i->object, &i->settings, warnings, err))
+    if (!ingress_settings_read(i->object, defaults, &i->settings, warnings, err))
         return false;
+    i->canary = ingress_setting_flag(&i->settings, "canary");
+    add_backends_of_settings(i);
     cJSON_ArrayForEach(e, rules) if (!add_rule(i, e, err)) return false;
     cJSON_ArrayForEach(e, json_get(spec, "tls")) if (!add_tls_entry(i, e, err)) return false;
+    add_aliases(i, warnings);
     const cJSON *fallback = json_get(spec, "defaultBackend");
     if (fallback && !cJSON_GetArraySize(rules))
         return add_location(i, "", "/", PATH_DEFAULT, fallback, err);
     return true;
 }
 
-struct ingress *ingress_new(const cJSON *object, struct buf *warnings, struct error **err)
+void ingress_each_backend(const struct ingress *i, void (*add)(void *ctx, const char *backend),
+                          void *ctx)
+{
+    for (size_t n = 0; n < i->location_count; n++)
+        add(ctx, i->locations[n].backend);
+    if (i->default_backend)
+        add(ctx, i->default_backend);
+    if (i->auth_backend)
+        add(ctx, i->auth_backend);
+    if (i->mirror_backend)
+        add(ctx, i->mirror_backend);
+}
+
+void ingress_warn_without_pages(const struct ingress *i, bool others, struct buf *warnings)
+{
+    if (json_get(i->settings.document, "custom-http-errors") && !i->default_backend && !others)
+        buf_adds(warnings,
+                 "annotation nginx.ingress.kubernetes.io/custom-http-errors has no effect without "
+                 "nginx.ingress.kubernetes.io/default-backend\n");
+}
+
+struct ingress *ingress_new(const cJSON *object, const struct ingress_settings *defaults,
+                            struct buf *warnings, struct error **err)
 {
     struct ingress *i = mem_alloc(sizeof(*i));
     const char *ns = json_str_or(object, "metadata.namespace", ""),
@@ -205,7 +296,7 @@ struct ingress *ingress_new(const cJSON *object, struct buf *warnings, struct er
     bool ok = ingress_name_valid(ns) && ingress_name_valid(name);
     if (!ok)
         error_setf(err, "no name");
-    if (!ok || !fill(i, warnings, err)) {
+    if (!ok || !read_ingress(i, defaults, warnings, err)) {
         ingress_free(i);
         return NULL;
     }
@@ -225,6 +316,11 @@ void ingress_free(struct ingress *i)
         free(i->tls[n].host);
         free(i->tls[n].secret);
     }
+    ingress_settings_clear(&i->settings);
+    cJSON_Delete(i->patterns);
+    free(i->default_backend);
+    free(i->auth_backend);
+    free(i->mirror_backend);
     free(i->locations);
     free(i->tls);
     free(i->key);

@@ -7,6 +7,7 @@
 #include "common/buf.h"
 #include "common/error.h"
 #include "ingress-controller/annotations.h"
+#include "ingress-controller/names.h"
 
 enum path_kind {
     PATH_EXACT,
@@ -29,19 +30,27 @@ struct ingress {
     char *key;           /* "namespace/name" */
     const cJSON *object; /* borrowed */
     struct ingress_settings settings;
+    bool canary;           /* takes a share of what an Ingress beside it has */
+    char *default_backend; /* asked instead of a Service without endpoints, and for pages of errors;
+                              NULL: none */
+    char *auth_backend;    /* the Service that auth-url names; NULL: it is no Service's address */
+    char *mirror_backend;  /* the same for mirror-target */
     struct ingress_location *locations;
     size_t location_count;
+    /* Hosts that are more than a name: "app.*" or an expression, as nginx finds them. Their
+     * requests are those of the first rule's host. Owned. */
+    cJSON *patterns;
     struct ingress_tls *tls;
     size_t tls_count;
 };
 /* NULL: something in it is wrong, and nothing of it may be served. object must outlive the result.
- */
-struct ingress *ingress_new(const cJSON *object, struct buf *warnings, struct error **err);
+ * defaults: see ingress_settings_read(). */
+struct ingress *ingress_new(const cJSON *object, const struct ingress_settings *defaults,
+                            struct buf *warnings, struct error **err);
 void ingress_free(struct ingress *i);
-/* A DNS name, perhaps with "*." before it, or "". */
-bool ingress_host_valid(const char *host);
-/* Names of objects: what the API has checked already, checked again, since it becomes part of a
- * key. */
-bool ingress_name_valid(const char *name);
-/* An expression as nginx will use it, of a length that is bounded. */
-bool ingress_regex_valid(const char *pattern, struct error **err);
+/* Says so where nothing has the pages that the Ingress wants instead of an application's errors.
+ * others: somebody has pages for all Ingresses. */
+void ingress_warn_without_pages(const struct ingress *i, bool others, struct buf *warnings);
+/* Calls add for each backend that requests may go to. */
+void ingress_each_backend(const struct ingress *i, void (*add)(void *ctx, const char *backend),
+                          void *ctx);

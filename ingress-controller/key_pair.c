@@ -53,7 +53,7 @@ static bool write_pem(const char *path, const gnutls_datum_t *pem, struct error 
     return buf_write_file_atomic(path, pem->data, pem->size, 0600, err);
 }
 
-static int make(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key)
+static int generate_self_signed(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key)
 {
     static const char name[] = "Kubernetes Ingress Controller Fake Certificate";
     unsigned char serial[8] = {1};
@@ -82,7 +82,7 @@ bool key_pair_write_default(const char *certificate_path, const char *key_path, 
     if (rc >= 0)
         rc = gnutls_x509_privkey_init(&key);
     if (rc >= 0)
-        rc = make(crt, key);
+        rc = generate_self_signed(crt, key);
     if (rc >= 0)
         rc = gnutls_x509_crt_export2(crt, GNUTLS_X509_FMT_PEM, &crt_pem);
     if (rc >= 0)

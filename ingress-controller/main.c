@@ -13,7 +13,7 @@
 #define WORKERS_MAX 64
 
 static char *kubeconfig, *controller_class, *ingress_class, *gateway_controller, *publish_service,
-    *default_certificate, *nginx, *nginx_conf, *run_dir;
+    *default_certificate, *config_map, *default_backend, *nginx, *nginx_conf, *run_dir;
 static bool without_class;
 static int64_t workers, health_port = 10254, shutdown_grace_ms = 5000, drain_ms = 240000;
 
@@ -32,6 +32,11 @@ static const struct flag flags[] = {
      "namespace/name of the Service whose addresses Ingresses get as theirs"},
     {"default-ssl-certificate", FLAG_STRING, &default_certificate,
      "namespace/name of a Secret: the certificate of all other hosts"},
+    {"configmap", FLAG_STRING, &config_map,
+     "namespace/name of the ConfigMap with the settings of all Ingresses; else "
+     "ingress-nginx-controller in the pod's namespace"},
+    {"default-backend-service", FLAG_STRING, &default_backend,
+     "namespace/name of a Service: answers what no rule has, and custom-http-errors"},
     {"nginx", FLAG_STRING, &nginx, "Path of nginx"},
     {"nginx-configuration", FLAG_STRING, &nginx_conf, "Path of nginx.conf"},
     {"run-dir", FLAG_STRING, &run_dir, "Folder for the control socket; best in memory"},
@@ -63,7 +68,7 @@ static int worker_count(void)
     return cpus < 1 ? 1 : cpus > 4 ? 4 : (int)cpus;
 }
 
-static bool run(struct error **err)
+static bool run_controller(struct error **err)
 {
     struct kube_client_config config;
     if (!kube_client_config_find(kubeconfig, &config, err))
@@ -72,6 +77,12 @@ static bool run(struct error **err)
     if (!client)
         return false;
     const char *ns = getenv("POD_NAMESPACE"), *pod = getenv("POD_NAME");
+    if (!ns || !*ns)
+        ns = "ingress-nginx";
+    if (!*config_map) {
+        free(config_map);
+        config_map = mem_printf("%s/ingress-nginx-controller", ns);
+    }
     cleanup_free char *identity = pod && *pod ? mem_strdup(pod) : leader_election_identity();
     struct controller *c = controller_start(
         &(struct controller_options){
@@ -82,7 +93,9 @@ static bool run(struct error **err)
             .without_class = without_class,
             .publish_service = publish_service,
             .default_certificate = default_certificate,
-            .ns = ns && *ns ? ns : "ingress-nginx",
+            .config_map = config_map,
+            .default_backend = default_backend,
+            .ns = ns,
             .identity = identity,
             .nginx = nginx,
             .nginx_conf = nginx_conf,
@@ -116,8 +129,11 @@ int main(int argc, char **argv)
     gateway_controller = mem_strdup("skiff.local/gateway-controller");
     publish_service = mem_strdup("");
     default_certificate = mem_strdup("");
+    config_map = mem_strdup("");
+    default_backend = mem_strdup("");
     nginx = mem_strdup("/usr/sbin/nginx");
     nginx_conf = mem_strdup("/etc/nginx/nginx.conf");
     run_dir = mem_strdup("/run/ingress");
-    return component_main(argc, argv, flags, "Serves Ingresses and Gateways by nginx.", run);
+    return component_main(argc, argv, flags, "Serves Ingresses and Gateways by nginx.",
+                          run_controller);
 }

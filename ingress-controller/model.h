@@ -3,17 +3,21 @@
 #include "common/informer.h"
 #include "ingress-controller/ingress.h"
 
-/* Told of each path and host that an older Ingress has already. */
+/* Told of each path and host that an older Ingress has already. holder NULL: i is a canary, and no
+ * other Ingress has what it would take a share of. */
 typedef void model_conflict(void *ctx, const struct ingress *i, const char *what,
                             const struct ingress *holder);
 /* Sorts by age: the older one keeps what two want. */
 void model_sort(struct ingress **ingresses, size_t count);
-/* {"servers": {HOST: {"tls": bool, "locations": [...]}}}, locations in the order in which they are
- * tried. */
+/* {"servers": {HOST: {"tls": bool, "locations": [...], "client": number}}, "ingresses": [...],
+ * "redirects": {HOST: HOST}}: locations in the order in which they are tried, each with the number
+ * (from 1 on) of its Ingress; likewise "client" tells whose auth-tls-... hold for the host. A
+ * canary has no locations: those of the others name it. */
 cJSON *model_routes(struct ingress *const *ingresses, size_t count, model_conflict *conflict,
                     void *ctx);
 
-/* The endpoints of a backend: [["10.244.0.7", 8080], ...]. service NULL: none. */
+/* The endpoints of a backend: [["10.244.0.7", 8080], ...], or {"external": "example.com:80"}.
+ * service NULL: none. */
 cJSON *model_endpoints(const char *backend_key, const cJSON *service,
                        const struct kube_object_list *slices);
 

@@ -1,5 +1,10 @@
+/* Supervises nginx: a thread starts the master process, waits for its end and starts it again, with
+ * backoff. That thread reaps every child of this process. A new nginx has no documents, so each
+ * start counts a generation, by which the controller knows to post them all again. */
 #include "ingress-controller/nginx.h"
 #include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
 #include <pthread.h>
 #include <signal.h>
 #include <spawn.h>
@@ -9,7 +14,9 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/buf.h"
 #include "common/http_client.h"
+#include "common/httpd.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/thread.h"
@@ -21,7 +28,9 @@
 #define POST_TIMEOUT_MS 10000
 
 struct nginx {
-    char *program, *configuration, *socket, *directives;
+    char *program, *configuration, *run_dir, *socket, *directives;
+    char *http_path, *server_path; /* of what nginx_configure() has written */
+    int tls_listener;              /* -1: closed */
     struct http_client *http;
     void (*restarted)(void *userdata);
     void *userdata;
@@ -33,11 +42,40 @@ struct nginx {
     atomic_uint generation;
 };
 
+/* After a master that was killed its workers may still be there, with the sockets; they are told to
+ * go. */
+static void remove_sockets(const struct nginx *n)
+{
+    cleanup_free char *pattern = mem_printf("%s/*.sock", n->run_dir);
+    glob_t found;
+    if (glob(pattern, 0, NULL, &found) != 0)
+        return;
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        unlink(found.gl_pathv[i]);
+    globfree(&found);
+}
+
+/* This process' environment, and which listening socket nginx has already: it looks there in
+ * updates of itself. Caller frees the array. */
+static char **environment_with(char *listeners)
+{
+    size_t count = 0, n = 0;
+    while (environ[count])
+        count++;
+    char **all = mem_alloc((count + 2) * sizeof(*all));
+    for (size_t i = 0; i < count; i++)
+        if (strncmp(environ[i], "NGINX=", 6) != 0)
+            all[n++] = environ[i];
+    all[n++] = listeners;
+    all[n] = NULL;
+    return all;
+}
+
 static bool spawn(struct nginx *n)
 {
-    /* After a master that was killed its workers may still be there, with the sockets; they are
-     * told below to go. */
-    unlink(n->socket);
+    remove_sockets(n);
+    cleanup_free char *listeners = mem_printf("NGINX=%d;", n->tls_listener);
+    cleanup_free char **environment = environment_with(listeners);
     pid_t pid = fork();
     if (pid < 0) {
         log_error("Cannot start nginx", "err", strerror(errno));
@@ -50,8 +88,9 @@ static bool spawn(struct nginx *n)
         signal(SIGPIPE, SIG_DFL);
         prctl(PR_SET_PDEATHSIG, SIGTERM);
         setpgid(0, 0);
-        execl(n->program, "nginx", "-e", "stderr", "-c", n->configuration, "-g", n->directives,
-              (char *)NULL);
+        fcntl(n->tls_listener, F_SETFD, 0);
+        execle(n->program, "nginx", "-e", "stderr", "-c", n->configuration, "-g", n->directives,
+               (char *)NULL, environment);
         _exit(127);
     }
     pthread_mutex_lock(&n->lock);
@@ -110,11 +149,41 @@ static void nginx_free(struct nginx *n)
     pthread_mutex_destroy(&n->lock);
     pthread_cond_destroy(&n->changed);
     http_client_free(n->http);
+    if (n->tls_listener >= 0)
+        close(n->tls_listener);
     free(n->program);
     free(n->configuration);
+    free(n->run_dir);
     free(n->socket);
     free(n->directives);
+    free(n->http_path);
+    free(n->server_path);
     free(n);
+}
+
+/* Writes a file unless it has this text; *changed is set when it hadn't. */
+static bool write_changed(const char *path, const char *text, bool *changed, struct error **err)
+{
+    cleanup_buf struct buf before = {0};
+    if (buf_read_file(&before, path, NULL) && !strcmp(buf_str(&before), text))
+        return true;
+    *changed = true;
+    return buf_write_file_atomic(path, text, strlen(text), 0600, err);
+}
+
+bool nginx_configure(struct nginx *n, const char *http, const char *server, struct error **err)
+{
+    bool changed = false;
+    if (!write_changed(n->http_path, http, &changed, err) ||
+        !write_changed(n->server_path, server, &changed, err))
+        return false;
+    pthread_mutex_lock(&n->lock);
+    if (changed && n->pid) {
+        log_info("nginx reads its settings again");
+        kill(n->pid, SIGHUP);
+    }
+    pthread_mutex_unlock(&n->lock);
+    return true;
 }
 
 struct nginx *nginx_start(const struct nginx_options *o, struct error **err)
@@ -127,12 +196,20 @@ struct nginx *nginx_start(const struct nginx_options *o, struct error **err)
     n->http = http_client_new(NULL, 0, 0);
     n->program = mem_strdup(o->program);
     n->configuration = mem_strdup(o->configuration);
+    n->run_dir = mem_strdup(o->run_dir);
     n->socket = mem_printf("%s/control.sock", o->run_dir);
+    n->http_path = mem_printf("%s/http.conf", o->run_dir);
+    n->server_path = mem_printf("%s/server.conf", o->run_dir);
     n->directives = mem_printf("daemon off; worker_processes %d;", o->workers);
     n->restarted = o->restarted;
     n->userdata = o->userdata;
     pthread_mutex_init(&n->lock, NULL);
     thread_cond_init(&n->changed);
+    n->tls_listener = httpd_listen("0.0.0.0:8443", &(int){0}, err);
+    if (n->tls_listener < 0 || !nginx_configure(n, o->http, o->server, err)) {
+        nginx_free(n);
+        return NULL;
+    }
     if (access(n->program, X_OK) < 0) {
         error_set_errno(err, errno, "%s", n->program);
         nginx_free(n);
@@ -149,6 +226,11 @@ struct nginx *nginx_start(const struct nginx_options *o, struct error **err)
 unsigned nginx_generation(const struct nginx *n)
 {
     return atomic_load(&n->generation);
+}
+
+int nginx_tls_listener(const struct nginx *n)
+{
+    return n->tls_listener;
 }
 
 bool nginx_post(struct nginx *n, const char *name, const char *json, size_t len, struct error **err)
@@ -177,6 +259,8 @@ void nginx_stop(struct nginx *n, int64_t grace_ms)
     int64_t until = time_monotonic_ms() + grace_ms;
     pthread_mutex_lock(&n->lock);
     n->stopping = true;
+    close(n->tls_listener); /* else clients would wait there for nobody */
+    n->tls_listener = -1;
     if (n->pid)
         kill(n->pid, SIGQUIT);
     pthread_cond_broadcast(&n->changed);

@@ -8,8 +8,9 @@
 struct nginx_options {
     const char *program;       /* "/usr/sbin/nginx" */
     const char *configuration; /* "/etc/nginx/nginx.conf" */
-    const char *run_dir;       /* "/run/ingress": the control socket and the default certificate */
+    const char *run_dir;       /* "/run/ingress": its sockets and the default certificate */
     int workers;
+    const char *http, *server;         /* directives for those blocks: see nginx_configure() */
     void (*restarted)(void *userdata); /* it started anew and knows nothing; any thread */
     void *userdata;
 };
@@ -19,6 +20,13 @@ struct nginx *nginx_start(const struct nginx_options *o, struct error **err);
  */
 bool nginx_post(struct nginx *n, const char *name, const char *json, size_t len,
                 struct error **err);
+/* Gives it the few directives that can't be data. When they differ from what it has, nginx reads
+ * its configuration again: its old workers end when their connections have. */
+bool nginx_configure(struct nginx *n, const char *http, const char *server, struct error **err);
+/* The socket on which TLS connections arrive at port 8443. It stays open while nginx starts anew or
+ * reads its configuration, and belongs to this object; nginx accepts there when its configuration
+ * says so. */
+int nginx_tls_listener(const struct nginx *n);
 /* How often it was started. What was posted before the current number is lost. */
 unsigned nginx_generation(const struct nginx *n);
 /* Lets requests under way end, for at most grace_ms. Frees. */

@@ -84,17 +84,15 @@ static void add_ip(cJSON *list, const char *ip)
 }
 
 /* As ingress-nginx: a load balancer's addresses and external ones; without any, the cluster IP. */
-cJSON *status_addresses(struct controller *c)
+cJSON *status_addresses(const cJSON *service)
 {
     cJSON *list = cJSON_CreateArray();
-    cleanup_object struct kube_object *service =
-        informer_get(c->services, c->options.publish_service);
-    const cJSON *spec = service ? json_get(service->json, "spec") : NULL, *e;
+    const cJSON *spec = json_get(service, "spec"), *e;
     if (!spec)
         return list;
     bool balanced = !strcmp(json_str_or(spec, "type", ""), "LoadBalancer");
     if (balanced)
-        cJSON_ArrayForEach(e, json_path(service->json, "status.loadBalancer.ingress"))
+        cJSON_ArrayForEach(e, json_path(service, "status.loadBalancer.ingress"))
         {
             cJSON *copy = cJSON_CreateObject();
             json_map_set_str(copy, "ip", json_str(e, "ip"));
@@ -112,7 +110,9 @@ void status_sync(struct controller *c, struct ingress *const *ingresses, size_t 
 {
     if (!atomic_load(&c->leader) || !*c->options.publish_service)
         return;
-    cleanup_json cJSON *wanted = status_addresses(c);
+    cleanup_object struct kube_object *service =
+        informer_get(c->services, c->options.publish_service);
+    cleanup_json cJSON *wanted = status_addresses(service ? service->json : NULL);
     for (size_t i = 0; i < count; i++) {
         const cJSON *object = ingresses[i]->object,
                     *has = json_path(object, "status.loadBalancer.ingress");

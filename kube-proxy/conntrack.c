@@ -1,46 +1,36 @@
 #include "kube-proxy/conntrack.h"
 #include <arpa/inet.h>
 #include <errno.h>
-#include <ifaddrs.h>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
 #include <netinet/in.h>
 #include <string.h>
 #include "common/mem.h"
+#include "kube-proxy/own_addresses.h"
 
 struct dump {
     int family;
-    const struct rules_udp *frontends;
-    size_t count;
+    const struct rules_udp_list *frontends;
+    struct address *own; /* this host's: those of node ports */
+    size_t own_count;
     struct nf_conntrack *
         *stale; /* collected first: entries cannot be deleted while they are being listed */
     size_t stale_count;
 };
 
-static bool is_own_address(const struct address *ip)
+static bool is_own_address(const struct dump *d, const struct address *ip)
 {
-    struct ifaddrs *list = NULL;
-    bool own = false;
-    if (getifaddrs(&list) != 0)
-        return false;
-    for (struct ifaddrs *a = list; a && !own; a = a->ifa_next) {
-        if (!a->ifa_addr || a->ifa_addr->sa_family != ip->family)
-            continue;
-        own = ip->family == AF_INET
-                  ? memcmp(&((const struct sockaddr_in *)(const void *)a->ifa_addr)->sin_addr,
-                           ip->bytes, 4) == 0
-                  : memcmp(&((const struct sockaddr_in6 *)(const void *)a->ifa_addr)->sin6_addr,
-                           ip->bytes, 16) == 0;
-    }
-    freeifaddrs(list);
-    return own;
+    for (size_t i = 0; i < d->own_count; i++)
+        if (address_equal(&d->own[i], ip))
+            return true;
+    return false;
 }
 
 static bool is_stale(const struct dump *d, const struct address *to, uint16_t port,
                      const struct proxy_endpoint *reached)
 {
-    for (size_t i = 0; i < d->count; i++) {
-        const struct rules_udp *f = &d->frontends[i];
-        if (f->port != port || (f->ip.family ? !address_equal(&f->ip, to) : !is_own_address(to)))
+    for (size_t i = 0; i < d->frontends->count; i++) {
+        const struct rules_udp *f = &d->frontends->items[i];
+        if (f->port != port || (f->ip.family ? !address_equal(&f->ip, to) : !is_own_address(d, to)))
             continue;
         for (size_t j = 0; j < f->count; j++)
             if (proxy_endpoint_equal(&f->endpoints[j], reached))
@@ -76,15 +66,15 @@ static int on_entry(enum nf_conntrack_msg_type type, struct nf_conntrack *ct, vo
     return NFCT_CB_CONTINUE;
 }
 
-int conntrack_clean(int family_wanted, const struct rules_udp *frontends, size_t count,
-                    struct error **err)
+int conntrack_clean(int family_wanted, const struct rules_udp_list *frontends, struct error **err)
 {
     struct nfct_handle *h = nfct_open(CONNTRACK, 0);
     if (!h) {
         error_set_errno(err, errno, "opening connection tracking");
         return -1;
     }
-    struct dump d = {.family = family_wanted, .frontends = frontends, .count = count};
+    struct dump d = {.family = family_wanted, .frontends = frontends};
+    d.own_count = own_addresses(&d.own);
     uint32_t family = (uint32_t)family_wanted;
     nfct_callback_register(h, NFCT_T_ALL, on_entry, &d);
     int deleted = 0;
@@ -102,5 +92,6 @@ int conntrack_clean(int family_wanted, const struct rules_udp *frontends, size_t
     if (h)
         nfct_close(h);
     free(d.stale);
+    free(d.own);
     return deleted;
 }

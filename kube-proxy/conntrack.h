@@ -1,9 +1,8 @@
 /* Forgets UDP flows that go where they should not go any more. */
 #pragma once
 #include "common/error.h"
-#include "kube-proxy/rules.h"
+#include "kube-proxy/rules_udp.h"
 
 /* Deletes the connection tracking entries of these frontends, all of one family, that lead to none
  * of their endpoints. Returns how many, or -1. */
-int conntrack_clean(int family, const struct rules_udp *frontends, size_t count,
-                    struct error **err);
+int conntrack_clean(int family, const struct rules_udp_list *frontends, struct error **err);

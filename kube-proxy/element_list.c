@@ -4,13 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
+#include "common/text.h"
 
 void element_list_append(struct element_list *l, const char *text)
 {
-    if (l->count == l->capacity) {
-        l->capacity = l->capacity ? l->capacity * 2 : 4;
-        l->items = mem_realloc(l->items, l->capacity * sizeof *l->items);
-    }
+    ARRAY_RESERVE(l->items, l->count, l->capacity);
     l->items[l->count++] = mem_strdup(text);
 }
 
@@ -24,16 +22,11 @@ void element_list_add(struct element_list *l, const char *fmt, ...)
     element_list_append(l, text);
 }
 
-static int compare(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 void element_list_sort(struct element_list *l)
 {
     if (l->count == 0)
         return;
-    qsort(l->items, l->count, sizeof *l->items, compare);
+    qsort(l->items, l->count, sizeof *l->items, text_compare);
     size_t kept = 1;
     for (size_t i = 1; i < l->count; i++) {
         if (strcmp(l->items[i], l->items[kept - 1]) == 0)

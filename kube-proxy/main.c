@@ -1,29 +1,54 @@
-/* kube-proxy: Services on one node. */
+/* kube-proxy: Services on one node, by nftables; also the routes to other nodes' pods, and
+ * NetworkPolicies. Here are the flags and the start; the sync loop stands in proxy.c. Flags of
+ * Kubernetes' kube-proxy that mean nothing here (IPVS, conntrack) are accepted and ignored. */
 #include <string.h>
 #include <unistd.h>
 #include "common/component.h"
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "kube-proxy/bridge.h"
 #include "kube-proxy/proxy.h"
 
-static char *kubeconfig, *node_name, *cluster_cidr, *service_cidr, *healthz_address,
-    *metrics_address;
-static int64_t min_sync_ms = 10, sync_ms = 30000;
-static bool network_policy = true;
+static char *kubeconfig, *node_name, *healthz_address, *metrics_address;
+static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface, *interface_prefix,
+    *node_port_addresses, *bind_address;
+static int64_t min_sync_ms = 10, sync_ms = 30000, masquerade_bit = 14;
+static bool network_policy = true, configure_routes = true, masquerade_all;
 
 static const struct flag flags[] = {
     {"kubeconfig", FLAG_STRING, &kubeconfig,
      "Path to the kubeconfig that tells how to reach the API server"},
     {"hostname-override", FLAG_STRING, &node_name, "Name of this node; the host's name if empty"},
+    {"bind-address", FLAG_STRING, &bind_address,
+     "The node's primary address, in the place of the one that its Node tells"},
     {"cluster-cidr", FLAG_STRING, &cluster_cidr,
-     "Range of the pods' addresses, or one of each IP family; what comes from elsewhere is "
-     "masqueraded"},
+     "Range of the pods' addresses, or one of each IP family. With "
+     "--detect-local-mode=ClusterCIDR, "
+     "what Services get from elsewhere is masqueraded"},
     {"service-cluster-ip-range", FLAG_STRING, &service_cidr,
-     "Range of the Services' addresses, or one of each IP family; connections to unused ones are "
-     "refused"},
+     "Range of the Services' addresses, or one of each IP family, beside those of ServiceCIDRs; "
+     "connections to unused ones are refused"},
+    {"detect-local-mode", FLAG_STRING, &detect_local_mode,
+     "How packets of pods are told from others: ClusterCIDR (the default), NodeCIDR, "
+     "BridgeInterface or InterfaceNamePrefix"},
+    {"pod-bridge-interface", FLAG_STRING, &bridge_interface,
+     "With --detect-local-mode=BridgeInterface, the bridge from which pods' packets come"},
+    {"pod-interface-name-prefix", FLAG_STRING, &interface_prefix,
+     "With --detect-local-mode=InterfaceNamePrefix, how interfaces begin from which pods' packets "
+     "come"},
+    {"masquerade-all", FLAG_BOOL, &masquerade_all,
+     "Masquerade what pods send to Services' cluster IPs too"},
+    {"iptables-masquerade-bit", FLAG_INT, &masquerade_bit,
+     "The bit of packets' marks, 0 to 31, that tells which to masquerade"},
+    {"nodeport-addresses", FLAG_STRINGS, &node_port_addresses,
+     "Ranges of this node's addresses that have node ports, or \"primary\" for those that its Node "
+     "tells; all if empty"},
+    {"configure-routes", FLAG_BOOL, &configure_routes,
+     "Connect the pods of all nodes: keep routes to them, and masquerade what pods send out of "
+     "--cluster-cidr; false where the network plugin does both"},
     {"healthz-bind-address", FLAG_STRING, &healthz_address,
-     "Address and port of /healthz; empty for none"},
+     "Address and port of /healthz and /livez; empty for none"},
     {"metrics-bind-address", FLAG_STRING, &metrics_address,
      "Address and port of /metrics; empty for none"},
     {"nftables-min-sync-period", FLAG_DURATION_MS, &min_sync_ms,
@@ -32,28 +57,79 @@ static const struct flag flags[] = {
      "How often to look whether rules and routes are still there"},
     {"network-policy", FLAG_BOOL, &network_policy,
      "Enforce NetworkPolicies on this node's pods; false where the network plugin does it"},
+    FLAGS_MEANINGLESS_EVERYWHERE,
+    {"bind-address-hard-fail,ipvs-strict-arp,iptables-localhost-nodeports", FLAG_MEANINGLESS_BOOL,
+     NULL, NULL},
+    {"master,kube-api-qps,kube-api-burst,kube-api-content-type,config-sync-period,oom-score-adj,"
+     "conntrack-max-per-core,conntrack-min,conntrack-tcp-timeout-close-wait,"
+     "conntrack-tcp-timeout-established,conntrack-udp-timeout,conntrack-udp-timeout-stream,"
+     "iptables-min-sync-period,iptables-sync-period,ipvs-exclude-cidrs,"
+     "ipvs-min-sync-period,ipvs-scheduler,ipvs-sync-period,proxy-mode,proxy-port-range",
+     FLAG_MEANINGLESS, NULL, NULL},
     {0},
 };
 
-static bool serve(const char *address, struct proxy *p, struct error **err)
+/* "ADDRESS:PORT", or the address alone with the port that it usually has; *host: to be freed. */
+static bool read_address(const char *flag, const char *text, int usual_port, char **host, int *port,
+                         struct error **err)
 {
-    if (!address || !*address)
-        return true;
-    const char *colon = strrchr(address, ':');
-    int port = colon ? atoi(colon + 1) : 0;
-    if (port <= 0 || port > 65535) {
-        error_setf(err, "\"%s\" is not an address and a port", address);
+    const char *bracket = strchr(text, ']'), *colon = strrchr(text, ':');
+    if (bracket ? bracket > colon : colon && colon != strchr(text, ':'))
+        colon = NULL; /* an IPv6 address' own */
+    size_t n = colon ? (size_t)(colon - text) : strlen(text);
+    char *end = "";
+    long number = colon ? strtol(colon + 1, &end, 10) : usual_port;
+    if (*end || number < 1 || number > 65535) {
+        error_setf(err, "--%s: \"%s\" is not an address and a port", flag, text);
         return false;
     }
-    cleanup_free char *host = mem_strndup(address, (size_t)(colon - address));
-    return component_serve(
-               &(struct component_server_options){
-                   .bind_address = host, .port = port, .ready = proxy_ready, .userdata = p},
-               err) != NULL;
+    bool brackets = n > 1 && text[0] == '[' && text[n - 1] == ']';
+    *host = mem_strndup(text + brackets, n - 2 * brackets);
+    *port = (int)number;
+    return true;
 }
 
-static bool run(struct error **err)
+static bool serve_health(struct proxy *p, struct error **err)
 {
+    cleanup_free char *host = NULL;
+    int port;
+    if (!*healthz_address)
+        return true;
+    if (!read_address("healthz-bind-address", healthz_address, 10256, &host, &port, err))
+        return false;
+    cleanup_free char *address = mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+    return healthz_serve(address, proxy_check_health, p, err);
+}
+
+static bool serve_metrics(struct proxy *p, struct error **err)
+{
+    cleanup_free char *host = NULL;
+    int port;
+    if (!*metrics_address)
+        return true;
+    return read_address("metrics-bind-address", metrics_address, 10249, &host, &port, err) &&
+           component_serve(
+               &(struct component_server_options){
+                   .bind_address = host, .port = port, .ready = proxy_ready, .userdata = p},
+               err);
+}
+
+static bool run_proxy(struct error **err)
+{
+    const struct settings settings = {
+        .cluster_cidr = cluster_cidr,
+        .service_cidr = service_cidr,
+        .detect_local_mode = detect_local_mode,
+        .bridge_interface = bridge_interface,
+        .interface_prefix = interface_prefix,
+        .node_port_addresses = node_port_addresses,
+        .bind_address = bind_address,
+        .masquerade_bit = masquerade_bit,
+        .masquerade_all = masquerade_all,
+        .configure_routes = configure_routes,
+    };
+    if (!settings_check(&settings, err))
+        return false;
     struct kube_client_config config = {0};
     if (!kubeconfig || !kube_client_config_load(kubeconfig, &config, err)) {
         if (!kubeconfig)
@@ -63,18 +139,18 @@ static bool run(struct error **err)
     struct kube_client *client = component_connect(&config, "kube-proxy", err);
     if (!client)
         return false;
+    bridge_see_to_netfilter();
     struct proxy *p = proxy_start(
         &(struct proxy_options){
             .client = client,
             .node_name = node_name,
-            .cluster_cidr = cluster_cidr,
-            .service_cidr = service_cidr,
+            .settings = &settings,
             .min_sync_ms = min_sync_ms,
             .sync_ms = sync_ms,
             .network_policy = network_policy,
         },
         err);
-    if (!p || !serve(healthz_address, p, err) || !serve(metrics_address, p, err))
+    if (!p || !serve_health(p, err) || !serve_metrics(p, err))
         return false;
     log_info("Running", "node", node_name, "version", SKIFF_VERSION);
     component_wait();
@@ -91,8 +167,11 @@ int main(int argc, char **argv)
     gethostname(host, sizeof host - 1);
     node_name = mem_strdup(host);
     cluster_cidr = mem_strdup("10.244.0.0/16");
-    service_cidr = mem_strdup("10.96.0.0/16");
+    char **const empty[] = {&service_cidr,     &detect_local_mode,   &bridge_interface,
+                            &interface_prefix, &node_port_addresses, &bind_address};
+    for (size_t i = 0; i < ARRAY_LEN(empty); i++)
+        *empty[i] = mem_strdup("");
     healthz_address = mem_strdup("0.0.0.0:10256");
     metrics_address = mem_strdup("127.0.0.1:10249");
-    return component_main(argc, argv, flags, "Programs the node's Services and routes.", run);
+    return component_main(argc, argv, flags, "Programs the node's Services and routes.", run_proxy);
 }

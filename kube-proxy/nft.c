@@ -29,17 +29,38 @@ void nft_free(struct nft *n)
     free(n);
 }
 
+static int shown_length(const char *line)
+{
+    size_t n = strcspn(line, "\n");
+    return n > 300 ? 300 : (int)n;
+}
+
 bool nft_run(struct nft *n, const char *commands, struct error **err)
 {
     bool ok = nft_run_cmd_from_buffer(n->ctx, commands) == 0;
     /* Getting the buffers also empties them. */
     const char *message = nft_ctx_get_error_buffer(n->ctx);
     if (!ok) {
-        /* Its first line tells what is wrong, the others repeat the command, which may be long. */
+        /* Its first line tells what is wrong, the second repeats the command, which may be long. */
         const char *text = message && *message ? message : "unknown error";
-        error_setf(err, "nftables: %.*s", (int)strcspn(text, "\n") > 300 ? 300 : (int)strcspn(text, "\n"),
-                   text);
+        const char *command = strchrnul(text, '\n');
+        command += strspn(command, "\n ");
+        error_setf(err, "nftables: %.*s%s%.*s", shown_length(text), text, *command ? ": " : "",
+                   shown_length(command), command);
     }
     nft_ctx_get_output_buffer(n->ctx);
+    return ok;
+}
+
+bool nft_run_parts(struct nft *n, const char *commands, struct error **err)
+{
+    bool ok = true;
+    for (const char *p = commands; ok && *p;) {
+        const char *end = strstr(p, "\nadd element ");
+        size_t length = end ? (size_t)(end + 1 - p) : strlen(p);
+        cleanup_free char *part = mem_strndup(p, length);
+        ok = nft_run(n, part, err);
+        p += length;
+    }
     return ok;
 }

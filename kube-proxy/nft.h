@@ -3,8 +3,15 @@
 #include <stdbool.h>
 #include "common/error.h"
 
+/* A packet's protocol within the key of a set that has ranges. For `meta l4proto` nftables 1.0.6 asks
+ * there for a byte swap of one byte, which newer kernels refuse. */
+#define NFT_PROTOCOL_IN_RANGES "ct protocol"
+
 struct nft;
 struct nft *nft_new(struct error **err);
 void nft_free(struct nft *n);
 /* All of the commands or none of them. */
 bool nft_run(struct nft *n, const char *commands, struct error **err);
+/* In several transactions, each with a part of the elements: in a third less time and a tenth of
+ * the memory. Only for a table that nothing leads to before its last commands. */
+bool nft_run_parts(struct nft *n, const char *commands, struct error **err);

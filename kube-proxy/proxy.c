@@ -1,5 +1,8 @@
+/* kube-proxy's informers and its sync thread. A sync rebuilds the Services that are marked dirty,
+ * programs nftables, then forgets stale UDP flows, and last sets routes if nodes have changed. Only
+ * differences are written, except at the start, after a failure, with other options, or when the
+ * table is found missing. */
 #include "kube-proxy/proxy.h"
-#include <arpa/inet.h>
 #include <pthread.h>
 #include <string.h>
 #include <time.h>
@@ -8,37 +11,34 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
+#include "common/thread.h"
 #include "common/timefmt.h"
 #include "kube-proxy/conntrack.h"
 #include "kube-proxy/health.h"
 #include "kube-proxy/nft.h"
+#include "kube-proxy/node_routes.h"
 #include "kube-proxy/policy/enforcer.h"
-#include "kube-proxy/route.h"
 #include "kube-proxy/rules.h"
-
-struct cidr_range {
-    struct address start;
-    uint8_t prefix;
-};
+#include "kube-proxy/table_query.h"
 
 /* The Services as one IP family sees them. */
 struct family {
-    int family;                /* AF_INET, AF_INET6 */
-    struct cidr_range own;     /* of Services, as it was started with */
-    struct cidr_range *ranges; /* with those of all ServiceCIDRs; none is within another */
-    size_t range_count;
+    int family;                   /* AF_INET, AF_INET6 */
+    struct service_ranges ranges; /* of Services' addresses */
     struct rules *rules;
 };
 
 struct proxy {
+    const struct settings *settings;
     char *node_name, *zone;
     struct family families[2];
     size_t family_count;
     int64_t min_sync_ms, sync_ms;
     struct informer *services, *slices, *nodes, *cidrs;
-    struct nft *nft; /* these three, the zone and the families: the sync thread's */
+    struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
     struct health_checks *health;
-    struct routes *routes;
+    struct node_routes *routes;
     struct enforcer *enforcer; /* NULL: NetworkPolicies are somebody else's */
     bool everything;           /* the whole table must be written */
     pthread_t thread;
@@ -46,21 +46,30 @@ struct proxy {
     pthread_cond_t changed;
     char **dirty; /* names of Services, with repetitions */
     size_t dirty_count, dirty_capacity;
-    bool nodes_dirty, stopping, synced_once;
+    bool nodes_dirty, tables_missing, stopping;
+    bool node_gone;         /* there was one; a host of the control plane may never have any */
+    bool applied;           /* the last transaction went well */
+    int64_t updated_micros; /* when one last did; 0: never */
+    int64_t waiting_since;  /* monotonic ms: the oldest change that is not in the kernel; 0: none */
     struct metric *duration, *last_sync, *failures, *service_changes, *endpoint_changes;
 };
 
 /* --- what changed --- */
 
+/* Wakes the sync thread; under the lock. */
+static void wake(struct proxy *p)
+{
+    if (!p->waiting_since)
+        p->waiting_since = time_monotonic_ms();
+    pthread_cond_signal(&p->changed);
+}
+
 static void mark_service(struct proxy *p, const char *ns, const char *name)
 {
     pthread_mutex_lock(&p->lock);
-    if (p->dirty_count == p->dirty_capacity) {
-        p->dirty_capacity = p->dirty_capacity ? p->dirty_capacity * 2 : 64;
-        p->dirty = mem_realloc(p->dirty, p->dirty_capacity * sizeof *p->dirty);
-    }
+    ARRAY_RESERVE(p->dirty, p->dirty_count, p->dirty_capacity);
     p->dirty[p->dirty_count++] = mem_printf("%s/%s", ns, name);
-    pthread_cond_signal(&p->changed);
+    wake(p);
     pthread_mutex_unlock(&p->lock);
 }
 
@@ -94,23 +103,6 @@ static void on_slice(void *userdata, enum informer_event event, const struct kub
         mark_service(p, now->ns, after);
 }
 
-static bool internal_ip(const cJSON *node, int family, struct address *out)
-{
-    const cJSON *address;
-    cJSON_ArrayForEach(address, json_path(node, "status.addresses"))
-    {
-        if (strcmp(json_str_or(address, "type", ""), "InternalIP") == 0 &&
-            address_parse(json_str(address, "address"), out) && out->family == family)
-            return true;
-    }
-    return false;
-}
-
-static bool same(const cJSON *a, const cJSON *b, const char *path)
-{
-    return json_equal(json_path(a, path), json_path(b, path));
-}
-
 static const char *zone_of(const cJSON *node)
 {
     const char *zone =
@@ -122,27 +114,46 @@ static void wake_for_nodes(struct proxy *p)
 {
     pthread_mutex_lock(&p->lock);
     p->nodes_dirty = true;
-    pthread_cond_signal(&p->changed);
+    wake(p);
     pthread_mutex_unlock(&p->lock);
 }
 
 /* Ranges have routes, as nodes have. */
-static void on_service_cidr(void *userdata, enum informer_event event, const struct kube_object *old,
-                            const struct kube_object *now)
+static void on_service_cidr(void *userdata, enum informer_event event,
+                            const struct kube_object *old, const struct kube_object *now)
 {
-    if (event != INFORMER_UPDATED || !same(old->json, now->json, "spec.cidrs"))
+    if (event != INFORMER_UPDATED || !json_equal_at(old->json, now->json, "spec.cidrs"))
         wake_for_nodes(userdata);
+}
+
+/* Set by the autoscaler on nodes that it is about to remove. */
+static bool is_leaving(const cJSON *node)
+{
+    const cJSON *taint;
+    cJSON_ArrayForEach(taint, json_path(node, "spec.taints"))
+    {
+        if (strcmp(json_str_or(taint, "key", ""), "ToBeDeletedByClusterAutoscaler") == 0)
+            return true;
+    }
+    return json_str(node, "metadata.deletionTimestamp") != NULL;
 }
 
 static void on_node(void *userdata, enum informer_event event, const struct kube_object *old,
                     const struct kube_object *now)
 {
+    struct proxy *p = userdata;
+    if (strcmp((now ? now : old)->name, p->node_name) == 0) {
+        pthread_mutex_lock(&p->lock);
+        p->node_gone = !now || is_leaving(now->json);
+        pthread_mutex_unlock(&p->lock);
+    }
     /* Nodes tell that they are alive all the time; only these matter here. */
-    if (event == INFORMER_UPDATED && same(old->json, now->json, "status.addresses") &&
-        same(old->json, now->json, "spec.podCIDRs") && same(old->json, now->json, "spec.podCIDR") &&
+    if (event == INFORMER_UPDATED && json_equal_at(old->json, now->json, "status.addresses") &&
+        json_equal_at(old->json, now->json, "spec.podCIDRs") &&
+        json_equal_at(old->json, now->json, "spec.podCIDR") &&
         strcmp(zone_of(old->json), zone_of(now->json)) == 0)
         return;
-    wake_for_nodes(userdata);
+    wake_for_nodes(p);
 }
 
 static void index_service(const cJSON *slice, void (*add)(void *, const char *), void *ctx)
@@ -158,15 +169,21 @@ static void index_service(const cJSON *slice, void (*add)(void *, const char *),
 
 /* --- bringing it to the kernel --- */
 
+static const cJSON **json_of(const struct kube_object_list *l)
+{
+    const cJSON **json = mem_alloc((l->count + 1) * sizeof *json);
+    for (size_t i = 0; i < l->count; i++)
+        json[i] = l->items[i]->json;
+    return json;
+}
+
 static void update_service(struct proxy *p, const char *key)
 {
     cleanup_object struct kube_object *service = informer_get(p->services, key);
     cleanup_objects struct kube_object_list slices = {0};
     if (service)
         informer_by_index(p->slices, "service", key, &slices);
-    cleanup_free const cJSON **json = mem_alloc((slices.count + 1) * sizeof *json);
-    for (size_t i = 0; i < slices.count; i++)
-        json[i] = slices.items[i]->json;
+    cleanup_free const cJSON **json = json_of(&slices);
     uint16_t health_port = 0;
     size_t local = 0;
     for (size_t i = 0; i < p->family_count; i++) {
@@ -183,6 +200,15 @@ static void update_service(struct proxy *p, const char *key)
         rules_set(p->families[i].rules, key, s);
     }
     health_checks_set(p->health, key, health_port, local);
+}
+
+/* Somebody may have flushed the ruleset. Any thread. */
+static bool tables_are_there(const struct proxy *p)
+{
+    for (size_t i = 0; i < p->family_count; i++)
+        if (!table_has_rules(p->families[i].family, RULES_TABLE, "services"))
+            return false;
+    return true;
 }
 
 static void take_all(struct proxy *p, struct buf *commands)
@@ -209,7 +235,9 @@ static bool program_rules(struct proxy *p)
         return true;
     log_debug(5, "Running nftables transaction", "commands", buf_str(&commands));
     cleanup_error struct error *err = NULL;
-    if (!nft_run(p->nft, buf_str(&commands), &err)) {
+    /* After the node's start there is nothing yet that must be replaced at once. */
+    bool first = p->everything && !tables_are_there(p);
+    if (!(first ? nft_run_parts : nft_run)(p->nft, buf_str(&commands), &err)) {
         log_error("Could not program the Services", "err", error_message(err));
         if (p->everything) {
             /* Another version's table may be in the way. Within one transaction nobody sees it
@@ -235,109 +263,50 @@ static bool program_rules(struct proxy *p)
 static void clean_flows(struct proxy *p)
 {
     for (size_t i = 0; i < p->family_count; i++) {
-        struct rules_udp *udp;
-        size_t count = rules_take_udp(p->families[i].rules, &udp);
-        if (count > 0) {
+        struct rules_udp_list udp = rules_take_udp(p->families[i].rules);
+        if (udp.count > 0) {
             cleanup_error struct error *err = NULL;
-            int deleted = conntrack_clean(p->families[i].family, udp, count, &err);
+            int deleted = conntrack_clean(p->families[i].family, &udp, &err);
             if (deleted < 0)
                 log_error("Could not forget stale UDP flows", "err", error_message(err));
             else if (deleted > 0)
                 log_debug(2, "Forgot stale UDP flows", "count", log_int(deleted));
         }
-        rules_udp_free(udp, count);
+        rules_udp_clear(&udp);
     }
 }
 
-struct route_list {
-    struct route *items;
-    size_t count;
-};
-
-static void add_route(struct route_list *l, struct route route)
+/* Removes what Services that are gone have left: their own chains and sets. */
+static void remove_garbage(struct proxy *p)
 {
-    l->items = mem_realloc(l->items, (l->count + 1) * sizeof *l->items);
-    l->items[l->count++] = route;
-}
-
-static void route_to_node(struct route_list *l, const cJSON *node, const char *pod_cidr)
-{
-    struct route r = {0};
-    if (address_parse_cidr(pod_cidr, &r.destination, &r.prefix) &&
-        internal_ip(node, r.destination.family, &r.gateway))
-        add_route(l, r);
-}
-
-/* The address that this host has for a node: hosts of the control plane need not be nodes
- * themselves. */
-static bool address_towards(const cJSON *node, int family, struct address *out)
-{
-    struct address to;
-    if (!internal_ip(node, family, &to))
-        return false;
-    union {
-        struct sockaddr any;
-        struct sockaddr_in v4;
-        struct sockaddr_in6 v6;
-    } a = {.any.sa_family = (sa_family_t)family};
-    bool v4 = family == AF_INET;
-    void *bytes = v4 ? (void *)&a.v4.sin_addr : (void *)&a.v6.sin6_addr;
-    size_t size = v4 ? sizeof a.v4.sin_addr : sizeof a.v6.sin6_addr;
-    socklen_t len = v4 ? sizeof a.v4 : sizeof a.v6;
-    *(v4 ? &a.v4.sin_port : &a.v6.sin6_port) = htons(9); /* nothing is sent */
-    memcpy(bytes, to.bytes, size);
-    cleanup_close int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, &a.any, len) != 0 || getsockname(fd, &a.any, &len) != 0)
-        return false;
-    *out = (struct address){.family = (uint8_t)family};
-    memcpy(out->bytes, bytes, size);
-    return true;
-}
-
-/* own: finds this host's address by a node. */
-static void route_to_services(const struct proxy *p, struct route_list *l, const cJSON *node,
-                              bool (*own)(const cJSON *node, int family, struct address *out))
-{
-    for (size_t f = 0; f < p->family_count; f++) {
-        const struct family *family = &p->families[f];
-        struct address source;
-        if (!own(node, family->family, &source))
-            continue;
-        for (size_t i = 0; i < family->range_count; i++)
-            add_route(l, (struct route){.source = source,
-                                        .destination = family->ranges[i].start,
-                                        .prefix = family->ranges[i].prefix});
+    for (size_t i = 0; i < p->family_count; i++) {
+        const struct family *f = &p->families[i];
+        struct element_list chains = {0}, sets = {0};
+        cleanup_buf struct buf commands = {0};
+        cleanup_error struct error *err = NULL;
+        if (rules_has_garbage(f->rules) && table_names(f->family, RULES_TABLE, &chains, &sets))
+            rules_print_garbage(f->rules, &chains, &sets, &commands);
+        if (commands.len > 0 && !nft_run(p->nft, buf_str(&commands), &err))
+            log_error("Could not remove chains that no Service needs", "err", error_message(err));
+        element_list_clear(&chains);
+        element_list_clear(&sets);
     }
 }
 
 static bool program_routes(struct proxy *p)
 {
     cleanup_objects struct kube_object_list nodes = {0};
-    informer_list(p->nodes, &nodes);
     struct route_list routes = {0};
-    bool is_node = false;
-    for (size_t i = 0; i < nodes.count; i++) {
-        const cJSON *node = nodes.items[i]->json, *cidrs = json_path(node, "spec.podCIDRs"), *cidr;
-        if (strcmp(nodes.items[i]->name, p->node_name) == 0) {
-            is_node = true;
-            route_to_services(p, &routes, node, internal_ip);
-            continue;
-        }
-        cJSON_ArrayForEach(cidr, cidrs)
-        {
-            if (cJSON_IsString(cidr))
-                route_to_node(&routes, node, cidr->valuestring);
-        }
-        if (cJSON_GetArraySize(cidrs) == 0)
-            route_to_node(&routes, node, json_str(node, "spec.podCIDR"));
+    if (p->settings->configure_routes)
+        informer_list(p->nodes, &nodes);
+    cleanup_free const cJSON **json = json_of(&nodes);
+    for (size_t i = 0; i < p->family_count; i++) {
+        const struct family *f = &p->families[i];
+        struct cidr_range pods = settings_range(p->settings->cluster_cidr, f->family);
+        node_routes_add(&routes, f->family, json, nodes.count, p->node_name, &pods, &f->ranges);
     }
-    if (!is_node && nodes.count > 0)
-        route_to_services(p, &routes, nodes.items[0]->json, address_towards);
-    cleanup_error struct error *err = NULL;
-    bool ok = routes_sync(p->routes, routes.items, routes.count, &err);
-    if (!ok)
-        log_error("Could not program the routes", "err", error_message(err));
-    free(routes.items);
+    bool ok = node_routes_program(p->routes, &routes);
+    route_list_clear(&routes);
     return ok;
 }
 
@@ -356,85 +325,31 @@ static void look_at_zone(struct proxy *p)
         update_service(p, services.items[i]->key);
 }
 
-static int compare_ranges(const void *a, const void *b)
+/* What the tables say beside Services: it depends on this node's object and on the ServiceCIDRs. */
+static void look_at_options(struct proxy *p)
 {
-    const struct cidr_range *x = a, *y = b;
-    int order = memcmp(x->start.bytes, y->start.bytes, sizeof x->start.bytes);
-    return order ? order : x->prefix - y->prefix;
-}
-
-/* Takes the ranges; true when they are others than before. */
-static bool set_ranges(struct family *f, struct cidr_range *ranges, size_t count)
-{
-    /* In order, so that one which has others comes just before them. */
-    size_t kept = 0;
-    qsort(ranges, count, sizeof *ranges, compare_ranges);
-    for (size_t i = 0; i < count; i++)
-        if (kept == 0 ||
-            !address_within(&ranges[i].start, &ranges[kept - 1].start, ranges[kept - 1].prefix))
-            ranges[kept++] = ranges[i];
-    bool equal = kept == f->range_count;
-    for (size_t i = 0; i < kept && equal; i++)
-        equal = compare_ranges(&ranges[i], &f->ranges[i]) == 0;
-    if (equal) {
-        free(ranges);
-        return false;
-    }
-    free(f->ranges);
-    f->ranges = ranges;
-    f->range_count = kept;
-    cleanup_buf struct buf text = {0};
-    for (size_t i = 0; i < kept; i++) {
-        char start[ADDRESS_TEXT_MAX];
-        buf_printf(&text, "%s%s/%d", i ? ", " : "", address_text(&ranges[i].start, start),
-                   ranges[i].prefix);
-    }
-    rules_set_ranges(f->rules, buf_str(&text));
-    return true;
-}
-
-static void look_at_ranges(struct proxy *p)
-{
+    cleanup_object struct kube_object *node = informer_get(p->nodes, p->node_name);
     cleanup_objects struct kube_object_list cidrs = {0};
     informer_list(p->cidrs, &cidrs);
-    for (size_t f = 0; f < p->family_count; f++) {
-        struct cidr_range *ranges = mem_alloc((1 + 2 * cidrs.count) * sizeof *ranges);
-        size_t count = 0;
-        ranges[count++] = p->families[f].own;
-        for (size_t i = 0; i < cidrs.count; i++) {
-            const cJSON *list = json_path(cidrs.items[i]->json, "spec.cidrs");
-            for (int k = 0; k < 2; k++) { /* one of each family */
-                const cJSON *text = cJSON_GetArrayItem(list, k);
-                struct cidr_range *r = &ranges[count];
-                count += cJSON_IsString(text) &&
-                         address_parse_cidr(text->valuestring, &r->start, &r->prefix) &&
-                         r->start.family == p->families[f].family;
-            }
-        }
-        p->everything |= set_ranges(&p->families[f], ranges, count);
+    cleanup_free const cJSON **json = json_of(&cidrs);
+    for (size_t i = 0; i < p->family_count; i++) {
+        struct family *f = &p->families[i];
+        struct cidr_range setting = settings_range(p->settings->service_cidr, f->family);
+        service_ranges_set(&f->ranges, f->family, &setting, json, cidrs.count);
+        struct rules_options o =
+            settings_table_options(p->settings, f->family, node ? node->json : NULL, &f->ranges);
+        if (f->rules)
+            p->everything |= rules_configure(f->rules, &o);
+        else
+            f->rules = rules_new(&o);
+        rules_options_clear(&o);
     }
-}
-
-/* Somebody may have flushed the ruleset. */
-static bool table_is_there(struct proxy *p)
-{
-    for (size_t i = 0; i < p->family_count; i++)
-        if (!nft_run(p->nft,
-                     p->families[i].family == AF_INET ? "list chain ip " RULES_TABLE " services\n"
-                                                      : "list chain ip6 " RULES_TABLE " services\n",
-                     NULL))
-            return false;
-    return true;
-}
-
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
+    health_checks_follow(p->health, p->settings, node ? node->json : NULL);
 }
 
 static void sync_services(struct proxy *p, char **names, size_t count)
 {
-    qsort(names, count, sizeof *names, compare_names);
+    qsort(names, count, sizeof *names, text_compare);
     for (size_t i = 0; i < count; i++)
         if (i == 0 || strcmp(names[i], names[i - 1]) != 0)
             update_service(p, names[i]);
@@ -446,18 +361,28 @@ static void sync_services(struct proxy *p, char **names, size_t count)
 /* Waits until there is something to do or it is time to look; false when stopping. */
 static bool wait_for_changes(struct proxy *p, int64_t until_ms)
 {
-    struct timespec t = {.tv_sec = until_ms / 1000, .tv_nsec = until_ms % 1000 * 1000000};
-    while (!p->stopping && p->dirty_count == 0 && !p->nodes_dirty)
-        if (pthread_cond_timedwait(&p->changed, &p->lock, &t) != 0)
+    while (!p->stopping && p->dirty_count == 0 && !p->nodes_dirty && !p->tables_missing)
+        if (!thread_cond_wait_until(&p->changed, &p->lock, until_ms))
             break;
     return !p->stopping;
 }
 
 static void pause_until(struct proxy *p, int64_t until_ms)
 {
-    struct timespec t = {.tv_sec = until_ms / 1000, .tv_nsec = until_ms % 1000 * 1000000};
-    while (!p->stopping && pthread_cond_timedwait(&p->changed, &p->lock, &t) == 0)
+    while (!p->stopping && thread_cond_wait_until(&p->changed, &p->lock, until_ms))
         ;
+}
+
+/* Under the lock. */
+static void note_result(struct proxy *p, bool ok, int64_t began)
+{
+    p->applied = ok;
+    p->tables_missing = false;
+    if (!ok)
+        return;
+    p->updated_micros = time_now_micros();
+    metric_set(p->last_sync, "", (double)p->updated_micros / 1e6);
+    p->waiting_since = p->dirty_count || p->nodes_dirty ? began : 0;
 }
 
 static void *sync_thread(void *arg)
@@ -479,24 +404,29 @@ static void *sync_thread(void *arg)
         p->dirty = NULL;
         p->dirty_count = p->dirty_capacity = 0;
         p->nodes_dirty = false;
+        if (p->tables_missing)
+            look = 0;
         pthread_mutex_unlock(&p->lock);
 
         int64_t began = time_monotonic_ms();
         struct timespec from, to;
         clock_gettime(CLOCK_MONOTONIC, &from);
-        if (began >= look) {
+        bool looking = began >= look;
+        if (looking) {
             nodes = true;
-            p->everything |= last != 0 && !table_is_there(p);
+            p->everything |= last != 0 && !tables_are_there(p);
             look = began + p->sync_ms;
         }
         if (nodes) {
+            look_at_options(p);
             look_at_zone(p);
-            look_at_ranges(p);
         }
         sync_services(p, names, count);
         bool ok = program_rules(p);
         if (ok)
             clean_flows(p);
+        if (ok && looking)
+            remove_garbage(p);
         if (nodes)
             routes_failed = !program_routes(p);
         clock_gettime(CLOCK_MONOTONIC, &to);
@@ -505,10 +435,8 @@ static void *sync_thread(void *arg)
                            (double)(to.tv_nsec - from.tv_nsec) / 1e9);
         last = time_monotonic_ms();
         retry = ok && !routes_failed ? 0 : last + 1000;
-        if (ok)
-            metric_set(p->last_sync, "", (double)time_now_micros() / 1e6);
         pthread_mutex_lock(&p->lock);
-        p->synced_once |= ok;
+        note_result(p, ok, began);
     }
     pthread_mutex_unlock(&p->lock);
     return NULL;
@@ -528,43 +456,11 @@ static struct informer *watch(const struct proxy_options *o, const char *api_ver
     return i;
 }
 
-/* "10.244.0.0/16,fd00:10:244::/56" and the same of Services: a family for each pair. */
-static bool read_families(struct proxy *p, const struct proxy_options *o, struct error **err)
-{
-    for (const char *pods = o->cluster_cidr; *pods;
-         pods += strcspn(pods, ","), pods += *pods == ',') {
-        cleanup_free char *pod_cidr = mem_strndup(pods, strcspn(pods, ","));
-        struct address pod_ip;
-        uint8_t prefix;
-        if (p->family_count == 2 || !address_parse_cidr(pod_cidr, &pod_ip, &prefix) ||
-            (p->family_count == 1 && p->families[0].family == pod_ip.family))
-            break;
-        struct family *f = &p->families[p->family_count];
-        for (const char *s = o->service_cidr; *s; s += strcspn(s, ","), s += *s == ',') {
-            cleanup_free char *service_cidr = mem_strndup(s, strcspn(s, ","));
-            if (f->rules || !address_parse_cidr(service_cidr, &f->own.start, &f->own.prefix) ||
-                f->own.start.family != pod_ip.family)
-                continue;
-            f->family = pod_ip.family;
-            f->rules = rules_new(f->family, pod_cidr, service_cidr);
-        }
-        if (!f->rules)
-            break;
-        p->family_count++;
-        if (!strchr(pods, ','))
-            return true;
-    }
-    error_setf(err, "--cluster-cidr and --service-cluster-ip-range must each be a range such as "
-                    "10.244.0.0/16, or two of "
-                    "different IP families joined by a comma");
-    return false;
-}
-
 static void free_families(struct proxy *p)
 {
     for (size_t i = 0; i < ARRAY_LEN(p->families); i++) {
         rules_free(p->families[i].rules);
-        free(p->families[i].ranges);
+        service_ranges_clear(&p->families[i].ranges);
     }
 }
 
@@ -573,19 +469,17 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     struct nft *nft = nft_new(err);
     if (!nft)
         return NULL;
-    struct routes *routes = routes_new(err);
+    struct node_routes *routes = node_routes_new(err);
     if (!routes) {
         nft_free(nft);
         return NULL;
     }
     struct proxy *p = mem_alloc(sizeof *p);
-    if (!read_families(p, o, err)) {
-        free_families(p);
-        free(p);
-        nft_free(nft);
-        routes_free(routes);
-        return NULL;
-    }
+    int families[2];
+    p->settings = o->settings;
+    p->family_count = settings_families(o->settings, families);
+    for (size_t i = 0; i < p->family_count; i++)
+        p->families[i].family = families[i];
     p->node_name = mem_strdup(o->node_name);
     p->zone = mem_strdup("");
     p->health = health_checks_new();
@@ -607,11 +501,7 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
         metric_new(METRIC_COUNTER, "kubeproxy_sync_proxy_rules_endpoint_changes_total",
                    "Cumulative proxy rules Endpoint changes", "", NULL);
     pthread_mutex_init(&p->lock, NULL);
-    pthread_condattr_t attr;
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&p->changed, &attr);
-    pthread_condattr_destroy(&attr);
+    thread_cond_init(&p->changed);
 
     p->services = watch(o, "v1", "services",
                         "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name",
@@ -638,7 +528,7 @@ bool proxy_ready(void *proxy, struct error **why)
 {
     struct proxy *p = proxy;
     pthread_mutex_lock(&p->lock);
-    bool ready = p->synced_once;
+    bool ready = p->updated_micros != 0;
     pthread_mutex_unlock(&p->lock);
     if (!ready)
         error_setf(why, "the Services have not been programmed yet");
@@ -647,6 +537,26 @@ bool proxy_ready(void *proxy, struct error **why)
         ready = false;
     }
     return ready;
+}
+
+void proxy_check_health(void *proxy, struct proxy_health *out)
+{
+    struct proxy *p = proxy;
+    bool there = tables_are_there(p), policies = !p->enforcer || enforcer_ready(p->enforcer);
+    pthread_mutex_lock(&p->lock);
+    if (!there && p->updated_micros && !p->tables_missing) {
+        p->tables_missing = true;
+        wake(p);
+    }
+    /* A change may be on its way for as long as Kubernetes' kube-proxy gives it. */
+    bool late = p->waiting_since && time_monotonic_ms() > p->waiting_since + 2 * p->sync_ms;
+    *out = (struct proxy_health){.healthy = there && policies && p->applied && !late,
+                                 .node_eligible = !p->node_gone,
+                                 .updated_micros = p->updated_micros,
+                                 .family_count = p->family_count};
+    pthread_mutex_unlock(&p->lock);
+    for (size_t i = 0; i < p->family_count; i++)
+        out->families[i] = p->families[i].family == AF_INET ? "IPv4" : "IPv6";
 }
 
 void proxy_stop(struct proxy *p)
@@ -671,7 +581,7 @@ void proxy_stop(struct proxy *p)
     free(p->dirty);
     free_families(p);
     health_checks_free(p->health);
-    routes_free(p->routes);
+    node_routes_free(p->routes);
     nft_free(p->nft);
     pthread_cond_destroy(&p->changed);
     pthread_mutex_destroy(&p->lock);

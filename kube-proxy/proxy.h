@@ -5,19 +5,22 @@
 #include <stdint.h>
 #include "common/error.h"
 #include "common/kube_client.h"
+#include "kube-proxy/healthz.h"
+#include "kube-proxy/settings.h"
 
 struct proxy;
 struct proxy_options {
     struct kube_client *client;
     const char *node_name;
-    const char *cluster_cidr; /* pods; one range, or one of each IP family joined by a comma */
-    const char *service_cidr; /* of the same families */
-    int64_t min_sync_ms;      /* changes that come within it are brought together */
-    int64_t sync_ms;          /* how often to look whether all is still there */
-    bool network_policy;      /* enforce NetworkPolicies too */
+    const struct settings *settings; /* checked; outlives the proxy, as its strings do */
+    int64_t min_sync_ms;             /* changes that come within it are brought together */
+    int64_t sync_ms;                 /* how often to look whether all is still there */
+    bool network_policy;             /* enforce NetworkPolicies too */
 };
 struct proxy *proxy_start(const struct proxy_options *o, struct error **err);
 /* Has everything been programmed once? For /readyz. */
 bool proxy_ready(void *proxy, struct error **why);
+/* Is what the API says in the kernel? Whoever finds that it isn't has it brought there at once. */
+void proxy_check_health(void *proxy, struct proxy_health *out);
 void proxy_stop(
     struct proxy *p); /* leaves all rules in place: connections go on without this process */

@@ -1,3 +1,6 @@
+/* Syncs the kernel's main routing table over rtnetlink; node_routes.c says which routes are wanted.
+ * Nothing is remembered between calls: each lists the table, adds or replaces what is missing, and
+ * only then deletes ours that are left over, so a route that changes is never absent. */
 #include "kube-proxy/route.h"
 #include <errno.h>
 #include <ifaddrs.h>
@@ -8,18 +11,14 @@
 #include "common/mem.h"
 #include "common/netlink.h"
 
-/* Marks the routes as ours (rtm_protocol); not used by any routing daemon. */
-enum { ROUTE_PROTOCOL = 89 };
+enum {
+    ROUTE_PROTOCOL = 89, /* marks them as ours (rtm_protocol); not used by any routing daemon */
+    ROUTE_METRIC = 4096  /* those that others make without a thought have 0, and 1024 in IPv6 */
+};
 
 struct routes {
     struct netlink netlink;
 };
-
-bool route_equal(const struct route *a, const struct route *b)
-{
-    return a->prefix == b->prefix && address_equal(&a->destination, &b->destination) &&
-           address_equal(&a->gateway, &b->gateway) && address_equal(&a->source, &b->source);
-}
 
 struct routes *routes_new(struct error **err)
 {
@@ -66,7 +65,8 @@ static void put_address(struct nlmsghdr *h, uint16_t type, const struct address 
         mnl_attr_put(h, type, address_size(a), a->bytes);
 }
 
-static bool change(struct routes *r, bool add, const struct route *route)
+static bool add_or_delete_route(struct routes *r, bool add, const struct route *route,
+                                uint32_t metric)
 {
     char buffer[512];
     memset(buffer, 0, sizeof buffer);
@@ -82,6 +82,8 @@ static bool change(struct routes *r, bool add, const struct route *route)
     bool direct = route->destination.family == AF_INET && !route->gateway.family;
     m->rtm_scope = !add ? RT_SCOPE_NOWHERE : direct ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
     put_address(h, RTA_DST, &route->destination);
+    if (metric)
+        mnl_attr_put_u32(h, RTA_PRIORITY, metric);
     if (add) {
         put_address(h, RTA_GATEWAY, &route->gateway);
         put_address(h, RTA_PREFSRC, &route->source);
@@ -98,45 +100,55 @@ static bool change(struct routes *r, bool add, const struct route *route)
 }
 
 struct found {
-    struct route *routes;
+    struct route route;
+    uint32_t metric;
+    bool ours;
+};
+struct found_list {
+    struct found *items;
     size_t count;
 };
 
 static int on_route(const struct nlmsghdr *h, void *data)
 {
-    struct found *f = data;
+    struct found_list *l = data;
     const struct rtmsg *m = mnl_nlmsg_get_payload(h);
     if ((m->rtm_family != AF_INET && m->rtm_family != AF_INET6) || m->rtm_table != RT_TABLE_MAIN ||
-        m->rtm_protocol != ROUTE_PROTOCOL)
+        m->rtm_flags & RTM_F_CLONED || m->rtm_dst_len == 0)
         return MNL_CB_OK;
-    struct route route = {.prefix = m->rtm_dst_len, .destination.family = m->rtm_family};
+    struct found f = {
+        .route = {.prefix = m->rtm_dst_len, .destination.family = m->rtm_family},
+        .ours = m->rtm_protocol == ROUTE_PROTOCOL,
+    };
     const struct nlattr *a;
     mnl_attr_for_each(a, h, sizeof *m)
     {
         struct address ip = {.family = m->rtm_family};
+        if (mnl_attr_get_type(a) == RTA_PRIORITY)
+            f.metric = mnl_attr_get_u32(a);
         if (mnl_attr_get_payload_len(a) != address_size(&ip))
             continue;
         memcpy(ip.bytes, mnl_attr_get_payload(a), address_size(&ip));
         switch (mnl_attr_get_type(a)) {
         case RTA_DST:
-            route.destination = ip;
+            f.route.destination = ip;
             break;
         case RTA_GATEWAY:
-            route.gateway = ip;
+            f.route.gateway = ip;
             break;
         case RTA_PREFSRC:
-            route.source = ip;
+            f.route.source = ip;
             break;
         default:
             break;
         }
     }
-    f->routes = mem_realloc(f->routes, (f->count + 1) * sizeof *f->routes);
-    f->routes[f->count++] = route;
+    l->items = mem_realloc(l->items, (l->count + 1) * sizeof *l->items);
+    l->items[l->count++] = f;
     return MNL_CB_OK;
 }
 
-static bool list_ours(struct routes *r, struct found *f)
+static bool list_routes(struct routes *r, struct found_list *l)
 {
     char buffer[256];
     memset(buffer, 0, sizeof buffer);
@@ -145,58 +157,101 @@ static bool list_ours(struct routes *r, struct found *f)
     h->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
     struct rtmsg *m = mnl_nlmsg_put_extra_header(h, sizeof *m);
     m->rtm_family = AF_UNSPEC;
-    return netlink_exchange(&r->netlink, h, on_route, f);
+    return netlink_exchange(&r->netlink, h, on_route, l);
 }
 
-static bool is_in(const struct route *route, const struct route *list, size_t count)
+static bool same_destination(const struct route *a, const struct route *b)
+{
+    return a->prefix == b->prefix && address_equal(&a->destination, &b->destination);
+}
+
+/* Does a route of somebody else lead there, or to a part of it? */
+static bool is_others(const struct route *wanted, const struct found_list *l)
+{
+    uint8_t widest = wanted->network_prefix ? wanted->network_prefix : wanted->prefix;
+    for (size_t i = 0; i < l->count; i++) {
+        const struct route *r = &l->items[i].route;
+        if (!l->items[i].ours && r->prefix >= widest &&
+            (r->prefix <= wanted->prefix
+                 ? address_within(&wanted->destination, &r->destination, r->prefix)
+                 : address_within(&r->destination, &wanted->destination, wanted->prefix)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_there(const struct route *wanted, const struct found_list *l)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        const struct found *f = &l->items[i];
+        if (f->ours && f->metric == ROUTE_METRIC && same_destination(&f->route, wanted) &&
+            address_equal(&f->route.gateway, &wanted->gateway) &&
+            address_equal(&f->route.source, &wanted->source))
+            return true;
+    }
+    return false;
+}
+
+/* Is it one that only changes? It is replaced, never missing in between. */
+static bool is_wanted(const struct found *f, const struct route *const *wanted, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        if (route_equal(&list[i], route))
+        if (f->metric == ROUTE_METRIC && same_destination(&f->route, wanted[i]))
             return true;
     return false;
 }
 
-/* A route that only changes is replaced, never missing in between. */
-static bool same_destination(const struct route *route, const struct route *list, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        if (list[i].prefix == route->prefix &&
-            address_equal(&list[i].destination, &route->destination))
-            return true;
-    return false;
-}
-
-static void describe(struct error **err, int errno_value, const char *verb,
-                     const struct route *route)
+static void describe(struct buf *out, const struct route *route)
 {
     char to[ADDRESS_TEXT_MAX], via[ADDRESS_TEXT_MAX];
-    error_set_errno(err, errno_value, "%s the route to %s/%d via %s", verb,
-                    address_text(&route->destination, to), route->prefix,
-                    address_text(&route->gateway, via));
+    buf_printf(out, "%s/%d", address_text(&route->destination, to), route->prefix);
+    if (route->gateway.family)
+        buf_printf(out, " via %s", address_text(&route->gateway, via));
 }
 
-bool routes_sync(struct routes *r, const struct route *wanted, size_t count, struct error **err)
+static void tell_first(struct error **err, bool *ok, const char *verb, const struct route *route)
 {
-    struct found have = {0};
-    if (!list_ours(r, &have)) {
+    int errno_value = errno;
+    cleanup_buf struct buf text = {0};
+    describe(&text, route);
+    if (*ok)
+        error_set_errno(err, errno_value, "%s the route to %s", verb, buf_str(&text));
+    *ok = false;
+}
+
+bool routes_sync(struct routes *r, const struct route *wanted, size_t count, struct buf *far,
+                 struct error **err)
+{
+    struct found_list have = {0};
+    if (!list_routes(r, &have)) {
         error_set_errno(err, errno, "listing routes");
-        free(have.routes);
+        free(have.items);
         return false;
     }
     bool ok = true;
+    const struct route **ours = mem_alloc((count + 1) * sizeof *ours);
+    size_t our_count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!is_others(&wanted[i], &have))
+            ours[our_count++] = &wanted[i];
+    /* New ones first: those of an earlier version have another metric. */
+    for (size_t i = 0; i < our_count; i++) {
+        if (is_there(ours[i], &have) || add_or_delete_route(r, true, ours[i], ROUTE_METRIC))
+            continue;
+        if (ours[i]->gateway.family && (errno == ENETUNREACH || errno == EHOSTUNREACH)) {
+            buf_adds(far, far->len ? ", " : "");
+            describe(far, ours[i]);
+        } else {
+            tell_first(err, &ok, "adding", ours[i]);
+        }
+    }
     for (size_t i = 0; i < have.count; i++) {
-        if (!same_destination(&have.routes[i], wanted, count) &&
-            !change(r, false, &have.routes[i]) && errno != ESRCH && ok) {
-            describe(err, errno, "removing", &have.routes[i]);
-            ok = false;
-        }
+        const struct found *f = &have.items[i];
+        if (f->ours && !is_wanted(f, ours, our_count) &&
+            !add_or_delete_route(r, false, &f->route, f->metric) && errno != ESRCH)
+            tell_first(err, &ok, "removing", &f->route);
     }
-    for (size_t i = 0; i < count; i++) {
-        if (!is_in(&wanted[i], have.routes, have.count) && !change(r, true, &wanted[i]) && ok) {
-            describe(err, errno, "adding", &wanted[i]);
-            ok = false;
-        }
-    }
-    free(have.routes);
+    free(ours);
+    free(have.items);
     return ok;
 }

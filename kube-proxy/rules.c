@@ -1,12 +1,24 @@
-#include "kube-proxy/element_list.h"
+/* From the state of Services to elements of the table's maps, and the difference to what is there.
+ * Each Service is rendered as a sorted list of texts and compared with its last list, never with
+ * the kernel: after a failed transaction the whole table must be written. An address that two
+ * Services want stays with the one that claimed it first. */
 #include "kube-proxy/rules.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
 #include "common/log.h"
 #include "common/mem.h"
-#include "kube-proxy/hash.h"
+#include "common/strmap.h"
+#include "kube-proxy/element_list.h"
 #include "kube-proxy/rules_table.h"
+
+/* What a Service has besides elements of maps; their texts are told apart from those by the same
+ * first character. */
+enum {
+    OWN_CHAIN = RULES_MAP_COUNT, /* "name\nrules" */
+    OWN_CLIENTS,                 /* "name" of a set of clients */
+    CLAIM,                       /* an address or a node port that no other Service has */
+};
 
 /* A Service as it is in the table. */
 struct applied {
@@ -17,34 +29,46 @@ struct applied {
     bool conflict; /* an address was left out because another Service has it */
 };
 
-struct rules {
-    struct rules_skeleton skeleton;
-    struct hash services;  /* name -> struct applied */
-    struct hash frontends; /* "key" of service-ips and node-ports, with the map's character ->
-                              struct applied that has it */
-    struct hash
-        numbers; /* number of a group or of an endpoint in a group, as text -> its name (owned) */
-    struct hash hairpins; /* element -> how many Services have it, as a pointer */
-    struct hash chains;   /* chains made since the last whole table -> self */
-    struct buf new_chains, removed[RULES_MAP_COUNT], added[RULES_MAP_COUNT];
-    struct rules_udp *udp;
-    size_t udp_count;
+/* Elements of one map as commands; after this many bytes another one begins, lest a whole table be
+ * one long command (nft_run_parts). */
+enum { COMMAND_MAX = 256 << 10 };
+
+struct commands {
+    struct buf text;
+    size_t began; /* the last one */
 };
 
-struct rules *rules_new(int family, const char *cluster_cidr, const char *service_cidrs)
+struct rules {
+    struct rules_options options; /* its strings are owned */
+    struct strmap services;       /* name -> struct applied */
+    struct strmap claims;         /* as text of the element -> struct applied that has it */
+    struct strmap hairpins;       /* element -> how many Services have it */
+    struct strmap chains;         /* chains that any Service may use, made since the last whole
+                                   table -> self */
+    struct strmap own;            /* names of chains and sets that one Service has -> self */
+    bool garbage;                 /* some of those may be left in the kernel without a Service */
+    bool claims_released;         /* since conflicts were looked at */
+    struct buf declared, filled;  /* new chains and sets, and then rules */
+    struct commands removed[RULES_MAP_COUNT], added[RULES_MAP_COUNT];
+    struct rules_udp_list udp;
+};
+
+bool rules_configure(struct rules *r, const struct rules_options *o)
 {
-    struct rules *r = mem_alloc(sizeof *r);
-    r->skeleton =
-        (struct rules_skeleton){.family = family, .cluster_cidr = mem_strdup(cluster_cidr)};
-    rules_set_ranges(r, service_cidrs);
-    return r;
+    if (rules_options_equal(&r->options, o))
+        return false;
+    struct rules_options now = rules_options_copy(o);
+    rules_options_clear(&r->options);
+    r->options = now;
+    return true;
 }
 
-void rules_set_ranges(struct rules *r, const char *service_cidrs)
+struct rules *rules_new(const struct rules_options *o)
 {
-    free(r->skeleton.service_cidrs);
-    r->skeleton.service_cidrs =
-        mem_printf(strchr(service_cidrs, ',') ? "{ %s }" : "%s", service_cidrs);
+    struct rules *r = mem_alloc(sizeof *r);
+    r->options = rules_options_copy(o);
+    r->garbage = true;
+    return r;
 }
 
 static void applied_free(void *p)
@@ -55,231 +79,237 @@ static void applied_free(void *p)
     free(a);
 }
 
+static void drop_changes(struct rules *r)
+{
+    buf_free(&r->declared);
+    buf_free(&r->filled);
+    for (int i = 0; i < RULES_MAP_COUNT; i++) {
+        buf_free(&r->removed[i].text);
+        buf_free(&r->added[i].text);
+    }
+}
+
 void rules_free(struct rules *r)
 {
     if (!r)
         return;
-    hash_clear(&r->services, applied_free);
-    hash_clear(&r->frontends, NULL);
-    hash_clear(&r->numbers, free);
-    hash_clear(&r->hairpins, NULL);
-    hash_clear(&r->chains, NULL);
-    buf_free(&r->new_chains);
-    for (int i = 0; i < RULES_MAP_COUNT; i++) {
-        buf_free(&r->removed[i]);
-        buf_free(&r->added[i]);
-    }
-    rules_udp_free(r->udp, r->udp_count);
-    free(r->skeleton.cluster_cidr);
-    free(r->skeleton.service_cidrs);
+    strmap_clear(&r->services, applied_free);
+    strmap_clear(&r->claims, NULL);
+    strmap_clear(&r->hairpins, NULL);
+    strmap_clear(&r->chains, NULL);
+    strmap_clear(&r->own, NULL);
+    drop_changes(r);
+    rules_udp_clear(&r->udp);
+    rules_options_clear(&r->options);
     free(r);
 }
 
-/* --- numbers: derived from names, so that a restarted kube-proxy gives the same ones and affinity
- * survives
- * --- */
+/* --- chains that Services need; their names are the callers' to free --- */
 
-static void number_key(char key[16], uint32_t number)
+/* Names are derived from what they are for, so that a restarted kube-proxy gives the same ones and
+ * affinity survives. */
+static char *hashed_name(const char *kind, const char *what)
 {
-    snprintf(key, 16, "%x", number);
+    uint64_t hash = 0xcbf29ce484222325; /* FNV-1a */
+    for (const char *p = what; *p; p++)
+        hash = (hash ^ (uint8_t)*p) * 0x100000001b3;
+    return mem_printf("%s-%016llx", kind, (unsigned long long)hash);
 }
 
-/* kind: 0 for groups, ENDPOINT_BIT for endpoints. */
-static uint32_t number_of(struct rules *r, const char *name, uint32_t kind)
+/* Does the chain, or the one that it leads to, belong to one Service? Then it goes with it; others
+ * stay for whoever needs them next. */
+static bool is_own(const char *chain)
 {
-    for (uint32_t n = hash_text(name);; n += 2654435761u) {
-        uint32_t number = ((n & ~(ENDPOINT_BIT | MASQUERADE_BIT | OUTSIDE_BIT)) | kind);
-        char key[16];
-        number_key(key, number);
-        const char *owner = hash_get(&r->numbers, key);
-        if (owner && strcmp(owner, name) == 0)
-            return number;
-        if (!owner && number != kind) {
-            hash_set(&r->numbers, key, mem_strdup(name));
-            return number;
-        }
+    return strstr(chain, "service-") != NULL;
+}
+
+static bool is_there(const struct rules *r, const char *chain)
+{
+    return !is_own(chain) && strmap_get(&r->chains, chain);
+}
+
+static void need_chain(struct rules *r, struct element_list *l, const char *name, const char *rules)
+{
+    if (is_own(name)) {
+        cleanup_free char *text = mem_printf("%c%s\n%s", 'a' + OWN_CHAIN, name, rules);
+        element_list_append(l, text);
+    } else {
+        strmap_put(&r->chains, name, r);
+        rules_print_chain(&r->declared, &r->filled, &r->options, name, rules);
     }
 }
 
-static void number_release(struct rules *r, const char *name, uint32_t kind)
+static char *affinity_chain(struct rules *r, const struct proxy_group *g, struct element_list *l)
 {
-    char key[16];
-    number_key(key, number_of(r, name, kind));
-    free(hash_remove(&r->numbers, key));
+    char *name = hashed_name("service", g->name);
+    cleanup_buf struct buf rules = {0};
+    struct element_list clients = {0};
+    /* The port's groups share what is remembered: it is of clients and endpoints. */
+    size_t service = strcspn(g->name, ":");
+    int port = (int)(service + strcspn(g->name + service, "/"));
+    for (size_t i = 0; i < g->count; i++) {
+        char ip[ADDRESS_TEXT_MAX];
+        cleanup_free char *whose =
+            mem_printf("%.*s %s:%d", port, g->name, address_text(&g->endpoints[i].ip, ip),
+                       g->endpoints[i].port);
+        cleanup_free char *set = hashed_name("clients", whose);
+        element_list_append(&clients, set);
+        element_list_add(l, "%c%s", 'a' + OWN_CLIENTS, set);
+    }
+    rules_print_affinity(&rules, &r->options, g, clients.items);
+    element_list_clear(&clients);
+    need_chain(r, l, name, buf_str(&rules));
+    return name;
 }
 
-static char *endpoint_name(const struct proxy_group *g, const struct proxy_endpoint *e)
+/* The port that all of the group's endpoints have; 0: they have several. */
+static uint16_t common_port(const struct proxy_group *g)
 {
-    char ip[ADDRESS_TEXT_MAX];
-    address_text(&e->ip, ip);
-    return mem_printf("%s %s:%d", g->name, ip, e->port);
+    for (size_t i = 1; i < g->count; i++)
+        if (g->endpoints[i].port != g->endpoints[0].port)
+            return 0;
+    return g->endpoints[0].port;
+}
+
+/* Leads to one of the group's endpoints, which `targets` has for the frontend where they are
+ * numbered. */
+static char *endpoints_chain(struct rules *r, const struct proxy_group *g, enum rules_map targets,
+                             struct element_list *l)
+{
+    static const char *const kinds[RULES_MAP_COUNT] = {
+        [RULES_TARGETS] = "pick",
+        [RULES_NODE_TARGETS] = "node-pick",
+        [RULES_LOCAL_TARGETS] = "local-pick",
+        [RULES_LOCAL_NODE_TARGETS] = "local-node-pick",
+    };
+    if (g->affinity_seconds > 0)
+        return affinity_chain(r, g, l);
+    uint16_t port = common_port(g);
+    char *name = port ? mem_printf("%s-%zu-%u", kinds[targets], g->count, port)
+                      : hashed_name("service", g->name);
+    if (is_there(r, name))
+        return name;
+    cleanup_buf struct buf rules = {0};
+    if (port)
+        rules_print_pick(&rules, &r->options, targets, g->count, port);
+    else
+        rules_print_spread(&rules, &r->options, g);
+    need_chain(r, l, name, buf_str(&rules));
+    return name;
+}
+
+static char *masquerade_chain(struct rules *r, const char *chain, struct element_list *l)
+{
+    char *name = mem_printf("masquerade/%s", chain);
+    if (is_there(r, name))
+        return name;
+    cleanup_buf struct buf rules = {0};
+    rules_print_masquerade(&rules, &r->options, chain);
+    need_chain(r, l, name, buf_str(&rules));
+    return name;
+}
+
+/* outside: NULL where clients from outside have no endpoint. */
+static char *by_source_chain(struct rules *r, const char *inside, const char *outside,
+                             struct element_list *l)
+{
+    cleanup_free char *masquerade = masquerade_chain(r, inside, l);
+    char *name = mem_printf("by-source/%s/%s", inside, outside ? outside : "none");
+    if (is_there(r, name))
+        return name;
+    cleanup_buf struct buf rules = {0};
+    rules_print_by_source(&rules, &r->options, inside, masquerade, outside);
+    need_chain(r, l, name, buf_str(&rules));
+    return name;
 }
 
 /* --- from a Service to map elements --- */
 
-__attribute__((format(printf, 3, 4))) static void element(struct element_list *l,
-                                                          enum rules_map map, const char *fmt, ...)
+static void target_elements(const struct proxy_group *g, enum rules_map targets, const char *key,
+                            struct element_list *l)
 {
-    char text[320];
-    va_list ap;
-    va_start(ap, fmt);
-    text[0] = (char)('a' + map);
-    vsnprintf(text + 1, sizeof text - 1, fmt, ap);
-    va_end(ap);
-    element_list_append(l, text);
-}
-
-static void need_chain(struct rules *r, const char *name, rules_printer *print, unsigned n,
-                       int seconds)
-{
-    if (hash_get(&r->chains, name))
-        return;
-    hash_set(&r->chains, name, r);
-    print(&r->new_chains, rules_family(&r->skeleton), name, n, seconds);
-}
-
-/* The port that all endpoints have: then one lookup finds one of them. 0: it takes their numbers,
- * because ports differ or clients are remembered. */
-static int common_port(const struct proxy_group *g)
-{
-    int port = g->count && g->affinity_seconds == 0 ? g->endpoints[0].port : 0;
-    for (size_t i = 1; i < g->count; i++)
-        if (g->endpoints[i].port != port)
-            return 0;
-    return port;
-}
-
-/* Where a group's connections go; number has MASQUERADE_BIT for those whose answers must come back
- * here. */
-static void group_verdict(struct rules *r, const struct proxy_group *g, uint32_t number,
-                          struct element_list *l)
-{
-    bool masquerade = number & MASQUERADE_BIT;
-    unsigned n = (unsigned)g->count;
-    char chain[48], use[48];
-    if (n == 0) {
-        element(l, RULES_NO_ENDPOINTS, "%u : %s", number,
-                g->elsewhere ? "drop" : "goto reject-service");
-        return;
-    }
-    if (g->affinity_seconds > 0) {
-        snprintf(use, sizeof use, "remembered-%d", g->affinity_seconds);
-        need_chain(r, use, rules_print_remembered, n, g->affinity_seconds);
-        snprintf(chain, sizeof chain, "affinity-%u-%d", n, g->affinity_seconds);
-        need_chain(r, chain, rules_print_affinity, n, g->affinity_seconds);
-    } else {
-        int port = common_port(g);
-        rules_pick_name(chain, "pick", n, port);
-        need_chain(r, chain, port ? rules_print_pick : rules_print_pick_any, n, port);
-        if (masquerade) {
-            rules_pick_name(chain, "masquerade", n, port);
-            need_chain(r, chain, rules_print_masquerade, n, port);
-        }
-    }
-    element(l, RULES_GROUPS, "%u : goto %s", number, chain);
-}
-
-static void group_elements(struct rules *r, const struct proxy_group *g, uint32_t number,
-                           bool masqueraded, struct element_list *l)
-{
-    int port = common_port(g);
+    bool numbered = g->affinity_seconds == 0 && g->count > 0 && common_port(g);
     for (size_t i = 0; i < g->count; i++) {
         const struct proxy_endpoint *e = &g->endpoints[i];
         char ip[ADDRESS_TEXT_MAX];
         address_text(&e->ip, ip);
         if (e->local)
-            element(l, RULES_HAIRPIN, "%s . %s", ip, ip);
-        if (port) {
-            element(l, RULES_TARGETS, "%u . %zu : %s", number, i, ip);
-            continue;
-        }
-        cleanup_free char *name = endpoint_name(g, e);
-        uint32_t endpoint = number_of(r, name, ENDPOINT_BIT);
-        element(l, RULES_ENDPOINTS, "%u : %s . %d", endpoint, ip, e->port);
-        element(l, RULES_PICKS, "%u . %zu : %u", number, i, endpoint);
-        if (g->affinity_seconds == 0)
-            continue;
-        element(l, RULES_AFFINITY_ALIVE, "%u : goto remembered-%d", endpoint, g->affinity_seconds);
-        if (masqueraded)
-            element(l, RULES_PICKS, "%u . %zu : %u", number | MASQUERADE_BIT, i, endpoint);
+            element_list_add(l, "%c%s . %s", 'a' + RULES_HAIRPIN, ip, ip);
+        if (numbered)
+            element_list_add(l, "%c%s . %zu : %s", 'a' + (int)targets, key, i, ip);
     }
 }
 
 /* Claims the frontend's address; false when another Service has it. */
-static bool claim(struct rules *r, struct applied *owner, enum rules_map map, const char *key)
+static bool claim(struct rules *r, struct applied *owner, const char *key, struct element_list *l)
 {
-    char name[80];
-    snprintf(name, sizeof name, "%c%s", 'a' + map, key);
-    struct applied *now = hash_get(&r->frontends, name);
+    cleanup_free char *text = mem_printf("%c%s", 'a' + CLAIM, key);
+    struct applied *now = strmap_get(&r->claims, text);
     if (now && now != owner)
         return false;
     if (!now)
-        hash_set(&r->frontends, name, owner);
+        strmap_put(&r->claims, text, owner);
+    element_list_append(l, text);
     return true;
 }
 
-static void render_firewall(const struct rules *r, const struct proxy_frontend *f, const char *key,
-                            struct element_list *l)
+static void firewall_elements(const struct rules *r, const struct proxy_frontend *f,
+                              const char *key, struct element_list *l)
 {
-    element(l, RULES_FIREWALL, "%s : goto check-source", key);
+    element_list_add(l, "%c%s : goto check-source", 'a' + RULES_FIREWALL, key);
     for (size_t i = 0; i < f->sources.count; i++) {
         cleanup_buf struct buf range = {0};
-        ranges_print_addresses(&(struct ranges){&f->sources.items[i], 1}, r->skeleton.family,
+        ranges_print_addresses(&(struct ranges){&f->sources.items[i], 1}, r->options.family,
                                &range);
-        element(l, RULES_SOURCES, "%s . %s", key, range.data);
+        element_list_add(l, "%c%s . %s", 'a' + RULES_SOURCES, key, range.data);
     }
 }
 
-static void render_frontend(struct rules *r, struct applied *a, const struct proxy_frontend *f,
-                            struct element_list *l)
+static void frontend_elements(struct rules *r, struct applied *a, const struct proxy_frontend *f,
+                              struct element_list *l)
 {
-    const struct proxy_group *g = &a->service->groups[f->group];
-    enum rules_map map = f->ip.family ? RULES_SERVICE_IPS : RULES_NODE_PORTS;
+    const struct proxy_group *outside = &a->service->groups[f->group];
+    const struct proxy_group *g = f->has_inside ? &a->service->groups[f->inside_group] : outside;
+    bool by_port = !f->ip.family;
     char key[72], ip[ADDRESS_TEXT_MAX];
-    if (f->ip.family)
-        snprintf(key, sizeof key, "%s . %s . %d", address_text(&f->ip, ip),
-                 proxy_protocol_name(g->protocol), f->port);
+    /* The protocol's number: for a name, nft reads /etc/protocols each time. */
+    if (by_port)
+        snprintf(key, sizeof key, "%d . %d", g->protocol, f->port);
     else
-        snprintf(key, sizeof key, "%s . %d", proxy_protocol_name(g->protocol), f->port);
-    if (!claim(r, a, map, key)) {
+        snprintf(key, sizeof key, "%s . %d . %d", address_text(&f->ip, ip), g->protocol, f->port);
+    if (!claim(r, a, key, l)) {
         a->conflict = true;
         return;
     }
-    uint32_t number = number_of(r, g->name, 0) | (f->masquerade ? MASQUERADE_BIT : 0);
-    if (f->has_inside) {
-        element(l, RULES_INSIDE, "%u : %u", number | OUTSIDE_BIT,
-                number_of(r, a->service->groups[f->inside_group].name, 0));
-        number |= OUTSIDE_BIT;
-    }
-    element(l, map, "%s : %u", key, number);
     if (f->firewalled)
-        render_firewall(r, f, key, l);
+        firewall_elements(r, f, key, l);
+    if (outside->count == 0)
+        element_list_add(l, "%c%s : %s",
+                         'a' + (by_port ? RULES_NO_ENDPOINT_NODE_PORTS : RULES_NO_ENDPOINTS), key,
+                         outside->elsewhere ? "drop" : "goto reject-service");
+    if (g->count == 0)
+        return;
+    enum rules_map targets = by_port ? RULES_NODE_TARGETS : RULES_TARGETS;
+    target_elements(g, targets, key, l);
+    cleanup_free char *to_endpoints = endpoints_chain(r, g, targets, l), *whole = NULL;
+    if (f->has_inside) {
+        enum rules_map local = by_port ? RULES_LOCAL_NODE_TARGETS : RULES_LOCAL_TARGETS;
+        target_elements(outside, local, key, l);
+        cleanup_free char *to_local =
+            outside->count > 0 ? endpoints_chain(r, outside, local, l) : NULL;
+        whole = by_source_chain(r, to_endpoints, to_local, l);
+    } else if (f->masquerade) {
+        whole = masquerade_chain(r, to_endpoints, l);
+    }
+    element_list_add(l, "%c%s : goto %s", 'a' + (by_port ? RULES_NODE_PORTS : RULES_SERVICE_IPS),
+                     key, whole ? whole : to_endpoints);
 }
 
 static void render(struct rules *r, struct applied *a, struct element_list *l)
 {
-    const struct proxy_service *s = a->service;
     a->conflict = false;
-    for (size_t i = 0; i < s->group_count; i++) {
-        const struct proxy_group *g = &s->groups[i];
-        uint32_t number = number_of(r, g->name, 0);
-        bool plain = false, masqueraded = false;
-        for (size_t j = 0; j < s->frontend_count; j++) {
-            const struct proxy_frontend *f = &s->frontends[j];
-            if (f->group == i) {
-                plain |= !f->masquerade;
-                masqueraded |= f->masquerade;
-            }
-            plain |= f->has_inside && f->inside_group == i;
-        }
-        if (plain)
-            group_verdict(r, g, number, l);
-        if (masqueraded)
-            group_verdict(r, g, number | MASQUERADE_BIT, l);
-        group_elements(r, g, number, masqueraded, l);
-    }
-    for (size_t j = 0; j < s->frontend_count; j++)
-        render_frontend(r, a, &s->frontends[j], l);
+    for (size_t i = 0; i < a->service->frontend_count; i++)
+        frontend_elements(r, a, &a->service->frontends[i], l);
     element_list_sort(l);
 }
 
@@ -323,109 +353,85 @@ static const struct proxy_group *find_group(const struct proxy_service *s, const
     return NULL;
 }
 
-static bool has_endpoint(const struct proxy_group *g, const struct proxy_endpoint *e)
-{
-    for (size_t i = 0; g && i < g->count; i++)
-        if (proxy_endpoint_equal(&g->endpoints[i], e))
-            return true;
-    return false;
-}
-
-static void release_numbers(struct rules *r, const struct proxy_service *old,
-                            const struct proxy_service *now)
-{
-    for (size_t i = 0; old && i < old->group_count; i++) {
-        const struct proxy_group *g = &old->groups[i], *still = find_group(now, g->name);
-        const struct proxy_group *numbered = still && !common_port(still) ? still : NULL;
-        for (size_t j = 0; j < g->count && !common_port(g); j++) {
-            if (has_endpoint(numbered, &g->endpoints[j]))
-                continue;
-            cleanup_free char *name = endpoint_name(g, &g->endpoints[j]);
-            number_release(r, name, ENDPOINT_BIT);
-        }
-        if (!still)
-            number_release(r, g->name, 0);
-    }
-}
-
 /* --- changes --- */
 
-static void change(struct buf *list, const char *element_text, bool with_value)
+static void queue_element_command(const struct rules *r, struct commands *c, const char *verb,
+                                  int map, const char *element_text)
 {
-    const char *end = with_value ? NULL : strstr(element_text, " : ");
-    if (list->len > 0)
-        buf_adds(list, ", ");
-    buf_add(list, element_text, end ? (size_t)(end - element_text) : strlen(element_text));
+    const char *end = *verb == 'd' ? strstr(element_text, " : ") : NULL;
+    if (c->text.len == 0 || c->text.len > c->began + COMMAND_MAX) {
+        if (c->text.len > 0)
+            buf_adds(&c->text, " }\n");
+        c->began = c->text.len;
+        buf_printf(&c->text, "%s element %s " RULES_TABLE " %s { ", verb, rules_family(&r->options),
+                   rules_map_names[map]);
+    } else {
+        buf_adds(&c->text, ", ");
+    }
+    buf_add(&c->text, element_text, end ? (size_t)(end - element_text) : strlen(element_text));
+}
+
+static void print_changes(struct commands *c, struct buf *out)
+{
+    if (c->text.len > 0) {
+        buf_add(out, c->text.data, c->text.len);
+        buf_adds(out, " }\n");
+    }
+    buf_free(&c->text);
 }
 
 /* An element of `hairpin` belongs to all Services that have this endpoint. Is this the first, or
  * the last one? */
 static bool hairpin_edge(struct rules *r, const char *text, int by)
 {
-    size_t count = (size_t)(uintptr_t)hash_get(&r->hairpins, text) + (size_t)by;
-    if (count == 0)
-        hash_remove(&r->hairpins, text);
-    else
-        hash_set(&r->hairpins, text, (void *)(uintptr_t)count);
+    int64_t count = strmap_count(&r->hairpins, text, by);
     return by > 0 ? count == 1 : count == 0;
 }
 
 static void remove_element(struct rules *r, const char *text)
 {
-    enum rules_map map = (enum rules_map)(text[0] - 'a');
-    if (map == RULES_HAIRPIN && !hairpin_edge(r, text + 1, -1))
-        return;
-    if (map == RULES_SERVICE_IPS || map == RULES_NODE_PORTS) {
-        cleanup_free char *key = mem_strndup(text, (size_t)(strstr(text, " : ") - text));
-        hash_remove(&r->frontends, key);
+    int map = text[0] - 'a';
+    if (map == CLAIM) {
+        strmap_remove(&r->claims, text);
+        r->claims_released = true;
+    } else if (map == OWN_CHAIN || map == OWN_CLIENTS) {
+        cleanup_free char *name = mem_strndup(text + 1, strcspn(text + 1, "\n"));
+        strmap_remove(&r->own, name);
+        r->garbage = true;
+    } else if (map != RULES_HAIRPIN || hairpin_edge(r, text + 1, -1)) {
+        queue_element_command(r, &r->removed[map], "delete", map, text + 1);
     }
-    change(&r->removed[map], text + 1, false);
+}
+
+static void make_own(struct rules *r, const char *text)
+{
+    cleanup_free char *name = mem_strndup(text + 1, strcspn(text + 1, "\n"));
+    strmap_put(&r->own, name, r);
+    if (text[0] - 'a' == OWN_CLIENTS)
+        rules_print_clients(&r->declared, &r->options, name);
+    else
+        rules_print_chain(&r->declared, &r->filled, &r->options, name, text + 1 + strlen(name) + 1);
 }
 
 static void add_element(struct rules *r, struct applied *owner, const char *text)
 {
-    enum rules_map map = (enum rules_map)(text[0] - 'a');
-    if (map == RULES_HAIRPIN && !hairpin_edge(r, text + 1, 1))
-        return;
-    if (map == RULES_SERVICE_IPS || map == RULES_NODE_PORTS) {
-        /* Its value may have changed: then it was removed just now, and the claim with it. */
-        cleanup_free char *key = mem_strndup(text, (size_t)(strstr(text, " : ") - text));
-        hash_set(&r->frontends, key, owner);
-    }
-    change(&r->added[map], text + 1, true);
-}
-
-static void note_udp(struct rules *r, const struct proxy_service *gone,
-                     const struct proxy_service *now)
-{
-    for (size_t i = 0; gone && i < gone->frontend_count; i++) {
-        const struct proxy_frontend *f = &gone->frontends[i];
-        const struct proxy_group *g = &gone->groups[f->group];
-        if (g->protocol != IPPROTO_UDP)
-            continue;
-        const struct proxy_group *current = NULL;
-        for (size_t j = 0; now && j < now->frontend_count && !current; j++)
-            if (address_equal(&now->frontends[j].ip, &f->ip) && now->frontends[j].port == f->port &&
-                now->groups[now->frontends[j].group].protocol == IPPROTO_UDP)
-                current = &now->groups[now->frontends[j].group];
-        r->udp = mem_realloc(r->udp, (r->udp_count + 1) * sizeof *r->udp);
-        struct rules_udp *u = &r->udp[r->udp_count++];
-        *u = (struct rules_udp){.ip = f->ip, .port = f->port};
-        if (current && current->count > 0) {
-            u->endpoints = mem_dup(current->endpoints, current->count * sizeof *current->endpoints);
-            u->count = current->count;
-        }
-    }
+    int map = text[0] - 'a';
+    if (map == CLAIM)
+        strmap_put(&r->claims, text, owner);
+    else if (map == OWN_CHAIN || map == OWN_CLIENTS)
+        make_own(r, text);
+    else if (map != RULES_HAIRPIN || hairpin_edge(r, text + 1, 1))
+        queue_element_command(r, &r->added[map], "add", map, text + 1);
 }
 
 /* Brings the elements of a Service to what its state asks for. */
-static void reconcile(struct rules *r, struct applied *a)
+static void sync_service_elements(struct rules *r, struct applied *a)
 {
     struct element_list now = {0}, *before = &a->elements;
     if (a->service)
         render(r, a, &now);
     size_t i = 0, j = 0;
-    /* First all removals, so that the claims of what is only given another value are not lost. */
+    /* First all removals: what is only given another value has the same name. */
     for (i = 0, j = 0; i < before->count; i++) {
         while (j < now.count && strcmp(now.items[j], before->items[i]) < 0)
             j++;
@@ -445,29 +451,30 @@ static void reconcile(struct rules *r, struct applied *a)
 /* After a Service gave addresses up, others may have been waiting for them. */
 static void reconcile_conflicts(struct rules *r)
 {
-    for (struct hash_entry *e = NULL; (e = hash_next(&r->services, e));) {
+    r->claims_released = false;
+    STRMAP_EACH (e, &r->services) {
         struct applied *a = e->value;
         if (a->conflict)
-            reconcile(r, a);
+            sync_service_elements(r, a);
     }
 }
 
 static size_t changes_pending(const struct rules *r)
 {
-    size_t bytes = 0;
+    size_t bytes = r->filled.len;
     for (int i = 0; i < RULES_MAP_COUNT; i++)
-        bytes += r->removed[i].len + r->added[i].len;
+        bytes += r->removed[i].text.len + r->added[i].text.len;
     return bytes;
 }
 
 void rules_set(struct rules *r, const char *name, struct proxy_service *desired)
 {
-    struct applied *a = hash_get(&r->services, name);
+    struct applied *a = strmap_get(&r->services, name);
     if (!a && !desired)
         return;
     if (!a) {
         a = mem_alloc(sizeof *a);
-        hash_set(&r->services, name, a);
+        strmap_put(&r->services, name, a);
     }
     struct proxy_service *old = a->service;
     for (size_t i = 0; desired && i < desired->group_count; i++) {
@@ -475,97 +482,99 @@ void rules_set(struct rules *r, const char *name, struct proxy_service *desired)
         if (before)
             keep_places(before, &desired->groups[i]);
     }
-    size_t frontends_before = r->frontends.count, changes_before = changes_pending(r);
+    size_t changes_before = changes_pending(r);
     a->service = desired;
-    reconcile(r, a);
+    sync_service_elements(r, a);
     if (changes_pending(r) != changes_before) {
-        note_udp(r, old, desired);
-        note_udp(r, desired, desired);
+        rules_udp_add(&r->udp, old, desired);
+        rules_udp_add(&r->udp, desired, desired);
     }
-    release_numbers(r, old, desired);
     proxy_service_free(old);
     if (a->conflict)
         log_warn("Some addresses of the Service belong to another one already", "service", name);
     if (!desired) {
-        hash_remove(&r->services, name);
+        strmap_remove(&r->services, name);
         applied_free(a);
     }
-    if (r->frontends.count < frontends_before || r->removed[RULES_SERVICE_IPS].len ||
-        r->removed[RULES_NODE_PORTS].len)
+    if (r->claims_released)
         reconcile_conflicts(r);
-}
-
-void rules_each(const struct rules *r, void (*fn)(void *ctx, const char *name), void *ctx)
-{
-    for (struct hash_entry *e = NULL; (e = hash_next(&r->services, e));)
-        fn(ctx, e->key);
 }
 
 /* --- transactions --- */
 
-static void drop_changes(struct rules *r)
+static void print_chains(struct rules *r, struct buf *out)
 {
-    buf_free(&r->new_chains);
-    for (int i = 0; i < RULES_MAP_COUNT; i++) {
-        buf_free(&r->removed[i]);
-        buf_free(&r->added[i]);
-    }
-}
-
-static void print_elements(const struct rules *r, struct buf *out, const char *verb,
-                           struct buf *lists)
-{
-    for (int i = 0; i < RULES_MAP_COUNT; i++)
-        if (lists[i].len > 0)
-            buf_printf(out, "%s element %s " RULES_TABLE " %s { %s }\n", verb,
-                       rules_family(&r->skeleton), rules_map_names[i], lists[i].data);
+    buf_add(out, buf_str(&r->declared), r->declared.len);
+    buf_add(out, buf_str(&r->filled), r->filled.len);
+    buf_free(&r->declared);
+    buf_free(&r->filled);
 }
 
 void rules_take_changes(struct rules *r, struct buf *out)
 {
-    buf_add(out, buf_str(&r->new_chains), r->new_chains.len);
-    print_elements(r, out, "delete", r->removed);
-    print_elements(r, out, "add", r->added);
-    drop_changes(r);
+    print_chains(r, out);
+    for (int i = 0; i < RULES_MAP_COUNT; i++)
+        print_changes(&r->removed[i], out);
+    for (int i = 0; i < RULES_MAP_COUNT; i++)
+        print_changes(&r->added[i], out);
 }
 
 void rules_take_all(struct rules *r, struct buf *out)
 {
     drop_changes(r);
-    hash_clear(&r->chains, NULL);
-    rules_print_skeleton(out, &r->skeleton);
-    struct buf added[RULES_MAP_COUNT] = {0};
-    for (struct hash_entry *e = NULL; (e = hash_next(&r->services, e));) {
+    strmap_clear(&r->chains, NULL);
+    rules_print_maps(out, &r->options);
+    STRMAP_EACH (e, &r->services) {
         struct applied *a = e->value;
-        struct element_list again = {0};
-        render(r, a, &again); /* for the chains that it needs; the elements are the same as a's */
-        for (size_t i = 0; i < again.count; i++) {
-            if (again.items[i][0] - 'a' != RULES_HAIRPIN)
-                change(&added[again.items[i][0] - 'a'], again.items[i] + 1, true);
+        /* The elements are the same, but chains say what the options are. */
+        element_list_clear(&a->elements);
+        render(r, a, &a->elements);
+        for (size_t i = 0; i < a->elements.count; i++) {
+            const char *text = a->elements.items[i];
+            int map = text[0] - 'a';
+            if (map == OWN_CHAIN || map == OWN_CLIENTS)
+                make_own(r, text);
+            else if (map != CLAIM && map != RULES_HAIRPIN)
+                queue_element_command(r, &r->added[map], "add", map, text + 1);
         }
-        element_list_clear(&again);
     }
-    for (struct hash_entry *e = NULL; (e = hash_next(&r->hairpins, e));)
-        change(&added[RULES_HAIRPIN], e->key, true);
-    buf_add(out, buf_str(&r->new_chains), r->new_chains.len);
-    buf_free(&r->new_chains);
-    print_elements(r, out, "add", added);
-    for (int i = 0; i < RULES_MAP_COUNT; i++)
-        buf_free(&added[i]);
+    STRMAP_EACH (e, &r->hairpins)
+        queue_element_command(r, &r->added[RULES_HAIRPIN], "add", RULES_HAIRPIN, e->key);
+    rules_take_changes(r, out);
+    rules_print_hooks(out, &r->options);
 }
 
-size_t rules_take_udp(struct rules *r, struct rules_udp **out)
+bool rules_has_garbage(const struct rules *r)
 {
-    size_t count = r->udp_count;
-    *out = r->udp;
-    r->udp = NULL;
-    r->udp_count = 0;
-    return count;
+    return r->garbage;
 }
 
-void rules_udp_free(struct rules_udp *list, size_t count)
+static void print_garbage(const struct rules *r, const struct element_list *names, const char *what,
+                          bool (*is_of_a_service)(const char *name), struct buf *out)
 {
-    for (size_t i = 0; i < count; i++)
-        free(list[i].endpoints);
-    free(list);
+    for (size_t i = 0; i < names->count; i++)
+        if (is_of_a_service(names->items[i]) && !strmap_get(&r->own, names->items[i]))
+            buf_printf(out, "%s %s " RULES_TABLE " %s\n", what, rules_family(&r->options),
+                       names->items[i]);
+}
+
+static bool is_of_clients(const char *set)
+{
+    return strncmp(set, "clients-", 8) == 0;
+}
+
+void rules_print_garbage(struct rules *r, const struct element_list *chains,
+                         const struct element_list *sets, struct buf *out)
+{
+    print_garbage(r, chains, "flush chain", is_own, out); /* they lead to each other and to sets */
+    print_garbage(r, chains, "delete chain", is_own, out);
+    print_garbage(r, sets, "delete set", is_of_clients, out);
+    r->garbage = false;
+}
+
+struct rules_udp_list rules_take_udp(struct rules *r)
+{
+    struct rules_udp_list taken = r->udp;
+    r->udp = (struct rules_udp_list){0};
+    return taken;
 }

@@ -1,60 +1,55 @@
 /* The node's Services as one nftables table a family, kept as text commands. Pure: nothing here
  * touches the kernel.
  *
- * The table has a fixed skeleton of chains and maps; Services are nothing but elements of the maps,
- * so that an update costs what changed. A connection's first packet takes this way:
+ * The table has a fixed skeleton of chains and maps; Services are elements of the maps, so that an
+ * update costs what changed. A connection's first packet takes this way:
  *
- *   address, protocol, port -> ct mark = number of a group of endpoints   map service-ips or
- *                                                                         node-ports
- *   ct mark                 -> goto pick-N-PORT, N the number of endpoints  map groups
- *   ct mark, random below N -> dnat to an endpoint's address                map targets
+ *   address, protocol, port -> goto pick-N-PORT, N the number of endpoints   map service-ips
+ *   the same, random below N -> dnat to an endpoint's address                map targets
  *
- * Where endpoints have several ports, or with session affinity, endpoints have numbers: pick-N
- * draws one (map picks), and the map endpoints has its address and port.
+ * Node ports do the same by protocol and port (node-ports, node-targets). Nothing is written on the
+ * packet or its connection on the way, except one bit of the packet's mark, and only until it
+ * leaves: that the answers must come back through this node. What comes from outside goes through
+ * masquerade/pick-N-PORT, which sets it. Where a traffic policy keeps clients from outside on this
+ * node, by-source/... leads pods and processes of the node to all endpoints, others to the node's
+ * own (local-targets).
  *
- * Where answers must come back through this node, service-ips and node-ports give the group's
- * number with a bit more (MASQUERADE_BIT), which leads to masquerade-N-PORT: it moves that bit to
- * the packet mark, and postrouting masquerades. Where a traffic policy keeps clients from outside
- * on this node (OUTSIDE_BIT), those from inside are led to the group of all endpoints by the map
- * inside. With session affinity the group leads to affinity-N-SECONDS: a dynamic map remembers
- * which endpoint a client was given; if that one is gone, another is picked and remembered. A group
- * without endpoints is not in `groups` but in `no-endpoints`, where the filter chains reject its
+ * With session affinity, or with endpoints that have several ports, the Service's port has a chain
+ * of its own, service-HASH. For affinity each endpoint has a dynamic set of the clients that it was
+ * given; who is in none is given to one and remembered.
+ *
+ * A Service's address without endpoints is in `no-endpoints`, where the filter chains reject its
  * connections. Addresses that only some clients may use are in `firewall`, and with the clients'
  * ranges in `sources`. The tables of both families, ip and ip6, have the same skeleton. */
 #pragma once
+#include <stdbool.h>
 #include "common/buf.h"
+#include "kube-proxy/element_list.h"
+#include "kube-proxy/rules_options.h"
+#include "kube-proxy/rules_udp.h"
 #include "kube-proxy/service.h"
 
-#define RULES_TABLE "kube-proxy"
-
 struct rules;
-/* family: AF_INET or AF_INET6; so must be the ranges. service_cidrs: "10.96.0.0/16", or several that do not overlap,
- * joined by commas. */
-struct rules *rules_new(int family, const char *cluster_cidr, const char *service_cidrs);
+struct rules *rules_new(const struct rules_options *o);
 void rules_free(struct rules *r);
-/* Other ranges of Services; they are in the next whole table. */
-void rules_set_ranges(struct rules *r, const char *service_cidrs);
+/* Other options; they are in the next whole table. False: they are the same as before. */
+bool rules_configure(struct rules *r, const struct rules_options *o);
 /* Makes the state of one Service the desired one (taken; NULL: no such Service any more). */
 void rules_set(struct rules *r, const char *name, struct proxy_service *desired);
 /* Appends the transaction that brings the kernel from the state of the last call to now; nothing
  * when all is equal. */
 void rules_take_changes(struct rules *r, struct buf *out);
 /* Appends the transaction that makes the whole table anew, whatever was there; clients keep their
- * affinity.
- */
+ * affinity. */
 void rules_take_all(struct rules *r, struct buf *out);
-/* Names of all Services that are set. */
-void rules_each(const struct rules *r, void (*fn)(void *ctx, const char *name), void *ctx);
+/* May there be chains and sets of Services that are gone? Some of an earlier process, or some since
+ * the last call of rules_print_garbage. */
+bool rules_has_garbage(const struct rules *r);
+/* Appends the transaction that removes those of the table's chains and sets. Not together with
+ * changes: older kernels hold on to a chain for a moment after the element that led to it is gone.
+ */
+void rules_print_garbage(struct rules *r, const struct element_list *chains,
+                         const struct element_list *sets, struct buf *out);
 
-/* A UDP frontend of a Service that changed since the last rules_take_udp: flows to it that go to
- * anything but these endpoints are stale, because connection tracking holds on to them for as long
- * as the client keeps sending. */
-struct rules_udp {
-    struct address ip; /* none: a node port */
-    uint16_t port;
-    struct proxy_endpoint *endpoints;
-    size_t count;
-};
-/* The caller frees with rules_udp_free. */
-size_t rules_take_udp(struct rules *r, struct rules_udp **out);
-void rules_udp_free(struct rules_udp *list, size_t count);
+/* What changed since the last call; the caller clears it. */
+struct rules_udp_list rules_take_udp(struct rules *r);

@@ -1,154 +1,97 @@
+/* The Services' table as nftables text: its maps, its base chains, and the rules of the chains that
+ * rules.c asks for. Templates have marks, "@" and a letter, in the place of what differs between
+ * the IP families and by the options: see value_of. nftables' own "@name" passes unchanged only if
+ * the name does not begin with such a letter. */
 #include "kube-proxy/rules_table.h"
-#include <stdarg.h>
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include "kube-proxy/rules.h"
+#include "common/mem.h"
+#include "kube-proxy/nft.h"
 
 const char *const rules_map_names[RULES_MAP_COUNT] = {
-    [RULES_SERVICE_IPS] = "service-ips", [RULES_NODE_PORTS] = "node-ports",
-    [RULES_GROUPS] = "groups",           [RULES_NO_ENDPOINTS] = "no-endpoints",
-    [RULES_TARGETS] = "targets",         [RULES_PICKS] = "picks",
-    [RULES_ENDPOINTS] = "endpoints",     [RULES_AFFINITY_ALIVE] = "affinity-alive",
-    [RULES_INSIDE] = "inside",           [RULES_FIREWALL] = "firewall",
-    [RULES_HAIRPIN] = "hairpin",         [RULES_SOURCES] = "sources",
+    [RULES_SERVICE_IPS] = "service-ips",
+    [RULES_NODE_PORTS] = "node-ports",
+    [RULES_TARGETS] = "targets",
+    [RULES_NODE_TARGETS] = "node-targets",
+    [RULES_LOCAL_TARGETS] = "local-targets",
+    [RULES_LOCAL_NODE_TARGETS] = "local-node-targets",
+    [RULES_NO_ENDPOINTS] = "no-endpoints",
+    [RULES_NO_ENDPOINT_NODE_PORTS] = "no-endpoint-node-ports",
+    [RULES_FIREWALL] = "firewall",
+    [RULES_HAIRPIN] = "hairpin",
+    [RULES_SOURCES] = "sources",
 };
 
-/* In all texts: @N the map's name, @F the family, @P the pods' range, @S the Services' ranges, @L
- * loopback, @A the type of an address. */
 static const char *const map_types[RULES_MAP_COUNT] = {
-    [RULES_SERVICE_IPS] = "map @N { typeof @F daddr . meta l4proto . th dport : ct mark; }",
-    [RULES_NODE_PORTS] = "map @N { typeof meta l4proto . th dport : ct mark; }",
-    [RULES_GROUPS] = "map @N { typeof ct mark : verdict; }",
-    [RULES_NO_ENDPOINTS] = "map @N { typeof ct mark : verdict; }",
-    [RULES_TARGETS] = "map @N { typeof ct mark . numgen random mod 2 : @F daddr; }",
-    [RULES_PICKS] = "map @N { typeof ct mark . numgen random mod 2 : ct mark; }",
-    [RULES_ENDPOINTS] = "map @N { type mark : @A . inet_service; }",
-    [RULES_AFFINITY_ALIVE] = "map @N { typeof ct mark : verdict; }",
-    [RULES_INSIDE] = "map @N { typeof ct mark : ct mark; }",
-    [RULES_FIREWALL] = "map @N { typeof @F daddr . meta l4proto . th dport : verdict; }",
+    [RULES_SERVICE_IPS] = "map @N { typeof @K : verdict; }",
+    [RULES_NODE_PORTS] = "map @N { typeof @k : verdict; }",
+    [RULES_TARGETS] = "map @N { typeof @K . numgen random mod 2 : @F daddr; }",
+    [RULES_NODE_TARGETS] = "map @N { typeof @k . numgen random mod 2 : @F daddr; }",
+    [RULES_LOCAL_TARGETS] = "map @N { typeof @K . numgen random mod 2 : @F daddr; }",
+    [RULES_LOCAL_NODE_TARGETS] = "map @N { typeof @k . numgen random mod 2 : @F daddr; }",
+    [RULES_NO_ENDPOINTS] = "map @N { typeof @K : verdict; }",
+    [RULES_NO_ENDPOINT_NODE_PORTS] = "map @N { typeof @k : verdict; }",
+    [RULES_FIREWALL] = "map @N { typeof @K : verdict; }",
     [RULES_HAIRPIN] = "set @N { typeof @F saddr . @F daddr; }",
-    [RULES_SOURCES] =
-        "set @N { typeof @F daddr . meta l4proto . th dport . @F saddr; flags interval; }",
+    [RULES_SOURCES] = "set @N { typeof @K . @F saddr; flags interval; }",
 };
 
-#define ANY_PORT "meta l4proto { tcp, udp, sctp } "
-
-/* Rules that are made anew each time. */
-static const char rules[] =
-    "table @F " RULES_TABLE " {\n"
-    " chain services {\n"
-    "  fib daddr type local @F daddr != @L ct mark set meta l4proto . th dport map @node-ports\n"
-    "  ct mark set @F daddr . meta l4proto . th dport map @service-ips\n"
-    "  ct mark & 0x80002000 == 0x2000 goto from-outside\n"
-    "  ct mark vmap @groups\n"
-    " }\n"
-    /* Who is inside needs no endpoint on this very node. */
-    " chain from-outside {\n"
-    "  @F saddr @P ct mark set ct mark map @inside\n"
-    "  fib saddr type local ct mark set ct mark map @inside\n"
-    "  ct mark set ct mark & 0xffffdfff\n"
-    "  ct mark vmap @groups\n"
-    " }\n"
-    " chain reject-service {\n"
-    "  meta l4proto tcp reject with tcp reset\n"
-    "  reject\n"
-    " }\n"
-    " chain without-endpoints {\n"
-    "  ct state new ct mark vmap @no-endpoints\n"
-    " }\n"
-    " chain check-source {\n"
-    "  @F daddr . meta l4proto . th dport . @F saddr @sources return\n"
-    "  drop\n"
-    " }\n"
-    /* What is still addressed to the Services' range here is no Service; it must never leave by a
-       default route. */
-    " chain unknown-services {\n"
-    "  @F daddr @S goto reject-service\n"
-    " }\n"
-    /* Before the destination is translated. */
-    " chain firewall-prerouting { type filter hook prerouting priority -110; policy accept;\n"
-    "  ct state new @F daddr . meta l4proto . th dport vmap @firewall\n"
-    " }\n"
-    " chain firewall-output { type filter hook output priority -110; policy accept;\n"
-    "  ct state new @F daddr . meta l4proto . th dport vmap @firewall\n"
-    " }\n"
-    " chain filter-input { type filter hook input priority 0; policy accept;\n"
-    "  jump without-endpoints\n"
-    " }\n"
-    " chain filter-forward { type filter hook forward priority 0; policy accept;\n"
-    /* Packets that connection tracking has lost would reach the pod's peer with the pod's own
-       address. */
-    "  ct state invalid drop\n"
-    "  jump without-endpoints\n"
-    "  jump unknown-services\n"
-    " }\n"
-    " chain filter-output { type filter hook output priority 0; policy accept;\n"
-    "  jump without-endpoints\n"
-    "  jump unknown-services\n"
-    " }\n"
-    " chain nat-prerouting { type nat hook prerouting priority -100; policy accept;\n"
-    "  jump services\n"
-    " }\n"
-    " chain nat-output { type nat hook output priority -100; policy accept;\n"
-    "  jump services\n"
-    " }\n"
-    " chain nat-postrouting { type nat hook postrouting priority 100; policy accept;\n"
-    /* A pod that reaches itself through its Service must see the answers come from there. */
-    "  ct status & dnat == dnat @F saddr . @F daddr @hairpin masquerade fully-random\n"
-    "  meta mark & 0x4000 == 0x4000 meta mark set meta mark & 0xffffbfff masquerade fully-random\n"
-    "  ct status & dnat == dnat ct original @F daddr @S @F saddr != @P masquerade fully-random\n"
-    /* Beyond the cluster nobody knows the way to a pod. */
-    "  @F saddr @P @F daddr != @P masquerade fully-random\n"
-    " }\n"
-    "}\n";
-
-const char *rules_family(const struct rules_skeleton *s)
+const char *rules_family(const struct rules_options *o)
 {
-    return s->family == AF_INET ? "ip" : "ip6";
+    return o->family == AF_INET ? "ip" : "ip6";
 }
 
-/* Who is remembered by session affinity. By a hash of its address in IPv6: libnftables 1.0.6 dies
- * of maps that rules add to when their keys are as long as an IPv6 address and something more. Two
- * clients of one hash only share an endpoint. */
-static const char *client(const char *family)
+/* Several ranges are a set. */
+static char *one_or_set(const char *ranges)
 {
-    return strcmp(family, "ip") == 0 ? "ip saddr" : "jhash ip6 saddr mod 0xffffffff seed 0x5c1ff";
+    return mem_printf(strchr(ranges, ',') ? "{ %s }" : "%s", ranges);
 }
 
-static void print(struct buf *out, const struct rules_skeleton *s, const char *name,
-                  const char *text)
+/* What stands for a mark of a template; the caller frees. NULL: it is none. */
+static char *value_of(char mark, const struct rules_options *o, const char *name)
 {
-    bool v4 = s->family == AF_INET;
+    bool v4 = o->family == AF_INET;
+    switch (mark) {
+    case 'N': /* the map's name, or the chain's */
+        return mem_strdup(name);
+    case 'F':
+        return mem_strdup(rules_family(o));
+    case 'K': /* what maps know a Service's address by */
+        return mem_printf("%s daddr . meta l4proto . th dport", rules_family(o));
+    case 'k': /* and a node port */
+        return mem_strdup("meta l4proto . th dport");
+    case 'S':
+        return one_or_set(o->service_cidrs);
+    case 'P': /* comes from a pod */
+        return mem_printf("%s %s", o->pods_by, o->pods);
+    case 'p': /* comes from elsewhere */
+        return mem_printf("%s != %s", o->pods_by, o->pods);
+    case 'O':
+        return one_or_set(o->non_masquerade_cidrs);
+    case 'A': { /* is addressed to this node, where it has node ports */
+        const char *family = rules_family(o), *loopback = v4 ? "127.0.0.0/8" : "::1";
+        if (!o->node_port_addresses)
+            return mem_printf("%s daddr != %s fib daddr type local", family, loopback);
+        cleanup_free char *ranges = one_or_set(o->node_port_addresses);
+        return mem_printf("%s daddr != %s %s daddr %s fib daddr type local", family, loopback,
+                          family, ranges);
+    }
+    case 'M':
+        return mem_printf("0x%x", o->masquerade_mark);
+    case 'm':
+        return mem_printf("0x%x", ~o->masquerade_mark);
+    default:
+        return NULL;
+    }
+}
+
+static void print_template(struct buf *out, const struct rules_options *o, const char *name,
+                           const char *text)
+{
     for (const char *p = text; *p; p++) {
-        const char *value = NULL;
-        if (p[0] == '@') {
-            switch (p[1]) {
-            case 'N':
-                value = name;
-                break;
-            case 'F':
-                value = rules_family(s);
-                break;
-            case 'P':
-                value = s->cluster_cidr;
-                break;
-            case 'S':
-                value = s->service_cidrs;
-                break;
-            case 'L':
-                value = v4 ? "127.0.0.0/8" : "::1";
-                break;
-            case 'A':
-                value = v4 ? "ipv4_addr" : "ipv6_addr";
-                break;
-            case 'C':
-                value = client(rules_family(s));
-                break;
-            default:
-                break;
-            }
-        }
+        cleanup_free char *value = p[0] == '@' ? value_of(p[1], o, name) : NULL;
         if (value) {
             buf_adds(out, value);
             p++;
@@ -158,102 +101,194 @@ static void print(struct buf *out, const struct rules_skeleton *s, const char *n
     }
 }
 
-void rules_print_skeleton(struct buf *out, const struct rules_skeleton *s)
+static void print_services_chain(struct buf *out, const struct rules_options *o)
 {
-    print(out, s, "",
-          "add table @F " RULES_TABLE "\nflush table @F " RULES_TABLE "\ntable @F " RULES_TABLE
-          " {\n");
+    print_template(out, o, "", " chain services {\n");
+    /* Who is no pod may send packets for a Service through any node; and an endpoint on another one
+     * would answer past it. */
+    if (*o->service_cidrs && o->masquerade_all)
+        print_template(out, o, "", "  @F daddr @S meta mark set meta mark | @M\n");
+    else if (*o->service_cidrs && o->pods)
+        print_template(out, o, "", "  @F daddr @S @p meta mark set meta mark | @M\n");
+    print_template(out, o, "", "  @K vmap @service-ips\n");
+    if (!o->node_port_addresses || *o->node_port_addresses)
+        print_template(out, o, "", "  @A @k vmap @node-ports\n");
+    print_template(out, o, "", " }\n");
+}
+
+/* Those that elements of the maps lead to. */
+static void print_filter_chains(struct buf *out, const struct rules_options *o)
+{
+    print_template(out, o, "",
+                   " chain reject-service {\n"
+                   "  meta l4proto tcp reject with tcp reset\n"
+                   "  reject\n"
+                   " }\n"
+                   " chain check-source {\n"
+                   "  @F daddr . " NFT_PROTOCOL_IN_RANGES " . th dport . @F saddr @sources return\n"
+                   "  drop\n"
+                   " }\n");
+}
+
+void rules_print_maps(struct buf *out, const struct rules_options *o)
+{
+    print_template(out, o, "",
+                   "add table @F " RULES_TABLE "\nflush table @F " RULES_TABLE
+                   "\ntable @F " RULES_TABLE " {\n");
     for (int i = 0; i < RULES_MAP_COUNT; i++) {
-        print(out, s, rules_map_names[i], map_types[i]);
+        print_template(out, o, rules_map_names[i], map_types[i]);
         buf_adds(out, "\n");
     }
-    /* Not flushed: clients stay with their endpoints when kube-proxy restarts. */
-    print(out, s, "",
-          " map affinity { typeof @C . meta mark : ct mark; size 262144; flags "
-          "dynamic,timeout; }\n}\n");
+    print_filter_chains(out, o);
+    buf_adds(out, "}\n");
     for (int i = 0; i < RULES_MAP_COUNT; i++)
-        buf_printf(out, "flush %.3s %s " RULES_TABLE " %s\n", map_types[i], rules_family(s),
+        buf_printf(out, "flush %.3s %s " RULES_TABLE " %s\n", map_types[i], rules_family(o),
                    rules_map_names[i]);
-    print(out, s, "", rules);
 }
 
-static void begin_chain(struct buf *out, const char *family, const char *name)
+void rules_print_hooks(struct buf *out, const struct rules_options *o)
 {
-    buf_printf(out, "add chain %s " RULES_TABLE " %s\nflush chain %s " RULES_TABLE " %s\n", family,
-               name, family, name);
+    print_template(out, o, "", "table @F " RULES_TABLE " {\n");
+    print_services_chain(out, o);
+    print_template(out, o, "",
+                   " chain without-endpoints {\n"
+                   "  @K vmap @no-endpoints\n");
+    if (!o->node_port_addresses || *o->node_port_addresses)
+        print_template(out, o, "", "  @A @k vmap @no-endpoint-node-ports\n");
+    print_template(out, o, "",
+                   " }\n"
+                   " chain unknown-services {\n");
+    /* What is still addressed to the Services' range here is no Service; it must never leave by a
+     * default route. */
+    if (*o->service_cidrs)
+        print_template(out, o, "", "  @F daddr @S goto reject-service\n");
+    print_template(
+        out, o, "",
+        " }\n"
+        /* Before the destination is translated. */
+        " chain firewall-prerouting { type filter hook prerouting priority -110; policy accept;\n"
+        "  ct state new @K vmap @firewall\n"
+        " }\n"
+        " chain firewall-output { type filter hook output priority -110; policy accept;\n"
+        "  ct state new @K vmap @firewall\n"
+        " }\n"
+        " chain filter-input { type filter hook input priority 0; policy accept;\n"
+        "  ct state new ct status & dnat != dnat jump without-endpoints\n"
+        " }\n"
+        " chain filter-forward { type filter hook forward priority 0; policy accept;\n"
+        /* Packets that connection tracking has lost would reach the pod's peer with the pod's own
+           address. */
+        "  ct state invalid drop\n"
+        "  ct state new ct status & dnat != dnat jump without-endpoints\n"
+        "  jump unknown-services\n"
+        " }\n"
+        " chain filter-output { type filter hook output priority 0; policy accept;\n"
+        "  ct state new ct status & dnat != dnat jump without-endpoints\n"
+        "  jump unknown-services\n"
+        " }\n"
+        " chain nat-prerouting { type nat hook prerouting priority -100; policy accept;\n"
+        "  jump services\n"
+        " }\n"
+        " chain nat-output { type nat hook output priority -100; policy accept;\n"
+        "  jump services\n"
+        " }\n"
+        " chain nat-postrouting { type nat hook postrouting priority 100; policy accept;\n"
+        "  meta mark & @M == @M meta mark set meta mark & @m masquerade fully-random\n"
+        /* A pod that reaches itself through its Service must see the answers come from there. */
+        "  ct status & dnat == dnat @F saddr . @F daddr @hairpin masquerade fully-random\n");
+    /* Beyond the cluster nobody knows the way to a pod. */
+    if (o->non_masquerade_cidrs && o->pods)
+        print_template(out, o, "", "  @P @F daddr != @O masquerade fully-random\n");
+    buf_adds(out, " }\n}\n");
 }
 
-__attribute__((format(printf, 4, 5))) static void rule(struct buf *out, const char *family,
-                                                       const char *chain, const char *fmt, ...)
-{
-    char text[256];
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof text, fmt, ap);
-    va_end(ap);
-    buf_printf(out, "add rule %s " RULES_TABLE " %s %s\n", family, chain, text);
-}
+/* --- chains that Services need --- */
 
 /* A transaction swaps rules and elements at once, but a packet on its way between the two may still
  * draw a number that is gone: the second try is for it. */
-void rules_print_pick(struct buf *out, const char *family, const char *name, unsigned n, int port)
+void rules_print_pick(struct buf *out, const struct rules_options *o, enum rules_map targets,
+                      size_t n, uint16_t port)
 {
-    begin_chain(out, family, name);
-    rule(out, family, name, ANY_PORT "dnat to ct mark . numgen random mod %u map @targets:%d", n,
-         port);
-    rule(out, family, name, ANY_PORT "dnat to ct mark . numgen random mod 1 map @targets:%d", port);
+    bool by_port = targets == RULES_NODE_TARGETS || targets == RULES_LOCAL_NODE_TARGETS;
+    cleanup_free char *key = value_of(by_port ? 'k' : 'K', o, "");
+    const size_t tries[] = {n, 1};
+    for (size_t i = 0; i < ARRAY_LEN(tries); i++)
+        buf_printf(
+            out, "meta l4proto { tcp, udp, sctp } dnat to %s . numgen random mod %zu map @%s:%u\n",
+            key, tries[i], rules_map_names[targets], port);
 }
 
-/* For endpoints with several ports: by the endpoint's number. */
-void rules_print_pick_any(struct buf *out, const char *family, const char *name, unsigned n, int x)
+void rules_print_spread(struct buf *out, const struct rules_options *o, const struct proxy_group *g)
 {
-    (void)x;
-    begin_chain(out, family, name);
-    rule(out, family, name, "ct mark set ct mark . numgen random mod %u map @picks", n);
-    rule(out, family, name, "ct mark set ct mark . numgen random mod 1 map @picks");
-    rule(out, family, name, ANY_PORT "dnat to ct mark map @endpoints");
+    char ip[ADDRESS_TEXT_MAX];
+    buf_printf(out, "meta l4proto %s dnat %s to numgen random mod %zu map { ",
+               proxy_protocol_name(g->protocol), rules_family(o), g->count);
+    for (size_t i = 0; i < g->count; i++)
+        buf_printf(out, "%s%zu : %s . %d", i ? ", " : "", i, address_text(&g->endpoints[i].ip, ip),
+                   g->endpoints[i].port);
+    buf_adds(out, " }\n");
 }
 
-void rules_pick_name(char out[48], const char *what, unsigned n, int port)
+void rules_print_masquerade(struct buf *out, const struct rules_options *o, const char *chain)
 {
-    if (port)
-        snprintf(out, 48, "%s-%u-%d", what, n, port);
-    else
-        snprintf(out, 48, "%s-%u", what, n);
+    print_template(out, o, chain, "meta mark set meta mark | @M\ngoto @N\n");
 }
 
-void rules_print_masquerade(struct buf *out, const char *family, const char *name, unsigned n,
-                            int port)
+void rules_print_by_source(struct buf *out, const struct rules_options *o, const char *inside,
+                           const char *masquerade_inside, const char *outside)
 {
-    char pick[48];
-    rules_pick_name(pick, "pick", n, port);
-    begin_chain(out, family, name);
-    rule(out, family, name, "meta mark set ct mark & 0x4000");
-    rule(out, family, name, "ct mark set ct mark & 0xffffbfff");
-    rule(out, family, name, "goto %s", pick);
+    if (o->pods)
+        print_template(out, o, inside, "@P goto @N\n");
+    /* The address may be this node's own, and then the client's too. */
+    print_template(out, o, masquerade_inside, "fib saddr type local goto @N\n");
+    if (outside)
+        print_template(out, o, outside, "goto @N\n");
 }
 
-/* The packet mark holds the group's number meanwhile, and the masquerade bit to the end. `update`
- * refreshes the time of an element but not its value, hence the delete. */
-void rules_print_affinity(struct buf *out, const char *family, const char *name, unsigned n,
-                          int seconds)
+static const char *endpoint_text(const struct proxy_endpoint *e, char out[ADDRESS_TEXT_MAX + 10])
 {
-    begin_chain(out, family, name);
-    rule(out, family, name, "meta mark set ct mark");
-    rule(out, family, name, "ct mark set %s . meta mark map @affinity", client(family));
-    rule(out, family, name, "ct mark vmap @affinity-alive");
-    rule(out, family, name, "delete @affinity { %s . meta mark : ct mark }", client(family));
-    rule(out, family, name, "ct mark set meta mark . numgen random mod %u map @picks", n);
-    rule(out, family, name, "goto remembered-%d", seconds);
+    char ip[ADDRESS_TEXT_MAX];
+    snprintf(out, ADDRESS_TEXT_MAX + 10, e->ip.family == AF_INET ? "%s:%d" : "[%s]:%d",
+             address_text(&e->ip, ip), e->port);
+    return out;
 }
 
-void rules_print_remembered(struct buf *out, const char *family, const char *name, unsigned n,
-                            int seconds)
+void rules_print_affinity(struct buf *out, const struct rules_options *o,
+                          const struct proxy_group *g, char *const *clients)
 {
-    (void)n;
-    begin_chain(out, family, name);
-    rule(out, family, name, "update @affinity { %s . meta mark timeout %ds : ct mark }",
-         client(family), seconds);
-    rule(out, family, name, "meta mark set meta mark & 0x4000");
-    rule(out, family, name, ANY_PORT "dnat to ct mark map @endpoints");
+    const char *family = rules_family(o), *protocol = proxy_protocol_name(g->protocol);
+    char to[ADDRESS_TEXT_MAX + 10];
+    for (int known = 1; known >= 0; known--) {
+        for (size_t i = 0; i < g->count; i++) {
+            if (known)
+                buf_printf(out, "%s saddr @%s ", family, clients[i]);
+            else if (i + 1 < g->count)
+                buf_printf(out, "numgen random mod %zu == 0 ", g->count - i);
+            buf_printf(out, "update @%s { %s saddr timeout %ds } meta l4proto %s dnat to %s\n",
+                       clients[i], family, g->affinity_seconds, protocol,
+                       endpoint_text(&g->endpoints[i], to));
+        }
+    }
+    /* A set may be full: then clients are not remembered. */
+    rules_print_spread(out, o, g);
+}
+
+void rules_print_clients(struct buf *out, const struct rules_options *o, const char *name)
+{
+    print_template(out, o, name,
+                   "add set @F " RULES_TABLE
+                   " @N { typeof @F saddr; size 65536; flags dynamic,timeout; }\n");
+}
+
+void rules_print_chain(struct buf *declared, struct buf *filled, const struct rules_options *o,
+                       const char *name, const char *rules)
+{
+    const char *family = rules_family(o);
+    buf_printf(declared, "add chain %s " RULES_TABLE " %s\n", family, name);
+    buf_printf(filled, "flush chain %s " RULES_TABLE " %s\n", family, name);
+    for (const char *p = rules; *p;) {
+        size_t n = strcspn(p, "\n");
+        buf_printf(filled, "add rule %s " RULES_TABLE " %s %.*s\n", family, name, (int)n, p);
+        p += n + (p[n] == '\n');
+    }
 }

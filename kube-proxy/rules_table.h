@@ -1,22 +1,20 @@
 /* The text of the table's fixed parts (rules.h tells how they work together). */
 #pragma once
-#include <stdint.h>
+#include <stdbool.h>
+#include <stddef.h>
 #include "common/buf.h"
-
-#define MASQUERADE_BIT 0x4000u
-#define OUTSIDE_BIT    0x2000u
-#define ENDPOINT_BIT   0x80000000u
+#include "kube-proxy/rules_options.h"
+#include "kube-proxy/service.h"
 
 enum rules_map {
     RULES_SERVICE_IPS,
     RULES_NODE_PORTS,
-    RULES_GROUPS,
-    RULES_NO_ENDPOINTS,
     RULES_TARGETS,
-    RULES_PICKS,
-    RULES_ENDPOINTS,
-    RULES_AFFINITY_ALIVE,
-    RULES_INSIDE,
+    RULES_NODE_TARGETS,
+    RULES_LOCAL_TARGETS,
+    RULES_LOCAL_NODE_TARGETS,
+    RULES_NO_ENDPOINTS,
+    RULES_NO_ENDPOINT_NODE_PORTS,
     RULES_FIREWALL,
     RULES_HAIRPIN, /* these are sets */
     RULES_SOURCES,
@@ -24,19 +22,33 @@ enum rules_map {
 };
 extern const char *const rules_map_names[RULES_MAP_COUNT];
 
-struct rules_skeleton {
-    int family;
-    char *cluster_cidr;  /* "10.244.0.0/16" */
-    char *service_cidrs; /* "10.96.0.0/16", "{ 10.96.0.0/16, 10.98.0.0/24 }" */
-};
-const char *rules_family(const struct rules_skeleton *s); /* "ip", "ip6" */
-/* Empties the table, if it is there, and makes all that does not depend on Services. */
-void rules_print_skeleton(struct buf *out, const struct rules_skeleton *s);
-/* Chains made when first needed; family: as rules_family says; n: number of endpoints; x: the port
- * that all of them have (pick, masquerade), seconds of affinity (the others). */
-typedef void rules_printer(struct buf *out, const char *family, const char *name, unsigned n,
-                           int x);
-rules_printer rules_print_pick, rules_print_pick_any, rules_print_masquerade, rules_print_affinity,
-    rules_print_remembered;
-/* The names of the first three; port 0: of any. */
-void rules_pick_name(char out[48], const char *what, unsigned n, int port);
+const char *rules_family(const struct rules_options *o); /* "ip", "ip6" */
+/* Empties the table, if it is there, and makes its maps, and the chains to which elements of them
+ * lead. */
+void rules_print_maps(struct buf *out, const struct rules_options *o);
+/* What leads packets to them: the last thing to be made. */
+void rules_print_hooks(struct buf *out, const struct rules_options *o);
+
+/* --- what chains are made of: rules, each ended by a newline --- */
+/* Spreads connections over the first n endpoints that `targets` has for their address or node port;
+ * port: the endpoints'. */
+void rules_print_pick(struct buf *out, const struct rules_options *o, enum rules_map targets,
+                      size_t n, uint16_t port);
+/* Spreads them over the group's endpoints without any map. */
+void rules_print_spread(struct buf *out, const struct rules_options *o,
+                        const struct proxy_group *g);
+/* Has the answers come back through this node, then goes to the chain. */
+void rules_print_masquerade(struct buf *out, const struct rules_options *o, const char *chain);
+/* Pods and processes of this node go to `inside`, others to `outside` (NULL: nowhere). */
+void rules_print_by_source(struct buf *out, const struct rules_options *o, const char *inside,
+                           const char *masquerade_inside, const char *outside);
+/* Each client stays with the endpoint that it was given; clients: the endpoints' sets of those that
+ * they know. */
+void rules_print_affinity(struct buf *out, const struct rules_options *o,
+                          const struct proxy_group *g, char *const *clients);
+/* Declares such a set; those in it stay when it is there. */
+void rules_print_clients(struct buf *out, const struct rules_options *o, const char *name);
+/* Makes the chain anew with these rules. declared: where chains come to be, before any rule that
+ * may lead to them. */
+void rules_print_chain(struct buf *declared, struct buf *filled, const struct rules_options *o,
+                       const char *name, const char *rules);

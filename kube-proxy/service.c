@@ -1,3 +1,6 @@
+/* Turns a Service and its EndpointSlices into frontends and endpoint groups, one port and one IP
+ * family at a time. A group takes the ready endpoints, narrowed by a Local traffic policy or else
+ * by topology hints; only if there are none does it take terminating ones that still serve. */
 #include "kube-proxy/service.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -45,9 +48,7 @@ static void add_endpoint(struct proxy_group *g, struct proxy_endpoint e)
 {
     if (contains(g, &e))
         return;
-    if ((g->count & (g->count - 1)) == 0)
-        g->endpoints =
-            mem_realloc(g->endpoints, (g->count ? g->count * 2 : 1) * sizeof *g->endpoints);
+    ARRAY_GROW(g->endpoints, g->count);
     g->endpoints[g->count++] = e;
 }
 
@@ -55,7 +56,7 @@ static void add_endpoint(struct proxy_group *g, struct proxy_endpoint e)
  * still serve while terminating (KEP-1669). */
 enum pass { PASS_READY, PASS_SERVING_TERMINATING };
 
-static bool counts(const cJSON *endpoint, enum pass pass)
+static bool endpoint_is_usable(const cJSON *endpoint, enum pass pass)
 {
     bool ready = json_bool(endpoint, "conditions.ready", true);
     if (pass == PASS_READY)
@@ -126,7 +127,7 @@ static const char *useful_hints(const struct builder *b, const char *port_name, 
         const cJSON *endpoint;
         cJSON_ArrayForEach(endpoint, json_get(b->slices[i], "endpoints"))
         {
-            if (!counts(endpoint, PASS_READY))
+            if (!endpoint_is_usable(endpoint, PASS_READY))
                 continue;
             const cJSON *hints = json_get(endpoint, "hints");
             count++;
@@ -143,8 +144,8 @@ static const char *useful_hints(const struct builder *b, const char *port_name, 
 
 /* --- groups --- */
 
-static void collect(const struct builder *b, struct proxy_group *g, const char *port_name,
-                    bool only_local, enum pass pass, const char *hints)
+static void collect_endpoints(const struct builder *b, struct proxy_group *g, const char *port_name,
+                              bool only_local, enum pass pass, const char *hints)
 {
     for (size_t i = 0; i < b->slice_count; i++) {
         uint16_t port = slice_port(b->slices[i], port_name, g->protocol);
@@ -153,7 +154,7 @@ static void collect(const struct builder *b, struct proxy_group *g, const char *
         const cJSON *endpoint;
         cJSON_ArrayForEach(endpoint, json_get(b->slices[i], "endpoints"))
         {
-            if (!counts(endpoint, pass))
+            if (!endpoint_is_usable(endpoint, pass))
                 continue;
             bool local = is_here(b, endpoint);
             if (only_local && !local) {
@@ -185,9 +186,9 @@ static size_t add_group(struct builder *b, const char *port_name, uint8_t protoc
         .affinity_seconds = b->affinity_seconds,
     };
     const char *hints = only_local ? NULL : useful_hints(b, port_name, protocol);
-    collect(b, g, port_name, only_local, PASS_READY, hints);
+    collect_endpoints(b, g, port_name, only_local, PASS_READY, hints);
     if (g->count == 0)
-        collect(b, g, port_name, only_local, PASS_SERVING_TERMINATING, NULL);
+        collect_endpoints(b, g, port_name, only_local, PASS_SERVING_TERMINATING, NULL);
     return s->group_count++;
 }
 
@@ -310,8 +311,8 @@ static size_t count_local_ready(const struct builder *b)
         {
             struct address ip;
             const cJSON *address = cJSON_GetArrayItem(json_get(endpoint, "addresses"), 0);
-            if (counts(endpoint, PASS_READY) && is_here(b, endpoint) && cJSON_IsString(address) &&
-                parse_ip(address->valuestring, b->family, &ip))
+            if (endpoint_is_usable(endpoint, PASS_READY) && is_here(b, endpoint) &&
+                cJSON_IsString(address) && parse_ip(address->valuestring, b->family, &ip))
                 add_endpoint(&pods, (struct proxy_endpoint){.ip = ip});
         }
     }

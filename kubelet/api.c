@@ -1,3 +1,6 @@
+/* Reads the API objects that pods refer to, on demand and without watches: each caller says how old
+ * a cached copy may be, and a 404 is cached too. The lock is not held during a request. While the
+ * API server is unreachable or answers 5xx, a stale copy is served so that pods can restart. */
 #include "kubelet/api.h"
 #include "common/json.h"
 #include "common/kube_client.h"
@@ -5,8 +8,28 @@
 #include "common/timefmt.h"
 #include <pthread.h>
 #include <string.h>
+#include <time.h>
 
 #define UNUSED_MS (10 * 60 * 1000)
+
+bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const char *path, const cJSON *body, cJSON **answer,
+                     struct error **err)
+{
+    enum { FIRST_MS = 10, LONGEST_MS = 1280 };
+    for (int pause_ms = FIRST_MS;; pause_ms *= 2) {
+        cleanup_error struct error *failure = NULL;
+        *answer = api->request(api->userdata, method, path, NULL, body, &failure);
+        if (*answer)
+            return true;
+        bool unheard = failure && failure->code == 403 && strstr(failure->message, "no relationship found");
+        if (!unheard || pause_ms > LONGEST_MS) {
+            error_move(err, failure);
+            failure = NULL;
+            return false;
+        }
+        nanosleep(&(struct timespec){.tv_sec = pause_ms / 1000, .tv_nsec = pause_ms % 1000 * 1000000L}, NULL);
+    }
+}
 
 struct cached {
     struct cached *next;
@@ -93,7 +116,8 @@ struct kube_object *object_cache_get(struct object_cache *c, const char *resourc
 
     cleanup_error struct error *failure = NULL;
     int64_t asked_ms = time_monotonic_ms(); /* the answer may be as old as the question */
-    cJSON *json = c->api->request(c->api->userdata, "GET", path, NULL, NULL, &failure);
+    cJSON *json;
+    kubelet_api_ask(c->api, "GET", path, NULL, &json, &failure);
     struct kube_object *o = json ? kube_object_new(json) : NULL;
     pthread_mutex_lock(&c->lock);
     if (o || (failure && failure->code == 404)) {

@@ -2,6 +2,7 @@
  * pods use. Tests put a fake API here. */
 #pragma once
 #include <cjson/cJSON.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include "common/error.h"
 #include "common/informer.h"
@@ -15,6 +16,11 @@ struct kubelet_api {
                   const char *message);
     void *userdata;
 };
+
+/* A request about what pods of this node refer to. An API server that has not heard of the pod yet refuses it to the node:
+ * asked again, for a moment. */
+bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const char *path, const cJSON *body, cJSON **answer,
+                     struct error **err);
 
 struct object_cache;
 struct object_cache *object_cache_new(const struct kubelet_api *api); /* api must outlive it */

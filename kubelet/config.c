@@ -1,3 +1,6 @@
+/* Applies a KubeletConfiguration by rendering each field as the text of its flag, so both go
+ * through one parser; the table `fields` pairs them. The command line wins over the file. A value
+ * of the wrong type is an error, while unknown and unsupported fields only cause a warning. */
 #include "kubelet/config.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -18,7 +21,8 @@ enum kind {
     LIST,
     AMOUNTS,    /* {cpu: 100m} is "cpu=100m" */
     THRESHOLDS, /* {memory.available: 1Gi} is "memory.available<1Gi" */
-    PRIORITIES  /* [{priority: 0, shutdownGracePeriodSeconds: 9}] is "0=9s" */
+    PRIORITIES, /* [{priority: 0, shutdownGracePeriodSeconds: 9}] is "0=9s" */
+    TAINTS      /* [{key: a, value: b, effect: NoSchedule}] is "a=b:NoSchedule" */
 };
 static const char *const go_types[] = {"string",
                                        "int32",
@@ -28,7 +32,8 @@ static const char *const go_types[] = {"string",
                                        "[]string",
                                        "map[string]string",
                                        "map[string]string",
-                                       "[]v1beta1.ShutdownGracePeriodByPodPriority"};
+                                       "[]v1beta1.ShutdownGracePeriodByPodPriority",
+                                       "[]v1.Taint"};
 
 static const struct field {
     const char *path, *flag;
@@ -53,6 +58,7 @@ static const struct field {
     {"evictionPressureTransitionPeriod", "eviction-pressure-transition-period", DURATION, false},
     {"evictionSoft", "eviction-soft", THRESHOLDS, false},
     {"evictionSoftGracePeriod", "eviction-soft-grace-period", AMOUNTS, false},
+    {"healthzBindAddress", "healthz-bind-address", TEXT, false},
     {"healthzPort", "healthz-port", INT32, true},
     {"imageGCHighThresholdPercent", "image-gc-high-threshold", INT32, true},
     {"imageGCLowThresholdPercent", "image-gc-low-threshold", INT32, true},
@@ -61,11 +67,17 @@ static const struct field {
     {"kubeReserved", "kube-reserved", AMOUNTS, false},
     {"maxPods", "max-pods", INT32, false},
     {"nodeLeaseDurationSeconds", "node-lease-duration-seconds", INT32, false},
+    {"nodeStatusMaxImages", "node-status-max-images", INT32, true},
     {"nodeStatusReportFrequency", "node-status-report-frequency", DURATION, false},
     {"nodeStatusUpdateFrequency", "node-status-update-frequency", DURATION, false},
     {"podPidsLimit", "pod-max-pids", INT64, true},
+    {"podsPerCore", "pods-per-core", INT32, false},
     {"port", "port", INT32, false},
+    {"providerID", "provider-id", TEXT, false},
+    {"registerNode", "register-node", TRUTH, true},
+    {"registerWithTaints", "register-with-taints", TAINTS, false},
     {"resolvConf", "resolv-conf", TEXT, true},
+    {"seccompDefault", "seccomp-default", TRUTH, true},
     {"shutdownGracePeriod", "shutdown-grace-period", DURATION, false},
     {"shutdownGracePeriodByPodPriority", "shutdown-grace-period-by-pod-priority", PRIORITIES,
      false},
@@ -86,16 +98,16 @@ static const char *const others_known =
     " draManagerReconcilePeriod enableContentionProfiling enableControllerAttachDetach"
     " enableDebugFlagsHandler enableDebuggingHandlers enableProfilingHandler enableServer"
     " enableSystemLogHandler enableSystemLogQuery enforceNodeAllocatable eventBurst eventRecordQPS"
-    " failCgroupV1 failSwapOn featureGates fileCheckFrequency hairpinMode healthzBindAddress"
+    " failCgroupV1 failSwapOn featureGates fileCheckFrequency hairpinMode"
     " httpCheckFrequency imagePullCredentialsVerificationPolicy imageServiceEndpoint"
     " iptablesDropBit iptablesMasqueradeBit kernelMemcgNotification kubeAPIBurst kubeAPIQPS"
     " kubeReservedCgroup kubeletCgroups localStorageCapacityIsolation logging"
     " makeIPTablesUtilChains maxOpenFiles maxParallelImagePulls memoryManagerPolicy"
     " memoryReservationPolicy memorySwap memoryThrottlingFactor mergeDefaultEvictionSettings"
-    " nodeStatusMaxImages oomScoreAdj podCIDR podLogsDir podsPerCore"
-    " preloadedImagesVerificationAllowlist protectKernelDefaults providerID qosReserved"
-    " readOnlyPort registerNode registerWithTaints registryBurst registryPullQPS reservedMemory"
-    " reservedSystemCPUs rotateCertificates runOnce runtimeRequestTimeout seccompDefault"
+    " oomScoreAdj podCIDR podLogsDir"
+    " preloadedImagesVerificationAllowlist protectKernelDefaults qosReserved"
+    " readOnlyPort registryBurst registryPullQPS reservedMemory"
+    " reservedSystemCPUs rotateCertificates runOnce runtimeRequestTimeout"
     " serializeImagePulls serverTLSBootstrap showHiddenMetricsForVersion singleProcessOOMKill"
     " staticPodURL staticPodURLHeader streamingConnectionIdleTimeout syncFrequency systemCgroups"
     " systemReservedCgroup tlsCipherSuites tlsCurvePreferences tlsMinVersion"
@@ -144,6 +156,22 @@ static bool whole_number(const cJSON *v, enum kind kind)
            v->valuedouble >= -limit && v->valuedouble < limit;
 }
 
+static bool join_taints(const cJSON *v, const struct field *f, struct buf *out, struct error **err)
+{
+    const cJSON *e;
+    cJSON_ArrayForEach(e, v)
+    {
+        const char *key = json_str_or(e, "key", ""), *value = json_str_or(e, "value", "");
+        const char *effect = json_str_or(e, "effect", "");
+        if (!*key || !*effect || strpbrk(key, "=:,") || strpbrk(value, "=:,")) {
+            error_setf(err, "%s: each taint has a key and an effect", f->path);
+            return false;
+        }
+        buf_printf(out, "%s%s%s%s:%s", out->len ? "," : "", key, *value ? "=" : "", value, effect);
+    }
+    return true;
+}
+
 static bool join_priorities(const cJSON *v, const struct field *f, struct buf *out,
                             struct error **err)
 {
@@ -170,8 +198,8 @@ static bool to_text(const cJSON *v, const struct field *f, struct buf *out, stru
     bool fits = f->kind == TEXT || f->kind == DURATION     ? cJSON_IsString(v)
                 : f->kind == INT32 || f->kind == INT64     ? whole_number(v, f->kind)
                 : f->kind == TRUTH                         ? cJSON_IsBool(v)
-                : f->kind == LIST || f->kind == PRIORITIES ? cJSON_IsArray(v)
-                                                           : cJSON_IsObject(v);
+                : f->kind == LIST || f->kind == PRIORITIES || f->kind == TAINTS ? cJSON_IsArray(v)
+                                                                                : cJSON_IsObject(v);
     if (!fits) {
         wrong_type(v, f->path, go_types[f->kind], err);
         return false;
@@ -183,7 +211,9 @@ static bool to_text(const cJSON *v, const struct field *f, struct buf *out, stru
     if (cJSON_IsString(v))
         buf_adds(out, v->valuestring);
     else if (cJSON_IsArray(v) || cJSON_IsObject(v))
-        return f->kind == PRIORITIES ? join_priorities(v, f, out, err) : join(v, f, out, err);
+        return f->kind == PRIORITIES ? join_priorities(v, f, out, err)
+               : f->kind == TAINTS   ? join_taints(v, f, out, err)
+                                     : join(v, f, out, err);
     else
         json_print(v, out);
     return true;
@@ -200,8 +230,8 @@ static bool means_default(const struct field *f, const char *text)
 
 /* --- the document --- */
 
-static bool set(const cJSON *v, const struct field *f, const struct flag *flags, int argc,
-                char **argv, struct error **err)
+static bool set_flag_from_field(const cJSON *v, const struct field *f, const struct flag *flags,
+                                int argc, char **argv, struct error **err)
 {
     cleanup_buf struct buf text = {0};
     if (!to_text(v, f, &text, err))
@@ -233,6 +263,34 @@ static void add_to(struct buf *list, const char *before, const char *name, const
     buf_printf(list, "%s%s%s%s", list->len ? ", " : "", before, name, after);
 }
 
+/* A field that says nothing, or what this kubelet does anyway: {"cacheTTL": "0s", "enabled": true}. */
+static bool asks_for_nothing(const cJSON *v, const char *path)
+{
+    static const char *const done[][2] = {{"authentication.webhook.enabled", "true"}, {"authorization.mode", "\"Webhook\""},
+                                          {"cgroupsPerQOS", "true"}, {"enableControllerAttachDetach", "true"},
+                                          {"enableServer", "true"}, {"failSwapOn", "false"}, {"rotateCertificates", "true"}};
+    const cJSON *m;
+    int64_t ms;
+    if (cJSON_IsString(v) && (!*v->valuestring || (component_parse_duration(v->valuestring, &ms) && ms == 0)))
+        return true;
+    if (cJSON_IsNull(v) || (cJSON_IsNumber(v) && v->valuedouble == 0))
+        return true;
+    if (cJSON_IsObject(v) || cJSON_IsArray(v)) {
+        cJSON_ArrayForEach(m, v)
+        {
+            cleanup_free char *inner = mem_printf("%s.%s", path, m->string ? m->string : "");
+            if (!asks_for_nothing(m, inner))
+                return false;
+        }
+        return true;
+    }
+    cleanup_free char *text = json_text(v);
+    for (size_t i = 0; i < ARRAY_LEN(done); i++)
+        if (strcmp(done[i][0], path) == 0 && strcmp(done[i][1], text) == 0)
+            return true;
+    return false;
+}
+
 struct visit {
     const struct flag *flags;
     int argc;
@@ -255,7 +313,7 @@ static bool visit_members(const struct visit *x, const cJSON *object, const char
         if (cJSON_IsNull(m))
             continue;
         if (f < end) {
-            if (!set(m, f, x->flags, x->argc, x->argv, err))
+            if (!set_flag_from_field(m, f, x->flags, x->argc, x->argv, err))
                 return false;
         } else if (is_parent(path)) {
             if (!cJSON_IsObject(m)) {
@@ -266,7 +324,8 @@ static bool visit_members(const struct visit *x, const cJSON *object, const char
                 return false;
         } else if (!*m->string || strchr(m->string, ' ') || !strstr(others_known, word)) {
             add_to(x->strict, "unknown field \"", path, "\"");
-        } else if (*prefix || (strcmp(path, "apiVersion") && strcmp(path, "kind"))) {
+        } else if ((*prefix || (strcmp(path, "apiVersion") != 0 && strcmp(path, "kind") != 0)) &&
+                   !asks_for_nothing(m, path)) {
             add_to(x->others, "", path, "");
         }
     }
@@ -318,7 +377,7 @@ bool config_load(const char *path, const struct flag *flags, int argc, char **ar
         log_warn("Using lenient decoding as strict decoding failed", "err", why);
     }
     if (others.len)
-        log_info("The configuration has fields that this kubelet does not use", "path", path,
+        log_warn("The configuration has fields that this kubelet does not use", "path", path,
                  "fields", buf_str(&others));
     return true;
 }

@@ -5,9 +5,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "kubelet/api.h"
-#include "kubelet/cgroup.h"
+#include "kubelet/cgroup/cgroup.h"
 #include "kubelet/cri/cri.h"
-#include "kubelet/pod/translate.h"
+#include "kubelet/cri/translate.h"
 #include "kubelet/pool.h"
 #include "kubelet/volume/volume.h"
 
@@ -21,11 +21,14 @@ struct kubelet {
     char *node_name, *node_ip, *root_dir;
     struct kubelet_api api;
     struct cri cri;
+    char *runtime_name; /* "containerd"; NULL: not asked yet */
     struct pool *pool;
     struct object_cache *objects;
     struct cgroups *cgroups;
     struct translate_node translate;
+    char *resolv_conf; /* file with what pods inherit, read for each; NULL: translate has it */
     struct volume_node volumes;
+    struct dra_claims *claims;
     int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
     int64_t max_pods, pod_max_pids; /* pids: -1 for no limit */
     char *version;                  /* for probes: "1.36" */
@@ -35,6 +38,7 @@ struct kubelet {
     struct rates *rates;            /* of processor time; NULL: not kept */
 
     struct node_agent *agent; /* NULL until it runs */
+    struct kube_object *(*node_object)(struct node_agent *a); /* a reference; NULL: not known yet */
     struct driver_stats *driver_stats; /* what CSI drivers said of their volumes; NULL: never asked */
 
     /* --- the pods; guarded by lock --- */

@@ -1,4 +1,6 @@
-/* kubelet: runs the pods that are bound to this node. */
+/* kubelet: runs the pods that are bound to this node. It waits for a node address and the container
+ * runtime, then sets up cgroups and starts the server, the node agent, the sources of pods and the
+ * periodic jobs. Stopping it leaves containers running for the next kubelet to adopt. */
 #include "common/component.h"
 #include "common/httpd.h"
 #include "common/json.h"
@@ -7,21 +9,25 @@
 #include "common/mem.h"
 #include "common/quantity.h"
 #include "common/recorder.h"
+#include "common/timefmt.h"
 #include "kubelet/config.h"
 #include "kubelet/cri/rpc.h"
 #include "kubelet/credential/credential.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/eviction/eviction.h"
+#include "kubelet/files/atomic.h"
 #include "kubelet/garbage/garbage.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/metrics.h"
+#include "kubelet/node/address.h"
 #include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/static.h"
+#include "kubelet/server/certificate.h"
 #include "kubelet/server/server.h"
 #include "kubelet/shutdown/shutdown.h"
 #include "kubelet/stats/stats.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/dra/claims.h"
 #include <ctype.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -32,8 +38,10 @@
 static struct {
     char *kubeconfig, *hostname, *node_ip, *runtime, *root_dir, *cert_file, *key_file, *client_ca, *cgroup_root,
         *cgroup_driver, *pause_image, *labels, *system_reserved, *kube_reserved, *cluster_dns, *cluster_domain,
-        *cni_conf_dir, *cni_bin_dir, *address, *resolv_conf, *manifests, *config;
-    bool anonymous_auth;
+        *cni_conf_dir, *cni_bin_dir, *address, *resolv_conf, *manifests, *config, *cert_dir, *healthz_address, *taints,
+        *provider_id;
+    bool anonymous_auth, register_node, seccomp_default;
+    int64_t images_max, pods_per_core;
     int64_t volume_stats_ms;
     int64_t port, healthz_port, max_pods, pod_max_pids, status_update_ms, status_report_ms, lease_seconds;
     struct eviction_flags eviction;
@@ -48,24 +56,33 @@ static const struct flag flag_table[] = {
      "File with a KubeletConfiguration (kubelet.config.k8s.io/v1beta1); flags that are given win over it"},
     {"kubeconfig", FLAG_STRING, &flags.kubeconfig, "Path to the kubeconfig that tells how to reach the API server"},
     {"hostname-override", FLAG_STRING, &flags.hostname, "Name of this node; the host's name if empty"},
-    {"node-ip", FLAG_STRING, &flags.node_ip, "Address of this node, or one of each IP family joined by a comma"},
+    {"node-ip", FLAG_STRING, &flags.node_ip,
+     "Address of this node, or one of each IP family joined by a comma; by default what its name or its default route tells, "
+     "IPv4 if there is one (:: for rather IPv6)"},
     {"container-runtime-endpoint", FLAG_STRING, &flags.runtime, "Socket of the container runtime"},
     {"root-dir", FLAG_STRING, &flags.root_dir, "Where volumes and other files of pods are kept"},
     {"address", FLAG_STRING, &flags.address, "Address to serve on"},
     {"port", FLAG_INT, &flags.port, "Port to serve on"},
-    {"healthz-port", FLAG_INT, &flags.healthz_port, "Port of the health check on 127.0.0.1; 0 for none"},
-    {"tls-cert-file", FLAG_STRING, &flags.cert_file, "Certificate of the server"},
+    {"healthz-port", FLAG_INT, &flags.healthz_port, "Port of the health check; 0 for none"},
+    {"healthz-bind-address", FLAG_STRING, &flags.healthz_address, "Address of the health check"},
+    {"tls-cert-file", FLAG_STRING, &flags.cert_file, "Certificate of the server; without one it makes its own"},
     {"tls-private-key-file", FLAG_STRING, &flags.key_file, "Its private key"},
+    {"cert-dir", FLAG_STRING, &flags.cert_dir, "Where the certificate is that it made; by default pki in --root-dir"},
     {"client-ca-file", FLAG_STRING, &flags.client_ca, "Certificate authority of clients"},
     {"anonymous-auth", FLAG_BOOL, &flags.anonymous_auth,
      "Requests without credentials are those of system:anonymous instead of being refused"},
     {"cgroup-root", FLAG_STRING, &flags.cgroup_root, "Control group under which those of pods are made"},
-    {"cgroup-driver", FLAG_STRING, &flags.cgroup_driver, "Must be cgroupfs"},
+    {"cgroup-driver", FLAG_STRING, &flags.cgroup_driver, "Who makes control groups, where the runtime does not say: cgroupfs or systemd"},
     {"pod-infra-container-image", FLAG_STRING, &flags.pause_image,
      "Image of pods' sandboxes: named in the runtime's configuration; here for its garbage collection"},
     {"max-pods", FLAG_INT, &flags.max_pods, "Number of pods that this node runs at most"},
+    {"pods-per-core", FLAG_INT, &flags.pods_per_core, "The same for each processor; 0 for no such limit"},
     {"pod-max-pids", FLAG_INT, &flags.pod_max_pids, "Number of processes in a pod; -1 for no limit"},
     {"node-labels", FLAG_STRINGS, &flags.labels, "Labels of the node: key=value,..."},
+    {"register-node", FLAG_BOOL, &flags.register_node, "Makes the Node; otherwise somebody else does"},
+    {"register-with-taints", FLAG_STRINGS, &flags.taints, "Taints that the Node is made with: key=value:effect,..."},
+    {"provider-id", FLAG_STRING, &flags.provider_id, "How the machine is called where it comes from, for spec.providerID"},
+    {"node-status-max-images", FLAG_INT, &flags.images_max, "Number of images in the Node's status; -1 for all"},
     {"system-reserved", FLAG_STRINGS, &flags.system_reserved, "Not for pods but the system: cpu=100m,memory=256Mi,..."},
     {"kube-reserved", FLAG_STRINGS, &flags.kube_reserved, "Not for pods but the cluster's own processes"},
     {"cluster-dns", FLAG_STRINGS, &flags.cluster_dns, "Addresses of the cluster's DNS"},
@@ -102,6 +119,8 @@ static const struct flag flag_table[] = {
     {"image-credential-provider-config", FLAG_STRING, &flags.provider_config,
      "A CredentialProviderConfig: which plug-ins give credentials for which images"},
     {"image-credential-provider-bin-dir", FLAG_STRING, &flags.provider_bin_dir, "Where those plug-ins are"},
+    {"seccomp-default", FLAG_BOOL, &flags.seccomp_default,
+     "Containers that name no seccomp profile have the runtime's, not none"},
     {"allowed-unsafe-sysctls", FLAG_STRINGS, &flags.allowed_sysctls,
      "Sysctls that pods may set beside the safe ones: kernel.msg*,net.core.somaxconn,..."},
     {"shutdown-grace-period", FLAG_DURATION_MS, &flags.shutdown.grace_ms,
@@ -112,6 +131,17 @@ static const struct flag flag_table[] = {
      "Instead of both: how long pods from each priority on have to end, lowest first: priority=duration,..."},
     {"volume-stats-agg-period", FLAG_DURATION_MS, &flags.volume_stats_ms,
      "How often drivers are asked how full and how well their volumes are; 0 for never"},
+    FLAGS_MEANINGLESS_EVERYWHERE,
+    {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
+     "rotate-certificates,serialize-image-pulls",
+     FLAG_MEANINGLESS_BOOL, NULL, NULL},
+    {"authentication-token-webhook-cache-ttl,authorization-mode,"
+     "authorization-webhook-cache-authorized-ttl,authorization-webhook-cache-unauthorized-ttl,"
+     "container-runtime,event-burst,event-qps,file-check-frequency,kube-api-burst,"
+     "kube-api-content-type,kube-api-qps,kubelet-cgroups,max-open-files,oom-score-adj,registry-burst,"
+     "registry-qps,runtime-cgroups,runtime-request-timeout,sync-frequency,system-cgroups,"
+     "tls-cipher-suites,tls-min-version",
+     FLAG_MEANINGLESS, NULL, NULL},
     {"image-gc-period", FLAG_DURATION_MS, &flags.garbage.image_interval_ms, "How often images are looked at"},
     {0},
 };
@@ -162,10 +192,20 @@ static void events_lost(void *userdata)
     pool_run_after(k->pool, 1000, relist, k);
 }
 
+static void collect_garbage(void *kubelet)
+{
+    pods_collect_garbage(kubelet);
+}
+
 static void relist_again(void *arg)
 {
-    enum { RELIST_MS = 10000 };
+    enum { RELIST_MS = 10000, GARBAGE_EVERY = 6 };
+    static unsigned rounds; /* since all pods are known */
     struct kubelet *k = arg;
+    /* Most garbage is of pods that went while no kubelet ran: each round at first. */
+    if (informer_synced(pods) && !atomic_load(&k->stopping) &&
+        (++rounds < GARBAGE_EVERY || rounds % GARBAGE_EVERY == 0))
+        pool_run(k->pool, collect_garbage, k);
     relist(k);
     if (!atomic_load(&k->stopping))
         pool_run_after(k->pool, RELIST_MS, relist_again, k);
@@ -178,17 +218,12 @@ static void local_volumes_changed(void *userdata)
         node_agent_report(k->agent);
 }
 
+static void dra_driver_registered(void *kubelet)
+{
+    pods_retry_all(kubelet);
+}
+
 /* --- start --- */
-
-static void strip_pod(cJSON *pod)
-{
-    json_remove(pod, "metadata.managedFields");
-}
-
-static void strip_node(cJSON *node)
-{
-    json_remove(node, "metadata.managedFields");
-}
 
 static bool check_flags(struct error **err)
 {
@@ -196,12 +231,8 @@ static bool check_flags(struct error **err)
         error_setf(err, "--kubeconfig is required");
         return false;
     }
-    if (strcmp(flags.cgroup_driver, "cgroupfs") != 0) {
-        error_setf(err, "--cgroup-driver=%s is not supported: cgroupfs is", flags.cgroup_driver);
-        return false;
-    }
-    if (!flags.node_ip || !*flags.node_ip) {
-        error_setf(err, "--node-ip is required");
+    if (strcmp(flags.cgroup_driver, "cgroupfs") != 0 && strcmp(flags.cgroup_driver, "systemd") != 0) {
+        error_setf(err, "--cgroup-driver=%s: must be cgroupfs or systemd", flags.cgroup_driver);
         return false;
     }
     flags.garbage.log_max_size = quantity_text_value(flags.log_max_size);
@@ -233,13 +264,30 @@ static char *runtime_version(struct kubelet *k)
     for (;;) {
         cleanup_error struct error *failure = NULL;
         cleanup_free char *name = NULL, *version = NULL;
-        if (cri_version(&k->cri, &name, &version, &failure))
+        if (cri_version(&k->cri, &name, &version, &failure)) {
+            k->runtime_name = mem_strdup(name);
+            k->volumes.runtime_mounts_images = strcmp(name, "containerd") != 0;
             return mem_printf("%s://%s", name, version);
+        }
         log_warn("The container runtime does not answer yet", "endpoint", flags.runtime, "err", error_message(failure));
         if (component_stopping())
             return NULL;
         nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
     }
+}
+
+/* Kubelet and runtime must agree, so the runtime's word counts more than the flag. */
+static void choose_cgroup_driver(struct kubelet *k)
+{
+    cleanup_error struct error *failure = NULL;
+    const char *driver, *flag = flags.cgroup_driver;
+    if (!cri_cgroup_driver(&k->cri, &driver, &failure))
+        log_warn("The runtime does not say who makes control groups", "err", error_message(failure));
+    if (driver && strcmp(driver, flag) != 0)
+        log_info("The runtime says who makes control groups", "driver", driver, "flag", flag);
+    if (strcmp(driver ? driver : flag, "systemd") == 0)
+        cgroups_use_systemd(k->cgroups);
+    cgroups_set_runtime(k->cgroups, k->runtime_name);
 }
 
 static bool setup_node(struct kubelet *k, struct node_config *config, struct node_facts *facts, struct error **err)
@@ -253,10 +301,67 @@ static bool setup_node(struct kubelet *k, struct node_config *config, struct nod
     k->allocatable_memory = facts->allocatable_memory;
     k->allocatable_ephemeral = facts->allocatable_ephemeral;
     k->cgroups = cgroups_new("/sys/fs/cgroup", flags.cgroup_root);
+    choose_cgroup_driver(k);
     k->translate.cgroup_v2 = cgroups_v2(k->cgroups);
     k->translate.memory = facts->memory;
     k->translate.oom_lowest = oom_lowest_allowed();
     return cgroups_setup(k->cgroups, facts->allocatable_cpu_milli, facts->pods_memory, err);
+}
+
+/* Waits until the network has one. False when asked to stop meanwhile. */
+static bool settle_node_ip(void)
+{
+    const char *given = flags.node_ip ? flags.node_ip : "";
+    bool ipv6 = strcmp(given, "::") == 0;
+    if (*given && !ipv6 && strcmp(given, "0.0.0.0") != 0)
+        return true;
+    char *found;
+    for (bool told = false; !(found = node_find_address(flags.hostname, ipv6)); told = true) {
+        if (!told)
+            log_warn("This node has no address yet, neither by its name nor by a default route; --node-ip can give it", "node",
+                     flags.hostname);
+        if (component_stopping())
+            return false;
+        nanosleep(&(struct timespec){.tv_nsec = 500000000}, NULL);
+    }
+    free(flags.node_ip);
+    flags.node_ip = found;
+    return true;
+}
+
+/* --- the server --- */
+
+static char *own_cert_dir(void)
+{
+    return flags.cert_dir && *flags.cert_dir ? mem_strdup(flags.cert_dir) : mem_printf("%s/pki", flags.root_dir);
+}
+
+/* The server reads it again when it has changed. */
+static void renew_certificate(void *arg)
+{
+    enum { DAY_MS = 24 * 3600 * 1000 };
+    struct kubelet *k = arg;
+    cleanup_free char *dir = own_cert_dir(), *cert = NULL, *key = NULL;
+    cleanup_error struct error *failure = NULL;
+    if (!certificate_ensure(dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, &failure))
+        log_error("Could not renew the server's certificate", "err", error_message(failure));
+    if (!atomic_load(&k->stopping))
+        pool_run_after(k->pool, DAY_MS, renew_certificate, k);
+}
+
+static bool serve(struct kubelet *k, struct error **err)
+{
+    struct server_options o = {flags.address,  (int)flags.port,  flags.cert_file,
+                               flags.key_file, flags.client_ca, flags.anonymous_auth};
+    cleanup_free char *dir = own_cert_dir(), *cert = NULL, *key = NULL;
+    if (!o.cert_file || !*o.cert_file) {
+        if (!certificate_ensure(dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, err))
+            return false;
+        o.cert_file = cert;
+        o.key_file = key;
+        pool_run(k->pool, renew_certificate, k);
+    }
+    return server_start(k, &o, err) != NULL;
 }
 
 static bool is_ready(void *userdata, struct error **why)
@@ -268,11 +373,13 @@ static bool is_ready(void *userdata, struct error **why)
     return false;
 }
 
-static bool run(struct error **err)
+static bool run_kubelet(struct error **err)
 {
     static struct kubelet k; /* lives as long as the process: jobs may still point to it at the end */
     if (!check_flags(err))
         return false;
+    if (!settle_node_ip())
+        return true;
     struct kube_client_config config = {0};
     if (!kube_client_config_load(flags.kubeconfig, &config, err))
         return false;
@@ -286,6 +393,9 @@ static bool run(struct error **err)
     k.node_name = flags.hostname;
     k.node_ip = flags.node_ip;
     k.root_dir = flags.root_dir;
+    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    if (flags.pods_per_core > 0 && cores > 0 && flags.pods_per_core * cores < flags.max_pods)
+        flags.max_pods = flags.pods_per_core * cores;
     k.max_pods = flags.max_pods;
     k.allowed_sysctls = flags.allowed_sysctls;
     k.pod_max_pids = flags.pod_max_pids;
@@ -295,22 +405,27 @@ static bool run(struct error **err)
     pthread_mutex_init(&k.runtime_lock, NULL);
     k.pool = pool_new(256);
     k.objects = object_cache_new(&k.api);
-    cleanup_buf struct buf resolv = {0};
-    buf_read_file(&resolv, flags.resolv_conf, NULL);
+    k.resolv_conf = flags.resolv_conf;
     k.translate = (struct translate_node){
         .cluster_dns = flags.cluster_dns ? flags.cluster_dns : "",
         .cluster_domain = flags.cluster_domain,
-        .resolv_conf = buf_str(&resolv),
         .seccomp_dir = mem_printf("%s/seccomp", flags.root_dir),
+        .seccomp_default = flags.seccomp_default,
     };
-    k.volumes = (struct volume_node){k.root_dir, &k.api, k.objects, local_volumes_changed, &k, &k.cri, NULL};
+    k.volumes = (struct volume_node){k.root_dir, &k.api, k.objects, local_volumes_changed, &k, &k.cri, NULL, false};
+    struct dra_drivers *dra_drivers = dra_drivers_new(&k.api, k.node_name, dra_driver_registered, &k);
+    k.claims = dra_claims_new(k.root_dir, &k.api, dra_drivers);
     k.volumes.csi = csi_new(
-        &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k});
+        &(struct csi_options){k.root_dir, k.node_name, &k.api, k.objects, local_volumes_changed, &k, dra_drivers});
     struct rpc_client *runtime = rpc_client_new(flags.runtime);
     k.cri = cri_over_rpc(runtime);
 
     struct node_config node = {
         .labels = flags.labels,
+        .taints = flags.taints,
+        .provider_id = flags.provider_id,
+        .register_node = flags.register_node,
+        .images_max = (int)flags.images_max,
         .system_reserved = flags.system_reserved,
         .kube_reserved = flags.kube_reserved,
         .cni_conf_dir = flags.cni_conf_dir,
@@ -321,30 +436,24 @@ static bool run(struct error **err)
         .lease_seconds = flags.lease_seconds,
         .eviction = &flags.evict.thresholds,
     };
-    struct node_facts facts;
-    if (!setup_node(&k, &node, &facts, err))
-        return false;
-    volume_stats_start(&k, flags.volume_stats_ms);
-    struct httpd *server = NULL;
-    if (flags.cert_file && *flags.cert_file) {
-        server = server_start(&k,
-                              &(struct server_options){flags.address, (int)flags.port, flags.cert_file, flags.key_file,
-                                                       flags.client_ca, flags.anonymous_auth},
-                              err);
-        if (!server)
-            return false;
-    }
-    k.rates = rates_new();
     cleanup_free char *version = runtime_version(&k);
     if (!version)
         return true; /* asked to stop meanwhile */
     node.runtime = version;
+    struct node_facts facts;
+    if (!setup_node(&k, &node, &facts, err))
+        return false;
+    volume_stats_start(&k, flags.volume_stats_ms);
+    if (!serve(&k, err))
+        return false;
+    k.rates = rates_new();
     struct node_agent *agent = node_agent_start(&k, &node, &facts);
+    k.node_object = node_agent_object;
     k.agent = agent;
     if (!csi_start(k.volumes.csi, err))
         return false;
     if (flags.healthz_port &&
-        !component_serve(&(struct component_server_options){.bind_address = "127.0.0.1",
+        !component_serve(&(struct component_server_options){.bind_address = flags.healthz_address,
                                                             .port = (int)flags.healthz_port,
                                                             .ready = is_ready,
                                                             .userdata = agent},
@@ -356,19 +465,17 @@ static bool run(struct error **err)
     struct informer *nodes = informer_new(&(struct informer_options){.client = clients.client,
                                                                      .api_version = "v1",
                                                                      .resource = "nodes",
-                                                                     .field_selector = own_node,
-                                                                     .strip = strip_node});
+                                                                     .field_selector = own_node});
     informer_add_handler(nodes, node_agent_changed, agent);
     pods = informer_new(&(struct informer_options){.client = clients.client,
                                                    .api_version = "v1",
                                                    .resource = "pods",
-                                                   .field_selector = own_pods,
-                                                   .strip = strip_pod});
+                                                   .field_selector = own_pods});
     informer_add_handler(pods, pods_handle_event, &k);
     struct static_pods *statics = flags.manifests && *flags.manifests ? static_pods_start(&k, flags.manifests) : NULL;
     informer_start(nodes);
     informer_start(pods);
-    cri_events_start(runtime, container_changed, events_lost, &k);
+    cri_events_start(runtime, strcmp(k.runtime_name, "containerd") == 0, container_changed, events_lost, &k);
     pool_run_after(k.pool, 10000, relist_again, &k);
     if (flags.provider_config && *flags.provider_config) {
         k.credential_providers = credential_providers_load(
@@ -414,6 +521,9 @@ int main(int argc, char **argv)
     flags.resolv_conf = mem_strdup("/etc/resolv.conf");
     flags.cni_conf_dir = mem_strdup("/etc/cni/net.d");
     flags.cni_bin_dir = mem_strdup("/opt/cni/bin");
+    flags.healthz_address = mem_strdup("127.0.0.1");
+    flags.register_node = true;
+    flags.images_max = 50;
     flags.port = 10250;
     flags.healthz_port = 10248;
     flags.max_pods = 110;
@@ -444,7 +554,7 @@ int main(int argc, char **argv)
         log_error("Bad configuration", "err", error_message(err));
         return 2;
     }
-    if (!run(&err)) {
+    if (!run_kubelet(&err)) {
         log_error("Could not start", "err", error_message(err));
         return 1;
     }

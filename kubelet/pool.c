@@ -1,5 +1,10 @@
+/* A thread pool with a FIFO of jobs and a heap of timers under one lock. There is no timer thread:
+ * one idle worker waits for the earliest timer, and the others exit after 3 s without work. A
+ * worker that takes a job first calls on another if more jobs or timers are waiting. */
 #include "kubelet/pool.h"
+#include "common/heap.h"
 #include "common/mem.h"
+#include "common/thread.h"
 #include "common/timefmt.h"
 #include <pthread.h>
 #include <stdbool.h>
@@ -12,20 +17,17 @@ struct job {
     struct job *next;
     void (*fn)(void *);
     void *arg;
-};
-struct timer {
+    /* While it waits for its time: */
     int64_t at;
     uint64_t order; /* timers of one instant fire in the order they were set */
-    void (*fn)(void *);
-    void *arg;
+    size_t heap_at;
 };
 struct pool {
     pthread_mutex_t lock;
     pthread_cond_t work;  /* a job was queued, or the earliest timer changed */
     pthread_cond_t ended; /* a thread ended */
     struct job *head, **tail;
-    struct timer *timers; /* binary heap by (at, order) */
-    size_t timer_count, timer_cap;
+    struct heap timers;
     uint64_t order;
     unsigned threads, idle, max_threads;
     unsigned pending; /* jobs queued that no idle thread was woken for yet */
@@ -33,66 +35,34 @@ struct pool {
     bool stopping;
 };
 
+static bool fires_earlier(const void *one, const void *other)
+{
+    const struct job *a = one, *b = other;
+    return a->at != b->at ? a->at < b->at : a->order < b->order;
+}
+
 struct pool *pool_new(unsigned max_threads)
 {
     struct pool *p = mem_alloc(sizeof(*p));
     pthread_mutex_init(&p->lock, NULL);
-    pthread_condattr_t attr;
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&p->work, &attr);
-    pthread_cond_init(&p->ended, NULL);
-    pthread_condattr_destroy(&attr);
+    thread_cond_init(&p->work);
+    thread_cond_init(&p->ended);
     p->tail = &p->head;
+    p->timers = HEAP_OF(struct job, heap_at, fires_earlier);
     p->max_threads = max_threads;
     return p;
 }
 
-static bool earlier(const struct timer *a, const struct timer *b)
+static void push_job(struct pool *p, struct job *j)
 {
-    return a->at != b->at ? a->at < b->at : a->order < b->order;
-}
-
-static void heap_push(struct pool *p, struct timer t)
-{
-    if (p->timer_count == p->timer_cap) {
-        p->timer_cap = p->timer_cap ? 2 * p->timer_cap : 16;
-        p->timers = mem_realloc(p->timers, p->timer_cap * sizeof(*p->timers));
-    }
-    size_t i = p->timer_count++;
-    while (i > 0 && earlier(&t, &p->timers[(i - 1) / 2])) {
-        p->timers[i] = p->timers[(i - 1) / 2];
-        i = (i - 1) / 2;
-    }
-    p->timers[i] = t;
-}
-
-static struct timer heap_pop(struct pool *p)
-{
-    struct timer first = p->timers[0], last = p->timers[--p->timer_count];
-    size_t i = 0;
-    for (;;) {
-        size_t child = 2 * i + 1;
-        if (child >= p->timer_count)
-            break;
-        if (child + 1 < p->timer_count && earlier(&p->timers[child + 1], &p->timers[child]))
-            child++;
-        if (!earlier(&p->timers[child], &last))
-            break;
-        p->timers[i] = p->timers[child];
-        i = child;
-    }
-    p->timers[i] = last;
-    return first;
-}
-
-static void push_job(struct pool *p, void (*fn)(void *), void *arg)
-{
-    struct job *j = mem_alloc(sizeof(*j));
-    j->fn = fn;
-    j->arg = arg;
     *p->tail = j;
     p->tail = &j->next;
+}
+
+static void fire_timer(struct pool *p, struct job *j)
+{
+    heap_remove(&p->timers, j);
+    push_job(p, j);
 }
 
 static void *thread_main(void *arg);
@@ -115,17 +85,15 @@ static void need_thread(struct pool *p)
 
 static void wait_until(struct pool *p, int64_t at)
 {
-    struct timespec ts = {.tv_sec = at / 1000, .tv_nsec = at % 1000 * 1000000};
-    pthread_cond_timedwait(&p->work, &p->lock, &ts);
+    thread_cond_wait_until(&p->work, &p->lock, at);
 }
 
 static void fire_timers(struct pool *p)
 {
     int64_t now = time_monotonic_ms();
     bool first = true;
-    while (p->timer_count && p->timers[0].at <= now) {
-        struct timer t = heap_pop(p);
-        push_job(p, t.fn, t.arg);
+    for (struct job *j; (j = heap_first(&p->timers)) && j->at <= now;) {
+        fire_timer(p, j);
         if (!first)
             need_thread(p); /* this thread takes the first itself */
         first = false;
@@ -145,7 +113,7 @@ static void *thread_main(void *arg)
             if (!p->head)
                 p->tail = &p->head;
             /* While this one works, another must be there for what comes next and for the timers. */
-            if (p->head || (p->timer_count && p->idle == 0))
+            if (p->head || (p->timers.count && p->idle == 0))
                 need_thread(p);
             pthread_mutex_unlock(&p->lock);
             j->fn(j->arg);
@@ -155,13 +123,13 @@ static void *thread_main(void *arg)
             continue;
         }
         int64_t until = idle_since + IDLE_MS;
-        bool keep = p->timer_count && !p->watching; /* one thread stays for the timers */
+        bool keep = p->timers.count && !p->watching; /* one thread stays for the timers */
         if (!keep && time_monotonic_ms() >= until)
             break;
         p->idle++;
         if (keep) {
             p->watching = true;
-            wait_until(p, p->timers[0].at);
+            wait_until(p, ((const struct job *)heap_first(&p->timers))->at);
             p->watching = false;
         } else {
             wait_until(p, until);
@@ -177,7 +145,7 @@ static void *thread_main(void *arg)
 void pool_run(struct pool *p, void (*fn)(void *), void *arg)
 {
     pthread_mutex_lock(&p->lock);
-    push_job(p, fn, arg);
+    push_job(p, mem_dup(&(struct job){.fn = fn, .arg = arg}, sizeof(struct job)));
     if (!p->stopping)
         need_thread(p);
     pthread_mutex_unlock(&p->lock);
@@ -186,7 +154,11 @@ void pool_run(struct pool *p, void (*fn)(void *), void *arg)
 void pool_run_after(struct pool *p, int64_t delay_ms, void (*fn)(void *), void *arg)
 {
     pthread_mutex_lock(&p->lock);
-    heap_push(p, (struct timer){time_monotonic_ms() + (delay_ms > 0 ? delay_ms : 0), p->order++, fn, arg});
+    struct job timer = {.fn = fn,
+                        .arg = arg,
+                        .at = time_monotonic_ms() + (delay_ms > 0 ? delay_ms : 0),
+                        .order = p->order++};
+    heap_push(&p->timers, mem_dup(&timer, sizeof timer));
     if (!p->stopping) {
         /* The thread that waits for the earliest timer may have to wait for this one instead. */
         if (p->idle > 0)
@@ -211,10 +183,8 @@ void pool_free(struct pool *p)
 {
     for (;;) {
         pthread_mutex_lock(&p->lock);
-        if (!p->head && p->timer_count) {
-            struct timer t = heap_pop(p);
-            push_job(p, t.fn, t.arg);
-        }
+        if (!p->head && p->timers.count)
+            fire_timer(p, heap_first(&p->timers));
         struct job *j = p->head;
         if (j && !(p->head = j->next))
             p->tail = &p->head;
@@ -224,7 +194,7 @@ void pool_free(struct pool *p)
         j->fn(j->arg);
         free(j);
     }
-    free(p->timers);
+    heap_clear(&p->timers);
     pthread_mutex_destroy(&p->lock);
     pthread_cond_destroy(&p->work);
     pthread_cond_destroy(&p->ended);

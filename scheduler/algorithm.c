@@ -4,13 +4,10 @@
 #include <string.h>
 #include "common/buf.h"
 #include "common/mem.h"
+#include "common/text.h"
+#include "scheduler/devices/plan.h"
 
 #define NOMINATED_MAX 64
-
-static int compare_texts(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
 
 char *fit_message(size_t node_count, const struct reasons *r)
 {
@@ -18,7 +15,7 @@ char *fit_message(size_t node_count, const struct reasons *r)
     cleanup_free char **lines = mem_alloc((r->count + 1) * sizeof(*lines));
     for (size_t i = 0; i < r->count; i++)
         lines[i] = mem_printf("%d %s", r->items[i].count, r->items[i].text);
-    qsort(lines, r->count, sizeof(*lines), compare_texts);
+    qsort(lines, r->count, sizeof(*lines), text_compare);
     buf_printf(&b, "0/%zu nodes are available:", node_count);
     for (size_t i = 0; i < r->count; i++) {
         buf_printf(&b, "%s %s", i ? "," : "", lines[i]);
@@ -64,7 +61,7 @@ void schedule_pod(const struct pod_info *pod, struct cache *cache, const struct 
     cleanup_free struct node_info **fitting = mem_alloc(count * sizeof(*fitting));
     cleanup_free enum verdict *verdicts = mem_alloc(count * sizeof(*verdicts));
     if (c.rejected)
-        out->events = plugin_volume_binding.events;
+        out->events = c.rejected_until;
     for (size_t i = 0; i < count; i++) {
         struct node_info *n = cache->nodes[i];
         const struct plugin *by = NULL;
@@ -92,6 +89,10 @@ void schedule_pod(const struct pod_info *pod, struct cache *cache, const struct 
             out->node = fitting[i];
     if (!out->node)
         out->node = cycle_pick(&c, fitting, out->feasible, seed);
+    if (out->node)
+        out->devices = device_plan_new(&c, out->node);
+    else
+        out->deallocate = device_claim_in_the_way(&c);
     cleanup_free char *rejected = mem_strdup(c.rejected);
     cycle_end(&c);
     if (!out->node) {
@@ -105,6 +106,7 @@ void schedule_pod(const struct pod_info *pod, struct cache *cache, const struct 
 
 void outcome_clear(struct outcome *o)
 {
+    kube_object_unref(o->deallocate);
     free(o->message);
     free(o->nominated);
     for (size_t i = 0; i < o->victim_count; i++)

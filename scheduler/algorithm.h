@@ -6,6 +6,8 @@ struct outcome {
     struct node_info *node; /* NULL: none fits */
     char *message;          /* then: what FailedScheduling says; owned */
     unsigned events;        /* then: what may help */
+    struct device_plan *devices;    /* with a node: assumed in the cache, for the binder; or NULL */
+    struct kube_object *deallocate; /* without: a claim that may fit when it is allocated anew; or NULL */
     size_t evaluated, feasible;
     /* Preemption: pods to remove so that the pod fits nominated. */
     char *nominated; /* owned; NULL: none */

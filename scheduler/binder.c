@@ -1,3 +1,6 @@
+/* The binding cycle (volumes, devices, then the Binding) and the scheduler's other writes, on four
+ * workers chosen by a hash of the pod's UID. A binding that waits for its claims is parked and does
+ * not block its worker. One that fails forgets the assumed pod and requeues it. */
 #include "scheduler/binder.h"
 #include <pthread.h>
 #include <stdlib.h>
@@ -10,11 +13,12 @@
 #include "common/timefmt.h"
 #include "scheduler/metrics.h"
 #include "scheduler/volumes.h"
+#include "scheduler/devices/plan.h"
 
 #define WORKERS 4
 #define LOOK_MS 10000
 
-enum job_kind { JOB_BIND, JOB_REPORT, JOB_EVICT };
+enum job_kind { JOB_BIND, JOB_REPORT, JOB_EVICT, JOB_DEALLOCATE };
 
 struct job {
     struct job *next;
@@ -24,6 +28,8 @@ struct job {
     struct pod_info *preemptor; /* evict */
     char *node, *reason, *message;
     struct volume_plan *plan; /* bind: first of all */
+    struct device_plan *devices; /* bind: then this */
+    struct kube_object *claim;   /* deallocate */
 };
 
 struct worker {
@@ -33,7 +39,7 @@ struct worker {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     struct job *head, **tail;
-    struct job *waiting; /* for their volumes */
+    struct job *waiting; /* for their volumes or devices */
     bool look;           /* at those that wait: something about volumes changed */
     bool stop;
 };
@@ -51,6 +57,7 @@ static void job_free(struct job *j)
 {
     pod_info_unref(j->pod);
     pod_info_unref(j->preemptor);
+    kube_object_unref(j->claim);
     free(j->node);
     free(j->reason);
     free(j->message);
@@ -111,7 +118,7 @@ static void add_condition(cJSON *status, const struct pod_info *p, const char *t
     cJSON_AddItemToArray(json_ensure_array(status, "conditions"), c);
 }
 
-static void report(struct binder *b, const struct job *j)
+static void report_unscheduled(struct binder *b, const struct job *j)
 {
     const struct pod_info *p = j->pod;
     const cJSON *c;
@@ -138,8 +145,19 @@ static void drop_plan(struct binder *b, struct job *j)
     j->plan = NULL;
 }
 
-/* False: it waits for its volumes. */
-static bool bind(struct binder *b, struct job *j)
+static void drop_device_plan(struct binder *b, struct job *j)
+{
+    if (!j->devices)
+        return;
+    cache_lock(b->cache);
+    device_plan_free(j->devices, b->cache);
+    cache_unlock(b->cache);
+    j->devices = NULL;
+    queue_event(b->queue, EVENT_DEVICE); /* what it had assumed may be free again */
+}
+
+/* False: it waits for its volumes or devices. */
+static bool advance_binding(struct binder *b, struct job *j)
 {
     struct queued_pod *qp = j->qp;
     cleanup_error struct error *err = NULL;
@@ -152,6 +170,13 @@ static bool bind(struct binder *b, struct job *j)
         drop_plan(b, j);
         plugin = "running PreBind plugin \"VolumeBinding\": binding volumes";
     }
+    if (!err && j->devices) {
+        if (!device_plan_advance(j->devices, b->client, b->owners->resource_claims, j->pod, &err))
+            return false;
+        if (err)
+            plugin = "running PreBind plugin \"DynamicResources\"";
+    }
+    drop_device_plan(b, j);
     if (!err && post_binding(b, j->pod, j->node, &err)) {
         log_debug(2, "Bound", "pod", j->pod->key, "node", j->node);
         metrics_bound(start, qp);
@@ -177,7 +202,7 @@ static bool bind(struct binder *b, struct job *j)
             j->reason = mem_strdup("SchedulerError");
             j->message = mem_strdup(message);
             j->node = mem_strdup(j->pod->nominated_node);
-            report(b, j);
+            report_unscheduled(b, j);
         }
     }
     cache_lock(b->cache);
@@ -205,7 +230,7 @@ static void evict(struct binder *b, const struct job *j)
                    j->preemptor->object->uid, j->node);
 }
 
-static void *work(void *arg)
+static void *process_binder_jobs(void *arg)
 {
     struct worker *w = arg;
     pthread_mutex_lock(&w->lock);
@@ -235,14 +260,16 @@ static void *work(void *arg)
             w->tail = &w->head;
         pthread_mutex_unlock(&w->lock);
         if (j->kind == JOB_BIND) {
-            if (!bind(w->binder, j)) {
+            if (!advance_binding(w->binder, j)) {
                 pthread_mutex_lock(&w->lock);
                 j->next = w->waiting;
                 w->waiting = j;
                 continue;
             }
         } else if (j->kind == JOB_REPORT)
-            report(w->binder, j);
+            report_unscheduled(w->binder, j);
+        else if (j->kind == JOB_DEALLOCATE)
+            device_claim_deallocate(w->binder->client, j->claim);
         else
             evict(w->binder, j);
         job_free(j);
@@ -269,7 +296,7 @@ struct binder *binder_new(struct kube_client *client, struct recorder *recorder,
         w->tail = &w->head;
         pthread_mutex_init(&w->lock, NULL);
         thread_cond_init(&w->changed);
-        w->started = thread_start(&w->thread, work, w);
+        w->started = thread_start(&w->thread, process_binder_jobs, w);
     }
     return b;
 }
@@ -287,7 +314,7 @@ static void submit(struct binder *b, struct job *j)
     pthread_mutex_unlock(&w->lock);
 }
 
-void binder_volumes_changed(struct binder *b)
+void binder_claims_changed(struct binder *b)
 {
     for (size_t i = 0; i < WORKERS; i++) {
         struct worker *w = &b->workers[i];
@@ -298,13 +325,15 @@ void binder_volumes_changed(struct binder *b)
     }
 }
 
-void binder_bind(struct binder *b, struct queued_pod *qp, const char *node, struct volume_plan *plan)
+void binder_bind(struct binder *b, struct queued_pod *qp, const char *node, struct volume_plan *plan,
+                 struct device_plan *devices)
 {
     struct job *j = mem_alloc(sizeof(*j));
     j->kind = JOB_BIND;
     j->pod = pod_info_ref(qp->pod);
     j->qp = qp;
     j->plan = plan;
+    j->devices = devices;
     j->node = mem_strdup(node);
     submit(b, j);
 }
@@ -318,6 +347,15 @@ void binder_report(struct binder *b, struct pod_info *p, const char *reason, con
     j->reason = mem_strdup(reason);
     j->message = mem_strdup(message);
     j->node = mem_strdup(nominated ? nominated : "");
+    submit(b, j);
+}
+
+void binder_deallocate(struct binder *b, struct pod_info *p, struct kube_object *claim)
+{
+    struct job *j = mem_alloc(sizeof(*j));
+    j->kind = JOB_DEALLOCATE;
+    j->pod = pod_info_ref(p);
+    j->claim = kube_object_ref(claim);
     submit(b, j);
 }
 
@@ -347,6 +385,7 @@ void binder_free(struct binder *b)
             struct job *j = w->waiting;
             w->waiting = j->next;
             drop_plan(b, j);
+            drop_device_plan(b, j);
             job_free(j);
         }
         pthread_mutex_destroy(&w->lock);

@@ -1,3 +1,7 @@
+/* The scheduler cache: each node's pods and the running sums of their requests. Pods and nodes
+ * arrive on separate watches, so an entry lives as long as its Node exists or a pod names it; only
+ * those with a Node are in the list that scheduling walks. Updates return the cluster events that
+ * may help unschedulable pods. */
 #include "scheduler/cache.h"
 #include <stdlib.h>
 #include <string.h>
@@ -59,12 +63,13 @@ static void nominated_free(void *p)
 
 void cache_destroy(struct cache *c)
 {
-    map_free(&c->pods_by_uid, pod_free);
-    map_free(&c->nodes_by_name, node_free);
-    map_free(&c->namespaces, object_free);
-    map_free(&c->nominated, nominated_free);
-    map_free(&c->assumed_volumes, free);
-    map_free(&c->assumed_claims, free);
+    strmap_clear(&c->pods_by_uid, pod_free);
+    strmap_clear(&c->nodes_by_name, node_free);
+    strmap_clear(&c->namespaces, object_free);
+    strmap_clear(&c->nominated, nominated_free);
+    strmap_clear(&c->assumed_volumes, free);
+    strmap_clear(&c->assumed_claims, free);
+    strmap_clear(&c->assumed_allocations, NULL);
     free(c->nodes);
     pthread_mutex_destroy(&c->lock);
 }
@@ -83,26 +88,25 @@ void cache_unlock(struct cache *c)
 
 struct node_info *cache_node(struct cache *c, const char *name)
 {
-    union map_value *v = map_find(&c->nodes_by_name, name);
-    return v ? v->ptr : NULL;
+    return strmap_get(&c->nodes_by_name, name);
 }
 
 static struct node_info *node_at(struct cache *c, const char *name)
 {
-    union map_value *v = map_at(&c->nodes_by_name, name);
-    if (!v->ptr) {
+    struct strmap_entry *v = strmap_at(&c->nodes_by_name, name);
+    if (!v->value) {
         struct node_info *n = mem_alloc(sizeof(*n));
         n->name = mem_strdup(name);
-        v->ptr = n;
+        v->value = n;
     }
-    return v->ptr;
+    return v->value;
 }
 
 static void drop_if_empty(struct cache *c, struct node_info *n)
 {
     if (n->object || n->pod_count)
         return;
-    map_remove(&c->nodes_by_name, n->name);
+    strmap_remove(&c->nodes_by_name, n->name);
     node_free(n);
 }
 
@@ -128,10 +132,7 @@ unsigned cache_set_node(struct cache *c, struct kube_object *object)
     bool unschedulable = json_bool(object->json, "spec.unschedulable", false);
     if (!n->object) {
         events = EVENT_NODE_ADD;
-        if (c->node_count == c->node_cap) {
-            c->node_cap = c->node_cap ? c->node_cap * 2 : 8;
-            c->nodes = mem_realloc(c->nodes, c->node_cap * sizeof(*c->nodes));
-        }
+        ARRAY_RESERVE(c->nodes, c->node_count, c->node_cap);
         n->index = c->node_count;
         c->nodes[c->node_count++] = n;
     } else {
@@ -169,10 +170,7 @@ void cache_remove_node(struct cache *c, const char *name)
 
 void node_info_add(struct node_info *n, struct pod_info *p)
 {
-    if (n->pod_count == n->pod_cap) {
-        n->pod_cap = n->pod_cap ? n->pod_cap * 2 : 8;
-        n->pods = mem_realloc(n->pods, n->pod_cap * sizeof(*n->pods));
-    }
+    ARRAY_RESERVE(n->pods, n->pod_count, n->pod_cap);
     n->pods[n->pod_count++] = pod_info_ref(p);
     resources_add(&n->requested, &p->requests, 1);
     n->nonzero_cpu += p->nonzero_cpu;
@@ -196,8 +194,7 @@ bool node_info_remove(struct node_info *n, struct pod_info *p)
 
 static struct cached_pod *cached(struct cache *c, const char *uid)
 {
-    union map_value *v = map_find(&c->pods_by_uid, uid);
-    return v ? v->ptr : NULL;
+    return strmap_get(&c->pods_by_uid, uid);
 }
 
 static void place(struct cache *c, struct pod_info *p, struct node_info *n, bool assumed)
@@ -207,7 +204,7 @@ static void place(struct cache *c, struct pod_info *p, struct node_info *n, bool
     cp->node = n;
     cp->assumed = assumed;
     node_info_add(n, p);
-    map_at(&c->pods_by_uid, p->uid)->ptr = cp;
+    strmap_at(&c->pods_by_uid, p->uid)->value = cp;
 }
 
 bool cache_remove_pod(struct cache *c, const char *uid)
@@ -217,7 +214,7 @@ bool cache_remove_pod(struct cache *c, const char *uid)
         return false;
     struct node_info *n = cp->node;
     node_info_remove(n, cp->pod);
-    map_remove(&c->pods_by_uid, uid);
+    strmap_remove(&c->pods_by_uid, uid);
     pod_free(cp);
     drop_if_empty(c, n);
     return true;
@@ -266,59 +263,46 @@ bool cache_has_pod(struct cache *c, const char *uid)
 
 void cache_nominate(struct cache *c, struct pod_info *p, const char *node)
 {
-    nominated_free(map_remove(&c->nominated, p->uid).ptr);
+    nominated_free(strmap_remove(&c->nominated, p->uid));
     if (!node || !*node)
         return;
     struct nomination *n = mem_alloc(sizeof(*n));
     n->pod = pod_info_ref(p);
     n->node = mem_strdup(node);
-    map_at(&c->nominated, p->uid)->ptr = n;
+    strmap_at(&c->nominated, p->uid)->value = n;
 }
 
 const char *cache_nominated_node(const struct cache *c, const char *uid)
 {
-    const union map_value *v = map_find(&c->nominated, uid);
-    return v ? ((struct nomination *)v->ptr)->node : NULL;
-}
-
-struct nominated_search {
-    const char *node, *but_uid;
-    int64_t priority;
-    struct pod_info **out;
-    size_t count, max;
-};
-
-static void collect_nominated(void *ctx, const char *uid, union map_value *v)
-{
-    struct nominated_search *s = ctx;
-    struct nomination *n = v->ptr;
-    if (s->count < s->max && !strcmp(n->node, s->node) && n->pod->priority >= s->priority &&
-        strcmp(uid, s->but_uid))
-        s->out[s->count++] = n->pod;
+    const struct strmap_entry *v = strmap_find(&c->nominated, uid);
+    return v ? ((struct nomination *)v->value)->node : NULL;
 }
 
 size_t cache_nominated_pods(const struct cache *c, const char *node, int64_t priority, const char *but_uid,
                             struct pod_info **out, size_t max)
 {
-    struct nominated_search s = {node, but_uid, priority, out, 0, max};
-    if (c->nominated.count)
-        map_each(&c->nominated, collect_nominated, &s);
-    return s.count;
+    size_t count = 0;
+    STRMAP_EACH (e, &c->nominated) {
+        const struct nomination *n = e->value;
+        if (count < max && !strcmp(n->node, node) && n->pod->priority >= priority &&
+            strcmp(e->key, but_uid) != 0)
+            out[count++] = n->pod;
+    }
+    return count;
 }
 
 /* --- namespaces --- */
 
 void cache_set_namespace(struct cache *c, struct kube_object *ns, const char *name)
 {
-    union map_value old = map_remove(&c->namespaces, name);
-    kube_object_unref(old.ptr);
+    kube_object_unref(strmap_remove(&c->namespaces, name));
     if (ns)
-        map_at(&c->namespaces, name)->ptr = kube_object_ref(ns);
+        strmap_at(&c->namespaces, name)->value = kube_object_ref(ns);
 }
 
 const cJSON *cache_namespace_labels(const struct cache *c, const char *name)
 {
-    union map_value *v = map_find(&c->namespaces, name);
-    struct kube_object *o = v ? v->ptr : NULL;
+    struct strmap_entry *v = strmap_find(&c->namespaces, name);
+    struct kube_object *o = v ? v->value : NULL;
     return o ? json_path(o->json, "metadata.labels") : NULL;
 }

@@ -6,7 +6,7 @@
 #pragma once
 #include <pthread.h>
 #include <stdbool.h>
-#include "scheduler/map.h"
+#include "common/strmap.h"
 #include "scheduler/pod_info.h"
 
 struct node_info {
@@ -24,10 +24,13 @@ struct node_info {
 
 struct cache {
     pthread_mutex_t lock;
-    struct map nodes_by_name, pods_by_uid, namespaces;
-    struct map nominated;     /* by uid: pods that wait for their victims to leave a node */
-    /* Decided, but not in the API yet (volumes.h): PersistentVolume -> claim's key, claim's key -> node. */
-    struct map assumed_volumes, assumed_claims;
+    struct strmap nodes_by_name, pods_by_uid, namespaces;
+    struct strmap nominated; /* by uid: pods that wait for their victims to leave a node */
+    /* Decided, but not in the API yet (volumes.h): PersistentVolume -> claim's key, claim's key ->
+     * node. */
+    struct strmap assumed_volumes, assumed_claims;
+    struct strmap assumed_allocations; /* likewise (devices/plan.h): ResourceClaim's uid -> its
+                                          plan's AllocationResult */
     struct node_info **nodes; /* known ones */
     size_t node_count, node_cap;
 };

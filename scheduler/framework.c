@@ -9,7 +9,8 @@
 static const struct plugin *const plugins[] = {
     &plugin_node_unschedulable,  &plugin_node_name,          &plugin_taint_toleration,
     &plugin_node_affinity,       &plugin_node_ports,         &plugin_node_resources_fit,
-    &plugin_volume_limits,       &plugin_volume_binding,     &plugin_pod_topology_spread,
+    &plugin_volume_limits,       &plugin_volume_binding,     &plugin_volume_zone,
+    &plugin_pod_topology_spread,
     &plugin_inter_pod_affinity,  &plugin_balanced_allocation, &plugin_image_locality,
     &plugin_dynamic_resources,
 };
@@ -99,8 +100,10 @@ struct node_info *cycle_pick(struct cycle *c, struct node_info **nodes, size_t c
 
 void cycle_end(struct cycle *c)
 {
-    map_free(&c->csi_volumes, free);
+    strmap_clear(&c->csi_volumes, free);
     volume_state_free(c->volumes);
+    device_state_free(c->devices);
+    c->devices = NULL;
     free(c->rejected);
     c->volumes = NULL;
     c->rejected = NULL;

@@ -33,6 +33,8 @@ struct owners {
     struct informer *services, *replica_sets;
     struct informer *claims, *volumes, *classes;
     struct informer *csi_nodes, *attachments; /* how many volumes a node can have, and has */
+    struct informer *budgets;                 /* PodDisruptionBudgets */
+    struct informer *resource_claims, *resource_slices, *device_classes;
 };
 
 /* One pod's way through the plugins. Valid while the cache is locked. */
@@ -45,8 +47,10 @@ struct cycle {
     struct spread_state *spread;
     struct pod_affinity_state *affinity;
     struct volume_state *volumes;
-    struct map csi_volumes; /* the pod's, of drivers: unique name -> driver (volume_limits.c) */
+    struct device_state *devices;
+    struct strmap csi_volumes; /* the pod's, of drivers: unique name -> driver (volume_limits.c) */
     char *rejected; /* by a filter's preparation: fits no node at all, and why; owned */
+    unsigned rejected_until; /* events that may help then; 0: it is tried again after its back-off */
     /* What scoring looks at. */
     struct node_info **nodes;
     size_t node_count;
@@ -64,7 +68,7 @@ struct plugin {
 
 extern const struct plugin plugin_node_unschedulable, plugin_node_name, plugin_taint_toleration,
     plugin_node_affinity, plugin_node_ports, plugin_node_resources_fit, plugin_pod_topology_spread,
-    plugin_inter_pod_affinity, plugin_volume_limits, plugin_volume_binding, plugin_balanced_allocation, plugin_image_locality,
+    plugin_inter_pod_affinity, plugin_volume_limits, plugin_volume_binding, plugin_volume_zone, plugin_balanced_allocation, plugin_image_locality,
     plugin_dynamic_resources;
 
 void cycle_begin(struct cycle *c, const struct pod_info *pod, struct cache *cache,
@@ -78,16 +82,15 @@ struct node_info *cycle_pick(struct cycle *c, struct node_info **nodes, size_t c
 void cycle_end(struct cycle *c);
 
 /* Helpers shared by plugins. */
-/* Does the pod tolerate the taint? */
-bool taint_tolerated(const cJSON *tolerations, const cJSON *taint);
+/* The PersistentVolumes that the pod has already, one after the other; NULL after the last. */
+const cJSON *cycle_bound_volume(const struct cycle *c, size_t i);
 /* nodeSelector and required node affinity. */
 bool node_affinity_matches(const cJSON *spec, const struct node_info *n);
 /* Do the pod's terms name nodes by metadata.name, and not this one? Such nodes are not even looked at. */
 bool node_affinity_excludes_by_name(const cJSON *spec, const char *name);
-/* The first NoSchedule or NoExecute taint that is not tolerated; NULL when there is none. */
-const cJSON *untolerated_taint(const cJSON *spec, const struct node_info *n);
 /* Spreads raw scores over 0..SCORE_MAX in proportion to the largest. */
 void scores_normalize(int64_t *scores, size_t count, bool reverse);
 void volume_state_free(struct volume_state *s);
+void device_state_free(struct device_state *s);
 void spread_state_free(struct spread_state *s);
 void pod_affinity_state_free(struct pod_affinity_state *s);

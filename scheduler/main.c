@@ -1,4 +1,6 @@
-/* kube-scheduler: assigns pods to nodes, one leader at a time. */
+/* kube-scheduler: assigns pods to nodes, one leader at a time. Every replica watches from the
+ * start, so a standby takes over with a warm cache. Losing the Lease ends the process at once; an
+ * orderly stop finishes the queued bindings before it releases the Lease. */
 #include <stdio.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -65,6 +67,8 @@ int main(int argc, char **argv)
          "clients with a certificate of this CA may read /metrics"},
         {"pod-max-in-unschedulable-pods-duration", FLAG_DURATION_MS, &unschedulable_ms,
          "after which an unschedulable pod is tried again anyway"},
+        FLAGS_MEANINGLESS_EVERYWHERE,
+        FLAGS_MEANINGLESS_FOR_CLIENTS,
         {NULL, 0, NULL, NULL},
     };
     cleanup_error struct error *err = NULL;
@@ -108,6 +112,7 @@ int main(int argc, char **argv)
         .cert_file = cert,
         .key_file = key,
         .client_ca_file = client_ca,
+        .client = client,
         .ready = is_ready,
         .userdata = &p,
     };
@@ -123,6 +128,7 @@ int main(int argc, char **argv)
             .ns = lease_ns,
             .name = lease_name,
             .identity = identity,
+                                                  .component = "default-scheduler",
             .lease_duration_ms = (int)lease_ms,
             .renew_deadline_ms = (int)renew_ms,
             .retry_period_ms = (int)retry_ms,

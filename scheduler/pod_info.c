@@ -1,3 +1,6 @@
+/* Parses a Pod's requests, host ports, affinity terms and spread constraints for the plugins;
+ * strings point into the object, of which a reference is held. The informer strips pods first: a
+ * field that a plugin is to read must be listed in pod_info_strip(). */
 #include "scheduler/pod_info.h"
 #include <stdlib.h>
 #include <string.h>
@@ -199,7 +202,7 @@ void pod_info_strip(cJSON *pod)
                                        "volumes",
                                        NULL};
     static const char *const container[] = {"image", "name", "ports", "resources", "restartPolicy", NULL};
-    static const char *const status[] = {"conditions", "nominatedNodeName", "phase", "startTime", NULL};
+    static const char *const status[] = {"conditions", "nominatedNodeName", "phase", "resourceClaimStatuses", "startTime", NULL};
     static const char *const metadata[] = {
         "creationTimestamp", "deletionTimestamp", "generation",      "labels", "name",
         "namespace",         "ownerReferences",   "resourceVersion", "uid",    NULL};

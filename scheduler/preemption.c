@@ -1,9 +1,12 @@
-/* Making room for a pod by removing pods of lower priority.
+/* Chooses the pods of lower priority that must make room for a pod. On each node all of them are
+ * taken off in the locked cache and put back as long as the pod still fits; the node with the least
+ * harm wins. The cache is left as it was: binder.c evicts the victims.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/#preemption */
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
 #include "scheduler/algorithm.h"
+#include "scheduler/budgets.h"
 
 #define CANDIDATES_MAX 100 /* enough to choose from */
 
@@ -11,6 +14,7 @@ struct candidate {
     struct node_info *node;
     struct pod_info **victims; /* most important first */
     size_t count;
+    size_t violations; /* victims that a PodDisruptionBudget protects */
 };
 
 static void candidate_clear(struct candidate *k)
@@ -42,9 +46,32 @@ static enum verdict fits_now(struct cycle *c, struct node_info *n)
     return filter_with_nominated(c, n, NULL);
 }
 
+/* Puts pods back as long as there is room for the incoming one beside them: first those whose end would violate a
+ * budget, each time the most important first. */
+static void spare_victims(struct cycle *c, struct budgets *budgets, struct pod_info **lower, size_t count,
+                          bool fits, struct candidate *out)
+{
+    struct node_info *n = out->node;
+    cleanup_free bool *violates = mem_alloc(count * sizeof(*violates));
+    budgets_mark_violations(budgets, lower, count, violates);
+    for (int pass = 1; pass >= 0; pass--) {
+        for (size_t i = 0; i < count; i++) {
+            if (violates[i] != (pass == 1))
+                continue;
+            node_info_add(n, lower[i]);
+            if (fits && fits_now(c, n) != VERDICT_FITS) {
+                node_info_remove(n, lower[i]);
+                out->victims[out->count++] = pod_info_ref(lower[i]);
+                out->violations += violates[i];
+            }
+        }
+    }
+    qsort(out->victims, out->count, sizeof(*out->victims), compare_importance);
+}
+
 /* Which pods must leave this node? False when it does not help, with the reason added. The node is left as it
  * was. */
-static bool select_victims(struct cycle *c, struct node_info *n, struct candidate *out)
+static bool select_victims(struct cycle *c, struct budgets *budgets, struct node_info *n, struct candidate *out)
 {
     cleanup_free struct pod_info **lower = mem_alloc((n->pod_count + 1) * sizeof(*lower));
     size_t count = 0;
@@ -62,14 +89,7 @@ static bool select_victims(struct cycle *c, struct node_info *n, struct candidat
     qsort(lower, count, sizeof(*lower), compare_importance);
     struct reasons ignored = {0}, *kept = c->reasons;
     c->reasons = &ignored;
-    for (size_t i = 0; i < count; i++) {
-        /* Spare whom we can, the most important first. */
-        node_info_add(n, lower[i]);
-        if (fits && fits_now(c, n) != VERDICT_FITS) {
-            node_info_remove(n, lower[i]);
-            out->victims[out->count++] = pod_info_ref(lower[i]);
-        }
-    }
+    spare_victims(c, budgets, lower, count, fits, out);
     c->reasons = kept;
     reasons_clear(&ignored);
     for (size_t i = 0; i < out->count; i++)
@@ -93,10 +113,12 @@ static int64_t earliest_start(const struct candidate *k)
     return start_of(k->victims[0]);
 }
 
-/* Less harm: a lower most important victim, a smaller sum, fewer victims, victims that have done less work.
+/* Less harm: fewer victims that a budget protects, a lower most important victim, a smaller sum, fewer victims, victims that have done less work.
  */
-static bool better(const struct candidate *a, const struct candidate *b)
+static bool does_less_harm(const struct candidate *a, const struct candidate *b)
 {
+    if (a->violations != b->violations)
+        return a->violations < b->violations;
     if (a->victims[0]->priority != b->victims[0]->priority)
         return a->victims[0]->priority < b->victims[0]->priority;
     int64_t sum_a = priority_sum(a), sum_b = priority_sum(b);
@@ -129,6 +151,7 @@ char *preempt(const struct pod_info *pod, struct cache *cache, const struct owne
     }
     struct reasons reasons = {0};
     struct candidate best = {0};
+    struct budgets budgets = {.informer = owners ? owners->budgets : NULL};
     struct cycle c;
     cycle_begin(&c, pod, cache, owners, &reasons);
     size_t count = cache->node_count;
@@ -139,9 +162,9 @@ char *preempt(const struct pod_info *pod, struct cache *cache, const struct owne
             continue;
         }
         struct candidate k = {0};
-        if (candidates < CANDIDATES_MAX && select_victims(&c, cache->nodes[i], &k)) {
+        if (candidates < CANDIDATES_MAX && select_victims(&c, &budgets, cache->nodes[i], &k)) {
             candidates++;
-            if (!best.node || better(&k, &best)) {
+            if (!best.node || does_less_harm(&k, &best)) {
                 candidate_clear(&best);
                 best = k;
                 continue;
@@ -150,6 +173,7 @@ char *preempt(const struct pod_info *pod, struct cache *cache, const struct owne
         candidate_clear(&k);
     }
     cycle_end(&c);
+    budgets_clear(&budgets);
     char *message = NULL;
     if (best.node) {
         out->nominated = mem_strdup(best.node->name);

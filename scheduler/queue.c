@@ -1,26 +1,24 @@
+/* The scheduling queue. Each pod is in exactly one state: active, back-off, unschedulable, gated or
+ * in flight. A pod in flight belongs to whoever popped it: updates, its removal and cluster events
+ * are only noted on it and take effect when it comes back, so no wake-up is lost. */
 #include "scheduler/queue.h"
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/heap.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
-#include "scheduler/map.h"
 
 enum { IN_FLIGHT, IN_ACTIVE, IN_BACKOFF, IN_UNSCHEDULABLE, IN_GATED };
-
-struct heap {
-    struct queued_pod **items;
-    size_t count, cap;
-    bool (*less)(const struct queued_pod *a, const struct queued_pod *b);
-};
 
 struct queue {
     struct queue_options options;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    struct map by_uid; /* all, also in flight */
+    struct strmap by_uid; /* all, also in flight */
     struct heap active, backoff;
     struct queued_pod *unschedulable, *unschedulable_last; /* in the order of arrival */
     struct queued_pod *in_flight;
@@ -30,63 +28,18 @@ struct queue {
 
 /* --- heaps --- */
 
-static bool active_less(const struct queued_pod *a, const struct queued_pod *b)
+static bool active_less(const void *one, const void *other)
 {
+    const struct queued_pod *a = one, *b = other;
     if (a->pod->priority != b->pod->priority)
         return a->pod->priority > b->pod->priority;
     return a->queued_ms < b->queued_ms;
 }
 
-static bool backoff_less(const struct queued_pod *a, const struct queued_pod *b)
+static bool backoff_less(const void *one, const void *other)
 {
+    const struct queued_pod *a = one, *b = other;
     return a->ready_ms < b->ready_ms;
-}
-
-static void heap_put(struct heap *h, size_t at, struct queued_pod *qp)
-{
-    h->items[at] = qp;
-    qp->heap_at = at;
-}
-
-static void heap_fix(struct heap *h, size_t at)
-{
-    struct queued_pod *qp = h->items[at];
-    while (at > 0 && h->less(qp, h->items[(at - 1) / 2])) {
-        heap_put(h, at, h->items[(at - 1) / 2]);
-        at = (at - 1) / 2;
-    }
-    for (;;) {
-        size_t child = at * 2 + 1;
-        if (child >= h->count)
-            break;
-        if (child + 1 < h->count && h->less(h->items[child + 1], h->items[child]))
-            child++;
-        if (!h->less(h->items[child], qp))
-            break;
-        heap_put(h, at, h->items[child]);
-        at = child;
-    }
-    heap_put(h, at, qp);
-}
-
-static void heap_push(struct heap *h, struct queued_pod *qp)
-{
-    if (h->count == h->cap) {
-        h->cap = h->cap ? h->cap * 2 : 8;
-        h->items = mem_realloc(h->items, h->cap * sizeof(struct queued_pod *));
-    }
-    h->items[h->count++] = qp;
-    heap_fix(h, h->count - 1);
-}
-
-static void heap_remove(struct heap *h, struct queued_pod *qp)
-{
-    size_t at = qp->heap_at;
-    struct queued_pod *last = h->items[--h->count];
-    if (last != qp) {
-        heap_put(h, at, last);
-        heap_fix(h, at);
-    }
 }
 
 /* --- with the lock held --- */
@@ -153,7 +106,7 @@ static void move_on(struct queue *q, struct queued_pod *qp, int64_t now)
         enter_ready(q, qp, now);
 }
 
-static void fly(struct queue *q, struct queued_pod *qp)
+static void add_in_flight(struct queue *q, struct queued_pod *qp)
 {
     qp->prev = NULL;
     qp->next = q->in_flight;
@@ -162,7 +115,7 @@ static void fly(struct queue *q, struct queued_pod *qp)
     q->in_flight = qp;
 }
 
-static void land(struct queue *q, struct queued_pod *qp)
+static void remove_in_flight(struct queue *q, struct queued_pod *qp)
 {
     *(qp->prev ? &qp->prev->next : &q->in_flight) = qp->next;
     if (qp->next)
@@ -179,14 +132,14 @@ static void destroy(struct queued_pod *qp)
 
 static struct queued_pod *lookup(struct queue *q, const char *uid)
 {
-    union map_value *v = map_find(&q->by_uid, uid);
-    return v ? v->ptr : NULL;
+    return strmap_get(&q->by_uid, uid);
 }
 
 /* Could this change of an unschedulable pod make it fit? Its status, which we write ourselves, could not. */
-static bool matters(const struct pod_info *old, const struct pod_info *now)
+static bool update_may_help(const struct pod_info *old, const struct pod_info *now)
 {
-    return !json_equal(old->spec, now->spec) || !json_equal(old->labels, now->labels);
+    return !json_equal(old->spec, now->spec) || !json_equal(old->labels, now->labels) ||
+           !json_equal_at(old->object->json, now->object->json, "status.resourceClaimStatuses");
 }
 
 /* --- the public side --- */
@@ -195,8 +148,8 @@ struct queue *queue_new(const struct queue_options *o)
 {
     struct queue *q = mem_alloc(sizeof(*q));
     q->options = *o;
-    q->active.less = active_less;
-    q->backoff.less = backoff_less;
+    q->active = HEAP_OF(struct queued_pod, heap_at, active_less);
+    q->backoff = HEAP_OF(struct queued_pod, heap_at, backoff_less);
     pthread_mutex_init(&q->lock, NULL);
     thread_cond_init(&q->changed);
     return q;
@@ -211,9 +164,9 @@ void queue_free(struct queue *q)
 {
     if (!q)
         return;
-    map_free(&q->by_uid, destroy_value);
-    free(q->active.items);
-    free(q->backoff.items);
+    strmap_clear(&q->by_uid, destroy_value);
+    heap_clear(&q->active);
+    heap_clear(&q->backoff);
     pthread_mutex_destroy(&q->lock);
     pthread_cond_destroy(&q->changed);
     free(q);
@@ -227,7 +180,7 @@ void queue_set(struct queue *q, struct pod_info *p)
     if (!qp) {
         qp = mem_alloc(sizeof(*qp));
         qp->pod = pod_info_ref(p);
-        map_at(&q->by_uid, p->uid)->ptr = qp;
+        strmap_at(&q->by_uid, p->uid)->value = qp;
         enter_ready(q, qp, now);
     } else if (qp->where == IN_FLIGHT) {
         pod_info_unref(qp->newer);
@@ -235,7 +188,7 @@ void queue_set(struct queue *q, struct pod_info *p)
     } else {
         struct pod_info *old = qp->pod;
         bool ungated = qp->where == IN_GATED && !p->gated;
-        bool retry = qp->where == IN_UNSCHEDULABLE && matters(old, p);
+        bool retry = qp->where == IN_UNSCHEDULABLE && update_may_help(old, p);
         if (ungated || retry)
             leave(q, qp);
         qp->pod = pod_info_ref(p);
@@ -244,7 +197,7 @@ void queue_set(struct queue *q, struct pod_info *p)
         else if (retry)
             move_on(q, qp, now);
         else if (qp->where == IN_ACTIVE)
-            heap_fix(&q->active, qp->heap_at); /* the priority may differ, in theory */
+            heap_fix(&q->active, qp); /* the priority may differ, in theory */
         pod_info_unref(old);
     }
     pthread_mutex_unlock(&q->lock);
@@ -255,7 +208,7 @@ void queue_remove(struct queue *q, const char *uid)
     pthread_mutex_lock(&q->lock);
     struct queued_pod *qp = lookup(q, uid);
     if (qp) {
-        map_remove(&q->by_uid, uid);
+        strmap_remove(&q->by_uid, uid);
         if (qp->where == IN_FLIGHT) {
             qp->removed = true; /* freed by who has it */
         } else {
@@ -269,8 +222,7 @@ void queue_remove(struct queue *q, const char *uid)
 /* Moves what is due; tells when the next is (0: never). */
 static int64_t advance(struct queue *q, int64_t now)
 {
-    while (q->backoff.count && q->backoff.items[0]->ready_ms <= now) {
-        struct queued_pod *qp = q->backoff.items[0];
+    for (struct queued_pod *qp; (qp = heap_first(&q->backoff)) && qp->ready_ms <= now;) {
         leave(q, qp);
         enter_ready(q, qp, now);
     }
@@ -279,7 +231,8 @@ static int64_t advance(struct queue *q, int64_t now)
         leave(q, qp);
         move_on(q, qp, now);
     }
-    int64_t next = q->backoff.count ? q->backoff.items[0]->ready_ms : 0;
+    const struct queued_pod *first = heap_first(&q->backoff);
+    int64_t next = first ? first->ready_ms : 0;
     if (q->unschedulable) {
         int64_t flush = q->unschedulable->queued_ms + q->options.unschedulable_max_ms;
         if (!next || flush < next)
@@ -290,7 +243,7 @@ static int64_t advance(struct queue *q, int64_t now)
 
 /* With nothing active, a pod whose chances have changed need not sit its back-off out; one that met an error
  * must. */
-static struct queued_pod *early(struct queue *q)
+static struct queued_pod *next_from_backoff(struct queue *q)
 {
     struct queued_pod *best = NULL;
     for (size_t i = 0; i < q->backoff.count; i++) {
@@ -307,7 +260,7 @@ struct queued_pod *queue_pop(struct queue *q)
     pthread_mutex_lock(&q->lock);
     while (!q->closed) {
         int64_t next = advance(q, time_monotonic_ms());
-        qp = q->active.count ? q->active.items[0] : early(q);
+        qp = q->active.count ? q->active.items[0] : next_from_backoff(q);
         if (qp)
             break;
         if (next)
@@ -317,7 +270,7 @@ struct queued_pod *queue_pop(struct queue *q)
     }
     if (qp) {
         leave(q, qp);
-        fly(q, qp);
+        add_in_flight(q, qp);
         qp->attempts++;
         qp->seen = 0;
         if (!qp->first_ms)
@@ -330,9 +283,9 @@ struct queued_pod *queue_pop(struct queue *q)
 void queue_done(struct queue *q, struct queued_pod *qp)
 {
     pthread_mutex_lock(&q->lock);
-    land(q, qp);
+    remove_in_flight(q, qp);
     if (!qp->removed)
-        map_remove(&q->by_uid, qp->pod->uid);
+        strmap_remove(&q->by_uid, qp->pod->uid);
     destroy(qp);
     pthread_mutex_unlock(&q->lock);
 }
@@ -341,7 +294,7 @@ void queue_retry(struct queue *q, struct queued_pod *qp, unsigned events)
 {
     int64_t now = time_monotonic_ms();
     pthread_mutex_lock(&q->lock);
-    land(q, qp);
+    remove_in_flight(q, qp);
     if (qp->removed) {
         destroy(qp);
         pthread_mutex_unlock(&q->lock);
@@ -349,7 +302,7 @@ void queue_retry(struct queue *q, struct queued_pod *qp, unsigned events)
     }
     bool change = false;
     if (qp->newer) {
-        change = matters(qp->pod, qp->newer);
+        change = update_may_help(qp->pod, qp->newer);
         pod_info_unref(qp->pod);
         qp->pod = qp->newer;
         qp->newer = NULL;

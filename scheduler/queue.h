@@ -20,6 +20,7 @@ enum cluster_event {
     EVENT_POD_DELETE = 128,
     EVENT_POD_SCALE_DOWN = 256,
     EVENT_VOLUME = 512, /* a volume, a claim or a storage class */
+    EVENT_DEVICE = 1024, /* a ResourceClaim, a ResourceSlice or a DeviceClass */
     EVENT_ALL = 0xffff,
 };
 

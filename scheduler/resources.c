@@ -1,3 +1,6 @@
+/* Arithmetic on resource lists, and a pod's effective requests. CPU, memory, ephemeral storage and
+ * pods have fields of their own; every other resource is a named scalar in a short list, zero when
+ * absent. Sums saturate, so that a huge request cannot wrap around and fit. */
 #include "scheduler/resources.h"
 #include <stdlib.h>
 #include <string.h>

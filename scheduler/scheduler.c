@@ -1,3 +1,6 @@
+/* Feeds the cache and the queue from the informers, and runs the scheduling cycle on one thread
+ * once they have synced. A cycle holds the cache's lock while it picks a node (algorithm.c) and
+ * assumes the pod there; the binder writes to the API while the next pod is scheduled. */
 #include "scheduler/scheduler.h"
 #include <pthread.h>
 #include <stdlib.h>
@@ -24,6 +27,8 @@ struct scheduler {
     pthread_mutex_t binder_lock; /* for who does not belong to the running part */
     struct informer *pods, *nodes, *namespaces;
     struct owners owners;
+    struct informer **informers; /* all of the above */
+    size_t informer_count;
     pthread_t thread;
     bool running;
     unsigned seed;
@@ -119,17 +124,30 @@ static void on_namespace(void *userdata, enum informer_event event, const struct
     cache_unlock(&s->cache);
 }
 
-/* Of volumes, claims, classes and how many a node can have: what waits for them looks again, here and in the binder. */
+/* Pods that wait for it look again, in the queue and in the binder. */
+static void wake_waiting_pods(struct scheduler *s, enum cluster_event event)
+{
+    queue_event(s->queue, event);
+    pthread_mutex_lock(&s->binder_lock);
+    if (s->binder)
+        binder_claims_changed(s->binder);
+    pthread_mutex_unlock(&s->binder_lock);
+}
+
+/* Of volumes, claims, classes and how many a node can have. */
 static void on_volume(void *userdata, enum informer_event event, const struct kube_object *old,
                       const struct kube_object *new_object)
 {
-    struct scheduler *s = userdata;
     (void)event, (void)old, (void)new_object;
-    queue_event(s->queue, EVENT_VOLUME);
-    pthread_mutex_lock(&s->binder_lock);
-    if (s->binder)
-        binder_volumes_changed(s->binder);
-    pthread_mutex_unlock(&s->binder_lock);
+    wake_waiting_pods(userdata, EVENT_VOLUME);
+}
+
+/* Of ResourceClaims, ResourceSlices and DeviceClasses. */
+static void on_device(void *userdata, enum informer_event event, const struct kube_object *old,
+                      const struct kube_object *new_object)
+{
+    (void)event, (void)old, (void)new_object;
+    wake_waiting_pods(userdata, EVENT_DEVICE);
 }
 
 /* --- one pod after the other --- */
@@ -144,6 +162,8 @@ static void handle_failure(struct scheduler *s, struct queued_pod *qp, const str
     binder_report(s->binder, p, "Unschedulable", o->message, o->nominated);
     for (size_t i = 0; i < o->victim_count; i++)
         binder_evict(s->binder, o->victims[i], p, o->nominated);
+    if (o->deallocate && !o->nominated)
+        binder_deallocate(s->binder, p, o->deallocate);
     queue_retry(s->queue, qp, o->events);
 }
 
@@ -172,7 +192,7 @@ static void schedule_one(struct scheduler *s, struct queued_pod *qp)
     if (node) {
         log_debug(3, "Found a node", "pod", qp->pod->key, "node", node, "evaluated",
                   log_int((long long)o.evaluated), "feasible", log_int((long long)o.feasible));
-        binder_bind(s->binder, qp, node, plan);
+        binder_bind(s->binder, qp, node, plan, o.devices);
         /* Spreading and affinity of others may look different now. */
         queue_event(s->queue, EVENT_POD_ADD);
     } else {
@@ -182,14 +202,12 @@ static void schedule_one(struct scheduler *s, struct queued_pod *qp)
     metrics_pending(queue_count(s->queue));
 }
 
-static void *loop(void *arg)
+static void *run_scheduling_loop(void *arg)
 {
     struct scheduler *s = arg;
-    if (!informer_wait_synced(s->namespaces) || !informer_wait_synced(s->nodes) ||
-        !informer_wait_synced(s->pods) || !informer_wait_synced(s->owners.claims) ||
-        !informer_wait_synced(s->owners.volumes) || !informer_wait_synced(s->owners.classes) ||
-        !informer_wait_synced(s->owners.csi_nodes) || !informer_wait_synced(s->owners.attachments))
-        return NULL;
+    for (size_t i = 0; i < s->informer_count; i++)
+        if (!informer_wait_synced(s->informers[i]))
+            return NULL;
     struct queued_pod *qp;
     while ((qp = queue_pop(s->queue)))
         schedule_one(s, qp);
@@ -240,6 +258,8 @@ static struct informer *watch(struct scheduler *s, const char *api_version, cons
     struct informer *i = informer_new(&o);
     if (handler)
         informer_add_handler(i, handler, s);
+    s->informers = mem_realloc(s->informers, (s->informer_count + 1) * sizeof(struct informer *));
+    s->informers[s->informer_count++] = i;
     return i;
 }
 
@@ -259,21 +279,17 @@ struct scheduler *scheduler_new(const struct scheduler_options *o)
     s->namespaces = watch(s, "v1", "namespaces", NULL, strip_to_selector, on_namespace);
     s->owners.services = watch(s, "v1", "services", NULL, strip_to_selector, NULL);
     s->owners.replica_sets = watch(s, "apps/v1", "replicasets", NULL, strip_to_selector, NULL);
-    informer_start(s->nodes);
-    informer_start(s->namespaces);
     s->owners.claims = watch(s, "v1", "persistentvolumeclaims", NULL, NULL, on_volume);
     s->owners.volumes = watch(s, "v1", "persistentvolumes", NULL, NULL, on_volume);
     s->owners.classes = watch(s, "storage.k8s.io/v1", "storageclasses", NULL, NULL, on_volume);
     s->owners.csi_nodes = watch(s, "storage.k8s.io/v1", "csinodes", NULL, NULL, on_volume);
     s->owners.attachments = watch(s, "storage.k8s.io/v1", "volumeattachments", NULL, NULL, on_volume);
-    informer_start(s->owners.csi_nodes);
-    informer_start(s->owners.attachments);
-    informer_start(s->owners.claims);
-    informer_start(s->owners.volumes);
-    informer_start(s->owners.classes);
-    informer_start(s->owners.services);
-    informer_start(s->owners.replica_sets);
-    informer_start(s->pods);
+    s->owners.budgets = watch(s, "policy/v1", "poddisruptionbudgets", NULL, NULL, NULL);
+    s->owners.resource_claims = watch(s, "resource.k8s.io/v1", "resourceclaims", NULL, NULL, on_device);
+    s->owners.resource_slices = watch(s, "resource.k8s.io/v1", "resourceslices", NULL, NULL, on_device);
+    s->owners.device_classes = watch(s, "resource.k8s.io/v1", "deviceclasses", NULL, NULL, on_device);
+    for (size_t i = 0; i < s->informer_count; i++)
+        informer_start(s->informers[i]);
     return s;
 }
 
@@ -283,21 +299,23 @@ void scheduler_run(struct scheduler *s)
     pthread_mutex_lock(&s->binder_lock);
     s->binder = b;
     pthread_mutex_unlock(&s->binder_lock);
-    s->running = thread_start(&s->thread, loop, s);
+    s->running = thread_start(&s->thread, run_scheduling_loop, s);
     if (!s->running)
         log_error("Cannot start a thread");
 }
 
 bool scheduler_synced(const struct scheduler *s)
 {
-    return informer_synced(s->nodes) && informer_synced(s->pods) && informer_synced(s->namespaces);
+    for (size_t i = 0; i < s->informer_count; i++)
+        if (!informer_synced(s->informers[i]))
+            return false;
+    return true;
 }
 
 void scheduler_stop(struct scheduler *s)
 {
-    informer_stop(s->pods);
-    informer_stop(s->nodes);
-    informer_stop(s->namespaces);
+    for (size_t i = 0; i < s->informer_count; i++)
+        informer_stop(s->informers[i]);
     queue_close(s->queue);
     if (s->running)
         pthread_join(s->thread, NULL);
@@ -313,16 +331,11 @@ void scheduler_stop(struct scheduler *s)
 void scheduler_free(struct scheduler *s)
 {
     scheduler_stop(s);
-    informer_free(s->pods);
-    informer_free(s->nodes);
-    informer_free(s->namespaces);
-    informer_free(s->owners.services);
-    informer_free(s->owners.replica_sets);
-    informer_free(s->owners.claims);
-    informer_free(s->owners.volumes);
-    informer_free(s->owners.classes);
-    informer_free(s->owners.csi_nodes);
-    informer_free(s->owners.attachments);
+    for (size_t i = 0; i < s->informer_count; i++)
+        informer_join(s->informers[i]);
+    for (size_t i = 0; i < s->informer_count; i++)
+        informer_free(s->informers[i]);
+    free(s->informers);
     pthread_mutex_destroy(&s->binder_lock);
     recorder_free(s->recorder);
     queue_free(s->queue);

@@ -1,8 +1,17 @@
 # Sourced by every test script. A script's last line is "N passed, N failed".
 #   check "what must be true" COMMAND...        passes when COMMAND succeeds; shows its output otherwise
 #   check_output "what" 'REGEX' COMMAND...      passes when COMMAND's output (both streams) matches REGEX
-#   eventually SECONDS COMMAND...               repeats COMMAND until it succeeds; false after SECONDS
+#   eventually SECONDS COMMAND...               repeats COMMAND until it succeeds; false after SECONDS * PATIENCE
+#   up_to SECONDS 'REGEX' COMMAND...            prints the output of a program that goes on by itself up to the line that matches, and ends it
 #   finish                                      prints the sums; the script's exit status
+case ${1:-} in
+--help)
+    sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"
+    exit 0
+    ;;
+esac
+# How many times longer than on a quiet machine all may take: tests run beside each other and beside whatever else there is.
+export PATIENCE=${PATIENCE:-4}
 PASSED=0
 FAILED=0
 LAST_OUTPUT=
@@ -66,17 +75,38 @@ got:    $got"
     fi
 }
 
+# The pause before another try, after so many: they take processor time that others wait for.
+pause() { if [ "$1" -lt 3 ]; then sleep 0.1; elif [ "$1" -lt 10 ]; then sleep 0.3; else sleep 0.6; fi; }
+
 eventually() {
-    local limit=$1 end
+    local end=$((SECONDS + $1 * PATIENCE)) tries=0
     shift
-    end=$((SECONDS + limit))
     until "$@" >/dev/null 2>&1 </dev/null; do
         [ $SECONDS -lt $end ] || {
             "$@" </dev/null
             return $?
         }
-        sleep 0.1
+        pause $((tries++))
     done
+}
+
+up_to() {
+    local line
+    while IFS= read -r line; do
+        printf '%s\n' "$line"
+        [[ ! $line =~ $2 ]] || break
+    done < <(exec timeout $(($1 * PATIENCE)) "${@:3}" 2>&1 </dev/null)
+    kill $! 2>/dev/null
+}
+
+# patiently COMMAND...: with as many times more time in an option --timeout=Ns.
+patiently() {
+    local word words=()
+    for word; do
+        [[ ! $word =~ ^--timeout=([0-9]+)s$ ]] || word=--timeout=$((BASH_REMATCH[1] * PATIENCE))s
+        words+=("$word")
+    done
+    "${words[@]}"
 }
 
 finish() {
@@ -86,12 +116,14 @@ finish() {
 
 # eventually_output SECONDS REGEX COMMAND...: repeats until the output matches, prints the last output.
 eventually_output() {
-    local limit=$1 regex=$2 end output
+    local end=$((SECONDS + $1 * PATIENCE)) regex=$2 output tries=0
     shift 2
-    end=$((SECONDS + limit))
     until output=$("$@" 2>&1 </dev/null) && grep -qE -- "$regex" <<<"$output"; do
         [ $SECONDS -lt $end ] || break
-        sleep 0.1
+        pause $((tries++))
     done
     printf '%s\n' "$output"
 }
+
+# comes_to "what" 'REGEX' COMMAND...: passes when COMMAND's output matches sooner or later.
+comes_to() { check_output "$1" "$2" eventually_output 20 "${@:2}"; }

@@ -1,42 +1,79 @@
-/* Admission plug-ins, one file each, called by registry/admission.c in Kubernetes' order:
- * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/ */
+/* Admission: a write is first completed or changed, then judged, by one plug-in after the other, before anything is
+ * stored. https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
+ *
+ * Built-in checks, webhooks and policies all are steps of the same chain (chain.c has their order): each may have
+ * a part that changes the object and one that judges what came out of it. */
 #pragma once
-#include "apiserver/registry/registry.h"
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include "apiserver/object/resource.h"
+#include "apiserver/request/request.h"
+#include "apiserver/storage/storage.h"
+#include "common/error.h"
 
-/* ServiceAccount: gives a new pod its account, the account's pull secrets, and the volume with its
- * token. */
-bool service_account_admit(struct write *w, cJSON *pod, struct error **err);
+enum admission_operation {
+    ADMISSION_CREATE = 1,
+    ADMISSION_UPDATE = 2, /* patch and apply too */
+    ADMISSION_DELETE = 4,
+    ADMISSION_CONNECT = 8, /* exec, attach, portforward, proxy */
+};
 
-/* PodSecurity: pods, what makes pods (warnings only), and the labels of namespaces. */
-bool pod_security_admit(struct write *w, const cJSON *object, const cJSON *old, struct error **err);
-/* Appends what is wrong with a pod for a level; nothing when it is good. */
-void pod_security_evaluate(const cJSON *meta, const cJSON *spec, const char *level,
-                           struct buf *out);
+/* What somebody wants to write (Kubernetes' admission attributes). No string is NULL. */
+struct admission_request {
+    enum admission_operation operation;
+    const struct resource *r;       /* as the client named it */
+    const char *ns, *name, *sub;    /* "" when absent: ns of what belongs to no namespace, name while the server has not
+                                     * chosen it */
+    const struct schema_type *type; /* of object and old: a Pod, a Binding, a Scale, PodExecOptions, ... */
+    cJSON *object;                  /* NULL on delete; changed in place, so that it stays where it is */
+    const cJSON *old;               /* NULL on create and connect */
+    bool dry_run;
+    const struct api_user *user;
+    struct storage *storage;
 
+    /* For who changes the object as somebody outside told him to: all that came before looks at it once more. */
+    bool changed;
+    bool again; /* that second time */
+    struct webhook_rounds *rounds; /* what webhooks remember from the first time */
+    cJSON *reinvoked;              /* names of the policies' invocations that want a second time, or NULL */
+
+    char *object_name;   /* a new object's; name points to it */
+    struct stored *home; /* the namespace, once somebody has looked at it; held */
+    cJSON *options;      /* once somebody has asked for them */
+    cJSON *(*make_options)(void *ctx, enum admission_operation operation);
+    void (*warn)(void *ctx, const char *text);
+    void (*annotate)(void *ctx, const char *key, const char *value); /* for the audit log */
+    int64_t (*deadline_ms)(void *ctx); /* monotonic: when the client must have his answer */
+    void *ctx; /* of these */
+};
+void admission_clear(struct admission_request *a);
+#define cleanup_admission __attribute__((cleanup(admission_clear)))
+
+/* --- the two passes (chain.c); false with the error that the client gets --- */
+bool admission_mutate(struct admission_request *a, struct error **err);
+/* When all else about the object is known to be good. */
+bool admission_validate(struct admission_request *a, struct error **err);
+
+/* --- for plug-ins --- */
+/* Is it one of these, joined by commas? "pods", "pods/status", "leases.coordination.k8s.io". A star
+ * stands for any resource; after a slash, for any subresource or none. */
+bool admission_concerns(const struct admission_request *a, const char *resources);
+/* The namespace of what is written; borrowed. NULL: it belongs to none, or there is no such namespace. */
+const struct stored *admission_home(struct admission_request *a);
+/* CreateOptions, UpdateOptions or DeleteOptions as they were given; borrowed. NULL on connect. */
+const cJSON *admission_options(struct admission_request *a);
+/* The object's name, or what its name will begin with. */
+const char *admission_object_name(const struct admission_request *a);
+void admission_warn(const struct admission_request *a, const char *text);
+/* 403 'pods "x" is forbidden: <why>'; returns false. */
+bool admission_refuse(const struct admission_request *a, const char *why, struct error **err);
 /* Calls fn with each object of a namespace (all, of a cluster-scoped resource) as the watch cache
  * has it, until it returns false; returns whether it went through. */
 bool admission_each(struct storage *storage, const char *group, const char *plural, const char *ns,
                     bool (*fn)(void *ctx, const cJSON *object), void *ctx);
 
-/* Priority: pods, and that there is one default class at most. */
-bool priority_admit_pod(struct write *w, cJSON *pod, struct error **err);
-bool priority_admit_class(struct write *w, const cJSON *object, struct error **err);
+/* --- what others than the chain need of plug-ins --- */
+/* NamespaceLifecycle once more, as the store has the namespace now: it changed since admission_mutate(). */
+bool namespace_lifecycle_recheck(struct admission_request *a, struct error **err);
 /* Makes the classes that every cluster has. */
 bool priority_bootstrap(struct storage *storage, struct error **err);
-
-/* DefaultStorageClass, DefaultIngressClass, RuntimeClass, StorageObjectInUseProtection. */
-bool classes_admit(struct write *w, cJSON *object, struct error **err);
-/* PersistentVolumeClaimResize: claims grow when they are bound and their class allows it. */
-bool claim_resize_admit(struct write *w, const cJSON *claim, const cJSON *old, struct error **err);
-
-/* CertificateApproval, CertificateSigning, CertificateSubjectRestriction: who may approve or sign for a signer, and that
- * nobody asks for the rights of all. */
-bool certificate_admit(struct write *w, const cJSON *request, const cJSON *old, struct error **err);
-
-/* LimitRanger: what a new pod does not say, then what pods and claims may. */
-void limit_ranger_default(struct write *w, cJSON *pod);
-bool limit_ranger_admit(struct write *w, const cJSON *object, struct error **err);
-
-/* ResourceQuota: the last of all, when the object is known to be good; takes what it needs. */
-bool resource_quota_admit(struct write *w, const cJSON *object, const cJSON *old,
-                          struct error **err);

@@ -1,7 +1,7 @@
 /* https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/#authorization
  */
 #include <string.h>
-#include "apiserver/admission/admission.h"
+#include "apiserver/admission/builtin.h"
 #include "apiserver/auth/auth.h"
 #include "common/csr.h"
 #include "common/json.h"
@@ -9,10 +9,10 @@
 
 #define CLIENT_SIGNER "kubernetes.io/kube-apiserver-client"
 
-static bool may(struct write *w, const char *verb, const char *name)
+static bool may_use_signer(const struct admission_request *a, const char *verb, const char *name)
 {
     cleanup_buf struct buf reason = {0};
-    struct auth_attributes a = {.user = &w->req->user,
+    struct auth_attributes asked = {.user = a->user,
                                 .verb = verb,
                                 .is_resource = true,
                                 .group = "certificates.k8s.io",
@@ -22,19 +22,19 @@ static bool may(struct write *w, const char *verb, const char *name)
                                 .ns = "",
                                 .name = name,
                                 .path = ""};
-    return auth_allowed(&a, &reason);
+    return auth_allowed(&asked, &reason);
 }
 
 /* For this signer, or for all of its domain. */
-static bool may_for_signer(struct write *w, const char *verb, const char *signer,
+static bool may_for_signer(struct admission_request *a, const char *verb, const char *signer,
                            struct error **err)
 {
     cleanup_free char *domain = mem_printf("%.*s/*", (int)strcspn(signer, "/"), signer);
-    if (may(w, verb, signer) || may(w, verb, domain))
+    if (may_use_signer(a, verb, signer) || may_use_signer(a, verb, domain))
         return true;
     cleanup_free char *why =
         mem_printf("user not permitted to %s requests with signerName \"%s\"", verb, signer);
-    api_error_forbidden(err, w->r, w->name, why);
+    api_error_forbidden(err, a->r, a->name, why);
     return false;
 }
 
@@ -57,7 +57,7 @@ static bool signs(const cJSON *request, const cJSON *old)
            (now != before && !json_equal(now, before));
 }
 
-static bool subject_is_restricted(struct write *w, const cJSON *request, struct error **err)
+static bool subject_is_restricted(struct admission_request *a, const cJSON *request, struct error **err)
 {
     cleanup_csr struct csr csr = {0};
     if (strcmp(json_str_or(request, "spec.signerName", ""), CLIENT_SIGNER) != 0 ||
@@ -65,7 +65,7 @@ static bool subject_is_restricted(struct write *w, const cJSON *request, struct 
         return true; /* validation says what is wrong with it */
     for (char **o = csr.organizations; *o; o++)
         if (!strcmp(*o, GROUP_MASTERS)) {
-            api_error_forbidden(err, w->r, json_str_or(request, "metadata.name", ""),
+            api_error_forbidden(err, a->r, json_str_or(request, "metadata.name", ""),
                                 "use of " CLIENT_SIGNER " signer with " GROUP_MASTERS
                                 " group is not allowed");
             return false;
@@ -73,15 +73,18 @@ static bool subject_is_restricted(struct write *w, const cJSON *request, struct 
     return true;
 }
 
-bool certificate_admit(struct write *w, const cJSON *request, const cJSON *old, struct error **err)
+bool certificate_subject_validate(struct admission_request *a, struct error **err)
 {
-    if (!write_is(w->r, "certificates.k8s.io", "CertificateSigningRequest"))
-        return true;
-    const char *signer = json_str_or(old ? old : request, "spec.signerName", "");
-    if (!old)
-        return subject_is_restricted(w, request, err);
-    if (!strcmp(w->sub, "approval"))
-        return may_for_signer(w, "approve", signer, err);
-    return strcmp(w->sub, "status") != 0 || !signs(request, old) ||
-           may_for_signer(w, "sign", signer, err);
+    return subject_is_restricted(a, a->object, err);
+}
+
+bool certificate_approval_validate(struct admission_request *a, struct error **err)
+{
+    return may_for_signer(a, "approve", json_str_or(a->old, "spec.signerName", ""), err);
+}
+
+bool certificate_signing_validate(struct admission_request *a, struct error **err)
+{
+    return !signs(a->object, a->old) ||
+           may_for_signer(a, "sign", json_str_or(a->old, "spec.signerName", ""), err);
 }

@@ -1,7 +1,9 @@
-/* DefaultStorageClass, DefaultIngressClass, RuntimeClass, PersistentVolumeClaimResize,
- * StorageObjectInUseProtection: what a class says of those that name it, or name none. */
+/* The admission plug-ins DefaultStorageClass, DefaultIngressClass, RuntimeClass and
+ * PersistentVolumeClaimResize: what a class means for the objects that name it, or name none. Of
+ * several default classes the newest wins. Also StorageObjectInUseProtection, which puts its
+ * finalizer on new volumes and claims. */
 #include <string.h>
-#include "apiserver/admission/admission.h"
+#include "apiserver/admission/builtin.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/quantity.h"
@@ -23,7 +25,7 @@ static bool is_better(const cJSON *a, const cJSON *b)
                      0;
 }
 
-static bool look(void *ctx, const cJSON *class)
+static bool consider_default_class(void *ctx, const cJSON *class)
 {
     struct search *s = ctx;
     const cJSON *annotations = json_path(class, "metadata.annotations");
@@ -40,11 +42,11 @@ static bool look(void *ctx, const cJSON *class)
     return true;
 }
 
-static void set_default(struct write *w, cJSON *object, const char *path, const char *group,
+static void set_default(const struct admission_request *a, cJSON *object, const char *path, const char *group,
                         const char *plural, const char *const *annotations)
 {
     struct search s = {.annotations = annotations};
-    admission_each(w->req->storage, group, plural, "", look, &s);
+    admission_each(a->storage, group, plural, "", consider_default_class, &s);
     if (s.best)
         json_set_str(object, path, json_str(s.best, "metadata.name"));
     json_cleanup(&s.best);
@@ -55,30 +57,36 @@ static bool has_annotation(const cJSON *object, const char *key)
     return json_map_str(json_path(object, "metadata.annotations"), key) != NULL;
 }
 
-static void default_storage_class(struct write *w, cJSON *claim)
+bool default_storage_class_mutate(struct admission_request *a, struct error **err)
 {
+    (void)err;
+    cJSON *claim = a->object;
     static const char *const annotations[] = {"storageclass.kubernetes.io/is-default-class",
                                               "storageclass.beta.kubernetes.io/is-default-class",
                                               NULL};
     /* "" is a choice, too: none. */
     if (!json_path(claim, "spec.storageClassName") &&
         !has_annotation(claim, "volume.beta.kubernetes.io/storage-class"))
-        set_default(w, claim, "spec.storageClassName", "storage.k8s.io", "storageclasses",
+        set_default(a, claim, "spec.storageClassName", "storage.k8s.io", "storageclasses",
                     annotations);
+    return true;
 }
 
-static void default_ingress_class(struct write *w, cJSON *ingress)
+bool default_ingress_class_mutate(struct admission_request *a, struct error **err)
 {
+    (void)err;
+    cJSON *ingress = a->object;
     static const char *const annotations[] = {"ingressclass.kubernetes.io/is-default-class", NULL};
     if (!json_path(ingress, "spec.ingressClassName") &&
         !has_annotation(ingress, "kubernetes.io/ingress.class"))
-        set_default(w, ingress, "spec.ingressClassName", "networking.k8s.io", "ingressclasses",
+        set_default(a, ingress, "spec.ingressClassName", "networking.k8s.io", "ingressclasses",
                     annotations);
+    return true;
 }
 
 /* --- StorageObjectInUseProtection: its controllers take the finalizer away --- */
 
-static void protect(cJSON *object, const char *finalizer)
+static void ensure_finalizer(cJSON *object, const char *finalizer)
 {
     cJSON *list = json_ensure_array(object, "metadata.finalizers");
     const cJSON *f;
@@ -90,23 +98,31 @@ static void protect(cJSON *object, const char *finalizer)
     cJSON_AddItemToArray(list, cJSON_CreateString(finalizer));
 }
 
+bool storage_object_protection_mutate(struct admission_request *a, struct error **err)
+{
+    (void)err;
+    ensure_finalizer(a->object, a->r->namespaced ? "kubernetes.io/pvc-protection"
+                                                 : "kubernetes.io/pv-protection");
+    return true;
+}
+
 /* --- RuntimeClass --- */
 
-static bool refuse(struct write *w, const cJSON *object, struct error **err, char *why_taken)
+static bool refuse(const struct admission_request *a, struct error **err, char *why_taken)
 {
-    api_error_forbidden(err, w->r, json_str_or(object, "metadata.name", ""), why_taken);
+    admission_refuse(a, why_taken, err);
     free(why_taken);
     return false;
 }
 
-static bool merge_selector(struct write *w, cJSON *pod, const cJSON *class, struct error **err)
+static bool merge_selector(const struct admission_request *a, cJSON *pod, const cJSON *class, struct error **err)
 {
     const cJSON *wanted;
     cJSON_ArrayForEach(wanted, json_path(class, "scheduling.nodeSelector"))
     {
         const char *has = json_map_str(json_path(pod, "spec.nodeSelector"), wanted->string);
         if (has && strcmp(has, cJSON_GetStringValue(wanted)) != 0)
-            return refuse(w, pod, err,
+            return refuse(a, err,
                           mem_printf("conflict: runtimeClass.scheduling.nodeSelector[%s] = %s; "
                                      "pod.spec.nodeSelector[%s] = %s",
                                      wanted->string, cJSON_GetStringValue(wanted), wanted->string,
@@ -133,15 +149,16 @@ static void merge_tolerations(cJSON *pod, const cJSON *class)
     }
 }
 
-static bool runtime_class(struct write *w, cJSON *pod, struct error **err)
+bool runtime_class_mutate(struct admission_request *a, struct error **err)
 {
+    cJSON *pod = a->object;
     const char *name = json_str_or(pod, "spec.runtimeClassName", "");
     const cJSON *said = json_path(pod, "spec.overhead");
     cleanup_json cJSON *class = NULL;
     if (*name) {
         struct error *why = NULL;
         cleanup_stored struct stored *s = storage_seen(
-            w->req->storage, resource_find("node.k8s.io", "v1", "runtimeclasses"), "", name, &why);
+            a->storage, resource_find("node.k8s.io", "v1", "runtimeclasses"), "", name, &why);
         class = s ? json_parse(s->json, s->len, NULL) : NULL;
         bool missing = why && why->code == 404;
         if (why && !missing) {
@@ -150,15 +167,15 @@ static bool runtime_class(struct write *w, cJSON *pod, struct error **err)
         }
         error_free(why);
         if (!class)
-            return refuse(w, pod, err,
+            return refuse(a, err,
                           mem_printf("pod rejected: RuntimeClass \"%s\" not found", name));
-        if (!merge_selector(w, pod, class, err))
+        if (!merge_selector(a, pod, class, err))
             return false;
         merge_tolerations(pod, class);
     }
     const cJSON *overhead = json_path(class, "overhead.podFixed");
     if (said && said->child && !json_equal(said, overhead))
-        return refuse(w, pod, err,
+        return refuse(a, err,
                       mem_strdup(overhead
                                      ? "pod rejected: Pod's Overhead doesn't match RuntimeClass's "
                                        "defined Overhead"
@@ -176,37 +193,23 @@ static int64_t size_of(const cJSON *claim)
     return quantity_text_value(json_str(claim, "spec.resources.requests.storage"));
 }
 
-bool claim_resize_admit(struct write *w, const cJSON *claim, const cJSON *old, struct error **err)
+bool claim_resize_validate(struct admission_request *a, struct error **err)
 {
-    if (!write_is(w->r, "", "PersistentVolumeClaim") || *w->sub || size_of(claim) <= size_of(old))
+    const cJSON *claim = a->object, *old = a->old;
+    if (size_of(claim) <= size_of(old))
         return true;
     if (strcmp(json_str_or(old, "status.phase", ""), "Bound") != 0)
-        return refuse(w, claim, err,
+        return refuse(a, err,
                       mem_strdup("Only bound persistent volume claims can be expanded"));
     const char *name = json_str_or(old, "spec.storageClassName", "");
     cleanup_stored struct stored *s =
-        *name ? storage_get(w->req->storage,
+        *name ? storage_get(a->storage,
                             resource_find("storage.k8s.io", "v1", "storageclasses"), "", name, NULL)
               : NULL;
     cleanup_json cJSON *class = s ? json_parse(s->json, s->len, NULL) : NULL;
     if (json_bool(class, "allowVolumeExpansion", false))
         return true;
-    return refuse(w, claim, err,
+    return refuse(a, err,
                   mem_strdup("only dynamically provisioned pvc can be resized and the storageclass "
                              "that provisions the pvc must support resize"));
-}
-
-bool classes_admit(struct write *w, cJSON *object, struct error **err)
-{
-    if (write_is(w->r, "", "PersistentVolumeClaim")) {
-        default_storage_class(w, object);
-        protect(object, "kubernetes.io/pvc-protection");
-    } else if (write_is(w->r, "", "PersistentVolume")) {
-        protect(object, "kubernetes.io/pv-protection");
-    } else if (write_is(w->r, "networking.k8s.io", "Ingress")) {
-        default_ingress_class(w, object);
-    } else if (write_is(w->r, "", "Pod")) {
-        return runtime_class(w, object, err);
-    }
-    return true;
 }

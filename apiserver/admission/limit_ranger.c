@@ -1,11 +1,14 @@
-/* LimitRanger: what containers ask for when they don't say, and how little and how much they may.
+/* LimitRanger: gives containers the default requests and limits of their namespace's LimitRanges,
+ * then checks containers, pods and PersistentVolumeClaims against minimum, maximum and ratio. All
+ * violations are reported in one refusal.
  * https://kubernetes.io/docs/concepts/policy/limit-range/ */
 #include <string.h>
-#include "apiserver/admission/admission.h"
+#include "apiserver/admission/builtin.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/quantity.h"
 #include "common/quota.h"
+#include "common/text.h"
 
 #define ANNOTATION "kubernetes.io/limit-ranger"
 
@@ -19,14 +22,9 @@ struct ranger {
 
 /* --- defaults --- */
 
-static int compare_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Fills in the members that are missing from list; notes their names. */
-static void fill(struct ranger *r, cJSON *container, const char *list, const cJSON *defaults,
-                 const char *what, const char *kind)
+static void apply_default_resources(struct ranger *r, cJSON *container, const char *list,
+                                    const cJSON *defaults, const char *what, const char *kind)
 {
     const char *names[64];
     size_t n = 0;
@@ -43,7 +41,7 @@ static void fill(struct ranger *r, cJSON *container, const char *list, const cJS
     }
     if (!n)
         return;
-    qsort(names, n, sizeof *names, compare_text);
+    qsort(names, n, sizeof *names, text_compare);
     buf_adds(&r->set, r->set.len ? "; " : "");
     for (size_t i = 0; i < n; i++)
         buf_printf(&r->set, "%s%s", i ? ", " : "", names[i]);
@@ -58,12 +56,13 @@ static void fill_containers(struct ranger *r, const char *list, const char *kind
     {
         if (!cJSON_IsObject(c))
             continue;
-        fill(r, c, "requests", json_get(limit, "defaultRequest"), "request", kind);
-        fill(r, c, "limits", json_get(limit, "default"), "limit", kind);
+        apply_default_resources(r, c, "requests", json_get(limit, "defaultRequest"), "request",
+                                kind);
+        apply_default_resources(r, c, "limits", json_get(limit, "default"), "limit", kind);
     }
 }
 
-static bool fill_from(void *ctx, const cJSON *range)
+static bool apply_range_defaults(void *ctx, const cJSON *range)
 {
     struct ranger *r = ctx;
     const cJSON *limit;
@@ -77,26 +76,29 @@ static bool fill_from(void *ctx, const cJSON *range)
     return true;
 }
 
-void limit_ranger_default(struct write *w, cJSON *pod)
+bool limit_ranger_mutate(struct admission_request *a, struct error **err)
 {
+    (void)err;
+    cJSON *pod = a->object;
     struct ranger r = {.pod = pod};
-    admission_each(w->req->storage, "", "limitranges", w->ns, fill_from, &r);
+    admission_each(a->storage, "", "limitranges", a->ns, apply_range_defaults, &r);
     if (r.set.len) {
         cleanup_free char *text = mem_printf("LimitRanger plugin set: %s", buf_str(&r.set));
         json_map_set_str(json_ensure_object(pod, "metadata.annotations"), ANNOTATION, text);
     }
     buf_free(&r.set);
+    return true;
 }
 
 /* --- judging --- */
 
-static void wrong(struct ranger *r, char *text_taken)
+static void add_violation(struct ranger *r, char *text_taken)
 {
     cleanup_free char *text = text_taken;
     buf_printf(&r->wrong, "%s%s", r->wrong_count++ ? ", " : "", text);
 }
 
-static const char *shown(struct quantity q, char buffer[QUANTITY_TEXT_MAX])
+static const char *format_amount(struct quantity q, char buffer[QUANTITY_TEXT_MAX])
 {
     return quantity_print(q, buffer);
 }
@@ -106,16 +108,16 @@ static void check_min(struct ranger *r, const char *type, const char *name, stru
 {
     struct quantity q;
     char a[QUANTITY_TEXT_MAX], b[QUANTITY_TEXT_MAX];
-    shown(min, a);
+    format_amount(min, a);
     if (!quota_amount(requests, name, &q))
-        wrong(r,
-              mem_printf("minimum %s usage per %s is %s.  No request is specified", name, type, a));
+        add_violation(r, mem_printf("minimum %s usage per %s is %s.  No request is specified", name,
+                                    type, a));
     else if (q.nano < min.nano)
-        wrong(r, mem_printf("minimum %s usage per %s is %s, but request is %s", name, type, a,
-                            shown(q, b)));
+        add_violation(r, mem_printf("minimum %s usage per %s is %s, but request is %s", name, type,
+                                    a, format_amount(q, b)));
     else if (quota_amount(limits, name, &q) && q.nano < min.nano)
-        wrong(r, mem_printf("minimum %s usage per %s is %s, but limit is %s", name, type, a,
-                            shown(q, b)));
+        add_violation(r, mem_printf("minimum %s usage per %s is %s, but limit is %s", name, type, a,
+                                    format_amount(q, b)));
 }
 
 static void check_max(struct ranger *r, const char *type, const char *name, struct quantity max,
@@ -123,22 +125,22 @@ static void check_max(struct ranger *r, const char *type, const char *name, stru
 {
     struct quantity q;
     char a[QUANTITY_TEXT_MAX], b[QUANTITY_TEXT_MAX];
-    shown(max, a);
+    format_amount(max, a);
     if (!r->claim) {
         if (!quota_amount(limits, name, &q)) {
-            wrong(r, mem_printf("maximum %s usage per %s is %s.  No limit is specified", name, type,
-                                a));
+            add_violation(r, mem_printf("maximum %s usage per %s is %s.  No limit is specified",
+                                        name, type, a));
             return;
         }
         if (q.nano > max.nano) {
-            wrong(r, mem_printf("maximum %s usage per %s is %s, but limit is %s", name, type, a,
-                                shown(q, b)));
+            add_violation(r, mem_printf("maximum %s usage per %s is %s, but limit is %s", name,
+                                        type, a, format_amount(q, b)));
             return;
         }
     }
     if (quota_amount(requests, name, &q) && q.nano > max.nano)
-        wrong(r, mem_printf("maximum %s usage per %s is %s, but request is %s", name, type, a,
-                            shown(q, b)));
+        add_violation(r, mem_printf("maximum %s usage per %s is %s, but request is %s", name, type,
+                                    a, format_amount(q, b)));
 }
 
 static void check_ratio(struct ranger *r, const char *type, const char *name, struct quantity max,
@@ -146,19 +148,19 @@ static void check_ratio(struct ranger *r, const char *type, const char *name, st
 {
     struct quantity request, limit;
     char a[QUANTITY_TEXT_MAX];
-    shown(max, a);
+    format_amount(max, a);
     const char *start = "max limit to request ratio per";
     if (!quota_amount(requests, name, &request) || request.nano == 0) {
-        wrong(r, mem_printf("%s %s %s is %s, but no request is specified or request is 0", name,
-                            start, type, a));
+        add_violation(r, mem_printf("%s %s %s is %s, but no request is specified or request is 0",
+                                    name, start, type, a));
     } else if (!quota_amount(limits, name, &limit) || limit.nano == 0) {
-        wrong(r, mem_printf("%s %s %s is %s, but no limit is specified or limit is 0", name, start,
-                            type, a));
+        add_violation(r, mem_printf("%s %s %s is %s, but no limit is specified or limit is 0", name,
+                                    start, type, a));
     } else {
         double ratio = (double)limit.nano / (double)request.nano;
         if (ratio > (double)max.nano / 1e9)
-            wrong(r, mem_printf("%s %s %s is %s, but provided ratio is %f", name, start, type, a,
-                                ratio));
+            add_violation(r, mem_printf("%s %s %s is %s, but provided ratio is %f", name, start,
+                                        type, a, ratio));
     }
 }
 
@@ -208,17 +210,15 @@ static bool check_range(void *ctx, const cJSON *range)
     return true;
 }
 
-bool limit_ranger_admit(struct write *w, const cJSON *object, struct error **err)
+bool limit_ranger_validate(struct admission_request *a, struct error **err)
 {
-    bool claim = write_is(w->r, "", "PersistentVolumeClaim");
-    if ((*w->sub && strcmp(w->sub, "resize")) || (!claim && !write_is(w->r, "", "Pod")))
-        return true;
-    struct ranger r = {.object = object, .claim = claim};
-    admission_each(w->req->storage, "", "limitranges", w->ns, check_range, &r);
+    const cJSON *object = a->object;
+    struct ranger r = {.object = object, .claim = !resource_is_pod(a->r)};
+    admission_each(a->storage, "", "limitranges", a->ns, check_range, &r);
     if (r.wrong_count) {
         cleanup_free char *why = r.wrong_count > 1 ? mem_printf("[%s]", buf_str(&r.wrong))
                                                    : mem_strdup(buf_str(&r.wrong));
-        api_error_forbidden(err, w->r, json_str_or(object, "metadata.name", ""), why);
+        admission_refuse(a, why, err);
     }
     buf_free(&r.wrong);
     return r.wrong_count == 0;

@@ -1,7 +1,7 @@
 /* Priority: a pod's class becomes its number.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/ */
 #include <string.h>
-#include "apiserver/admission/admission.h"
+#include "apiserver/admission/builtin.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -68,7 +68,7 @@ struct found {
 };
 
 /* Of several defaults, the one with the lowest value. */
-static bool look(void *ctx, const cJSON *class)
+static bool consider_priority_class(void *ctx, const cJSON *class)
 {
     struct found *f = ctx;
     bool wanted = f->name ? !strcmp(json_str_or(class, "metadata.name", ""), f->name)
@@ -80,21 +80,21 @@ static bool look(void *ctx, const cJSON *class)
     return !f->name;
 }
 
-bool priority_admit_pod(struct write *w, cJSON *pod, struct error **err)
+bool priority_mutate(struct admission_request *a, struct error **err)
 {
-    const char *name = json_str_or(pod, "metadata.name", ""),
-               *class_name = json_str_or(pod, "spec.priorityClassName", "");
+    cJSON *pod = a->object;
+    const char *class_name = json_str_or(pod, "spec.priorityClassName", "");
     struct found f = {.name = *class_name ? class_name : NULL};
     if (f.name) {
-        cleanup_stored struct stored *s = storage_seen(w->req->storage, classes(), "", f.name, NULL);
+        cleanup_stored struct stored *s = storage_seen(a->storage, classes(), "", f.name, NULL);
         f.class = s ? json_parse(s->json, s->len, NULL) : NULL;
     } else {
-        admission_each(w->req->storage, GROUP, "priorityclasses", "", look, &f);
+        admission_each(a->storage, GROUP, "priorityclasses", "", consider_priority_class, &f);
     }
     cleanup_json cJSON *class = f.class;
     if (!class && f.name) {
         cleanup_free char *why = mem_printf("no PriorityClass with name %s was found", class_name);
-        api_error_forbidden(err, w->r, name, why);
+        admission_refuse(a, why, err);
         return false;
     }
     int64_t value = json_int(class, "value", 0);
@@ -105,7 +105,7 @@ bool priority_admit_pod(struct write *w, cJSON *pod, struct error **err)
             "the integer value of priority (%lld) must not be provided in pod spec; priority "
             "admission controller computed %lld from the given PriorityClass name",
             (long long)json_int(pod, "spec.priority", 0), (long long)value);
-        api_error_forbidden(err, w->r, name, why);
+        admission_refuse(a, why, err);
         return false;
     }
     const char *asked = json_str_or(pod, "spec.preemptionPolicy", policy);
@@ -114,7 +114,7 @@ bool priority_admit_pod(struct write *w, cJSON *pod, struct error **err)
             "the string value of PreemptionPolicy (%s) must not be provided in pod spec; priority "
             "admission controller computed %s from the given PriorityClass name",
             asked, policy);
-        api_error_forbidden(err, w->r, name, why);
+        admission_refuse(a, why, err);
         return false;
     }
     json_set_int(pod, "spec.priority", value);
@@ -124,12 +124,13 @@ bool priority_admit_pod(struct write *w, cJSON *pod, struct error **err)
     return true;
 }
 
-bool priority_admit_class(struct write *w, const cJSON *object, struct error **err)
+bool priority_validate(struct admission_request *a, struct error **err)
 {
-    if (!write_is(w->r, GROUP, "PriorityClass") || !json_bool(object, "globalDefault", false))
+    const cJSON *object = a->object;
+    if (!json_bool(object, "globalDefault", false))
         return true;
     struct found f = {0};
-    admission_each(w->req->storage, GROUP, "priorityclasses", "", look, &f);
+    admission_each(a->storage, GROUP, "priorityclasses", "", consider_priority_class, &f);
     cleanup_json cJSON *other = f.class;
     const char *name = json_str_or(object, "metadata.name", "");
     if (!other || !strcmp(json_str_or(other, "metadata.name", ""), name))
@@ -137,6 +138,6 @@ bool priority_admit_class(struct write *w, const cJSON *object, struct error **e
     cleanup_free char *why =
         mem_printf("PriorityClass %s is already marked as default. Only one default can exist",
                    json_str(other, "metadata.name"));
-    api_error_forbidden(err, w->r, name, why);
+    admission_refuse(a, why, err);
     return false;
 }

@@ -2,14 +2,15 @@
  * added to the quota's used at once, by compare and swap, so that requests at the same time cannot
  * both take the last place; a controller counts anew when objects go. */
 #include <string.h>
-#include "apiserver/admission/admission.h"
+#include "apiserver/admission/builtin.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/quantity.h"
 #include "common/quota.h"
+#include "common/text.h"
 
 struct asked {
-    struct write *w;
+    const struct admission_request *request;
     const cJSON *object, *old;
     cJSON *delta; /* what it takes: names and quantities; NULL: no quota has asked yet */
     cJSON *names; /* of the quotas that have a say */
@@ -24,11 +25,6 @@ static __int128 nano_of(const cJSON *map, const char *name)
     return text && quantity_parse(text, &q) ? q.nano : 0;
 }
 
-static int compare_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static void add_values(struct buf *b, const char **names, size_t n, const cJSON *values)
 {
     for (size_t i = 0; i < n; i++) {
@@ -39,7 +35,7 @@ static void add_values(struct buf *b, const char **names, size_t n, const cJSON 
 
 static bool refuse(struct asked *a, char *why_taken, struct error **err)
 {
-    api_error_forbidden(err, a->w->r, json_str_or(a->object, "metadata.name", ""), why_taken);
+    admission_refuse(a->request, why_taken, err);
     free(why_taken);
     return false;
 }
@@ -60,7 +56,7 @@ static bool has_room(struct asked *a, const cJSON *quota, struct error **err)
     }
     if (!n)
         return true;
-    qsort(over, n, sizeof *over, compare_text);
+    qsort(over, n, sizeof *over, text_compare);
     struct buf b = {0};
     buf_printf(&b, "exceeded quota: %s, requested: ", json_str_or(quota, "metadata.name", ""));
     add_values(&b, over, n, a->delta);
@@ -115,7 +111,7 @@ static bool says_enough(struct asked *a, const cJSON *quota, struct error **err)
 static bool concerns(const struct asked *a, const cJSON *quota)
 {
     const cJSON *d;
-    if (!quota_in_scope(quota, a->w->r->group, a->w->r->plural, a->object))
+    if (!quota_in_scope(quota, a->request->r->group, a->request->r->plural, a->object))
         return false;
     cJSON_ArrayForEach(
         d, a->delta) if (nano_of(a->delta, d->string) != 0 &&
@@ -125,7 +121,7 @@ static bool concerns(const struct asked *a, const cJSON *quota)
 
 static void measure(struct asked *a)
 {
-    const struct resource *r = a->w->r;
+    const struct resource *r = a->request->r;
     a->delta = cJSON_CreateObject();
     a->names = cJSON_CreateArray();
     quota_add_usage(r->group, r->plural, a->object, a->delta);
@@ -136,12 +132,12 @@ static void measure(struct asked *a)
     }
 }
 
-static bool look(void *ctx, const cJSON *quota)
+static bool check_against_quota(void *ctx, const cJSON *quota)
 {
     struct asked *a = ctx;
     if (!a->delta)
         measure(a);
-    if (write_is(a->w->r, "", "Pod") && quota_in_scope(quota, "", "pods", a->object) &&
+    if (resource_is_pod(a->request->r) && quota_in_scope(quota, "", "pods", a->object) &&
         !says_enough(a, quota, &a->error))
         return false;
     if (!concerns(a, quota))
@@ -150,7 +146,8 @@ static bool look(void *ctx, const cJSON *quota)
     return has_room(a, quota, &a->error);
 }
 
-static cJSON *take(void *userdata, cJSON *current, const struct stored *stored, struct error **err)
+static cJSON *change_quota_usage(void *userdata, cJSON *current, const struct stored *stored,
+                                 struct error **err)
 {
     (void)stored;
     struct asked *a = userdata;
@@ -164,11 +161,11 @@ static cJSON *take(void *userdata, cJSON *current, const struct stored *stored, 
 
 static bool take_from(struct asked *a, const char *name, bool back, struct error **err)
 {
-    struct storage_update u = {.change = take, .userdata = a};
+    struct storage_update u = {.change = change_quota_usage, .userdata = a};
     struct error *why = NULL;
     a->back = back;
-    stored_unref(storage_update(a->w->req->storage, resource_find("", "v1", "resourcequotas"),
-                                a->w->ns, name, &u, &why));
+    stored_unref(storage_update(a->request->storage, resource_find("", "v1", "resourcequotas"),
+                                a->request->ns, name, &u, &why));
     if (!why || why->code == 404) { /* a quota that has gone limits nothing */
         error_free(why);
         return true;
@@ -191,22 +188,17 @@ static bool take_all(struct asked *a, struct error **err)
     return true;
 }
 
-bool resource_quota_admit(struct write *w, const cJSON *object, const cJSON *old,
-                          struct error **err)
+bool resource_quota_validate(struct admission_request *request, struct error **err)
 {
-    const struct resource *r = w->r;
-    bool resize = !strcmp(w->sub, "resize");
-    if (!r->namespaced || (*w->sub && !resize) || !w->stored->storage_prefix ||
-        write_is(r, "", "Event") || write_is(r, "events.k8s.io", "Event"))
-        return true;
-    /* Of what exists, Services, claims and resized pods alone can come to need more. */
-    if (old && !resize && !write_is(r, "", "Service") && !write_is(r, "", "PersistentVolumeClaim"))
-        return true;
-    struct asked a = {.w = w, .object = object, .old = old};
-    bool ok = admission_each(w->req->storage, "", "resourcequotas", w->ns, look, &a);
+    const struct resource *r = request->r;
+    if (!r->namespaced || !resource_stored(r)->storage_prefix || resource_stored(r)->ttl_seconds)
+        return true; /* events are not counted */
+    struct asked a = {.request = request, .object = request->object, .old = request->old};
+    bool ok = admission_each(request->storage, "", "resourcequotas", request->ns,
+                             check_against_quota, &a);
     if (!ok)
         error_move(err, a.error);
-    ok = ok && (w->dry_run || take_all(&a, err));
+    ok = ok && (request->dry_run || take_all(&a, err));
     cJSON_Delete(a.delta);
     cJSON_Delete(a.names);
     return ok;

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 #include <time.h>
-#include "apiserver/admission/admission.h"
+#include "apiserver/admission/builtin.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -81,13 +81,13 @@ static void mount_token(cJSON *pod)
 
 /* The account of a new namespace is made by a controller: wait a moment for it, as Kubernetes does.
  */
-static struct stored *find_account(struct write *w, const char *name, struct error **err)
+static struct stored *find_account(struct admission_request *a, const char *name, struct error **err)
 {
     enum { ATTEMPTS = 10, PAUSE_MS = 100 };
     const struct resource *accounts = resource_find("", "v1", "serviceaccounts");
     for (int i = 1;; i++) {
         struct error *why = NULL;
-        struct stored *s = storage_seen(w->req->storage, accounts, w->ns, name, &why);
+        struct stored *s = storage_seen(a->storage, accounts, a->ns, name, &why);
         if (s || !why || why->code != 404 || i == ATTEMPTS || strcmp(name, "default") != 0) {
             error_move(err, why);
             return s;
@@ -97,11 +97,11 @@ static struct stored *find_account(struct write *w, const char *name, struct err
     }
 }
 
-bool service_account_admit(struct write *w, cJSON *pod, struct error **err)
+bool service_account_mutate(struct admission_request *a, struct error **err)
 {
+    cJSON *pod = a->object;
     if (json_map_str(json_path(pod, "metadata.annotations"), MIRROR_POD_ANNOTATION))
         return true;
-    const char *pod_name = json_str_or(pod, "metadata.name", "");
     const char *wanted = json_str_or(pod, "spec.serviceAccountName", "");
     if (!*wanted)
         wanted = json_str_or(pod, "spec.serviceAccount", "");
@@ -109,16 +109,16 @@ bool service_account_admit(struct write *w, cJSON *pod, struct error **err)
     json_set_str(pod, "spec.serviceAccountName", name);
     json_set_str(pod, "spec.serviceAccount", name);
     cleanup_error struct error *why = NULL;
-    cleanup_stored struct stored *s = find_account(w, name, &why);
+    cleanup_stored struct stored *s = find_account(a, name, &why);
     if (!s) {
         cleanup_free char *text =
             why && why->code == 404
                 ? mem_printf(
                       "error looking up service account %s/%s: serviceaccount \"%s\" not found",
-                      w->ns, name, name)
-                : mem_printf("error looking up service account %s/%s: %s", w->ns, name,
+                      a->ns, name, name)
+                : mem_printf("error looking up service account %s/%s: %s", a->ns, name,
                              error_message(why));
-        api_error_forbidden(err, w->r, pod_name, text);
+        admission_refuse(a, text, err);
         return false;
     }
     cleanup_json cJSON *account = json_parse(s->json, s->len, NULL);

@@ -1,3 +1,6 @@
+/* Set operations on trees of field paths, and their FieldsV1 form. Path elements are compared as
+ * text, without a schema; typed.c makes them from objects. Equality compares node by node, so
+ * subtraction and intersection drop the branches that no longer lead to a member. */
 #include "apiserver/apply/fieldset.h"
 #include <string.h>
 #include "common/json.h"
@@ -72,10 +75,7 @@ struct fieldset *fieldset_find(const struct fieldset *s, const char *element)
 
 static void insert(struct fieldset *s, size_t at, struct fieldset *child)
 {
-    if (s->count == s->capacity) {
-        s->capacity = s->capacity ? s->capacity * 2 : 4;
-        s->children = mem_realloc(s->children, s->capacity * sizeof *s->children);
-    }
+    ARRAY_RESERVE(s->children, s->count, s->capacity);
     memmove(s->children + at + 1, s->children + at, (s->count - at) * sizeof *s->children);
     s->children[at] = child;
     s->count++;

@@ -1,3 +1,7 @@
+/* Field ownership: managedFields is read into one set for each manager, changed and written back.
+ * An update takes over the fields that it changes and never conflicts. An apply merges, prunes what
+ * its manager has given up, and only then looks for conflicts, among the fields that it really adds
+ * or changes. Merging and comparing are in typed.c. */
 #include "apiserver/apply/managed.h"
 #include <string.h>
 #include "apiserver/apply/typed.h"
@@ -40,8 +44,8 @@ static void managers_clear(struct managers *m)
 }
 #define cleanup_managers __attribute__((cleanup(managers_clear)))
 
-static bool is(const struct entry *e, const char *manager, const char *operation,
-               const char *api_version, const char *subresource)
+static bool entry_matches(const struct entry *e, const char *manager, const char *operation,
+                          const char *api_version, const char *subresource)
 {
     return !strcmp(e->manager, manager) && !strcmp(e->operation, operation) &&
            !strcmp(e->api_version, api_version) && !strcmp(e->subresource, subresource);
@@ -52,7 +56,7 @@ static struct entry *managers_add(struct managers *m, const char *manager, const
                                   const char *time)
 {
     for (size_t i = 0; i < m->count; i++)
-        if (is(&m->items[i], manager, operation, api_version, subresource))
+        if (entry_matches(&m->items[i], manager, operation, api_version, subresource))
             return &m->items[i];
     m->items = mem_realloc(m->items, (m->count + 1) * sizeof *m->items);
     m->items[m->count] = (struct entry){
@@ -79,8 +83,9 @@ static void managers_read(struct managers *m, const cJSON *object)
             managers_add(m, json_str_or(e, "manager", ""), json_str_or(e, "operation", ""),
                          json_str_or(e, "apiVersion", ""), json_str_or(e, "subresource", ""),
                          json_str_or(e, "time", ""));
-        fieldset_add(entry->set, set);
-        fieldset_free(set);
+        fieldset_add(set, entry->set); /* empty, unless a manager stands there twice */
+        fieldset_free(entry->set);
+        entry->set = set;
     }
 }
 
@@ -105,7 +110,7 @@ static void remove_entry(struct managers *m, size_t at)
     memmove(m->items + at, m->items + at + 1, (m->count - at) * sizeof *m->items);
 }
 
-static void cap(struct managers *m)
+static void merge_oldest_updaters(struct managers *m)
 {
     size_t updaters = 0;
     for (size_t i = 0; i < m->count; i++)
@@ -136,7 +141,7 @@ static void managers_write(struct managers *m, cJSON *object)
         return;
     }
     qsort(m->items, m->count, sizeof *m->items, compare_entries);
-    cap(m);
+    merge_oldest_updaters(m);
     cJSON *list = cJSON_CreateArray();
     for (size_t i = 0; i < m->count; i++) {
         const struct entry *e = &m->items[i];
@@ -157,7 +162,7 @@ static void managers_write(struct managers *m, cJSON *object)
 
 /* --- fields that nobody owns --- */
 
-static void strip(struct fieldset *s)
+static void drop_identity_fields(struct fieldset *s)
 {
     static const char *const identity[] = {"f:name",
                                            "f:namespace",
@@ -184,12 +189,12 @@ static void strip(struct fieldset *s)
 }
 
 /* What the path that was written to leaves alone. */
-static void limit(struct fieldset *s, const struct field_manager *who)
+static void confine_to_writable(struct fieldset *s, const struct field_manager *who)
 {
-    strip(s);
+    drop_identity_fields(s);
     if (!who->has_status)
         return;
-    if (strcmp(who->subresource, "status") != 0) {
+    if (!who->writes_status) {
         fieldset_drop(s, "f:status");
         return;
     }
@@ -235,9 +240,12 @@ void managed_update(const struct schema_type *type, cJSON *object, const cJSON *
     cleanup_json cJSON *nothing = old ? NULL : typed_empty(type);
     struct comparison diff;
     typed_compare(type, old ? old : nothing, object, &diff);
-    strip(diff.added);
-    strip(diff.modified);
-    strip(diff.removed);
+    struct fieldset *const changed[] = {diff.added, diff.modified, diff.removed};
+    for (size_t i = 0; i < ARRAY_LEN(changed); i++) {
+        drop_identity_fields(changed[i]);
+        if (who->has_status && !who->writes_status)
+            fieldset_drop(changed[i], "f:status");
+    }
     if (!fieldset_empty(diff.added) || !fieldset_empty(diff.modified) ||
         !fieldset_empty(diff.removed)) {
         struct fieldset *written = diff.added;
@@ -269,7 +277,7 @@ struct conflicts {
     bool owner_said;
 };
 
-static char *describe(const struct entry *e)
+static char *describe_manager(const struct entry *e)
 {
     if (strcmp(e->operation, "Update") != 0)
         return mem_printf("\"%s\"", e->manager);
@@ -281,7 +289,7 @@ static char *describe(const struct entry *e)
 static void add_conflict(void *ctx, const char *path)
 {
     struct conflicts *c = ctx;
-    cleanup_free char *owner = describe(c->owner);
+    cleanup_free char *owner = describe_manager(c->owner);
     cJSON *cause = cJSON_CreateObject();
     cleanup_free char *message = mem_printf("conflict with %s", owner);
     json_map_set_str(cause, "reason", "FieldManagerConflict");
@@ -335,16 +343,51 @@ static bool no_conflict(struct managers *m, const struct entry *own, const struc
     return c.count == 0;
 }
 
+/* What kubectl said when it applied last, on its own side or here; NULL: it did not, or somebody else applies now. */
+static cJSON *last_applied(const cJSON *live, const struct field_manager *who)
+{
+    const char *text = json_map_str(json_path(live, "metadata.annotations"), LAST_APPLIED);
+    cJSON *last = text && !strcmp(who->name, "kubectl") ? json_parse(text, strlen(text), NULL) : NULL;
+    if (cJSON_IsObject(last))
+        return last;
+    cJSON_Delete(last);
+    return NULL;
+}
+
+/* An early release noted clients as owners of what the server had added to their objects. Such fields are not given up by who never said
+ * them: they are not in what was applied last, or nobody can change them. */
+static void keep_what_was_given(const struct schema_type *type, const cJSON *live, const struct field_manager *who,
+                                struct fieldset *gone)
+{
+    cleanup_json cJSON *last = last_applied(live, who);
+    if (last) {
+        cleanup_fieldset struct fieldset *said = typed_fields(type, last), *all = fieldset_copy(gone);
+        fieldset_close_upwards(said);
+        fieldset_subtract(all, said);
+        fieldset_subtract(gone, all);
+    }
+    struct fieldset *spec = fieldset_find(gone, "f:spec");
+    for (const char *const *f = spec ? who->fixed : NULL; f && *f; f++) {
+        if (!strcmp(*f, "*")) {
+            fieldset_drop(gone, "f:spec");
+            return;
+        }
+        cleanup_free char *element = mem_printf("f:%s", *f);
+        fieldset_drop(spec, element);
+    }
+}
+
 /* What this manager applied earlier, says no more, and nobody else owns. */
-static void prune(const struct schema_type *type, cJSON *merged, const struct managers *m,
-                  const struct fieldset *earlier)
+static void prune(const struct schema_type *type, const cJSON *live, cJSON *merged, const struct managers *m,
+                  const struct fieldset *earlier, const struct field_manager *who)
 {
     cleanup_fieldset struct fieldset *gone = fieldset_copy(earlier), *owned = fieldset_new();
-    fieldset_close_upwards(gone);
+    typed_include_parents(type, gone);
     for (size_t i = 0; i < m->count; i++)
         fieldset_add(owned, m->items[i].set);
-    fieldset_close_upwards(owned);
+    typed_include_parents(type, owned);
     fieldset_subtract(gone, owned);
+    keep_what_was_given(type, live, who, gone);
     /* An object's own parts stay, if empty. */
     gone->member = false;
     struct fieldset *meta = fieldset_find(gone, "f:metadata"),
@@ -353,7 +396,13 @@ static void prune(const struct schema_type *type, cJSON *merged, const struct ma
         meta->member = false;
     if (spec)
         spec->member = false;
-    typed_remove(type, merged, gone);
+    if (fieldset_empty(gone))
+        return;
+    /* An empty list is no field and stays, also where stored managedFields name it. */
+    cleanup_fieldset struct fieldset *present = typed_fields(type, merged);
+    typed_include_parents(type, present);
+    cleanup_fieldset struct fieldset *removed = fieldset_intersection(gone, present);
+    typed_remove(type, merged, removed);
 }
 
 /* kubectl on its way from client-side to server-side apply: what it applied itself, and nobody
@@ -362,11 +411,8 @@ static void prune(const struct schema_type *type, cJSON *merged, const struct ma
 static struct fieldset *last_applied_fields(const struct schema_type *type, const cJSON *live,
                                             const struct field_manager *who)
 {
-    const char *text = json_map_str(json_path(live, "metadata.annotations"), LAST_APPLIED);
-    if (!text || strcmp(who->name, "kubectl") != 0)
-        return NULL;
-    cleanup_json cJSON *last = json_parse(text, strlen(text), NULL);
-    if (!cJSON_IsObject(last))
+    cleanup_json cJSON *last = last_applied(live, who);
+    if (!last)
         return NULL;
     struct fieldset *fields = typed_fields(type, last);
     struct comparison diff;
@@ -374,7 +420,7 @@ static struct fieldset *last_applied_fields(const struct schema_type *type, cons
     fieldset_subtract(fields, diff.modified);
     fieldset_subtract(fields, diff.removed);
     comparison_clear(&diff);
-    strip(fields);
+    drop_identity_fields(fields);
     return fields;
 }
 
@@ -406,18 +452,25 @@ cJSON *managed_apply(const struct schema_type *type, const cJSON *live, const cJ
     const cJSON *base = live ? live : nothing;
 
     cleanup_fieldset struct fieldset *said = typed_fields(type, applied);
-    limit(said, who);
+    confine_to_writable(said, who);
     struct entry *own =
         managers_add(&m, who->name, "Apply", who->api_version, who->subresource, "");
     cleanup_fieldset struct fieldset *earlier = own->set;
     own->set = fieldset_copy(said);
 
-    cJSON *merged = typed_merge(type, base, applied);
-    prune(type, merged, &m, earlier);
+    /* The object's status belongs to its subresource, whatever a manifest says of it. */
+    cleanup_json cJSON *without_status = NULL;
+    const cJSON *counts = applied;
+    if (who->has_status && !who->writes_status && json_get(applied, "status")) {
+        counts = without_status = json_dup(applied);
+        json_remove(without_status, "status");
+    }
+    cJSON *merged = typed_merge(type, base, counts);
+    prune(type, live, merged, &m, earlier, who);
     struct comparison diff;
     typed_compare(type, base, merged, &diff);
     fieldset_add(diff.added, diff.modified);
-    strip(diff.added);
+    drop_identity_fields(diff.added);
     cleanup_fieldset struct fieldset *allowed = last_applied_fields(type, live, who);
     bool ok = no_conflict(&m, own, diff.added, allowed, force, err);
     for (size_t i = 0; i < m.count; i++)

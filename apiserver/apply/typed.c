@@ -1,7 +1,14 @@
+/* The walks over objects that server-side apply needs, after structured-merge-diff. Each sees a
+ * value through a view taken from the schema: a leaf, owned and replaced as a whole, or a struct,
+ * map, set or keyed list, whose parts have owners of their own. A value of the wrong shape counts
+ * as a leaf; reporting it is left to typed_check.c. */
 #include "apiserver/apply/typed.h"
+#include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/strmap.h"
+#include "common/text.h"
 
 /* How a value is seen: as one thing, or as a collection of parts that have owners of their own. */
 enum form {
@@ -17,6 +24,7 @@ struct view {
     const struct schema_type
         *type;        /* STRUCT; of the items of LIST_MAP; of the values of MAP, or NULL */
     const char *keys; /* LIST_MAP: "a,b" */
+    const struct schema_field *element; /* MAP: of its values, where they are lists or maps themselves */
 };
 
 /* Types whose fields have one owner, wherever they stand (OpenAPI's x-kubernetes-map-type: atomic).
@@ -56,32 +64,32 @@ static struct view view_of_type(const struct schema_type *type)
 {
     if (!type || bsearch(type->name, atomic_types, ARRAY_LEN(atomic_types), sizeof *atomic_types,
                          compare_type_name))
-        return (struct view){LEAF, NULL, NULL};
-    return (struct view){STRUCT, type, NULL};
+        return (struct view){.form = LEAF};
+    return (struct view){.form = STRUCT, .type = type};
 }
 
 static struct view view_of_field(const struct schema_field *f)
 {
     bool message = f->value == SCHEMA_MESSAGE;
     if (f->list_type == SCHEMA_MAP_ATOMIC)
-        return (struct view){LEAF, NULL, NULL};
+        return (struct view){.form = LEAF};
     if (f->flags & SCHEMA_DEDUCED && f->shape != SCHEMA_LIST)
-        return (struct view){DEDUCED, NULL, NULL};
+        return (struct view){.form = DEDUCED};
     switch (f->shape) {
     case SCHEMA_ONE:
         return view_of_type(message ? f->type : NULL);
     case SCHEMA_MAP:
-        return (struct view){MAP, message ? f->type : NULL, NULL};
+        return (struct view){.form = MAP, .type = message ? f->type : NULL, .element = schema_element(f)};
     case SCHEMA_LIST:
         if (f->list_type == SCHEMA_LIST_SET)
-            return (struct view){LIST_SET, NULL, NULL};
+            return (struct view){.form = LIST_SET};
         if (f->list_type == SCHEMA_LIST_MAP && f->list_keys)
-            return (struct view){LIST_MAP, f->type, f->list_keys};
+            return (struct view){.form = LIST_MAP, .type = f->type, .keys = f->list_keys};
         break;
     default:
         break;
     }
-    return (struct view){LEAF, NULL, NULL};
+    return (struct view){.form = LEAF};
 }
 
 /* The view of a member; apiVersion and kind are no fields of the schema, and unknown members are
@@ -89,13 +97,13 @@ static struct view view_of_field(const struct schema_field *f)
 static struct view view_of_member(const struct view *v, const char *name)
 {
     if (v->form == MAP)
-        return view_of_type(v->type);
+        return v->element ? view_of_field(v->element) : view_of_type(v->type);
     if (v->form == DEDUCED)
         return *v;
     const struct schema_field *f = schema_field(v->type, name);
     bool deduced = v->type->flags & SCHEMA_UNKNOWN_DEDUCED && strcmp(name, "apiVersion") != 0 &&
                    strcmp(name, "kind") != 0;
-    return f ? view_of_field(f) : (struct view){deduced ? DEDUCED : LEAF, NULL, NULL};
+    return f ? view_of_field(f) : (struct view){.form = deduced ? DEDUCED : LEAF};
 }
 
 static char *field_element(const char *name)
@@ -111,11 +119,6 @@ static const char *default_of_key(const struct schema_type *type, const char *ke
 {
     const struct schema_field *f = type ? schema_field(type, key) : NULL;
     return f ? f->default_value : NULL;
-}
-
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* k:{"containerPort":80,"protocol":"TCP"}, its keys in order; a key that is left out has its
@@ -135,7 +138,7 @@ static char *item_element(const struct view *v, const cJSON *item)
         names[n++] = mem_strndup(p, len);
         p += len + (p[len] == ',');
     }
-    qsort(names, n, sizeof *names, compare_names);
+    qsort(names, n, sizeof *names, text_compare);
     buf_adds(&b, "k:{");
     bool first = true;
     for (size_t i = 0; i < n; i++) {
@@ -160,7 +163,7 @@ static char *item_element(const struct view *v, const cJSON *item)
 
 static struct view view_of_item(const struct view *v)
 {
-    return v->form == LIST_MAP ? view_of_type(v->type) : (struct view){LEAF, NULL, NULL};
+    return v->form == LIST_MAP ? view_of_type(v->type) : (struct view){.form = LEAF};
 }
 
 /* Does the value have the shape that the schema says? What has not is seen whole. */
@@ -169,7 +172,7 @@ static struct view fit(struct view v, const cJSON *value)
     bool ok = v.form == LEAF ||
               (v.form == STRUCT || v.form == MAP || v.form == DEDUCED ? cJSON_IsObject(value)
                                                                       : cJSON_IsArray(value));
-    return ok ? v : (struct view){LEAF, NULL, NULL};
+    return ok ? v : (struct view){.form = LEAF};
 }
 
 static bool is_list(enum form form)
@@ -193,7 +196,7 @@ static void collect(struct view v, const cJSON *value, struct fieldset *out)
 {
     v = fit(v, value);
     if (v.form == LEAF || !value->child) {
-        out->member = true;
+        out->member |= !is_list(v.form); /* a list is owned item by item, an empty one by nobody */
         return;
     }
     const cJSON *part;
@@ -201,10 +204,24 @@ static void collect(struct view v, const cJSON *value, struct fieldset *out)
     {
         cleanup_free char *element = element_of(&v, part);
         struct fieldset *child = fieldset_child(out, element);
-        if (is_list(v.form))
+        if (v.form != STRUCT || !schema_field(v.type, part->string)) /* what no schema declares is there because it was said */
             child->member = true;
         collect(view_of_part(&v, part), part, child);
     }
+}
+
+/* Takes nodes out that lead to no member. */
+static void trim(struct fieldset *s)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        trim(s->children[i]);
+        if (s->children[i]->member || s->children[i]->count)
+            s->children[kept++] = s->children[i];
+        else
+            fieldset_free(s->children[i]);
+    }
+    s->count = kept;
 }
 
 struct fieldset *typed_fields(const struct schema_type *type, const cJSON *object)
@@ -212,7 +229,47 @@ struct fieldset *typed_fields(const struct schema_type *type, const cJSON *objec
     struct fieldset *s = fieldset_new();
     if (object && object->child)
         collect(view_of_type(type), object, s);
+    trim(s);
     return s;
+}
+
+static void include_parents(struct view v, struct fieldset *s)
+{
+    for (size_t i = 0; v.form != LEAF && i < s->count; i++) {
+        struct fieldset *child = s->children[i];
+        if (is_list(v.form)) {
+            include_parents(view_of_item(&v), child);
+        } else if (!strncmp(child->element, "f:", 2)) {
+            child->member |= v.form == STRUCT && schema_field(v.type, child->element + 2) && !fieldset_empty(child);
+            include_parents(view_of_member(&v, child->element + 2), child);
+        }
+    }
+}
+
+void typed_include_parents(const struct schema_type *type, struct fieldset *set)
+{
+    include_parents(view_of_type(type), set);
+}
+
+static void add_atomic_paths(struct view v, const cJSON *value, const char *path, struct buf *out)
+{
+    if (v.form == LEAF && (cJSON_IsArray(value) || cJSON_IsObject(value)))
+        buf_printf(out, "%s%s", out->len ? ", " : "", path);
+    v = fit(v, value);
+    if (v.form != STRUCT && v.form != LIST_MAP)
+        return;
+    const cJSON *part;
+    int i = 0;
+    cJSON_ArrayForEach(part, value)
+    {
+        cleanup_free char *below = v.form == STRUCT ? mem_printf("%s.%s", path, part->string) : mem_printf("%s[%d]", path, i++);
+        add_atomic_paths(view_of_part(&v, part), part, below, out);
+    }
+}
+
+void typed_atomic_paths(const struct schema_type *type, const cJSON *object, struct buf *out)
+{
+    add_atomic_paths(view_of_type(type), object, "", out);
 }
 
 cJSON *typed_empty(const struct schema_type *type)
@@ -286,10 +343,12 @@ static void compare(struct view v, const cJSON *before, const cJSON *after, stru
 {
     if (json_equal(before, after))
         return;
-    if (fit(v, before).form == LEAF || fit(v, after).form == LEAF) {
-        modified->member = true;
-        return;
-    }
+    /* Beside a collection with parts, null is an empty one. */
+    bool had_parts = fit(v, before).form != LEAF && before->child, has_parts = fit(v, after).form != LEAF && after->child;
+    const cJSON *other = had_parts ? after : before;
+    modified->member = (!had_parts && !has_parts) || (fit(v, other).form == LEAF && !cJSON_IsNull(other));
+    before = had_parts ? before : NULL;
+    after = has_parts ? after : NULL;
     const cJSON *part;
     cJSON_ArrayForEach(part, after)
     {
@@ -309,20 +368,6 @@ static void compare(struct view v, const cJSON *before, const cJSON *after, stru
         if (!find_part(&v, after, part, element))
             collect_all(view_of_part(&v, part), part, fieldset_child(removed, element));
     }
-}
-
-/* Takes nodes out that lead to no member. */
-static void trim(struct fieldset *s)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < s->count; i++) {
-        trim(s->children[i]);
-        if (s->children[i]->member || s->children[i]->count)
-            s->children[kept++] = s->children[i];
-        else
-            fieldset_free(s->children[i]);
-    }
-    s->count = kept;
 }
 
 void typed_compare(const struct schema_type *type, const cJSON *before, const cJSON *after,
@@ -347,45 +392,87 @@ void comparison_clear(struct comparison *c)
 
 static cJSON *merge(struct view v, const cJSON *live, const cJSON *applied);
 
-/* Live items keep their order; new ones follow the one that they follow in what is applied. */
+struct items {
+    const cJSON **at;
+    char **elements; /* what each is known by */
+    size_t count;
+    struct strmap by_element; /* the item; 0 when there are several */
+};
+
+static struct items items_of(const struct view *v, const cJSON *list)
+{
+    size_t n = (size_t)cJSON_GetArraySize(list);
+    struct items x = {.at = mem_alloc((n + 1) * sizeof *x.at), .elements = mem_alloc((n + 1) * sizeof *x.elements)};
+    const cJSON *item;
+    cJSON_ArrayForEach(item, list)
+    {
+        char *element = item_element(v, item);
+        bool again = strmap_has(&x.by_element, element);
+        strmap_put(&x.by_element, element, again ? NULL : item);
+        x.at[x.count] = item;
+        x.elements[x.count++] = element;
+    }
+    return x;
+}
+
+static void items_clear(struct items *x)
+{
+    for (size_t i = 0; i < x->count; i++)
+        free(x->elements[i]);
+    free(x->elements);
+    free(x->at);
+    strmap_clear(&x->by_element, NULL);
+}
+
+static bool has_item(const struct items *x, const char *element)
+{
+    return strmap_has(&x->by_element, element);
+}
+
+/* The next of the applied items, from i on, that are live already. */
+static size_t next_shared(const struct items *live, const struct items *applied, size_t i)
+{
+    while (i < applied->count && !has_item(live, applied->elements[i]))
+        i++;
+    return i;
+}
+
+/* Items of both stand in the order in which they are applied; those that are only live stay behind the one that they followed. */
 static cJSON *merge_list(const struct view *v, const cJSON *live, const cJSON *applied)
 {
+    struct items ours = items_of(v, live), theirs = items_of(v, applied);
+    cleanup_strmap struct strmap merged = {0};
     cJSON *out = cJSON_CreateArray();
-    const cJSON *l = live ? live->child : NULL, *a = applied->child;
-    while (l || a) {
-        cleanup_free char *le = l ? item_element(v, l) : NULL, *ae = a ? item_element(v, a) : NULL;
-        if (l && a && !strcmp(le, ae)) {
-            cJSON_AddItemToArray(out, merge(view_of_item(v), l, a));
-            l = l->next;
-            a = a->next;
-        } else if (l && !find_part(v, applied, l, le)) {
-            cJSON_AddItemToArray(out, json_dup(l)); /* nobody else's business */
-            l = l->next;
-        } else if (a) {
-            cJSON_AddItemToArray(
-                out, merge(view_of_item(v), live ? find_part(v, live, a, ae) : NULL, a));
-            a = a->next;
-            /* Those that were taken out of turn are not taken again. */
-            while (l) {
-                cleanup_free char *e = item_element(v, l);
-                bool done = false;
-                for (const cJSON *p = applied->child; p != a; p = p->next) {
-                    cleanup_free char *pe = item_element(v, p);
-                    done |= !strcmp(pe, e);
-                }
-                if (!done)
-                    break;
-                l = l->next;
-            }
-        } else {
-            l = l->next;
+    size_t l = 0, a = 0, shared = next_shared(&ours, &theirs, 0);
+    while (l < ours.count || a < theirs.count) {
+        const char *element = l < ours.count ? ours.elements[l] : NULL;
+        bool same = element && a < theirs.count && !strcmp(element, theirs.elements[a]);
+        if (element && !same && !has_item(&theirs, element)) {
+            cJSON_AddItemToArray(out, json_dup(ours.at[l++])); /* nobody else's business */
+            continue;
         }
+        if (element && !same && a < theirs.count && shared < theirs.count && strcmp(theirs.elements[shared], element) != 0) {
+            l++; /* its turn comes with the applied ones */
+            continue;
+        }
+        l += element && (same || strmap_has(&merged, element));
+        if (a == theirs.count)
+            continue;
+        const cJSON *old = strmap_get(&ours.by_element, theirs.elements[a]);
+        cJSON_AddItemToArray(out, merge(view_of_item(v), old, theirs.at[a]));
+        strmap_add(&merged, theirs.elements[a]);
+        if (a++ == shared)
+            shared = next_shared(&ours, &theirs, a);
     }
+    items_clear(&ours);
+    items_clear(&theirs);
     return out;
 }
 
 static cJSON *merge(struct view v, const cJSON *live, const cJSON *applied)
 {
+    if (cJSON_IsNull(applied) && live && live->child && fit(v, live).form != LEAF)
+        return json_dup(live); /* null is a collection in which nothing is said */
     v = fit(v, applied);
     if (v.form == LEAF || (live && fit(v, live).form == LEAF))
         return json_dup(applied);

@@ -1,11 +1,13 @@
-/* Does an applied document follow its schema? In the words of structured-merge-diff's validation.
- */
+/* Checks that an applied document follows its schema: declared fields only, values of the right
+ * type, no duplicate keys in lists. Any field may be null or missing, since the document is
+ * partial. The messages are those of structured-merge-diff's validation; the first 20 are shown. */
 #include <string.h>
 #include "apiserver/apply/typed.h"
-#include "apiserver/patch/key_index.h"
+#include "apiserver/patch/go_value.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 
 /* A path is a chain on the stack; text is ".name" or "[name=\"c\"]". */
 struct place {
@@ -28,7 +30,7 @@ static void add_place(const struct place *p, struct buf *b)
     buf_adds(b, p->text);
 }
 
-static void fail(struct check *c, const struct place *p, const char *what)
+static void report_mistake(struct check *c, const struct place *p, const char *what)
 {
     if (c->count++ >= ERRORS_MAX)
         return;
@@ -37,11 +39,21 @@ static void fail(struct check *c, const struct place *p, const char *what)
     buf_printf(&c->errors, ": %s", what);
 }
 
-static void wrong(struct check *c, const struct place *p, const char *expected, const cJSON *v)
+static void report_not_a_string(struct check *c, const struct place *p, const cJSON *v)
 {
-    cleanup_free char *text = json_text(v);
-    cleanup_free char *what = mem_printf("expected %s, got %.200s", expected, text);
-    fail(c, p, what);
+    cleanup_buf struct buf text = {0};
+    go_print_syntax(v, &text);
+    cleanup_free char *what = mem_printf("expected string, got &value.valueUnstructured{Value:%s}", buf_str(&text));
+    report_mistake(c, p, what);
+}
+
+static void report_wrong_type(struct check *c, const struct place *p, const char *expected,
+                              const cJSON *v)
+{
+    cleanup_buf struct buf text = {0};
+    go_print_value(v, &text);
+    cleanup_free char *what = mem_printf("expected %s, got &{%s}", expected, buf_str(&text));
+    report_mistake(c, p, what);
 }
 
 static void check_message(struct check *c, const struct schema_type *t, const cJSON *v,
@@ -54,11 +66,11 @@ static void check_scalar(struct check *c, const struct schema_field *f, const cJ
     case SCHEMA_STRING:
     case SCHEMA_BYTES:
         if (!cJSON_IsString(v))
-            wrong(c, p, "string", v);
+            report_not_a_string(c, p, v);
         break;
     case SCHEMA_BOOL:
         if (!cJSON_IsBool(v))
-            wrong(c, p, "boolean", v);
+            report_wrong_type(c, p, "boolean", v);
         break;
     case SCHEMA_INT32:
     case SCHEMA_INT64:
@@ -69,53 +81,95 @@ static void check_scalar(struct check *c, const struct schema_field *f, const cJ
                              : cJSON_IsArray(v) ? "[]interface {}"
                                                 : "map[string]interface {}";
             cleanup_free char *what = mem_printf("expected numeric (int or float), got %s", is);
-            fail(c, p, what);
+            report_mistake(c, p, what);
         }
+        break;
+    case SCHEMA_RAW:
+        if (c->custom && !cJSON_IsObject(v))
+            report_wrong_type(c, p, "map", v);
         break;
     default:
         break;
     }
 }
 
+static void check_field(struct check *c, const struct schema_field *f, const cJSON *v,
+                        const struct place *p);
+
 static void check_value(struct check *c, const struct schema_field *f, const cJSON *v,
                         const struct place *p)
 {
     if (cJSON_IsNull(v))
         return;
-    if (f->value == SCHEMA_MESSAGE)
+    if (schema_element(f))
+        check_field(c, schema_element(f), v, p);
+    else if (f->value == SCHEMA_MESSAGE)
         check_message(c, f->type, v, p);
     else
         check_scalar(c, f, v, p);
+}
+
+/* Why a list that is a set or a map cannot have such an item; NULL: it can. */
+static const char *why_no_item(const struct schema_field *f, const cJSON *item)
+{
+    if (f->list_type != SCHEMA_LIST_SET)
+        return cJSON_IsNull(item)      ? "associative list with keys may not have a null element"
+               : !cJSON_IsObject(item) ? "associative list with keys may not have non-map elements"
+                                       : NULL;
+    return cJSON_IsObject(item)  ? "associative list without keys has an element that's a map type"
+           : cJSON_IsArray(item) ? "not supported: associative list with lists as elements"
+           : cJSON_IsNull(item)  ? "associative list without keys has an element that's an explicit null"
+                                 : NULL;
+}
+
+/* An object is shown as its members alone. */
+static void add_key_value(const cJSON *v, struct buf *b)
+{
+    if (!cJSON_IsObject(v)) {
+        json_print(v, b);
+        return;
+    }
+    for (const cJSON *m = v->child; m; m = m->next) {
+        buf_printf(b, "%s=", m->string);
+        add_key_value(m, b);
+    }
 }
 
 /* [name="c"], [containerPort=80,protocol="TCP"], [="x"]; NULL with what is wrong. */
 static char *item_text(const struct schema_field *f, const cJSON *item, char **why)
 {
     struct buf b = {0};
+    if (why_no_item(f, item)) {
+        *why = mem_strdup(why_no_item(f, item));
+        return NULL;
+    }
     buf_addc(&b, '[');
     if (f->list_type == SCHEMA_LIST_SET) {
         buf_addc(&b, '=');
         json_print(item, &b);
     } else {
+        cleanup_buf struct buf keys = {0};
         for (const char *k = f->list_keys; *k;) {
             size_t n = strcspn(k, ",");
             cleanup_free char *key = mem_strndup(k, n);
             k += n + (k[n] == ',');
+            buf_printf(&keys, "%s\"%s\"", keys.len ? " " : "", key);
             const cJSON *v = json_get(item, key);
             const struct schema_field *own = f->type ? schema_field(f->type, key) : NULL;
-            if (!v && !(own && own->default_value)) {
-                *why = mem_printf(
-                    "associative list with keys has an element that omits key field \"%s\" (and "
-                    "doesn't have default value)",
-                    key);
-                buf_free(&b);
-                return NULL;
-            }
+            if (!v && !(own && own->default_value))
+                continue;
             buf_printf(&b, "%s%s=", b.len > 1 ? "," : "", key);
             if (v)
-                json_print(v, &b);
+                add_key_value(v, &b);
             else
                 buf_adds(&b, own->default_value);
+        }
+        if (b.len == 1) {
+            *why = mem_printf("associative list with keys has an element that omits all key fields [%s] "
+                              "(and doesn't have default values for any key fields)",
+                              buf_str(&keys));
+            buf_free(&b);
+            return NULL;
         }
     }
     buf_addc(&b, ']');
@@ -125,7 +179,7 @@ static char *item_text(const struct schema_field *f, const cJSON *item, char **w
 static void check_list(struct check *c, const struct schema_field *f, const cJSON *v,
                        const struct place *p)
 {
-    cleanup_key_index struct key_index seen = {0};
+    cleanup_strmap struct strmap seen = {0};
     bool keyed =
         f->list_type == SCHEMA_LIST_SET || (f->list_type == SCHEMA_LIST_MAP && f->list_keys);
     const cJSON *item;
@@ -137,15 +191,15 @@ static void check_list(struct check *c, const struct schema_field *f, const cJSO
         i++;
         if (!text) {
             cleanup_free char *what = mem_printf("element %d: %s", i - 1, why);
-            fail(c, p, what);
+            report_mistake(c, p, what);
             continue;
         }
-        if (keyed && key_index_get(&seen, text, 0)) {
+        if (keyed && strmap_has(&seen, text)) {
             cleanup_free char *what = mem_printf("duplicate entries for key %s", text);
-            fail(c, p, what);
+            report_mistake(c, p, what);
         }
         if (keyed)
-            key_index_set(&seen, text, 1);
+            strmap_add(&seen, text);
         check_value(c, f, item, &(const struct place){p, text});
     }
 }
@@ -164,11 +218,11 @@ static void check_field(struct check *c, const struct schema_field *f, const cJS
         if (cJSON_IsArray(v))
             check_list(c, f, v, p);
         else
-            wrong(c, p, "list", v);
+            report_wrong_type(c, p, "list", v);
         break;
     default:
         if (!cJSON_IsObject(v)) {
-            wrong(c, p, "map", v);
+            report_wrong_type(c, p, "map", v);
             break;
         }
         for (m = f->shape == SCHEMA_MAP ? v->child : NULL; m; m = m->next) {
@@ -183,7 +237,7 @@ static void check_message(struct check *c, const struct schema_type *t, const cJ
                           const struct place *p)
 {
     if (!cJSON_IsObject(v)) {
-        wrong(c, p, "map", v);
+        report_wrong_type(c, p, "map", v);
         return;
     }
     bool open = t->flags & (c->custom ? SCHEMA_UNKNOWN_DEDUCED : SCHEMA_PRESERVE_UNKNOWN);
@@ -195,24 +249,29 @@ static void check_message(struct check *c, const struct schema_type *t, const cJ
         const struct place at = {p, text};
         if (f)
             check_field(c, f, m, &at);
-        else if (!open && !(t->flags & SCHEMA_IS_KIND &&
-                            (!strcmp(m->string, "apiVersion") || !strcmp(m->string, "kind"))))
-            fail(c, &at, "field not declared in schema");
+        else if (t->flags & SCHEMA_IS_KIND && (!strcmp(m->string, "apiVersion") || !strcmp(m->string, "kind")))
+            check_value(c, &(const struct schema_field){.value = SCHEMA_STRING}, m, &at);
+        else if (!open)
+            report_mistake(c, &at, "field not declared in schema");
     }
+}
+
+char *typed_mistakes(const struct schema_type *type, const cJSON *object)
+{
+    struct check c = {.custom = type->flags & SCHEMA_IS_CUSTOM};
+    check_message(&c, type, object, NULL);
+    const char *text = buf_str(&c.errors);
+    char *mistakes = c.count > 1 ? mem_printf("errors:%s", text) : c.count ? mem_strdup(text + 3) : NULL;
+    buf_free(&c.errors);
+    return mistakes;
 }
 
 bool typed_check(const struct schema_type *type, const cJSON *object, struct error **err)
 {
-    struct check c = {.custom = type->flags & SCHEMA_IS_CUSTOM};
-    check_message(&c, type, object, NULL);
-    if (c.count) {
-        const char *ns = json_str_or(object, "metadata.namespace", ""),
-                   *name = json_str_or(object, "metadata.name", "");
-        const char *text = buf_str(&c.errors);
-        error_set(err, 500, "", "failed to create typed patch object (%s/%s; %s/%s, Kind=%s): %s%s",
-                  ns, name, strcmp(type->group, "meta.k8s.io") ? type->group : "", type->version,
-                  type->name, c.count > 1 ? "errors:" : "", c.count > 1 ? text : text + 3);
-    }
-    buf_free(&c.errors);
-    return c.count == 0;
+    cleanup_free char *mistakes = typed_mistakes(type, object);
+    if (mistakes)
+        error_set(err, 500, "", "failed to create typed patch object (%s/%s; %s/%s, Kind=%s): %s",
+                  json_str_or(object, "metadata.namespace", ""), json_str_or(object, "metadata.name", ""),
+                  strcmp(type->group, "meta.k8s.io") ? type->group : "", type->version, type->name, mistakes);
+    return !mistakes;
 }

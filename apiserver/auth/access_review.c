@@ -1,31 +1,14 @@
-/* "May I?" and "Who am I?": the resources that are answered, never stored.
+/* "May I?" and "Who am I?": the access, rules, token and self-subject reviews, which are answered
+ * in their status and never stored. They ask the same authenticators and authorizers as real
+ * requests, and may wait for a webhook. A denial is an answer, not an error.
  * https://kubernetes.io/docs/reference/access-authn-authz/authorization/#checking-api-access */
 #include <string.h>
 #include "apiserver/auth/auth.h"
 #include "apiserver/auth/rbac.h"
-#include "apiserver/auth/token.h"
 #include "common/json.h"
 #include "common/mem.h"
-
-bool access_review_handles(const struct resource *r)
-{
-    return !r->storage_prefix && (!strcmp(r->group, "authorization.k8s.io") ||
-                                  !strcmp(r->group, "authentication.k8s.io"));
-}
-
-static cJSON *user_json(const struct api_user *u)
-{
-    cJSON *out = cJSON_CreateObject();
-    json_map_set_str(out, "username", u->name);
-    if (u->uid && *u->uid)
-        json_map_set_str(out, "uid", u->uid);
-    cJSON *groups = cJSON_AddArrayToObject(out, "groups");
-    for (char **g = u->groups; g && *g; g++)
-        cJSON_AddItemToArray(groups, cJSON_CreateString(*g));
-    if (u->extra)
-        json_map_set(out, "extra", json_dup(u->extra));
-    return out;
-}
+#include "common/selector.h"
+#include "common/text.h"
 
 /* A token that is not good is an answer, not an error. */
 static void review_token(cJSON *review)
@@ -33,11 +16,13 @@ static void review_token(cJSON *review)
     struct api_user user = {0};
     cJSON *audiences = NULL, *status = cJSON_CreateObject();
     cleanup_error struct error *why = NULL;
-    if (token_authenticate(json_str_or(review, "spec.token", ""),
-                           json_path(review, "spec.audiences"), &user, &audiences, &why)) {
+    const char *token = json_str_or(review, "spec.token", "");
+    if (auth_authenticate_token(token, json_path(review, "spec.audiences"), true, &user, &audiences,
+                                &why)) {
         cJSON_AddTrueToObject(status, "authenticated");
-        json_map_set(status, "user", user_json(&user));
-        json_map_set(status, "audiences", audiences);
+        json_map_set(status, "user", api_user_to_json(&user));
+        if (audiences)
+            json_map_set(status, "audiences", audiences);
     } else {
         cJSON_AddItemToObject(status, "user", cJSON_CreateObject());
         cleanup_free char *text = mem_printf("[invalid bearer token, %s]", error_message(why));
@@ -47,28 +32,80 @@ static void review_token(cJSON *review)
     api_user_clear(&user);
 }
 
+/* A value in a field selector's text. */
+static void add_escaped(struct buf *b, const char *value)
+{
+    for (; *value; value++) {
+        if (strchr("\\,=", *value))
+            buf_addc(b, '\\');
+        buf_addc(b, *value);
+    }
+}
+
+/* The requirements as text, as a request would have them in its query; those that have no such form
+ * are left out, which asks for more rather than less. */
+static void field_selector_text(const cJSON *selector, struct buf *out)
+{
+    const cJSON *requirement;
+    buf_adds(out, json_str_or(selector, "rawSelector", ""));
+    cJSON_ArrayForEach(requirement, json_get(selector, "requirements"))
+    {
+        const char *operator= json_str_or(requirement, "operator", "");
+        const cJSON *values = json_get(requirement, "values");
+        if (cJSON_GetArraySize(values) != 1 || !one_of(operator, "In,NotIn"))
+            continue;
+        buf_printf(out, "%s%s%s", out->len ? "," : "", json_str_or(requirement, "key", ""),
+                   *operator== 'I' ? "=" : "!=");
+        add_escaped(out, cJSON_GetStringValue(values->child));
+    }
+}
+
+/* The caller frees it. */
+static char *label_attributes_text(const cJSON *selector)
+{
+    const cJSON *requirements = json_get(selector, "requirements");
+    if (!cJSON_GetArraySize(requirements))
+        return mem_strdup(json_str(selector, "rawSelector"));
+    cleanup_json cJSON *json = cJSON_CreateObject();
+    json_set(json, "matchExpressions", json_dup(requirements));
+    struct label_selector *parsed = label_selector_from_json(json, NULL);
+    char *text = label_selector_text(parsed);
+    label_selector_free(parsed);
+    return text;
+}
+
 /* Judges spec.resourceAttributes or spec.nonResourceAttributes for the user. */
-static void judge(const struct api_user *u, cJSON *review)
+static void review_user_access(const struct api_user *u, cJSON *review)
 {
     const cJSON *resource = json_path(review, "spec.resourceAttributes"),
                 *path = json_path(review, "spec.nonResourceAttributes");
+    cleanup_buf struct buf fields = {0};
+    field_selector_text(json_get(resource, "fieldSelector"), &fields);
+    cleanup_free char *labels = label_attributes_text(json_get(resource, "labelSelector"));
     struct auth_attributes a = {
         .user = u,
         .is_resource = resource != NULL,
         .verb = json_str_or(resource ? resource : path, "verb", ""),
         .group = json_str_or(resource, "group", ""),
-        .version = json_str_or(resource, "version", ""),
+        .version = json_str_or(resource, "version", "*"),
         .resource = json_str_or(resource, "resource", ""),
         .subresource = json_str_or(resource, "subresource", ""),
         .ns = json_str_or(resource, "namespace", ""),
         .name = json_str_or(resource, "name", ""),
+        .field_selector = buf_str(&fields),
+        .label_selector = labels,
         .path = json_str_or(path, "path", ""),
     };
     cleanup_buf struct buf reason = {0};
-    bool allowed = auth_allowed(&a, &reason);
+    cleanup_error struct error *failure = NULL;
+    enum auth_decision decision = auth_decide(&a, AUTH_MAY_WAIT | AUTH_EXPLAIN, &reason, &failure);
     cJSON *status = cJSON_CreateObject();
-    cJSON_AddBoolToObject(status, "allowed", allowed);
-    if (!allowed && reason.len)
+    cJSON_AddBoolToObject(status, "allowed", decision == AUTH_ALLOW);
+    if (decision == AUTH_DENY)
+        cJSON_AddTrueToObject(status, "denied");
+    if (failure)
+        json_map_set_str(status, "evaluationError", failure->message);
+    if (reason.len)
         json_map_set_str(status, "reason", buf_str(&reason));
     json_map_set(review, "status", status);
 }
@@ -78,6 +115,28 @@ static bool invalid(struct error **err, const char *kind, const char *field, con
     error_set(err, 422, "Invalid", "%s.authorization.k8s.io \"\" is invalid: %s: %s", kind, field,
               why);
     return false;
+}
+
+/* A selector says what it wants in one way. */
+static bool check_selector(const cJSON *review, const char *kind, const char *member,
+                           struct error **err)
+{
+    cleanup_free char *field = mem_printf("spec.resourceAttributes.%s", member);
+    const cJSON *selector = json_path(review, field);
+    const char *raw = json_str_or(selector, "rawSelector", "");
+    bool requirements = cJSON_GetArraySize(json_get(selector, "requirements")) > 0;
+    if (!selector || !*raw != !requirements)
+        return true;
+    cleanup_free char *where =
+        mem_printf("%s.%s", field, requirements ? "rawSelector" : "requirements");
+    cleanup_free char *why =
+        requirements
+            ? mem_printf(
+                  "Invalid value: \"%s\": may not specified at the same time as requirements", raw)
+            : mem_printf(
+                  "Required value: when %s is specified, requirements or rawSelector is required",
+                  field);
+    return invalid(err, kind, where, why);
 }
 
 static bool check_attributes(const cJSON *review, const char *kind, struct error **err)
@@ -92,24 +151,23 @@ static bool check_attributes(const cJSON *review, const char *kind, struct error
         return invalid(err, kind, "spec.resourceAttributes",
                        "Invalid value: null: exactly one of nonResourceAttributes or "
                        "resourceAttributes must be specified");
-    return true;
+    return check_selector(review, kind, "fieldSelector", err) &&
+           check_selector(review, kind, "labelSelector", err);
 }
 
 /* Reviews about somebody else name the user in their spec. */
-static bool judge_other(cJSON *review, const char *kind, struct error **err)
+static bool review_subject_access(cJSON *review, const char *kind, struct error **err)
 {
     const char *name = json_str_or(review, "spec.user", "");
-    const cJSON *groups = json_path(review, "spec.groups"), *g;
+    const cJSON *groups = json_path(review, "spec.groups");
     if (!*name && cJSON_GetArraySize(groups) == 0)
         return invalid(err, kind, "spec.user",
                        "Invalid value: \"\": at least one of user or group must be specified");
-    size_t n = 0;
-    cleanup_free const char **list =
-        mem_alloc(sizeof *list * (size_t)(cJSON_GetArraySize(groups) + 1));
-    cJSON_ArrayForEach(g, groups) if (cJSON_IsString(g)) list[n++] = g->valuestring;
+    cleanup_json cJSON *info = json_dup(json_get(review, "spec"));
+    json_set_str(info, "username", name);
     struct api_user user = {0};
-    api_user_set(&user, name, list);
-    judge(&user, review);
+    api_user_from_json(&user, info);
+    review_user_access(&user, review);
     api_user_clear(&user);
     return true;
 }
@@ -151,12 +209,14 @@ static void list_rules(const struct api_user *u, cJSON *review)
         .urls = cJSON_AddArrayToObject(status, "nonResourceRules"),
     };
     rbac_visit_rules(u, json_str_or(review, "spec.namespace", ""), add_rule, &s);
-    /* The node authorizer's rules depend on names and cannot be listed. */
-    bool incomplete = auth_node_name(u) != NULL;
+    /* The node authorizer's rules depend on names; they and a webhook's cannot be listed. */
+    bool incomplete = auth_node_name(u) || auth_has_webhook();
     cJSON_AddBoolToObject(status, "incomplete", incomplete);
     if (incomplete)
         json_map_set_str(status, "evaluationError",
-                         "node authorizer does not support user rule resolution");
+                         auth_node_name(u)
+                             ? "node authorizer does not support user rule resolution"
+                             : "webhook authorizer does not support user rule resolution");
     json_map_set(review, "status", status);
 }
 
@@ -165,8 +225,9 @@ bool access_review(struct api_request *req, cJSON *object, struct error **err)
     const char *kind = req->resource->kind;
     json_ensure_object(object, "metadata");
     if (!strcmp(kind, "SelfSubjectReview")) {
+        api_note_credential(req);
         cJSON *status = cJSON_CreateObject();
-        json_map_set(status, "userInfo", user_json(&req->user));
+        json_map_set(status, "userInfo", api_user_to_json(&req->user));
         json_map_set(object, "status", status);
         return true;
     }
@@ -189,7 +250,8 @@ bool access_review(struct api_request *req, cJSON *object, struct error **err)
     if (!check_attributes(object, kind, err))
         return false;
     if (!strcmp(kind, "SelfSubjectAccessReview")) {
-        judge(&req->user, object);
+        api_note_credential(req);
+        review_user_access(&req->user, object);
         return true;
     }
     if (!strcmp(kind, "LocalSubjectAccessReview") &&
@@ -198,5 +260,5 @@ bool access_review(struct api_request *req, cJSON *object, struct error **err)
                   "spec.resourceAttributes.namespace must match namespace: %s", req->info.ns);
         return false;
     }
-    return judge_other(object, kind, err);
+    return review_subject_access(object, kind, err);
 }

@@ -6,6 +6,7 @@
 #include "apiserver/auth/rbac.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 
 #define GROUP "rbac.authorization.k8s.io"
 
@@ -33,7 +34,7 @@ static void add_part(struct parts *p, char *verb, char *group, char *resource, c
 }
 
 /* Lists point into the item itself, so they are set once the array does not move any more. */
-static void settle(struct parts *p)
+static void link_part_rules(struct parts *p)
 {
     for (size_t i = 0; i < p->count; i++) {
         struct part *t = &p->items[i];
@@ -63,7 +64,7 @@ static void break_down(struct parts *p, const struct rbac_rule *rule)
     }
 }
 
-static void hold(void *ctx, const struct rbac_rule *rule)
+static void mark_covered_parts(void *ctx, const struct rbac_rule *rule)
 {
     struct parts *p = ctx;
     for (size_t i = 0; i < p->count; i++)
@@ -84,11 +85,6 @@ static void quoted(struct buf *b, const char *label, const char *value, bool *fi
         return;
     buf_printf(b, "%s%s:[\"%s\"]", *first ? "" : ", ", label, value);
     *first = false;
-}
-
-static int compare_text(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* The missing parts; those that differ in their verbs alone are one. Sorted lines. */
@@ -125,7 +121,7 @@ static char *missing_text(struct parts *p)
         buf_adds(&b, "]}");
         lines[n++] = buf_take(&b);
     }
-    qsort(lines, n, sizeof *lines, compare_text);
+    qsort(lines, n, sizeof *lines, text_compare);
     struct buf all = {0};
     for (size_t i = 0; i < n; i++) {
         buf_printf(&all, "%s%s", i ? "\n" : "", lines[i]);
@@ -156,8 +152,8 @@ static bool holds_all(struct api_request *req, const char *name, const cJSON *ru
     struct parts parts = {0};
     for (size_t i = 0; i < count; i++)
         break_down(&parts, &list[i]);
-    settle(&parts);
-    rbac_visit_rules(&req->user, ns, hold, &parts);
+    link_part_rules(&parts);
+    rbac_visit_rules(&req->user, ns, mark_covered_parts, &parts);
     bool all = true;
     for (size_t i = 0; i < parts.count; i++)
         all &= parts.items[i].held;
@@ -168,8 +164,8 @@ static bool holds_all(struct api_request *req, const char *name, const cJSON *ru
     return all;
 }
 
-static bool may(struct api_request *req, const char *verb, const char *resource, const char *ns,
-                const char *name)
+static bool may_use_rbac_verb(struct api_request *req, const char *verb, const char *resource,
+                              const char *ns, const char *name)
 {
     struct auth_attributes a = {
         .user = &req->user,
@@ -187,41 +183,54 @@ static bool may(struct api_request *req, const char *verb, const char *resource,
     return auth_allowed(&a, &reason);
 }
 
+/* Does only what decides about the object's deletion differ? */
+static bool is_housekeeping(const cJSON *object, const cJSON *old)
+{
+    static const char *const members[] = {"ownerReferences", "finalizers", "managedFields",
+                                          "resourceVersion", "generation"};
+    cleanup_json cJSON *now = json_dup(object), *before = json_dup(old);
+    for (size_t i = 0; i < ARRAY_LEN(members); i++) {
+        cJSON_DeleteItemFromObjectCaseSensitive(json_get(now, "metadata"), members[i]);
+        cJSON_DeleteItemFromObjectCaseSensitive(json_get(before, "metadata"), members[i]);
+    }
+    return json_equal(now, before);
+}
+
+/* Whoever may change what is gathered, or a role that gathers, may gather everything. */
+static bool may_aggregate(struct api_request *req, const char *name, struct error **err)
+{
+    static const char everything[] =
+        "[{\"verbs\":[\"*\"],\"apiGroups\":[\"*\"],\"resources\":[\"*\"]},"
+        "{\"verbs\":[\"*\"],\"nonResourceURLs\":[\"*\"]}]";
+    cleanup_json cJSON *all = json_parse(everything, sizeof everything - 1, NULL);
+    if (holds_all(req, name, all, "", NULL))
+        return true;
+    api_error_forbidden(err, req->resource, name,
+                        "must have cluster-admin privileges to use an aggregationRule");
+    return false;
+}
+
+/* Every change counts, not that of the rules alone: a label may hand them to an aggregated role. */
 static bool check_role(struct api_request *req, const cJSON *object, const cJSON *old,
                        struct error **err)
 {
     const char *name = json_str_or(object, "metadata.name", "");
     const char *ns = req->resource->namespaced ? req->info.ns : "";
-    if (may(req, "escalate", req->resource->plural, ns, name))
+    if (may_use_rbac_verb(req, "escalate", req->resource->plural, ns, name))
         return true;
-    const cJSON *aggregation = json_get(object, "aggregationRule");
-    /* Whoever may change what is gathered may gather everything. */
-    if (aggregation && !json_equal(aggregation, json_get(old, "aggregationRule"))) {
-        static const char everything[] =
-            "[{\"verbs\":[\"*\"],\"apiGroups\":[\"*\"],\"resources\":[\"*\"]},"
-            "{\"verbs\":[\"*\"],\"nonResourceURLs\":[\"*\"]}]";
-        cleanup_json cJSON *all = json_parse(everything, sizeof everything - 1, NULL);
-        if (!holds_all(req, name, all, ns, err)) {
-            error_wrap(err, "must have cluster-admin privileges to use an aggregationRule");
-            return false;
-        }
-    }
-    if (old && json_equal(json_get(object, "rules"), json_get(old, "rules")))
-        return true;
-    return holds_all(req, name, json_get(object, "rules"), ns, err);
+    if (!holds_all(req, name, json_get(object, "rules"), ns, err))
+        return false;
+    bool gathers = json_get(object, "aggregationRule") || json_get(old, "aggregationRule");
+    return !gathers || may_aggregate(req, name, err);
 }
 
-static bool check_binding(struct api_request *req, const cJSON *object, const cJSON *old,
-                          struct error **err)
+static bool check_binding(struct api_request *req, const cJSON *object, struct error **err)
 {
-    if (old && json_equal(json_get(object, "roleRef"), json_get(old, "roleRef")) &&
-        json_equal(json_get(object, "subjects"), json_get(old, "subjects")))
-        return true;
     const char *role = json_str_or(object, "roleRef.name", "");
     bool cluster = strcmp(json_str_or(object, "roleRef.kind", ""), "Role") != 0;
     const char *ns = req->resource->namespaced ? req->info.ns : "";
     const char *plural = cluster ? "clusterroles" : "roles";
-    if (may(req, "bind", plural, ns, role))
+    if (may_use_rbac_verb(req, "bind", plural, ns, role))
         return true;
     const struct resource *r = resource_find(GROUP, "v1", plural);
     cleanup_stored struct stored *s = storage_get(req->storage, r, cluster ? "" : ns, role, err);
@@ -236,9 +245,10 @@ bool rbac_check_escalation(struct api_request *req, const cJSON *object, const c
                            struct error **err)
 {
     const struct resource *r = req->resource;
-    if (strcmp(r->group, GROUP) != 0 || api_user_in_group(&req->user, GROUP_MASTERS))
+    if (strcmp(r->group, GROUP) != 0 || api_user_in_group(&req->user, GROUP_MASTERS) ||
+        (old && is_housekeeping(object, old)))
         return true;
     if (!strcmp(r->kind, "Role") || !strcmp(r->kind, "ClusterRole"))
         return check_role(req, object, old, err);
-    return check_binding(req, object, old, err);
+    return check_binding(req, object, err);
 }

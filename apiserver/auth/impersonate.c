@@ -1,4 +1,5 @@
-/* Acting as somebody else:
+/* Acting as somebody else. The real user needs the verb impersonate on each part of the new one:
+ * name, groups, uid and extra.
  * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#user-impersonation */
 #include <string.h>
 #include <ctype.h>
@@ -8,15 +9,20 @@
 
 enum { GROUPS_MAX = 64 };
 
-static bool may_sub(const struct api_user *u, const char *group, const char *resource,
+struct impersonator {
+    const struct api_user *user;
+    unsigned flags; /* for auth_decide */
+};
+
+static bool may_sub(const struct impersonator *u, const char *group, const char *resource,
                     const char *subresource, const char *ns, const char *name, struct error **err)
 {
     struct auth_attributes a = {
-        .user = u,
+        .user = u->user,
         .verb = "impersonate",
         .is_resource = true,
         .group = group,
-        .version = "v1",
+        .version = *group ? "v1" : "",
         .resource = resource,
         .subresource = subresource,
         .ns = ns,
@@ -24,14 +30,17 @@ static bool may_sub(const struct api_user *u, const char *group, const char *res
         .path = "",
     };
     cleanup_buf struct buf reason = {0};
-    if (auth_allowed(&a, &reason))
+    enum auth_decision decision = auth_decide(&a, u->flags, &reason, NULL);
+    if (decision == AUTH_UNDECIDED)
+        return auth_must_wait(err);
+    if (decision == AUTH_ALLOW)
         return true;
     auth_forbidden(err, &a, buf_str(&reason));
     return false;
 }
 
-static bool may(const struct api_user *u, const char *group, const char *resource, const char *ns,
-                const char *name, struct error **err)
+static bool may_impersonate(const struct impersonator *u, const char *group, const char *resource,
+                            const char *ns, const char *name, struct error **err)
 {
     return may_sub(u, group, resource, "", ns, name, err);
 }
@@ -66,7 +75,7 @@ static void add_extra(void *ctx, const char *rest, const char *value)
     cJSON_AddItemToArray(list, cJSON_CreateString(value));
 }
 
-static bool may_all_extra(const struct api_user *u, const cJSON *extra, struct error **err)
+static bool may_all_extra(const struct impersonator *u, const cJSON *extra, struct error **err)
 {
     const cJSON *list, *v;
     cJSON_ArrayForEach(list, extra) cJSON_ArrayForEach(
@@ -89,9 +98,22 @@ static bool service_account_parts(const char *user, char **ns, char **name)
     return true;
 }
 
-bool auth_impersonate(struct api_request *req, struct error **err)
+static void note_header(void *found, const char *rest, const char *value)
+{
+    (void)rest;
+    (void)value;
+    *(bool *)found = true;
+}
+
+bool auth_impersonate(struct api_request *req, bool may_wait, struct error **err)
 {
     struct httpd_request *http = req->http;
+    bool asked = false;
+    httpd_headers_prefixed(http, "Impersonate-", note_header, &asked);
+    if (!asked)
+        return true;
+    api_note_credential(req);
+    const struct impersonator real = {&req->user, may_wait ? AUTH_MAY_WAIT : 0};
     const char *user = httpd_header(http, "Impersonate-User");
     const char *groups[GROUPS_MAX + 3] = {0};
     size_t n = httpd_header_all(http, "Impersonate-Group", groups, GROUPS_MAX);
@@ -113,15 +135,15 @@ bool auth_impersonate(struct api_request *req, struct error **err)
     }
     cleanup_free char *sa_ns = NULL, *sa_name = NULL;
     bool account = service_account_parts(user, &sa_ns, &sa_name);
-    if (!may(&req->user, "", account ? "serviceaccounts" : "users", account ? sa_ns : "",
-             account ? sa_name : user, err))
+    if (!may_impersonate(&real, "", account ? "serviceaccounts" : "users", account ? sa_ns : "",
+                         account ? sa_name : user, err))
         return false;
     for (size_t i = 0; i < n; i++)
-        if (!may(&req->user, "", "groups", "", groups[i], err))
+        if (!may_impersonate(&real, "", "groups", "", groups[i], err))
             return false;
-    if (uid && !may(&req->user, "authentication.k8s.io", "uids", "", uid, err))
+    if (uid && !may_impersonate(&real, "authentication.k8s.io", "uids", "", uid, err))
         return false;
-    if (!may_all_extra(&req->user, extra, err))
+    if (!may_all_extra(&real, extra, err))
         return false;
     cleanup_free char *sa_group = account ? mem_printf("system:serviceaccounts:%s", sa_ns) : NULL;
     if (account && n == 0) {
@@ -136,6 +158,7 @@ bool auth_impersonate(struct api_request *req, struct error **err)
         groups[n++] = who;
     groups[n] = NULL;
     api_user_set(&req->user, user, groups);
+    req->user.impersonated = true;
     req->user.uid = mem_strdup(uid);
     if (extra->child) {
         req->user.extra = extra;

@@ -1,3 +1,7 @@
+/* Keys and signatures of JSON Web Tokens, by GnuTLS.
+ *
+ * Our own keys come from PEM files and are published as a key set; those of OIDC issuers come from
+ * their key sets. A token's algorithm must fit the key's type: there is no HMAC and no "none". */
 #include "apiserver/auth/jwt.h"
 #include <gnutls/abstract.h>
 #include <gnutls/crypto.h>
@@ -7,11 +11,28 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-enum { SHA256_SIZE = 32, P256_SIZE = 32, TOKEN_MAX = 16384 };
+enum { SHA256_SIZE = 32, P256_SIZE = 32, TOKEN_MAX = 65536 };
+
+static const struct algorithm {
+    const char *name;
+    gnutls_sign_algorithm_t sign;
+    gnutls_ecc_curve_t curve; /* 0: RSA */
+    const char *curve_name;
+} algorithms[] = {
+    {"RS256", GNUTLS_SIGN_RSA_SHA256, 0, NULL},
+    {"RS384", GNUTLS_SIGN_RSA_SHA384, 0, NULL},
+    {"RS512", GNUTLS_SIGN_RSA_SHA512, 0, NULL},
+    {"PS256", GNUTLS_SIGN_RSA_PSS_RSAE_SHA256, 0, NULL},
+    {"PS384", GNUTLS_SIGN_RSA_PSS_RSAE_SHA384, 0, NULL},
+    {"PS512", GNUTLS_SIGN_RSA_PSS_RSAE_SHA512, 0, NULL},
+    {"ES256", GNUTLS_SIGN_ECDSA_SHA256, GNUTLS_ECC_CURVE_SECP256R1, "P-256"},
+    {"ES384", GNUTLS_SIGN_ECDSA_SHA384, GNUTLS_ECC_CURVE_SECP384R1, "P-384"},
+    {"ES512", GNUTLS_SIGN_ECDSA_SHA512, GNUTLS_ECC_CURVE_SECP521R1, "P-521"},
+};
 
 struct key {
     gnutls_pubkey_t public_key;
-    bool ec; /* ES256, else RS256 */
+    gnutls_ecc_curve_t curve; /* 0: RSA */
     char *id;
 };
 struct jwt_keys {
@@ -23,20 +44,10 @@ struct jwt_keys {
 
 /* --- base64url without padding --- */
 
-static void add_base64url(struct buf *b, const void *p, size_t n)
-{
-    size_t start = b->len;
-    buf_add_base64(b, p, n);
-    while (b->len > start && b->data[b->len - 1] == '=')
-        b->data[--b->len] = '\0';
-    for (char *c = b->data + start; c < b->data + b->len; c++)
-        *c = *c == '+' ? '-' : *c == '/' ? '_' : *c;
-}
-
 static char *base64url(const void *p, size_t n)
 {
     struct buf b = {0};
-    add_base64url(&b, p, n);
+    buf_add_base64_url(&b, p, n);
     return buf_take(&b);
 }
 
@@ -74,7 +85,7 @@ static bool add_key(struct jwt_keys *k, gnutls_pubkey_t key, size_t *at, struct 
             return true;
         }
     k->items = mem_realloc(k->items, (k->count + 1) * sizeof *k->items);
-    k->items[k->count] = (struct key){key, ec, id};
+    k->items[k->count] = (struct key){key, ec ? GNUTLS_ECC_CURVE_SECP256R1 : 0, id};
     *at = k->count++;
     return true;
 }
@@ -137,6 +148,50 @@ struct jwt_keys *jwt_keys_load(const char *const *verify_files, const char *sign
     return NULL;
 }
 
+static gnutls_datum_t decode_number(const cJSON *jwk, const char *member, struct buf *memory)
+{
+    const char *text = json_str_or(jwk, member, "");
+    buf_add_base64_decoded(memory, text, strlen(text));
+    return (gnutls_datum_t){(unsigned char *)memory->data, (unsigned)memory->len};
+}
+
+static bool import_web_key(const cJSON *jwk, struct key *key)
+{
+    *key = (struct key){0};
+    for (size_t i = 0; i < ARRAY_LEN(algorithms); i++)
+        if (algorithms[i].curve && !strcmp(json_str_or(jwk, "crv", ""), algorithms[i].curve_name))
+            key->curve = algorithms[i].curve;
+    cleanup_buf struct buf first = {0}, second = {0};
+    gnutls_datum_t a = decode_number(jwk, key->curve ? "x" : "n", &first),
+                   b = decode_number(jwk, key->curve ? "y" : "e", &second);
+    if (!a.size || !b.size || strcmp(json_str_or(jwk, "kty", ""), key->curve ? "EC" : "RSA") != 0 ||
+        !strcmp(json_str_or(jwk, "use", ""), "enc") || gnutls_pubkey_init(&key->public_key))
+        return false;
+    if (key->curve ? gnutls_pubkey_import_ecc_raw(key->public_key, key->curve, &a, &b)
+                   : gnutls_pubkey_import_rsa_raw(key->public_key, &a, &b)) {
+        gnutls_pubkey_deinit(key->public_key);
+        return false;
+    }
+    key->id = mem_strdup(json_str_or(jwk, "kid", ""));
+    return true;
+}
+
+struct jwt_keys *jwt_keys_of_set(const cJSON *set, struct error **err)
+{
+    const cJSON *list = json_get(set, "keys"), *jwk;
+    if (!cJSON_IsArray(list)) {
+        error_setf(err, "that is no JSON Web Key Set");
+        return NULL;
+    }
+    struct jwt_keys *k = mem_alloc(sizeof *k);
+    k->items = mem_alloc(((size_t)cJSON_GetArraySize(list) + 1) * sizeof *k->items);
+    cJSON_ArrayForEach(jwk, list)
+    {
+        k->count += import_web_key(jwk, &k->items[k->count]);
+    }
+    return k;
+}
+
 void jwt_keys_free(struct jwt_keys *k)
 {
     if (!k)
@@ -174,7 +229,7 @@ static bool put_fixed(const gnutls_datum_t *n, unsigned char out[P256_SIZE])
 
 static bool add_signature(const struct jwt_keys *k, struct buf *b)
 {
-    bool ec = k->items[k->signer].ec;
+    bool ec = k->items[k->signer].curve;
     gnutls_datum_t data = {(unsigned char *)b->data, (unsigned)b->len}, signature = {0};
     if (gnutls_privkey_sign_data2(k->private_key,
                                   ec ? GNUTLS_SIGN_ECDSA_SHA256 : GNUTLS_SIGN_RSA_SHA256, 0, &data,
@@ -188,11 +243,11 @@ static bool add_signature(const struct jwt_keys *k, struct buf *b)
         ok = !gnutls_decode_rs_value(&signature, &r, &s) && put_fixed(&r, raw) &&
              put_fixed(&s, raw + P256_SIZE);
         if (ok)
-            add_base64url(b, raw, sizeof raw);
+            buf_add_base64_url(b, raw, sizeof raw);
         gnutls_free(r.data);
         gnutls_free(s.data);
     } else {
-        add_base64url(b, signature.data, signature.size);
+        buf_add_base64_url(b, signature.data, signature.size);
     }
     gnutls_free(signature.data);
     return ok;
@@ -206,13 +261,13 @@ char *jwt_sign(const struct jwt_keys *k, const cJSON *claims, struct error **err
     }
     const struct key *key = &k->items[k->signer];
     cleanup_json cJSON *header = cJSON_CreateObject();
-    json_map_set_str(header, "alg", key->ec ? "ES256" : "RS256");
+    json_map_set_str(header, "alg", key->curve ? "ES256" : "RS256");
     json_map_set_str(header, "kid", key->id);
     cleanup_free char *head = json_text(header), *body = json_text(claims);
     struct buf b = {0};
-    add_base64url(&b, head, strlen(head));
+    buf_add_base64_url(&b, head, strlen(head));
     buf_addc(&b, '.');
-    add_base64url(&b, body, strlen(body));
+    buf_add_base64_url(&b, body, strlen(body));
     if (add_signature(k, &b))
         return buf_take(&b);
     buf_free(&b);
@@ -222,22 +277,23 @@ char *jwt_sign(const struct jwt_keys *k, const cJSON *claims, struct error **err
 
 /* --- verifying --- */
 
-static bool good_signature(const struct key *key, const char *token, size_t signed_len,
-                           const struct buf *raw)
+static bool good_signature(const struct key *key, const struct algorithm *algorithm,
+                           const char *token, size_t signed_len, const struct buf *raw)
 {
     gnutls_datum_t data = {(unsigned char *)token, (unsigned)signed_len};
-    if (!key->ec) {
+    if (!key->curve) {
         gnutls_datum_t signature = {(unsigned char *)raw->data, (unsigned)raw->len};
-        return gnutls_pubkey_verify_data2(key->public_key, GNUTLS_SIGN_RSA_SHA256, 0, &data,
-                                          &signature) >= 0;
+        return gnutls_pubkey_verify_data2(key->public_key, algorithm->sign, 0, &data, &signature) >=
+               0;
     }
-    if (raw->len != 2 * P256_SIZE)
+    unsigned size = (unsigned)gnutls_ecc_curve_get_size(key->curve);
+    if (raw->len != 2 * (size_t)size)
         return false;
-    gnutls_datum_t r = {(unsigned char *)raw->data, P256_SIZE},
-                   s = {(unsigned char *)raw->data + P256_SIZE, P256_SIZE}, der = {0};
+    gnutls_datum_t r = {(unsigned char *)raw->data, size},
+                   s = {(unsigned char *)raw->data + size, size}, der = {0};
     if (gnutls_encode_rs_value(&der, &r, &s))
         return false;
-    int rc = gnutls_pubkey_verify_data2(key->public_key, GNUTLS_SIGN_ECDSA_SHA256, 0, &data, &der);
+    int rc = gnutls_pubkey_verify_data2(key->public_key, algorithm->sign, 0, &data, &der);
     gnutls_free(der.data);
     return rc >= 0;
 }
@@ -254,16 +310,30 @@ static cJSON *decode_part(const char *p, size_t n)
     return NULL;
 }
 
+cJSON *jwt_unverified_header(const char *token)
+{
+    return decode_part(token, strcspn(token, "."));
+}
+
+cJSON *jwt_unverified_claims(const char *token)
+{
+    const char *dot = strchr(token, '.');
+    return dot ? decode_part(dot + 1, strcspn(dot + 1, ".")) : NULL;
+}
+
 static bool signed_by_any(const struct jwt_keys *k, const cJSON *header, const char *token,
                           size_t signed_len, const struct buf *signature)
 {
-    const char *algorithm = json_str_or(header, "alg", ""), *id = json_str_or(header, "kid", "");
-    for (size_t i = 0; i < k->count; i++) {
+    const char *name = json_str_or(header, "alg", ""), *id = json_str_or(header, "kid", "");
+    const struct algorithm *algorithm = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(algorithms); i++)
+        if (!strcmp(algorithms[i].name, name))
+            algorithm = &algorithms[i];
+    for (size_t i = 0; algorithm && i < k->count; i++) {
         const struct key *key = &k->items[i];
-        if (strcmp(algorithm, key->ec ? "ES256" : "RS256") != 0 ||
-            (*id && strcmp(id, key->id) != 0))
+        if (algorithm->curve != key->curve || (*id && strcmp(id, key->id) != 0))
             continue;
-        if (good_signature(key, token, signed_len, signature))
+        if (good_signature(key, algorithm, token, signed_len, signature))
             return true;
     }
     return false;
@@ -308,19 +378,19 @@ static cJSON *key_json(const struct key *key)
 {
     gnutls_datum_t a = {0}, b = {0};
     gnutls_ecc_curve_t curve;
-    int rc = key->ec ? gnutls_pubkey_export_ecc_raw(key->public_key, &curve, &a, &b)
-                     : gnutls_pubkey_export_rsa_raw(key->public_key, &a, &b);
+    int rc = key->curve ? gnutls_pubkey_export_ecc_raw(key->public_key, &curve, &a, &b)
+                        : gnutls_pubkey_export_rsa_raw(key->public_key, &a, &b);
     if (rc)
         return NULL;
     cJSON *out = cJSON_CreateObject();
     json_map_set_str(out, "use", "sig");
-    json_map_set_str(out, "kty", key->ec ? "EC" : "RSA");
+    json_map_set_str(out, "kty", key->curve ? "EC" : "RSA");
     json_map_set_str(out, "kid", key->id);
-    if (key->ec)
+    if (key->curve)
         json_map_set_str(out, "crv", "P-256");
-    json_map_set_str(out, "alg", key->ec ? "ES256" : "RS256");
-    set_number(out, key->ec ? "x" : "n", &a, key->ec ? P256_SIZE : 0);
-    set_number(out, key->ec ? "y" : "e", &b, key->ec ? P256_SIZE : 0);
+    json_map_set_str(out, "alg", key->curve ? "ES256" : "RS256");
+    set_number(out, key->curve ? "x" : "n", &a, key->curve ? P256_SIZE : 0);
+    set_number(out, key->curve ? "y" : "e", &b, key->curve ? P256_SIZE : 0);
     gnutls_free(a.data);
     gnutls_free(b.data);
     return out;
@@ -341,8 +411,8 @@ cJSON *jwt_algorithms(const struct jwt_keys *k)
 {
     bool ec = false, rsa = false;
     for (size_t i = 0; k && i < k->count; i++) {
-        ec |= k->items[i].ec;
-        rsa |= !k->items[i].ec;
+        ec |= k->items[i].curve != 0;
+        rsa |= !k->items[i].curve;
     }
     cJSON *out = cJSON_CreateArray();
     if (ec)

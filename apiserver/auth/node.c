@@ -2,9 +2,10 @@
  * https://kubernetes.io/docs/reference/access-authn-authz/node/
  *
  * Writes are limited to the kubelet's own node and lease here, and to pods of its node by the write
- * path (registry/admission.c), which sees the stored pod. */
+ * path (admission/node_restriction.c), which sees the stored pod. */
 #include <string.h>
 #include "apiserver/auth/auth.h"
+#include "common/selector.h"
 #include "common/text.h"
 
 const char *auth_node_name(const struct api_user *u)
@@ -15,73 +16,121 @@ const char *auth_node_name(const struct api_user *u)
     return *name && api_user_in_group(u, GROUP_NODES) ? name : NULL;
 }
 
-enum scope { ANY, OWN_NAME, OWN_OR_NEW, OWN_LEASE, OF_A_POD };
+/* Which objects of a resource. What the write path sees better (the name of a new object, the node
+ * of the pod whose status is written) is left to NodeRestriction. */
+enum scope { ANY, OWN_NODE, OWN_CSINODE, OWN_LEASE, OF_NODE, PODS_OF_NODE, SLICES_OF_NODE };
 static const struct {
     const char *group, *resource, *subresource, *verbs;
     enum scope scope;
 } rules[] = {
-    {"", "nodes", "", "get,list,watch", ANY},
-    {"", "nodes", "", "create", ANY}, /* the name is in the body: the write path looks */
-    {"", "nodes", "", "update,patch,delete", OWN_NAME},
-    {"", "nodes", "status", "get,update,patch", OWN_NAME},
-    {"", "pods", "", "get,list,watch,create,delete", ANY}, /* writes: the write path looks */
-    {"", "pods", "status", "get,update,patch", ANY},       /* so it does here */
-    {"", "pods", "eviction", "create", ANY},               /* and here */
+    {"", "nodes", "", "create", ANY},
+    {"", "nodes", "", "get,list,watch,update,patch", OWN_NODE},
+    {"", "nodes", "status", "update,patch", OWN_NODE},
+    {"", "pods", "", "create,delete", ANY},
+    {"", "pods", "", "get", OF_NODE},
+    {"", "pods", "", "list,watch", PODS_OF_NODE},
+    {"", "pods", "status", "update,patch", ANY},
+    {"", "pods", "eviction", "create", ANY},
     {"", "services", "", "get,list,watch", ANY},
     {"", "endpoints", "", "get", ANY},
     {"", "events", "", "create,update,patch", ANY},
     {"events.k8s.io", "events", "", "create,update,patch", ANY},
     {"coordination.k8s.io", "leases", "", "create,get,update,patch,delete", OWN_LEASE},
     /* One object at a time: a list or watch limited to one name counts as one. */
-    {"", "configmaps", "", "get,list,watch", OF_A_POD},
-    {"", "secrets", "", "get,list,watch", OF_A_POD},
-    {"", "persistentvolumeclaims", "", "get", ANY},
-    {"", "persistentvolumeclaims", "status", "get,update,patch", OF_A_POD},
-    {"", "persistentvolumes", "", "get", ANY},
-    {"", "serviceaccounts", "", "get", ANY},
-    {"", "serviceaccounts", "token", "create", OF_A_POD},
+    {"", "configmaps", "", "get,list,watch", OF_NODE},
+    {"", "secrets", "", "get,list,watch", OF_NODE},
+    {"", "persistentvolumeclaims", "", "get", OF_NODE},
+    {"", "persistentvolumeclaims", "status", "update,patch", OF_NODE},
+    {"", "persistentvolumes", "", "get", OF_NODE},
+    {"", "serviceaccounts", "", "get", OF_NODE},
+    {"", "serviceaccounts", "token", "create", OF_NODE},
     {"node.k8s.io", "runtimeclasses", "", "get,list,watch", ANY},
     {"storage.k8s.io", "csidrivers", "", "get,list,watch", ANY},
-    {"storage.k8s.io", "volumeattachments", "", "get", ANY},
-    {"storage.k8s.io", "csinodes", "", "get,create,update,patch,delete", OWN_OR_NEW},
+    {"storage.k8s.io", "volumeattachments", "", "get", OF_NODE},
+    {"storage.k8s.io", "csinodes", "", "get,create,update,patch,delete", OWN_CSINODE},
+    {"resource.k8s.io", "resourceclaims", "", "get", OF_NODE},
+    {"resource.k8s.io", "resourceslices", "", "create", ANY},
+    {"resource.k8s.io", "resourceslices", "", "get,update,patch,delete", OF_NODE},
+    {"resource.k8s.io", "resourceslices", "", "list,watch,deletecollection", SLICES_OF_NODE},
     {"certificates.k8s.io", "certificatesigningrequests", "", "create,get,list,watch", ANY},
     {"authentication.k8s.io", "tokenreviews", "", "create", ANY},
     {"authorization.k8s.io", "subjectaccessreviews", "", "create", ANY},
     {"authorization.k8s.io", "localsubjectaccessreviews", "", "create", ANY},
 };
 
+static bool is_related(const struct auth_attributes *a, const char *node, struct buf *reason)
+{
+    if (!*a->name)
+        buf_adds(reason, "No Object name found");
+    else if (node_graph_has(node, a->resource, a->ns, a->name))
+        return true;
+    else
+        buf_printf(reason, "no relationship found between node '%s' and this object", node);
+    return false;
+}
+
+/* Does the request's field selector leave only objects whose `field` is the node? */
+static bool selects_node(const struct auth_attributes *a, const char *field, const char *node)
+{
+    struct field_selector s;
+    bool found = false;
+    if (!a->field_selector || !field_selector_parse(a->field_selector, &s, NULL))
+        return false;
+    for (int i = 0; i < s.count; i++)
+        found |= s.terms[i].equals && !strcmp(s.terms[i].field, field) &&
+                 !strcmp(s.terms[i].value, node);
+    field_selector_clear(&s);
+    return found;
+}
+
+static bool is_own_lease(const struct auth_attributes *a, const char *node, struct buf *reason)
+{
+    if (strcmp(a->ns, "kube-node-lease") != 0) {
+        buf_adds(reason, "can only access leases in the \"kube-node-lease\" system namespace");
+        return false;
+    }
+    bool own = !strcmp(a->verb, "create") || !strcmp(a->name, node);
+    if (!own)
+        buf_adds(reason, "can only access node lease with the same name as the requesting node");
+    return own;
+}
+
 static bool in_scope(enum scope scope, const struct auth_attributes *a, const char *node,
                      struct buf *reason)
 {
-    bool own = !strcmp(a->name, node), creates = !strcmp(a->verb, "create");
+    bool own = !strcmp(a->name, node);
     switch (scope) {
     case ANY:
         return true;
-    case OWN_NAME:
-        if (!own)
-            buf_printf(reason, "node '%s' cannot %s node '%s', only its own Node object", node,
-                       a->verb, a->name);
+    case OWN_NODE:
+        if (!own && !*a->name)
+            buf_printf(reason, "node '%s' cannot read all nodes, only its own Node object", node);
+        else if (!own)
+            buf_printf(reason, "node '%s' cannot %s '%s', only its own Node object", node,
+                       one_of(a->verb, "update,patch") ? a->verb : "read", a->name);
         return own;
-    case OWN_OR_NEW:
-        if (!own && !creates)
+    case OWN_CSINODE:
+        own |= !strcmp(a->verb, "create");
+        if (!own)
             buf_adds(reason, "can only access CSINode with the same name as the requesting node");
-        return own || creates;
+        return own;
     case OWN_LEASE:
-        if (strcmp(a->ns, "kube-node-lease") != 0) {
-            buf_adds(reason, "can only access leases in the \"kube-node-lease\" system namespace");
-            return false;
-        }
-        if (!own && !creates)
-            buf_adds(reason,
-                     "can only access node lease with the same name as the requesting node");
-        return own || creates;
-    case OF_A_POD:
-        if (!*a->name)
-            buf_adds(reason, "No Object name found");
-        else if (node_graph_has(node, a->resource, a->ns, a->name))
+        return is_own_lease(a, node, reason);
+    case OF_NODE:
+        return is_related(a, node, reason);
+    case PODS_OF_NODE:
+        if (selects_node(a, "spec.nodeName", node))
             return true;
-        else
-            buf_printf(reason, "no relationship found between node '%s' and this object", node);
+        if (*a->name)
+            return is_related(a, node, reason);
+        buf_adds(reason, "can only list/watch pods with spec.nodeName field selector");
+        return false;
+    case SLICES_OF_NODE:
+        if (selects_node(a, "spec.nodeName", node))
+            return true;
+        buf_adds(
+            reason,
+            "can only list/watch/deletecollection resourceslices with nodeName field selector");
         return false;
     }
     return false;

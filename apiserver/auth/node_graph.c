@@ -1,28 +1,20 @@
-/* Which Secrets and ConfigMaps the pods of each node need: a kubelet may read those and no others.
+/* Which objects the pods of each node need: a kubelet may read those and no others.
  *
- * A counted set of "node/kind/namespace/name", kept up to date by the watch cache's events. What a
- * pod refers to does not change after it was made (but for ephemeral containers), so a pod is
+ * A counted set of "node/resource/namespace/name", kept up to date by the watch cache's events. What a
+ * pod refers to does not change after it was made (but for what refers_to_more_later() knows), so a pod is
  * parsed when it is bound and when it goes, not at every change of its status. */
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/auth/auth.h"
+#include "apiserver/auth/pod_references.h"
 #include "apiserver/storage/cacher.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
+#include "common/thread.h"
 #include "common/volumes.h"
-
-struct entry {
-    struct entry *next;
-    uint32_t hash;
-    int count;
-    char key[];
-};
-struct set {
-    struct entry **buckets;
-    size_t bucket_count, count;
-};
 
 struct pending {
     struct pending *next;
@@ -33,143 +25,29 @@ struct pending {
 static struct {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    struct set set;
+    struct strmap set;
     bool behind;   /* events were missed: the set must be built anew */
     bool building; /* events wait in the queue until the snapshot was read */
     struct pending *first, **last;
-    struct cache *cache, *volumes; /* of pods; of PersistentVolumes */
+    struct cache *cache; /* of pods */
+    struct cache *volumes, *attachments, *slices;
 } graph = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
-/* --- the set --- */
-
-static uint32_t hash_of(const char *s)
-{
-    uint32_t h = 2166136261u; /* FNV-1a */
-    for (; *s; s++)
-        h = (h ^ (unsigned char)*s) * 16777619u;
-    return h;
-}
-
-static void set_grow(struct set *s)
-{
-    size_t n = s->bucket_count ? s->bucket_count * 2 : 64;
-    struct entry **buckets = mem_alloc(n * sizeof *buckets);
-    for (size_t i = 0; i < s->bucket_count; i++)
-        for (struct entry *e = s->buckets[i], *next; e; e = next) {
-            next = e->next;
-            e->next = buckets[e->hash % n];
-            buckets[e->hash % n] = e;
-        }
-    free(s->buckets);
-    s->buckets = buckets;
-    s->bucket_count = n;
-}
-
-static struct entry **set_find(const struct set *s, const char *key, uint32_t hash)
-{
-    if (!s->bucket_count)
-        return NULL;
-    struct entry **e = &s->buckets[hash % s->bucket_count];
-    while (*e && ((*e)->hash != hash || strcmp((*e)->key, key) != 0))
-        e = &(*e)->next;
-    return e;
-}
-
-static void set_count(struct set *s, const char *key, int by)
-{
-    uint32_t hash = hash_of(key);
-    struct entry **at = set_find(s, key, hash);
-    if (at && *at) {
-        struct entry *e = *at;
-        e->count += by;
-        if (e->count <= 0) {
-            *at = e->next;
-            free(e);
-            s->count--;
-        }
-        return;
-    }
-    if (by < 0)
-        return;
-    if (s->count >= s->bucket_count)
-        set_grow(s);
-    size_t len = strlen(key);
-    struct entry *e = mem_alloc(sizeof *e + len + 1);
-    e->hash = hash;
-    e->count = by;
-    memcpy(e->key, key, len + 1);
-    e->next = s->buckets[hash % s->bucket_count];
-    s->buckets[hash % s->bucket_count] = e;
-    s->count++;
-}
-
-static void set_clear(struct set *s)
-{
-    for (size_t i = 0; i < s->bucket_count; i++)
-        for (struct entry *e = s->buckets[i], *next; e; e = next) {
-            next = e->next;
-            free(e);
-        }
-    free(s->buckets);
-    *s = (struct set){0};
-}
-
-/* --- what a pod refers to --- */
+/* --- what the pods of a node refer to --- */
 
 struct references {
-    struct set *set;
+    struct strmap *set;
     const char *node, *ns;
     int by;
 };
 
-static void refer(struct references *r, const char *kind, const char *name)
+static void refer(void *ctx, const char *resource, const char *name)
 {
-    if (!name || !*name)
+    const struct references *r = ctx;
+    if (!*name)
         return;
-    cleanup_free char *key = mem_printf("%s/%s/%s/%s", r->node, kind, r->ns, name);
-    set_count(r->set, key, r->by);
-}
-
-static void refer_containers(struct references *r, const cJSON *containers)
-{
-    const cJSON *c, *e;
-    cJSON_ArrayForEach(c, containers)
-    {
-        cJSON_ArrayForEach(e, json_get(c, "env"))
-        {
-            refer(r, "secrets", json_str(e, "valueFrom.secretKeyRef.name"));
-            refer(r, "configmaps", json_str(e, "valueFrom.configMapKeyRef.name"));
-        }
-        cJSON_ArrayForEach(e, json_get(c, "envFrom"))
-        {
-            refer(r, "secrets", json_str(e, "secretRef.name"));
-            refer(r, "configmaps", json_str(e, "configMapRef.name"));
-        }
-    }
-}
-
-static void refer_pod(struct references *r, const cJSON *pod)
-{
-    const cJSON *spec = json_get(pod, "spec"), *v, *source;
-    cJSON_ArrayForEach(v, json_get(spec, "volumes"))
-    {
-        refer(r, "secrets", json_str(v, "secret.secretName"));
-        refer(r, "configmaps", json_str(v, "configMap.name"));
-        refer(r, "secrets", json_str(v, "csi.nodePublishSecretRef.name"));
-        cleanup_free char *claim = pod_volume_claim(pod, v, NULL);
-        refer(r, "persistentvolumeclaims", claim);
-        cJSON_ArrayForEach(source, json_path(v, "projected.sources"))
-        {
-            refer(r, "secrets", json_str(source, "secret.name"));
-            refer(r, "configmaps", json_str(source, "configMap.name"));
-        }
-    }
-    cJSON_ArrayForEach(v, json_get(spec, "imagePullSecrets"))
-        refer(r, "secrets", json_str(v, "name"));
-    refer(r, "serviceaccounts", json_str(spec, "serviceAccountName"));
-    refer_containers(r, json_get(spec, "containers"));
-    refer_containers(r, json_get(spec, "initContainers"));
-    refer_containers(r, json_get(spec, "ephemeralContainers"));
+    cleanup_free char *key = mem_printf("%s/%s/%s/%s", r->node, resource, r->ns, name);
+    strmap_count(r->set, key, r->by);
 }
 
 static const char *node_of(const struct stored *pod)
@@ -178,27 +56,34 @@ static const char *node_of(const struct stored *pod)
                                  : ""; /* spec.nodeName is a pod's first selectable field */
 }
 
-static void count_pod(struct set *set, const struct stored *pod, int by)
+static void count_pod(struct strmap *set, const struct stored *pod, int by)
 {
     if (!*node_of(pod))
         return;
     cleanup_json cJSON *json = json_parse(pod->json, pod->len, NULL);
     struct references r = {.set = set, .node = node_of(pod), .ns = pod->ns, .by = by};
-    refer_pod(&r, json);
+    pod_visit_references(json, refer, &r);
 }
 
-static bool has_ephemeral(const struct stored *pod)
+/* Most of what a pod refers to is fixed when it is made; these members may come later. */
+static bool refers_to_more_later(const struct stored *pod)
 {
-    return pod && memmem(pod->json, pod->len, "\"ephemeralContainers\"", 21);
+    static const char *const members[] = {"\"ephemeralContainers\"", "\"resourceClaimStatuses\"",
+                                          "\"extendedResourceClaimStatus\""};
+    for (size_t i = 0; i < ARRAY_LEN(members); i++)
+        if (memmem(pod->json, pod->len, members[i], strlen(members[i])))
+            return true;
+    return false;
 }
 
 /* With the mutex held. */
-static void apply(struct set *set, const struct cache_event *e)
+static void apply(struct strmap *set, const struct cache_event *e)
 {
     const struct stored *before = e->old, *after = e->type == EVENT_DELETED ? NULL : e->object;
     if (e->type == EVENT_DELETED && !before)
         before = e->object;
-    if (before && after && !strcmp(node_of(before), node_of(after)) && !has_ephemeral(after))
+    if (before && after && !strcmp(node_of(before), node_of(after)) && !refers_to_more_later(after) &&
+        !refers_to_more_later(before))
         return;
     if (after)
         count_pod(set, after, 1);
@@ -206,7 +91,7 @@ static void apply(struct set *set, const struct cache_event *e)
         count_pod(set, before, -1);
 }
 
-static void deliver(struct cache_watcher *w, struct cache_event *e)
+static void apply_or_queue_event(struct cache_watcher *w, struct cache_event *e)
 {
     (void)w;
     pthread_mutex_lock(&graph.mutex);
@@ -233,7 +118,7 @@ static void reset(struct cache_watcher *w)
 /* --- building it --- */
 
 /* With the mutex held: the events that came meanwhile, applied to set (NULL: dropped). */
-static void take_pending(struct set *set)
+static void take_pending(struct strmap *set)
 {
     for (struct pending *p = graph.first, *next; p; p = next) {
         next = p->next;
@@ -255,10 +140,10 @@ static void build(struct cache_watcher *watcher)
     graph.building = true;
     pthread_mutex_unlock(&graph.mutex);
 
-    *watcher = (struct cache_watcher){.deliver = deliver, .reset = reset};
+    *watcher = (struct cache_watcher){.deliver = apply_or_queue_event, .reset = reset};
     uint64_t revision;
     struct tree_root *root = cache_watch_list(graph.cache, watcher, &revision);
-    struct set fresh = {0};
+    struct strmap fresh = {0};
     struct tree_cursor cursor;
     struct stored *pod;
     tree_seek(&cursor, root, "", false);
@@ -268,14 +153,14 @@ static void build(struct cache_watcher *watcher)
 
     pthread_mutex_lock(&graph.mutex);
     take_pending(&fresh);
-    struct set old = graph.set;
+    struct strmap old = graph.set;
     graph.set = fresh;
     graph.building = false;
     pthread_mutex_unlock(&graph.mutex);
-    set_clear(&old);
+    strmap_clear(&old, NULL);
 }
 
-static void *run(void *arg)
+static void *maintain_graph(void *arg)
 {
     (void)arg;
     static struct cache_watcher watcher;
@@ -292,40 +177,64 @@ static void *run(void *arg)
 bool node_graph_start(struct storage *storage, struct error **err)
 {
     graph.volumes = storage_cache(storage, resource_find("", "v1", "persistentvolumes"));
+    graph.attachments =
+        storage_cache(storage, resource_find("storage.k8s.io", "v1", "volumeattachments"));
+    graph.slices = storage_cache(storage, resource_find("resource.k8s.io", "v1", "resourceslices"));
     graph.cache = storage_cache(storage, resource_find("", "v1", "pods"));
     if (!graph.cache)
         return true;
-    pthread_t thread;
-    int rc = pthread_create(&thread, NULL, run, NULL);
-    if (rc) {
-        error_set_errno(err, rc, "start a thread");
-        return false;
-    }
-    pthread_detach(thread);
-    return true;
+    return thread_start_detached(maintain_graph, NULL, err);
 }
+
+/* --- questions --- */
 
 static bool set_has(const char *node, const char *resource, const char *ns, const char *name)
 {
     cleanup_free char *key = mem_printf("%s/%s/%s/%s", node, resource, ns, name);
     pthread_mutex_lock(&graph.mutex);
-    struct entry **e = set_find(&graph.set, key, hash_of(key));
-    bool found = e && *e;
+    bool found = strmap_has(&graph.set, key);
     pthread_mutex_unlock(&graph.mutex);
     return found;
 }
 
-/* Does a volume name this Secret, for its driver on the node? */
+/* Is it the volume of a claim that a pod of the node uses? */
+static bool volume_is_used(const char *node, const cJSON *volume)
+{
+    return set_has(node, "persistentvolumeclaims", json_str_or(volume, "spec.claimRef.namespace", ""),
+                   json_str_or(volume, "spec.claimRef.name", ""));
+}
+
+/* A directory of the node: its kubelet removes it when nobody claims it any more. */
+static bool volume_is_of_node(const char *node, const cJSON *volume)
+{
+    const cJSON *made_by = json_get(json_path(volume, "metadata.annotations"), VOLUME_PROVISIONED_BY);
+    if (!cJSON_IsString(made_by) || strcmp(made_by->valuestring, LOCAL_PROVISIONER) != 0 ||
+        !json_path(volume, "spec.local") || !json_path(volume, "spec.nodeAffinity.required"))
+        return false;
+    cleanup_json cJSON *labels = cJSON_CreateObject();
+    json_map_set_str(labels, "kubernetes.io/hostname", node);
+    return volume_fits_node(volume, labels, node);
+}
+
+/* Does the volume name this Secret, for those that mount it on the node? */
 static bool volume_needs(const cJSON *volume, const char *ns, const char *name)
 {
-    static const char *const refs[] = {"spec.csi.nodeStageSecretRef", "spec.csi.nodePublishSecretRef",
-                                       "spec.csi.nodeExpandSecretRef"};
+    static const char *const refs[] = {
+        "spec.csi.nodeStageSecretRef",   "spec.csi.nodePublishSecretRef",
+        "spec.csi.nodeExpandSecretRef",  "spec.cephfs.secretRef",
+        "spec.cinder.secretRef",         "spec.flexVolume.secretRef",
+        "spec.iscsi.secretRef",          "spec.rbd.secretRef",
+        "spec.scaleIO.secretRef",        "spec.storageos.secretRef",
+    };
+    const char *home = json_str_or(volume, "spec.claimRef.namespace", "");
     for (size_t i = 0; i < ARRAY_LEN(refs); i++) {
         const cJSON *ref = json_path(volume, refs[i]);
-        if (!strcmp(json_str_or(ref, "name", ""), name) && !strcmp(json_str_or(ref, "namespace", ""), ns))
+        if (!strcmp(json_str_or(ref, "name", ""), name) &&
+            !strcmp(json_str_or(ref, "namespace", home), ns))
             return true;
     }
-    return false;
+    return !strcmp(json_str_or(volume, "spec.azureFile.secretName", ""), name) &&
+           !strcmp(json_str_or(volume, "spec.azureFile.secretNamespace", home), ns);
 }
 
 /* The Secrets of volumes are few and seldom asked for: they are looked for when they are. */
@@ -340,19 +249,36 @@ static bool secret_of_a_volume(const char *node, const char *ns, const char *nam
         return false;
     tree_seek(&cursor, root, "", false);
     while (!found && (s = tree_next(&cursor))) {
-        if (!memmem(s->json, s->len, "SecretRef\"", 10) || !memmem(s->json, s->len, name, strlen(name)))
+        if (!memmem(s->json, s->len, name, strlen(name)))
             continue;
         cleanup_json cJSON *v = json_parse(s->json, s->len, NULL);
-        found = volume_needs(v, ns, name) &&
-                set_has(node, "persistentvolumeclaims", json_str_or(v, "spec.claimRef.namespace", ""),
-                        json_str_or(v, "spec.claimRef.name", ""));
+        found = volume_needs(v, ns, name) && volume_is_used(node, v);
     }
     tree_root_unref(root);
     return found;
 }
 
+static cJSON *cached(struct cache *c, const char *name)
+{
+    cleanup_stored struct stored *s = c ? cache_get(c, "", name) : NULL;
+    return s ? json_parse(s->json, s->len, NULL) : NULL;
+}
+
 bool node_graph_has(const char *node, const char *resource, const char *ns, const char *name)
 {
+    if (!strcmp(resource, "pods")) {
+        cleanup_stored struct stored *pod = graph.cache ? cache_get(graph.cache, ns, name) : NULL;
+        return !strcmp(node_of(pod), node);
+    }
+    if (!strcmp(resource, "persistentvolumes")) {
+        cleanup_json cJSON *volume = cached(graph.volumes, name);
+        return volume && (volume_is_used(node, volume) || volume_is_of_node(node, volume));
+    }
+    if (!strcmp(resource, "volumeattachments") || !strcmp(resource, "resourceslices")) {
+        bool slice = *resource == 'r';
+        cleanup_json cJSON *object = cached(slice ? graph.slices : graph.attachments, name);
+        return !strcmp(json_str_or(object, "spec.nodeName", ""), node);
+    }
     return set_has(node, resource, ns, name) ||
            (!strcmp(resource, "secrets") && secret_of_a_volume(node, ns, name));
 }

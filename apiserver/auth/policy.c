@@ -112,6 +112,8 @@ RULES(kube_scheduler) = {
     RULE("create", "authentication.k8s.io", "tokenreviews"),
     RULE("create", "authorization.k8s.io", "subjectaccessreviews"),
     RULE(READ, "storage.k8s.io", "csinodes,csidrivers,csistoragecapacities,volumeattachments"),
+    RULE(READ, "resource.k8s.io", "deviceclasses,resourceslices"),
+    RULE("get,list,patch,update,watch", "resource.k8s.io", "resourceclaims,resourceclaims/status"),
     RULES_END,
 };
 RULES(volume_scheduler) = {
@@ -251,6 +253,21 @@ RULES(lock_controller_manager) = {
     NAMED("get,update", "", "configmaps", "kube-controller-manager"),
     RULES_END,
 };
+RULES(read_secrets) = {
+    RULE(READ, "", "secrets"),
+    RULES_END,
+};
+RULES(sign_cluster_info) = {
+    RULE(READ, "", "configmaps"),
+    NAMED("update", "", "configmaps", "cluster-info"),
+    EVENTS,
+    RULES_END,
+};
+RULES(clean_secrets) = {
+    RULE("delete,get,list,watch", "", "secrets"),
+    EVENTS,
+    RULES_END,
+};
 
 const struct rbac_role_text policy_roles[] = {
     {.name = "cluster-admin", .rules = cluster_admin},
@@ -296,6 +313,9 @@ const struct rbac_role_text policy_roles[] = {
     {.name = "system::leader-locking-kube-controller-manager",
      .rules = lock_controller_manager,
      .ns = "kube-system"},
+    {.name = "system:controller:bootstrap-signer", .rules = read_secrets, .ns = "kube-system"},
+    {.name = "system:controller:bootstrap-signer", .rules = sign_cluster_info, .ns = "kube-public"},
+    {.name = "system:controller:token-cleaner", .rules = clean_secrets, .ns = "kube-system"},
     {0},
 };
 
@@ -328,5 +348,17 @@ const struct rbac_binding_text policy_bindings[] = {
     {.name = "system::leader-locking-kube-controller-manager",
      .user = "system:kube-controller-manager",
      .ns = "kube-system"},
+    {.name = "system:controller:bootstrap-signer",
+     .account = "bootstrap-signer",
+     .user = "system:kube-controller-manager",
+     .ns = "kube-system"},
+    {.name = "system:controller:token-cleaner",
+     .account = "token-cleaner",
+     .user = "system:kube-controller-manager",
+     .ns = "kube-system"},
+    {.name = "system:controller:bootstrap-signer",
+     .account = "bootstrap-signer",
+     .user = "system:kube-controller-manager",
+     .ns = "kube-public"},
     {0},
 };

@@ -1,4 +1,6 @@
-/* What each controller may do: ClusterRoles system:controller:<name>, as in Kubernetes. */
+/* What each controller may do: the ClusterRoles system:controller:<name>, as in Kubernetes. Data
+ * only: the table at the end gives each list of rules its name, and rbac_bootstrap.c makes the
+ * roles and their bindings from it. The other built-in roles are in policy.c. */
 #include "apiserver/auth/rbac.h"
 
 RULES(aggregation) = {
@@ -226,6 +228,41 @@ RULES(statefulset) = {
     EVENTS,
     RULES_END,
 };
+RULES(legacy_token_cleaner) = {
+    NAMED("get", "", "configmaps", "kube-apiserver-legacy-service-account-token-tracking"),
+    RULE("delete,patch", "", "secrets"),
+    RULES_END,
+};
+RULES(device_taint_eviction) = {
+    RULE("delete,get,list,watch", "", "pods"),
+    RULE("patch,update", "", "pods/status"),
+    RULE(READ, "resource.k8s.io", "resourceclaims,resourceslices"),
+    EVENTS,
+    RULES_END,
+};
+RULES(resource_claim) = {
+    RULE(READ, "", "pods"),
+    RULE("update", "", "pods/finalizers"),
+    RULE("create,delete,get,list,watch", "resource.k8s.io", "resourceclaims"),
+    RULE("patch,update", "resource.k8s.io", "resourceclaims,resourceclaims/status"),
+    RULE("patch,update", "", "pods/status"),
+    EVENTS,
+    RULES_END,
+};
+RULES(storage_version_migrator) = {
+    RULE("list,patch", "*", "*"),
+    RULE("get", "storagemigration.k8s.io", "storageversionmigrations"),
+    RULE("get", "apiextensions.k8s.io", "customresourcedefinitions"),
+    RULE("update", "apiextensions.k8s.io", "customresourcedefinitions/status"),
+    RULES_END,
+};
+RULES(vac_protection) = {
+    RULE(READ, "", "persistentvolumeclaims"),
+    RULE(READ, "", "persistentvolumes"),
+    RULE("get,list,update,watch", "storage.k8s.io", "volumeattributesclasses"),
+    EVENTS,
+    RULES_END,
+};
 RULES(ttl) = {
     RULE("list,patch,update,watch", "", "nodes"),
     EVENTS,
@@ -266,6 +303,7 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "generic-garbage-collector", .rules = garbage_collector},
     {.name = "horizontal-pod-autoscaler", .rules = horizontal_pod_autoscaler},
     {.name = "job-controller", .rules = job},
+    {.name = "legacy-service-account-token-cleaner", .rules = legacy_token_cleaner},
     {.name = "namespace-controller", .rules = namespace},
     {.name = "node-controller", .rules = node},
     {.name = "persistent-volume-binder", .rules = persistent_volume_binder},
@@ -274,6 +312,8 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "pvc-protection-controller", .rules = pvc_protection},
     {.name = "replicaset-controller", .rules = replicaset},
     {.name = "replication-controller", .rules = replication},
+    {.name = "device-taint-eviction-controller", .rules = device_taint_eviction},
+    {.name = "resource-claim-controller", .rules = resource_claim},
     {.name = "resourcequota-controller", .rules = resourcequota},
     {.name = "root-ca-cert-publisher", .rules = root_ca},
     {.name = "route-controller", .rules = route},
@@ -282,7 +322,9 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "service-controller", .rules = service},
     {.name = "service-ip-controller", .rules = service_ips},
     {.name = "statefulset-controller", .rules = statefulset},
+    {.name = "storage-version-migrator-controller", .rules = storage_version_migrator},
     {.name = "ttl-after-finished-controller", .rules = ttl_after_finished},
     {.name = "ttl-controller", .rules = ttl},
+    {.name = "volumeattributesclass-protection-controller", .rules = vac_protection},
     {0},
 };

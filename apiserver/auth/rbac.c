@@ -1,102 +1,12 @@
-/* The index: bindings by subject, roles by name. Objects are parsed when they change, never when
- * somebody asks. */
+/* The RBAC authorizer and its index: bindings by subject, roles by name. Objects are parsed when
+ * they change, never for a request, which visits only the bindings of its user and groups. One
+ * thread feeds the index; all others read it under a read lock. */
 #include "apiserver/auth/rbac.h"
 #include <pthread.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-
-/* --- a hash map of strings; values are the user's --- */
-
-struct node {
-    struct node *next;
-    uint32_t hash;
-    void *value;
-    char key[];
-};
-struct map {
-    struct node **buckets;
-    size_t bucket_count, count;
-};
-
-static uint32_t hash_of(const char *s)
-{
-    uint32_t h = 2166136261u; /* FNV-1a */
-    for (; *s; s++)
-        h = (h ^ (unsigned char)*s) * 16777619u;
-    return h;
-}
-
-static void map_grow(struct map *m)
-{
-    size_t n = m->bucket_count ? m->bucket_count * 2 : 64;
-    struct node **buckets = mem_alloc(n * sizeof *buckets);
-    for (size_t i = 0; i < m->bucket_count; i++)
-        for (struct node *e = m->buckets[i], *next; e; e = next) {
-            next = e->next;
-            e->next = buckets[e->hash % n];
-            buckets[e->hash % n] = e;
-        }
-    free(m->buckets);
-    m->buckets = buckets;
-    m->bucket_count = n;
-}
-
-static struct node **map_at(const struct map *m, const char *key, uint32_t hash)
-{
-    if (!m->bucket_count)
-        return NULL;
-    struct node **e = &m->buckets[hash % m->bucket_count];
-    while (*e && ((*e)->hash != hash || strcmp((*e)->key, key) != 0))
-        e = &(*e)->next;
-    return *e ? e : NULL;
-}
-
-static void *map_get(const struct map *m, const char *key)
-{
-    struct node **e = map_at(m, key, hash_of(key));
-    return e ? (*e)->value : NULL;
-}
-
-static void map_add(struct map *m, const char *key, void *value)
-{
-    if (m->count >= m->bucket_count)
-        map_grow(m);
-    size_t len = strlen(key);
-    struct node *e = mem_alloc(sizeof *e + len + 1);
-    e->hash = hash_of(key);
-    e->value = value;
-    memcpy(e->key, key, len + 1);
-    e->next = m->buckets[e->hash % m->bucket_count];
-    m->buckets[e->hash % m->bucket_count] = e;
-    m->count++;
-}
-
-/* The value that was there. */
-static void *map_remove(struct map *m, const char *key)
-{
-    struct node **at = map_at(m, key, hash_of(key));
-    if (!at)
-        return NULL;
-    struct node *e = *at;
-    void *value = e->value;
-    *at = e->next;
-    free(e);
-    m->count--;
-    return value;
-}
-
-static void map_clear(struct map *m, void (*free_value)(void *))
-{
-    for (size_t i = 0; i < m->bucket_count; i++)
-        for (struct node *e = m->buckets[i], *next; e; e = next) {
-            next = e->next;
-            free_value(e->value);
-            free(e);
-        }
-    free(m->buckets);
-    *m = (struct map){0};
-}
+#include "common/strmap.h"
 
 /* --- roles and bindings --- */
 
@@ -105,6 +15,7 @@ struct role {
     size_t count;
 };
 struct binding {
+    char *name;
     char *ns;        /* "": everywhere */
     char *role;      /* key of a role */
     char **subjects; /* "u:jane", "g:devs"; NULL-terminated */
@@ -115,9 +26,9 @@ struct subject {
     size_t count;
 };
 struct index {
-    struct map roles;    /* "<ns>/<name>", "/<name>" for ClusterRoles */
-    struct map bindings; /* likewise */
-    struct map subjects;
+    struct strmap roles;    /* "<ns>/<name>", "/<name>" for ClusterRoles */
+    struct strmap bindings; /* likewise */
+    struct strmap subjects;
 };
 
 /* One per process; the lock guards both. */
@@ -145,6 +56,7 @@ static void binding_free(void *p)
     for (char **s = b->subjects; *s; s++)
         free(*s);
     free(b->subjects);
+    free(b->name);
     free(b->ns);
     free(b->role);
     free(b);
@@ -159,17 +71,17 @@ static void subject_free(void *p)
 
 static void index_clear(struct index *x)
 {
-    map_clear(&x->subjects, subject_free);
-    map_clear(&x->bindings, binding_free);
-    map_clear(&x->roles, role_free);
+    strmap_clear(&x->subjects, subject_free);
+    strmap_clear(&x->bindings, binding_free);
+    strmap_clear(&x->roles, role_free);
 }
 
 static void subject_add(struct index *x, const char *who, struct binding *b)
 {
-    struct subject *s = map_get(&x->subjects, who);
+    struct subject *s = strmap_get(&x->subjects, who);
     if (!s) {
         s = mem_alloc(sizeof *s);
-        map_add(&x->subjects, who, s);
+        strmap_put(&x->subjects, who, s);
     }
     s->bindings = mem_realloc(s->bindings, (s->count + 1) * sizeof(void *));
     s->bindings[s->count++] = b;
@@ -177,7 +89,7 @@ static void subject_add(struct index *x, const char *who, struct binding *b)
 
 static void subject_remove(struct index *x, const char *who, const struct binding *b)
 {
-    struct subject *s = map_get(&x->subjects, who);
+    struct subject *s = strmap_get(&x->subjects, who);
     size_t kept = 0;
     for (size_t i = 0; s && i < s->count; i++)
         if (s->bindings[i] != b)
@@ -186,10 +98,11 @@ static void subject_remove(struct index *x, const char *who, const struct bindin
         return;
     s->count = kept;
     if (!kept)
-        subject_free(map_remove(&x->subjects, who));
+        subject_free(strmap_remove(&x->subjects, who));
 }
 
-static char *subject_text(const cJSON *s)
+/* binding_ns: a ServiceAccount without a namespace is one of the binding's own. */
+static char *subject_text(const cJSON *s, const char *binding_ns)
 {
     const char *kind = json_str_or(s, "kind", ""), *name = json_str_or(s, "name", "");
     if (!*name)
@@ -199,6 +112,7 @@ static char *subject_text(const cJSON *s)
     if (!strcmp(kind, "Group"))
         return mem_printf("g:%s", name);
     const char *ns = json_str_or(s, "namespace", "");
+    ns = *ns ? ns : binding_ns;
     if (!strcmp(kind, "ServiceAccount") && *ns)
         return mem_printf("u:" SA_USER_PREFIX "%s:%s", ns, name);
     return NULL;
@@ -210,13 +124,14 @@ static struct binding *binding_of(const cJSON *object, const char *ns)
     bool cluster = !strcmp(json_str_or(object, "roleRef.kind", ""), "ClusterRole");
     const cJSON *subjects = json_get(object, "subjects"), *s;
     struct binding *b = mem_alloc(sizeof *b);
+    b->name = mem_strdup(json_str_or(object, "metadata.name", ""));
     b->ns = mem_strdup(ns);
     b->role = key_of(cluster ? "" : ns, name);
     size_t n = 0;
     b->subjects = mem_alloc(sizeof *b->subjects * ((size_t)cJSON_GetArraySize(subjects) + 1));
     cJSON_ArrayForEach(s, subjects)
     {
-        char *text = subject_text(s);
+        char *text = subject_text(s, ns);
         if (text)
             b->subjects[n++] = text;
     }
@@ -231,10 +146,10 @@ static bool is_binding(const char *kind)
 static void index_remove(struct index *x, const char *kind, const char *key)
 {
     if (!is_binding(kind)) {
-        role_free(map_remove(&x->roles, key));
+        role_free(strmap_remove(&x->roles, key));
         return;
     }
-    struct binding *b = map_remove(&x->bindings, key);
+    struct binding *b = strmap_remove(&x->bindings, key);
     if (!b)
         return;
     for (char **s = b->subjects; *s; s++)
@@ -260,11 +175,11 @@ void rbac_put(const char *kind, const cJSON *object)
         pthread_rwlock_wrlock(&lock);
     index_remove(x, kind, key);
     if (b) {
-        map_add(&x->bindings, key, b);
+        strmap_put(&x->bindings, key, b);
         for (char **s = b->subjects; *s; s++)
             subject_add(x, *s, b);
     } else {
-        map_add(&x->roles, key, r);
+        strmap_put(&x->roles, key, r);
     }
     if (!rebuilding)
         pthread_rwlock_unlock(&lock);
@@ -310,35 +225,62 @@ void rbac_start(void)
 
 /* --- questions --- */
 
-/* Calls visit until it returns true. */
+/* In Kubernetes' words, as SubjectAccessReviews show them. */
+static void describe_binding(const struct binding *b, const char *prefix, const char *subject,
+                             struct buf *out)
+{
+    static const char account[] = SA_USER_PREFIX;
+    const char *role = strchr(b->role, '/') + 1, *colon = NULL;
+    if (*b->ns)
+        buf_printf(out, "RoleBinding \"%s/%s\"", b->name, b->ns);
+    else
+        buf_printf(out, "ClusterRoleBinding \"%s\"", b->name);
+    buf_printf(out, " of %s \"%s\" to ", *b->role == '/' ? "ClusterRole" : "Role", role);
+    if (*prefix == 'u' && !strncmp(subject, account, sizeof account - 1))
+        colon = strchr(subject + sizeof account - 1, ':');
+    if (colon)
+        buf_printf(out, "ServiceAccount \"%s/%.*s\"", colon + 1,
+                   (int)(colon - subject) - (int)sizeof account + 1, subject + sizeof account - 1);
+    else
+        buf_printf(out, "%s \"%s\"", *prefix == 'u' ? "User" : "Group", subject);
+}
+
+/* Calls visit until it returns true; by (may be NULL) then says which binding it was. */
 static bool visit_subject(const char *prefix, const char *name, const char *ns,
-                          bool (*visit)(void *ctx, const struct rbac_rule *rule), void *ctx)
+                          bool (*visit)(void *ctx, const struct rbac_rule *rule), void *ctx,
+                          struct buf *by)
 {
     char small[256];
     cleanup_free char *large = NULL;
     const char *key = small;
-    if (snprintf(small, sizeof small, "%s%s", prefix, name) >= (int)sizeof small)
+    if (strlen(prefix) + strlen(name) < sizeof small)
+        stpcpy(stpcpy(small, prefix), name);
+    else
         key = large = mem_printf("%s%s", prefix, name);
-    const struct subject *s = map_get(&live.subjects, key);
+    const struct subject *s = strmap_get(&live.subjects, key);
     for (size_t i = 0; s && i < s->count; i++) {
         const struct binding *b = s->bindings[i];
         if (*b->ns && strcmp(b->ns, ns) != 0)
             continue;
-        const struct role *r = map_get(&live.roles, b->role);
+        const struct role *r = strmap_get(&live.roles, b->role);
         for (size_t k = 0; r && k < r->count; k++)
-            if (visit(ctx, &r->rules[k]))
+            if (visit(ctx, &r->rules[k])) {
+                if (by)
+                    describe_binding(b, prefix, name, by);
                 return true;
+            }
     }
     return false;
 }
 
 static bool visit_user(const struct api_user *u, const char *ns,
-                       bool (*visit)(void *ctx, const struct rbac_rule *rule), void *ctx)
+                       bool (*visit)(void *ctx, const struct rbac_rule *rule), void *ctx,
+                       struct buf *by)
 {
     pthread_rwlock_rdlock(&lock);
-    bool found = u->name && visit_subject("u:", u->name, ns, visit, ctx);
+    bool found = u->name && visit_subject("u:", u->name, ns, visit, ctx, by);
     for (char **g = u->groups; !found && g && *g; g++)
-        found = visit_subject("g:", *g, ns, visit, ctx);
+        found = visit_subject("g:", *g, ns, visit, ctx, by);
     pthread_rwlock_unlock(&lock);
     return found;
 }
@@ -358,7 +300,7 @@ static bool visit_each(void *ctx, const struct rbac_rule *rule)
 void rbac_visit_rules(const struct api_user *u, const char *ns,
                       void (*visit)(void *ctx, const struct rbac_rule *rule), void *ctx)
 {
-    visit_user(u, ns, visit_each, &(struct all){visit, ctx});
+    visit_user(u, ns, visit_each, &(struct all){visit, ctx}, NULL);
 }
 
 static bool allows(void *ctx, const struct rbac_rule *rule)
@@ -368,5 +310,12 @@ static bool allows(void *ctx, const struct rbac_rule *rule)
 
 bool rbac_allowed(const struct auth_attributes *a)
 {
-    return visit_user(a->user, a->is_resource ? a->ns : "", allows, (void *)a);
+    return visit_user(a->user, a->is_resource ? a->ns : "", allows, (void *)a, NULL);
+}
+
+void rbac_explain(const struct auth_attributes *a, struct buf *out)
+{
+    cleanup_buf struct buf by = {0};
+    if (visit_user(a->user, a->is_resource ? a->ns : "", allows, (void *)a, &by))
+        buf_printf(out, "RBAC: allowed by %s", buf_str(&by));
 }

@@ -75,6 +75,8 @@ void rbac_rebuild_begin(void);
 void rbac_rebuild_end(void);
 
 bool rbac_allowed(const struct auth_attributes *a);
+/* Appends which binding allows it; nothing when none does. */
+void rbac_explain(const struct auth_attributes *a, struct buf *out);
 /* Calls visit with every rule that applies to the user in the namespace; visit must not call back.
  */
 void rbac_visit_rules(const struct api_user *u, const char *ns,

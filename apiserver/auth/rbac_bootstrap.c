@@ -5,7 +5,7 @@
 #include <stdatomic.h>
 #include <string.h>
 #include "apiserver/auth/rbac.h"
-#include "apiserver/registry/registry.h"
+#include "apiserver/object/metadata.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/thread.h"
@@ -231,7 +231,7 @@ static void collect(void *ctx, cJSON *object_taken)
     w->objects[w->count++] = object_taken;
 }
 
-static bool ensure(struct storage *storage, cJSON *object, struct error **err)
+static bool ensure_policy_object(struct storage *storage, cJSON *object, struct error **err)
 {
     const struct resource *r = resource_find_kind(GROUP, "v1", json_str(object, "kind"));
     const char *ns = json_str_or(object, "metadata.namespace", ""),
@@ -264,12 +264,12 @@ static bool ensure(struct storage *storage, cJSON *object, struct error **err)
     return false;
 }
 
-static void *run(void *arg)
+static void *store_policy_objects(void *arg)
 {
     struct work *w = arg;
     for (size_t i; (i = atomic_fetch_add(&w->next, 1)) < w->count;) {
         struct error *err = NULL;
-        if (ensure(w->storage, w->objects[i], &err))
+        if (ensure_policy_object(w->storage, w->objects[i], &err))
             continue;
         pthread_mutex_lock(&w->mutex);
         if (w->error)
@@ -288,10 +288,10 @@ bool rbac_bootstrap(struct storage *storage, struct error **err)
     rbac_policy_objects(collect, &w);
     pthread_t threads[THREADS];
     int n = 0;
-    while (n < THREADS && thread_start(&threads[n], run, &w))
+    while (n < THREADS && thread_start(&threads[n], store_policy_objects, &w))
         n++;
     if (!n)
-        run(&w);
+        store_policy_objects(&w);
     while (n)
         pthread_join(threads[--n], NULL);
     for (size_t i = 0; i < w.count; i++)

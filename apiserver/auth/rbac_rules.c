@@ -3,8 +3,9 @@
 #include "apiserver/auth/rbac.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 
-static bool has(char *const *list, const char *value)
+static bool has_value_or_wildcard(char *const *list, const char *value)
 {
     for (; list && *list; list++)
         if (!strcmp(*list, "*") || !strcmp(*list, value))
@@ -59,11 +60,11 @@ static bool name_matches(char *const *list, const char *name)
 
 bool rbac_rule_allows(const struct rbac_rule *rule, const struct auth_attributes *a)
 {
-    if (!has(rule->verbs, a->verb))
+    if (!has_value_or_wildcard(rule->verbs, a->verb))
         return false;
     if (!a->is_resource)
         return url_matches(rule->urls, a->path);
-    return has(rule->groups, a->group) &&
+    return has_value_or_wildcard(rule->groups, a->group) &&
            any_resource_matches(rule->resources, a->resource, a->subresource) &&
            name_matches(rule->names, a->name);
 }
@@ -82,11 +83,11 @@ static bool resource_covers(char *const *list, const char *wanted)
 
 bool rbac_rule_covers(const struct rbac_rule *rule, const struct rbac_rule *part)
 {
-    if (part->verbs && *part->verbs && !has(rule->verbs, *part->verbs))
+    if (part->verbs && *part->verbs && !has_value_or_wildcard(rule->verbs, *part->verbs))
         return false;
     if (part->urls && *part->urls)
         return url_matches(rule->urls, *part->urls);
-    if (!part->groups || !part->resources || !has(rule->groups, *part->groups) ||
+    if (!part->groups || !part->resources || !has_value_or_wildcard(rule->groups, *part->groups) ||
         !resource_covers(rule->resources, *part->resources))
         return false;
     if (!rule->names || !*rule->names)
@@ -123,21 +124,14 @@ struct rbac_rule *rbac_rules_parse(const cJSON *rules, size_t *count)
     return out;
 }
 
-static void list_free(char **list)
-{
-    for (char **e = list; e && *e; e++)
-        free(*e);
-    free(list);
-}
-
 void rbac_rules_free(struct rbac_rule *rules, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        list_free(rules[i].verbs);
-        list_free(rules[i].groups);
-        list_free(rules[i].resources);
-        list_free(rules[i].names);
-        list_free(rules[i].urls);
+        text_list_free(rules[i].verbs);
+        text_list_free(rules[i].groups);
+        text_list_free(rules[i].resources);
+        text_list_free(rules[i].names);
+        text_list_free(rules[i].urls);
     }
     free(rules);
 }

@@ -8,6 +8,7 @@
 #include "apiserver/storage/cacher.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/thread.h"
 
 enum { KINDS = 4 };
 static const char *const plurals[KINDS] = {"clusterroles", "clusterrolebindings", "roles",
@@ -30,7 +31,7 @@ static struct {
 } feed = {
     .mutex = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER, .last = &feed.first};
 
-static void deliver(struct cache_watcher *w, struct cache_event *e)
+static void queue_change(struct cache_watcher *w, struct cache_event *e)
 {
     struct changed *c = mem_alloc(sizeof *c);
     c->kind = (int)(w - feed.watchers);
@@ -56,7 +57,7 @@ static const char *kind_of(int kind)
     return cache_resource(feed.caches[kind])->kind;
 }
 
-static void put(int kind, const struct stored *s)
+static void index_object(int kind, const struct stored *s)
 {
     cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
     if (object)
@@ -74,14 +75,14 @@ static void build(void)
         if (!feed.caches[i])
             continue;
         cache_unwatch(feed.caches[i], &feed.watchers[i]);
-        feed.watchers[i] = (struct cache_watcher){.deliver = deliver, .reset = reset};
+        feed.watchers[i] = (struct cache_watcher){.deliver = queue_change, .reset = reset};
         uint64_t revision;
         struct tree_root *root = cache_watch_list(feed.caches[i], &feed.watchers[i], &revision);
         struct tree_cursor cursor;
         struct stored *s;
         tree_seek(&cursor, root, "", false);
         while ((s = tree_next(&cursor)))
-            put(i, s);
+            index_object(i, s);
         tree_root_unref(root);
     }
     rbac_rebuild_end();
@@ -92,12 +93,12 @@ static void refresh(struct changed *c)
     const struct stored *o = c->object;
     cleanup_stored struct stored *now = cache_get(feed.caches[c->kind], o->ns, o->name);
     if (now)
-        put(c->kind, now);
+        index_object(c->kind, now);
     else
         rbac_remove(kind_of(c->kind), o->ns, o->name);
 }
 
-static void *run(void *arg)
+static void *follow_rbac_changes(void *arg)
 {
     (void)arg;
     pthread_mutex_lock(&feed.mutex);
@@ -130,12 +131,5 @@ bool rbac_watch_start(struct storage *storage, struct error **err)
         feed.caches[i] = r ? storage_cache(storage, r) : NULL;
     }
     build(); /* before the first request is judged */
-    pthread_t thread;
-    int rc = pthread_create(&thread, NULL, run, NULL);
-    if (rc) {
-        error_set_errno(err, rc, "start a thread");
-        return false;
-    }
-    pthread_detach(thread);
-    return true;
+    return thread_start_detached(follow_rbac_changes, NULL, err);
 }

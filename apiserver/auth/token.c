@@ -1,12 +1,19 @@
+/* Issues and verifies service account tokens, and publishes the keys for other verifiers. Only the
+ * check of the signature is cached: issuer, expiry, audiences and the bound objects are checked at
+ * every use, the objects by UID in the watch cache. Legacy tokens, which are kept in Secrets, go on
+ * to token_secret.c. */
 #include "apiserver/auth/token.h"
 #include <gnutls/crypto.h>
 #include <pthread.h>
 #include <string.h>
 #include "apiserver/auth/jwt.h"
-#include "apiserver/registry/registry.h"
+#include "apiserver/auth/token_internal.h"
+#include "apiserver/object/metadata.h"
+#include "apiserver/schema/field_errors.h"
 #include "apiserver/storage/cacher.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/timefmt.h"
 
 #define DEFAULT_ISSUER "https://kubernetes.default.svc.cluster.local"
@@ -21,7 +28,8 @@ enum {
 /* Constant after token_start. */
 static struct {
     struct jwt_keys *keys;
-    char *issuer;
+    char *issuer;        /* of new tokens */
+    const char *issuers; /* all that are accepted, joined by commas */
     cJSON *audiences; /* of the API */
     struct storage *storage;
 } tokens;
@@ -51,30 +59,23 @@ static char **split(const char *text)
     return list;
 }
 
-static void split_free(char **list)
-{
-    for (char **s = list; *s; s++)
-        free(*s);
-    free(list);
-}
-
 bool token_start(const struct api_config *config, struct storage *storage, struct error **err)
 {
     tokens.storage = storage;
     char **issuers = split(config->service_account_issuer);
     tokens.issuer = mem_strdup(*issuers ? *issuers : DEFAULT_ISSUER);
-    split_free(issuers);
-    char **audiences = split(config->api_audiences);
+    tokens.issuers = mem_strdup(*issuers ? config->service_account_issuer : DEFAULT_ISSUER);
+    text_list_free(issuers);
+    char **audiences = split(config->api_audiences && *config->api_audiences ? config->api_audiences
+                                                                             : tokens.issuers);
     tokens.audiences = cJSON_CreateArray();
     for (char **a = audiences; *a; a++)
         cJSON_AddItemToArray(tokens.audiences, cJSON_CreateString(*a));
-    if (!*audiences)
-        cJSON_AddItemToArray(tokens.audiences, cJSON_CreateString(tokens.issuer));
-    split_free(audiences);
+    text_list_free(audiences);
     char **files = split(config->service_account_key_file);
     tokens.keys =
         jwt_keys_load((const char *const *)files, config->service_account_signing_key_file, err);
-    split_free(files);
+    text_list_free(files);
     if (!tokens.keys)
         error_wrap(err, "load the keys of service account tokens");
     return tokens.keys != NULL;
@@ -82,16 +83,26 @@ bool token_start(const struct api_config *config, struct storage *storage, struc
 
 /* --- whose token is it? --- */
 
-static struct stored *find(const char *plural, const char *ns, const char *name)
+const cJSON *token_api_audiences(void)
+{
+    return tokens.audiences;
+}
+
+const struct jwt_keys *token_keys(void)
+{
+    return tokens.keys;
+}
+
+struct stored *token_cached(const char *plural, const char *ns, const char *name)
 {
     const struct resource *r = resource_find("", "v1", plural);
     struct cache *c = r && tokens.storage ? storage_cache(tokens.storage, r) : NULL;
     return c ? cache_get(c, ns, name) : NULL;
 }
 
-static bool lives(const char *plural, const char *ns, const char *name, const char *uid)
+static bool exists_with_uid(const char *plural, const char *ns, const char *name, const char *uid)
 {
-    cleanup_stored struct stored *s = find(plural, ns, name);
+    cleanup_stored struct stored *s = token_cached(plural, ns, name);
     return s && *uid && !strcmp(s->uid, uid);
 }
 
@@ -131,7 +142,7 @@ static bool contains(const cJSON *list, const char *text)
     return false;
 }
 
-static cJSON *common(const cJSON *wanted, const cJSON *named)
+cJSON *token_common_audiences(const cJSON *wanted, const cJSON *named)
 {
     cJSON *out = cJSON_CreateArray();
     const cJSON *a;
@@ -159,17 +170,20 @@ static bool check_times(const cJSON *claims, struct error **err)
 /* What the token is bound to, and the account itself. */
 static bool check_bound(const cJSON *own, const char *ns, const char *account, struct error **err)
 {
-    if (!lives("serviceaccounts", ns, account, json_str_or(own, "serviceaccount.uid", "")))
+    if (!exists_with_uid("serviceaccounts", ns, account,
+                         json_str_or(own, "serviceaccount.uid", "")))
         return refuse(err, "service account token has been invalidated: its account is gone");
-    if (json_get(own, "pod") &&
-        !lives("pods", ns, json_str_or(own, "pod.name", ""), json_str_or(own, "pod.uid", "")))
+    if (json_get(own, "pod") && !exists_with_uid("pods", ns, json_str_or(own, "pod.name", ""),
+                                                 json_str_or(own, "pod.uid", "")))
         return refuse(err, "service account token has been invalidated: its pod is gone");
-    if (json_get(own, "secret") && !lives("secrets", ns, json_str_or(own, "secret.name", ""),
-                                          json_str_or(own, "secret.uid", "")))
+    if (json_get(own, "secret") &&
+        !exists_with_uid("secrets", ns, json_str_or(own, "secret.name", ""),
+                         json_str_or(own, "secret.uid", "")))
         return refuse(err, "service account token has been invalidated: its secret is gone");
     /* A pod's token names the node for the record alone. */
     if (json_get(own, "node") && !json_get(own, "pod") &&
-        !lives("nodes", "", json_str_or(own, "node.name", ""), json_str_or(own, "node.uid", "")))
+        !exists_with_uid("nodes", "", json_str_or(own, "node.name", ""),
+                         json_str_or(own, "node.uid", "")))
         return refuse(err, "service account token has been invalidated: its node is gone");
     return true;
 }
@@ -209,18 +223,30 @@ bool token_authenticate(const char *token, const cJSON *audiences, struct api_us
     cleanup_json cJSON *claims = claims_of(token, err);
     if (!claims)
         return false;
+    if (token_is_of_secret(claims)) {
+        cleanup_json cJSON *wanted =
+            token_common_audiences(audiences && cJSON_GetArraySize(audiences) ? audiences : tokens.audiences,
+                   tokens.audiences);
+        if (!cJSON_GetArraySize(wanted))
+            return refuse(err, "token audiences is invalid for the target audiences");
+        if (!token_authenticate_secret(token, claims, out, err))
+            return false;
+        if (found)
+            *found = json_dup(wanted);
+        return true;
+    }
     const cJSON *own = json_get(claims, "kubernetes.io");
     const char *ns = json_str_or(own, "namespace", ""),
                *account = json_str_or(own, "serviceaccount.name", "");
     cleanup_free char *subject = mem_printf(SA_USER_PREFIX "%s:%s", ns, account);
-    if (strcmp(json_str_or(claims, "iss", ""), tokens.issuer) != 0)
+    if (!one_of(json_str_or(claims, "iss", ""), tokens.issuers))
         return refuse(err, "unknown issuer");
     if (!*ns || !*account || strcmp(json_str_or(claims, "sub", ""), subject) != 0)
         return refuse(err, "sub claim does not match the account");
     if (!check_times(claims, err))
         return false;
     cleanup_json cJSON *both =
-        common(audiences && cJSON_GetArraySize(audiences) ? audiences : tokens.audiences,
+        token_common_audiences(audiences && cJSON_GetArraySize(audiences) ? audiences : tokens.audiences,
                json_get(claims, "aud"));
     if (cJSON_GetArraySize(both) == 0)
         return refuse(err, "token audiences is invalid for the target audiences");
@@ -264,10 +290,9 @@ static void name_node(struct api_request *req, cJSON *own, const char *node)
 }
 
 /* NodeRestriction: a kubelet gets tokens for the pods that it runs. */
-static bool check_node(struct api_request *req, const char *account, bool pod_bound,
-                       const char *uid, const char *pods_node, struct error **err)
+static bool check_node(struct api_request *req, const char *node, const char *account,
+                       bool pod_bound, const char *uid, const char *pods_node, struct error **err)
 {
-    const char *node = auth_node_name(&req->user);
     const char *why = !node        ? NULL
                       : !pod_bound ? "node requested token not bound to a pod"
                       : !*uid      ? "node requested token with a pod binding without a uid"
@@ -282,14 +307,14 @@ static bool check_node(struct api_request *req, const char *account, bool pod_bo
     return false;
 }
 
-static bool bind_object(struct api_request *req, const cJSON *request, const char *account,
-                        cJSON *own, struct error **err)
+static bool bind_object(struct api_request *req, const char *asking_node, const cJSON *request,
+                        const char *account, cJSON *own, struct error **err)
 {
     const cJSON *ref = json_path(request, "spec.boundObjectRef");
     const char *kind = json_str_or(ref, "kind", ""), *api = json_str_or(ref, "apiVersion", "");
     const char *name = json_str_or(ref, "name", ""), *uid = json_str_or(ref, "uid", "");
     if (!ref)
-        return check_node(req, account, false, "", "", err);
+        return check_node(req, asking_node, account, false, "", "", err);
     bool pod = !strcmp(kind, "Pod"), secret = !strcmp(kind, "Secret"), node = !strcmp(kind, "Node");
     if (strcmp(api, "v1") != 0 || (!pod && !secret && !node)) {
         api_error_bad_request(err, "cannot bind token to object of type %s, Kind=%s",
@@ -313,7 +338,7 @@ static bool bind_object(struct api_request *req, const cJSON *request, const cha
         return false;
     }
     const char *pods_node = json_str_or(object, "spec.nodeName", "");
-    if (!check_node(req, account, pod, uid, pods_node, err))
+    if (!check_node(req, asking_node, account, pod, uid, pods_node, err))
         return false;
     if (pod && strcmp(json_str_or(object, "spec.serviceAccountName", ""), account) != 0) {
         api_error_bad_request(err,
@@ -328,7 +353,8 @@ static bool bind_object(struct api_request *req, const cJSON *request, const cha
     return true;
 }
 
-bool token_request(struct api_request *req, cJSON *request, struct error **err)
+bool token_request(struct api_request *req, const char *asking_node, cJSON *request,
+                   struct error **err)
 {
     const char *ns = req->info.ns, *name = req->info.name;
     cleanup_stored struct stored *account = storage_get(req->storage, req->resource, ns, name, err);
@@ -336,6 +362,14 @@ bool token_request(struct api_request *req, cJSON *request, struct error **err)
         return false;
     if (!jwt_can_sign(tokens.keys)) {
         error_set(err, 404, "NotFound", "the server could not find the requested resource");
+        return false;
+    }
+    const char *uid = json_str_or(request, "metadata.uid", "");
+    if (*uid && strcmp(uid, account->uid) != 0) {
+        error_set(err, 409, "Conflict",
+                  "Operation cannot be fulfilled on tokenrequests.authentication.k8s.io \"%s\": the UID in "
+                  "the token request (%s) does not match the UID of the service account (%s)",
+                  name, uid, account->uid);
         return false;
     }
     int64_t seconds = json_int(request, "spec.expirationSeconds", DEFAULT_SECONDS),
@@ -358,7 +392,7 @@ bool token_request(struct api_request *req, cJSON *request, struct error **err)
     cJSON *own = cJSON_CreateObject();
     json_map_set(claims, "kubernetes.io", own);
     json_map_set_str(own, "namespace", ns);
-    if (!bind_object(req, request, name, own, err))
+    if (!bind_object(req, asking_node, request, name, own, err))
         return false;
     name_object(own, "serviceaccount", name, account->uid);
     json_set_int(claims, "nbf", now);
@@ -368,6 +402,7 @@ bool token_request(struct api_request *req, cJSON *request, struct error **err)
         return false;
     json_set_str(request, "metadata.name", name);
     json_set_str(request, "metadata.namespace", ns);
+    json_set_str(request, "metadata.uid", account->uid);
     json_set_str(request, "metadata.creationTimestamp", time_format(now, created));
     cJSON *status = cJSON_CreateObject();
     json_map_set_str(status, "token", token);

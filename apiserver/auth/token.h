@@ -10,7 +10,15 @@ bool token_start(const struct api_config *config, struct storage *storage, struc
  * for the API's own. *found (may be NULL): those that are, a new array. Does not block. */
 bool token_authenticate(const char *token, const cJSON *audiences, struct api_user *out,
                         cJSON **found, struct error **err);
-/* serviceaccounts/token: request is a decoded TokenRequest, filled in. Worker thread. */
-bool token_request(struct api_request *req, cJSON *request, struct error **err);
+/* What tokens for this API are meant for: an array of strings. */
+const cJSON *token_api_audiences(void);
+/* Those of `wanted` that are `named` (a string or an array); a new array. */
+cJSON *token_common_audiences(const cJSON *wanted, const cJSON *named);
+/* serviceaccounts/token: request is a decoded TokenRequest, filled in. Worker thread. asking_node:
+ * of a kubelet that NodeRestriction applies to, else NULL. */
+bool token_request(struct api_request *req, const char *asking_node, cJSON *request,
+                   struct error **err);
+/* Writes down when tokens of Secrets were used. Now and again, on a thread that may wait. */
+bool token_keep_usage(struct storage *storage, struct error **err);
 /* /openid/v1/jwks and /.well-known/openid-configuration; true when it was one of them. */
 bool token_issuer_serve(struct api_request *req);

@@ -2,7 +2,7 @@
  * Read once, at the start. */
 #pragma once
 #include <stdbool.h>
-#include "apiserver/server/request.h"
+#include "apiserver/request/request.h"
 #include "common/error.h"
 
 bool token_file_load(const char *path, struct error **err);

@@ -1,14 +1,21 @@
+/* The CustomResourceDefinition controller, on a thread of its own. A round reads the definitions
+ * that have changed or are not settled, checks their names and publishes their resources; only then
+ * does it write conditions and delete the objects of terminating ones. The first round runs before
+ * the server takes requests, and writes nothing. */
 #include "apiserver/crd/controller.h"
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include "apiserver/crd/conversion.h"
 #include "apiserver/crd/custom.h"
 #include "apiserver/crd/names.h"
-#include "apiserver/storage/cacher.h"
+#include "apiserver/object/group_names.h"
+#include "apiserver/storage/follower.h"
+#include "common/conditions.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/thread.h"
 #include "common/timefmt.h"
 
 #define FINALIZER "customresourcecleanup.apiextensions.k8s.io"
@@ -16,70 +23,34 @@
 #define ESTABLISH_MS 300
 #define RETRY_MS     250
 
-/* One definition as this server serves it. */
+/* One definition as this server serves it. A round looks only at those that have changed, or that something is still to be done for: there
+ * may be a thousand. */
 struct served {
-    struct served *next;
+    struct served *next; /* in the order of names, as the cache has them */
     char *name, *uid;
+    uint64_t revision;   /* that was looked at last */
+    cJSON *summary;      /* what names are judged by; in self.summaries */
+    cJSON *crd;          /* parsed, during a round that looks at it */
+    bool settled;        /* nothing is to be done until it changes */
     int64_t generation;
-    bool deleting, accepted, seen;
+    bool deleting, accepted;
     int64_t since_ms;       /* monotonic */
     struct custom *custom;  /* held; NULL: nothing can be served */
     struct custom *earlier; /* held: of the same form, but not deleting; its watches go on */
 };
 
-/* One per process; the mutex guards `changed`, all else is the thread's own. */
+/* One per process, and the thread's own. */
 static struct {
     struct storage *storage;
-    struct cache *cache;
     const struct resource *resource;
-    struct cache_watcher watcher;
-    pthread_mutex_t mutex;
-    pthread_cond_t wake;
-    bool changed, gap;
+    struct cache_follower follower;
+    sem_t wake;
     struct served *served;
-} self = {.mutex = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
-
-static void wake(bool gap)
-{
-    pthread_mutex_lock(&self.mutex);
-    self.changed = true;
-    self.gap |= gap;
-    pthread_cond_signal(&self.wake);
-    pthread_mutex_unlock(&self.mutex);
-}
-
-static void deliver(struct cache_watcher *w, struct cache_event *e)
-{
-    (void)w;
-    (void)e;
-    wake(false);
-}
-
-static void reset(struct cache_watcher *w)
-{
-    (void)w;
-    wake(true);
-}
+    cJSON *summaries; /* of all definitions */
+    bool published;   /* what is served has not changed since */
+} self;
 
 /* --- what is served --- */
-static struct served *find(const char *name)
-{
-    for (struct served *s = self.served; s; s = s->next)
-        if (!strcmp(s->name, name))
-            return s;
-    return NULL;
-}
-
-static bool has_condition(const cJSON *crd, const char *type)
-{
-    const cJSON *c;
-    cJSON_ArrayForEach(c, json_path(crd, "status.conditions"))
-    {
-        if (!strcmp(json_str_or(c, "type", ""), type))
-            return !strcmp(json_str_or(c, "status", ""), "True");
-    }
-    return false;
-}
 
 /* Whoever holds it may go on; watches end. */
 static void retire(struct custom *custom)
@@ -90,7 +61,8 @@ static void retire(struct custom *custom)
 }
 
 /* NULL when its objects cannot be read yet. */
-static struct custom *build(const struct served *s, const cJSON *crd, bool deleting)
+static struct custom *build_custom_resources(const struct served *s, const cJSON *crd,
+                                             bool deleting)
 {
     struct custom *custom = custom_build(crd, deleting);
     cleanup_error struct error *err = NULL;
@@ -107,7 +79,7 @@ static struct custom *build(const struct served *s, const cJSON *crd, bool delet
  * NULL when it has none. */
 static cJSON *to_serve(const cJSON *crd, bool accepted)
 {
-    if (!accepted && !has_condition(crd, "Established"))
+    if (!accepted && !condition_is(crd, "Established", "True"))
         return NULL;
     cJSON *out = json_dup(crd);
     if (!accepted)
@@ -116,7 +88,7 @@ static cJSON *to_serve(const cJSON *crd, bool accepted)
 }
 
 /* False when its objects cannot be read yet. */
-static bool serve(struct served *s, const cJSON *crd, bool accepted)
+static bool serve_definition(struct served *s, const cJSON *crd, bool accepted)
 {
     const char *uid = json_str_or(crd, "metadata.uid", "");
     int64_t generation = json_int(crd, "metadata.generation", 0);
@@ -126,7 +98,7 @@ static bool serve(struct served *s, const cJSON *crd, bool accepted)
         s->accepted == accepted && s->custom)
         return true;
     cleanup_json cJSON *wanted = to_serve(crd, accepted);
-    struct custom *custom = wanted ? build(s, wanted, deleting) : NULL;
+    struct custom *custom = wanted ? build_custom_resources(s, wanted, deleting) : NULL;
     if (wanted && !custom)
         return false;
     /* As in Kubernetes only another spec is another form, for which watches end. */
@@ -134,6 +106,7 @@ static bool serve(struct served *s, const cJSON *crd, bool accepted)
                      json_equal(json_get(s->custom->definition, "spec"), json_get(wanted, "spec"));
     if (!same_uid)
         s->since_ms = time_monotonic_ms();
+    self.published = false;
     retire(s->earlier);
     s->earlier = same_form ? s->custom : NULL;
     if (!same_form)
@@ -154,12 +127,15 @@ static int in_order(const void *a, const void *b)
                           *y = *(const struct resource *const *)b;
     int order = strcmp(x->group, y->group);
     if (!order)
-        order = custom_compare_versions(x->version, y->version);
+        order = api_versions_compare(x->version, y->version);
     return order ? order : strcmp(x->plural, y->plural);
 }
 
 static void publish(void)
 {
+    if (self.published)
+        return;
+    self.published = true;
     size_t n = 0;
     for (struct served *s = self.served; s; s = s->next)
         n += s->custom ? s->custom->count : 0;
@@ -181,24 +157,7 @@ struct verdict {
 static bool set_condition(cJSON *crd, const char *type, bool on, const char *reason,
                           const char *message)
 {
-    cJSON *list = json_ensure_array(crd, "status.conditions"), *c;
-    cJSON_ArrayForEach(c, list) if (!strcmp(json_str_or(c, "type", ""), type)) break;
-    const char *status = on ? "True" : "False";
-    if (c && !strcmp(json_str_or(c, "status", ""), status) &&
-        !strcmp(json_str_or(c, "reason", ""), reason) &&
-        !strcmp(json_str_or(c, "message", ""), message))
-        return false;
-    if (!c)
-        cJSON_AddItemToArray(list, c = cJSON_CreateObject());
-    if (strcmp(json_str_or(c, "status", ""), status) != 0) {
-        char now[TIME_TEXT_MAX];
-        json_map_set_str(c, "lastTransitionTime", time_format(time_now_seconds(), now));
-    }
-    json_map_set_str(c, "message", message);
-    json_map_set_str(c, "reason", reason);
-    json_map_set_str(c, "status", status);
-    json_map_set_str(c, "type", type);
-    return true;
+    return condition_set(conditions_ensure(crd), type, on ? "True" : "False", reason, message);
 }
 
 static bool has_finalizer(const cJSON *crd)
@@ -213,12 +172,12 @@ static bool has_finalizer(const cJSON *crd)
 }
 
 /* Groups of Kubernetes' own say where they were agreed upon. */
-static bool judge_approval(cJSON *crd)
+static bool set_approval_condition(cJSON *crd)
 {
     const char *group = json_str_or(crd, "spec.group", ""),
                *approval = json_map_str(json_path(crd, "metadata.annotations"),
                                         "api-approved.kubernetes.io");
-    if (!custom_is_protected_group(group) || !approval)
+    if (!api_group_is_protected(group) || !approval)
         return false;
     bool unapproved = !strncmp(approval, "unapproved", 10);
     cleanup_free char *message =
@@ -227,14 +186,14 @@ static bool judge_approval(cJSON *crd)
                          unapproved ? "UnapprovedAnnotation" : "ApprovedAnnotation", message);
 }
 
-static bool judge(cJSON *crd, const struct verdict *v)
+static bool set_crd_status(cJSON *crd, const struct verdict *v)
 {
     const struct names_verdict *names = &v->names;
     bool changed = set_condition(crd, "NamesAccepted", !names->reason,
                                  names->reason ? names->reason : "NoConflicts",
                                  names->reason ? names->message : "no conflicts found");
-    changed |= judge_approval(crd);
-    if (!has_condition(crd, "Established")) {
+    changed |= set_approval_condition(crd);
+    if (!condition_is(crd, "Established", "True")) {
         if (names->reason)
             changed |= set_condition(crd, "Established", false, "NotAccepted",
                                      "not all names are accepted");
@@ -261,7 +220,7 @@ static cJSON *change_conditions(void *userdata, cJSON *current, const struct sto
     (void)stored;
     (void)err;
     cJSON *crd = json_dup(current);
-    if (judge(crd, userdata))
+    if (set_crd_status(crd, userdata))
         return crd;
     cJSON_Delete(crd);
     return NULL;
@@ -345,7 +304,7 @@ static bool follow_up(struct served *s, const cJSON *crd, const struct names_ver
                         .ripe = s->custom && time_monotonic_ms() - s->since_ms >= ESTABLISH_MS,
                         .deleting = s->deleting};
     cleanup_json cJSON *tried = json_dup(crd);
-    if (judge(tried, &v)) {
+    if (set_crd_status(tried, &v)) {
         struct storage_update u = {.change = change_conditions, .userdata = &v};
         stored_unref(storage_update(self.storage, self.resource, NULL, s->name, &u, NULL));
     }
@@ -359,125 +318,127 @@ static bool follow_up(struct served *s, const cJSON *crd, const struct names_ver
     return false;
 }
 
-static void forget_unseen(void)
+static void forget(struct served *s)
 {
-    for (struct served **link = &self.served; *link;) {
-        struct served *s = *link;
-        if (s->seen) {
-            link = &s->next;
-            continue;
-        }
-        *link = s->next;
-        retire(s->earlier);
-        retire(s->custom);
-        free(s->name);
-        free(s->uid);
-        free(s);
-    }
+    self.published = false;
+    retire(s->earlier);
+    retire(s->custom);
+    cJSON_Delete(cJSON_DetachItemViaPointer(self.summaries, s->summary));
+    cJSON_Delete(s->crd);
+    free(s->name);
+    free(s->uid);
+    free(s);
 }
 
-static struct served *served_for(const char *name)
+static void copy_member(cJSON *to, const cJSON *from, const char *path)
 {
-    struct served *s = find(name);
-    if (!s) {
-        s = mem_alloc(sizeof *s);
-        *s = (struct served){.next = self.served, .name = mem_strdup(name)};
-        self.served = s;
-    }
-    s->seen = true;
-    return s;
+    const cJSON *v = json_path(from, path);
+    if (v)
+        json_set(to, path, json_dup(v));
 }
 
-/* All definitions, parsed: an array. */
-static cJSON *definitions(void)
+/* What names_judge() looks at. */
+static void summarize(struct served *s)
+{
+    cJSON *summary = cJSON_CreateObject();
+    copy_member(summary, s->crd, "metadata.name");
+    copy_member(summary, s->crd, "metadata.creationTimestamp");
+    copy_member(summary, s->crd, "spec.group");
+    copy_member(summary, s->crd, "spec.names");
+    copy_member(summary, s->crd, "status.acceptedNames");
+    if (s->summary)
+        cJSON_ReplaceItemViaPointer(self.summaries, s->summary, summary);
+    else
+        cJSON_AddItemToArray(self.summaries, summary);
+    s->summary = summary;
+}
+
+/* Follows the cache: both are in the order of names. What has changed, or is not settled, is parsed. */
+static void scan_definitions(void)
 {
     uint64_t revision;
-    struct tree_root *root = cache_snapshot(self.cache, &revision);
+    struct tree_root *root = cache_snapshot(self.follower.cache, &revision);
     struct tree_cursor cursor;
     struct stored *o;
-    cJSON *list = cJSON_CreateArray();
+    struct served **link = &self.served;
     tree_seek(&cursor, root, "", false);
-    while ((o = tree_next(&cursor)))
-        cJSON_AddItemToArray(list, json_parse(o->json, o->len, NULL));
+    while ((o = tree_next(&cursor))) {
+        while (*link && strcmp((*link)->name, o->name) < 0) {
+            struct served *gone = *link;
+            *link = gone->next;
+            forget(gone);
+        }
+        if (!*link || strcmp((*link)->name, o->name) != 0) {
+            struct served *new = mem_alloc(sizeof *new);
+            *new = (struct served){.next = *link, .name = mem_strdup(o->name)};
+            *link = new;
+        }
+        struct served *s = *link;
+        link = &s->next;
+        if (s->settled && s->revision == o->revision)
+            continue;
+        s->crd = json_parse(o->json, o->len, NULL);
+        if (s->revision != o->revision)
+            summarize(s);
+        s->revision = o->revision;
+    }
+    while (*link) {
+        struct served *gone = *link;
+        *link = gone->next;
+        forget(gone);
+    }
     tree_root_unref(root);
-    return list;
 }
 
 /* True when it must be called again soon. write: the first round, before anything is served, only
  * reads. */
-static bool reconcile(bool write)
+static bool sync_definitions(bool write)
 {
-    cleanup_json cJSON *all = definitions();
-    const cJSON *crd;
     bool again = false;
-    for (struct served *s = self.served; s; s = s->next)
-        s->seen = false;
-    cJSON_ArrayForEach(crd, all)
-    {
-        struct served *s = served_for(json_str_or(crd, "metadata.name", ""));
-        cleanup_names_verdict struct names_verdict names = names_judge(crd, all);
-        again |= !serve(s, crd, !names.reason);
+    scan_definitions();
+    for (struct served *s = self.served; s; s = s->next) {
+        if (!s->crd)
+            continue;
+        cleanup_names_verdict struct names_verdict names = names_judge(s->crd, self.summaries);
+        /* Names that are refused may become free when another definition changes. */
+        s->settled = serve_definition(s, s->crd, !names.reason) && !names.reason;
+        again |= !s->settled && !names.reason;
     }
-    forget_unseen();
     publish();
-    for (crd = write ? all->child : NULL; crd; crd = crd->next) {
-        struct served *s = find(json_str_or(crd, "metadata.name", ""));
-        cleanup_names_verdict struct names_verdict names = names_judge(crd, all);
-        again |= s && follow_up(s, crd, &names);
+    for (struct served *s = self.served; s; s = s->next) {
+        if (!s->crd)
+            continue;
+        cleanup_names_verdict struct names_verdict names = names_judge(s->crd, self.summaries);
+        if (write && follow_up(s, s->crd, &names)) {
+            s->settled = false;
+            again = true;
+        }
+        s->settled &= write;
+        json_cleanup(&s->crd);
     }
     return again || !write;
 }
 
-static void watch(void)
+static void *follow_definitions(void *unused)
 {
-    cache_unwatch(self.cache, &self.watcher);
-    self.watcher = (struct cache_watcher){.deliver = deliver, .reset = reset};
-    uint64_t revision;
-    tree_root_unref(cache_watch_list(self.cache, &self.watcher, &revision));
-}
-
-static void *run(void *arg)
-{
-    (void)arg;
-    bool again = true;
-    for (;;) {
-        pthread_mutex_lock(&self.mutex);
-        while (!self.changed) {
-            if (!again) {
-                pthread_cond_wait(&self.wake, &self.mutex);
-                continue;
-            }
-            struct timespec at;
-            clock_gettime(CLOCK_REALTIME, &at);
-            at.tv_nsec += RETRY_MS * 1000000L;
-            at.tv_sec += at.tv_nsec / 1000000000;
-            at.tv_nsec %= 1000000000;
-            if (pthread_cond_timedwait(&self.wake, &self.mutex, &at))
-                break;
-        }
-        bool gap = self.gap;
-        self.changed = self.gap = false;
-        pthread_mutex_unlock(&self.mutex);
-        if (gap)
-            watch();
-        again = reconcile(true);
+    for (bool again = true;; again = sync_definitions(true)) {
+        if (again)
+            thread_sem_wait_until(&self.wake, time_monotonic_ms() + RETRY_MS);
+        else
+            sem_wait(&self.wake);
+        cache_follower_take(&self.follower);
     }
-    return NULL;
+    return unused;
 }
 
 bool crd_start(struct storage *storage, struct error **err)
 {
     self.storage = storage;
+    conversion_start(storage);
     self.resource = resource_find("apiextensions.k8s.io", "v1", "customresourcedefinitions");
-    self.cache = storage_cache(storage, self.resource);
-    watch();
-    reconcile(false); /* before the first request comes */
-    pthread_t thread;
-    int rc = pthread_create(&thread, NULL, run, NULL);
-    if (rc) {
-        error_set_errno(err, rc, "start a thread");
-        return false;
-    }
-    pthread_detach(thread);
-    return true;
+    self.summaries = cJSON_CreateArray();
+    sem_init(&self.wake, 0, 0);
+    cache_follow(&self.follower, storage_cache(storage, self.resource), &self.wake);
+    sync_definitions(false); /* before the first request comes */
+    return thread_start_detached(follow_definitions, NULL, err);
 }

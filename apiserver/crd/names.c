@@ -1,7 +1,7 @@
 #include "apiserver/crd/names.h"
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/resource.h"
+#include "apiserver/object/resource.h"
 #include "common/json.h"
 #include "common/mem.h"
 

@@ -1,9 +1,13 @@
 /* Discovery: /api, /apis, /apis/<group>, /api/v1 and /apis/<group>/<version>, plain and aggregated.
+ * Documents are made for each request from the resource descriptors; those of extension servers
+ * come from what the aggregator has fetched.
  * https://kubernetes.io/docs/concepts/overview/kubernetes-api/#discovery-api */
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/openapi/groups.h"
 #include "apiserver/openapi/discovery.h"
+#include "apiserver/openapi/serve.h"
+#include "apiserver/openapi/served_versions.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -27,7 +31,7 @@ cJSON *discovery_versions(const char *server_address)
     return o;
 }
 
-static cJSON *version_json(const struct resource *r)
+static cJSON *version_json(const struct served_version *r)
 {
     cleanup_free char *gv = group_version_text(r->group, r->version);
     cJSON *o = cJSON_CreateObject();
@@ -36,18 +40,13 @@ static cJSON *version_json(const struct resource *r)
     return o;
 }
 
-static void add_group(cJSON *o, const struct resource_list *all, const char *group)
+static void add_group(cJSON *o, const struct served_versions *all, size_t first)
 {
-    cJSON_AddStringToObject(o, "name", group);
-    cJSON *versions = cJSON_AddArrayToObject(o, "versions"), *preferred = NULL;
-    for (size_t i = 0; i < all->count; i++) {
-        if (strcmp(all->items[i]->group, group) != 0 || !group_version_first(all, i))
-            continue;
-        cJSON_AddItemToArray(versions, version_json(all->items[i]));
-        if (!preferred)
-            preferred = version_json(all->items[i]);
-    }
-    cJSON_AddItemToObject(o, "preferredVersion", preferred);
+    cJSON_AddStringToObject(o, "name", all->items[first].group);
+    cJSON *versions = cJSON_AddArrayToObject(o, "versions");
+    for (size_t i = first, end = served_group_end(all, first); i < end; i++)
+        cJSON_AddItemToArray(versions, version_json(&all->items[i]));
+    cJSON_AddItemToObject(o, "preferredVersion", version_json(&all->items[first]));
 }
 
 cJSON *discovery_groups(void)
@@ -56,12 +55,12 @@ cJSON *discovery_groups(void)
     cJSON_AddStringToObject(o, "kind", "APIGroupList");
     cJSON_AddStringToObject(o, "apiVersion", "v1");
     cJSON *groups = cJSON_AddArrayToObject(o, "groups");
-    cleanup_resource_list const struct resource_list *all = resource_all();
-    for (size_t i = 0; i < all->count; i++) {
-        if (!*all->items[i]->group || !group_first(all, i))
+    cleanup_served_versions struct served_versions all = served_versions();
+    for (size_t i = 0; i < all.count; i = served_group_end(&all, i)) {
+        if (!*all.items[i].group)
             continue;
         cJSON *g = cJSON_CreateObject();
-        add_group(g, all, all->items[i]->group);
+        add_group(g, &all, i);
         cJSON_AddItemToArray(groups, g);
     }
     return o;
@@ -69,13 +68,16 @@ cJSON *discovery_groups(void)
 
 cJSON *discovery_group(const char *group)
 {
-    cleanup_resource_list const struct resource_list *all = resource_all();
-    if (!*group || !group_served(all, group))
+    cleanup_served_versions struct served_versions all = served_versions();
+    size_t first = 0;
+    while (first < all.count && strcmp(all.items[first].group, group) != 0)
+        first++;
+    if (!*group || first == all.count)
         return NULL;
     cJSON *o = cJSON_CreateObject();
     cJSON_AddStringToObject(o, "kind", "APIGroup");
     cJSON_AddStringToObject(o, "apiVersion", "v1");
-    add_group(o, all, group);
+    add_group(o, &all, first);
     return o;
 }
 
@@ -200,6 +202,17 @@ static cJSON *version_aggregated(const struct resource_list *all, const char *gr
     return o;
 }
 
+static cJSON *remote_aggregated(struct remote_api *r)
+{
+    cleanup_free char *resources = remote_document(r, REMOTE_RESOURCES);
+    cJSON *o = cJSON_CreateObject();
+    cJSON_AddStringToObject(o, "version", r->version);
+    if (resources)
+        cJSON_AddItemToObject(o, "resources", json_parse(resources, strlen(resources), NULL));
+    cJSON_AddStringToObject(o, "freshness", resources && r->answers ? "Current" : "Stale");
+    return o;
+}
+
 cJSON *discovery_aggregated(bool core, const char *version)
 {
     cleanup_free char *api_version = mem_printf("apidiscovery.k8s.io/%s", version);
@@ -208,19 +221,21 @@ cJSON *discovery_aggregated(bool core, const char *version)
     cJSON_AddStringToObject(o, "apiVersion", api_version);
     cJSON_AddObjectToObject(o, "metadata");
     cJSON *items = cJSON_AddArrayToObject(o, "items");
-    cleanup_resource_list const struct resource_list *all = resource_all();
-    for (size_t i = 0; i < all->count; i++) {
-        const char *group = all->items[i]->group;
-        if (core != !*group || !group_first(all, i))
+    cleanup_served_versions struct served_versions all = served_versions();
+    for (size_t i = 0; i < all.count; i = served_group_end(&all, i)) {
+        const char *group = all.items[i].group;
+        if (core != !*group)
             continue;
         cJSON *item = cJSON_CreateObject(), *meta = cJSON_AddObjectToObject(item, "metadata");
         if (*group)
             cJSON_AddStringToObject(meta, "name", group);
         cJSON_AddNullToObject(meta, "creationTimestamp");
         cJSON *versions = cJSON_AddArrayToObject(item, "versions");
-        for (size_t k = i; k < all->count; k++)
-            if (!strcmp(all->items[k]->group, group) && group_version_first(all, k))
-                cJSON_AddItemToArray(versions, version_aggregated(all, group, all->items[k]->version));
+        for (size_t k = i, end = served_group_end(&all, i); k < end; k++) {
+            const struct served_version *v = &all.items[k];
+            cJSON_AddItemToArray(versions, v->remote ? remote_aggregated(v->remote)
+                                                     : version_aggregated(all.resources, group, v->version));
+        }
         cJSON_AddItemToArray(items, item);
     }
     return o;

@@ -2,10 +2,10 @@
  * apiserver/openapi/. */
 #pragma once
 #include <stdbool.h>
+#include "apiserver/object/resource.h"
 #include "apiserver/openapi/json_writer.h"
-#include "apiserver/patch/key_index.h"
-#include "apiserver/resource.h"
 #include "apiserver/schema/schema.h"
+#include "common/strmap.h"
 
 struct document {
     struct json_writer w;
@@ -15,7 +15,7 @@ struct document {
      * to be defined. */
     const struct schema_type **types;
     size_t type_count, written;
-    struct key_index known;
+    struct strmap known;
     unsigned specials; /* bits by enum schema_value of scalars that have a definition of their own, and the
                           two below */
 };

@@ -1,5 +1,6 @@
-/* The messages of github.com/google/gnostic/openapiv2/OpenAPIv2.proto, as far as our documents use them. A
- * nested message is written into a buffer of its own first, since its length stands before it. */
+/* Encodes the messages of github.com/google/gnostic/openapiv2/OpenAPIv2.proto, as far as our
+ * documents use them; the bare numbers below are its field numbers. A nested message is written
+ * into a buffer of its own first, since its length stands before it. */
 #include "apiserver/openapi/gnostic.h"
 #include <stdint.h>
 #include <stdlib.h>
@@ -66,7 +67,8 @@ static void add_named(struct buf *b, int number, const cJSON *value, encoder *en
 static void add_all_named(struct buf *b, int number, const cJSON *object, encoder *encode)
 {
     for (const cJSON *v = object ? object->child : NULL; v; v = v->next)
-        add_named(b, number, v, encode);
+        if (v->string) /* other servers may have an array where an object belongs */
+            add_named(b, number, v, encode);
 }
 
 /* Any: the value as YAML, of which JSON is a part. */
@@ -81,7 +83,7 @@ static void encode_any(const cJSON *o, struct buf *out)
 static void add_extensions(struct buf *b, int number, const cJSON *o)
 {
     for (const cJSON *v = o->child; v; v = v->next)
-        if (!strncmp(v->string, "x-", 2))
+        if (v->string && !strncmp(v->string, "x-", 2))
             add_named(b, number, v, encode_any);
 }
 
@@ -112,6 +114,9 @@ static void encode_schema(const cJSON *o, struct buf *out)
     add_text(out, 4, o, "description");
     add_message(out, 5, json_get(o, "default"), encode_any);
     add_texts(out, 19, json_get(o, "required"));
+    const cJSON *allowed = json_get(o, "enum");
+    for (const cJSON *v = allowed ? allowed->child : NULL; v; v = v->next)
+        add_message(out, 20, v, encode_any);
     add_message(out, 21, json_get(o, "additionalProperties"), encode_wrapped_schema);
     add_message(out, 22, json_get(o, "type"), encode_type);
     add_message(out, 23, json_get(o, "items"), encode_wrapped_schema);

@@ -7,44 +7,24 @@
 
 static bool same_version(const struct resource *r, const char *group, const char *version)
 {
-    return !strcmp(r->group, group) && (!version || !strcmp(r->version, version));
-}
-
-static bool first(const struct resource_list *all, size_t i, bool version)
-{
-    const struct resource *r = all->items[i];
-    for (size_t k = 0; k < i; k++)
-        if (same_version(all->items[k], r->group, version ? r->version : NULL))
-            return false;
-    return true;
-}
-
-bool group_first(const struct resource_list *all, size_t i)
-{
-    return first(all, i, false);
+    return !strcmp(r->group, group) && !strcmp(r->version, version);
 }
 
 bool group_version_first(const struct resource_list *all, size_t i)
 {
-    return first(all, i, true);
+    const struct resource *r = all->items[i];
+    for (size_t k = 0; k < i; k++)
+        if (same_version(all->items[k], r->group, r->version))
+            return false;
+    return true;
 }
 
-static bool served(const struct resource_list *all, const char *group, const char *version)
+bool group_version_served(const struct resource_list *all, const char *group, const char *version)
 {
     for (size_t i = 0; i < all->count; i++)
         if (same_version(all->items[i], group, version))
             return true;
     return false;
-}
-
-bool group_served(const struct resource_list *all, const char *group)
-{
-    return served(all, group, NULL);
-}
-
-bool group_version_served(const struct resource_list *all, const char *group, const char *version)
-{
-    return served(all, group, version);
 }
 
 char *group_version_text(const char *group, const char *version)

@@ -4,14 +4,11 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stddef.h>
-#include "apiserver/resource.h"
-#include "apiserver/server/request.h"
+#include "apiserver/object/resource.h"
+#include "apiserver/request/request.h"
 
-/* Is resource i of the list the first of its group (of its group and version)? What loops over groups looks at
- * these only. */
-bool group_first(const struct resource_list *all, size_t i);
+/* Is resource i of the list the first of its group version? */
 bool group_version_first(const struct resource_list *all, size_t i);
-bool group_served(const struct resource_list *all, const char *group);
 bool group_version_served(const struct resource_list *all, const char *group, const char *version);
 /* "v1", "apps/v1"; caller frees. */
 char *group_version_text(const char *group, const char *version);

@@ -1,13 +1,16 @@
-/* /openapi/v2, /openapi/v3 and /openapi/v3/<api path>. Documents are made anew for each request: clients keep
- * them by their hash. */
+/* Serves /openapi/v2, /openapi/v3 and /openapi/v3/<api path>. Documents are made anew for each
+ * request: clients keep them by their hash. Only the hashes of v3 are cached here, until the served
+ * resources change; a request with an outdated hash is redirected to the current one. */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
+#include "apiserver/aggregator/remote.h"
 #include "apiserver/openapi/document.h"
 #include "apiserver/openapi/gnostic.h"
 #include "apiserver/openapi/groups.h"
+#include "apiserver/openapi/serve.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -99,9 +102,24 @@ static void reply_large(struct api_request *req, const char *type, char *text, s
     }
 }
 
+/* Other servers' documents take the place of ours for the same group version. */
+static void add_remote_hashes(cJSON *hashes)
+{
+    cleanup_remotes struct remotes all = remotes_all();
+    for (size_t i = 0; i < all.count; i++) {
+        cleanup_free char *text = remote_document(all.items[i], REMOTE_OPENAPI_V3);
+        if (!text)
+            continue;
+        cleanup_free char *path = mem_printf("apis/%s/%s", all.items[i]->group, all.items[i]->version);
+        cleanup_free char *hash = document_hash(text, strlen(text));
+        json_map_set_str(hashes, path, hash);
+    }
+}
+
 static void serve_index(struct api_request *req)
 {
     cleanup_json cJSON *hashes = all_hashes(), *o = cJSON_CreateObject();
+    add_remote_hashes(hashes);
     cJSON *paths = cJSON_AddObjectToObject(o, "paths");
     for (const cJSON *h = hashes->child; h; h = h->next) {
         cleanup_free char *url = mem_printf("/openapi/v3/%s?hash=%s", h->string, h->valuestring);
@@ -116,6 +134,10 @@ static void serve_index(struct api_request *req)
 static bool serve_v3(struct api_request *req, const char *path)
 {
     cleanup_json cJSON *hashes = all_hashes();
+    cleanup_free char *api_path = mem_printf("/%s", path);
+    cleanup_remote struct remote_api *remote = remote_find(api_path);
+    if (remote)
+        add_remote_hashes(hashes);
     const char *hash = json_map_str(hashes, path), *asked = httpd_query(req->http, "hash");
     if (!hash)
         return false;
@@ -124,6 +146,11 @@ static bool serve_v3(struct api_request *req, const char *path)
         struct httpd_request *http = api_answered(req, 301);
         httpd_add_header(http, "Location", location);
         httpd_reply(http, 301, "text/plain", "", 0);
+        return true;
+    }
+    char *text = remote ? remote_document(remote, REMOTE_OPENAPI_V3) : NULL;
+    if (text) {
+        reply_large(req, "application/json", text, strlen(text), hash, asked && *asked);
         return true;
     }
     cleanup_resource_list const struct resource_list *all = resource_all();

@@ -1,4 +1,6 @@
-/* Paths and operations of the served resources. */
+/* The paths and operations of an OpenAPI document, v2 or v3, derived from the verbs and
+ * subresources of the served resources. Every reference to a type is noted in the document, so
+ * paths are written first and schemas.c then defines the types that they use. */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -182,7 +184,7 @@ static void add_answer_schema(struct document *d, const struct operation *op)
     const struct schema_type *t = op->r->type;
     cleanup_free char *list = mem_printf("%sList", op->r->kind);
     if (op->answer == ANSWER_LIST && schema_is_custom(t))
-        t = custom_list_type(t);
+        t = &custom_of(t)->list;
     else if (op->answer == ANSWER_LIST)
         t = schema_find(op->r->group, op->r->version, list);
     else if (op->answer == ANSWER_STATUS)

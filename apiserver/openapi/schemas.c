@@ -1,10 +1,14 @@
-/* Schemas of types. */
+/* The type definitions of an OpenAPI document, v2 or v3. Writing a reference queues its type, and
+ * definitions are written until the queue is empty. Built-in types come from the schema table;
+ * custom ones are copied from their CustomResourceDefinition, in v2 without what it cannot
+ * express. */
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/crd/custom.h"
 #include "apiserver/openapi/document.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 
 /* Scalars with a definition of their own. Meanings of "format" as Kubernetes publishes them. */
 static const struct {
@@ -49,10 +53,9 @@ void document_add_special_ref(struct document *d, int special)
 void document_add_ref(struct document *d, const struct schema_type *t)
 {
     cleanup_free char *name = mem_printf("%s.%s", t->package, t->name);
-    if (!key_index_get(&d->known, name, 0)) {
-        key_index_set(&d->known, name, 1);
-        if ((d->type_count & (d->type_count - 1)) == 0)
-            d->types = mem_realloc(d->types, sizeof *d->types * (d->type_count ? d->type_count * 2 : 1));
+    if (!strmap_has(&d->known, name)) {
+        strmap_add(&d->known, name);
+        ARRAY_GROW(d->types, d->type_count);
         d->types[d->type_count++] = t;
     }
     add_ref(d, name);
@@ -65,6 +68,26 @@ void document_add_gvk(struct document *d, const char *group, const char *version
     json_member(&d->w, "kind", kind);
     json_member(&d->w, "version", version);
     json_end(&d->w, '}');
+}
+
+/* Sorted by name, whatever their order in error messages is. */
+static void add_allowed_values(struct document *d, const struct schema_field *f)
+{
+    enum { VALUES_MAX = 80 };
+    const struct schema_rules *r = schema_rules_of(f->rules);
+    if (!r->published)
+        return;
+    cleanup_free char *values = mem_strdup(r->published);
+    char *list[VALUES_MAX], *rest = values;
+    size_t n = 0;
+    while (rest && n < VALUES_MAX)
+        list[n++] = strsep(&rest, ",");
+    qsort(list, n, sizeof *list, text_compare);
+    json_key(&d->w, "enum");
+    json_begin(&d->w, '[');
+    for (size_t i = 0; i < n; i++)
+        json_string(&d->w, list[i]);
+    json_end(&d->w, ']');
 }
 
 static void add_plain(struct document *d, const char *type, const char *format)
@@ -80,7 +103,10 @@ static void add_value(struct document *d, const struct schema_field *f)
 {
     switch ((enum schema_value)f->value) {
     case SCHEMA_STRING:
-        add_plain(d, "string", NULL);
+        json_begin(&d->w, '{');
+        json_member(&d->w, "type", "string");
+        add_allowed_values(d, f);
+        json_end(&d->w, '}');
         break;
     case SCHEMA_BOOL:
         add_plain(d, "boolean", NULL);
@@ -163,6 +189,7 @@ static void add_field(struct document *d, const struct schema_field *f)
                                                   [SCHEMA_BYTES] = "byte"};
             json_member(w, "type", types[f->value]);
             json_member(w, "format", formats[f->value]);
+            add_allowed_values(d, f);
         }
         break;
     case SCHEMA_LIST:
@@ -225,14 +252,24 @@ static void add_meta_property(struct document *d, const char *name, const char *
 #define API_VERSION_TEXT "Group and version of this representation of the object."
 #define KIND_TEXT        "Kind of the object: which REST resource it represents."
 
+/* What `kubectl explain` says of these three members of every custom resource, whatever its definition says. */
+#define CONVENTIONS "https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md"
+#define CUSTOM_API_VERSION_TEXT                                                                                        \
+    "APIVersion defines the versioned schema of this representation of an object. Servers should convert recognized " \
+    "schemas to the latest internal value, and may reject unrecognized values. More info: " CONVENTIONS "#resources"
+#define CUSTOM_KIND_TEXT                                                                                             \
+    "Kind is a string value representing the REST resource this object represents. Servers may infer this from the " \
+    "endpoint the client submits requests to. Cannot be updated. In CamelCase. More info: " CONVENTIONS "#types-kinds"
+#define CUSTOM_METADATA_TEXT "Standard object's metadata. More info: " CONVENTIONS "#metadata"
+
 static void add_root_properties(struct document *d)
 {
     static const struct schema_field metadata = {
-        .name = "metadata", .description = "Metadata of the object.", .value = SCHEMA_MESSAGE};
+        .name = "metadata", .description = CUSTOM_METADATA_TEXT, .value = SCHEMA_MESSAGE};
     struct schema_field f = metadata;
     f.type = schema_find_type("meta.k8s.io", "v1", "ObjectMeta");
-    add_meta_property(d, "apiVersion", API_VERSION_TEXT);
-    add_meta_property(d, "kind", KIND_TEXT);
+    add_meta_property(d, "apiVersion", CUSTOM_API_VERSION_TEXT);
+    add_meta_property(d, "kind", CUSTOM_KIND_TEXT);
     json_key(&d->w, f.name);
     add_field(d, &f);
 }
@@ -297,7 +334,7 @@ static void add_raw(struct document *d, const cJSON *schema)
 static void add_custom(struct document *d, const struct schema_type *t)
 {
     struct json_writer *w = &d->w;
-    const cJSON *schema = custom_schema(t);
+    const cJSON *schema = custom_of(t)->schema;
     bool open = cJSON_IsTrue(json_get(schema, "x-kubernetes-preserve-unknown-fields"));
     json_begin(w, '{');
     /* In v2 an object that may be anything has no properties at all: kubectl would know no others. */
@@ -310,6 +347,17 @@ static void add_custom(struct document *d, const struct schema_type *t)
         json_begin(w, '{');
         add_root_properties(d);
         json_end(w, '}');
+    }
+    const char *const *selectable = custom_of(t)->selectable;
+    if (selectable) {
+        json_key(w, "x-kubernetes-selectable-fields");
+        json_begin(w, '[');
+        for (; *selectable; selectable++) {
+            json_begin(w, '{');
+            json_member(w, "fieldPath", *selectable);
+            json_end(w, '}');
+        }
+        json_end(w, ']');
     }
     json_key(w, "x-kubernetes-group-version-kind");
     json_begin(w, '[');

@@ -1,11 +1,15 @@
-/* JSON patch, RFC 6902, over JSON pointers, RFC 6901. */
+/* JSON patch, RFC 6902, over JSON pointers, RFC 6901. Operations change the document in place and
+ * in order; if one fails, the whole document is discarded. As in Kubernetes, and against the RFC,
+ * "replace" adds a missing member and "test" takes a missing value for null. */
 #include "apiserver/patch/kinds.h"
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include "apiserver/patch/patch.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 
 enum {
     OPERATIONS_MAX = 10000,
@@ -45,7 +49,7 @@ static int array_index(const cJSON *array, const char *token, bool end)
     return i < size + (end ? 1 : 0) ? i : -1;
 }
 
-static cJSON *step(cJSON *at, const char *token)
+static cJSON *child_by_token(cJSON *at, const char *token)
 {
     if (cJSON_IsObject(at))
         return json_get(at, token);
@@ -62,7 +66,7 @@ static cJSON *parent_of(cJSON *doc, const char *pointer, char **last)
     cJSON *at = doc;
     char *token = next_token(&pointer);
     while (token && *pointer) {
-        at = step(at, token);
+        at = child_by_token(at, token);
         free(token);
         token = at ? next_token(&pointer) : NULL;
     }
@@ -78,7 +82,7 @@ static cJSON *find(cJSON *doc, const char *pointer)
         return doc;
     cleanup_free char *last = NULL;
     cJSON *parent = parent_of(doc, pointer, &last);
-    return parent ? step(parent, last) : NULL;
+    return parent ? child_by_token(parent, last) : NULL;
 }
 
 /* i is at least 1 and names an element. Debian's cJSON_InsertItemInArray (1.7.15-1+deb12u4) refuses every i
@@ -121,20 +125,20 @@ static bool add(cJSON **doc, const char *pointer, cJSON *value)
 }
 
 /* Takes the value out; NULL when there is none. */
-static cJSON *take(cJSON *doc, const char *pointer)
+static cJSON *detach_at_pointer(cJSON *doc, const char *pointer)
 {
     cleanup_free char *last = NULL;
     cJSON *parent = parent_of(doc, pointer, &last);
-    cJSON *v = parent ? step(parent, last) : NULL;
+    cJSON *v = parent ? child_by_token(parent, last) : NULL;
     if (!v)
         return NULL;
     cJSON_DetachItemViaPointer(parent, v);
-    free(v->string);
-    v->string = NULL;
+    json_set_key(v, NULL);
     return v;
 }
 
-static bool apply_one(cJSON **doc, const cJSON *op, size_t *copied)
+/* copied: how many bytes operations have copied so far. */
+static bool json_patch_apply_one(cJSON **doc, const cJSON *op, size_t *copied)
 {
     const char *name = json_str(op, "op"), *path = json_str(op, "path"), *from = json_str(op, "from");
     const cJSON *value = json_get(op, "value");
@@ -143,20 +147,22 @@ static bool apply_one(cJSON **doc, const cJSON *op, size_t *copied)
     if (!strcmp(name, "add"))
         return value && add(doc, path, json_dup(value));
     if (!strcmp(name, "remove")) {
-        cJSON *v = take(*doc, path);
+        cJSON *v = detach_at_pointer(*doc, path);
         cJSON_Delete(v);
         return v != NULL;
     }
     if (!strcmp(name, "replace")) {
-        if (!value || !find(*doc, path))
+        if (!value)
             return false;
         if (!*path)
             return add(doc, path, json_dup(value));
         cleanup_free char *last = NULL;
         cJSON *parent = parent_of(*doc, path, &last);
-        cJSON *old = step(parent, last), *fresh = json_dup(value);
-        free(fresh->string);
-        fresh->string = mem_strdup(old->string);
+        cJSON *old = parent ? child_by_token(parent, last) : NULL;
+        if (!old) /* against the RFC, Kubernetes adds a member that is missing */
+            return cJSON_IsObject(parent) && add(doc, path, json_dup(value));
+        cJSON *fresh = json_dup(value);
+        json_set_key(fresh, old->string);
         return cJSON_ReplaceItemViaPointer(parent, old, fresh);
     }
     if (!strcmp(name, "test")) {
@@ -171,7 +177,7 @@ static bool apply_one(cJSON **doc, const cJSON *op, size_t *copied)
         size_t n = strlen(from);
         if (!strncmp(path, from, n) && path[n] == '/')
             return false; /* into itself */
-        cJSON *v = take(*doc, from);
+        cJSON *v = detach_at_pointer(*doc, from);
         return v && add(doc, path, v);
     }
     if (!strcmp(name, "copy")) {
@@ -183,8 +189,7 @@ static bool apply_one(cJSON **doc, const cJSON *op, size_t *copied)
         if (*copied > COPIED_BYTES_MAX)
             return false;
         cJSON *dup = json_dup(v);
-        free(dup->string);
-        dup->string = NULL;
+        json_set_key(dup, NULL);
         return add(doc, path, dup);
     }
     return false;
@@ -213,8 +218,51 @@ cJSON *json_patch_apply(cJSON *doc, const cJSON *patch, struct error **err)
         return NULL;
     }
     for (const cJSON *op = patch->child; op; op = op->next) {
-        if (!apply_one(&doc, op, &copied)) {
+        if (!json_patch_apply_one(&doc, op, &copied)) {
             patch_error_unprocessable(err);
+            cJSON_Delete(doc);
+            return NULL;
+        }
+    }
+    return doc;
+}
+
+static bool has_parent(cJSON *doc, const char *pointer)
+{
+    cleanup_free char *last = NULL;
+    return !*pointer || parent_of(doc, pointer, &last);
+}
+
+static void explain_failure(cJSON *doc, const cJSON *operation, struct error **err)
+{
+    const char *op = json_str_or(operation, "op", ""), *path = json_str_or(operation, "path", "");
+    bool parent = has_parent(doc, path);
+    if (!one_of(op, "add,remove,replace,move,copy,test"))
+        error_setf(err, "Unexpected kind: %.200s", op);
+    else if (!strcmp(op, "test") && parent)
+        error_set(err, 0, PATCH_TEST_FAILED, "testing value %.200s failed: test failed", path);
+    else if (!strcmp(op, "test"))
+        error_setf(err, "test operation does not apply: is missing path: %.200s: missing value", path);
+    else if (!strcmp(op, "remove") && parent && *path)
+        error_setf(err, "error in remove for path: '%.200s': Unable to remove nonexistent key: %.200s: missing value", path,
+                   strrchr(path, '/') + 1);
+    else if (!strcmp(op, "replace"))
+        error_setf(err, "replace operation does not apply: doc is missing %s: %.200s: missing value", parent ? "key" : "path", path);
+    else
+        error_setf(err, "%s operation does not apply: doc is missing path: \"%.200s\": missing value", op, path);
+}
+
+cJSON *json_patch_explained(const cJSON *target, const cJSON *patch, struct error **err)
+{
+    if (!cJSON_IsArray(patch)) {
+        error_setf(err, "json: cannot unmarshal the patch into Go value of type jsonpatch.Patch");
+        return NULL;
+    }
+    cJSON *doc = json_dup(target);
+    size_t copied = 0;
+    for (const cJSON *op = patch->child; op; op = op->next) {
+        if (!json_patch_apply_one(&doc, op, &copied)) {
+            explain_failure(doc, op, err);
             cJSON_Delete(doc);
             return NULL;
         }

@@ -1,13 +1,27 @@
 /* JSON merge patch, RFC 7386. */
 #include "apiserver/patch/kinds.h"
-#include "apiserver/patch/members.h"
+#include "apiserver/schema/members.h"
 #include "common/json.h"
+
+/* Objects in a list that a patch brings are without their nulls, too, as Kubernetes' library has it. */
+static void drop_nulls(cJSON *v)
+{
+    for (cJSON *m = v->child, *next; m; m = next) {
+        next = m->next;
+        if (cJSON_IsNull(m) && cJSON_IsObject(v))
+            cJSON_Delete(cJSON_DetachItemViaPointer(v, m));
+        else
+            drop_nulls(m);
+    }
+}
 
 cJSON *merge_patch_apply(cJSON *doc, const cJSON *patch)
 {
     if (!cJSON_IsObject(patch)) {
         cJSON_Delete(doc);
-        return json_dup(patch);
+        cJSON *value = json_dup(patch);
+        drop_nulls(value);
+        return value;
     }
     if (!cJSON_IsObject(doc)) {
         cJSON_Delete(doc);

@@ -17,6 +17,11 @@ cJSON *patch_apply(enum patch_kind kind, const struct schema_type *type, const c
 /* The same for the bytes of a request. */
 cJSON *patch_apply_text(enum patch_kind kind, const struct schema_type *type, const cJSON *target,
                         const char *patch, size_t len, struct error **err);
+/* A JSON patch of a webhook or a policy: as patch_apply(), but the error has no HTTP meaning and says which operation does not
+ * apply. That of a "test" has the reason PATCH_TEST_FAILED. */
+#define PATCH_TEST_FAILED "TestFailed"
+cJSON *json_patch_explained(const cJSON *target, const cJSON *patch, struct error **err);
+
 /* How a patched document that does not decode is refused: 422 ' "" is invalid: patch: Invalid value:
  * "<shown>": <why>'. why is the error of schema_decode or the text of strict errors. */
 void patch_error_invalid(struct error **err, const char *shown, const char *why);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/patch/kinds.h"
-#include "apiserver/patch/members.h"
+#include "apiserver/schema/members.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
@@ -76,13 +76,13 @@ static void no_merge_key(struct error **err, const cJSON *element, const char *m
     error_set(err, 400, "BadRequest", "map: %.200s does not contain declared merge key: %s", text, merge_key);
 }
 
-static bool index_list(struct key_index *x, const cJSON *list, const char *merge_key)
+static bool index_list(struct strmap *x, const cJSON *list, const char *merge_key)
 {
     int i = 0;
     for (const cJSON *c = list ? list->child : NULL; c; c = c->next, i++) {
         cleanup_free char *key = element_key(c, merge_key);
-        if (key && key_index_get(x, key, -1) < 0)
-            key_index_set(x, key, i);
+        if (key && strmap_number(x, key, -1) < 0)
+            strmap_at(x, key)->number = i;
     }
     return true;
 }
@@ -104,7 +104,7 @@ static int by_place(const void *a, const void *b)
 /* Brings merged into the order that Kubernetes gives it: elements named by `order` stand in that order; the
  * others keep the order that they had in `server`, each before the first ordered element that followed it
  * there. */
-static void put_in_order(cJSON *merged, const struct key_index *order, const struct key_index *server,
+static void put_in_order(cJSON *merged, const struct strmap *order, const struct strmap *server,
                          const char *merge_key)
 {
     int size = cJSON_GetArraySize(merged), n_patch = 0, n_server = 0;
@@ -116,13 +116,13 @@ static void put_in_order(cJSON *merged, const struct key_index *order, const str
     for (cJSON *c = merged->child; c; c = merged->child) {
         cJSON_DetachItemViaPointer(merged, c);
         cleanup_free char *key = element_key(c, merge_key);
-        intptr_t place = key ? key_index_get(order, key, -1) : -1;
+        intptr_t place = key ? strmap_number(order, key, -1) : -1;
         if (place >= 0) {
             patch_items[n_patch] = (struct ordered){c, place, n_patch};
             n_patch++;
         } else {
-            server_items[n_server] =
-                (struct ordered){c, key ? key_index_get(server, key, INTPTR_MAX) : INTPTR_MAX, n_server};
+            server_items[n_server] = (struct ordered){
+                c, key ? strmap_number(server, key, INTPTR_MAX) : INTPTR_MAX, n_server};
             n_server++;
         }
     }
@@ -130,7 +130,7 @@ static void put_in_order(cJSON *merged, const struct key_index *order, const str
     qsort(server_items, (size_t)n_server, sizeof *server_items, by_place);
     for (int i = 0; i < n_patch; i++) {
         cleanup_free char *key = element_key(patch_items[i].item, merge_key);
-        patch_in_server[i] = key ? key_index_get(server, key, -1) : -1;
+        patch_in_server[i] = key ? strmap_number(server, key, -1) : -1;
     }
     for (int l = 0, r = 0; l < n_server || r < n_patch;) {
         bool left =
@@ -151,23 +151,22 @@ static cJSON *fresh(struct node n, const cJSON *patch, struct error **err)
         return NULL;
     }
     if (cJSON_IsArray(patch))
-        return merge_list(n, cJSON_CreateArray(), patch, err);
+        return merge_list(n, NULL, patch, err);
     cJSON *dup = json_dup(patch);
-    free(dup->string);
-    dup->string = NULL;
+    json_set_key(dup, NULL);
     return dup;
 }
 
 static cJSON *merge_scalars(cJSON *original, const cJSON *patch, bool remove)
 {
-    cleanup_key_index struct key_index seen = {0}, patched = {0}, server = {0};
+    cleanup_strmap struct strmap seen = {0}, patched = {0}, server = {0};
     index_list(&patched, patch, NULL);
     index_list(&server, original, NULL);
     for (cJSON *c = original->child, *next; c; c = next) {
         next = c->next;
         cleanup_free char *key = json_text(c);
-        bool drop = remove ? key_index_get(&patched, key, -1) >= 0 : key_index_get(&seen, key, 0) > 0;
-        key_index_set(&seen, key, 1);
+        bool drop = remove ? strmap_number(&patched, key, -1) >= 0 : strmap_has(&seen, key);
+        strmap_add(&seen, key);
         if (drop)
             cJSON_Delete(cJSON_DetachItemViaPointer(original, c));
     }
@@ -175,9 +174,8 @@ static cJSON *merge_scalars(cJSON *original, const cJSON *patch, bool remove)
         return original;
     for (const cJSON *c = patch->child; c; c = c->next) {
         cleanup_free char *key = json_text(c);
-        if (key_index_get(&seen, key, 0))
+        if (!strmap_add(&seen, key))
             continue;
-        key_index_set(&seen, key, 1);
         cJSON_AddItemToArray(original, json_dup(c));
     }
     put_in_order(original, &patched, &server, NULL);
@@ -189,7 +187,7 @@ static cJSON *merge_scalars(cJSON *original, const cJSON *patch, bool remove)
 static bool apply_special_elements(cJSON *original, cJSON *patch, const char *merge_key, bool *replace,
                                    struct error **err)
 {
-    cleanup_key_index struct key_index deleted = {0};
+    cleanup_strmap struct strmap deleted = {0};
     for (cJSON *c = patch->child, *next; c; c = next) {
         next = c->next;
         const cJSON *directive = json_get(c, PATCH_DIRECTIVE);
@@ -204,7 +202,7 @@ static bool apply_special_elements(cJSON *original, cJSON *patch, const char *me
                 error_set(err, 400, "BadRequest", "delete patch type with no merge key defined");
                 return false;
             }
-            key_index_set(&deleted, key, 1);
+            strmap_add(&deleted, key);
         } else if (!strcmp(what, "merge")) {
             error_set(err, 400, "BadRequest", "merging lists cannot yet be specified in the patch");
             return false;
@@ -217,7 +215,7 @@ static bool apply_special_elements(cJSON *original, cJSON *patch, const char *me
     for (cJSON *c = deleted.count ? original->child : NULL, *next; c; c = next) {
         next = c->next;
         cleanup_free char *key = element_key(c, merge_key);
-        if (key && key_index_get(&deleted, key, 0))
+        if (key && strmap_has(&deleted, key))
             cJSON_Delete(cJSON_DetachItemViaPointer(original, c));
     }
     return true;
@@ -239,14 +237,14 @@ static bool no_maps(const cJSON *list)
     return true;
 }
 
-/* Takes original and gives the merged list, NULL (original freed) on failure. */
-static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_given, struct error **err)
+/* Takes original and gives the merged list, NULL (original freed) on failure. replace: a list that is new, or takes the place of another, is
+ * taken as it is: with elements without a key, or two of one key. */
+static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_given, bool replace, struct error **err)
 {
     const char *merge_key = n.field->merge_key;
     cleanup_json cJSON *patch = json_dup(patch_given);
-    cleanup_key_index struct key_index server = {0}, patched = {0};
+    cleanup_strmap struct strmap server = {0}, patched = {0};
     struct node element = {n.field->type, NULL};
-    bool replace = false;
     index_list(&server, original, merge_key);
     if (!apply_special_elements(original, patch, merge_key, &replace, err)) {
         cJSON_Delete(original);
@@ -259,7 +257,7 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
     /* Where each key stands now. */
     int count = cJSON_GetArraySize(original), capacity = count + cJSON_GetArraySize(patch);
     cleanup_free cJSON **items = mem_alloc(sizeof(cJSON *) * (size_t)(capacity + 1));
-    cleanup_key_index struct key_index now = {0};
+    cleanup_strmap struct strmap now = {0};
     index_list(&now, original, merge_key);
     int i = 0;
     for (cJSON *c = original->child; c; c = c->next)
@@ -267,7 +265,7 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
     for (const cJSON *p = patch->child; p; p = p->next) {
         cleanup_free char *key = json_get(p, merge_key) ? element_key(p, merge_key) : NULL;
         if (!key) {
-            if (replace) { /* a replaced list is taken as it is */
+            if (replace) {
                 cJSON *whole = fresh(element, p, err);
                 if (!whole) {
                     cJSON_Delete(original);
@@ -280,8 +278,7 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
             cJSON_Delete(original);
             return NULL;
         }
-        /* A replaced list is taken as it is, also with two elements of one key (a Node's addresses). */
-        intptr_t at = replace ? -1 : key_index_get(&now, key, -1);
+        intptr_t at = replace ? -1 : strmap_number(&now, key, -1);
         cJSON *added = at >= 0 ? NULL : fresh(element, p, err);
         if (at >= 0 ? !merge_map(element, items[at], p, err) : !added) {
             cJSON_Delete(original);
@@ -289,7 +286,7 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
         }
         if (added) {
             cJSON_AddItemToArray(original, added);
-            key_index_set(&now, key, count);
+            strmap_at(&now, key)->number = count;
             items[count++] = added;
         }
     }
@@ -300,10 +297,14 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
     return original;
 }
 
+/* original: taken; NULL when there is no such list yet. */
 static cJSON *merge_list(struct node n, cJSON *original, const cJSON *patch, struct error **err)
 {
+    bool is_new = !original;
+    if (is_new)
+        original = cJSON_CreateArray();
     if (merges(n) && n.field->merge_key && all_maps(patch) && all_maps(original))
-        return merge_maps(n, original, patch, err);
+        return merge_maps(n, original, patch, is_new, err);
     if (merges(n) && !n.field->merge_key && no_maps(patch) && no_maps(original))
         return merge_scalars(original, patch, false);
     /* Replaced as a whole. Elements are taken without directives. */
@@ -341,7 +342,7 @@ static bool apply_set_order(struct node n, struct members *original, const cJSON
         return true;
     }
     const char *merge_key = child.field ? child.field->merge_key : NULL;
-    cleanup_key_index struct key_index order = {0}, server = {0};
+    cleanup_strmap struct strmap order = {0}, server = {0};
     index_list(&order, directive, merge_key);
     index_list(&server, cJSON_IsArray(list) ? list : NULL, merge_key);
     for (const cJSON *p = patch_list ? patch_list->child : NULL; p; p = p->next) {
@@ -352,7 +353,7 @@ static bool apply_set_order(struct node n, struct members *original, const cJSON
             no_merge_key(err, p, merge_key);
             return false;
         }
-        if (key_index_get(&order, key, -1) < 0) {
+        if (strmap_number(&order, key, -1) < 0) {
             cleanup_free char *a = json_text(patch_list), *b = json_text(directive);
             error_set(err, 400, "BadRequest",
                       "The order in patch list:\n%.500s\n doesn't match %s list:\n%.500s\n", a,
@@ -367,8 +368,7 @@ static bool apply_set_order(struct node n, struct members *original, const cJSON
         list = merge_list(child, base, patch_list, err);
         if (!list)
             return false;
-        free(list->string);
-        list->string = NULL;
+        json_set_key(list, NULL);
         members_set(original, name, list);
     }
     if (cJSON_IsArray(list))
@@ -379,23 +379,23 @@ static bool apply_set_order(struct node n, struct members *original, const cJSON
 static bool apply_retain_keys(struct members *original, const cJSON *patch, const cJSON *directive,
                               struct error **err)
 {
-    cleanup_key_index struct key_index kept = {0};
+    cleanup_strmap struct strmap kept = {0};
     if (!cJSON_IsArray(directive)) {
         error_set(err, 400, "BadRequest", "invalid patch format of retainKeys");
         return false;
     }
     for (const cJSON *k = directive->child; k; k = k->next)
         if (cJSON_IsString(k))
-            key_index_set(&kept, k->valuestring, 1);
+            strmap_add(&kept, k->valuestring);
     for (const cJSON *p = patch->child; p; p = p->next) {
-        if (!is_directive(p->string) && !cJSON_IsNull(p) && !key_index_get(&kept, p->string, 0)) {
+        if (!is_directive(p->string) && !cJSON_IsNull(p) && !strmap_has(&kept, p->string)) {
             error_set(err, 400, "BadRequest", "invalid patch format of retainKeys");
             return false;
         }
     }
     for (cJSON *c = original->object->child, *next; c; c = next) {
         next = c->next;
-        if (!key_index_get(&kept, c->string, 0)) {
+        if (!strmap_has(&kept, c->string)) {
             cleanup_free char *name = mem_strdup(c->string);
             members_remove(original, name);
         }
@@ -425,8 +425,7 @@ static bool merge_member(struct node n, struct members *original, const cJSON *p
                                                           : fresh(child, p, err);
     if (!value)
         return false;
-    free(value->string);
-    value->string = NULL;
+    json_set_key(value, NULL);
     members_set(original, p->string, value);
     return true;
 }
@@ -449,13 +448,13 @@ static bool merge_map(struct node n, cJSON *object, const cJSON *patch, struct e
     const cJSON *retain = json_get(patch, RETAIN_KEYS);
     if (retain && !apply_retain_keys(&original, patch, retain, err))
         return false;
-    cleanup_key_index struct key_index done = {0}; /* lists that were merged with their order */
+    cleanup_strmap struct strmap done = {0}; /* lists that were merged with their order */
     for (const cJSON *p = patch->child; p; p = p->next) {
         if (!starts_with(p->string, SET_ELEMENT_ORDER))
             continue;
         if (!apply_set_order(n, &original, patch, p, err))
             return false;
-        key_index_set(&done, p->string + strlen(SET_ELEMENT_ORDER), 1);
+        strmap_add(&done, p->string + strlen(SET_ELEMENT_ORDER));
     }
     for (const cJSON *p = patch->child; p; p = p->next) {
         if (starts_with(p->string, DELETE_FROM)) {
@@ -466,7 +465,7 @@ static bool merge_map(struct node n, cJSON *object, const cJSON *patch, struct e
             }
             if (cJSON_IsArray(list))
                 merge_scalars(list, p, true);
-        } else if (!is_directive(p->string) && !key_index_get(&done, p->string, 0)) {
+        } else if (!is_directive(p->string) && !strmap_has(&done, p->string)) {
             if (!merge_member(n, &original, p, err))
                 return false;
         }

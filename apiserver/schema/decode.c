@@ -1,10 +1,12 @@
-/* Decoding of documents against their types. Mirrors what encoding/json (in Kubernetes' variant) does with Go
- * structs: https://pkg.go.dev/sigs.k8s.io/json */
+/* Decoding of documents against their types, in one walk that changes the JSON tree in place. It
+ * mirrors what encoding/json (in Kubernetes' variant) does with Go structs, error texts included.
+ * Types with a decode hook, as custom resources have, take that instead.
+ * https://pkg.go.dev/sigs.k8s.io/json */
 #include "apiserver/schema/decode.h"
+#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/crd/custom.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
@@ -62,7 +64,7 @@ static void add_path(const struct step *s, bool strict, struct buf *b)
     }
 }
 
-static void note(struct decoder *d, const char *what, const struct step *at)
+static void note_strict_error(struct decoder *d, const char *what, const struct step *at)
 {
     struct strict_errors *s = d->strict;
     if (!s || s->count >= STRICT_MAX)
@@ -165,14 +167,22 @@ static bool is_integer(const cJSON *v, double min, double max)
            v->valuedouble == floor(v->valuedouble);
 }
 
+/* A double does not tell the largest int64 from what is one more. */
+static bool is_int64(const cJSON *v)
+{
+    if (!is_integer(v, -0x1p63, 0x1p63))
+        return false;
+    errno = 0;
+    return !v->valuestring ? v->valuedouble < 0x1p63 : (strtoll(v->valuestring, NULL, 10), !errno);
+}
+
 static void set_string(cJSON *v, const char *text)
 {
     if (cJSON_IsString(v) && !strcmp(v->valuestring, text))
         return;
     char *copy = mem_strdup(text);
-    if (cJSON_IsString(v))
-        cJSON_free(v->valuestring);
-    v->type = cJSON_String | (v->type & cJSON_StringIsConst);
+    free(v->valuestring); /* a number may have its digits there */
+    json_set_type(v, cJSON_String);
     v->valuestring = copy;
 }
 
@@ -270,7 +280,7 @@ static bool decode_value(struct decoder *d, const struct schema_type *owner, con
     case SCHEMA_INT32:
         return is_integer(v, INT32_MIN, INT32_MAX) || mismatch(d, owner, f, false, v, at);
     case SCHEMA_INT64:
-        return is_integer(v, -0x1p63, 0x1p63) || mismatch(d, owner, f, false, v, at);
+        return is_int64(v) || mismatch(d, owner, f, false, v, at);
     case SCHEMA_DOUBLE:
         return cJSON_IsNumber(v) || mismatch(d, owner, f, false, v, at);
     case SCHEMA_BYTES:
@@ -325,13 +335,13 @@ static void null_to_zero(cJSON *v, const struct schema_field *f)
 {
     switch ((enum schema_value)f->value) {
     case SCHEMA_BOOL:
-        v->type = cJSON_False;
+        json_set_type(v, cJSON_False);
         break;
     case SCHEMA_INT32:
     case SCHEMA_INT64:
     case SCHEMA_DOUBLE:
     case SCHEMA_INT_OR_STRING:
-        v->type = cJSON_Number;
+        json_set_type(v, cJSON_Number);
         v->valuedouble = v->valueint = 0;
         break;
     case SCHEMA_STRING:
@@ -344,7 +354,7 @@ static void null_to_zero(cJSON *v, const struct schema_field *f)
         break;
     case SCHEMA_MESSAGE:
     case SCHEMA_RAW:
-        v->type = cJSON_Object;
+        json_set_type(v, cJSON_Object);
         break;
     default:
         break;
@@ -394,7 +404,7 @@ static void drop_duplicate_keys(struct decoder *d, cJSON *o, const struct step *
         }
         if (to - from > 1) {
             struct step s = {at, items[last].v->string, 0, true};
-            note(d, "duplicate", &s);
+            note_strict_error(d, "duplicate", &s);
             for (int k = from; k < to; k++)
                 if (k != last)
                     cJSON_Delete(cJSON_DetachItemViaPointer(o, items[k].v));
@@ -429,12 +439,10 @@ static bool decode_map(struct decoder *d, const struct schema_type *owner, const
 /* Would Go leave this field out (omitempty)? */
 static bool is_omitted(const struct schema_field *f, const cJSON *v)
 {
-    if (f->flags & SCHEMA_REQUIRED)
+    if (f->flags & (SCHEMA_REQUIRED | SCHEMA_KEEP_ZERO))
         return false;
     if (f->shape != SCHEMA_ONE)
         return !v->child;
-    if (f->flags & SCHEMA_KEEP_ZERO)
-        return false;
     switch ((enum schema_value)f->value) {
     case SCHEMA_STRING:
     case SCHEMA_BYTES:
@@ -488,12 +496,12 @@ static bool decode_message(struct decoder *d, const struct schema_type *t, cJSON
                     (!strcmp(v->string, "apiVersion") || !strcmp(v->string, "kind")))) {
             if (t->flags & SCHEMA_PRESERVE_UNKNOWN)
                 continue;
-            note(d, "unknown", &s);
+            note_strict_error(d, "unknown", &s);
             cJSON_Delete(cJSON_DetachItemViaPointer(o, v));
             continue;
         }
         if (seen & (uint64_t)1 << slot) {
-            note(d, "duplicate", &s);
+            note_strict_error(d, "duplicate", &s);
             cJSON *earlier = json_get(o, v->string); /* gone already if it was null or empty */
             if (earlier != v)
                 cJSON_Delete(cJSON_DetachItemViaPointer(o, earlier));
@@ -520,8 +528,8 @@ void strict_note(struct strict_errors *s, const char *what, const char *path)
 bool schema_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
                    struct error **err)
 {
-    if ((t->flags & SCHEMA_IS_CUSTOM) && cJSON_IsObject(object))
-        return custom_decode(t, object, strict, err);
+    if (t->decode && cJSON_IsObject(object))
+        return t->decode(t, object, strict, err);
     struct decoder d = {strict, err};
     if (!cJSON_IsObject(object)) {
         error_setf(err, "json: cannot unmarshal %s into Go value of type %s.%s",

@@ -1,4 +1,7 @@
-/* From the body of a request to an object of the kind that the path asks for. */
+/* From the JSON body of a request to an object of the kind that the path asks for. apiVersion and
+ * kind are checked, or filled in, before decode.c looks at any field; fieldValidation then decides
+ * about unknown and duplicate fields. The error texts are Kubernetes' own, Go's type names
+ * included. */
 #include "apiserver/schema/decode.h"
 #include <stdlib.h>
 #include <string.h>
@@ -151,7 +154,7 @@ cJSON *schema_decode_body(const struct schema_type *t, const char *body, size_t 
         return NULL;
     }
     if (cJSON_IsNull(o)) /* Go reads it as an empty struct */
-        o->type = cJSON_Object;
+        json_set_type(o, cJSON_Object);
     if (!check_kind(t, o, body, len, err) || !decode_checked(t, o, fv, warn, ctx, err)) {
         cJSON_Delete(o);
         return NULL;

@@ -1,9 +1,10 @@
-/* Defaults of pods and of the pod templates inside other kinds. */
+/* Defaults of pods, of the pod templates inside other kinds, and of PersistentVolumeClaims. As in
+ * Kubernetes, some are for pods only and never show in a template: requests taken from limits,
+ * enableServiceLinks, and the host ports of a pod on the host's network. */
 #include <string.h>
-#include "apiserver/patch/members.h"
-#include "apiserver/schema/default_kinds.h"
 #include "apiserver/schema/default_values.h"
 #include "apiserver/schema/defaults.h"
+#include "apiserver/schema/members.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/quantity.h"
@@ -157,7 +158,7 @@ void default_pod_template(cJSON *template)
         default_pod_spec(default_object(template, "spec"));
 }
 
-/* What is not limited may not be requested more of: requests default to limits. */
+/* A missing request defaults to the container's limit. */
 static void requests_from_limits(cJSON *c)
 {
     cJSON *resources = json_get(c, "resources"), *limits = json_get(resources, "limits");
@@ -206,6 +207,8 @@ void default_pod(cJSON *object)
     if (!spec)
         return;
     default_pod_spec(spec);
+    if (json_int(spec, "terminationGracePeriodSeconds", 0) < 0)
+        json_set_int(spec, "terminationGracePeriodSeconds", 1);
     default_bool(spec, "enableServiceLinks", true);
     bool host_network = json_bool(spec, "hostNetwork", false);
     for (int i = 0; i < 2; i++) {
@@ -225,4 +228,15 @@ void default_pod(cJSON *object)
 void default_pod_template_object(cJSON *o)
 {
     default_pod_template(json_get(o, "template"));
+}
+
+void default_pvc_spec(cJSON *spec)
+{
+    default_missing(spec, "volumeMode", "Filesystem");
+}
+
+void default_persistentvolumeclaim(cJSON *o)
+{
+    default_pvc_spec(default_object(o, "spec"));
+    default_string(default_object(o, "status"), "phase", "Pending");
 }

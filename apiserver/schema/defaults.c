@@ -1,8 +1,7 @@
-/* Which defaults a kind has, and those that the schema itself states. */
+/* Setting what is absent, and the defaults that the schema itself states. */
 #include "apiserver/schema/defaults.h"
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/schema/default_kinds.h"
 #include "apiserver/schema/default_values.h"
 #include "common/json.h"
 #include "common/mem.h"
@@ -23,6 +22,13 @@ const char *default_text(const cJSON *o, const char *name)
 void default_string(cJSON *o, const char *name, const char *value)
 {
     if (cJSON_IsObject(o) && !default_get(o, name))
+        json_map_set_str(o, name, value);
+}
+
+void default_missing(cJSON *o, const char *name, const char *value)
+{
+    const cJSON *v = json_get(o, name);
+    if (cJSON_IsObject(o) && (!v || cJSON_IsNull(v)))
         json_map_set_str(o, name, value);
 }
 
@@ -76,56 +82,4 @@ void schema_default(const struct schema_type *t, cJSON *object)
             }
         }
     }
-}
-
-/* --- by kind --- */
-static const struct {
-    const char *group, *version, *kind;
-    defaults_fn *fn;
-} kinds[] = {
-    {"", "v1", "Pod", default_pod},
-    {"", "v1", "PodTemplate", default_pod_template_object},
-    {"", "v1", "ReplicationController", default_replicationcontroller},
-    {"", "v1", "Service", default_service},
-    {"", "v1", "Endpoints", default_endpoints},
-    {"", "v1", "Namespace", default_namespace},
-    {"", "v1", "Node", default_node},
-    {"", "v1", "Secret", default_secret},
-    {"", "v1", "PersistentVolume", default_persistentvolume},
-    {"", "v1", "PersistentVolumeClaim", default_persistentvolumeclaim},
-    {"", "v1", "LimitRange", default_limitrange},
-    {"apps", "v1", "Deployment", default_deployment},
-    {"apps", "v1", "ReplicaSet", default_replicaset},
-    {"apps", "v1", "DaemonSet", default_daemonset},
-    {"apps", "v1", "StatefulSet", default_statefulset},
-    {"batch", "v1", "Job", default_job},
-    {"batch", "v1", "CronJob", default_cronjob},
-    {"autoscaling", "v1", "HorizontalPodAutoscaler", default_horizontalpodautoscaler_v1},
-    {"autoscaling", "v2", "HorizontalPodAutoscaler", default_horizontalpodautoscaler},
-    {"discovery.k8s.io", "v1", "EndpointSlice", default_endpointslice},
-    {"networking.k8s.io", "v1", "NetworkPolicy", default_networkpolicy},
-    {"networking.k8s.io", "v1", "IngressClass", default_ingressclass},
-    {"rbac.authorization.k8s.io", "v1", "RoleBinding", default_rolebinding},
-    {"rbac.authorization.k8s.io", "v1", "ClusterRoleBinding", default_rolebinding},
-    {"scheduling.k8s.io", "v1", "PriorityClass", default_priorityclass},
-    {"storage.k8s.io", "v1", "StorageClass", default_storageclass},
-    {"resource.k8s.io", "v1", "ResourceClaim", default_resourceclaim},
-    {"resource.k8s.io", "v1", "ResourceClaimTemplate", default_resourceclaimtemplate},
-    {"storage.k8s.io", "v1", "CSIDriver", default_csidriver},
-    {"admissionregistration.k8s.io", "v1", "MutatingWebhookConfiguration", default_mutatingwebhooks},
-    {"admissionregistration.k8s.io", "v1", "ValidatingWebhookConfiguration", default_validatingwebhooks},
-    {"admissionregistration.k8s.io", "v1", "ValidatingAdmissionPolicy", default_validatingadmissionpolicy},
-    {"flowcontrol.apiserver.k8s.io", "v1", "FlowSchema", default_flowschema},
-    {"flowcontrol.apiserver.k8s.io", "v1", "PriorityLevelConfiguration", default_prioritylevel},
-    {"apiextensions.k8s.io", "v1", "CustomResourceDefinition", default_customresourcedefinition},
-    {"authentication.k8s.io", "v1", "TokenRequest", default_tokenrequest},
-};
-
-defaults_fn *schema_defaults_for(const char *group, const char *version, const char *kind)
-{
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-        if (same_text(kinds[i].kind, kind) && same_text(kinds[i].group, group) &&
-            same_text(kinds[i].version, version))
-            return kinds[i].fn;
-    return NULL;
 }

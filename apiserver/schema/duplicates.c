@@ -34,7 +34,7 @@ static int by_name(const void *a, const void *b)
     return order ? order : x->order - y->order;
 }
 
-static void note(const struct step *s, struct strict_errors *strict)
+static void note_duplicate_field(const struct step *s, struct strict_errors *strict)
 {
     cleanup_buf struct buf b = {0};
     add_path(s, &b);
@@ -56,7 +56,7 @@ static void drop_in_object(cJSON *o, const struct step *at, struct strict_errors
             continue;
         }
         if (!noted)
-            note(&(const struct step){at, members[i + 1].v->string, 0}, strict);
+            note_duplicate_field(&(const struct step){at, members[i + 1].v->string, 0}, strict);
         noted = true;
         cJSON_Delete(cJSON_DetachItemViaPointer(o, members[i].v));
     }

@@ -1,3 +1,6 @@
+/* From protobuf to JSON, driven by the schema table; the way back is in protobuf_encode.c. The
+ * bytes are a client's: every length is checked and nesting is limited. Unknown fields are skipped,
+ * and zero values, which Go always sends, are dropped unless the schema keeps them. */
 #include "apiserver/schema/protobuf.h"
 
 #include <inttypes.h>
@@ -84,7 +87,7 @@ static bool next_record(struct wire *w, struct record *r)
 
 static char *text_of(const struct wire *w)
 {
-    return mem_strndup((const char *)w->at, (size_t)(w->end - w->at));
+    return json_text_of_bytes(w->at, (size_t)(w->end - w->at));
 }
 
 static cJSON *string_of(const struct wire *w)
@@ -179,13 +182,8 @@ static cJSON *decode_number(const struct schema_field *f, uint64_t v)
     case SCHEMA_DOUBLE:
         memcpy(&d, &v, sizeof d);
         return cJSON_CreateNumber(d);
-    default: /* beyond 2^53 a double would lose digits: cJSON keeps raw text */
-        if ((int64_t)v > 9007199254740992 || (int64_t)v < -9007199254740992) {
-            char text[24];
-            snprintf(text, sizeof text, "%" PRId64, (int64_t)v);
-            return cJSON_CreateRaw(text);
-        }
-        return cJSON_CreateNumber((double)(int64_t)v);
+    default:
+        return json_create_number((int64_t)v);
     }
 }
 

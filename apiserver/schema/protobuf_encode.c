@@ -1,4 +1,6 @@
-/* From JSON to protobuf, driven by the schema table. */
+/* From JSON to protobuf, driven by the schema table; members that it does not know are left out.
+ * All goes into one buffer: a nested message gets one byte for its length and is moved if it needs
+ * more. Go's inlined structs, which are flat in JSON, become nested messages again. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,6 +40,17 @@ static void wire_put_bytes(struct buf *b, uint32_t number, const void *p, size_t
     wire_put_tag(b, number, WIRE_BYTES);
     wire_put_varint(b, n);
     buf_add(b, p, n);
+}
+
+static void wire_put_text(struct buf *b, uint32_t number, const char *text)
+{
+    if (!strstr(text, JSON_NUL)) {
+        wire_put_bytes(b, number, text, strlen(text));
+        return;
+    }
+    cleanup_buf struct buf bytes = {0};
+    json_add_bytes_of_text(&bytes, text);
+    wire_put_bytes(b, number, bytes.data, bytes.len);
 }
 
 /* A field of bytes that are put behind it next: their length is known at the end, and mostly fits
@@ -114,7 +127,7 @@ static void put_int_or_string(uint32_t number, const cJSON *v, struct buf *out)
     wire_put_int(out, 1, cJSON_IsString(v));
     wire_put_int(out, 2, cJSON_IsNumber(v) ? v->valueint : 0);
     const char *text = cJSON_IsString(v) ? v->valuestring : "";
-    wire_put_bytes(out, 3, text, strlen(text));
+    wire_put_text(out, 3, text);
     wire_close(out, at);
 }
 
@@ -127,7 +140,7 @@ static void put_wrapped(uint32_t number, const cJSON *v, bool json, struct buf *
         json_print(v, out);
         wire_close(out, text);
     } else {
-        wire_put_bytes(out, 1, v->valuestring, strlen(v->valuestring));
+        wire_put_text(out, 1, v->valuestring);
     }
     wire_close(out, at);
 }
@@ -152,17 +165,9 @@ static void put_props(const struct schema_field *f, uint32_t number, const cJSON
         if (f->value == SCHEMA_PROPS_OR_ARRAY)
             put_submessage(f->type, 2, item, out);
         else if (cJSON_IsString(item))
-            wire_put_bytes(out, 2, item->valuestring, strlen(item->valuestring));
+            wire_put_text(out, 2, item->valuestring);
     }
     wire_close(out, at);
-}
-
-/* What a double cannot hold was kept as text. */
-static int64_t whole_number(const cJSON *v)
-{
-    if (cJSON_IsRaw(v))
-        return strtoll(v->valuestring, NULL, 10);
-    return cJSON_IsNumber(v) ? (int64_t)v->valuedouble : 0;
 }
 
 static void put_value(const struct schema_field *f, uint32_t number, const cJSON *v,
@@ -172,14 +177,14 @@ static void put_value(const struct schema_field *f, uint32_t number, const cJSON
     size_t at;
     switch ((enum schema_value)f->value) {
     case SCHEMA_STRING:
-        wire_put_bytes(out, number, text, strlen(text));
+        wire_put_text(out, number, text);
         break;
     case SCHEMA_BOOL:
         wire_put_int(out, number, cJSON_IsTrue(v));
         break;
     case SCHEMA_INT32:
     case SCHEMA_INT64:
-        wire_put_int(out, number, whole_number(v));
+        wire_put_int(out, number, json_number_int(v));
         break;
     case SCHEMA_DOUBLE: {
         double d = cJSON_IsNumber(v) ? v->valuedouble : 0;
@@ -226,7 +231,7 @@ static void put_value(const struct schema_field *f, uint32_t number, const cJSON
 static void put_entry(const struct schema_field *f, const cJSON *v, struct buf *out)
 {
     size_t at = wire_open(out, f->number);
-    wire_put_bytes(out, 1, v->string, strlen(v->string));
+    wire_put_text(out, 1, v->string);
     if (f->shape == SCHEMA_MAP_OF_LISTS) {
         size_t list = wire_open(out, 2);
         for (const cJSON *item = v->child; item; item = item->next)
@@ -283,8 +288,8 @@ static size_t open_envelope(const char *api_version, const char *kind, struct bu
 {
     buf_add(out, WIRE_MAGIC, 4);
     size_t at = wire_open(out, 1);
-    wire_put_bytes(out, 1, api_version, strlen(api_version));
-    wire_put_bytes(out, 2, kind, strlen(kind));
+    wire_put_text(out, 1, api_version);
+    wire_put_text(out, 2, kind);
     wire_close(out, at);
     return wire_open(out, 2);
 }
@@ -344,7 +349,7 @@ bool protobuf_encode_watch_event(const char *type, const cJSON *object, struct b
      * envelope, the event has none. */
     size_t length = out->len;
     buf_add(out, "\0\0\0", 4);
-    wire_put_bytes(out, 1, type, strlen(type));
+    wire_put_text(out, 1, type);
     size_t at = wire_open(out, 2), raw = wire_open(out, 1);
     if (!protobuf_encode(object, out)) {
         out->len = length;

@@ -2,7 +2,7 @@
 #include "apiserver/schema/schema.h"
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/schema/table.h"
+#include "apiserver/schema/schema_internal.h"
 
 size_t schema_type_count(void)
 {
@@ -12,6 +12,11 @@ size_t schema_type_count(void)
 const struct schema_type *schema_type_at(size_t i)
 {
     return i < schema_types_count ? &schema_types[i] : NULL;
+}
+
+const struct schema_rules *schema_rules_of(uint16_t number)
+{
+    return &schema_rule_table[number];
 }
 
 struct key {

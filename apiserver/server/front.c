@@ -1,45 +1,33 @@
-/* The pipeline: every request passes here, on an I/O thread. */
+/* The pipeline: every request begins and ends here.
+ *
+ * It arrives on an I/O thread, passes entry.c, and comes back to request_route, which hands it to
+ * whoever serves its path. Nothing here blocks but run_handler, which runs on workers. */
 #include <string.h>
-#include <sys/random.h>
-#include <time.h>
 
+#include "apiserver/aggregator/aggregator.h"
 #include "apiserver/auth/token.h"
+#include "apiserver/object/random.h"
+#include "apiserver/openapi/serve.h"
+#include "apiserver/outbound/outbound.h"
+#include "apiserver/request/query.h"
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/server/server.h"
+#include "apiserver/write/write.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/text.h"
+#include "common/timefmt.h"
 
 #define MAX_BODY ((size_t)3 * 1024 * 1024)
 
 /* --- a request's life --- */
 
-static int64_t monotonic_us(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
-}
-
-/* An audit id is a name, not a secret: one seed a thread, then xorshift. */
-static uint64_t random_bits(void)
-{
-    static _Thread_local uint64_t state;
-    while (!state)
-        if (getrandom(&state, sizeof state, 0) != sizeof state)
-            state = (uint64_t)monotonic_us();
-    state ^= state << 13;
-    state ^= state >> 7;
-    state ^= state << 17;
-    return state;
-}
-
 static void set_audit_id(struct api_request *req)
 {
     const char *given = httpd_header(req->http, "Audit-Id");
     size_t n = given ? strlen(given) : 0;
-    if (n && n < sizeof req->audit_id && strspn(given, "0123456789abcdefABCDEF-") == n) {
+    if (n && n < sizeof req->audit_id) {
         memcpy(req->audit_id, given, n + 1);
         return;
     }
@@ -47,26 +35,62 @@ static void set_audit_id(struct api_request *req)
     uuid_text((const unsigned char *)random, req->audit_id);
 }
 
-static void user_clear(struct api_user *u)
+static void send_audited(void *connection, bool accepted)
 {
-    free(u->name);
-    free(u->uid);
-    for (char **g = u->groups; g && *g; g++)
-        free(*g);
-    free(u->groups);
-    cJSON_Delete(u->extra);
+    (void)accepted; /* what was asked for is done by now */
+    httpd_send_held(connection);
+}
+
+/* With a blocking backend, a client has its answer only when the event is out. */
+static void finish_audit(void *request, struct httpd_connection *connection)
+{
+    struct server_request *q = request;
+    audit_finish(q->audit, send_audited, connection);
+    q->audit = NULL;
+}
+
+static void audit_answer(struct server_request *q)
+{
+    const struct api_request *req = &q->pub;
+    audit_note_outcome(q->audit, req);
+    if (req->user.name && (request_is_stream(&req->info) || !strcmp(req->info.verb, "watch")))
+        audit_emit(q->audit, AUDIT_RESPONSE_STARTED, NULL, NULL);
+    httpd_hold_answer(req->http, finish_audit, q);
+}
+
+static void note_answer(struct api_request *req)
+{
+    struct server_request *q = (struct server_request *)req;
+    if (q->ticket.schema) {
+        flowcontrol_add_headers(&q->ticket, req->http);
+        flowcontrol_leave(&q->ticket);
+    }
+    if (q->audit)
+        audit_answer(q);
+    health_count(q);
+}
+
+static void note_body(struct api_request *req, const char *text, size_t len)
+{
+    struct server_request *q = (struct server_request *)req;
+    if (q->audit)
+        audit_note_response(q->audit, text, len);
 }
 
 void request_done(struct server_request *q)
 {
+    if (q->audit)
+        audit_finish(q->audit, NULL, NULL);
+    trace_end(q->trace, &q->pub);
     if (q->counted)
         health_under_way(q->counted, -1);
     if (q->state_free)
         q->state_free(q->state);
     resource_release(q->pub.resource);
     request_info_clear(&q->pub.info);
-    user_clear(&q->pub.user);
+    api_user_clear(&q->pub.user);
     cJSON_Delete(q->pub.warnings);
+    cJSON_Delete(q->pub.annotations);
     free(q);
 }
 
@@ -76,7 +100,7 @@ void reply_error_done(struct server_request *q, const struct error *err)
     request_done(q);
 }
 
-static void too_many(struct server_request *q)
+void reply_too_many_done(struct server_request *q)
 {
     cleanup_error struct error *err = NULL;
     error_set(&err, 429, "TooManyRequests",
@@ -85,11 +109,24 @@ static void too_many(struct server_request *q)
     reply_error_done(q, err);
 }
 
-void request_to_worker(struct server_request *q, void (*fn)(struct server_request *))
+void request_to_pool(struct server_request *q, struct workers *pool,
+                     void (*fn)(struct server_request *))
 {
     q->work = fn;
-    if (!workers_add(q->server->workers, q))
-        too_many(q);
+    if (!workers_add(pool, q))
+        reply_too_many_done(q);
+}
+
+void request_to_worker(struct server_request *q, void (*fn)(struct server_request *))
+{
+    request_to_pool(q, q->server->workers, fn);
+}
+
+void request_to_long_worker(struct server_request *q, void (*fn)(struct server_request *))
+{
+    q->work = fn;
+    if (!workers_add_long(q->server->workers, q))
+        reply_too_many_done(q);
 }
 
 /* --- where it goes --- */
@@ -110,15 +147,24 @@ static bool translate_body(struct api_request *req, struct error **err)
     return true;
 }
 
-static void run_registry(struct server_request *q)
+static void run_handler(struct server_request *q)
 {
     cleanup_error struct error *bad = NULL;
-    bool proxied = !strcmp(q->pub.info.subresource, "proxy"); /* its body is not ours to read */
-    if (!proxied && !translate_body(&q->pub, &bad)) {
+    if (time_monotonic_us() - q->pub.started_us > q->server->request_timeout_ms * 1000) {
+        error_set(&bad, 504, "Timeout",
+                  "Timeout: request did not complete within the allotted timeout");
+        reply_error_done(q, bad); /* it has waited for a worker all the time */
+        return;
+    }
+    if (!api_is_opaque(&q->pub) && !translate_body(&q->pub, &bad)) {
         reply_error_done(q, bad);
         return;
     }
-    registry_handle_write(&q->pub);
+    if (q->audit && !api_is_long_running(&q->pub))
+        audit_note_request(q->audit, &q->pub);
+    outbound_set_traceparent(trace_parent_header(q->trace));
+    write_handle(&q->pub);
+    outbound_set_traceparent(NULL);
     if (q->pub.http) {
         cleanup_error struct error *err = NULL;
         error_setf(&err, "nobody answered %s %s", q->pub.info.verb, q->pub.info.path);
@@ -128,31 +174,10 @@ static void run_registry(struct server_request *q)
     request_done(q);
 }
 
-static bool long_running(const char *subresource)
+static void run_aggregator(struct server_request *q)
 {
-    static const char *const names[] = {"log", "exec", "attach", "portforward", "proxy"};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (!strcmp(subresource, names[i]))
-            return true;
-    return false;
-}
-
-/* Subresources whose GET shows the object itself. */
-static bool shows_whole(const char *subresource)
-{
-    static const char *const names[] = {"status", "approval", "ephemeralcontainers", "resize"};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (!strcmp(subresource, names[i]))
-            return true;
-    return false;
-}
-
-static const struct subresource *find_subresource(const struct resource *r, const char *name)
-{
-    for (const struct subresource *s = r->subresources; s && s->name; s++)
-        if (!strcmp(s->name, name))
-            return s;
-    return NULL;
+    aggregator_forward(&q->pub);
+    request_done(q);
 }
 
 /* Is there such a path at all, and does it take this verb? */
@@ -164,15 +189,14 @@ static bool check_route(struct api_request *req, enum resource_verb verb, struct
         api_error_unknown_path(err);
         return false;
     }
-    bool is_namespace = !*r->group && !strcmp(r->plural, "namespaces");
     bool collection_of_all = !*i->name && !*i->ns;
-    if (!r->namespaced && *i->ns && !is_namespace) {
+    if (!r->namespaced && *i->ns && !r->is_namespace) {
         api_error_unknown_path(err);
         return false;
     }
     unsigned verbs = r->verbs;
     if (*i->subresource) {
-        req->subresource = find_subresource(r, i->subresource);
+        req->subresource = resource_subresource(r, i->subresource);
         if (!req->subresource) {
             api_error_unknown_path(err);
             return false;
@@ -200,8 +224,7 @@ static void serve_resource(struct server_request *q)
     struct api_request *req = &q->pub;
     cleanup_error struct error *err = NULL;
     enum resource_verb verb = request_verb(req->info.verb);
-    bool proxied = !strcmp(req->info.subresource, "proxy"); /* it says itself what it takes */
-    if (!check_route(req, verb, &err) || (!proxied &&
+    if (!check_route(req, verb, &err) || (!api_is_opaque(req) &&
         !accept_parse(httpd_header(req->http, "Accept"), req->resource, verb == VERB_WATCH,
                       &req->accept, &err))) {
         reply_error_done(q, err);
@@ -209,19 +232,26 @@ static void serve_resource(struct server_request *q)
     }
     if (req->resource->deprecation)
         api_warn(req, req->resource->deprecation);
-    if (*req->info.subresource && long_running(req->info.subresource)) {
-        q->work = run_registry;
-        if (!workers_add_long(q->server->workers, q))
-            too_many(q);
+    if (api_is_long_running(req)) {
+        request_to_long_worker(q, run_handler);
         return;
     }
     if (verb != VERB_WATCH) { /* what lasts is not limited by its number */
+        if (!query_check_timeout(req->http, &err)) {
+            reply_error_done(q, err);
+            return;
+        }
         q->counted = verb == VERB_GET || verb == VERB_LIST ? READ_ONLY : MUTATING;
-        health_under_way(q->counted, 1);
+        int64_t limit = q->server->max_under_way[q->counted];
+        if (health_under_way(q->counted, 1) > limit && limit &&
+            !api_user_in_group(&req->user, "system:masters")) {
+            reply_too_many_done(q);
+            return;
+        }
     }
-    bool plain_read = !*req->info.subresource || shows_whole(req->info.subresource);
+    bool plain_read = !req->subresource || !req->subresource->handle;
     if (req->resource->read && !*req->info.subresource)
-        request_to_worker(q, run_registry);
+        request_to_worker(q, run_handler);
     else if (verb == VERB_GET && plain_read)
         serve_get(q);
     else if (verb == VERB_LIST)
@@ -229,14 +259,14 @@ static void serve_resource(struct server_request *q)
     else if (verb == VERB_WATCH)
         serve_watch(q);
     else
-        request_to_worker(q, run_registry);
+        request_to_worker(q, run_handler);
 }
 
 static bool wants_pretty(const struct httpd_request *http)
 {
     const char *pretty = *httpd_query_string(http) ? httpd_query(http, "pretty") : NULL;
     if (pretty)
-        return !strcmp(pretty, "true") || !strcmp(pretty, "1") || !*pretty;
+        return query_is_true(pretty);
     const char *agent = httpd_header(http, "User-Agent"); /* people who look with their own eyes */
     return agent && (!strncmp(agent, "curl", 4) || !strncmp(agent, "Wget", 4) ||
                      !strncmp(agent, "Mozilla/5.0", 11));
@@ -249,7 +279,7 @@ static struct server_request *new_request(struct api_server *s, struct httpd_req
     q->pub.http = http;
     q->pub.storage = s->storage;
     q->pub.config = &s->config;
-    q->pub.started_us = monotonic_us();
+    q->pub.started_us = time_monotonic_us();
     q->pub.accept = (struct api_accept){
         .form = FORM_OBJECT, .meta_version = "v1", .pretty = wants_pretty(http)};
     bool query = *httpd_query_string(http) != 0;
@@ -257,20 +287,46 @@ static struct server_request *new_request(struct api_server *s, struct httpd_req
                        query ? httpd_query(http, "watch") : NULL,
                        query ? httpd_query(http, "fieldSelector") : NULL, &q->pub.info);
     const char *encodings = httpd_header(http, "Accept-Encoding");
-    q->gzip = encodings && strstr(encodings, "gzip") != NULL &&
-              (!strcmp(q->pub.info.verb, "get") || !strcmp(q->pub.info.verb, "list"));
+    q->pub.on_answer = note_answer;
+    q->pub.on_body = note_body;
+    q->pub.gzip = encodings && strstr(encodings, "gzip") != NULL &&
+                  (!strcmp(q->pub.info.verb, "get") || !strcmp(q->pub.info.verb, "list"));
     set_audit_id(&q->pub);
     return q;
 }
 
-static void on_request(struct httpd_request *http, void *userdata)
+/* A stranger's body is not waited for: headers are enough to refuse him. */
+static bool wants_body(struct httpd_request *http, void *userdata)
 {
-    struct api_server *s = userdata;
-    struct server_request *q = new_request(s, http);
+    struct server_request *q = new_request(userdata, http);
+    bool welcome = request_may_enter(q);
+    request_done(q);
+    return welcome;
+}
+
+static bool check_body(const struct server_request *q, struct error **err)
+{
+    if (q->too_large)
+        error_set(err, 413, "RequestEntityTooLarge", "Request entity too large: limit is %zu",
+                  MAX_BODY);
+    else if (httpd_body_unread(q->pub.http)) /* the right came while the request was queued */
+        error_set(err, 503, "ServiceUnavailable", "the request's body was not read; try again");
+    else
+        return true;
+    return false;
+}
+
+void request_route(struct server_request *q)
+{
     struct api_request *req = &q->pub;
     cleanup_error struct error *err = NULL;
-    if (!auth_authenticate(req, &err) || !auth_authorize(req, &err)) {
+    trace_step(q->trace, req->info.verb);
+    if (!check_body(q, &err)) {
         reply_error_done(q, err);
+        return;
+    }
+    if (aggregator_takes(req)) {
+        request_to_long_worker(q, run_aggregator);
         return;
     }
     if (req->info.is_resource) {
@@ -287,19 +343,40 @@ static void on_request(struct httpd_request *http, void *userdata)
     reply_error_done(q, err);
 }
 
+static void on_request(struct httpd_request *http, void *userdata)
+{
+    request_enter(new_request(userdata, http));
+}
+
 static void on_too_large(struct httpd_request *http, void *userdata)
 {
     struct server_request *q = new_request(userdata, http);
-    cleanup_error struct error *err = NULL;
-    error_set(&err, 413, "RequestEntityTooLarge", "Request entity too large: limit is %zu",
-              MAX_BODY);
-    reply_error_done(q, err);
+    q->too_large = true;
+    request_enter(q);
+}
+
+/* The two limits together are the seats of flow control; without it each holds for itself. */
+static bool start_limits(struct api_server *s, const struct api_server_options *o,
+                         struct error **err)
+{
+    int64_t seats = o->max_reads + o->max_writes;
+    s->flow_control = o->flow_control && seats;
+    s->max_under_way[READ_ONLY] = s->flow_control ? 0 : o->max_reads;
+    s->max_under_way[MUTATING] = s->flow_control ? 0 : o->max_writes;
+    return (!s->flow_control || flowcontrol_start(seats, request_seated, err)) &&
+           flowcontrol_keep_objects(s->storage, s->flow_control, err);
 }
 
 bool server_start(struct api_server *s, const struct api_server_options *o, struct error **err)
 {
     health_init();
     s->workers = workers_start(o->worker_threads);
+    s->authenticating = workers_start(o->io_threads);
+    s->authorizing = workers_start(o->io_threads);
+    outbound_on_wait(workers_leave, workers_return);
+    s->request_timeout_ms = o->request_timeout_ms;
+    if (!start_limits(s, o, err))
+        return false;
     s->watches = watches_start(s->storage);
     cleanup_free char *address =
         strchr(o->bind_address, ':')
@@ -313,6 +390,8 @@ bool server_start(struct api_server *s, const struct api_server_options *o, stru
         .threads = o->io_threads,
         .max_body = MAX_BODY,
         .idle_timeout_seconds = 180,
+        .read_timeout_seconds = (unsigned)((o->request_timeout_ms + 999) / 1000),
+        .wants_body = wants_body,
         .handler = on_request,
         .too_large = on_too_large,
         .userdata = s,
@@ -324,6 +403,10 @@ bool server_start(struct api_server *s, const struct api_server_options *o, stru
 void server_stop(struct api_server *s)
 {
     watches_stop(s->watches);
+    if (s->flow_control)
+        flowcontrol_stop();
     httpd_stop(s->httpd);
+    workers_stop(s->authenticating);
+    workers_stop(s->authorizing);
     workers_stop(s->workers);
 }

@@ -1,18 +1,23 @@
-/* /healthz, /livez, /readyz, /version, /metrics. */
+/* What the server tells about itself: /healthz, /livez, /readyz, /version, /metrics,
+ * /debug/api_priority_and_fairness and the index at /. Requests are counted for the metrics here
+ * too. Of the health checks only those of etcd can fail; they are answered in a callback, once the
+ * store has been asked. */
 #include <string.h>
-#include <time.h>
 
 #include "apiserver/server/server.h"
 #include "common/component.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
+#include "common/timefmt.h"
 
 static struct metric *requests, *durations, *objects, *revision, *watchers, *under_way;
 static atomic_int under_way_now[MUTATING + 1];
 
-void health_under_way(int counted, int change)
+int health_under_way(int counted, int change)
 {
-    atomic_fetch_add_explicit(&under_way_now[counted], change, memory_order_relaxed);
+    return change +
+           atomic_fetch_add_explicit(&under_way_now[counted], change, memory_order_relaxed);
 }
 
 void health_init(void)
@@ -74,9 +79,7 @@ void health_count(const struct server_request *q)
         buf_adds(&labels, values[k]);
     }
     if (strcmp(i->verb, "watch") != 0) {
-        struct timespec t;
-        clock_gettime(CLOCK_MONOTONIC, &t);
-        int64_t us = (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000 - req->started_us;
+        int64_t us = time_monotonic_us() - req->started_us;
         metric_observe(durations, labels.data, (double)us / 1e6);
     }
     buf_addc(&labels, '\x1f');
@@ -142,7 +145,7 @@ static const char *endpoint_of(const char *path, const char **check, unsigned *w
     return NULL;
 }
 
-static bool wanted(struct server_request *q, size_t i, const char *only, unsigned where)
+static bool is_check_selected(struct server_request *q, size_t i, const char *only, unsigned where)
 {
     return (checks[i].where & where) && (!*only || !strcmp(checks[i].name, only)) &&
            !excluded(q, checks[i].name);
@@ -174,7 +177,7 @@ static void reply_checks(struct server_request *q, const struct error *store)
     reply_plain(q, failed ? 500 : 200, buf_str(&b));
 }
 
-static void checked(void *userdata, const struct error *err)
+static void on_store_checked(void *userdata, const struct error *err)
 {
     reply_checks(userdata, err);
 }
@@ -186,7 +189,7 @@ static void reply_version(struct server_request *q)
         "{\"major\":\"1\",\"minor\":\"36\",\"gitVersion\":\"" KUBERNETES_VERSION "+skiff.1\","
         "\"gitCommit\":\"\",\"gitTreeState\":\"clean\",\"buildDate\":\"1970-01-01T00:00:00Z\","
         "\"goVersion\":\"\",\"compiler\":\"gcc\",\"platform\":\"linux/amd64\"}";
-    reply_text(q, 200, mem_strdup(text), sizeof text - 1);
+    reply_text(&q->pub, 200, mem_strdup(text), sizeof text - 1);
     request_done(q);
 }
 
@@ -210,8 +213,71 @@ static void reply_metrics(struct server_request *q)
     metric_set(under_way, "readOnly", atomic_load(&under_way_now[READ_ONLY]));
     metric_set(under_way, "mutating", atomic_load(&under_way_now[MUTATING]));
     metric_set(revision, "", (double)storage_revision(q->pub.storage));
+    flowcontrol_publish_metrics();
     struct buf b = {0};
     metrics_render(&b);
+    size_t len = b.len;
+    httpd_reply_take(api_answered(&q->pub, 200), 200, "text/plain; version=0.0.4; charset=utf-8",
+                     buf_take(&b), len);
+    request_done(q);
+}
+
+/* "/": all paths that lead somewhere. */
+static void reply_index(struct server_request *q)
+{
+    static const char *const fixed[] = {"/.well-known/openid-configuration",
+                                        "/api",
+                                        "/api/v1",
+                                        "/apis",
+                                        "/healthz",
+                                        "/livez",
+                                        "/metrics",
+                                        "/metrics/slis",
+                                        "/openapi/v2",
+                                        "/openapi/v3",
+                                        "/openid/v1/jwks",
+                                        "/readyz",
+                                        "/version"};
+    cleanup_resource_list const struct resource_list *all = resource_all();
+    size_t n = 0;
+    char **paths = mem_alloc((ARRAY_LEN(fixed) + 2 * all->count) * sizeof *paths);
+    for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
+        paths[n++] = mem_strdup(fixed[i]);
+    for (size_t i = 0; i < all->count; i++)
+        if (*all->items[i]->group) {
+            paths[n++] = mem_printf("/apis/%s", all->items[i]->group);
+            paths[n++] = mem_printf("/apis/%s/%s", all->items[i]->group, all->items[i]->version);
+        }
+    qsort(paths, n, sizeof *paths, text_compare);
+    cleanup_json cJSON *index = cJSON_CreateObject();
+    cJSON *list = cJSON_AddArrayToObject(index, "paths");
+    for (size_t i = 0; i < n; i++)
+        if (!i || strcmp(paths[i], paths[i - 1]) != 0)
+            cJSON_AddItemToArray(list, cJSON_CreateString(paths[i]));
+    for (size_t i = 0; i < n; i++)
+        free(paths[i]);
+    free(paths);
+    char *text = json_text(index);
+    reply_text(&q->pub, 200, text, strlen(text));
+    request_done(q);
+}
+
+/* What the health checks say, as numbers. */
+static void reply_slis(void *userdata, const struct error *store)
+{
+    struct server_request *q = userdata;
+    struct buf b = {0};
+    buf_adds(&b, "# HELP kubernetes_healthcheck [STABLE] This metric records the result of a single "
+                 "healthcheck.\n# TYPE kubernetes_healthcheck gauge\n");
+    for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
+        int good = !(store && (checks[i].where & ASKS_STORE));
+        if (checks[i].where & LIVE)
+            buf_printf(&b, "kubernetes_healthcheck{name=\"%s\",type=\"livez\"} %d\n", checks[i].name,
+                       good);
+        if (checks[i].where & READY)
+            buf_printf(&b, "kubernetes_healthcheck{name=\"%s\",type=\"readyz\"} %d\n", checks[i].name,
+                       good);
+    }
     size_t len = b.len;
     httpd_reply_take(api_answered(&q->pub, 200), 200, "text/plain; version=0.0.4; charset=utf-8",
                      buf_take(&b), len);
@@ -228,27 +294,42 @@ static bool serve_checks(struct server_request *q)
     bool known = !*only, asks = false;
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
         known |= (checks[i].where & where) && !strcmp(checks[i].name, only);
-        asks |= wanted(q, i, only, where) && (checks[i].where & ASKS_STORE);
+        asks |= is_check_selected(q, i, only, where) && (checks[i].where & ASKS_STORE);
     }
     if (!known) {
         reply_plain(q, 404, "404 page not found\n");
     } else if (asks) {
-        storage_consistent(q->pub.storage, checked, q);
+        storage_consistent(q->pub.storage, on_store_checked, q);
     } else {
         reply_checks(q, NULL);
     }
     return true;
 }
 
+static bool serve_flow_dump(struct server_request *q)
+{
+    const char *page = text_after(q->pub.info.path, "/debug/api_priority_and_fairness/");
+    cleanup_buf struct buf table = {0};
+    if (!page || !q->server->flow_control ||
+        !flowcontrol_dump(page, httpd_query(q->pub.http, "includeRequestDetails"), &table))
+        return false;
+    reply_plain(q, 200, table.data);
+    return true;
+}
+
 bool health_serve(struct server_request *q)
 {
     const char *path = q->pub.info.path;
-    if (serve_checks(q))
+    if (serve_checks(q) || serve_flow_dump(q))
         return true;
     if (!strcmp(path, "/version") || !strcmp(path, "/version/"))
         reply_version(q);
     else if (!strcmp(path, "/metrics"))
         reply_metrics(q);
+    else if (!strcmp(path, "/metrics/slis"))
+        storage_consistent(q->pub.storage, reply_slis, q);
+    else if (!strcmp(path, "/"))
+        reply_index(q);
     else
         return false;
     return true;

@@ -1,8 +1,12 @@
-/* GET and LIST: from the watch cache, at the revision that was asked for. */
+/* GET and LIST from the watch cache, once it has reached the revision that was asked for, or else
+ * the store's newest. A list reads a snapshot, which is kept for its next pages; only a revision
+ * that the cache does not have is read from the store. Large lists and webhook conversions move to
+ * a worker thread. */
 #include <inttypes.h>
 #include <string.h>
 
-#include "apiserver/registry/table.h"
+#include "apiserver/crd/conversion.h"
+#include "apiserver/object/table.h"
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/server/server.h"
@@ -17,16 +21,50 @@
 
 /* --- GET --- */
 
+static void release_object(void *s)
+{
+    stored_unref(s);
+}
+
+/* On a worker: a webhook may have to convert it. */
+static void get_converted(struct server_request *q)
+{
+    cleanup_error struct error *err = NULL;
+    struct stored *s = q->state;
+    q->state_free = NULL;
+    if (conversion_show(q->pub.resource, &s, 1, &err))
+        api_reply_stored(&q->pub, 200, s);
+    else
+        api_reply_error(&q->pub, err);
+    stored_unref(s);
+    request_done(q);
+}
+
+bool read_may_go_on(struct server_request *q, const struct error *failed)
+{
+    const struct api_request *req = &q->pub;
+    cleanup_error struct error *err = NULL;
+    if (!failed && cache_readable(storage_cache(req->storage, req->resource),
+                                  req->resource->namespaced ? req->info.ns : "", req->info.name, &err))
+        return true;
+    reply_error_done(q, failed ? failed : err);
+    return false;
+}
+
 static void get_ready(void *userdata, const struct error *failed)
 {
     struct server_request *q = userdata;
     struct api_request *req = &q->pub;
-    if (failed) {
-        reply_error_done(q, failed);
+    if (!read_may_go_on(q, failed))
         return;
-    }
     struct stored *s = cache_get(storage_cache(req->storage, req->resource),
                                  req->resource->namespaced ? req->info.ns : "", req->info.name);
+    if (s && req->resource->conversion) {
+        q->state = s;
+        q->state_free = release_object;
+        request_to_worker(q, get_converted);
+        return;
+    }
     if (s) {
         api_reply_stored(req, 200, s);
         stored_unref(s);
@@ -94,10 +132,7 @@ static void list_free(void *p)
 
 static void add_item(struct list *l, struct stored *s)
 {
-    if (l->count == l->cap) {
-        l->cap = l->cap ? l->cap * 2 : 32;
-        l->items = mem_realloc(l->items, l->cap * sizeof *l->items);
-    }
+    ARRAY_RESERVE(l->items, l->count, l->cap);
     l->items[l->count++] = s;
 }
 
@@ -120,7 +155,7 @@ static int64_t count_rest(const struct tree_root *root, const struct tree_cursor
     return (int64_t)tree_distance(from, &end);
 }
 
-static void collect(struct list *l)
+static void collect_page(struct list *l)
 {
     cleanup_buf struct buf prefix = {0}, from = {0};
     cache_prefix(l->cache, l->filter.ns, &prefix);
@@ -301,7 +336,7 @@ static bool reply_long_list(struct server_request *q)
         size += len + 2;
     }
     if (q->pub.accept.form != FORM_OBJECT || q->pub.resource->from_stored || size < LONG_LIST ||
-        !reply_is_plain(q, size))
+        !reply_is_plain(&q->pub, size))
         return false;
     struct long_list *x = mem_alloc(sizeof *x);
     x->list = l;
@@ -365,7 +400,30 @@ static bool reply_protobuf(struct server_request *q, const struct list *l)
     }
     protobuf_list_close(&p);
     size_t len = b.len;
-    reply_encoded(q, 200, PROTOBUF_MEDIA_TYPE, buf_take(&b), len);
+    reply_encoded(&q->pub, 200, PROTOBUF_MEDIA_TYPE, buf_take(&b), len);
+    return true;
+}
+
+/* On a worker: the objects as a webhook converts them. What is selected by members of theirs is known only then. */
+static bool convert_items(struct server_request *q, struct error **err)
+{
+    struct list *l = q->state;
+    for (size_t i = 0; l->root && i < l->count; i++)
+        stored_ref(l->items[i]);
+    tree_root_unref(l->root);
+    l->root = NULL;
+    if (!conversion_show(q->pub.resource, l->items, l->count, err))
+        return false;
+    if (!l->filter.later)
+        return true;
+    size_t n = 0;
+    l->filter.later = false;
+    for (size_t i = 0; i < l->count; i++)
+        if (filter_matches(&l->filter, l->items[i]))
+            l->items[n++] = l->items[i];
+        else
+            stored_unref(l->items[i]);
+    l->count = n;
     return true;
 }
 
@@ -373,7 +431,12 @@ static void reply_list(struct server_request *q)
 {
     struct list *l = q->state;
     struct buf b = {0};
-    if (q->pub.accept.protobuf && reply_protobuf(q, l)) {
+    cleanup_error struct error *err = NULL;
+    if (q->pub.resource->conversion && !convert_items(q, &err)) {
+        reply_error_done(q, err);
+        return;
+    }
+    if (q->pub.accept.protobuf && !audit_wants_response(q->audit) && reply_protobuf(q, l)) {
         request_done(q);
         return;
     }
@@ -391,21 +454,21 @@ static void reply_list(struct server_request *q)
         break;
     }
     size_t len = b.len;
-    reply_text(q, 200, buf_take(&b), len);
+    reply_text(&q->pub, 200, buf_take(&b), len);
     request_done(q);
 }
 
 static void list_from_snapshot(struct server_request *q)
 {
-    collect(q->state);
+    collect_page(q->state);
     reply_list(q);
 }
 
 /* l->root and l->revision are set. */
-static void dispatch(struct server_request *q)
+static void list_here_or_on_worker(struct server_request *q)
 {
     struct list *l = q->state;
-    if (tree_count(l->root) <= SMALL_LIST && q->pub.accept.form == FORM_OBJECT &&
+    if (tree_count(l->root) <= SMALL_LIST && !q->pub.resource->conversion && q->pub.accept.form == FORM_OBJECT &&
         !q->pub.accept.pretty && !q->pub.accept.protobuf && !q->pub.accept.yaml)
         list_from_snapshot(q);
     else
@@ -416,12 +479,10 @@ static void list_ready(void *userdata, const struct error *failed)
 {
     struct server_request *q = userdata;
     struct list *l = q->state;
-    if (failed) {
-        reply_error_done(q, failed);
+    if (!read_may_go_on(q, failed))
         return;
-    }
     l->root = cache_snapshot(l->cache, &l->revision);
-    dispatch(q);
+    list_here_or_on_worker(q);
 }
 
 /* 410 with a token that goes on from the newest state. */
@@ -450,7 +511,7 @@ static void reply_expired(struct server_request *q)
                "\"code\":410}",
                token);
     size_t len = b.len;
-    reply_text(q, 410, buf_take(&b), len);
+    reply_text(&q->pub, 410, buf_take(&b), len);
     request_done(q);
 }
 
@@ -499,7 +560,7 @@ static void list_at(struct server_request *q, uint64_t revision)
     l->revision = revision;
     l->root = cache_snapshot_at(l->cache, revision);
     if (l->root)
-        dispatch(q);
+        list_here_or_on_worker(q);
     else
         request_to_worker(q, list_from_store);
 }
@@ -550,6 +611,8 @@ void serve_list(struct server_request *q)
         return;
     }
     struct list_options *o = &l->options;
+    if (l->filter.later) /* what is sorted out later would leave pages short */
+        o->limit = 0;
     /* As Kubernetes' watch cache does: "any revision" has no pages, and pages of a revision that is
      * told without saying how to match it are of just that one. */
     if (!o->has_continue && o->has_revision && !o->revision)

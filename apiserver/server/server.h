@@ -1,10 +1,14 @@
-/* What the parts of the request pipeline share: front.c (the pipeline), request_info.c and accept.c
- * (what is asked for, and in which form), list_get.c and watch.c (reads), reply.c and status.c
- * (answers), workers.c (threads for what waits), health.c. */
+/* What the parts of the server share: front.c (the pipeline), entry.c (who may enter), list_get.c
+ * and watch.c (reads), workers.c (threads for what waits), health.c. */
 #pragma once
 #include <stdatomic.h>
-#include "apiserver/server/request.h"
+#include "apiserver/audit/audit.h"
+#include "apiserver/flowcontrol/flowcontrol.h"
+#include "apiserver/request/filter.h"
+#include "apiserver/request/list_options.h"
+#include "apiserver/request/request.h"
 #include "apiserver/storage/cacher.h"
+#include "apiserver/tracing/tracing.h"
 #include "common/httpd.h"
 #include "common/selector.h"
 
@@ -17,31 +21,23 @@ struct api_server_options {
     const char *cert_file, *key_file, *client_ca_file;
     unsigned io_threads, worker_threads;
     int64_t request_timeout_ms;
+    int64_t max_reads, max_writes; /* at once; 0: any number. Watches and streams do not count */
+    bool flow_control;             /* priority levels share the sum of the two */
 };
 struct api_server {
     struct api_config config;
     struct storage *storage;
     struct httpd *httpd;
     struct workers *workers;
+    struct workers *authenticating, *authorizing; /* for requests that must ask a webhook or issuer */
+    bool flow_control;
     struct watches *watches;
     atomic_bool started; /* start-up hooks are through */
+    int64_t request_timeout_ms, max_under_way[3]; /* by what a request counts as */
 };
 /* The server struct is the caller's; storage and config are set. */
 bool server_start(struct api_server *s, const struct api_server_options *o, struct error **err);
 void server_stop(struct api_server *s);
-
-/* --- request_info.c --- */
-/* verb for GET of a collection depends on ?watch=; field_selector may name one object. Free with
- * request_info_clear. */
-void request_info_parse(const char *method, const char *path, const char *watch,
-                        const char *field_selector, struct request_info *out);
-void request_info_clear(struct request_info *i);
-enum resource_verb request_verb(const char *verb); /* 0 for others */
-
-/* --- accept.c --- */
-/* The best of the media ranges in which r can be shown (NULL: no resource). False with 406. */
-bool accept_parse(const char *header, const struct resource *r, bool watch, struct api_accept *out,
-                  struct error **err);
 
 /* --- the request's life (front.c) --- */
 /* The request as the server knows it. `pub` is first: an api_request * is one of these. */
@@ -52,15 +48,32 @@ struct server_request {
     struct server_request *next;            /* in the workers' queue */
     void *state;                            /* of list, get and watch; freed with state_free */
     void (*state_free)(void *);
-    bool gzip; /* the client takes it */
     enum { UNCOUNTED, READ_ONLY, MUTATING } counted; /* among the requests under way */
     char resource_version[24];
+    bool too_large;             /* its body; it was thrown away */
+    struct flow_ticket ticket;  /* until the answer begins */
+    struct audit_record *audit; /* NULL: not audited, or its last event is sent */
+    struct trace *trace;        /* NULL: not sampled */
 };
 /* Ends the request's memory; its answer was given. */
 void request_done(struct server_request *q);
 /* Runs fn on a worker; answers 429 when too many wait. Consumes q (fn calls request_done). */
 void request_to_worker(struct server_request *q, void (*fn)(struct server_request *));
+/* The same on another pool, and on a thread of its own. */
+void request_to_pool(struct server_request *q, struct workers *pool,
+                     void (*fn)(struct server_request *));
+void request_to_long_worker(struct server_request *q, void (*fn)(struct server_request *));
 void reply_error_done(struct server_request *q, const struct error *err);
+void reply_too_many_done(struct server_request *q);
+/* Hands an authorized request to whoever serves its path. Does not block; consumes q. */
+void request_route(struct server_request *q);
+
+/* --- entry.c --- */
+/* Leads a new request to request_route, or refuses it. Does not block; consumes q. */
+void request_enter(struct server_request *q);
+/* False when it is known without waiting that the request will be refused. */
+bool request_may_enter(struct server_request *q);
+void request_seated(struct api_request *req, bool seated); /* a flow_resume_fn */
 
 /* --- workers.c --- */
 struct workers *workers_start(unsigned max);
@@ -68,58 +81,15 @@ bool workers_add(struct workers *w, struct server_request *q); /* false: too man
 bool workers_add_long(struct workers *w,
                       struct server_request *q); /* a thread of its own; false: too many */
 void workers_stop(struct workers *w);            /* waits for all */
-
-/* --- reply.c --- */
-void reply_init(void);
-/* Bytes of this media type (taken), gzipped if the client takes that. */
-void reply_encoded(struct server_request *q, int status, const char *type, char *text, size_t len);
-/* JSON text (taken) as the client wants it (pretty, YAML, protobuf, gzip). */
-void reply_text(struct server_request *q, int status, char *text, size_t len);
-/* Does the client want compact JSON of this length as it is? */
-bool reply_is_plain(const struct server_request *q, size_t len);
-/* Shared bytes, compact JSON. */
-void reply_bytes(struct server_request *q, int status, const char *text, size_t len,
-                 void (*release)(void *), void *owner);
-/* Adds Go's MarshalIndent form of compact JSON. */
-void json_indent(const char *text, size_t len, struct buf *out);
-
-/* --- status.c --- */
-void status_print(const struct error *err, struct buf *out);
-
-/* --- filter.c --- */
-struct object_filter {
-    const char *ns; /* "" for all; borrowed */
-    struct label_selector *labels;
-    struct field_selector fields;
-    int *field_at; /* per term: index into stored->fields, or one of the two below */
-    bool selects;  /* there is a label or field selector */
-};
-enum { FILTER_NAME = -1, FILTER_NAMESPACE = -2 };
-bool filter_parse(const struct resource *r, const char *ns, const char *labels, const char *fields,
-                  struct object_filter *out, struct error **err);
-bool filter_matches(const struct object_filter *f, const struct stored *s);
-void filter_clear(struct object_filter *f);
-
-/* --- list_options.c --- */
-struct list_options {
-    bool has_revision; /* resourceVersion was given and is not "" */
-    uint64_t revision; /* 0: any */
-    enum { MATCH_UNSET, MATCH_EXACT, MATCH_NOT_OLDER } match;
-    int64_t limit; /* 0: none */
-    bool has_continue;
-    uint64_t continue_revision; /* 0: an inconsistent continuation, from the newest state */
-    char *continue_after;       /* below the resource's prefix; owned */
-    bool watch, bookmarks, has_initial_events, initial_events;
-    int64_t timeout_seconds; /* 0: not given */
-};
-bool list_options_parse(const struct httpd_request *http, bool watch, struct list_options *out,
-                        struct error **err);
-void list_options_clear(struct list_options *o);
-/* revision 0: inconsistent. Caller frees. */
-char *continue_token(uint64_t revision, const char *last_key_below_prefix);
-bool continue_parse(const char *token, uint64_t *revision, char **after, struct error **err);
+/* Of the calling thread: it is going to wait for a server that is not ours, and others take its place until it returns.
+ * False with 429 when too many wait so. Threads that serve no request are let pass. */
+bool workers_leave(struct error **err);
+void workers_return(void);
 
 /* --- list_get.c --- */
+/* After the wait for the cache. False, and q is answered and consumed, when that has failed or an
+ * object that is asked for could not be decrypted. */
+bool read_may_go_on(struct server_request *q, const struct error *failed);
 void serve_get(struct server_request *q);  /* I/O thread; consumes q */
 void serve_list(struct server_request *q); /* I/O thread; consumes q */
 
@@ -129,10 +99,13 @@ void watches_stop(struct watches *w);       /* before httpd_stop: ends them all 
 void serve_watch(struct server_request *q); /* I/O thread; consumes q */
 
 /* --- health.c --- */
-/* /healthz, /livez, /readyz, /version, /metrics. False when the path is none of them; else q is
- * consumed. */
+/* /healthz, /livez, /readyz, /version, /metrics, /debug. False when the path is none of them; else
+ * q is consumed. */
 bool health_serve(struct server_request *q);
 void health_count(const struct server_request *q); /* a request was answered */
 void health_init(void);
 /* One more, or one less (-1), request of a kind is under way. */
-void health_under_way(int counted, int change);
+int health_under_way(int counted, int change); /* how many there are now */
+
+/* --- bootstrap.c: the objects that every cluster has --- */
+bool bootstrap_start(const struct api_config *config, struct storage *storage, struct error **err);

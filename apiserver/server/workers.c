@@ -1,5 +1,8 @@
 /* Threads for requests that must wait for something: a bounded pool, started as needed, and threads
- * of their own for those that last (log streams). */
+ * of their own for those that last (log streams).
+ *
+ * There are more seats than workers, so requests wait for a worker in one lane for each priority
+ * level, and the lanes take turns. */
 #include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -8,17 +11,25 @@
 #include "apiserver/server/server.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/thread.h"
+#include "common/timefmt.h"
 
-#define QUEUE_MAX    4096
+#define LANES        32
+#define QUEUE_MAX    4096 /* in a lane */
 #define LONG_MAX_RUN 256
 #define IDLE_SECONDS 30
+#define OUTSIDE_MAX  1024 /* wait for servers that are not ours */
 
 struct worker {
     struct workers *pool;
     sem_t wake;
     struct server_request *work; /* given to it */
-    bool alive;
-    struct worker *below; /* while idle */
+    struct worker *below; /* while idle, or ended */
+};
+
+struct lane {
+    struct server_request *head, *tail;
+    unsigned length;
 };
 
 /* Who became idle last is woken first: its memory is still in the processor's caches, and those
@@ -26,26 +37,26 @@ struct worker {
 struct workers {
     pthread_mutex_t mutex;
     pthread_cond_t ended;
-    struct server_request *head, *tail; /* wait for a worker */
+    struct lane lanes[LANES];
+    unsigned last_lane;
     struct worker *idle;
     unsigned queued, threads, max, lasting;
+    unsigned outside, lasting_outside; /* of these: their places are for others meanwhile */
     bool stopping;
-    struct worker all[];
+    struct worker *ended_workers; /* for new threads: somebody may be about to wake the old */
 };
+
+/* Which of the two kinds this thread is; both NULL: somebody else's. */
+static _Thread_local struct workers *working, *lasting;
 
 struct workers *workers_start(unsigned max)
 {
-    /* The process': who brought the last request may still be about to wake somebody when all has
+    /* Never freed: who brought the last request may still be about to wake somebody when all has
      * ended. */
-    static struct workers *w;
-    w = mem_alloc(sizeof *w + max * sizeof *w->all);
+    struct workers *w = mem_alloc(sizeof *w);
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->ended, NULL);
     w->max = max;
-    for (unsigned i = 0; i < max; i++) {
-        w->all[i].pool = w;
-        sem_init(&w->all[i].wake, 0, 0);
-    }
     return w;
 }
 
@@ -65,15 +76,13 @@ static bool start_thread(void *(*fn)(void *), void *arg)
 /* With the mutex held. */
 static void rest(struct workers *w, struct worker *self)
 {
-    struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += IDLE_SECONDS;
+    int64_t until = time_monotonic_ms() + IDLE_SECONDS * 1000;
     self->below = w->idle;
     w->idle = self;
     bool late = false;
     while (!self->work && !w->stopping && !late) {
         pthread_mutex_unlock(&w->mutex);
-        late = sem_timedwait(&self->wake, &until) != 0 && errno == ETIMEDOUT;
+        late = !thread_sem_wait_until(&self->wake, until);
         pthread_mutex_lock(&w->mutex);
     }
     if (self->work)
@@ -86,13 +95,19 @@ static void rest(struct workers *w, struct worker *self)
 
 static struct server_request *next_request(struct workers *w, struct worker *self)
 {
-    if (!w->head)
+    if (w->threads - w->outside > w->max) /* others have taken its place */
+        return NULL;
+    if (!w->queued)
         rest(w, self);
     struct server_request *q = self->work;
     self->work = NULL;
-    if (!q && w->head) {
-        q = w->head;
-        w->head = q->next;
+    while (!q && w->queued) {
+        struct lane *lane = &w->lanes[++w->last_lane % LANES];
+        q = lane->head;
+        if (!q)
+            continue;
+        lane->head = q->next;
+        lane->length--;
         w->queued--;
     }
     return q;
@@ -101,14 +116,15 @@ static struct server_request *next_request(struct workers *w, struct worker *sel
 static void *run_worker(void *arg)
 {
     struct worker *self = arg;
-    struct workers *w = self->pool;
+    struct workers *w = working = self->pool;
     pthread_mutex_lock(&w->mutex);
     for (struct server_request *q; (q = next_request(w, self));) {
         pthread_mutex_unlock(&w->mutex);
         q->work(q);
         pthread_mutex_lock(&w->mutex);
     }
-    self->alive = false;
+    self->below = w->ended_workers;
+    w->ended_workers = self;
     w->threads--;
     pthread_cond_broadcast(&w->ended);
     pthread_mutex_unlock(&w->mutex);
@@ -118,31 +134,38 @@ static void *run_worker(void *arg)
 /* With the mutex held: one more begins by looking at the queue. */
 static bool start_worker(struct workers *w)
 {
-    struct worker *fresh = w->all;
-    while (fresh->alive)
-        fresh++;
-    fresh->alive = start_thread(run_worker, fresh);
-    w->threads += fresh->alive;
-    return fresh->alive;
+    struct worker *fresh = w->ended_workers;
+    if (!fresh) {
+        fresh = w->ended_workers = mem_alloc(sizeof *fresh);
+        fresh->pool = w;
+        sem_init(&fresh->wake, 0, 0);
+    }
+    if (!start_thread(run_worker, fresh))
+        return false;
+    w->ended_workers = fresh->below;
+    w->threads++;
+    return true;
 }
 
 bool workers_add(struct workers *w, struct server_request *q)
 {
     pthread_mutex_lock(&w->mutex);
-    bool ok = !w->stopping && w->queued < QUEUE_MAX;
+    struct lane *lane = &w->lanes[q->ticket.level_number % LANES];
+    bool ok = !w->stopping && lane->length < QUEUE_MAX;
     struct worker *idle = ok ? w->idle : NULL;
-    if (ok && !idle && w->threads < w->max)
+    if (ok && !idle && w->threads - w->outside < w->max)
         ok = start_worker(w) || w->threads;
     if (idle) {
         w->idle = idle->below;
         idle->work = q;
     } else if (ok) {
         q->next = NULL;
-        if (w->head)
-            w->tail->next = q;
+        if (lane->head)
+            lane->tail->next = q;
         else
-            w->head = q;
-        w->tail = q;
+            lane->head = q;
+        lane->tail = q;
+        lane->length++;
         w->queued++;
     }
     pthread_mutex_unlock(&w->mutex);
@@ -154,7 +177,7 @@ bool workers_add(struct workers *w, struct server_request *q)
 static void *run_long(void *arg)
 {
     struct server_request *q = arg;
-    struct workers *w = q->server->workers;
+    struct workers *w = lasting = q->server->workers;
     q->work(q);
     pthread_mutex_lock(&w->mutex);
     w->lasting--;
@@ -166,7 +189,7 @@ static void *run_long(void *arg)
 bool workers_add_long(struct workers *w, struct server_request *q)
 {
     pthread_mutex_lock(&w->mutex);
-    bool ok = !w->stopping && w->lasting < LONG_MAX_RUN;
+    bool ok = !w->stopping && w->lasting - w->lasting_outside < LONG_MAX_RUN;
     w->lasting += ok;
     pthread_mutex_unlock(&w->mutex);
     if (!ok || start_thread(run_long, q))
@@ -175,6 +198,34 @@ bool workers_add_long(struct workers *w, struct server_request *q)
     w->lasting--;
     pthread_mutex_unlock(&w->mutex);
     return false;
+}
+
+bool workers_leave(struct error **err)
+{
+    struct workers *w = working ? working : lasting;
+    if (!w)
+        return true;
+    pthread_mutex_lock(&w->mutex);
+    bool ok = w->outside + w->lasting_outside < OUTSIDE_MAX;
+    if (ok)
+        *(working ? &w->outside : &w->lasting_outside) += 1;
+    if (ok && w->queued && w->threads - w->outside < w->max)
+        start_worker(w);
+    pthread_mutex_unlock(&w->mutex);
+    if (!ok)
+        error_set(err, 429, "TooManyRequests",
+                  "the server has too many requests that wait for webhooks and has asked us to try again later");
+    return ok;
+}
+
+void workers_return(void)
+{
+    struct workers *w = working ? working : lasting;
+    if (!w)
+        return;
+    pthread_mutex_lock(&w->mutex);
+    *(working ? &w->outside : &w->lasting_outside) -= 1;
+    pthread_mutex_unlock(&w->mutex);
 }
 
 void workers_stop(struct workers *w)

@@ -1,23 +1,25 @@
-/* Custom resources: their caches come and go while the storage runs. The thread that follows the store loads the objects of
- * a new one as of the revision that it has reached, so no other resource notices; who holds none of it any more lets it go. */
-#include <errno.h>
+/* The watch caches of custom resources, which come and go while the storage runs. The thread that
+ * adds one also loads its objects; changes that arrive from etcd meanwhile are queued in that cache
+ * and applied after the load, so no other resource is held up. Such a cache is reference-counted
+ * and freed by its last holder. */
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
-#include "apiserver/storage/storage_internal.h"
+#include "apiserver/storage/cacher_internal.h"
+#include "apiserver/storage/storage.h"
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/timefmt.h"
 
 #define PAGE            500
 #define LOAD_TIMEOUT_MS 10000
+
+static void forget_waiting(struct cache *c);
 
 /* --- who holds them ---
  * The caches of built-in resources live as long as the storage: they have no holders. */
 
 /* With the mutex. */
-static struct cache *hold(struct cache *c)
+static struct cache *hold_cache(struct cache *c)
 {
     c->holders++;
     return c;
@@ -30,7 +32,7 @@ static struct cache *hold_custom(struct storage *s, const char *key)
     while (c && !cache_has_key(c, key))
         c = c->next;
     if (c)
-        hold(c);
+        hold_cache(c);
     pthread_mutex_unlock(&s->custom_mutex);
     return c;
 }
@@ -49,8 +51,11 @@ void cache_release(struct cache *c)
         }
     }
     pthread_mutex_unlock(&s->custom_mutex);
-    if (last)
+    if (last) {
+        forget_waiting(c);
+        pthread_mutex_destroy(&c->loading_mutex);
         cache_free(c);
+    }
 }
 
 void cache_cleanup(struct cache **c)
@@ -76,7 +81,7 @@ struct caches storage_all_caches(struct storage *s)
     memcpy(all.items, s->caches, s->cache_count * sizeof *all.items);
     size_t n = s->cache_count;
     for (struct cache *c = s->custom; c; c = c->next)
-        all.items[n++] = hold(c);
+        all.items[n++] = hold_cache(c);
     pthread_mutex_unlock(&s->custom_mutex);
     return all;
 }
@@ -89,7 +94,7 @@ void caches_release(struct caches *all)
     *all = (struct caches){0};
 }
 
-/* --- adding one --- */
+/* --- loading one --- */
 
 /* Custom resources differ in nothing that the storage looks at. */
 static struct cache *new_cache(struct storage *s, const struct resource *r)
@@ -97,63 +102,37 @@ static struct cache *new_cache(struct storage *s, const struct resource *r)
     static const struct resource any;
     struct cache *c = cache_new(s, r);
     c->resource = &any;
-    c->custom = true;
+    c->custom = c->loading = true;
     c->holders = 1;
+    c->waiting_end = &c->waiting;
+    pthread_mutex_init(&c->loading_mutex, NULL);
     return c;
 }
 
-struct cache *storage_add_cache(struct storage *s, const struct resource *r, struct error **err)
-{
-    cleanup_free char *prefix = mem_printf(REGISTRY "%s/", r->storage_prefix);
-    struct cache *c = hold_custom(s, prefix);
-    if (c)
-        return c;
-    c = new_cache(s, r);
-    struct timespec at;
-    clock_gettime(CLOCK_REALTIME, &at);
-    at.tv_sec += LOAD_TIMEOUT_MS / 1000;
-    pthread_mutex_lock(&s->mutex);
-    s->added = c;
-    pthread_mutex_unlock(&s->mutex);
-    etcd_watch_break(s->watch);
-    pthread_mutex_lock(&s->mutex);
-    int late = 0;
-    while (s->added == c && !late && !atomic_load(&s->stopping))
-        late = pthread_cond_timedwait(&s->changed, &s->mutex, &at) == ETIMEDOUT;
-    bool loaded = s->added != c;
-    if (!loaded)
-        s->added = NULL; /* given up; whoever loads it just now holds it */
-    pthread_mutex_unlock(&s->mutex);
-    if (loaded)
-        return c;
-    error_setf(err, "the objects of %s were not loaded in time", r->plural);
-    cache_release(c);
-    return NULL;
-}
-
-static bool load_page(struct storage *s, struct cache *c, uint64_t revision, struct buf *from, struct tree *tree,
+/* *revision 0: the newest one, which is told. */
+static bool load_page(struct storage *s, struct cache *c, uint64_t *revision, struct buf *from, struct tree *tree,
                       bool *more, struct error **err)
 {
-    cleanup_buf struct buf body = {0}, key = {0}, value = {0};
+    cleanup_buf struct buf body = {0}, key = {0};
     cleanup_free char *end = mem_strdup(c->prefix);
     end[c->prefix_len - 1]++; /* behind '/' */
     buf_addc(&body, '{');
     etcd_add_bytes(&body, "key", from->data, from->len);
     buf_addc(&body, ',');
     etcd_add_bytes(&body, "range_end", end, c->prefix_len);
-    buf_printf(&body, ",\"limit\":\"%d\",\"revision\":\"%" PRIu64 "\"}", PAGE, revision);
+    buf_printf(&body, ",\"limit\":\"%d\",\"revision\":\"%" PRIu64 "\"}", PAGE, *revision);
     cleanup_json cJSON *answer = NULL;
     if (etcd_call(s->etcd, "/v3/kv/range", body.data, true, LOAD_TIMEOUT_MS, &answer, err) != ETCD_DONE)
         return false;
+    if (!*revision)
+        *revision = etcd_header_revision(answer);
     const cJSON *kvs = json_get(answer, "kvs"), *kv;
     cJSON_ArrayForEach(kv, kvs)
     {
         buf_clear(&key);
-        buf_clear(&value);
-        if (!etcd_bytes(kv, "key", &key) || !etcd_bytes(kv, "value", &value))
-            continue;
-        struct stored *o = stored_new(c->resource, key.data, etcd_uint(kv, "mod_revision"), buf_str(&value),
-                                      value.len, NULL);
+        struct stored *o = NULL;
+        if (etcd_bytes(kv, "key", &key) && !storage_read_kv(c, key.data, kv, &o, err))
+            return false;
         if (o)
             stored_unref(tree_put(tree, o));
     }
@@ -165,59 +144,114 @@ static bool load_page(struct storage *s, struct cache *c, uint64_t revision, str
     return true;
 }
 
-bool storage_has_added(struct storage *s)
-{
-    pthread_mutex_lock(&s->mutex);
-    bool has = s->added != NULL;
-    pthread_mutex_unlock(&s->mutex);
-    return has;
-}
+/* --- changes that come while it is loaded --- */
 
-/* What was added and is still wanted; held. */
-static struct cache *hold_added(struct storage *s)
+struct change_waiting {
+    struct change_waiting *next;
+    struct stored *object; /* NULL: the key was deleted */
+    uint64_t revision;
+    char key[];
+};
+
+static void forget_waiting(struct cache *c)
 {
-    pthread_mutex_lock(&s->mutex);
-    struct cache *c = s->added;
-    if (c) {
-        pthread_mutex_lock(&s->custom_mutex);
-        hold(c);
-        pthread_mutex_unlock(&s->custom_mutex);
+    for (struct change_waiting *w = c->waiting, *next; w; w = next) {
+        next = w->next;
+        stored_unref(w->object);
+        free(w);
     }
-    pthread_mutex_unlock(&s->mutex);
-    return c;
+    c->waiting = NULL;
+    c->waiting_end = &c->waiting;
 }
 
-static void join(struct storage *s, struct cache *c)
+void cache_change(struct cache *c, const char *key, struct stored *object, uint64_t revision)
 {
-    pthread_mutex_lock(&s->mutex);
-    if (s->added == c) { /* still wanted */
-        pthread_mutex_lock(&s->custom_mutex);
-        c->next = s->custom;
-        s->custom = c;
-        pthread_mutex_unlock(&s->custom_mutex);
-        s->added = NULL;
-    }
-    pthread_cond_broadcast(&s->changed);
-    pthread_mutex_unlock(&s->mutex);
-}
-
-void storage_load_added(struct storage *s)
-{
-    cleanup_cache struct cache *c = hold_added(s);
-    if (!c)
+    if (!c->custom) {
+        cache_apply(c, key, object, revision);
         return;
-    uint64_t revision = storage_revision(s);
+    }
+    pthread_mutex_lock(&c->loading_mutex);
+    if (c->loading) {
+        struct change_waiting *w = mem_alloc(sizeof *w + strlen(key) + 1);
+        w->object = object;
+        w->revision = revision;
+        strcpy(w->key, key);
+        *c->waiting_end = w;
+        c->waiting_end = &w->next;
+    } else if (revision > c->loaded) {
+        cache_apply(c, key, object, revision);
+    } else {
+        stored_unref(object); /* the load has shown it */
+    }
+    pthread_mutex_unlock(&c->loading_mutex);
+}
+
+void cache_replace(struct cache *c, struct tree *tree, uint64_t revision)
+{
+    if (c->custom)
+        pthread_mutex_lock(&c->loading_mutex);
+    cache_load(c, tree, revision);
+    if (!c->custom)
+        return;
+    c->loading = false; /* a load still under way is discarded */
+    c->loaded = revision;
+    forget_waiting(c);
+    pthread_mutex_unlock(&c->loading_mutex);
+}
+
+static void finish_loading(struct cache *c, struct tree *tree, uint64_t revision)
+{
+    pthread_mutex_lock(&c->loading_mutex);
+    if (c->loading) {
+        cache_load(c, tree, revision);
+        c->loaded = revision;
+        for (struct change_waiting *w = c->waiting; w; w = w->next) {
+            if (w->revision <= revision)
+                continue;
+            cache_apply(c, w->key, w->object, w->revision);
+            w->object = NULL;
+        }
+        forget_waiting(c);
+        c->loading = false;
+    } else {
+        tree_clear(tree);
+    }
+    pthread_mutex_unlock(&c->loading_mutex);
+}
+
+/* --- adding one --- */
+
+/* The objects as they were at one revision, not earlier than what has been followed by now. */
+static bool load_objects(struct storage *s, struct cache *c, struct error **err)
+{
+    uint64_t revision = 0;
     struct tree tree;
     tree_init(&tree);
     cleanup_buf struct buf from = {0};
     buf_add(&from, c->prefix, c->prefix_len);
-    cleanup_error struct error *err = NULL;
     for (bool more = true; more;) {
-        if (!load_page(s, c, revision, &from, &tree, &more, &err)) {
+        if (!load_page(s, c, &revision, &from, &tree, &more, err)) {
             tree_clear(&tree);
-            return; /* tried again with the next round */
+            return false;
         }
     }
-    cache_load(c, &tree, revision);
-    join(s, c);
+    finish_loading(c, &tree, revision);
+    return true;
+}
+
+struct cache *storage_add_cache(struct storage *s, const struct resource *r, struct error **err)
+{
+    cleanup_free char *prefix = mem_printf(REGISTRY "%s/", r->storage_prefix);
+    struct cache *c = hold_custom(s, prefix);
+    if (c)
+        return c;
+    c = new_cache(s, r);
+    pthread_mutex_lock(&s->custom_mutex);
+    c->next = s->custom;
+    s->custom = c;
+    pthread_mutex_unlock(&s->custom_mutex);
+    if (load_objects(s, c, err))
+        return c;
+    cache_release(c);
+    return NULL;
 }

@@ -1,18 +1,23 @@
+/* One resource's watch cache: a change goes into the tree, to each watcher, and into the ring of
+ * recent events from which watches resume. There are two locks, and watchers_mutex is taken before
+ * tree_mutex. Gets and lists need only the latter, so they do not wait while events are
+ * delivered. */
 #include "apiserver/storage/cacher.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "apiserver/schema/protobuf.h"
-#include "apiserver/storage/storage_internal.h"
+#include "apiserver/storage/cacher_internal.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 
-/* How much of the past a watch can be resumed from: at least EVENTS_MIN events, then what is
- * younger than EVENTS_AGE_MS, but never more than EVENTS_MAX events or EVENTS_BYTES of objects. */
+/* How much of the past a watch can be resumed from: what is younger than EVENTS_AGE_MS, and the last EVENTS_MIN events while they are
+ * small, but never more than EVENTS_MAX events or EVENTS_BYTES of objects. */
 #define EVENTS_MIN    128
+#define EVENTS_SMALL  ((size_t)256 * 1024) /* of all of them */
 #define EVENTS_MAX    32768
 #define EVENTS_BYTES  ((size_t)16 * 1024 * 1024)
 #define EVENTS_AGE_MS 75000 /* Kubernetes' */
@@ -83,7 +88,7 @@ static struct encoded *encode(const struct stored *s, enum event_type type)
 }
 
 /* The object as somebody sees it for whom the event is of this type; a reference. */
-static struct stored *shown(struct cache_event *e, enum event_type as)
+static struct stored *event_object_as(struct cache_event *e, enum event_type as)
 {
     /* It left a selector: shown as it was, at the revision of the change. */
     if (as == EVENT_DELETED && e->type != EVENT_DELETED)
@@ -94,7 +99,7 @@ static struct stored *shown(struct cache_event *e, enum event_type as)
 struct encoded *cache_event_line(struct cache_event *e, enum event_type as)
 {
     if (!e->line[as]) {
-        cleanup_stored struct stored *object = shown(e, as);
+        cleanup_stored struct stored *object = event_object_as(e, as);
         e->line[as] = encode(object, as);
     }
     return e->line[as];
@@ -103,7 +108,7 @@ struct encoded *cache_event_line(struct cache_event *e, enum event_type as)
 struct encoded *cache_event_frame(struct cache_event *e, enum event_type as)
 {
     if (!e->frame[as]) {
-        cleanup_stored struct stored *s = shown(e, as);
+        cleanup_stored struct stored *s = event_object_as(e, as);
         cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
         cleanup_buf struct buf b = {0};
         protobuf_encode_watch_event(event_type_text[as], object, &b);
@@ -130,8 +135,9 @@ static void drop_oldest(struct event_ring *r)
 
 static void trim(struct event_ring *r, int64_t now_ms)
 {
-    while (r->count > EVENTS_MIN && (r->count > EVENTS_MAX || r->bytes > EVENTS_BYTES ||
-                                     now_ms - r->items[r->first]->time_ms > EVENTS_AGE_MS))
+    while (r->count && (r->count > EVENTS_MAX || r->bytes > EVENTS_BYTES ||
+                        ((r->count > EVENTS_MIN || r->bytes > EVENTS_SMALL) &&
+                         now_ms - r->items[r->first]->time_ms > EVENTS_AGE_MS)))
         drop_oldest(r);
 }
 
@@ -159,6 +165,7 @@ struct cache *cache_new(struct storage *s, const struct resource *r)
     struct cache *c = mem_alloc(sizeof *c);
     c->storage = s;
     c->resource = r;
+    c->name = *r->group ? mem_printf("%s.%s", r->plural, r->group) : mem_strdup(r->plural);
     c->prefix = mem_printf(REGISTRY "%s/", r->storage_prefix);
     c->prefix_len = strlen(c->prefix);
     pthread_mutex_init(&c->watchers_mutex, NULL);
@@ -182,6 +189,7 @@ void cache_free(struct cache *c)
     free(c->ring.items);
     forget_snapshots(c);
     tree_clear(&c->tree);
+    free(c->name);
     free(c->prefix);
     pthread_mutex_destroy(&c->tree_mutex);
     pthread_mutex_destroy(&c->watchers_mutex);
@@ -286,9 +294,28 @@ struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision)
     return root;
 }
 
+void cache_walk_start(struct cache_walk *walk, struct cache *c)
+{
+    uint64_t revision;
+    walk->root = cache_snapshot(c, &revision);
+    tree_seek(&walk->cursor, walk->root, "", false);
+}
+
+struct stored *cache_walk_next(struct cache_walk *walk)
+{
+    return tree_next(&walk->cursor);
+}
+
+void cache_walk_end(struct cache_walk *walk)
+{
+    tree_root_unref(walk->root);
+}
+
 struct tree_root *cache_snapshot_at(struct cache *c, uint64_t revision)
 {
     struct tree_root *root = NULL;
+    if (revision < atomic_load(&c->storage->compacted))
+        return NULL;
     pthread_mutex_lock(&c->tree_mutex);
     if (revision >= c->revision && revision <= shown_revision(c)) {
         root = tree_snapshot(&c->tree); /* nothing has changed since */

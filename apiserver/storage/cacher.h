@@ -8,11 +8,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include "apiserver/storage/storage.h"
 #include "apiserver/storage/tree.h"
 #include "common/buf.h"
 
 struct cache;
+struct storage;
 
 enum event_type { EVENT_ADDED, EVENT_MODIFIED, EVENT_DELETED };
 extern const char *const event_type_text[];
@@ -63,10 +63,21 @@ const struct resource *cache_resource(const struct cache *c);
 void cache_prefix(const struct cache *c, const char *ns, struct buf *out);
 /* The revision that everything applied so far has reached. */
 uint64_t storage_revision(struct storage *s);
+/* False when that object, or with name "" one of the collection, could not be decrypted. */
+bool cache_readable(const struct cache *c, const char *ns, const char *name, struct error **err);
 /* A reference, or NULL. */
 struct stored *cache_get(struct cache *c, const char *ns, const char *name);
 /* All objects as of *revision. */
 struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision);
+/* Goes through all objects of this moment, in the order of their keys; they are borrowed. */
+struct cache_walk {
+    struct tree_root *root;
+    struct tree_cursor cursor;
+};
+void cache_walk_start(struct cache_walk *walk, struct cache *c);
+struct stored *cache_walk_next(struct cache_walk *walk); /* NULL: no more */
+void cache_walk_end(struct cache_walk *walk);
+#define cleanup_cache_walk __attribute__((cleanup(cache_walk_end)))
 /* Snapshots remembered for limit/continue (a few, for some minutes). NULL when not there (any
  * more). */
 struct tree_root *cache_snapshot_at(struct cache *c, uint64_t revision);

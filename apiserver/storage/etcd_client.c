@@ -1,3 +1,7 @@
+/* Requests and the watch stream to etcd, with failover between its members. A request that cannot
+ * have reached a server is tried on the next one until its deadline. One that may have been carried
+ * out is repeated only if the caller calls it harmless; otherwise the outcome is ETCD_UNKNOWN, and
+ * the caller has to find out. */
 #include "apiserver/storage/etcd_client.h"
 
 #include <string.h>
@@ -71,7 +75,7 @@ void etcd_client_free(struct etcd_client *c)
 }
 
 /* The next request goes to another server, unless somebody else has turned away already. */
-static void turn_away(struct etcd_client *c, unsigned from)
+static void switch_to_next_server(struct etcd_client *c, unsigned from)
 {
     atomic_compare_exchange_strong(&c->current, &from, (from + 1) % c->server_count);
 }
@@ -139,9 +143,9 @@ static enum etcd_outcome try_once(struct etcd_client *c, unsigned server, const 
     return ETCD_FAILED;
 }
 
-static enum etcd_outcome call(struct etcd_client *c, const char *path, const char *body, bool again,
-                              int timeout_ms, uint64_t *revision, cJSON **answer,
-                              struct error **err)
+static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *path,
+                                            const char *body, bool again, int timeout_ms,
+                                            uint64_t *revision, cJSON **answer, struct error **err)
 {
     int64_t deadline = time_monotonic_ms() + timeout_ms;
     enum etcd_outcome outcome;
@@ -156,7 +160,7 @@ static enum etcd_outcome call(struct etcd_client *c, const char *path, const cha
         if (outcome == ETCD_DONE)
             break;
         if (elsewhere)
-            turn_away(c, server);
+            switch_to_next_server(c, server);
         log_debug(2, "Store request failed", "path", path, "err", error_message(why), "try",
                   log_int(tries));
         bool more =
@@ -175,13 +179,13 @@ static enum etcd_outcome call(struct etcd_client *c, const char *path, const cha
 enum etcd_outcome etcd_call(struct etcd_client *c, const char *path, const char *body, bool again,
                             int timeout_ms, cJSON **answer, struct error **err)
 {
-    return call(c, path, body, again, timeout_ms, NULL, answer, err);
+    return call_with_failover(c, path, body, again, timeout_ms, NULL, answer, err);
 }
 
 enum etcd_outcome etcd_txn(struct etcd_client *c, const char *body, int timeout_ms,
                            uint64_t *revision, cJSON **answer, struct error **err)
 {
-    return call(c, "/v3/kv/txn", body, false, timeout_ms, revision, answer, err);
+    return call_with_failover(c, "/v3/kv/txn", body, false, timeout_ms, revision, answer, err);
 }
 
 /* Who the server is and whom it follows; false when it does not say. */
@@ -220,6 +224,11 @@ bool etcd_error_compacted(const struct error *e)
 bool etcd_error_no_lease(const struct error *e)
 {
     return e && strstr(e->message, "requested lease not found");
+}
+
+bool etcd_error_too_large(const struct error *e)
+{
+    return e && (strstr(e->message, "request is too large") || strstr(e->message, "larger than max"));
 }
 
 /* --- watch --- */
@@ -351,7 +360,7 @@ bool etcd_watch_run(struct etcd_watch *w, uint64_t start_revision,
     cleanup_error struct error *why = NULL;
     http_exchange(c->http, &q, &r, &why);
     if (!w->ended)
-        turn_away(c, server);
+        switch_to_next_server(c, server);
     if (w->ended)
         return true;
     if (was_broken(w))

@@ -35,6 +35,7 @@ enum etcd_outcome etcd_txn(struct etcd_client *c, const char *body, int timeout_
 bool etcd_prefer_leader(struct etcd_client *c);
 bool etcd_error_compacted(const struct error *e);
 bool etcd_error_no_lease(const struct error *e);
+bool etcd_error_too_large(const struct error *e);
 
 /* A watch on everything from a revision on. on_result is called with each answer (a WatchResponse, in place) on
  * the calling thread; false ends the watch. Returns when the stream has ended, for whatever reason. */

@@ -1,3 +1,7 @@
+/* The fast path for reading etcd's current revision: a request prepared once per connection, and an
+ * answer that is searched, not parsed. Only a small 200 with a Content-Length is understood;
+ * anything else closes the connection. When a new connection fails too, the general client
+ * (etcd_client.c) does the asking for a second. */
 #include "apiserver/storage/etcd_question.h"
 
 #include <string.h>

@@ -1,11 +1,16 @@
+/* The storage's start and stop, and its blocking reads and writes. Each write is one etcd
+ * transaction that compares the key's mod revision and reads the key back if that fails. So an
+ * update can start from the cached object, and a write whose answer was lost can be sent again.
+ * Writes do not change the cache: it learns of them from etcd's watch (sync.c). */
 #include "apiserver/storage/storage.h"
 
 #include <inttypes.h>
 #include <string.h>
 
+#include "apiserver/encryption/encryption.h"
+#include "apiserver/object/status.h"
 #include "apiserver/schema/schema.h"
-#include "apiserver/server/request.h"
-#include "apiserver/storage/storage_internal.h"
+#include "apiserver/storage/cacher_internal.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -41,6 +46,7 @@ static void storage_free(struct storage *s)
         s->custom = c->next;
         cache_free(c);
     }
+    unreadable_forget(s, NULL);
     etcd_watch_free(s->watch);
     etcd_client_free(s->etcd);
     pthread_mutex_destroy(&s->mutex);
@@ -64,10 +70,14 @@ struct storage *storage_start(const struct storage_options *o, struct error **er
     s->etcd = etcd;
     s->watch = etcd_watch_new(etcd);
     s->compaction_interval_ms = o->compaction_interval_ms;
+    s->timeout_ms = o->request_timeout_ms > 0 && o->request_timeout_ms < WRITE_TIMEOUT_MS
+                        ? (int)o->request_timeout_ms
+                        : WRITE_TIMEOUT_MS;
     pthread_mutex_init(&s->mutex, NULL);
     pthread_mutex_init(&s->lease_mutex, NULL);
     pthread_mutex_init(&s->written_mutex, NULL);
     pthread_mutex_init(&s->custom_mutex, NULL);
+    pthread_mutex_init(&s->unreadable_mutex, NULL);
     pthread_cond_init(&s->changed, NULL);
     pthread_cond_init(&s->asked, NULL);
     add_caches(s);
@@ -147,7 +157,7 @@ struct stored *storage_get(struct storage *s, const struct resource *r, const ch
                            const char *name, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c || !wait_consistent(s, err))
+    if (!c || !wait_consistent(s, err) || !cache_readable(c, ns, name, err))
         return NULL;
     struct stored *o = cache_get(c, ns, name);
     if (!o)
@@ -167,7 +177,7 @@ bool storage_list(struct storage *s, const struct resource *r, const char *ns,
                   struct stored ***items, size_t *count, uint64_t *revision, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c || !wait_consistent(s, err))
+    if (!c || !wait_consistent(s, err) || !cache_readable(c, ns, "", err))
         return false;
     uint64_t at;
     struct tree_root *root = cache_snapshot(c, &at);
@@ -180,10 +190,7 @@ bool storage_list(struct storage *s, const struct resource *r, const char *ns,
     *count = 0;
     struct stored *o;
     while ((o = tree_next(&cursor)) && !strncmp(o->key, prefix.data, prefix.len)) {
-        if (*count == cap) {
-            cap = cap ? cap * 2 : 16;
-            *items = mem_realloc(*items, cap * sizeof **items);
-        }
+        ARRAY_RESERVE(*items, *count, cap);
         (*items)[(*count)++] = stored_ref(o);
     }
     tree_root_unref(root);
@@ -218,14 +225,22 @@ static void read_current(struct current *c, const cJSON *range)
     etcd_bytes(kv, "value", &c->value);
 }
 
+void storage_unavailable(struct error **err, const struct error *why)
+{
+    log_warn("The store does not answer", "err", error_message(why));
+    error_set(err, 503, "ServiceUnavailable", "the store does not answer");
+}
+
 static bool store_error(struct error **err, enum etcd_outcome outcome, struct error *why)
 {
-    if (outcome == ETCD_UNKNOWN)
-        error_set(err, 500, "InternalError", "the store did not answer in time: %s",
-                  error_message(why));
-    else
-        error_set(err, 503, "ServiceUnavailable", "the store does not answer: %s",
-                  error_message(why));
+    if (etcd_error_too_large(why)) {
+        error_set(err, 500, "", "etcdserver: request is too large"); /* as Kubernetes says it */
+    } else if (outcome == ETCD_UNKNOWN) {
+        log_warn("The store did not answer in time", "err", error_message(why));
+        error_set(err, 500, "InternalError", "the store did not answer in time");
+    } else {
+        storage_unavailable(err, why);
+    }
     return false;
 }
 
@@ -238,7 +253,7 @@ static bool fetch(struct storage *s, const char *key, struct current *out, struc
     cleanup_json cJSON *answer = NULL;
     cleanup_error struct error *why = NULL;
     enum etcd_outcome outcome =
-        etcd_call(s->etcd, "/v3/kv/range", body.data, true, WRITE_TIMEOUT_MS, &answer, &why);
+        etcd_call(s->etcd, "/v3/kv/range", body.data, true, s->timeout_ms, &answer, &why);
     if (outcome != ETCD_DONE)
         return store_error(err, ETCD_FAILED, why);
     read_current(out, answer);
@@ -272,7 +287,26 @@ static void add_compare(struct buf *b, const char *key, bool claim, uint64_t rev
     buf_adds(b, "\"}");
 }
 
-static void print_txn(const struct change *c, uint64_t lease, struct buf *b)
+/* Appends the member "value" with what is stored under a claimed key. */
+static bool add_claim_value(struct storage *s, const struct storage_claim *claim, const char *owner,
+                            struct buf *b, struct error **err)
+{
+    cleanup_free char *key = mem_printf(REGISTRY "%s", claim->key);
+    cleanup_cache struct cache *cache = claim->object ? storage_find_cache(s, key) : NULL;
+    cleanup_buf struct buf value = {0};
+    if (claim->object)
+        stored_print(claim->object, &value);
+    else
+        buf_adds(&value, owner);
+    if (cache && !encryption_seal(cache->name, key, &value, err))
+        return false;
+    buf_addc(b, ',');
+    etcd_add_bytes(b, "value", value.data, value.len);
+    return true;
+}
+
+static bool print_txn(struct storage *s, const struct change *c, uint64_t lease, struct buf *b,
+                      struct error **err)
 {
     buf_reserve(b, 1000 + (c->value ? c->value->len / 3 * 4 : 0));
     buf_adds(b, "{\"compare\":[");
@@ -303,15 +337,8 @@ static void print_txn(const struct change *c, uint64_t lease, struct buf *b)
     for (int i = 0; i < c->claim_count; i++) {
         buf_adds(b, c->claims[i].release ? ",{\"request_delete_range\":{" : ",{\"request_put\":{");
         add_key(b, c->claims[i].key, true);
-        if (!c->claims[i].release) {
-            cleanup_buf struct buf value = {0};
-            if (c->claims[i].object)
-                stored_print(c->claims[i].object, &value);
-            else
-                buf_adds(&value, c->key);
-            buf_addc(b, ',');
-            etcd_add_bytes(b, "value", value.data, value.len);
-        }
+        if (!c->claims[i].release && !add_claim_value(s, &c->claims[i], c->key, b, err))
+            return false;
         buf_adds(b, "}}");
     }
     buf_adds(b, "],\"failure\":[{\"request_range\":{");
@@ -321,6 +348,7 @@ static void print_txn(const struct change *c, uint64_t lease, struct buf *b)
         add_key(b, c->witness->key, false);
     }
     buf_adds(b, "}}]}");
+    return true;
 }
 
 enum commit { COMMIT_DONE, COMMIT_MISMATCH, COMMIT_WITNESS, COMMIT_ERROR };
@@ -342,14 +370,15 @@ static bool witness_changed(const struct change *c, const cJSON *answer)
 static enum commit commit(struct storage *s, const struct change *c, uint64_t *revision,
                           struct current *now, struct error **err)
 {
-    int64_t deadline = time_monotonic_ms() + WRITE_TIMEOUT_MS;
+    int64_t deadline = time_monotonic_ms() + s->timeout_ms;
     bool resent = false;
     for (;;) {
         uint64_t lease = c->value && c->ttl ? upkeep_lease(s, c->ttl, err) : 0;
         if (c->value && c->ttl && !lease)
             return COMMIT_ERROR;
         cleanup_buf struct buf body = {0};
-        print_txn(c, lease, &body);
+        if (!print_txn(s, c, lease, &body, err))
+            return COMMIT_ERROR;
         cleanup_json cJSON *answer = NULL;
         cleanup_error struct error *why = NULL;
         int64_t left = deadline - time_monotonic_ms();
@@ -409,6 +438,26 @@ static struct stored *as_stored(const struct resource *r, const char *key, uint6
     return s;
 }
 
+/* What the store has told of a key that exists. */
+static struct stored *open_current(const struct cache *c, const struct resource *r, const char *key,
+                                   struct current *now, struct error **err)
+{
+    enum opened opened = encryption_open(c->name, key, &now->value, true, err);
+    struct stored *s = opened ? as_stored(r, key, now->revision, &now->value, NULL, err) : NULL;
+    if (s)
+        s->stale = opened == OPEN_STALE;
+    return s;
+}
+
+/* An object's text, and the bytes that go to the store for it. */
+static bool print_and_seal(const struct cache *c, const char *key, const cJSON *object,
+                           struct buf *text, struct buf *sealed, struct error **err)
+{
+    stored_print(object, text);
+    buf_add(sealed, text->data, text->len);
+    return encryption_seal(c->name, key, sealed, err);
+}
+
 /* A custom resource's selectable fields may be others by the time the watch tells of the object. */
 static void note_written(struct storage *s, const struct resource *r, struct stored *object)
 {
@@ -425,10 +474,11 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
         return NULL;
     cleanup_free char *key = object_key(
         c, r->namespaced ? json_str(object, "metadata.namespace") : NULL, name_of(object));
-    cleanup_buf struct buf value = {0};
-    stored_print(object, &value);
+    cleanup_buf struct buf value = {0}, sealed = {0};
+    if (!print_and_seal(c, key, object, &value, &sealed, err))
+        return NULL;
     struct change change = {.key = key,
-                            .value = &value,
+                            .value = &sealed,
                             .ttl = c->resource->ttl_seconds,
                             .witness = witness,
                             .claims = claims,
@@ -471,7 +521,7 @@ static struct stored *newest(struct storage *s, struct cache *c, const struct re
     struct current now = {0};
     if (fetch(s, key, &now, err)) {
         if (now.exists)
-            o = as_stored(r, key, now.revision, &now.value, NULL, err);
+            o = open_current(c, r, key, &now, err);
         else
             api_error_not_found(err, r, name);
     }
@@ -480,9 +530,9 @@ static struct stored *newest(struct storage *s, struct cache *c, const struct re
 }
 
 /* After COMMIT_MISMATCH: what is there now, or NULL with the error. */
-static struct stored *after_mismatch(const struct resource *r, const char *key, const char *name,
-                                     uint64_t expected, const struct current *now,
-                                     struct error **err)
+static struct stored *after_mismatch(const struct cache *c, const struct resource *r,
+                                     const char *key, const char *name, uint64_t expected,
+                                     struct current *now, struct error **err)
 {
     if (!now->exists) {
         api_error_not_found(err, r, name);
@@ -492,7 +542,7 @@ static struct stored *after_mismatch(const struct resource *r, const char *key, 
         error_set(err, 409, "ClaimTaken", "an address or port of %s was taken meanwhile", name);
         return NULL;
     }
-    return as_stored(r, key, now->revision, &now->value, NULL, err);
+    return open_current(c, r, key, now, err);
 }
 
 struct stored *storage_update(struct storage *s, const struct resource *r, const char *ns,
@@ -532,17 +582,21 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
             error_move(err, why);
             return NULL;
         }
-        if (!object && !u->delete_instead)
-            return stored_ref(old); /* nothing changes */
-        cleanup_buf struct buf value = {0};
-        if (!u->delete_instead)
-            stored_print(object, &value);
+        bool unchanged = !object && !u->delete_instead;
+        if (unchanged && !old->stale)
+            return stored_ref(old);
+        /* An update that changes nothing re-encrypts the object with the current key. */
+        if (unchanged && !(object = json_parse(old->json, old->len, err)))
+            return NULL;
+        cleanup_buf struct buf value = {0}, sealed = {0};
+        if (!u->delete_instead && !print_and_seal(c, key, object, &value, &sealed, err))
+            return NULL;
         struct change change = {.key = key,
                                 .expect = old->revision,
-                                .value = u->delete_instead ? NULL : &value,
+                                .value = u->delete_instead ? NULL : &sealed,
                                 .ttl = c->resource->ttl_seconds,
                                 .claims = u->claims,
-                                .claim_count = u->claim_count};
+                                .claim_count = unchanged ? 0 : u->claim_count};
         struct current now = {0};
         uint64_t revision = 0;
         enum commit result = commit(s, &change, &revision, &now, err);
@@ -556,7 +610,7 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
         }
         struct stored *next = NULL;
         if (result == COMMIT_MISMATCH)
-            next = after_mismatch(r, key, name, old->revision, &now, err);
+            next = after_mismatch(c, r, key, name, old->revision, &now, err);
         fresh = true;
         current_clear(&now);
         stored_unref(old);
@@ -617,13 +671,27 @@ struct stored *storage_delete(struct storage *s, const struct resource *r, const
             return stored_at_revision(old, at);
         }
         if (result == COMMIT_MISMATCH)
-            next = after_mismatch(r, key, name, old->revision, &now, err);
+            next = after_mismatch(c, r, key, name, old->revision, &now, err);
         fresh = true;
         current_clear(&now);
         stored_unref(old);
         old = next;
     }
     return NULL;
+}
+
+bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, struct stored **object,
+                     struct error **err)
+{
+    cleanup_buf struct buf value = {0};
+    etcd_bytes(kv, "value", &value);
+    if (!encryption_open(c->name, key, &value, true, err))
+        return false;
+    *object =
+        stored_new(c->resource, key, etcd_uint(kv, "mod_revision"), buf_str(&value), value.len, NULL);
+    if (!*object)
+        log_warn("Ignored a stored value that is no object", "key", key);
+    return true;
 }
 
 /* --- the past --- */
@@ -650,7 +718,7 @@ bool storage_range_at(struct storage *s, const struct resource *r, const char *n
     cleanup_json cJSON *answer = NULL;
     cleanup_error struct error *why = NULL;
     enum etcd_outcome outcome =
-        etcd_call(s->etcd, "/v3/kv/range", body.data, true, WRITE_TIMEOUT_MS, &answer, &why);
+        etcd_call(s->etcd, "/v3/kv/range", body.data, true, s->timeout_ms, &answer, &why);
     if (outcome != ETCD_DONE) {
         if (!etcd_error_compacted(why))
             return store_error(err, ETCD_FAILED, why);
@@ -663,12 +731,16 @@ bool storage_range_at(struct storage *s, const struct resource *r, const char *n
     int64_t got = 0;
     cJSON_ArrayForEach(kv, kvs)
     {
-        cleanup_buf struct buf key = {0}, value = {0};
+        cleanup_buf struct buf key = {0};
+        struct stored *o = NULL;
         got++;
-        if (!etcd_bytes(kv, "key", &key) || !etcd_bytes(kv, "value", &value))
-            continue;
-        struct stored *o = stored_new(c->resource, key.data, etcd_uint(kv, "mod_revision"),
-                                      buf_str(&value), value.len, NULL);
+        if (etcd_bytes(kv, "key", &key) && !storage_read_kv(c, key.data, kv, &o, err)) {
+            while (*count)
+                stored_unref((*items)[--*count]);
+            free(*items);
+            *items = NULL;
+            return false;
+        }
         if (o)
             (*items)[(*count)++] = o;
     }

@@ -7,27 +7,11 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include "apiserver/storage/stored.h"
 #include "common/error.h"
 
 struct resource;
 struct storage;
-
-/* One object as served: immutable, reference-counted. */
-struct stored {
-    int refs;          /* atomic */
-    uint64_t revision; /* etcd mod revision = metadata.resourceVersion */
-    char *key;         /* etcd key */
-    const char *ns, *name, *uid;
-    char *json; /* with metadata.resourceVersion, apiVersion and kind */
-    size_t len;
-    const char **labels;              /* key, value, key, value, ..., NULL */
-    const char **fields;              /* values of resource->field_selectors, in their order */
-    size_t revision_at, revision_len; /* where in json the digits of metadata.resourceVersion are */
-};
-struct stored *stored_ref(struct stored *s);
-void stored_unref(struct stored *s);
-void stored_cleanup(struct stored **s);
-#define cleanup_stored __attribute__((cleanup(stored_cleanup)))
 
 /* Keys that must be taken or given up together with an object (a Service's IPAddresses and node
  * ports): in the same store transaction, so that none is ever handed out twice or leaked, whatever
@@ -84,6 +68,7 @@ struct storage_options {
     const char *servers;                        /* --etcd-servers */
     const char *ca_file, *cert_file, *key_file; /* or NULL */
     int64_t compaction_interval_ms;             /* 0: never; Kubernetes: 5 minutes */
+    int64_t request_timeout_ms;                 /* how long a request may wait for the store; 0: 15 s, which is the most */
 };
 /* Starts the threads. All built-in resources (resource_all) are cached. The objects are there once
  * storage_wait_ready says so. */
@@ -107,4 +92,3 @@ bool storage_put_ttl(struct storage *s, const char *key, const char *value, int6
 /* The last parts of the keys below a prefix ("masterleases/"); an array ended by NULL, the caller
  * frees it and each. */
 char **storage_keys(struct storage *s, const char *prefix, struct error **err);
-bool storage_remove_key(struct storage *s, const char *key, struct error **err);

@@ -1,8 +1,13 @@
+/* Cached objects and the form in which they go to etcd. That form begins with kind, apiVersion and
+ * metadata and has no resourceVersion, so the revision can be spliced into the text without
+ * printing the object again. The text, the key, the labels and the selectable fields share one
+ * allocation. */
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <string.h>
 
-#include "apiserver/storage/storage_internal.h"
+#include "apiserver/storage/stored.h"
+#include "apiserver/object/resource.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -22,6 +27,14 @@ void stored_unref(struct stored *s)
 void stored_cleanup(struct stored **s)
 {
     stored_unref(*s);
+}
+
+bool stored_has_label(const struct stored *s, const char *key, const char *value)
+{
+    for (const char **label = s->labels; *label; label += 2)
+        if (!strcmp(label[0], key))
+            return !strcmp(label[1], value);
+    return false;
 }
 
 /* --- the written form --- */
@@ -184,7 +197,7 @@ static const char *field_text(const struct resource *r, const cJSON *object, con
     if (cJSON_IsBool(v))
         return cJSON_IsTrue(v) ? "true" : "false";
     if (cJSON_IsNumber(v)) {
-        snprintf(number, 32, "%.0f", v->valuedouble);
+        snprintf(number, 32, "%" PRId64, json_number_int(v));
         return number;
     }
     text = r->field_default ? r->field_default(path) : NULL;
@@ -265,4 +278,12 @@ struct stored *stored_at_revision(const struct stored *s, uint64_t revision)
     size_t behind = s->revision_at + s->revision_len;
     return assemble(s->key, revision, &p, s->json, s->revision_at, "", "", s->json + behind,
                     s->len - behind);
+}
+
+struct stored *stored_with(const struct stored *s, const cJSON *object)
+{
+    static const struct resource any;
+    cleanup_buf struct buf text = {0};
+    stored_print(object, &text);
+    return stored_new(&any, s->key, s->revision, buf_str(&text), text.len, object);
 }

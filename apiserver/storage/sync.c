@@ -6,12 +6,15 @@
 #include <string.h>
 #include <time.h>
 
+#include "apiserver/encryption/encryption.h"
+#include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/etcd_question.h"
-#include "apiserver/storage/storage_internal.h"
+#include "apiserver/storage/storage.h"
 #include "common/httpd.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/thread.h"
 #include "common/timefmt.h"
 
 #define LOAD_PAGE           500
@@ -22,6 +25,7 @@
 #define REACH_TIMEOUT_MS    8000 /* from the store's answer until the cache must have got there */
 #define STALLED_MS          1500 /* a watch that is this late is taken for dead */
 #define TIDY_MS             10000
+#define LOOK_MS             250 /* how often deadlines are looked at */
 #define NAMED_TIMEOUT_MS    3000 /* Kubernetes' limit for a resourceVersion that is not there yet */
 
 uint64_t storage_revision(struct storage *s)
@@ -31,7 +35,7 @@ uint64_t storage_revision(struct storage *s)
 
 /* --- who waits --- */
 
-static void finish(struct waiter *list, const struct error *err)
+static void notify_waiters(struct waiter *list, const struct error *err)
 {
     while (list) {
         struct waiter *w = list;
@@ -65,7 +69,7 @@ static void set_revision(struct storage *s, uint64_t revision)
     pthread_mutex_lock(&s->mutex);
     struct waiter *reached = s->waiting ? take_reached(s) : NULL;
     pthread_mutex_unlock(&s->mutex);
-    finish(reached, NULL);
+    notify_waiters(reached, NULL);
 }
 
 static struct waiter *new_waiter(storage_fn *fn, void *userdata)
@@ -80,7 +84,7 @@ static void refuse(struct waiter *w)
 {
     struct error *err = NULL;
     error_set(&err, 503, "ServiceUnavailable", "the server is shutting down");
-    finish(w, err);
+    notify_waiters(w, err);
     error_free(err);
 }
 
@@ -123,12 +127,12 @@ void storage_wait_revision(struct storage *s, uint64_t revision, storage_fn *fn,
     if (stopping)
         refuse(w);
     else if (reached)
-        finish(w, NULL);
+        notify_waiters(w, NULL);
 }
 
 /* --- asking the store how far it is --- */
 
-static bool ask(struct storage *s, uint64_t *revision, struct error **err)
+static bool fetch_store_revision(struct storage *s, uint64_t *revision, struct error **err)
 {
     /* A linearizable read of a key that is not there; the header says the revision. */
     static const char question[] = "{\"key\":\"AA==\",\"limit\":\"1\",\"count_only\":true}";
@@ -136,8 +140,7 @@ static bool ask(struct storage *s, uint64_t *revision, struct error **err)
     struct error *why = NULL;
     if (etcd_call(s->etcd, "/v3/kv/range", question, true, QUESTION_TIMEOUT_MS, &answer, &why) !=
         ETCD_DONE) {
-        error_set(err, 503, "ServiceUnavailable", "the store does not answer: %s",
-                  error_message(why));
+        storage_unavailable(err, why);
         error_free(why);
         return false;
     }
@@ -148,14 +151,7 @@ static bool ask(struct storage *s, uint64_t *revision, struct error **err)
 bool storage_healthy(struct storage *s, struct error **err)
 {
     uint64_t revision;
-    return ask(s, &revision, err);
-}
-
-static int64_t monotonic_us(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
+    return fetch_store_revision(s, &revision, err);
 }
 
 /* Takes all who wait once it is this reader's turn; NULL at the end. One question at a time, and the
@@ -170,7 +166,7 @@ static struct waiter *take_asking(struct storage *s)
             pthread_cond_wait(&s->asked, &s->mutex);
             continue;
         }
-        int64_t now = monotonic_us();
+        int64_t now = time_monotonic_us();
         int64_t turn = s->asked_us + (s->questions ? SLOW_ANSWER_US : s->gap_us);
         if (now >= turn || atomic_load(&s->stopping)) {
             batch = s->asking;
@@ -182,21 +178,14 @@ static struct waiter *take_asking(struct storage *s)
                 s->gap_us += GAP_EACH_US;
             break;
         }
-        struct timespec at;
-        clock_gettime(CLOCK_REALTIME, &at);
-        at.tv_nsec += (turn - now) * 1000;
-        if (at.tv_nsec >= 1000000000) {
-            at.tv_nsec -= 1000000000;
-            at.tv_sec++;
-        }
-        pthread_cond_timedwait(&s->asked, &s->mutex, &at);
+        thread_cond_wait_until_us(&s->asked, &s->mutex, turn);
     }
     pthread_mutex_unlock(&s->mutex);
     return batch;
 }
 
 /* The reader then looks itself who waits. */
-static void answered(struct storage *s)
+static void end_revision_question(struct storage *s)
 {
     pthread_mutex_lock(&s->mutex);
     s->questions--;
@@ -215,9 +204,9 @@ static void *run_reader(void *arg)
         }
         uint64_t revision = 0, before = storage_revision(s);
         cleanup_error struct error *err = NULL;
-        if (!etcd_question_ask(question, &revision) && !ask(s, &revision, &err)) {
-            answered(s);
-            finish(batch, err);
+        if (!etcd_question_ask(question, &revision) && !fetch_store_revision(s, &revision, &err)) {
+            end_revision_question(s);
+            notify_waiters(batch, err);
             continue;
         }
         if (revision < before) { /* time does not run backwards: it is another store now, or one
@@ -245,8 +234,8 @@ static void *run_reader(void *arg)
             s->waiting = batch;
         }
         pthread_mutex_unlock(&s->mutex);
-        finish(reached, NULL);
-        answered(s);
+        notify_waiters(reached, NULL);
+        end_revision_question(s);
     }
 }
 
@@ -256,14 +245,7 @@ static void *run_timer(void *arg)
     int64_t tidied = time_monotonic_ms();
     pthread_mutex_lock(&s->mutex);
     while (!atomic_load(&s->stopping)) {
-        struct timespec at;
-        clock_gettime(CLOCK_REALTIME, &at);
-        at.tv_nsec += 250000000;
-        if (at.tv_nsec >= 1000000000) {
-            at.tv_nsec -= 1000000000;
-            at.tv_sec++;
-        }
-        pthread_cond_timedwait(&s->changed, &s->mutex, &at);
+        thread_cond_wait_until(&s->changed, &s->mutex, time_monotonic_ms() + LOOK_MS);
         int64_t now = time_monotonic_ms();
         struct waiter *late = NULL, *late_named = NULL, **link = &s->waiting;
         bool stalled = false;
@@ -298,12 +280,12 @@ static void *run_timer(void *arg)
             err->details = mem_strdup("{\"causes\":[{\"reason\":\"ResourceVersionTooLarge\","
                                       "\"message\":\"Too large resource "
                                       "version\"}],\"retryAfterSeconds\":1}");
-            finish(w, err);
+            notify_waiters(w, err);
         }
         if (late) {
             cleanup_error struct error *err = NULL;
             error_set(&err, 504, "Timeout", "the watch cache does not keep up with the store");
-            finish(late, err);
+            notify_waiters(late, err);
         }
         pthread_mutex_lock(&s->mutex);
     }
@@ -319,30 +301,25 @@ struct load {
     uint64_t revision;
 };
 
-static void load_kv(struct load *l, const cJSON *kv, struct buf *key, struct buf *value)
+static bool load_kv(struct load *l, const cJSON *kv, struct buf *key, struct error **err)
 {
     buf_clear(key);
-    buf_clear(value);
     if (!etcd_bytes(kv, "key", key))
-        return;
+        return true;
     size_t i = 0;
     while (i < l->caches.count && !cache_has_key(l->caches.items[i], buf_str(key)))
         i++;
-    if (i == l->caches.count || !etcd_bytes(kv, "value", value))
-        return;
-    const struct cache *c = l->caches.items[i];
-    struct stored *object = stored_new(c->resource, key->data, etcd_uint(kv, "mod_revision"),
-                                       buf_str(value), value->len, NULL);
-    if (!object) {
-        log_warn("Ignored a stored value that is no object", "key", key->data);
-        return;
-    }
-    stored_unref(tree_put(&l->trees[i], object));
+    struct stored *object = NULL;
+    if (i < l->caches.count && !storage_read_kv(l->caches.items[i], key->data, kv, &object, err))
+        return false;
+    if (object)
+        stored_unref(tree_put(&l->trees[i], object));
+    return true;
 }
 
 static bool load_pages(struct storage *s, struct load *l, struct error **err)
 {
-    cleanup_buf struct buf from = {0}, key = {0}, value = {0};
+    cleanup_buf struct buf from = {0}, key = {0};
     buf_adds(&from, REGISTRY);
     for (bool more = true; more;) {
         cleanup_buf struct buf body = {0};
@@ -362,7 +339,8 @@ static bool load_pages(struct storage *s, struct load *l, struct error **err)
         const cJSON *kvs = json_get(answer, "kvs"), *kv;
         cJSON_ArrayForEach(kv, kvs)
         {
-            load_kv(l, kv, &key, &value);
+            if (!load_kv(l, kv, &key, err))
+                return false;
         }
         more = json_bool(answer, "more", false) && cJSON_GetArraySize(kvs) > 0;
         if (more) {
@@ -397,10 +375,11 @@ static bool load(struct storage *s, struct error **err)
         size_t objects = 0;
         for (size_t i = 0; i < l.caches.count; i++) {
             objects += tree_count(l.trees[i].root);
-            cache_load(l.caches.items[i], &l.trees[i], l.revision);
+            cache_replace(l.caches.items[i], &l.trees[i], l.revision);
         }
         log_info("Loaded all objects", "objects", log_int((long long)objects), "revision",
                  log_int((long long)l.revision));
+        unreadable_forget(s, NULL);
         set_revision(s, l.revision);
     } else {
         for (size_t i = 0; i < l.caches.count; i++)
@@ -480,16 +459,23 @@ static void apply(struct storage *s, const struct change_seen *seen, struct buf 
     cleanup_cache struct cache *c = storage_find_cache(s, buf_str(key));
     if (!c)
         return;
+    unreadable_forget(s, key->data);
     if (seen->deleted) {
-        cache_apply(c, key->data, NULL, seen->revision);
+        cache_change(c, key->data, NULL, seen->revision);
         return;
     }
     struct stored *object = take_written(s, key->data, seen->revision);
-    if (!object && decode(seen->value, value))
+    if (!object && decode(seen->value, value)) {
+        cleanup_error struct error *err = NULL;
+        if (!encryption_open(c->name, key->data, value, false, &err)) {
+            unreadable_note(c, key->data, value, err);
+            return;
+        }
         object =
             stored_new(c->resource, key->data, seen->revision, buf_str(value), value->len, NULL);
+    }
     if (object)
-        cache_apply(c, key->data, object, seen->revision);
+        cache_change(c, key->data, object, seen->revision);
     else
         log_warn("Ignored a stored value that is no object", "key", key->data);
 }
@@ -550,8 +536,8 @@ static void *run_sync(void *arg)
             loaded = load(s, &err);
             if (!loaded) {
                 if (failures++ % 50 == 0)
-                    log_warn("The store cannot be reached yet", "err", error_message(err));
-                pause_ms(20);
+                    log_warn("The store cannot be read yet", "err", error_message(err));
+                pause_ms(failures < 100 ? 20 : 200);
                 continue;
             }
             pthread_mutex_lock(&s->mutex);
@@ -559,14 +545,11 @@ static void *run_sync(void *arg)
             pthread_cond_broadcast(&s->changed);
             pthread_mutex_unlock(&s->mutex);
         }
-        storage_load_added(s);
         int64_t began = time_monotonic_ms();
         if (!etcd_watch_run(s->watch, storage_revision(s) + 1, on_result, s, &err) &&
             !atomic_load(&s->stopping))
             log_info("The store's watch ended, it is resumed", "why", error_message(err),
                      "revision", log_int((long long)storage_revision(s)));
-        if (storage_has_added(s)) /* for which the watch was broken off */
-            continue;
         if (time_monotonic_ms() - began < 1000)
             pause_ms(failures++ < 20 ? 20 : 200);
         else
@@ -580,12 +563,8 @@ bool storage_wait_ready(struct storage *s, int64_t timeout_ms)
     int64_t deadline = time_monotonic_ms() + timeout_ms;
     pthread_mutex_lock(&s->mutex);
     while (!s->ready && !atomic_load(&s->stopping) &&
-           (timeout_ms < 0 || time_monotonic_ms() < deadline)) {
-        struct timespec at;
-        clock_gettime(CLOCK_REALTIME, &at);
-        at.tv_sec++;
-        pthread_cond_timedwait(&s->changed, &s->mutex, &at);
-    }
+           (timeout_ms < 0 || time_monotonic_ms() < deadline))
+        thread_cond_wait_until(&s->changed, &s->mutex, time_monotonic_ms() + 1000);
     bool ready = s->ready;
     pthread_mutex_unlock(&s->mutex);
     return ready;

@@ -1,3 +1,7 @@
+/* The watch cache's ordered index: a binary search over the leaves, then one within a leaf. The
+ * root and the leaves are reference-counted, and are changed in place only when nobody else holds
+ * them. No leaf is empty; a full one is split, and one that has shrunk is merged with the next when
+ * both fit in half a leaf. */
 #include "apiserver/storage/tree.h"
 
 #include <stdatomic.h>

@@ -7,7 +7,7 @@
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
-#include "apiserver/storage/storage.h"
+#include "apiserver/storage/stored.h"
 
 struct tree_root;
 struct tree {

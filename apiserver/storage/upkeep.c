@@ -1,14 +1,18 @@
-/* What the store needs from its clients from time to time: old revisions compacted away, leases for
- * what expires. */
+/* What etcd needs from its clients from time to time: compaction of old revisions, and leases for
+ * keys that expire. One thread compacts; about once a second it also moves the client to etcd's
+ * leader and retries objects that could not be decrypted. Leases are granted on the thread of the
+ * write that needs one. */
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
-#include "apiserver/storage/storage_internal.h"
+#include "apiserver/storage/cacher_internal.h"
+#include "apiserver/storage/storage.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/thread.h"
 #include "common/timefmt.h"
 
 /* --- compaction, as Kubernetes' apiservers do it together ---
@@ -72,21 +76,22 @@ static void *run_upkeep(void *arg)
         pthread_mutex_unlock(&s->mutex);
         if (ready && etcd_prefer_leader(s->etcd)) {
             log_debug(1, "Went over to the store's leader");
-            etcd_watch_break(s->watch); /* so does the watch */
+            etcd_watch_break(s->watch); /* the watch moves to the leader too */
         }
         if (ready && s->compaction_interval_ms && time_monotonic_ms() >= next) {
             next = time_monotonic_ms() + s->compaction_interval_ms;
             uint64_t past = revision;
             bool won = false;
-            if (tick(s, &clock, &revision, &won) && won && past)
+            bool ticked = tick(s, &clock, &revision, &won);
+            if (ticked && won && past)
                 compact(s, past);
+            if (ticked && past) /* if not by us, then by another apiserver */
+                atomic_store(&s->compacted, past);
         }
+        unreadable_retry(s);
         pthread_mutex_lock(&s->mutex);
-        struct timespec at;
-        clock_gettime(CLOCK_REALTIME, &at);
-        at.tv_sec += 1;
         if (!atomic_load(&s->stopping))
-            pthread_cond_timedwait(&s->changed, &s->mutex, &at);
+            thread_cond_wait_until(&s->changed, &s->mutex, time_monotonic_ms() + 1000);
     }
     pthread_mutex_unlock(&s->mutex);
     return NULL;
@@ -118,8 +123,7 @@ static uint64_t grant(struct storage *s, int64_t ttl, struct error **err)
     /* A grant whose answer was lost expires by itself. */
     if (etcd_call(s->etcd, "/v3/lease/grant", body, true, 10000, &answer, &why) !=
         ETCD_DONE) {
-        error_set(err, 503, "ServiceUnavailable", "the store does not answer: %s",
-                  error_message(why));
+        storage_unavailable(err, why);
         return 0;
     }
     uint64_t id = etcd_uint(answer, "ID");
@@ -178,18 +182,6 @@ bool storage_put_ttl(struct storage *s, const char *key, const char *value, int6
     buf_printf(&body, ",\"lease\":\"%" PRIu64 "\"}", lease);
     cleanup_json cJSON *answer = NULL;
     return etcd_call(s->etcd, "/v3/kv/put", body.data, true, 10000, &answer, err) ==
-           ETCD_DONE;
-}
-
-bool storage_remove_key(struct storage *s, const char *key, struct error **err)
-{
-    cleanup_free char *full = mem_printf(REGISTRY "%s", key);
-    cleanup_buf struct buf body = {0};
-    buf_addc(&body, '{');
-    etcd_add_bytes(&body, "key", full, strlen(full));
-    buf_addc(&body, '}');
-    cleanup_json cJSON *answer = NULL;
-    return etcd_call(s->etcd, "/v3/kv/deleterange", body.data, true, 3000, &answer, err) ==
            ETCD_DONE;
 }
 

@@ -9,20 +9,27 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* As struct schema_rules has them; functions by the words that name them. */
+struct rules {
+    char *values, *published, *needed, *immutable, *says, *one_of, *path, *format, *key_format, *check, *min, *max, *max_length, *max_items, *unique;
+    bool above, names_list;
+};
 struct field {
     char *name, *ref, *description, *list_keys, *merge_key, *default_value, *go_type;
     const char *value, *shape, *list_type;
     int number, inlined[2];
     bool required, keep_zero, by_value, inline_it;
     int patch;
-    int line;
+    int line, position;
+    struct rules rules;
 };
 struct type {
     char *group, *version, *package, *name, *description, *file;
     struct field *fields;
     int count;
-    bool kind;
+    bool kind, judged;
     int line;
+    struct rules rules;
 };
 static struct type *types;
 static int type_count;
@@ -101,6 +108,64 @@ static void parse_type(struct field *f, char *text)
     f->ref = copy(text);
 }
 
+/* The next word of a line, NULL at its end. Quotes hold words together and stay. */
+static char *next_word(char **at)
+{
+    char *start = *at + strspn(*at, " \t"), *end = start;
+    for (bool quoted = false; *end && (quoted || !isspace((unsigned char)*end)); end++)
+        quoted ^= *end == '"';
+    *at = *end ? end + 1 : end;
+    *end = '\0';
+    return *start ? start : NULL;
+}
+
+/* What follows "=", without quotes; "" for a word alone. */
+static char *argument(char *word)
+{
+    char *text = strchr(word, '=');
+    text = copy(text ? text + 1 : "");
+    size_t n = strlen(text);
+    if (n > 1 && text[0] == '"' && text[n - 1] == '"') {
+        text[n - 1] = '\0';
+        text++;
+    }
+    return text;
+}
+
+static bool parse_rule(struct rules *r, char *word)
+{
+    const struct {
+        const char *name;
+        char **place;
+    } texts[] = {
+        {"enum", &r->values},     {"values", &r->values},         {"published", &r->published},  {"needed", &r->needed},
+        {"says", &r->says},       {"immutable", &r->immutable},   {"one-of", &r->one_of},        {"path", &r->path},
+        {"format", &r->format},   {"key-format", &r->key_format}, {"check", &r->check},          {"min", &r->min},
+        {"above", &r->min},       {"max", &r->max},               {"max-length", &r->max_length}, {"max-items", &r->max_items},
+        {"unique", &r->unique},
+    };
+    const struct {
+        const char *name;
+        bool *place;
+    } flags[] = {
+        {"above", &r->above},
+        {"names-list", &r->names_list},
+    };
+    size_t n = strcspn(word, "=");
+    bool found = false;
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
+        if (strlen(flags[i].name) == n && !strncmp(flags[i].name, word, n))
+            found = *flags[i].place = true;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        if (strlen(texts[i].name) == n && !strncmp(texts[i].name, word, n)) {
+            *texts[i].place = argument(word);
+            if (!strcmp(texts[i].name, "enum"))
+                r->published = r->values;
+            return true;
+        }
+    return found;
+}
+
 static void parse_attribute(struct field *f, char *word, const char *file, int line)
 {
     char *eq = strchr(word, '=');
@@ -129,7 +194,7 @@ static void parse_attribute(struct field *f, char *word, const char *file, int l
         f->default_value = copy(v);
     else if (!strncmp(word, "go=", 3))
         f->go_type = copy(v);
-    else
+    else if (!parse_rule(&f->rules, word))
         die(file, line, "unknown attribute \"%s\"", word);
 }
 
@@ -151,11 +216,11 @@ static void read_file(const char *file)
             description += 4;
         }
         bool indented = isspace((unsigned char)text[0]);
-        char *save = NULL, *word = strtok_r(text, " \t", &save);
+        char *save = text, *word = next_word(&save);
         if (!word || word[0] == '#')
             continue;
         if (!indented) {
-            char *name = strtok_r(NULL, " \t", &save);
+            char *name = next_word(&save);
             if (!name)
                 die(file, line, "a word is missing after \"%s\"", word);
             if (!strcmp(word, "group")) {
@@ -177,6 +242,9 @@ static void read_file(const char *file)
                                    .file = copy(file),
                                    .kind = word[0] == 'k',
                                    .line = line};
+                while ((word = next_word(&save)))
+                    if (!parse_rule(&t->rules, word))
+                        die(file, line, "unknown attribute \"%s\"", word);
             } else {
                 die(file, line, "unknown word \"%s\"", word);
             }
@@ -190,12 +258,13 @@ static void read_file(const char *file)
                             .line = line,
                             .list_type = "SCHEMA_LIST_UNSET",
                             .description = description ? copy(description) : NULL};
-        char *number = strtok_r(NULL, " \t", &save), *type = strtok_r(NULL, " \t", &save);
+        char *number = next_word(&save), *type = next_word(&save);
         if (!type)
             die(file, line, "a field needs a number and a type");
         f->number = atoi(number);
         parse_type(f, type);
-        while ((word = strtok_r(NULL, " \t", &save)))
+        f->rules.one_of = t->rules.one_of;
+        while ((word = next_word(&save)))
             parse_attribute(f, word, file, line);
     }
     free(text);
@@ -236,33 +305,6 @@ static int by_name(const void *a, const void *b)
     return strcmp(((const struct field *)a)->name, ((const struct field *)b)->name);
 }
 
-/* Fields of inlined messages become fields of the type itself. */
-static void flatten(struct type *t)
-{
-    for (int i = 0; i < t->count; i++) {
-        struct field outer = t->fields[i];
-        if (!outer.inline_it)
-            continue;
-        int inner = find(t, outer.ref);
-        if (inner < 0)
-            die(t->file, outer.line, "no such type \"%s\"", outer.ref);
-        flatten(&types[inner]);
-        const struct type *n = &types[inner];
-        memmove(&t->fields[i], &t->fields[i + 1], sizeof outer * (size_t)(t->count - i - 1));
-        t->count--;
-        t->fields = grow(t->fields, sizeof *t->fields * (size_t)(t->count + n->count + 1));
-        for (int k = 0; k < n->count; k++) {
-            struct field f = n->fields[k];
-            if (f.inlined[1])
-                die(t->file, outer.line, "inlined too deep");
-            f.inlined[1] = f.inlined[0];
-            f.inlined[0] = outer.number;
-            t->fields[t->count++] = f;
-        }
-        i--;
-    }
-}
-
 static void print_string(FILE *out, const char *s)
 {
     if (!s) {
@@ -276,6 +318,152 @@ static void print_string(FILE *out, const char *s)
         fputc(*s, out);
     }
     fputc('"', out);
+}
+
+/* --- rules: each combination is written once --- */
+static char **rule_texts;
+static int rule_count;
+
+static void add_text(FILE *out, const char *member, const char *text)
+{
+    if (!text)
+        return;
+    fprintf(out, ".%s = ", member);
+    print_string(out, text);
+    fputs(", ", out);
+}
+
+/* A word of the schema files as a name in C: "dns-label" is name_dns_label. */
+static void add_function(FILE *out, const char *before, const char *word, const char *after)
+{
+    if (!word)
+        return;
+    fputs(before, out);
+    for (; *word; word++)
+        fputc(*word == '-' ? '_' : *word, out);
+    fputs(after, out);
+}
+
+static void add_number(FILE *out, const char *member, const char *number, const char *otherwise)
+{
+    if (number || *otherwise)
+        fprintf(out, ".%s = %s, ", member, number ? number : otherwise);
+}
+
+/* Its number in the table; 0 for no rules. */
+static int rule_number(const struct rules *r)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    if (!out)
+        abort();
+    add_text(out, "values", r->values);
+    add_text(out, "published", r->published);
+    add_text(out, "needed", r->needed);
+    add_text(out, "immutable", r->immutable);
+    add_text(out, "says", r->says);
+    add_text(out, "one_of", r->one_of);
+    add_text(out, "path", r->path);
+    add_text(out, "unique", r->unique);
+    add_function(out, ".format = name_", r->format, ", ");
+    add_function(out, ".key_format = name_", r->key_format, ", ");
+    add_function(out, ".check = check_", r->check, ", ");
+    add_number(out, "max_length", r->max_length, "");
+    add_number(out, "max_items", r->max_items, "");
+    int flags = r->above | r->names_list << 1;
+    if (flags)
+        fprintf(out, ".flags = %d, ", flags);
+    if (r->min || r->max || ftell(out) > 0) {
+        add_number(out, "min", r->min, "INT64_MIN");
+        add_number(out, "max", r->max, "INT64_MAX");
+    }
+    fclose(out);
+    for (int i = 0; i < rule_count; i++)
+        if (!strcmp(rule_texts[i], text)) {
+            free(text);
+            return i;
+        }
+    rule_texts = grow(rule_texts, sizeof *rule_texts * (size_t)(rule_count + 1));
+    rule_texts[rule_count] = text;
+    return rule_count++;
+}
+
+/* Fields of inlined messages become fields of the type itself. */
+static void flatten(struct type *t)
+{
+    for (int i = 0; i < t->count; i++) {
+        struct field outer = t->fields[i];
+        if (!outer.inline_it)
+            continue;
+        int inner = find(t, outer.ref);
+        if (inner < 0)
+            die(t->file, outer.line, "no such type \"%s\"", outer.ref);
+        flatten(&types[inner]);
+        const struct type *n = &types[inner];
+        if (n->rules.check && !t->rules.check)
+            die(n->file, n->line, "\"%s\" is inlined: nothing would call its check", n->name);
+        memmove(&t->fields[i], &t->fields[i + 1], sizeof outer * (size_t)(t->count - i - 1));
+        t->count--;
+        t->fields = grow(t->fields, sizeof *t->fields * (size_t)(t->count + n->count + 1));
+        for (int k = 0; k < n->count; k++) {
+            struct field f = n->fields[k];
+            if (f.inlined[1])
+                die(t->file, outer.line, "inlined too deep");
+            f.inlined[1] = f.inlined[0];
+            f.inlined[0] = outer.number;
+            if (rule_number(&outer.rules)) /* for this use of the type alone */
+                f.rules = outer.rules;
+            t->fields[t->count++] = f;
+        }
+        i--;
+    }
+}
+
+static bool is_judged(const struct rules *r)
+{
+    struct rules judged = *r;
+    if (!r->values)
+        judged.published = NULL; /* says only what OpenAPI has */
+    return rule_number(&judged) != 0;
+}
+
+static void declare_functions(FILE *out, const struct rules *r)
+{
+    add_function(out, "const char *name_", r->format, "(const char *);\n");
+    add_function(out, "const char *name_", r->key_format, "(const char *);\n");
+    add_function(out, "schema_check_fn check_", r->check, ";\n");
+}
+
+/* Types with rules somewhere below them. */
+static void find_judged(void)
+{
+    for (bool more = true; more;) {
+        more = false;
+        for (int i = 0; i < type_count; i++) {
+            struct type *t = &types[i];
+            bool judged = t->rules.check != NULL;
+            for (int k = 0; k < t->count && !judged; k++)
+                judged = is_judged(&t->fields[k].rules) || (t->fields[k].ref && types[find(t, t->fields[k].ref)].judged);
+            more |= judged && !t->judged;
+            t->judged |= judged;
+        }
+    }
+}
+
+/* The fields to judge, in the order in which they were declared. */
+static int print_judged(FILE *out, const struct type *t)
+{
+    int printed = 0;
+    for (int position = 0; t->judged && position < t->count; position++)
+        for (int k = 0; k < t->count; k++) {
+            const struct field *f = &t->fields[k];
+            if (f->position == position && (is_judged(&f->rules) || (f->ref && types[find(t, f->ref)].judged)))
+                printed += fprintf(out, "%d, ", k + 1) > 0;
+        }
+    if (t->judged)
+        fputs("0,\n", out);
+    return printed + t->judged;
 }
 
 static void print_field(FILE *out, const struct type *t, const struct field *f)
@@ -294,9 +482,82 @@ static void print_field(FILE *out, const struct type *t, const struct field *f)
         print_string(out, strings[i]);
         fputs(", ", out);
     }
-    fprintf(out, "%d, {%d, %d}, %s, %s, %s, %d, %d},\n", f->number, f->inlined[0], f->inlined[1], f->value,
+    fprintf(out, "%d, {%d, %d}, %s, %s, %s, %d, %d, %d},\n", f->number, f->inlined[0], f->inlined[1], f->value,
             f->shape, f->list_type, f->patch,
-            (f->required ? 1 : 0) | (f->keep_zero ? 2 : 0) | (f->by_value ? 4 : 0));
+            (f->required ? 1 : 0) | (f->keep_zero ? 2 : 0) | (f->by_value ? 4 : 0), rule_number(&f->rules));
+}
+
+static void print_fields(FILE *out)
+{
+    fputs("static const struct schema_field fields[] = {\n", out);
+    for (int i = 0; i < type_count; i++) {
+        struct type *t = &types[i];
+        for (int k = 0; k < t->count; k++)
+            t->fields[k].position = k;
+        qsort(t->fields, (size_t)t->count, sizeof *t->fields, by_name);
+        for (int k = 0; k < t->count; k++) {
+            if (k && !strcmp(t->fields[k - 1].name, t->fields[k].name))
+                die(t->file, t->fields[k].line, "field \"%s\" twice", t->fields[k].name);
+            print_field(out, t, &t->fields[k]);
+        }
+        if (t->count > 62)
+            die(t->file, t->line, "more than 62 fields: the decoder's bit set is too small");
+    }
+    fputs("};\n\n", out);
+}
+
+static bool is_list(const struct type *t)
+{
+    for (int k = 0; k < t->count; k++)
+        if (t->kind && !strcmp(t->fields[k].name, "metadata") && strstr(t->fields[k].ref, "ListMeta"))
+            return strcmp(t->name, "Status") != 0;
+    return false;
+}
+
+static void print_types(FILE *out)
+{
+    int *judged_at = grow(NULL, sizeof *judged_at * (size_t)type_count), judged = 0, fields = 0;
+    fputs("static const uint8_t judged[] = {\n", out);
+    for (int i = 0; i < type_count; i++) {
+        judged_at[i] = judged;
+        judged += print_judged(out, &types[i]);
+    }
+    fprintf(out, "};\n\nstatic const struct schema_type types[%d] = {\n", type_count);
+    for (int i = 0; i < type_count; i++) {
+        const struct type *t = &types[i];
+        if (i && !by_gvn(&types[i - 1], t))
+            die(t->file, t->line, "type \"%s\" twice", t->name);
+        const char *strings[] = {t->group, t->version, t->package, t->name, t->description};
+        fputs("    {", out);
+        for (size_t k = 0; k < sizeof strings / sizeof *strings; k++) {
+            print_string(out, strings[k]);
+            fputs(", ", out);
+        }
+        fprintf(out, "&fields[%d], ", fields);
+        if (t->judged)
+            fprintf(out, "&judged[%d], ", judged_at[i]);
+        else
+            fputs("NULL, ", out);
+        struct rules own = t->rules;
+        own.one_of = NULL; /* its fields have it */
+        fprintf(out, "%d, %d, %d, NULL},\n", t->count, rule_number(&own),
+                (t->kind ? 1 : 0) | (is_list(t) ? 2 : 0));
+        fields += t->count;
+    }
+    fputs("};\n\n", out);
+}
+
+static void print_rules(FILE *out)
+{
+    for (int i = 0; i < type_count; i++) {
+        declare_functions(out, &types[i].rules);
+        for (int k = 0; k < types[i].count; k++)
+            declare_functions(out, &types[i].fields[k].rules);
+    }
+    fprintf(out, "\nstatic const struct schema_rules rules[%d] = {\n", rule_count);
+    for (int i = 0; i < rule_count; i++)
+        fprintf(out, "    {%s},\n", *rule_texts[i] ? rule_texts[i] : "0");
+    fputs("};\n\n", out);
 }
 
 int main(int argc, char **argv)
@@ -308,50 +569,24 @@ int main(int argc, char **argv)
     for (int i = 2; i < argc; i++)
         read_file(argv[i]);
     qsort(types, (size_t)type_count, sizeof *types, by_gvn);
+    rule_number(&(struct rules){0}); /* the first one: none */
     for (int i = 0; i < type_count; i++)
         flatten(&types[i]);
+    find_judged();
 
     FILE *out = fopen(argv[1], "w");
     if (!out)
         die(argv[1], 0, "cannot write");
     fprintf(out,
-            "/* Made by mkschema. */\n#include \"apiserver/schema/table.h\"\n\n"
-            "static const struct schema_type types[%d];\n\nstatic const struct schema_field fields[] = {\n",
+            "/* Made by mkschema. */\n#include \"apiserver/schema/schema_internal.h\"\n\nstatic "
+            "const struct schema_type types[%d];\n\n",
             type_count);
-    for (int i = 0; i < type_count; i++) {
-        struct type *t = &types[i];
-        qsort(t->fields, (size_t)t->count, sizeof *t->fields, by_name);
-        for (int k = 0; k < t->count; k++) {
-            if (k && !strcmp(t->fields[k - 1].name, t->fields[k].name))
-                die(t->file, t->fields[k].line, "field \"%s\" twice", t->fields[k].name);
-            print_field(out, t, &t->fields[k]);
-        }
-        if (t->count > 62)
-            die(t->file, t->line, "more than 62 fields: the decoder's bit set is too small");
-    }
-    fprintf(out, "};\n\nstatic const struct schema_type types[%d] = {\n", type_count);
-    int at = 0;
-    for (int i = 0; i < type_count; i++) {
-        const struct type *t = &types[i];
-        if (i && !by_gvn(&types[i - 1], t))
-            die(t->file, t->line, "type \"%s\" twice", t->name);
-        const char *strings[] = {t->group, t->version, t->package, t->name, t->description};
-        fputs("    {", out);
-        for (size_t k = 0; k < sizeof strings / sizeof *strings; k++) {
-            print_string(out, strings[k]);
-            fputs(", ", out);
-        }
-        bool list = false;
-        for (int k = 0; k < t->count; k++)
-            if (t->kind && !strcmp(t->fields[k].name, "metadata") && strstr(t->fields[k].ref, "ListMeta") &&
-                strcmp(t->name, "Status"))
-                list = true;
-        fprintf(out, "&fields[%d], %d, %d},\n", at, t->count, (t->kind ? 1 : 0) | (list ? 2 : 0));
-        at += t->count;
-    }
+    print_fields(out);
+    print_types(out);
+    print_rules(out);
     fprintf(out,
-            "};\n\nconst struct schema_type *const schema_types = types;\nconst size_t schema_types_count = "
-            "%d;\n",
+            "const struct schema_rules *const schema_rule_table = rules;\nconst struct schema_type *const schema_types = types;\n"
+            "const size_t schema_types_count = %d;\n",
             type_count);
     if (fclose(out))
         die(argv[1], 0, "cannot write");

@@ -1,11 +1,13 @@
-/* metadata of all objects, labels, selectors. */
+/* Validation of the metadata that all objects have, on create and on update, and the small checks
+ * that the kinds share: names, labels, annotations, label selectors. A check adds its findings to
+ * the field errors and goes on, so that the client hears of all mistakes at once. */
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/patch/key_index.h"
 #include "apiserver/validation/common.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 
 enum { ANNOTATIONS_MAX = 256 * 1024 };
 
@@ -42,7 +44,7 @@ void check_int_or_port_name(const cJSON *v, const struct field_path *p, struct f
             field_invalid_str(e, p, v->valuestring, "%s", why);
         return;
     }
-    int64_t n = cJSON_IsNumber(v) ? (int64_t)v->valuedouble : 0;
+    int64_t n = cJSON_IsNumber(v) ? json_number_int(v) : 0;
     if (n < 1 || n > 65535)
         field_invalid_int(e, p, n, NOT_A_PORT);
 }
@@ -71,11 +73,7 @@ void check_annotations(const cJSON *annotations, const struct field_path *p, str
 {
     size_t total = 0;
     EACH (a, annotations) {
-        cleanup_free char *lower = mem_strdup(a->string);
-        for (char *c = lower; *c; c++)
-            if (*c >= 'A' && *c <= 'Z')
-                *c = (char)(*c + 32);
-        const char *why = name_qualified(lower);
+        const char *why = name_caseless_qualified(a->string);
         if (why)
             field_invalid_str(e, p, a->string, "%s", why);
         total += strlen(a->string) + (cJSON_IsString(a) ? strlen(a->valuestring) : 0);
@@ -118,6 +116,13 @@ void check_label_selector(const cJSON *selector, const struct field_path *p, str
     }
 }
 
+/* Of GROUP/VERSION or VERSION; "" when it is neither. */
+static const char *version_of(const char *api_version)
+{
+    const char *slash = strchr(api_version, '/');
+    return !slash ? api_version : strchr(slash + 1, '/') ? "" : slash + 1;
+}
+
 static void check_owners(const cJSON *owners, const struct field_path *p, struct field_errors *e)
 {
     static const char *const required[] = {"kind", "name", "uid"};
@@ -126,7 +131,7 @@ static void check_owners(const cJSON *owners, const struct field_path *p, struct
     EACH (o, owners) {
         const struct field_path at = {p, NULL, NULL, i++};
         const char *version = text_of(o, "apiVersion");
-        if (!*version)
+        if (!*version_of(version))
             field_invalid_str(e, PATH_CHILD(&at, "apiVersion"), version, "version must not be empty");
         for (size_t k = 0; k < ARRAY_LEN(required); k++)
             if (!*text_of(o, required[k]))
@@ -177,13 +182,13 @@ static void check_meta_update(const cJSON *now, const cJSON *old, const struct f
     if (!json_get(old, "deletionTimestamp"))
         return;
     cleanup_buf struct buf added = {0};
-    cleanup_key_index struct key_index before = {0};
+    cleanup_strmap struct strmap before = {0};
     EACH (f, json_get(old, "finalizers")) {
         if (cJSON_IsString(f))
-            key_index_set(&before, f->valuestring, 1);
+            strmap_add(&before, f->valuestring);
     }
     EACH (f, json_get(now, "finalizers")) {
-        if (cJSON_IsString(f) && !key_index_get(&before, f->valuestring, 0))
+        if (cJSON_IsString(f) && !strmap_has(&before, f->valuestring))
             buf_printf(&added, "%s\"%s\"", added.len ? ", " : "", f->valuestring);
     }
     if (added.len)
@@ -193,21 +198,30 @@ static void check_meta_update(const cJSON *now, const cJSON *old, const struct f
                         buf_str(&added));
 }
 
-static void check_meta(const cJSON *object, const cJSON *old, bool namespaced, enum name_rule rule,
-                       bool any_finalizer, struct field_errors *e)
+/* As in Kubernetes, whose servers of these groups are made without the rule. */
+static bool has_any_finalizer(const struct schema_type *t)
+{
+    return schema_is_custom(t) ||
+           one_of(t->group, "admissionregistration.k8s.io,apiextensions.k8s.io,apiregistration.k8s.io");
+}
+
+void validate_object_meta(const struct schema_type *t, const cJSON *object, const cJSON *old, bool namespaced,
+                          struct field_errors *e)
 {
     const struct field_path *p = PATH_ROOT("metadata");
     const cJSON *meta = json_get(object, "metadata");
     const char *name = text_of(meta, "name"), *prefix = text_of(meta, "generateName"),
                *ns = text_of(meta, "namespace");
-    const char *why = *prefix ? name_by_rule(rule, prefix, true) : NULL;
+    const char *(*check)(const char *) = schema_rules_of(t->rules)->format;
+    if (!check)
+        check = schema_is_custom(t) ? name_dns_subdomain : name_path_segment;
+    const char *why = *prefix ? name_prefix(check, prefix) : NULL;
     if (why)
         field_invalid_str(e, PATH_CHILD(p, "generateName"), prefix, "%s", why);
-    if (!*name) {
+    if (!*name)
         field_required(e, PATH_CHILD(p, "name"), "name or generateName is required");
-    } else if ((why = name_by_rule(rule, name, false))) {
+    else if ((why = check(name)))
         field_invalid_str(e, PATH_CHILD(p, "name"), name, "%s", why);
-    }
     if (namespaced)
         check_name(ns, name_dns_label, PATH_CHILD(p, "namespace"), e);
     else if (*ns)
@@ -216,23 +230,17 @@ static void check_meta(const cJSON *object, const cJSON *old, bool namespaced, e
     check_labels(json_get(meta, "labels"), PATH_CHILD(p, "labels"), e);
     check_annotations(json_get(meta, "annotations"), PATH_CHILD(p, "annotations"), e);
     check_owners(json_get(meta, "ownerReferences"), PATH_CHILD(p, "ownerReferences"), e);
-    check_finalizers(json_get(meta, "finalizers"), any_finalizer, PATH_CHILD(p, "finalizers"), e);
+    check_finalizers(json_get(meta, "finalizers"), has_any_finalizer(t), PATH_CHILD(p, "finalizers"), e);
     if (old)
         check_meta_update(meta, json_get(old, "metadata"), p, e);
 }
 
-void validate_object_meta(const cJSON *object, const cJSON *old, bool namespaced, enum name_rule rule,
-                          struct field_errors *e)
+void check_kind_name(const char *kind, const struct field_path *p, struct field_errors *e)
 {
-    check_meta(object, old, namespaced, rule, false, e);
-}
-
-void validate_custom_meta(const cJSON *object, const cJSON *old, bool namespaced, struct field_errors *errors)
-{
-    check_meta(object, old, namespaced, NAME_DNS_SUBDOMAIN, true, errors);
-}
-
-void validate_generic(const cJSON *object, const cJSON *old, bool namespaced, struct field_errors *errors)
-{
-    validate_object_meta(object, old, namespaced, NAME_PATH_SEGMENT, errors);
+    cleanup_free char *lower = mem_strdup(kind);
+    for (char *c = lower; *c; c++)
+        *c = (char)(*c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c);
+    const char *why = name_dns1035_label(lower);
+    if (why)
+        field_invalid_str(e, p, kind, "may have mixed case, but should otherwise match: %s", why);
 }

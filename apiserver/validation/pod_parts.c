@@ -1,12 +1,12 @@
-/* Ephemeral containers, and what the subresources ephemeralcontainers and resize may change. */
+/* Validation of ephemeral containers, and of what the pod subresources ephemeralcontainers and
+ * resize may change. Ephemeral containers can only be added. A resize may change cpu and memory,
+ * but not the pod's QoS class. Static pods allow neither. */
 #include <string.h>
-#include "apiserver/patch/key_index.h"
 #include "apiserver/validation/common.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/pod_qos.h"
-
-#define SPEC PATH_ROOT("spec")
+#include "common/strmap.h"
 
 static bool is_mirror(const cJSON *pod)
 {
@@ -24,7 +24,7 @@ static bool is_set(const cJSON *v)
     return !cJSON_IsString(v) || *v->valuestring;
 }
 
-/* What a container needs in order to serve is not for those who come to look. */
+/* Ephemeral containers are for debugging: no ports, probes, resources or hooks. */
 static void check_fields(const cJSON *c, const struct field_path *p, struct field_errors *e)
 {
     static const char *const refused[] = {"ports",         "resources",      "resizePolicy", "restartPolicy",
@@ -47,34 +47,21 @@ static void check_fields(const cJSON *c, const struct field_path *p, struct fiel
 void check_ephemeral_containers(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
     static const char *const lists[] = {"containers", "initContainers"};
-    cleanup_key_index struct key_index names = {0}, own = {0};
+    cleanup_strmap struct strmap names = {0};
     for (int l = 0; l < 2; l++) {
         EACH (c, json_get(spec, lists[l])) {
-            key_index_set(&names, text_of(c, "name"), 1);
+            strmap_add(&names, text_of(c, "name"));
         }
     }
     const struct field_path list = {p, "ephemeralContainers", NULL, 0};
     int i = 0;
     EACH (c, json_get(spec, "ephemeralContainers")) {
         const struct field_path at = {&list, NULL, NULL, i++};
-        const char *name = text_of(c, "name"), *target = text_of(c, "targetContainerName");
-        check_container_alone(c, spec, &at, e);
-        if (*name && (key_index_get(&names, name, 0) || key_index_get(&own, name, 0)))
-            field_duplicate_str(e, PATH_CHILD(&at, "name"), name);
-        key_index_set(&own, name, 1);
-        if (*target && !key_index_get(&names, target, 0))
+        const char *target = text_of(c, "targetContainerName");
+        if (*target && !strmap_has(&names, target))
             field_not_found(e, PATH_CHILD(&at, "targetContainerName"), target);
         check_fields(c, &at, e);
     }
-}
-
-static const cJSON *find_named(const cJSON *list, const char *name)
-{
-    EACH (c, list) {
-        if (!strcmp(text_of(c, "name"), name))
-            return c;
-    }
-    return NULL;
 }
 
 /* They may be added, never changed or taken away. */
@@ -162,7 +149,6 @@ void validate_pod_resize(const cJSON *pod, const cJSON *old, struct field_errors
     static const char *const lists[] = {"initContainers", "containers"};
     if (is_mirror(old))
         field_forbidden(e, PATH_ROOT(""), "static pods cannot be resized");
-    check_pod_spec(json_get(pod, "spec"), true, SPEC, e);
     if (strcmp(class_of(old), pod_qos_class(pod)) != 0)
         field_invalid_str(e, SPEC, class_of(old), "Pod QOS Class may not change as a result of resizing");
     for (int l = 0; l < 2; l++) {

@@ -39,7 +39,6 @@ void check_pod_resources(const cJSON *spec, const struct field_path *p, struct f
         field_forbidden(e, PATH_CHILD(&at, "claims"), "claims may not be set for Resources at pod-level");
     check_names(limits, &limits_path, e);
     check_names(requests, &requests_path, e);
-    check_resources(spec, p, e);
     cleanup_json cJSON *asked = quota_container_amounts(spec, "requests"),
                        *limited = quota_container_amounts(spec, "limits");
     check_sums(requests, asked, "requests", false, &requests_path, e);

@@ -1,148 +1,33 @@
-/* What a pod's specification must look like, beside its containers. */
+/* Validation of a PodSpec beside its containers (containers.c) and volumes (volumes.c):
+ * tolerations, affinity, topology spread, DNS and the host name. The checks that workloads share
+ * for their pod templates, such as that the selector matches the labels, are at the end. */
 #include <string.h>
-#include "apiserver/patch/key_index.h"
 #include "apiserver/validation/common.h"
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/quantity.h"
 #include "common/selector.h"
+#include "common/strmap.h"
 
-static bool has_parent_step(const char *path)
+void check_toleration(const cJSON *t, const struct field_path *p, struct field_errors *e)
 {
-    for (const char *s = path; (s = strstr(s, "..")); s += 2)
-        if ((s == path || s[-1] == '/') && (!s[2] || s[2] == '/'))
-            return true;
-    return false;
-}
-
-static void check_mode(const cJSON *o, const char *name, const struct field_path *p, struct field_errors *e)
-{
-    int64_t mode = json_int(o, name, 0);
-    if (mode < 0 || mode > 0777)
-        field_invalid_int(e, PATH_CHILD(p, name), mode,
-                          "must be a number between 0 and 0777 (octal), both inclusive");
-}
-
-static void check_relative(const char *path, const struct field_path *p, struct field_errors *e)
-{
-    if (!*path)
-        field_required(e, p, "");
-    else if (*path == '/')
-        field_invalid_str(e, p, path, "must be a relative path");
-    else if (has_parent_step(path))
-        field_invalid_str(e, p, path, "must not contain '..'");
-}
-
-static void check_items(const cJSON *source, const struct field_path *p, struct field_errors *e)
-{
-    int i = 0;
-    EACH (item, json_get(source, "items")) {
-        const struct field_path list = {p, "items", NULL, 0}, at = {&list, NULL, NULL, i++};
-        if (!*text_of(item, "key"))
-            field_required(e, PATH_CHILD(&at, "key"), "");
-        check_relative(text_of(item, "path"), PATH_CHILD(&at, "path"), e);
-        check_mode(item, "mode", &at, e);
-    }
-}
-
-static void check_volume_source(const cJSON *source, bool is_pod, const struct field_path *p,
-                                struct field_errors *e)
-{
-    const char *kind = source->string;
-    if (!strcmp(kind, "emptyDir")) {
-        const cJSON *size = json_get(source, "sizeLimit");
-        struct quantity q;
-        if (cJSON_IsString(size) && quantity_parse(size->valuestring, &q) && q.nano < 0)
-            field_forbidden(e, PATH_CHILD(p, "sizeLimit"),
-                            "SizeLimit field must be a valid resource quantity");
-    } else if (!strcmp(kind, "hostPath")) {
-        static const char types[] =
-            ",BlockDevice,CharDevice,Directory,DirectoryOrCreate,File,FileOrCreate,Socket";
-        const char *path = text_of(source, "path"), *type = text_of(source, "type");
-        if (!*path)
-            field_required(e, PATH_CHILD(p, "path"), "");
-        else if (has_parent_step(path))
-            field_invalid_str(e, PATH_CHILD(p, "path"), path, "must not contain '..'");
-        if (*type && !one_of(type, types + 1))
-            field_not_supported(e, PATH_CHILD(p, "type"), type, types);
-    } else if (!strcmp(kind, "secret")) {
-        if (!*text_of(source, "secretName"))
-            field_required(e, PATH_CHILD(p, "secretName"), "");
-        check_mode(source, "defaultMode", p, e);
-        check_items(source, p, e);
-    } else if (!strcmp(kind, "configMap")) {
-        if (!*text_of(source, "name"))
-            field_required(e, PATH_CHILD(p, "name"), "");
-        check_mode(source, "defaultMode", p, e);
-        check_items(source, p, e);
-    } else if (!strcmp(kind, "persistentVolumeClaim")) {
-        if (!*text_of(source, "claimName"))
-            field_required(e, PATH_CHILD(p, "claimName"), "");
-    } else if (!strcmp(kind, "image")) {
-        if (is_pod && !*text_of(source, "reference"))
-            field_required(e, PATH_CHILD(p, "reference"), "");
-        check_pull_policy(text_of(source, "pullPolicy"), PATH_CHILD(p, "pullPolicy"), e);
-    } else if (!strcmp(kind, "projected") || !strcmp(kind, "downwardAPI")) {
-        check_mode(source, "defaultMode", p, e);
-    }
-}
-
-void check_volumes(const cJSON *volumes, bool is_pod, const struct field_path *p, struct field_errors *e)
-{
-    cleanup_key_index struct key_index names = {0};
-    int i = 0;
-    EACH (v, volumes) {
-        const struct field_path at = {p, NULL, NULL, i++};
-        const char *name = text_of(v, "name");
-        int sources = 0;
-        EACH (source, v) {
-            const struct field_path source_path = {&at, source->string, NULL, 0};
-            if (!strcmp(source->string, "name"))
-                continue;
-            if (sources++)
-                field_forbidden(e, &source_path, "may not specify more than 1 volume type");
-            else
-                check_volume_source(source, is_pod, &source_path, e);
-        }
-        if (!sources)
-            field_required(e, &at, "must specify a volume type");
-        check_name(name, name_dns_label, PATH_CHILD(&at, "name"), e);
-        if (*name && key_index_get(&names, name, 0))
-            field_duplicate_str(e, PATH_CHILD(&at, "name"), name);
-        key_index_set(&names, name, 1);
-    }
-}
-
-void check_tolerations(const cJSON *tolerations, const struct field_path *p, struct field_errors *e)
-{
-    int i = 0;
-    EACH (t, tolerations) {
-        const struct field_path at = {p, NULL, NULL, i++};
-        const char *key = text_of(t, "key"), *op = text_of(t, "operator"), *value = text_of(t, "value"),
-                   *effect = text_of(t, "effect");
-        const char *why = *key ? name_qualified(key) : NULL;
-        if (why)
-            field_invalid_str(e, PATH_CHILD(&at, "key"), key, "%s", why);
-        if (!*key && strcmp(op, "Exists") != 0)
-            field_invalid_str(
-                e, PATH_CHILD(&at, "operator"), op,
-                "operator must be Exists when `key` is empty, which means \"match all values and all keys\"");
-        if (json_get(t, "tolerationSeconds") && strcmp(effect, "NoExecute") != 0)
-            field_invalid_str(e, PATH_CHILD(&at, "effect"), effect,
-                              "effect must be 'NoExecute' when `tolerationSeconds` is set");
-        if (!*op || !strcmp(op, "Equal")) {
-            if ((why = name_label_value(value)))
-                field_invalid_str(e, PATH_CHILD(&at, "operator"), value, "%s", why);
-        } else if (!strcmp(op, "Exists")) {
-            if (*value)
-                field_invalid_str(e, PATH_CHILD(&at, "operator"), value,
-                                  "value must be empty when `operator` is 'Exists'");
-        } else {
-            field_not_supported(e, PATH_CHILD(&at, "operator"), op, "Equal,Exists");
-        }
-        if (*effect && !one_of(effect, "NoSchedule,PreferNoSchedule,NoExecute"))
-            field_not_supported(e, PATH_CHILD(&at, "effect"), effect,
-                                "NoSchedule,PreferNoSchedule,NoExecute");
+    const char *key = text_of(t, "key"), *op = text_of(t, "operator"), *value = text_of(t, "value"),
+               *effect = text_of(t, "effect");
+    const char *why = *key ? name_qualified(key) : NULL;
+    if (why)
+        field_invalid_str(e, PATH_CHILD(p, "key"), key, "%s", why);
+    if (!*key && strcmp(op, "Exists") != 0)
+        field_invalid_str(e, PATH_CHILD(p, "operator"), op,
+                          "operator must be Exists when `key` is empty, which means \"match all values and all keys\"");
+    if (json_get(t, "tolerationSeconds") && strcmp(effect, "NoExecute") != 0)
+        field_invalid_str(e, PATH_CHILD(p, "effect"), effect, "effect must be 'NoExecute' when `tolerationSeconds` is set");
+    if (!*op || !strcmp(op, "Equal")) {
+        if ((why = name_label_value(value)))
+            field_invalid_str(e, PATH_CHILD(p, "operator"), value, "%s", why);
+    } else if (!strcmp(op, "Exists")) {
+        if (*value)
+            field_invalid_str(e, PATH_CHILD(p, "operator"), value, "value must be empty when `operator` is 'Exists'");
+    } else {
+        field_not_supported(e, PATH_CHILD(p, "operator"), op, "Equal,Exists");
     }
 }
 
@@ -203,20 +88,40 @@ static void check_weight(const cJSON *term, const struct field_path *p, struct f
 #define REQUIRED_TERMS  "requiredDuringSchedulingIgnoredDuringExecution"
 #define PREFERRED_TERMS "preferredDuringSchedulingIgnoredDuringExecution"
 
+static void check_term_values(const cJSON *term, const char *list, const char *(*check)(const char *),
+                              const struct field_path *p, struct field_errors *e)
+{
+    int i = 0;
+    EACH (r, json_get(term, list)) {
+        const struct field_path at = {PATH_CHILD(p, list), NULL, NULL, i++};
+        int k = 0;
+        EACH (v, json_get(r, "values")) {
+            const char *why = cJSON_IsString(v) ? check(v->valuestring) : NULL;
+            if (why)
+                field_invalid(e, PATH_INDEX(PATH_CHILD(&at, "values"), k), v, "%s", why);
+            k++;
+        }
+    }
+}
+
+void check_node_selector(const cJSON *selector, const struct field_path *p, struct field_errors *e)
+{
+    const struct field_path list = {p, "nodeSelectorTerms", NULL, 0};
+    int i = 0;
+    EACH (term, json_get(selector, "nodeSelectorTerms")) {
+        const struct field_path at = {&list, NULL, NULL, i++};
+        check_node_term(term, &at, e);
+        check_term_values(term, "matchExpressions", name_label_value, &at, e);
+        check_term_values(term, "matchFields", name_dns_subdomain, &at, e);
+    }
+    if (selector && !i)
+        field_required(e, &list, "must have at least one node selector term");
+}
+
 static void check_node_affinity(const cJSON *a, const struct field_path *p, struct field_errors *e)
 {
-    const cJSON *required = json_get(a, REQUIRED_TERMS);
-    const struct field_path required_path = {p, REQUIRED_TERMS, NULL, 0},
-                            terms_path = {&required_path, "nodeSelectorTerms", NULL, 0};
-    const cJSON *terms = json_get(required, "nodeSelectorTerms");
+    check_node_selector(json_get(a, REQUIRED_TERMS), PATH_CHILD(p, REQUIRED_TERMS), e);
     int i = 0;
-    if (required && (!terms || !terms->child))
-        field_required(e, &terms_path, "must have at least one node selector term");
-    EACH (term, terms) {
-        check_node_term(term, PATH_INDEX(&terms_path, i), e);
-        i++;
-    }
-    i = 0;
     EACH (term, json_get(a, PREFERRED_TERMS)) {
         const struct field_path list = {p, PREFERRED_TERMS, NULL, 0}, at = {&list, NULL, NULL, i++};
         check_weight(term, &at, e);
@@ -227,13 +132,15 @@ static void check_node_affinity(const cJSON *a, const struct field_path *p, stru
 static void check_pod_term(const cJSON *term, const struct field_path *p, struct field_errors *e)
 {
     const char *key = text_of(term, "topologyKey");
-    check_label_selector(json_get(term, "labelSelector"), PATH_CHILD(p, "labelSelector"), e);
-    check_label_selector(json_get(term, "namespaceSelector"), PATH_CHILD(p, "namespaceSelector"), e);
     if (!*key)
         field_required(e, PATH_CHILD(p, "topologyKey"), "can not be empty");
     const char *why = name_qualified(key);
     if (why)
         field_invalid_str(e, PATH_CHILD(p, "topologyKey"), key, "%s", why);
+    static const char *const joined[] = {"matchLabelKeys", "mismatchLabelKeys"};
+    for (size_t i = 0; i < ARRAY_LEN(joined); i++)
+        if (cJSON_GetArraySize(json_get(term, joined[i])) && !json_get(term, "labelSelector"))
+            field_forbidden(e, PATH_CHILD(p, joined[i]), "must not be specified when labelSelector is not set");
 }
 
 static void check_pod_affinity(const cJSON *a, const struct field_path *p, struct field_errors *e)
@@ -258,42 +165,49 @@ void check_affinity(const cJSON *affinity, const struct field_path *p, struct fi
     check_pod_affinity(json_get(affinity, "podAntiAffinity"), PATH_CHILD(p, "podAntiAffinity"), e);
 }
 
-static void check_spread(const cJSON *constraints, const struct field_path *p, struct field_errors *e)
+void check_spread(const cJSON *constraint, const struct field_path *p, struct field_errors *e)
 {
-    cleanup_key_index struct key_index seen = {0};
+    const char *when = text_of(constraint, "whenUnsatisfiable");
+    const cJSON *domains = json_get(constraint, "minDomains");
+    if (domains && strcmp(when, "DoNotSchedule") != 0)
+        field_invalid(e, PATH_CHILD(p, "minDomains"), domains, "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not %s",
+                      when);
+}
+
+static void check_spreads(const cJSON *constraints, const struct field_path *p, struct field_errors *e)
+{
+    cleanup_strmap struct strmap seen = {0};
     int i = 0;
     EACH (c, constraints) {
         const struct field_path at = {p, NULL, NULL, i++};
-        const char *key = text_of(c, "topologyKey"), *when = text_of(c, "whenUnsatisfiable");
-        if (json_int(c, "maxSkew", 0) <= 0)
-            field_invalid_int(e, PATH_CHILD(&at, "maxSkew"), json_int(c, "maxSkew", 0),
-                              "must be greater than zero");
-        if (!*key)
-            field_required(e, PATH_CHILD(&at, "topologyKey"), "can not be empty");
-        if (!one_of(when, "DoNotSchedule,ScheduleAnyway"))
-            field_not_supported(e, PATH_CHILD(&at, "whenUnsatisfiable"), when,
-                                "DoNotSchedule,ScheduleAnyway");
-        cleanup_free char *both = mem_printf("{%s, %s}", key, when);
-        if (key_index_get(&seen, both, 0))
-            field_duplicate_str(e, &at, both);
-        key_index_set(&seen, both, 1);
-        check_label_selector(json_get(c, "labelSelector"), PATH_CHILD(&at, "labelSelector"), e);
+        cleanup_free char *both = mem_printf("{%s, %s}", text_of(c, "topologyKey"), text_of(c, "whenUnsatisfiable"));
+        if (!strmap_add(&seen, both))
+            field_duplicate_str(e, PATH_CHILD(&at, "{topologyKey, whenUnsatisfiable}"), both);
     }
+}
+
+/* A subdomain that may have underscores and a dot at its end, or the dot alone. */
+const char *name_dns_search(const char *s)
+{
+    size_t len = strlen(s);
+    cleanup_free char *plain = mem_strndup(s, len - (len && s[len - 1] == '.'));
+    for (char *c = plain; (c = strchr(c, '_'));)
+        *c = 'x';
+    return strcmp(s, ".") != 0 ? name_dns_subdomain(plain) : NULL;
+}
+
+void check_dns_option(const cJSON *name, const struct field_path *p, struct field_errors *e)
+{
+    if (!cJSON_IsString(name) || !*name->valuestring)
+        field_required(e, p->parent, "must not be empty");
 }
 
 static void check_dns(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
-    const char *policy = text_of(spec, "dnsPolicy");
-    static const char policies[] = "ClusterFirst,ClusterFirstWithHostNet,Default,None";
-    if (!*policy)
-        field_required(e, PATH_CHILD(p, "dnsPolicy"), "");
-    else if (!one_of(policy, policies))
-        field_not_supported(e, PATH_CHILD(p, "dnsPolicy"), policy, policies);
-    else if (!strcmp(policy, "None") && !cJSON_GetArraySize(json_path(spec, "dnsConfig.nameservers"))) {
-        const struct field_path config = {p, "dnsConfig", NULL, 0};
+    const struct field_path config = {p, "dnsConfig", NULL, 0};
+    if (!strcmp(text_of(spec, "dnsPolicy"), "None") && !cJSON_GetArraySize(json_path(spec, "dnsConfig.nameservers")))
         field_required(e, json_get(spec, "dnsConfig") ? PATH_CHILD(&config, "nameservers") : &config,
                        "must provide at least one DNS nameserver when `dnsPolicy` is None");
-    }
 }
 
 static void check_hostname_override(const cJSON *spec, const struct field_path *p, struct field_errors *e)
@@ -312,84 +226,41 @@ static void check_hostname_override(const cJSON *spec, const struct field_path *
         field_forbidden(e, at, "may not be specified when setHostnameAsFQDN is true");
 }
 
-void check_pod_spec(const cJSON *spec, bool is_pod, const struct field_path *p, struct field_errors *e)
+void check_pod_spec(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
-    static const struct {
-        const char *name;
-        const char *(*check)(const char *);
-    } names[] = {{"serviceAccountName", name_dns_subdomain},
-                 {"nodeName", name_dns_subdomain},
-                 {"hostname", name_dns_label},
-                 {"subdomain", name_dns_label},
-                 {"priorityClassName", name_dns_subdomain},
-                 {"runtimeClassName", name_dns_subdomain}};
-    check_volumes(json_get(spec, "volumes"), is_pod, PATH_CHILD(p, "volumes"), e);
     check_containers(spec, p, e);
-    const char *restart = text_of(spec, "restartPolicy");
-    if (!*restart)
-        field_required(e, PATH_CHILD(p, "restartPolicy"), "");
-    else if (!one_of(restart, "Always,OnFailure,Never"))
-        field_not_supported(e, PATH_CHILD(p, "restartPolicy"), restart, "Always,OnFailure,Never");
     check_dns(spec, p, e);
     check_hostname_override(spec, p, e);
     check_pod_resources(spec, p, e);
-    check_labels(json_get(spec, "nodeSelector"), PATH_CHILD(p, "nodeSelector"), e);
-    for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        if (*text_of(spec, names[i].name))
-            check_name(text_of(spec, names[i].name), names[i].check, PATH_CHILD(p, names[i].name), e);
-    const cJSON *deadline = json_get(spec, "activeDeadlineSeconds");
-    if (cJSON_IsNumber(deadline) && (deadline->valuedouble < 1 || deadline->valuedouble > INT32_MAX))
-        field_invalid_int(e, PATH_CHILD(p, "activeDeadlineSeconds"), (int64_t)deadline->valuedouble,
-                          "must be between 1 and 2147483647, inclusive");
-    check_non_negative(spec, "terminationGracePeriodSeconds", p, e);
-    check_tolerations(json_get(spec, "tolerations"), PATH_CHILD(p, "tolerations"), e);
-    check_affinity(json_get(spec, "affinity"), PATH_CHILD(p, "affinity"), e);
-    check_spread(json_get(spec, "topologySpreadConstraints"), PATH_CHILD(p, "topologySpreadConstraints"), e);
-    int i = 0;
-    EACH (alias, json_get(spec, "hostAliases")) {
-        const struct field_path list = {p, "hostAliases", NULL, 0}, at = {&list, NULL, NULL, i++};
-        if (!is_ip(text_of(alias, "ip"), 0))
-            field_invalid_str(e, PATH_CHILD(&at, "ip"), text_of(alias, "ip"),
-                              "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
-    }
+    check_spreads(json_get(spec, "topologySpreadConstraints"), PATH_CHILD(p, "topologySpreadConstraints"), e);
+}
+
+void check_template(const cJSON *template, const struct field_path *p, struct field_errors *e)
+{
+    const struct field_path meta_path = {p, "metadata", NULL, 0};
+    const cJSON *meta = json_get(template, "metadata");
+    check_labels(json_get(meta, "labels"), PATH_CHILD(&meta_path, "labels"), e);
+    check_annotations(json_get(meta, "annotations"), PATH_CHILD(&meta_path, "annotations"), e);
+    if (cJSON_GetArraySize(json_path(template, "spec.ephemeralContainers")))
+        field_forbidden(e, PATH_CHILD(PATH_CHILD(p, "spec"), "ephemeralContainers"), "ephemeral containers not allowed in pod template");
 }
 
 /* Unlike an empty selector, a missing one selects nothing. */
-static void check_selected(const cJSON *labels, const cJSON *selector, const struct field_path *p,
-                           struct field_errors *e)
+void check_selected(const cJSON *template, const cJSON *selector, const struct field_path *p, struct field_errors *e)
 {
+    const cJSON *labels = json_path(template, "metadata.labels");
     struct label_selector *s = label_selector_from_json(selector, NULL);
-    if (s && !label_selector_empty(s) && !label_selector_matches(s, labels)) {
-        cleanup_json cJSON *none = cJSON_CreateRaw("map[string]string(nil)");
-        field_invalid(e, p, labels ? labels : none, "`selector` does not match template `labels`");
-    }
+    if (s && !label_selector_empty(s) && !label_selector_matches(s, labels))
+        field_invalid(e, PATH_CHILD(PATH_CHILD(p, "metadata"), "labels"), labels, "`selector` does not match template `labels`");
     label_selector_free(s);
 }
 
-void check_any_pod_template(const cJSON *template, const struct field_path *p, struct field_errors *e)
-{
-    const struct field_path meta_path = {p, "metadata", NULL, 0}, spec_path = {p, "spec", NULL, 0};
-    const cJSON *meta = json_get(template, "metadata"), *spec = json_get(template, "spec");
-    check_labels(json_get(meta, "labels"), PATH_CHILD(&meta_path, "labels"), e);
-    check_annotations(json_get(meta, "annotations"), PATH_CHILD(&meta_path, "annotations"), e);
-    check_pod_spec(spec, false, &spec_path, e);
-}
-
-void check_selected_pod_template(const cJSON *template, const cJSON *selector, const struct field_path *p,
-                                 struct field_errors *e)
-{
-    const struct field_path meta_path = {p, "metadata", NULL, 0};
-    check_selected(json_path(template, "metadata.labels"), selector, PATH_CHILD(&meta_path, "labels"), e);
-    check_any_pod_template(template, p, e);
-}
-
-void check_pod_template(const cJSON *template, const cJSON *selector, const struct field_path *p,
-                        struct field_errors *e)
+void check_lasting_pods(const cJSON *template, const cJSON *selector, const struct field_path *p, struct field_errors *e)
 {
     const struct field_path spec_path = {p, "spec", NULL, 0};
     const cJSON *spec = json_get(template, "spec");
-    check_selected_pod_template(template, selector, p, e);
     const char *restart = text_of(spec, "restartPolicy");
+    check_selected(template, selector, p, e);
     if (one_of(restart, "OnFailure,Never"))
         field_not_supported(e, PATH_CHILD(&spec_path, "restartPolicy"), restart, "Always");
     if (json_get(spec, "activeDeadlineSeconds"))

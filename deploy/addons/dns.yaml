@@ -57,14 +57,14 @@ spec:
       tolerations:
         - {key: CriticalAddonsOnly, operator: Exists}
         - {key: node-role.kubernetes.io/control-plane, effect: NoSchedule}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {k8s-app: kube-dns}
+      topologySpreadConstraints: # also of one rollout's pods, whatever the former ones leave free
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {k8s-app: kube-dns}
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: dns
           image: skiff.local/dns:1
@@ -91,6 +91,7 @@ spec:
             capabilities:
               add: [NET_BIND_SERVICE]
               drop: [ALL]
+            seccompProfile: {type: RuntimeDefault}
 ---
 apiVersion: v1
 kind: Service

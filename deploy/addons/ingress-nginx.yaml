@@ -6,6 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: ingress-nginx
     app.kubernetes.io/component: controller
+    pod-security.kubernetes.io/enforce: restricted
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -25,7 +26,7 @@ rules:
     resources: [ingresses/status]
     verbs: [update, patch]
   - apiGroups: [""]
-    resources: [services, secrets]
+    resources: [services, secrets, configmaps] # the latter two for what Ingresses name
     verbs: [list, watch]
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
@@ -73,6 +74,10 @@ rules: # who writes the statuses
     resources: [leases]
     resourceNames: [ingress-nginx-leader]
     verbs: [get, update]
+  # Gateways' addresses.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [create, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -122,15 +127,14 @@ spec:
     spec:
       serviceAccountName: ingress-nginx
       terminationGracePeriodSeconds: 300
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: ingress-nginx
+      topologySpreadConstraints: # also of one rollout's pods, whatever the former ones leave free
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: ingress-nginx}
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: controller
           image: skiff.local/ingress-controller:1
@@ -163,6 +167,7 @@ spec:
             runAsNonRoot: true
             runAsUser: 1000
             capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: run, mountPath: /run/ingress}
             - {name: tmp, mountPath: /tmp}

@@ -4,6 +4,16 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: my-nest-app
+  labels:
+    pod-security.kubernetes.io/enforce: restricted
+---
+# It never asks the API, so it gets no token.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: my-nest-app
+  namespace: my-nest-app
+automountServiceAccountToken: false
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -27,7 +37,13 @@ spec:
       labels:
         app: my-nest-app
     spec:
+      serviceAccountName: my-nest-app
       terminationGracePeriodSeconds: 10
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: app
           image: skiff.local/my-nest-app:1
@@ -40,6 +56,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
           resources:
             requests:
               cpu: 50m

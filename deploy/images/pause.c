@@ -4,7 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static void end(int sig)
+static void exit_on_signal(int sig)
 {
     (void)sig;
     _exit(0);
@@ -19,8 +19,8 @@ static void reap(int sig)
 
 int main(void)
 {
-    sigaction(SIGINT, &(struct sigaction){.sa_handler = end}, NULL);
-    sigaction(SIGTERM, &(struct sigaction){.sa_handler = end}, NULL);
+    sigaction(SIGINT, &(struct sigaction){.sa_handler = exit_on_signal}, NULL);
+    sigaction(SIGTERM, &(struct sigaction){.sa_handler = exit_on_signal}, NULL);
     sigaction(SIGCHLD, &(struct sigaction){.sa_handler = reap, .sa_flags = SA_NOCLDSTOP}, NULL);
     for (;;)
         pause();

@@ -1,5 +1,7 @@
--- Which of a backend's endpoints a try goes to: in turns, leaving out for a moment those that have just failed.
+-- Which of a backend's endpoints a try goes to: in turns, leaving out for a moment those that have just failed, or by what binds the
+-- client to one.
 local state = require "state"
+local requests = require "requests"
 local ngx_balancer = require "ngx.balancer"
 local balancer = {}
 
@@ -29,15 +31,98 @@ end
 
 function balancer.has_endpoints(backend)
     local list = endpoints(backend)
-    return list and #list > 0
+    return list and (list.external or #list > 0)
+end
+
+-- For proxy_pass: the upstream that asks the balancer, or the name of a Service that is outside of the cluster.
+function balancer.server_of(backend)
+    return endpoints(backend).external or "backend"
 end
 
 local function name_of(endpoint)
     return endpoint[1] .. ":" .. endpoint[2]
 end
 
+-- What stands for an endpoint or a backend in a cookie: no client reads addresses there.
+function balancer.digest(name)
+    return ngx.md5(name)
+end
+
+-- --- cookies that bind a client to an endpoint: "DIGEST OF ENDPOINT|DIGEST OF BACKEND" ---
+
+local function cookie_name(settings)
+    return settings["session-cookie-name"] or "INGRESSCOOKIE"
+end
+
+local function bound(settings)
+    return string.match(ngx.var["cookie_" .. cookie_name(settings)] or "", "^(%x+)|(%x+)$")
+end
+
+function balancer.bound_backend(settings)
+    local _, backend = bound(settings)
+    return backend
+end
+
+-- In the phase of the answer's headers: binds the client to the endpoint that has served it, unless it is bound there.
+function balancer.bind(request)
+    local settings, var = request.settings, ngx.var
+    local value = balancer.digest(request.endpoint) .. "|" .. balancer.digest(request.backend)
+    if var["cookie_" .. cookie_name(settings)] == value or (request.bound and not settings["session-cookie-change-on-failure"]) then
+        return
+    end
+    local cookie = {cookie_name(settings) .. "=" .. value}
+    local function add(name, text)
+        if text then
+            cookie[#cookie + 1] = name .. (text == true and "" or "=" .. text)
+        end
+    end
+    local expires, secure = settings["session-cookie-expires"], settings["session-cookie-secure"]
+    if secure == nil then
+        secure = var.scheme == "https"
+    end
+    add("Path", settings["session-cookie-path"] or (request.path ~= "" and request.path) or "/")
+    add("Domain", settings["session-cookie-domain"])
+    add("Expires", expires and ngx.cookie_time(ngx.time() + expires))
+    add("Max-Age", settings["session-cookie-max-age"])
+    add("SameSite", settings["session-cookie-samesite"])
+    add("Secure", secure)
+    add("HttpOnly", true)
+    require("ngx.resp").add_header("Set-Cookie", table.concat(cookie, "; "))
+end
+
+-- --- a try ---
+
+-- By a score that only the request and the endpoint decide: most requests stay where they are when others come or go. One of the `size`
+-- best ones.
+local function by_hash(text, size, list, tried)
+    local scored = {}
+    for i = 1, #list do
+        local name = name_of(list[i])
+        if not tried[name] then
+            scored[#scored + 1] = {ngx.crc32_long(text .. name), list[i], name}
+        end
+    end
+    if #scored > 1 then
+        table.sort(scored, function(a, b) return a[1] > b[1] end)
+    end
+    local best = scored[size > 1 and math.random(math.min(size, #scored)) or 1]
+    if best then
+        return best[2], best[3]
+    end
+end
+
+local function by_digest(digest, list, tried)
+    for i = 1, #list do
+        local endpoint, name = list[i], name_of(list[i])
+        endpoint.digest = endpoint.digest or balancer.digest(name)
+        if not tried[name] and endpoint.digest == digest then
+            return endpoint, name
+        end
+    end
+end
+
 -- The next one that was not tried for this request and has not failed lately; else the next that was not tried; else the next.
-local function choose(backend, list, tried)
+local function in_turns(backend, list, tried)
     local count, now = #list, ngx.now()
     local start = turns[backend] or math.random(count)
     local second
@@ -57,6 +142,34 @@ local function choose(backend, list, tried)
     return list[second], name_of(list[second])
 end
 
+local function choose(backend, list, tried, request)
+    local endpoint, name
+    if request and request.hash then
+        local settings = request.settings or {}
+        local size = settings["upstream-hash-by-subset"] and (settings["upstream-hash-by-subset-size"] or 3) or 1
+        endpoint, name = by_hash(request.hash, size, list, tried)
+    elseif request and request.settings and request.settings.affinity then
+        local digest, of = bound(request.settings)
+        if digest and of == balancer.digest(backend) then
+            endpoint, name = by_digest(digest, list, tried)
+            request.bound = endpoint ~= nil or request.bound
+        end
+    end
+    if not endpoint then
+        endpoint, name = in_turns(backend, list, tried)
+    end
+    return endpoint, name
+end
+
+-- How many other endpoints a request may be tried at.
+local function more_tries(settings)
+    if string.find(settings["proxy-next-upstream"] or "", "off", 1, true) then
+        return 0
+    end
+    local tries = settings["proxy-next-upstream-tries"]
+    return tries and (tries == 0 and math.huge or tries - 1) or MORE_TRIES
+end
+
 function balancer.balance()
     local var, ctx = ngx.var, ngx.ctx
     local backend = var.ingress_backend
@@ -64,15 +177,27 @@ function balancer.balance()
     if not list or #list == 0 then
         return ngx.exit(ngx.ERROR)
     end
+    local request = requests.get()
+    local settings = request and request.settings or {}
     if not ctx.tried then
-        ctx.tried = {}
-        ngx_balancer.set_more_tries(math.min(MORE_TRIES, #list - 1))
-    elseif ngx_balancer.get_last_failure() == "failed" and ctx.last then
-        failed[ctx.last] = ngx.now() + FAILED_SECONDS
+        ctx.tried, ctx.began = {}, ngx.now()
+        ngx_balancer.set_more_tries(math.min(more_tries(settings), #list - 1))
+    else
+        -- Where an answer counts as a failure, too, it is one path's: the pod may serve all others.
+        if ngx_balancer.get_last_failure() == "failed" and ctx.last and not string.find(settings["proxy-next-upstream"] or "", "http_") then
+            failed[ctx.last] = ngx.now() + FAILED_SECONDS
+        end
+        local most = settings["proxy-next-upstream-timeout"] or 0
+        if most > 0 and ngx.now() - ctx.began > most then
+            return ngx.exit(ngx.ERROR)
+        end
     end
-    local endpoint, name = choose(backend, list, ctx.tried)
+    local endpoint, name = choose(backend, list, ctx.tried, request)
     ctx.tried[name] = true
     ctx.last = name
+    if request then
+        request.endpoint, request.backend = name, backend
+    end
     local ok, err = ngx_balancer.set_current_peer(endpoint[1], endpoint[2])
     if not ok then
         ngx.log(ngx.ERR, "cannot use endpoint ", name, " of ", backend, ": ", err)
@@ -86,17 +211,16 @@ function balancer.balance()
     end
 end
 
--- For the copy of a request that an HTTPRoute mirrors: one try, whose outcome nobody waits for.
-function balancer.balance_mirror()
-    local backend = ngx.var.ingress_mirror
+-- One try at a backend that a subrequest is for.
+function balancer.balance_once(backend)
     local list = endpoints(backend)
     if not list or #list == 0 then
         return ngx.exit(ngx.ERROR)
     end
-    local endpoint = choose(backend, list, {})
+    local endpoint = in_turns(backend, list, {})
     local ok, err = ngx_balancer.set_current_peer(endpoint[1], endpoint[2])
     if not ok then
-        ngx.log(ngx.ERR, "cannot mirror to ", backend, ": ", err)
+        ngx.log(ngx.ERR, "cannot ask ", backend, ": ", err)
         return ngx.exit(ngx.ERROR)
     end
 end

@@ -4,26 +4,27 @@ local ssl = require "ngx.ssl"
 local certificates = {}
 
 local function build(document)
-    return {hosts = document.hosts or {}, pairs = document.pairs or {}, parsed = {}}
+    return {hosts = document.hosts or {}, ports = document.ports or {}, pairs = document.pairs or {}, clients = document.clients or {},
+            parsed = {}}
 end
 
-local function choose(c, name)
+local function choose(hosts, name)
     if name then
         name = string.lower(name)
-        if c.hosts[name] then
-            return c.hosts[name]
+        if hosts[name] then
+            return hosts[name]
         end
         -- The longest wildcard first; those of Gateways go any number of labels deep.
         local dot = string.find(name, ".", 1, true)
         while dot do
-            local id = c.hosts["*" .. string.sub(name, dot)]
+            local id = hosts["*" .. string.sub(name, dot)]
             if id then
                 return id
             end
             dot = string.find(name, ".", dot + 1, true)
         end
     end
-    return c.hosts[""]
+    return hosts[""]
 end
 
 local function parse(c, id)
@@ -40,10 +41,35 @@ local function parse(c, id)
     return c.parsed[id]
 end
 
+-- Asks the client for a certificate, where an Ingress of the host wants one. Whether it will do is judged with each request.
+local function ask_client(c, name)
+    name = string.lower(name or "")
+    local client = c.clients[name] or c.clients["*" .. (string.match(name, "%..*$") or "")] or c.clients[""]
+    if not client then
+        return
+    end
+    local err
+    if not client.parsed then
+        client.parsed, err = ssl.parse_pem_cert(client.authority)
+    end
+    local ok = client.parsed
+    if ok then
+        ok, err = ssl.verify_client(client.parsed, client.depth)
+    end
+    if not ok then
+        ngx.log(ngx.ERR, "authority of the clients of ", name, ": ", err)
+        return ngx.exit(ngx.ERROR)
+    end
+end
+
 -- Without a certificate of its own a name gets the default one of nginx.conf.
 function certificates.present()
     local c = state.get("certificates", build)
-    local id = choose(c, ssl.server_name())
+    local own = c.ports[tostring(ssl.server_port())] -- a Gateway's
+    if not own then
+        ask_client(c, ssl.server_name())
+    end
+    local id = choose(own or c.hosts, ssl.server_name())
     local pair = id and c.pairs[id] and parse(c, id)
     if not pair then
         return

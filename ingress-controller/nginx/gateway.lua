@@ -1,7 +1,10 @@
 -- HTTPRoutes of the Gateway API. The controller has checked everything and sorted each host's matches by precedence; here the first
 -- one that matches is found, and its rule's filters are applied.
 local state = require "state"
-local cjson = require "cjson.safe"
+local paths = require "paths"
+local answer = require "answer"
+local balancer = require "balancer"
+local requests = require "requests"
 local gateway = {}
 local find, sub, byte = string.find, string.sub, string.byte
 local SLASH = byte("/")
@@ -9,8 +12,9 @@ local NO_TIMEOUT_MS = 86400000
 local CONNECT_MS = 5000
 local DEFAULT_PORTS = {http = 80, https = 443}
 
+-- `shared` is for the address of all Gateways together, `ports` for those that are one Gateway's alone.
 local function build(document)
-    return {rules = document.rules or {}, http = document.http, https = document.https}
+    return {rules = document.rules or {}, shared = document.shared or {}, ports = document.ports or {}}
 end
 
 -- The members of a table for a host: its own, then wildcards from the longest on, then that of all hosts.
@@ -88,13 +92,6 @@ local function find_match(list, request)
     end
 end
 
-local function answer(status, text)
-    ngx.status = status
-    ngx.header["Content-Type"] = "text/plain"
-    ngx.say(text)
-    return ngx.exit(ngx.HTTP_OK) -- the status is sent already
-end
-
 -- The path after a redirect or a rewrite; nil: it stays.
 local function replaced(target, match, uri)
     if target.full then
@@ -108,22 +105,23 @@ local function replaced(target, match, uri)
     end
 end
 
-local function redirect(target, match)
+-- own_port: where the client came to.
+local function redirect(target, match, own_port)
     local var = ngx.var
     local scheme = target.scheme or var.scheme
-    local path = replaced(target, match, var.uri)
-    local port = target.port
+    local path = replaced(target, match, paths.of_request())
+    local port = target.port or (not target.scheme and own_port)
     local location = scheme .. "://" .. (target.host or var.host)
     if port and port ~= DEFAULT_PORTS[scheme] then
         location = location .. ":" .. string.format("%d", port)
     end
     if path then
-        location = location .. ngx.escape_uri(path, 0) .. (var.args and "?" .. var.args or "")
+        location = location .. paths.escape(path) .. (var.args and "?" .. var.args or "")
     else
         location = location .. var.request_uri
     end
     ngx.header["Location"] = location
-    return answer(target.status, "")
+    return answer.say(target.status, "")
 end
 
 local function set_header(name, value)
@@ -151,81 +149,124 @@ local function modify_request(modifier)
     end
 end
 
--- By chance, in proportion to the weights.
+-- By chance, in proportion to the weights: {backend, weight, filters}.
 local function choose(rule)
     local left = math.random() * rule.total
     for _, backend in ipairs(rule.backends) do
         left = left - backend[2]
         if left < 0 then
-            return backend[1]
+            return backend
         end
     end
-    return ""
+    return {""}
 end
 
-local function rewrite(target, match)
-    local var = ngx.var
-    local path = replaced(target, match, var.uri)
+local function rewrite(target, match, h2c)
+    local path = replaced(target, match, paths.of_request())
     if target.host then
         set_header("Host", target.host)
     end
-    if path then
-        ngx.req.set_uri(path, false, true) -- nginx escapes it on the way out
+    if path and h2c then
+        ngx.req.set_uri(path)
+    elseif path then
+        paths.ask_for(path)
     end
 end
 
-local function serve(rule, match)
+-- What answer.headers() is to do, whoever answers.
+local function for_answer()
+    return requests.get() or requests.new()
+end
+
+local function modify_answer(modifier)
+    if modifier then
+        local request = for_answer()
+        request.modifiers = request.modifiers or {}
+        table.insert(request.modifiers, modifier)
+    end
+end
+
+-- Returns true when the question is answered whose request a browser will send only then.
+local function answer_cors(cors)
     local var = ngx.var
-    local balancer = require "balancer"
-    if rule.broken then
-        return answer(500, "500 Internal Server Error")
+    for_answer().cors = cors
+    if ngx.req.get_method() == "OPTIONS" and var.http_origin and var.http_access_control_request_method then
+        ngx.status = ngx.HTTP_NO_CONTENT
+        ngx.exit(ngx.HTTP_NO_CONTENT) -- answer.headers() adds the rest
+        return true
     end
-    if rule.response then
-        var.ingress_response = rule.response
-    end
-    if rule.redirect then
-        return redirect(rule.redirect, match)
-    end
-    local backend = choose(rule)
-    if backend == "" then
-        return answer(500, "500 Internal Server Error")
-    end
-    var.ingress_backend = backend
-    if not balancer.has_endpoints(backend) then
-        return answer(503, "503 Service Temporarily Unavailable")
-    end
-    local request, each = rule.timeouts.request, rule.timeouts.backend
+end
+
+local function set_timeouts(timeouts)
+    local var = ngx.var
+    local request, each = timeouts.request, timeouts.backend
     local limit = each or request or NO_TIMEOUT_MS
     var.ingress_timeouts = string.format("%d,%d,%d", math.min(CONNECT_MS, limit), limit, limit)
     if request then
         var.ingress_deadline = ngx.now() + request / 1000
     end
-    if rule.request then
-        modify_request(rule.request)
-    end
-    if rule.rewrite then
-        rewrite(rule.rewrite, match)
-    end
-    local location = (request or each) and "@gateway_timed" or "@gateway"
-    local mirror = rule.mirror
-    if mirror and balancer.has_endpoints(mirror.backend) and math.random() < mirror.share then
-        var.ingress_mirror = mirror.backend
-        location = location .. "_mirrored"
-    end
-    return ngx.exec(location)
 end
 
--- Is this host somebody's by its whole name?
-function gateway.knows(host)
-    local scheme = state.get("gateway", build)[ngx.var.scheme]
-    return scheme and scheme.exact and scheme.exact[host]
+-- Those whose turn it is, in the places that site.conf has for them. Returns how many.
+local function mirror(mirrors, count)
+    for _, other in ipairs(mirrors or {}) do
+        if balancer.has_endpoints(other.backend) and math.random() < other.share and count < 4 then
+            count = count + 1
+            ngx.var["ingress_mirror" .. count] = other.backend
+        end
+    end
+    return count
 end
 
--- Serves the request; returns if no route has it. A request is one listener's, that of the most specific host.
-function gateway.route(host)
-    local document = state.get("gateway", build)
-    local scheme = document[ngx.var.scheme]
-    local listener = scheme and scheme.listeners and each_host(scheme.listeners, host)()
+local function serve(rule, match, own_port)
+    local var = ngx.var
+    if rule.broken then
+        return answer.say(500, "500 Internal Server Error")
+    end
+    modify_answer(rule.response)
+    if rule.cors and answer_cors(rule.cors) then
+        return
+    elseif rule.redirect then
+        return redirect(rule.redirect, match, own_port)
+    end
+    local chosen = choose(rule)
+    local backend, filters = chosen[1], chosen[3] or {}
+    if backend == "" or filters.broken then
+        return answer.say(500, "500 Internal Server Error")
+    end
+    modify_answer(filters.response)
+    if filters.cors and answer_cors(filters.cors) then
+        return
+    elseif filters.redirect then
+        return redirect(filters.redirect, match, own_port)
+    end
+    var.ingress_backend = backend
+    if not balancer.has_endpoints(backend) then
+        return answer.say(503, "503 Service Temporarily Unavailable")
+    end
+    local h2c = rule.h2c and rule.h2c[backend]
+    var.ingress_server = balancer.server_of(backend)
+    set_timeouts(rule.timeouts)
+    for _, list in ipairs({rule, filters}) do
+        if list.request then
+            modify_request(list.request)
+        end
+        if list.rewrite then
+            rewrite(list.rewrite, match, h2c)
+        end
+    end
+    local mirrored = mirror(filters.mirrors, mirror(rule.mirrors, 0)) > 0
+    if h2c then
+        var.ingress_scheme = "grpc"
+        var.ingress_server = var.ingress_server == "backend" and "grpc" or var.ingress_server
+        return ngx.exec("@gateway_h2c")
+    end
+    return ngx.exec(mirrored and "@gateway_mirrored" or "@gateway")
+end
+
+-- A request is one listener's, that of the most specific host.
+local function route_by(document, listeners, host, own_port)
+    local listener = each_host(listeners or {}, host)()
     if not listener then
         return
     end
@@ -233,27 +274,47 @@ function gateway.route(host)
     for list in each_host(listener, host) do
         local match = find_match(list, request)
         if match then
-            return serve(document.rules[match.rule], match)
+            serve(document.rules[match.rule], match, own_port)
+            return true
         end
     end
 end
 
--- In the phase of the answer's headers.
-function gateway.response()
-    local text = ngx.var.ingress_response
-    local modifier = text ~= "" and cjson.decode(text)
-    if not modifier then
-        return
+-- Is this host somebody's by its whole name?
+function gateway.knows(host)
+    local scheme = state.get("gateway", build).shared[ngx.var.scheme]
+    return scheme and scheme.exact and scheme.exact[host]
+end
+
+-- Serves a request to the address of all Gateways; returns if no route has it. A host there is that of one namespace: the one that had it
+-- first.
+function gateway.route(host)
+    local document = state.get("gateway", build)
+    local scheme = document.shared[ngx.var.scheme]
+    local owner = scheme and each_host(scheme.owners, host)()
+    return owner and route_by(document, scheme.spaces[owner], host, DEFAULT_PORTS[ngx.var.scheme])
+end
+
+-- Browsers use one HTTP/2 connection for all hosts of its certificate: one that was made for another listener must be made anew.
+local function is_misdirected(own)
+    local name = own.https and ngx.var.ssl_server_name
+    local listener = name and each_host(own.listeners, ngx.var.host)()
+    return listener and listener ~= each_host(own.listeners, string.lower(name))()
+end
+
+-- Serves a request that has come by a port of one Gateway alone; false: this is none.
+function gateway.route_own(port)
+    local document = state.get("gateway", build)
+    local own = document.ports[port]
+    if own then
+        ngx.var.ingress_client_port = own.port
+        if is_misdirected(own) then
+            answer.say(421, "421 Misdirected Request")
+        elseif not route_by(document, own.listeners, ngx.var.host, own.port) then
+            answer.say(404, "404 Not Found")
+        end
     end
-    for _, pair in ipairs(modifier.set) do
-        ngx.header[pair[1]] = pair[2]
-    end
-    for _, pair in ipairs(modifier.add) do
-        require("ngx.resp").add_header(pair[1], pair[2])
-    end
-    for _, name in ipairs(modifier.remove) do
-        ngx.header[name] = nil
-    end
+    return own ~= nil
 end
 
 return gateway

@@ -1,13 +1,92 @@
--- Which backend a request goes to. The controller has checked and sorted everything: the first location that matches is it.
+-- What becomes of a request: which Ingress has it, whether the client may enter, and which backend is asked for what. The controller has
+-- checked and sorted everything: the first location that matches is it.
 local state = require "state"
 local gateway = require "gateway"
+local requests = require "requests"
+local paths = require "paths"
+local access = require "access"
+local balancer = require "balancer"
+local answer = require "answer"
+local replies = require "replies"
 local router = {}
 local find, sub, byte = string.find, string.sub, string.byte
 local SLASH = byte("/")
+local DEFAULT_BODY_SIZE = 1048576
+
+-- --- the document ---
+
+local function prepare_settings(settings)
+    settings.allow = access.compile_ranges(settings["allowlist-source-range"] or settings["whitelist-source-range"])
+    settings.deny = access.compile_ranges(settings["denylist-source-range"])
+    settings.unlimited = access.compile_ranges(settings["limit-allowlist"] or settings["limit-whitelist"])
+    settings.timeouts = string.format("%d,%d,%d", settings["proxy-connect-timeout"] or 5000, settings["proxy-send-timeout"] or 60000,
+                                      settings["proxy-read-timeout"] or 60000)
+    settings.redirect = settings["proxy-redirect-to"] ~= "off" and
+        replies.prepare({settings["proxy-redirect-from"], settings["proxy-redirect-to"]})
+    settings.cookie_path = replies.prepare(settings["proxy-cookie-path"])
+    settings.cookie_domain = replies.prepare(settings["proxy-cookie-domain"])
+    if settings["proxy-redirect-from"] == "off" or settings["proxy-redirect-from"] == "default" then
+        settings.redirect = nil
+    end
+    if settings["custom-http-errors"] and not settings["disable-proxy-intercept-errors"] then
+        settings.errors = {}
+        for _, code in ipairs(settings["custom-http-errors"]) do
+            settings.errors[code] = true
+        end
+    end
+end
+
+-- "a, b": does a location's path begin with one of them?
+local function listed(path, list)
+    for prefix in string.gmatch(list or "", "[^%s,]+") do
+        if sub(path, 1, #prefix) == prefix then
+            return true
+        end
+    end
+    return false
+end
+
+local function hsts_of(global)
+    return global.hsts and "max-age=" .. string.format("%d", global["hsts-max-age"]) ..
+        (global["hsts-include-subdomains"] and "; includeSubDomains" or "") .. (global["hsts-preload"] and "; preload" or "")
+end
 
 local function build(document)
-    return {servers = document.servers or {}}
+    local global, ingresses = document.global or {}, document.ingresses or {}
+    local by_name = {}
+    for _, settings in ipairs(ingresses) do
+        prepare_settings(settings)
+        by_name[settings.ingress] = settings
+    end
+    for _, server in pairs(document.servers or {}) do
+        server.client = server.client and ingresses[server.client]
+        if server.client and server.client["auth-tls-verify-client"] == "off" then
+            server.client = nil
+        end
+        for _, location in ipairs(server.locations) do
+            location.settings = ingresses[location.of]
+            location.no_tls_redirect = listed(location.path, global["no-tls-redirect-locations"])
+            location.no_auth = listed(location.path, global["no-auth-locations"])
+            for _, canary in ipairs(location.canaries or {}) do
+                canary.settings = ingresses[canary.of]
+            end
+        end
+    end
+    global.blocked = access.compile_ranges(global["block-cidrs"])
+    return {servers = document.servers or {}, patterns = document.patterns or {}, redirects = document.redirects or {},
+            global = global, by_name = by_name, hsts = hsts_of(global)}
 end
+
+local function routes()
+    return state.get("routes", build)
+end
+
+-- The settings of an Ingress, "namespace/name"; for requests that come back to nginx.
+function router.settings_of(name)
+    return routes().by_name[name]
+end
+
+-- --- which location ---
 
 -- foo matches /foo, /foo/ and /foo/bar, but not /foobar.
 local function matches_prefix(uri, path, length)
@@ -43,7 +122,7 @@ end
 
 -- The host's own rules, those of a wildcard for it, then those for all hosts. HTTPRoutes come after the rules of Ingresses for as
 -- exact a host; they answer themselves.
-local function find_location(servers, host, uri)
+local function find_location(servers, patterns, host, uri)
     local server = servers[host]
     if not server then
         if gateway.knows(host) then
@@ -51,6 +130,12 @@ local function find_location(servers, host, uri)
         end
         local dot = find(host, ".", 1, true)
         server = dot and servers["*" .. sub(host, dot)]
+    end
+    for i = 1, server and 0 or #patterns do
+        if ngx.re.find(host, patterns[i][1], "ijo") then
+            server = servers[patterns[i][2]]
+            break
+        end
     end
     local location, captures
     if server then
@@ -60,31 +145,86 @@ local function find_location(servers, host, uri)
         gateway.route(host)
     end
     if not location and servers[""] then
+        server = server or servers[""]
         location, captures = match(servers[""], uri)
     end
     return server, location, captures
 end
 
-local function answer(status, text)
-    ngx.status = status
-    ngx.header["Content-Type"] = "text/plain"
-    ngx.say(text)
-    return ngx.exit(status)
+-- --- what is answered here ---
+
+local function redirect_to_tls(server, location, settings)
+    local var = ngx.var
+    if var.ingress_proto ~= "http" or location.no_tls_redirect then
+        return false
+    end
+    return settings["force-ssl-redirect"] or access.needs_certificate(server.client) or (settings["ssl-redirect"] ~= false and server.tls)
 end
 
--- $1 to $9 in a rewrite's target are the expression's captures.
-local function rewritten(target, captures)
-    if not captures then
-        return target
+-- Where an annotation sends the client; nil: nowhere.
+local function redirect_of(settings)
+    local var = ngx.var
+    if settings["app-root"] and var.uri == "/" then
+        return var.ingress_proto .. "://" .. var.ingress_client_host .. settings["app-root"], 302
+    elseif settings["temporal-redirect"] then
+        return paths.expand(settings["temporal-redirect"]), settings["temporal-redirect-code"] or 302
+    elseif settings["permanent-redirect"] then
+        return paths.expand(settings["permanent-redirect"]), settings["permanent-redirect-code"] or 301
     end
-    return (string.gsub(target, "%$(%d)", function(digit)
-        return captures[tonumber(digit)] or ""
-    end))
 end
+
+local function redirect(target, status)
+    ngx.header["Location"] = target
+    return answer.say(status, "")
+end
+
+-- Is the client shut out? Then it is answered. `anyway`: its address is enough (satisfy: any).
+local function shut_out(document, server, settings, request)
+    local allowed, anyway = access.address_allowed(settings), false
+    if settings.satisfy == "any" and (settings.users or settings["auth-url"]) then
+        anyway = allowed and settings.allow and true
+        allowed = true
+    end
+    if not allowed or (document.global.blocked and not access.address_allowed({deny = document.global.blocked})) then
+        return answer.say(403, "403 Forbidden")
+    end
+    if server.client and ngx.var.scheme == "https" then
+        local status, text = access.client_refused(server.client, ngx.var.host)
+        if status then
+            local page = server.client["auth-tls-error-page"]
+            if page and status == 400 then
+                return redirect(paths.expand(page), 302)
+            end
+            return answer.say(status, text)
+        end
+        access.tell_of_client(server.client)
+    elseif access.needs_certificate(server.client) then
+        return answer.say(403, "403 Forbidden") -- without TLS nobody shows a certificate
+    end
+    local within, status = access.within_limits(settings, document.global, request)
+    if not within then
+        return answer.say(status, status == 429 and "429 Too Many Requests" or "503 Service Temporarily Unavailable")
+    end
+    request.anyway = anyway
+end
+
+-- --- the way to the backend ---
 
 local sizes = {{65536, "@body_64k"}, {1048576, "@body_1m"}, {8388608, "@body_8m"}, {67108864, "@body_64m"},
                {536870912, "@body_512m"}}
-local function body_location(limit)
+local function location_for(settings, limit, length)
+    local protocol = settings["backend-protocol"]
+    if protocol == "GRPC" or protocol == "GRPCS" then
+        return "@grpc"
+    elseif settings["mirror-target"] then
+        return "@mirrored"
+    elseif find(settings["proxy-next-upstream"] or "", "http_500") then
+        return "@retry_errors"
+    elseif find(settings["proxy-next-upstream"] or "", "http_50[234]") then
+        return "@retry"
+    elseif settings["proxy-request-buffering"] == false and (length or limit == 0) then
+        return "@stream"
+    end
     for _, size in ipairs(sizes) do
         if limit > 0 and limit <= size[1] then
             return size[2]
@@ -93,30 +233,160 @@ local function body_location(limit)
     return "@body_any"
 end
 
+local schemes = {HTTPS = "https", GRPC = "grpc", GRPCS = "grpcs"}
+
+local function rewrite(location, settings, captures)
+    if not settings["rewrite-target"] then
+        return
+    end
+    if captures then
+        captures = ngx.re.match(paths.of_request(), location.path, "ijo") or captures
+    end
+    paths.rewrite(settings["rewrite-target"], captures)
+end
+
+-- Somebody else gets the request as well (mirror-target).
+local function mirror(settings)
+    local var = ngx.var
+    local scheme, authority, path = string.match(paths.expand(settings["mirror-target"]), "^(https?)://([^/?]+)(.*)$")
+    local backend = settings["mirror-backend"]
+    var.ingress_mirror_scheme = scheme
+    var.ingress_mirror_host = settings["mirror-host"] and paths.expand(settings["mirror-host"]) or string.gsub(authority, ":%d+$", "")
+    var.ingress_mirror_uri = path == "" and var.request_uri or path
+    if backend and balancer.has_endpoints(backend) then
+        var.ingress_mirror, var.ingress_mirror_server = backend, "mirror"
+    else
+        var.ingress_mirror_server = authority
+    end
+end
+
+-- What the application's server is told, and how the connection to it is made.
+local function prepare_connection(settings, global)
+    local var = ngx.var
+    for name, value in pairs(global["proxy-set-headers"] or {}) do
+        ngx.req.set_header(name, paths.fill(value))
+    end
+    if settings["x-forwarded-prefix"] then
+        ngx.req.set_header("X-Forwarded-Prefix", settings["x-forwarded-prefix"])
+    end
+    if settings["connection-proxy-header"] then
+        var.ingress_connection = settings["connection-proxy-header"]
+    end
+    if settings["proxy-ssl-name"] then
+        var.ingress_ssl_name = paths.expand(settings["proxy-ssl-name"])
+    end
+    if settings.pair then
+        var.ingress_pair = settings.pair
+        var.ingress_server = var.ingress_server == "backend" and "alone" or var.ingress_server
+    end
+    if settings["limit-rate"] and settings["limit-rate"] > 0 then
+        var.limit_rate = settings["limit-rate"] * 1024
+        var.ingress_rate_after = (settings["limit-rate-after"] or 0) * 1024
+    end
+    if settings["mirror-target"] then
+        mirror(settings)
+    end
+end
+
+-- The pages of errors come from here; nil: the application's own are shown.
+local function page_server(settings, global)
+    local backend = settings["default-backend"] or global["default-backend"]
+    return backend and balancer.has_endpoints(backend) and backend
+end
+
+local function serve(document, location, captures, request)
+    local var, settings = ngx.var, location.settings
+    local limit, length = settings["proxy-body-size"] or DEFAULT_BODY_SIZE, tonumber(var.http_content_length)
+    if limit > 0 and length and length > limit then
+        return answer.say(413, "413 Request Entity Too Large")
+    end
+    local backend, pages = require("canary").choose(location, settings), page_server(settings, document.global)
+    if not balancer.has_endpoints(backend) then
+        var.ingress_backend = backend
+        if pages then
+            return require("error_pages").show(503, request, pages, location.backend)
+        end
+        return answer.say(503, "503 Service Temporarily Unavailable")
+    end
+    var.ingress_backend = backend
+    var.ingress_server = balancer.server_of(backend)
+    var.ingress_scheme = settings["backend-protocol"] == "AUTO_HTTP" and var.scheme or schemes[settings["backend-protocol"]] or "http"
+    var.ingress_timeouts = settings.timeouts
+    if settings["upstream-vhost"] then
+        var.ingress_host = paths.expand(settings["upstream-vhost"])
+    elseif var.ingress_server ~= "backend" then
+        var.ingress_ssl_name = string.gsub(var.ingress_server, ":%d+$", "")
+    end
+    prepare_connection(settings, document.global)
+    request.hash = settings["upstream-hash-by"] and paths.expand(settings["upstream-hash-by"])
+    request.path = location.type ~= "regex" and location.path or "/"
+    rewrite(location, settings, captures)
+    local next = location_for(settings, limit, length)
+    if next == "@grpc" and var.ingress_server == "backend" then
+        var.ingress_server = "grpc"
+    end
+    if settings.errors and pages and next ~= "@grpc" then
+        require("error_pages").watch(request, pages)
+        next = "@errors"
+    end
+    if location.no_auth or request.anyway then
+        return ngx.exec(next)
+    end
+    if settings.users then
+        var.ingress_realm = settings["auth-realm"] or "Authentication Required"
+        var.ingress_users = settings.users
+        var.ingress_authorization = "" -- the application learns no password
+    end
+    if settings["auth-url"] then
+        require("auth").prepare(request, settings, next)
+        return ngx.exec("@auth")
+    end
+    return ngx.exec(next)
+end
+
 function router.route()
     local var = ngx.var
-    local servers = state.get("routes", build).servers
-    local server, location, captures = find_location(servers, var.host, var.uri)
+    if var.ingress_gateway ~= "" and gateway.route_own(var.ingress_gateway) then
+        return
+    end
+    local document = routes()
+    local server, location, captures = find_location(document.servers, document.patterns, var.host, var.uri)
     if not location then
-        return answer(404, "default backend - 404")
+        local other = document.redirects[var.host]
+        if other then
+            return redirect(var.ingress_proto .. "://" .. other .. var.request_uri, tonumber(document.global["http-redirect-code"]))
+        end
+        local fallback = document.global["default-backend"]
+        if fallback and balancer.has_endpoints(fallback) then
+            return require("error_pages").show(404, requests.new(), fallback)
+        end
+        return answer.say(404, "default backend - 404")
     end
-    if var.scheme == "http" and (location.force_ssl_redirect or (location.ssl_redirect and server and server.tls)) then
-        return ngx.redirect("https://" .. var.host .. var.request_uri, 308)
+    local settings, request = location.settings, requests.new()
+    request.settings, request.location, request.captures = settings, location, captures
+    request.headers = document.global["add-headers"]
+    if settings["enable-access-log"] == false then
+        var.ingress_quiet = 1
     end
-    local limit, length = location.body_size, tonumber(var.http_content_length)
-    if limit > 0 and length and length > limit then
-        return answer(413, "413 Request Entity Too Large")
+    request.hsts = var.scheme == "https" and server.tls and document.hsts
+    if settings.closed then
+        return answer.say(503, "503 Service Temporarily Unavailable")
     end
-    var.ingress_backend = location.backend
-    var.ingress_scheme = location.scheme
-    var.ingress_timeouts = location.timeouts
-    if not require("balancer").has_endpoints(location.backend) then
-        return answer(503, "503 Service Temporarily Unavailable")
+    if redirect_to_tls(server, location, settings) then
+        return redirect("https://" .. var.host .. var.request_uri, tonumber(document.global["http-redirect-code"]))
     end
-    if location.rewrite then
-        ngx.req.set_uri(rewritten(location.rewrite, captures), false, true) -- nginx escapes it on the way out
+    if shut_out(document, server, settings, request) then
+        return
     end
-    return ngx.exec(body_location(limit))
+    if settings["enable-cors"] and ngx.req.get_method() == "OPTIONS" then
+        ngx.status = ngx.HTTP_NO_CONTENT
+        return ngx.exit(ngx.HTTP_NO_CONTENT) -- answer.headers() adds the rest
+    end
+    local target, status = redirect_of(settings)
+    if target then
+        return redirect(target, status)
+    end
+    return serve(document, location, captures, request)
 end
 
 return router

@@ -6,10 +6,10 @@ void element_commands_add(struct element_commands *c, const char *text, bool wit
 {
     const char *tab = strchr(text, '\t'), *end = with_value ? NULL : strstr(tab, " : ");
     cleanup_free char *set = mem_strndup(text, (size_t)(tab - text));
-    struct buf *b = hash_get(&c->sets, set);
+    struct buf *b = strmap_get(&c->sets, set);
     if (!b) {
         b = mem_alloc(sizeof *b);
-        hash_set(&c->sets, set, b);
+        strmap_put(&c->sets, set, b);
     }
     if (b->len)
         buf_adds(b, ", ");
@@ -24,13 +24,13 @@ static void free_buf(void *p)
 
 void element_commands_clear(struct element_commands *c)
 {
-    hash_clear(&c->sets, free_buf);
+    strmap_clear(&c->sets, free_buf);
 }
 
 void element_commands_print(struct element_commands *c, const char *verb, const char *table,
                             struct buf *out)
 {
-    for (struct hash_entry *e = NULL; (e = hash_next(&c->sets, e));)
+    STRMAP_EACH (e, &c->sets)
         buf_printf(out, "%s element %s %s { %s }\n", verb, table, e->key, buf_str(e->value));
     element_commands_clear(c);
 }

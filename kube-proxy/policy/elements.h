@@ -1,11 +1,11 @@
 /* Elements of named sets, collected into one command a set. */
 #pragma once
 #include "common/buf.h"
+#include "common/strmap.h"
 #include "kube-proxy/element_list.h"
-#include "kube-proxy/hash.h"
 
 struct element_commands {
-    struct hash sets; /* name -> struct buf, elements joined by commas */
+    struct strmap sets; /* name -> struct buf, elements joined by commas */
 };
 /* with_value false: "key : value" counts as "key". */
 void element_commands_add(struct element_commands *c, const char *text, bool with_value);

@@ -1,3 +1,7 @@
+/* The sync loop of NetworkPolicies, on a thread of its own beside that of Services. Informers only
+ * mark keys as dirty; the thread gives those objects to table.c and runs the one nftables
+ * transaction that results. At the start, after a failure, and when somebody has removed the table,
+ * it is written whole. */
 #include "kube-proxy/policy/enforcer.h"
 #include <pthread.h>
 #include <string.h>
@@ -6,9 +10,9 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
-#include "kube-proxy/hash.h"
 #include "kube-proxy/nft.h"
 #include "kube-proxy/policy/table.h"
 
@@ -25,7 +29,7 @@ struct enforcer {
     pthread_t thread;
     pthread_mutex_t lock; /* for what follows */
     pthread_cond_t changed;
-    struct hash dirty[KINDS]; /* keys */
+    struct strmap dirty[KINDS]; /* keys */
     bool stopping, synced_once;
     struct metric *duration, *failures;
 };
@@ -35,7 +39,7 @@ struct enforcer {
 static void mark(struct enforcer *e, enum kind kind, const char *key)
 {
     pthread_mutex_lock(&e->lock);
-    hash_set(&e->dirty[kind], key, e);
+    strmap_put(&e->dirty[kind], key, e);
     pthread_cond_signal(&e->changed);
     pthread_mutex_unlock(&e->lock);
 }
@@ -59,8 +63,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 static void on_namespace(void *userdata, enum informer_event event, const struct kube_object *old,
                          const struct kube_object *now)
 {
-    if (event == INFORMER_UPDATED && json_equal(json_path(old->json, "metadata.labels"),
-                                                json_path(now->json, "metadata.labels")))
+    if (event == INFORMER_UPDATED && json_equal_at(old->json, now->json, "metadata.labels"))
         return;
     mark(userdata, NAMESPACE, now ? now->key : old->key);
 }
@@ -124,16 +127,16 @@ static void update_policy(struct enforcer *e, const char *key)
     policies_set_policy(e->state, key, policy);
 }
 
-static void update(struct enforcer *e, struct hash changed[KINDS])
+static void update(struct enforcer *e, struct strmap changed[KINDS])
 {
-    for (struct hash_entry *h = NULL; (h = hash_next(&changed[POLICY], h));)
+    STRMAP_EACH (h, &changed[POLICY])
         update_policy(e, h->key);
-    for (struct hash_entry *h = NULL; (h = hash_next(&changed[NAMESPACE], h));) {
+    STRMAP_EACH (h, &changed[NAMESPACE]) {
         cleanup_object struct kube_object *o = informer_get(e->informers[NAMESPACE], h->key);
         const cJSON *labels = o ? json_path(o->json, "metadata.labels") : NULL;
         policies_set_namespace(e->state, h->key, labels ? json_dup(labels) : NULL);
     }
-    for (struct hash_entry *h = NULL; (h = hash_next(&changed[POD], h));) {
+    STRMAP_EACH (h, &changed[POD]) {
         cleanup_object struct kube_object *o = informer_get(e->informers[POD], h->key);
         policies_set_pod(e->state, h->key, o ? policy_pod_new(o->json, e->node_name) : NULL);
     }
@@ -184,7 +187,7 @@ static void *enforce(void *arg)
             thread_cond_wait_until(&e->changed, &e->lock, look);
             continue;
         }
-        struct hash changed[KINDS];
+        struct strmap changed[KINDS];
         bool first = e->dirty[POLICY].count && !e->informers[POD];
         pthread_mutex_unlock(&e->lock);
         /* Without the pods' list a policy would let nobody through. */
@@ -202,7 +205,7 @@ static void *enforce(void *arg)
             look = time_monotonic_ms() + (everything ? RETRY_MS : LOOK_MS);
         }
         for (int k = 0; k < KINDS; k++)
-            hash_clear(&changed[k], NULL);
+            strmap_clear(&changed[k], NULL);
         pthread_mutex_lock(&e->lock);
         e->synced_once |= go_on && !everything;
         int64_t until = time_monotonic_ms() + MIN_SYNC_MS;
@@ -259,7 +262,7 @@ void enforcer_stop(struct enforcer *e)
     for (int k = 0; k < KINDS; k++) {
         if (e->informers[k])
             informer_free(e->informers[k]);
-        hash_clear(&e->dirty[k], NULL);
+        strmap_clear(&e->dirty[k], NULL);
     }
     policies_free(e->state);
     nft_free(e->nft);

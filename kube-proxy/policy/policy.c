@@ -1,3 +1,6 @@
+/* Parses NetworkPolicies and pods, and tells which pods a policy selects or a rule has as peers.
+ * ipBlocks become ranges with their exceptions cut out, numbered ports ranges by protocol. Named
+ * ports stay names: their numbers differ from pod to pod (rules_text.c). */
 #include "kube-proxy/policy/policy.h"
 #include <netinet/in.h>
 #include <string.h>

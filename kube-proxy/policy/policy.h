@@ -72,3 +72,5 @@ bool policy_selects(const struct policy *p, const struct policy_pod *pod);
 /* Is the pod one of the rule's peers? namespace_labels: those of the pod's namespace. */
 bool policy_rule_names(const struct policy *p, const struct policy_rule *rule,
                        const struct policy_pod *pod, const cJSON *namespace_labels);
+
+#define POLICY_TABLE "inet network-policy"

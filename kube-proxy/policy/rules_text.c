@@ -1,9 +1,13 @@
+/* The nftables text of the NetworkPolicy table's base chains and of each policy's chain. ipBlocks
+ * and port numbers stand in the rules; what depends on pods (peers' addresses, named ports) stands
+ * in sets, so that no pod changes a policy's rules. These only accept: the drop is table.c's. */
 #include "kube-proxy/policy/rules_text.h"
 #include <netinet/in.h>
 #include <string.h>
 #include "common/mem.h"
-#include "kube-proxy/policy/table.h"
+#include "common/text.h"
 #include "kube-proxy/service.h"
+#include "kube-proxy/nft.h"
 
 static const char table_text[] =
     "table " POLICY_TABLE " {\n"
@@ -46,7 +50,7 @@ char *policy_chain_name(const char *policy_key, enum policy_direction d)
     if (n <= LONGEST)
         return mem_printf("%s/%s", policy_direction_names[d], policy_key);
     return mem_printf("%s/%.*s-%08x", policy_direction_names[d], LONGEST - 9, policy_key,
-                      hash_text(policy_key));
+                      fnv32(FNV32_START, policy_key, strlen(policy_key)));
 }
 
 struct printer {
@@ -86,7 +90,8 @@ static void print_accepts(struct printer *w, const struct policy_rule *rule, int
     print_ports(&rule->sctp, "sctp", &numbers);
     if (numbers.len)
         buf_printf(w->out,
-                   "add rule " POLICY_TABLE " %s %s meta l4proto . th dport { %s } accept\n",
+                   "add rule " POLICY_TABLE " %s %s " NFT_PROTOCOL_IN_RANGES
+                   " . th dport { %s } accept\n",
                    w->chain, peer, numbers.data);
     if (rule->named_count && version != 6)
         buf_printf(w->out,

@@ -1,8 +1,12 @@
+/* Remembers what of the NetworkPolicies is in the kernel, and prints the difference. A changed
+ * policy is built anew; a changed pod has its elements compared. A transaction deletes elements,
+ * then chains and sets, and adds in the reverse order, so that nothing refers to what is missing.
+ * What was printed counts as programmed: after a failure the whole table must be written. */
 #include "kube-proxy/policy/table.h"
 #include <netinet/in.h>
 #include <string.h>
 #include "common/mem.h"
-#include "kube-proxy/hash.h"
+#include "common/strmap.h"
 #include "kube-proxy/policy/elements.h"
 #include "kube-proxy/policy/rules_text.h"
 
@@ -13,8 +17,8 @@ struct entry {
     bool changed, programmed;
     bool chains[POLICY_DIRECTIONS]; /* there */
     struct element_list sets;       /* there; their names */
-    struct hash members;  /* pod key -> struct element_list: the pod's elements in these sets */
-    struct hash elements; /* element -> how many pods have it, as a pointer */
+    struct strmap members;  /* pod key -> struct element_list: the pod's elements in these sets */
+    struct strmap elements; /* element -> how many pods have it */
 };
 
 /* The chain that pods under the same policies share. */
@@ -34,12 +38,13 @@ struct pod_entry {
 };
 
 struct policies {
-    struct hash policies;     /* key -> struct entry */
-    struct hash pods;         /* key -> struct pod_entry */
-    struct hash namespaces;   /* name -> labels */
-    struct hash combinations; /* name of the direction and keys of policies -> struct combination */
-    struct hash owners;       /* address of a local pod -> its struct pod_entry */
-    struct hash dirty;        /* keys of pods to look at */
+    struct strmap policies;   /* key -> struct entry */
+    struct strmap pods;       /* key -> struct pod_entry */
+    struct strmap namespaces; /* name -> labels */
+    struct strmap
+        combinations;         /* name of the direction and keys of policies -> struct combination */
+    struct strmap owners;     /* address of a local pod -> its struct pod_entry */
+    struct strmap dirty;      /* keys of pods to look at */
     unsigned last_number;     /* of a combination's chain */
     struct element_commands removed, added;
 };
@@ -59,8 +64,8 @@ static void entry_forget_kernel(struct entry *e)
 {
     e->programmed = e->chains[0] = e->chains[1] = false;
     element_list_clear(&e->sets);
-    hash_clear(&e->members, free_list);
-    hash_clear(&e->elements, NULL);
+    strmap_clear(&e->members, free_list);
+    strmap_clear(&e->elements, NULL);
 }
 
 static void free_entry(void *p)
@@ -95,12 +100,12 @@ static void free_labels(void *p)
 
 void policies_free(struct policies *p)
 {
-    hash_clear(&p->policies, free_entry);
-    hash_clear(&p->pods, free_pod);
-    hash_clear(&p->namespaces, free_labels);
-    hash_clear(&p->combinations, free_combination);
-    hash_clear(&p->owners, NULL);
-    hash_clear(&p->dirty, NULL);
+    strmap_clear(&p->policies, free_entry);
+    strmap_clear(&p->pods, free_pod);
+    strmap_clear(&p->namespaces, free_labels);
+    strmap_clear(&p->combinations, free_combination);
+    strmap_clear(&p->owners, NULL);
+    strmap_clear(&p->dirty, NULL);
     element_commands_clear(&p->removed);
     element_commands_clear(&p->added);
     free(p);
@@ -108,7 +113,7 @@ void policies_free(struct policies *p)
 
 bool policies_none(const struct policies *p)
 {
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->policies, h));)
+    STRMAP_EACH (h, &p->policies)
         if (((struct entry *)h->value)->policy)
             return false;
     return true;
@@ -136,51 +141,51 @@ static void drop_selected(struct element_list *l, const char *key)
 
 void policies_set_policy(struct policies *p, const char *key, struct policy *taken)
 {
-    struct entry *e = hash_get(&p->policies, key);
+    struct entry *e = strmap_get(&p->policies, key);
     if (!e && !taken)
         return;
     if (!e) {
         e = mem_alloc(sizeof *e);
-        hash_set(&p->policies, key, e);
+        strmap_put(&p->policies, key, e);
     }
     policy_free(e->policy);
     e->policy = taken;
     e->changed = true;
     e->local = 0;
     cleanup_free char *ns = mem_strndup(key, strcspn(key, "/"));
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->pods, h));) {
+    STRMAP_EACH (h, &p->pods) {
         struct pod_entry *pod = h->value;
         if (!in_namespace(h->key, ns))
             continue;
         drop_selected(&pod->selected, key);
-        hash_set(&p->dirty, h->key, p);
+        strmap_put(&p->dirty, h->key, p);
     }
 }
 
 void policies_set_pod(struct policies *p, const char *key, struct policy_pod *taken)
 {
-    struct pod_entry *pod = hash_get(&p->pods, key);
+    struct pod_entry *pod = strmap_get(&p->pods, key);
     if (policy_pod_equal(pod ? pod->pod : NULL, taken)) {
         policy_pod_free(taken);
         return;
     }
     if (!pod) {
         pod = mem_alloc(sizeof *pod);
-        hash_set(&p->pods, key, pod);
+        strmap_put(&p->pods, key, pod);
     }
     policy_pod_free(pod->pod);
     pod->pod = taken;
-    hash_set(&p->dirty, key, p);
+    strmap_put(&p->dirty, key, p);
 }
 
 void policies_set_namespace(struct policies *p, const char *name, cJSON *labels_taken)
 {
-    cJSON_Delete(hash_remove(&p->namespaces, name));
+    cJSON_Delete(strmap_remove(&p->namespaces, name));
     if (labels_taken)
-        hash_set(&p->namespaces, name, labels_taken);
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->pods, h));)
+        strmap_put(&p->namespaces, name, labels_taken);
+    STRMAP_EACH (h, &p->pods)
         if (in_namespace(h->key, name))
-            hash_set(&p->dirty, h->key, p);
+            strmap_put(&p->dirty, h->key, p);
 }
 
 /* --- which policies isolate a pod --- */
@@ -188,14 +193,14 @@ void policies_set_namespace(struct policies *p, const char *name, cJSON *labels_
 static void select_policies(struct policies *p, struct pod_entry *pod)
 {
     for (size_t i = 0; i < pod->selected.count; i++) {
-        struct entry *e = hash_get(&p->policies, pod->selected.items[i]);
+        struct entry *e = strmap_get(&p->policies, pod->selected.items[i]);
         if (e && e->local)
             e->local--;
     }
     element_list_clear(&pod->selected);
     if (!pod->pod || !pod->pod->local)
         return;
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->policies, h));) {
+    STRMAP_EACH (h, &p->policies) {
         struct entry *e = h->value;
         if (e->policy && policy_selects(e->policy, pod->pod)) {
             e->local++;
@@ -212,7 +217,7 @@ static struct combination *combination_for(struct policies *p, const struct pod_
     cleanup_buf struct buf key = {0};
     const char *direction = policy_direction_names[d];
     for (size_t i = 0; i < pod->selected.count; i++) {
-        const struct entry *e = hash_get(&p->policies, pod->selected.items[i]);
+        const struct entry *e = strmap_get(&p->policies, pod->selected.items[i]);
         if (!e->policy->directions[d].applies)
             continue;
         if (key.len == 0)
@@ -221,32 +226,25 @@ static struct combination *combination_for(struct policies *p, const struct pod_
     }
     if (key.len == 0)
         return NULL;
-    struct combination *c = hash_get(&p->combinations, key.data);
+    struct combination *c = strmap_get(&p->combinations, key.data);
     if (!c) {
         c = mem_alloc(sizeof *c);
         c->chain = mem_printf("%s-%u", direction, ++p->last_number);
         c->members = mem_strdup(key.data + strlen(direction) + 1);
         c->direction = d;
-        hash_set(&p->combinations, key.data, c);
+        strmap_put(&p->combinations, key.data, c);
     }
     return c;
 }
 
 /* --- whose address it is --- */
 
+/* A pod's old addresses are not known here any more, and there are few local pods. */
 static void release_addresses(struct policies *p, const struct pod_entry *pod)
 {
-    struct hash_entry *next = hash_next(&p->owners, NULL);
-    /* A pod's old addresses are not known here any more, and there are few local pods. */
-    while (next) {
-        if (next->value != pod) {
-            next = hash_next(&p->owners, next);
-            continue;
-        }
-        cleanup_free char *key = mem_strdup(next->key);
-        hash_remove(&p->owners, key);
-        next = hash_next(&p->owners, NULL);
-    }
+    STRMAP_EACH (owner, &p->owners)
+        if (owner->value == pod)
+            strmap_remove(&p->owners, owner->key);
 }
 
 static void element_gone(void *ctx, const char *text)
@@ -274,7 +272,7 @@ static bool claim_addresses(struct policies *p, struct pod_entry *pod)
     for (size_t i = 0; i < pod->pod->address_count; i++) {
         char text[ADDRESS_TEXT_MAX];
         address_text(&pod->pod->addresses[i], text);
-        struct pod_entry *owner = hash_get(&p->owners, text);
+        struct pod_entry *owner = strmap_get(&p->owners, text);
         if (owner && owner != pod) {
             if (!owner->pod || !owner->pod->terminating || pod->pod->terminating) {
                 all = false;
@@ -284,7 +282,7 @@ static bool claim_addresses(struct policies *p, struct pod_entry *pod)
             isolate(p, owner, &nothing);
             owner->waiting = true;
         }
-        hash_set(&p->owners, text, pod);
+        strmap_put(&p->owners, text, pod);
     }
     return all;
 }
@@ -330,21 +328,14 @@ struct entry_change {
 static void member_gone(void *ctx, const char *text)
 {
     struct entry_change *c = ctx;
-    size_t count = (size_t)(uintptr_t)hash_get(&c->e->elements, text) - 1;
-    if (count > 0) {
-        hash_set(&c->e->elements, text, (void *)(uintptr_t)count);
-        return;
-    }
-    hash_remove(&c->e->elements, text);
-    element_commands_add(&c->p->removed, text, false);
+    if (strmap_count(&c->e->elements, text, -1) == 0)
+        element_commands_add(&c->p->removed, text, false);
 }
 
 static void member_added(void *ctx, const char *text)
 {
     struct entry_change *c = ctx;
-    size_t count = (size_t)(uintptr_t)hash_get(&c->e->elements, text) + 1;
-    hash_set(&c->e->elements, text, (void *)(uintptr_t)count);
-    if (count == 1)
+    if (strmap_count(&c->e->elements, text, 1) == 1)
         element_commands_add(&c->p->added, text, true);
 }
 
@@ -352,16 +343,16 @@ static void update_member(struct policies *p, struct entry *e, const char *key,
                           const struct pod_entry *pod)
 {
     static const struct element_list none;
-    struct element_list now = {0}, *before = hash_get(&e->members, key);
+    struct element_list now = {0}, *before = strmap_get(&e->members, key);
     if (pod->pod)
-        policy_elements(e->policy, pod->pod, hash_get(&p->namespaces, pod->pod->ns), &now);
+        policy_elements(e->policy, pod->pod, strmap_get(&p->namespaces, pod->pod->ns), &now);
     element_list_sort(&now);
     element_list_compare(before ? before : &none, &now, &(struct entry_change){p, e}, member_gone,
                          member_added);
     if (before)
-        free_list(hash_remove(&e->members, key));
+        free_list(strmap_remove(&e->members, key));
     if (now.count)
-        hash_set(&e->members, key, mem_dup(&now, sizeof now));
+        strmap_put(&e->members, key, mem_dup(&now, sizeof now));
     else
         element_list_clear(&now);
 }
@@ -393,7 +384,7 @@ static void build(struct policies *p, struct entry *e, struct buf *out)
             policy_print_chain(e->policy, d, &e->sets, out);
     }
     e->programmed = true;
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->pods, h));)
+    STRMAP_EACH (h, &p->pods)
         update_member(p, e, h->key, h->value);
 }
 
@@ -403,13 +394,13 @@ static void look_at_dirty_pods(struct policies *p)
 {
     /* Those that are gone first: they free addresses. */
     for (int pass = 0; pass < 2; pass++) {
-        for (struct hash_entry *h = NULL; (h = hash_next(&p->dirty, h));) {
-            struct pod_entry *pod = hash_get(&p->pods, h->key);
+        STRMAP_EACH (h, &p->dirty) {
+            struct pod_entry *pod = strmap_get(&p->pods, h->key);
             if (pod && (pod->pod == NULL) == (pass == 0))
                 look_at_pod(p, pod);
         }
     }
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->pods, h));)
+    STRMAP_EACH (h, &p->pods)
         if (((struct pod_entry *)h->value)->waiting)
             look_at_pod(p, h->value);
 }
@@ -417,14 +408,14 @@ static void look_at_dirty_pods(struct policies *p)
 static void stale_combinations(struct policies *p, struct buf *out)
 {
     struct element_list stale = {0};
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->combinations, h));)
+    STRMAP_EACH (h, &p->combinations)
         if (((struct combination *)h->value)->refs == 0) {
             /* Longer than element_list_add's texts, perhaps. */
             stale.items = mem_realloc(stale.items, (stale.count + 1) * sizeof *stale.items);
             stale.items[stale.count++] = mem_strdup(h->key);
         }
     for (size_t i = 0; i < stale.count; i++) {
-        struct combination *c = hash_remove(&p->combinations, stale.items[i]);
+        struct combination *c = strmap_remove(&p->combinations, stale.items[i]);
         if (c->programmed)
             buf_printf(out, "flush chain " POLICY_TABLE " %s\ndelete chain " POLICY_TABLE " %s\n",
                        c->chain, c->chain);
@@ -435,7 +426,7 @@ static void stale_combinations(struct policies *p, struct buf *out)
 
 static void new_combinations(struct policies *p, struct buf *out)
 {
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->combinations, h));) {
+    STRMAP_EACH (h, &p->combinations) {
         struct combination *c = h->value;
         if (c->programmed)
             continue;
@@ -453,21 +444,21 @@ static void new_combinations(struct policies *p, struct buf *out)
 static void forget_what_is_gone(struct policies *p)
 {
     struct element_list keys = {0};
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->dirty, h));)
+    STRMAP_EACH (h, &p->dirty)
         element_list_add(&keys, "%s", h->key);
     for (size_t i = 0; i < keys.count; i++) {
-        struct pod_entry *pod = hash_get(&p->pods, keys.items[i]);
+        struct pod_entry *pod = strmap_get(&p->pods, keys.items[i]);
         if (pod && !pod->pod)
-            free_pod(hash_remove(&p->pods, keys.items[i]));
+            free_pod(strmap_remove(&p->pods, keys.items[i]));
     }
     element_list_clear(&keys);
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->policies, h));)
+    STRMAP_EACH (h, &p->policies)
         if (!((struct entry *)h->value)->policy)
             element_list_add(&keys, "%s", h->key);
     for (size_t i = 0; i < keys.count; i++)
-        free_entry(hash_remove(&p->policies, keys.items[i]));
+        free_entry(strmap_remove(&p->policies, keys.items[i]));
     element_list_clear(&keys);
-    hash_clear(&p->dirty, NULL);
+    strmap_clear(&p->dirty, NULL);
 }
 
 void policies_take_changes(struct policies *p, struct buf *out)
@@ -475,7 +466,7 @@ void policies_take_changes(struct policies *p, struct buf *out)
     cleanup_buf struct buf removals = {0}, additions = {0};
     look_at_dirty_pods(p);
     stale_combinations(p, &removals);
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->policies, h));) {
+    STRMAP_EACH (h, &p->policies) {
         struct entry *e = h->value;
         bool wanted = e->policy && e->local > 0;
         if (e->programmed && (!wanted || e->changed))
@@ -483,8 +474,8 @@ void policies_take_changes(struct policies *p, struct buf *out)
         if (wanted && !e->programmed) {
             build(p, e, &additions);
         } else if (wanted) {
-            for (struct hash_entry *d = NULL; (d = hash_next(&p->dirty, d));) {
-                const struct pod_entry *pod = hash_get(&p->pods, d->key);
+            STRMAP_EACH (d, &p->dirty) {
+                const struct pod_entry *pod = strmap_get(&p->pods, d->key);
                 if (pod)
                     update_member(p, e, d->key, pod);
             }
@@ -503,14 +494,14 @@ void policies_take_all(struct policies *p, struct buf *out)
 {
     element_commands_clear(&p->removed);
     element_commands_clear(&p->added);
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->policies, h));)
+    STRMAP_EACH (h, &p->policies)
         entry_forget_kernel(h->value);
-    hash_clear(&p->combinations, free_combination);
-    for (struct hash_entry *h = NULL; (h = hash_next(&p->pods, h));) {
+    strmap_clear(&p->combinations, free_combination);
+    STRMAP_EACH (h, &p->pods) {
         struct pod_entry *pod = h->value;
         pod->combinations[0] = pod->combinations[1] = NULL;
         element_list_clear(&pod->isolation);
-        hash_set(&p->dirty, h->key, p);
+        strmap_put(&p->dirty, h->key, p);
     }
     buf_adds(out, "add table " POLICY_TABLE "\ndelete table " POLICY_TABLE "\n");
     if (!policies_none(p))

@@ -18,8 +18,6 @@
 #include "common/buf.h"
 #include "kube-proxy/policy/policy.h"
 
-#define POLICY_TABLE "inet network-policy"
-
 struct policies;
 struct policies *policies_new(void);
 void policies_free(struct policies *p);

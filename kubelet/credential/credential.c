@@ -1,3 +1,6 @@
+/* Matches images against the registry keys of a Docker configuration and collects their
+ * credentials, longest key first. Hosts are compared label by label with globs, ports exactly and
+ * paths by prefix; Docker Hub's three host names count as one. */
 #include "kubelet/credential/credential.h"
 #include <fnmatch.h>
 #include <string.h>

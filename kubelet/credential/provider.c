@@ -1,5 +1,6 @@
-/* Credential provider plug-ins: programs that are asked, by JSON on their standard input, for the
- * credentials of an image. */
+/* Credential provider plug-ins: programs that are asked for an image's credentials by JSON on their
+ * standard input. The pulling thread waits up to 60 s for the answer, which is cached per image,
+ * per registry or globally, as its cacheKeyType says. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -223,8 +224,8 @@ static bool converse(int to, int from, const struct buf *question, struct buf *a
     }
 }
 
-static cJSON *run(struct credential_providers *p, const cJSON *provider, const char *image,
-                  struct error **err)
+static cJSON *exec_provider(struct credential_providers *p, const cJSON *provider,
+                            const char *image, struct error **err)
 {
     cleanup_arena struct arena a = {0};
     const char *name = json_str_or(provider, "name", ""),
@@ -280,7 +281,7 @@ static cJSON *run(struct credential_providers *p, const cJSON *provider, const c
     return response;
 }
 
-/* --- with memory --- */
+/* --- the cache of answers --- */
 
 static char *registry_of(const char *repository)
 {
@@ -354,7 +355,7 @@ void credentials_from_providers(struct credentials *c, struct arena *a,
             from_cache(p, json_str_or(provider, "name", ""), repository, image);
         if (!auth) {
             cleanup_error struct error *failure = NULL;
-            cleanup_json cJSON *response = run(p, provider, image, &failure);
+            cleanup_json cJSON *response = exec_provider(p, provider, image, &failure);
             if (!response) {
                 log_error("Failed getting credential from external registry credential provider",
                           "err", error_message(failure));

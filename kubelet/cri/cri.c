@@ -1,9 +1,14 @@
+/* The unary CRI calls: each builds a protobuf request, blocks until the runtime answers and is
+ * counted in the runtime metrics. Most results are copied into plain structs. Image volumes, at the
+ * end, use containerd's snapshot API instead. Streaming URLs are in stream.c, events in
+ * events.c. */
 #include "kubelet/cri/cri.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "kubelet/cri/containerd_snapshots.pb-c.h"
 #include "kubelet/cri/rpc.h"
+#include "kubelet/cri/rpc_message.h"
 #include "kubelet/metrics.h"
 #include <stdio.h>
 #include <string.h>
@@ -41,8 +46,9 @@ struct cri cri_over_rpc(struct rpc_client *client)
     return (struct cri){rpc_call, client};
 }
 
-static void *call(const struct cri *c, const char *method, const void *request,
-                  const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms, struct error **err)
+static void *call_runtime(const struct cri *c, const char *method, const void *request,
+                          const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms,
+                          struct error **err)
 {
     ProtobufCMessage *answer = NULL;
     int64_t began = time_now_micros();
@@ -51,13 +57,7 @@ static void *call(const struct cri *c, const char *method, const void *request,
     return ok ? answer : NULL;
 }
 
-static void answer_cleanup(void *p)
-{
-    ProtobufCMessage *m = *(ProtobufCMessage **)p;
-    if (m)
-        protobuf_c_message_free_unpacked(m, NULL);
-}
-#define cleanup_answer __attribute__((cleanup(answer_cleanup)))
+#define cleanup_answer __attribute__((cleanup(rpc_message_cleanup)))
 
 #define DESCRIPTOR(lower) (&runtime__v1__##lower##_response__descriptor)
 
@@ -117,7 +117,7 @@ bool cri_version(const struct cri *c, char **name, char **version, struct error 
     Runtime__V1__VersionRequest request = RUNTIME__V1__VERSION_REQUEST__INIT;
     request.version = "v1";
     cleanup_answer Runtime__V1__VersionResponse *answer =
-        call(c, "RuntimeService/Version", &request, DESCRIPTOR(version), 10000, err);
+        call_runtime(c, "RuntimeService/Version", &request, DESCRIPTOR(version), 10000, err);
     if (!answer)
         return false;
     *name = mem_strdup(answer->runtime_name);
@@ -125,12 +125,67 @@ bool cri_version(const struct cri *c, char **name, char **version, struct error 
     return true;
 }
 
+/* What containerd 1.x, which lacks RuntimeConfig, says of its settings when it is asked for all of its state. */
+static const char *driver_in_settings(const char *text)
+{
+    cleanup_json cJSON *config = text ? json_parse(text, strlen(text), NULL) : NULL;
+    const cJSON *containerd = json_get(config, "containerd");
+    const cJSON *runtime = json_get(json_get(containerd, "runtimes"), json_str_or(containerd, "defaultRuntimeName", ""));
+    const cJSON *systemd = json_get(json_get(runtime, "options"), "SystemdCgroup");
+    return cJSON_IsBool(systemd) ? cJSON_IsTrue(systemd) ? "systemd" : "cgroupfs" : NULL;
+}
+
+bool cri_cgroup_driver(const struct cri *c, const char **driver, struct error **err)
+{
+    *driver = NULL;
+    cleanup_error struct error *failure = NULL;
+    Runtime__V1__RuntimeConfigRequest request = RUNTIME__V1__RUNTIME_CONFIG_REQUEST__INIT;
+    cleanup_answer Runtime__V1__RuntimeConfigResponse *answer = call_runtime(
+        c, "RuntimeService/RuntimeConfig", &request, DESCRIPTOR(runtime_config), 10000, &failure);
+    if (answer) {
+        if (answer->linux)
+            *driver = answer->linux->cgroup_driver == RUNTIME__V1__CGROUP_DRIVER__SYSTEMD ? "systemd" : "cgroupfs";
+        return true;
+    }
+    if (!failure || failure->code != 501) {
+        error_move(err, failure);
+        failure = NULL;
+        return false;
+    }
+    Runtime__V1__StatusRequest all = RUNTIME__V1__STATUS_REQUEST__INIT;
+    all.verbose = true;
+    cleanup_answer Runtime__V1__StatusResponse *status =
+        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), 10000, err);
+    if (status)
+        *driver = driver_in_settings(map_get(status->info, status->n_info, "config"));
+    return status != NULL;
+}
+
+bool cri_supports_cdi(const struct cri *c, bool *supported, struct error **err)
+{
+    cleanup_free char *name = NULL, *version = NULL;
+    if (!cri_version(c, &name, &version, err))
+        return false;
+    const char *number = version + (*version == 'v');
+    *supported = strcmp(name, "containerd") != 0;
+    if (*supported || strverscmp(number, "1.7.2") < 0)
+        return true;
+    Runtime__V1__StatusRequest all = RUNTIME__V1__STATUS_REQUEST__INIT;
+    all.verbose = true;
+    cleanup_answer Runtime__V1__StatusResponse *status =
+        call_runtime(c, "RuntimeService/Status", &all, DESCRIPTOR(status), 10000, err);
+    const char *text = status ? map_get(status->info, status->n_info, "config") : NULL;
+    cleanup_json cJSON *config = text ? json_parse(text, strlen(text), NULL) : NULL;
+    *supported = json_bool(config, "enableCDI", strverscmp(number, "2") >= 0);
+    return status != NULL;
+}
+
 bool cri_status(const struct cri *c, char **runtime_not_ready, char **network_not_ready, bool *strict_groups,
                 struct error **err)
 {
     Runtime__V1__StatusRequest request = RUNTIME__V1__STATUS_REQUEST__INIT;
     cleanup_answer Runtime__V1__StatusResponse *answer =
-        call(c, "RuntimeService/Status", &request, DESCRIPTOR(status), 10000, err);
+        call_runtime(c, "RuntimeService/Status", &request, DESCRIPTOR(status), 10000, err);
     if (!answer)
         return false;
     bool runtime = false, network = false;
@@ -182,7 +237,8 @@ bool cri_list_sandboxes(const struct cri *c, const char *pod_uid, struct runtime
         request.filter = &filter;
     }
     cleanup_answer Runtime__V1__ListPodSandboxResponse *answer =
-        call(c, "RuntimeService/ListPodSandbox", &request, DESCRIPTOR(list_pod_sandbox), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/ListPodSandbox", &request, DESCRIPTOR(list_pod_sandbox),
+                     CALL_TIMEOUT_MS, err);
     if (!answer)
         return false;
     *out = (struct runtime_sandboxes){mem_alloc((answer->n_items + 1) * sizeof(*out->items)), 0};
@@ -241,7 +297,8 @@ bool cri_list_containers(const struct cri *c, const char *pod_uid, struct runtim
         request.filter = &filter;
     }
     cleanup_answer Runtime__V1__ListContainersResponse *answer =
-        call(c, "RuntimeService/ListContainers", &request, DESCRIPTOR(list_containers), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/ListContainers", &request, DESCRIPTOR(list_containers),
+                     CALL_TIMEOUT_MS, err);
     if (!answer)
         return false;
     *out = (struct runtime_containers){mem_alloc((answer->n_containers + 1) * sizeof(*out->items)), 0};
@@ -273,7 +330,8 @@ bool cri_sandbox_status(const struct cri *c, struct runtime_sandbox *s, struct e
     Runtime__V1__PodSandboxStatusRequest request = RUNTIME__V1__POD_SANDBOX_STATUS_REQUEST__INIT;
     request.pod_sandbox_id = s->id;
     cleanup_answer Runtime__V1__PodSandboxStatusResponse *answer =
-        call(c, "RuntimeService/PodSandboxStatus", &request, DESCRIPTOR(pod_sandbox_status), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/PodSandboxStatus", &request, DESCRIPTOR(pod_sandbox_status),
+                     CALL_TIMEOUT_MS, err);
     if (!answer || !answer->status) {
         if (answer)
             error_setf(err, "the runtime gave no status of sandbox %s", s->id);
@@ -302,7 +360,8 @@ bool cri_container_status(const struct cri *c, struct runtime_container *k, stru
     Runtime__V1__ContainerStatusRequest request = RUNTIME__V1__CONTAINER_STATUS_REQUEST__INIT;
     request.container_id = k->id;
     cleanup_answer Runtime__V1__ContainerStatusResponse *answer =
-        call(c, "RuntimeService/ContainerStatus", &request, DESCRIPTOR(container_status), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/ContainerStatus", &request, DESCRIPTOR(container_status),
+                     CALL_TIMEOUT_MS, err);
     if (!answer || !answer->status) {
         if (answer)
             error_setf(err, "the runtime gave no status of container %s", k->id);
@@ -341,8 +400,8 @@ bool cri_run_sandbox(const struct cri *c, cri_sandbox_config *config, const char
     request.config = config;
     if (handler)
         request.runtime_handler = (char *)handler;
-    cleanup_answer Runtime__V1__RunPodSandboxResponse *answer =
-        call(c, "RuntimeService/RunPodSandbox", &request, DESCRIPTOR(run_pod_sandbox), 4 * 60000, err);
+    cleanup_answer Runtime__V1__RunPodSandboxResponse *answer = call_runtime(
+        c, "RuntimeService/RunPodSandbox", &request, DESCRIPTOR(run_pod_sandbox), 4 * 60000, err);
     if (!answer)
         return false;
     *id = mem_strdup(answer->pod_sandbox_id);
@@ -354,8 +413,8 @@ bool cri_stop_sandbox(const struct cri *c, const char *id, struct error **err)
 {
     Runtime__V1__StopPodSandboxRequest request = RUNTIME__V1__STOP_POD_SANDBOX_REQUEST__INIT;
     request.pod_sandbox_id = (char *)id;
-    cleanup_answer void *answer =
-        call(c, "RuntimeService/StopPodSandbox", &request, DESCRIPTOR(stop_pod_sandbox), CALL_TIMEOUT_MS, err);
+    cleanup_answer void *answer = call_runtime(c, "RuntimeService/StopPodSandbox", &request,
+                                               DESCRIPTOR(stop_pod_sandbox), CALL_TIMEOUT_MS, err);
     return answer != NULL;
 }
 
@@ -364,7 +423,8 @@ bool cri_remove_sandbox(const struct cri *c, const char *id, struct error **err)
     Runtime__V1__RemovePodSandboxRequest request = RUNTIME__V1__REMOVE_POD_SANDBOX_REQUEST__INIT;
     request.pod_sandbox_id = (char *)id;
     cleanup_answer void *answer =
-        call(c, "RuntimeService/RemovePodSandbox", &request, DESCRIPTOR(remove_pod_sandbox), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/RemovePodSandbox", &request, DESCRIPTOR(remove_pod_sandbox),
+                     CALL_TIMEOUT_MS, err);
     return answer != NULL;
 }
 
@@ -372,8 +432,8 @@ bool cri_start_container(const struct cri *c, const char *id, struct error **err
 {
     Runtime__V1__StartContainerRequest request = RUNTIME__V1__START_CONTAINER_REQUEST__INIT;
     request.container_id = (char *)id;
-    cleanup_answer void *answer =
-        call(c, "RuntimeService/StartContainer", &request, DESCRIPTOR(start_container), CALL_TIMEOUT_MS, err);
+    cleanup_answer void *answer = call_runtime(c, "RuntimeService/StartContainer", &request,
+                                               DESCRIPTOR(start_container), CALL_TIMEOUT_MS, err);
     return answer != NULL;
 }
 
@@ -381,8 +441,8 @@ bool cri_remove_container(const struct cri *c, const char *id, struct error **er
 {
     Runtime__V1__RemoveContainerRequest request = RUNTIME__V1__REMOVE_CONTAINER_REQUEST__INIT;
     request.container_id = (char *)id;
-    cleanup_answer void *answer =
-        call(c, "RuntimeService/RemoveContainer", &request, DESCRIPTOR(remove_container), CALL_TIMEOUT_MS, err);
+    cleanup_answer void *answer = call_runtime(c, "RuntimeService/RemoveContainer", &request,
+                                               DESCRIPTOR(remove_container), CALL_TIMEOUT_MS, err);
     return answer != NULL;
 }
 
@@ -391,8 +451,9 @@ bool cri_update_resources(const struct cri *c, const char *id, cri_resources *re
     Runtime__V1__UpdateContainerResourcesRequest request = RUNTIME__V1__UPDATE_CONTAINER_RESOURCES_REQUEST__INIT;
     request.container_id = (char *)id;
     request.linux = resources;
-    cleanup_answer void *answer = call(c, "RuntimeService/UpdateContainerResources", &request,
-                                       DESCRIPTOR(update_container_resources), CALL_TIMEOUT_MS, err);
+    cleanup_answer void *answer =
+        call_runtime(c, "RuntimeService/UpdateContainerResources", &request,
+                     DESCRIPTOR(update_container_resources), CALL_TIMEOUT_MS, err);
     return answer != NULL;
 }
 
@@ -401,8 +462,9 @@ bool cri_stop_container(const struct cri *c, const char *id, int64_t grace_secon
     Runtime__V1__StopContainerRequest request = RUNTIME__V1__STOP_CONTAINER_REQUEST__INIT;
     request.container_id = (char *)id;
     request.timeout = grace_seconds;
-    cleanup_answer void *answer = call(c, "RuntimeService/StopContainer", &request, DESCRIPTOR(stop_container),
-                                       CALL_TIMEOUT_MS + grace_seconds * 1000, err);
+    cleanup_answer void *answer =
+        call_runtime(c, "RuntimeService/StopContainer", &request, DESCRIPTOR(stop_container),
+                     CALL_TIMEOUT_MS + grace_seconds * 1000, err);
     return answer != NULL;
 }
 
@@ -414,7 +476,8 @@ bool cri_create_container(const struct cri *c, const char *sandbox_id, cri_conta
     request.config = config;
     request.sandbox_config = sandbox_config;
     cleanup_answer Runtime__V1__CreateContainerResponse *answer =
-        call(c, "RuntimeService/CreateContainer", &request, DESCRIPTOR(create_container), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/CreateContainer", &request, DESCRIPTOR(create_container),
+                     CALL_TIMEOUT_MS, err);
     if (!answer)
         return false;
     *id = mem_strdup(answer->container_id);
@@ -432,8 +495,8 @@ bool cri_exec_sync(const struct cri *c, const char *id, const char *const *argv,
     request.timeout = timeout_seconds;
     /* The runtime itself ends the command after its timeout; ours only guards against a runtime that hangs. */
     int64_t timeout_ms = timeout_seconds ? timeout_seconds * 1000 + 10000 : 0;
-    cleanup_answer Runtime__V1__ExecSyncResponse *answer =
-        call(c, "RuntimeService/ExecSync", &request, DESCRIPTOR(exec_sync), timeout_ms, err);
+    cleanup_answer Runtime__V1__ExecSyncResponse *answer = call_runtime(
+        c, "RuntimeService/ExecSync", &request, DESCRIPTOR(exec_sync), timeout_ms, err);
     if (!answer)
         return false;
     const ProtobufCBinaryData *parts[] = {&answer->stdout, &answer->stderr};
@@ -451,7 +514,8 @@ static Runtime__V1__ImageStatusResponse *image_status(const struct cri *c, const
     spec.image = (char *)image;
     request.image = &spec;
     request.verbose = verbose;
-    return call(c, "ImageService/ImageStatus", &request, DESCRIPTOR(image_status), CALL_TIMEOUT_MS, err);
+    return call_runtime(c, "ImageService/ImageStatus", &request, DESCRIPTOR(image_status),
+                        CALL_TIMEOUT_MS, err);
 }
 
 /* Of an image that was there a moment ago. */
@@ -495,7 +559,7 @@ bool cri_pull_image(const struct cri *c, const char *image, cri_auth *auth, cri_
     request.auth = auth;
     request.sandbox_config = sandbox;
     cleanup_answer Runtime__V1__PullImageResponse *answer =
-        call(c, "ImageService/PullImage", &request, DESCRIPTOR(pull_image), 0, err);
+        call_runtime(c, "ImageService/PullImage", &request, DESCRIPTOR(pull_image), 0, err);
     if (!answer)
         return false;
     *ref = mem_strdup(answer->image_ref);
@@ -505,14 +569,15 @@ bool cri_pull_image(const struct cri *c, const char *image, cri_auth *auth, cri_
 Runtime__V1__ListImagesResponse *cri_list_images(const struct cri *c, struct error **err)
 {
     Runtime__V1__ListImagesRequest request = RUNTIME__V1__LIST_IMAGES_REQUEST__INIT;
-    return call(c, "ImageService/ListImages", &request, DESCRIPTOR(list_images), CALL_TIMEOUT_MS, err);
+    return call_runtime(c, "ImageService/ListImages", &request, DESCRIPTOR(list_images),
+                        CALL_TIMEOUT_MS, err);
 }
 
 bool cri_image_fs(const struct cri *c, uint64_t *used, char **mountpoint, struct error **err)
 {
     Runtime__V1__ImageFsInfoRequest request = RUNTIME__V1__IMAGE_FS_INFO_REQUEST__INIT;
-    cleanup_answer Runtime__V1__ImageFsInfoResponse *answer =
-        call(c, "ImageService/ImageFsInfo", &request, DESCRIPTOR(image_fs_info), CALL_TIMEOUT_MS, err);
+    cleanup_answer Runtime__V1__ImageFsInfoResponse *answer = call_runtime(
+        c, "ImageService/ImageFsInfo", &request, DESCRIPTOR(image_fs_info), CALL_TIMEOUT_MS, err);
     if (!answer)
         return false;
     if (!answer->n_image_filesystems) {
@@ -529,7 +594,8 @@ bool cri_list_writable_layers(const struct cri *c, struct writable_layer **out, 
 {
     Runtime__V1__ListContainerStatsRequest request = RUNTIME__V1__LIST_CONTAINER_STATS_REQUEST__INIT;
     cleanup_answer Runtime__V1__ListContainerStatsResponse *answer =
-        call(c, "RuntimeService/ListContainerStats", &request, DESCRIPTOR(list_container_stats), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/ListContainerStats", &request,
+                     DESCRIPTOR(list_container_stats), CALL_TIMEOUT_MS, err);
     if (!answer)
         return false;
     *out = mem_alloc((answer->n_stats + 1) * sizeof(**out));
@@ -560,8 +626,8 @@ bool cri_remove_image(const struct cri *c, const char *image, struct error **err
     Runtime__V1__ImageSpec spec = RUNTIME__V1__IMAGE_SPEC__INIT;
     spec.image = (char *)image;
     request.image = &spec;
-    cleanup_answer void *answer =
-        call(c, "ImageService/RemoveImage", &request, DESCRIPTOR(remove_image), CALL_TIMEOUT_MS, err);
+    cleanup_answer void *answer = call_runtime(c, "ImageService/RemoveImage", &request,
+                                               DESCRIPTOR(remove_image), CALL_TIMEOUT_MS, err);
     return answer != NULL;
 }
 
@@ -570,7 +636,8 @@ bool cri_reopen_log(const struct cri *c, const char *container_id, struct error 
     Runtime__V1__ReopenContainerLogRequest request = RUNTIME__V1__REOPEN_CONTAINER_LOG_REQUEST__INIT;
     request.container_id = (char *)container_id;
     cleanup_answer void *answer =
-        call(c, "RuntimeService/ReopenContainerLog", &request, DESCRIPTOR(reopen_container_log), CALL_TIMEOUT_MS, err);
+        call_runtime(c, "RuntimeService/ReopenContainerLog", &request,
+                     DESCRIPTOR(reopen_container_log), CALL_TIMEOUT_MS, err);
     return answer != NULL;
 }
 
@@ -636,8 +703,9 @@ static bool remove_view(const struct cri *c, const char *maker, const char *key,
     request.key = (char *)key;
     cleanup_error struct error *failure = NULL;
     cleanup_answer void *answer =
-        call(c, SNAPSHOTS "Remove", &request, &containerd__services__snapshots__v1__remove_snapshot_response__descriptor,
-             CALL_TIMEOUT_MS, &failure);
+        call_runtime(c, SNAPSHOTS "Remove", &request,
+                     &containerd__services__snapshots__v1__remove_snapshot_response__descriptor,
+                     CALL_TIMEOUT_MS, &failure);
     if (answer || failure->code == 404)
         return true;
     error_move(err, failure);
@@ -670,7 +738,8 @@ bool cri_view_image(const struct cri *c, const char *image, const char *key, str
     request.labels = labels;
     request.n_labels = 1;
     cleanup_answer Containerd__Services__Snapshots__V1__ViewSnapshotResponse *answer =
-        call(c, SNAPSHOTS "View", &request, &containerd__services__snapshots__v1__view_snapshot_response__descriptor,
-             CALL_TIMEOUT_MS, err);
+        call_runtime(c, SNAPSHOTS "View", &request,
+                     &containerd__services__snapshots__v1__view_snapshot_response__descriptor,
+                     CALL_TIMEOUT_MS, err);
     return answer && take_view(answer, out, err);
 }

@@ -78,6 +78,10 @@ void runtime_sandboxes_clear(struct runtime_sandboxes *l);
 
 /* "containerd", "1.6.20"; the caller frees both. */
 bool cri_version(const struct cri *c, char **name, char **version, struct error **err);
+/* Who makes the control groups: "systemd" or "cgroupfs" as the runtime says, *driver NULL when it does not tell. Not owned. */
+bool cri_cgroup_driver(const struct cri *c, const char **driver, struct error **err);
+/* Does it give containers their CDI devices? containerd ignores them before 1.7.2, and before 2 unless it is told otherwise. */
+bool cri_supports_cdi(const struct cri *c, bool *supported, struct error **err);
 /* true = asked; *not_ready stays NULL when runtime and network are ready, otherwise says why (caller frees).
  * strict_groups: can it give a process just the groups that the pod names? */
 bool cri_status(const struct cri *c, char **runtime_not_ready, char **network_not_ready, bool *strict_groups,
@@ -153,7 +157,7 @@ void writable_layers_free(struct writable_layer *l, size_t count);
 /* Calls changed(container or sandbox id, whether it ended) whenever one starts, stops or goes away, until rpc_client_stop().
  * lost() is called when events may have been missed (connection lost; then it reconnects) and, at least once a
  * second, where the runtime has no events at all: then list again. Runs on a thread of its own. */
-void cri_events_start(struct rpc_client *client, void (*changed)(void *userdata, const char *id, bool ended),
+/* containerd: is the runtime containerd? */
+void cri_events_start(struct rpc_client *client, bool containerd, void (*changed)(void *userdata, const char *id, bool ended),
                       void (*lost)(void *userdata), void *userdata);
 void cri_events_stop(void); /* waits for the thread */
-bool cri_events_live(void); /* a stream is open: relisting is only a safety net */

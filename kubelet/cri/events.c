@@ -1,7 +1,10 @@
-/* What happens to containers, as it happens: CRI's GetContainerEvents where the runtime has it (containerd
- * 1.7), else containerd's own event stream on the same socket, else a listing every second. */
+/* What happens to containers, as it happens: containerd's own event stream on the same socket (its GetContainerEvents gives each event to one
+ * listener alone, before 2.0: also to one that has left); of others CRI's GetContainerEvents where they have it (CRI-O with enable_pod_events),
+ * else a listing every second. */
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/thread.h"
+#include "common/timefmt.h"
 #include "kubelet/cri/containerd_events.pb-c.h"
 #include "kubelet/cri/cri.h"
 #include "kubelet/cri/rpc.h"
@@ -12,6 +15,7 @@
 
 static struct events {
     struct rpc_client *client;
+    bool containerd;
     void (*changed)(void *userdata, const char *id, bool ended);
     void (*lost)(void *userdata);
     void *userdata;
@@ -19,15 +23,13 @@ static struct events {
     pthread_mutex_t lock;
     pthread_cond_t wake;
     bool stopping;
-    atomic_bool live;
 } events = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER}; /* one per process, owned by its thread */
 
 static bool on_cri_event(void *userdata, const void *message, size_t len)
 {
-    (void)userdata;
+    *(bool *)userdata = true;
     Runtime__V1__ContainerEventResponse *e = runtime__v1__container_event_response__unpack(NULL, len, message);
     if (e) {
-        atomic_store(&events.live, true);
         events.changed(events.userdata, e->container_id,
                        e->container_event_type == RUNTIME__V1__CONTAINER_EVENT_TYPE__CONTAINER_STOPPED_EVENT);
         runtime__v1__container_event_response__free_unpacked(e, NULL);
@@ -56,9 +58,10 @@ static bool on_containerd_event(void *userdata, const void *message, size_t len)
     return true;
 }
 
-static bool run_cri_stream(struct error **err)
+/* seen: did an event come? */
+static bool run_cri_stream(bool *seen, struct error **err)
 {
-    return rpc_server_stream(events.client, "/runtime.v1.RuntimeService/GetContainerEvents", "", 0, on_cri_event, NULL,
+    return rpc_server_stream(events.client, "/runtime.v1.RuntimeService/GetContainerEvents", "", 0, on_cri_event, seen,
                              err);
 }
 
@@ -78,13 +81,9 @@ static bool run_containerd_stream(struct error **err)
 /* True when stopping. */
 static bool pause_ms(long ms)
 {
-    struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_nsec += ms % 1000 * 1000000;
-    until.tv_sec += ms / 1000 + until.tv_nsec / 1000000000;
-    until.tv_nsec %= 1000000000;
+    int64_t until = time_monotonic_ms() + ms;
     pthread_mutex_lock(&events.lock);
-    while (!events.stopping && pthread_cond_timedwait(&events.wake, &events.lock, &until) == 0)
+    while (!events.stopping && thread_cond_wait_until(&events.wake, &events.lock, until))
         ;
     bool stopping = events.stopping;
     pthread_mutex_unlock(&events.lock);
@@ -94,19 +93,19 @@ static bool pause_ms(long ms)
 static void *events_main(void *unused)
 {
     (void)unused;
-    enum { CRI, CONTAINERD, NONE } source = CRI;
+    enum { CRI, CONTAINERD, NONE } source = events.containerd ? CONTAINERD : CRI;
     do {
         cleanup_error struct error *e = NULL;
-        atomic_store(&events.live, source != NONE);
+        bool seen = false;
         events.lost(events.userdata); /* what happened before the stream was open */
         if (source == CRI)
-            run_cri_stream(&e);
+            run_cri_stream(&seen, &e);
         else if (source == CONTAINERD)
             run_containerd_stream(&e);
-        atomic_store(&events.live, false);
-        if (e && e->code == 501) {
+        /* CRI-O has the call, and ends it at once where its events are switched off. */
+        if (e ? e->code == 501 : source == CRI && !seen) {
             log_info("The runtime has no such event stream", "stream", source == CRI ? "CRI" : "containerd");
-            source = source == CRI ? CONTAINERD : NONE;
+            source = NONE;
             continue;
         }
         if (source != NONE)
@@ -115,10 +114,11 @@ static void *events_main(void *unused)
     return NULL;
 }
 
-void cri_events_start(struct rpc_client *client, void (*changed)(void *userdata, const char *id, bool ended),
+void cri_events_start(struct rpc_client *client, bool containerd, void (*changed)(void *userdata, const char *id, bool ended),
                       void (*lost)(void *userdata), void *userdata)
 {
     events.client = client;
+    events.containerd = containerd;
     events.changed = changed;
     events.lost = lost;
     events.userdata = userdata;
@@ -137,9 +137,4 @@ void cri_events_stop(void)
     pthread_mutex_unlock(&events.lock);
     rpc_client_stop(events.client);
     pthread_join(events.thread, NULL);
-}
-
-bool cri_events_live(void)
-{
-    return atomic_load(&events.live);
 }

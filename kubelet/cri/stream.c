@@ -6,8 +6,10 @@
 
 enum { STREAM_CALL_MS = 30000 };
 
-static ProtobufCMessage *call(const struct cri *c, const char *method, const ProtobufCMessage *request,
-                              const ProtobufCMessageDescriptor *answer_type, struct error **err)
+static ProtobufCMessage *request_stream_url(const struct cri *c, const char *method,
+                                            const ProtobufCMessage *request,
+                                            const ProtobufCMessageDescriptor *answer_type,
+                                            struct error **err)
 {
     ProtobufCMessage *answer = NULL;
     int64_t began = time_now_micros();
@@ -27,7 +29,7 @@ bool cri_exec(const struct cri *c, const char *id, const char *const *argv, size
     request.stdout = s->out;
     request.stderr = s->err;
     request.tty = s->tty;
-    Runtime__V1__ExecResponse *answer = (Runtime__V1__ExecResponse *)call(
+    Runtime__V1__ExecResponse *answer = (Runtime__V1__ExecResponse *)request_stream_url(
         c, "RuntimeService/Exec", &request.base, &runtime__v1__exec_response__descriptor, err);
     if (!answer)
         return false;
@@ -44,7 +46,7 @@ bool cri_attach(const struct cri *c, const char *id, const struct cri_stream *s,
     request.stdout = s->out;
     request.stderr = s->err;
     request.tty = s->tty;
-    Runtime__V1__AttachResponse *answer = (Runtime__V1__AttachResponse *)call(
+    Runtime__V1__AttachResponse *answer = (Runtime__V1__AttachResponse *)request_stream_url(
         c, "RuntimeService/Attach", &request.base, &runtime__v1__attach_response__descriptor, err);
     if (!answer)
         return false;
@@ -60,8 +62,10 @@ bool cri_port_forward(const struct cri *c, const char *sandbox_id, const int32_t
     request.pod_sandbox_id = (char *)sandbox_id;
     request.port = (int32_t *)ports;
     request.n_port = count;
-    Runtime__V1__PortForwardResponse *answer = (Runtime__V1__PortForwardResponse *)call(
-        c, "RuntimeService/PortForward", &request.base, &runtime__v1__port_forward_response__descriptor, err);
+    Runtime__V1__PortForwardResponse *answer =
+        (Runtime__V1__PortForwardResponse *)request_stream_url(
+            c, "RuntimeService/PortForward", &request.base,
+            &runtime__v1__port_forward_response__descriptor, err);
     if (!answer)
         return false;
     *url = mem_strdup(answer->url);

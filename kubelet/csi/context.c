@@ -1,11 +1,13 @@
-/* What a CSI driver is told of a volume beside the volume itself: secrets, how it is attached, for
- * which pod it is, tokens of that pod. All is asked of the API. */
+/* What a CSI driver is told beside the volume itself: secrets, the attachment's metadata, pod
+ * information and service account tokens, fetched from the API. A volume counts as attached only
+ * once the Node lists it in status.volumesInUse, so that it is not detached under a mount. */
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/mem.h"
 #include "common/volumes.h"
+#include "kubelet/credential/token.h"
 #include "kubelet/csi/csi.h"
-#include "kubelet/volume/volume.h"
+#include "kubelet/spec/spec.h"
 #include <string.h>
 
 /* A Secret's keys, decoded; {} without a reference. NULL: it cannot be had. */

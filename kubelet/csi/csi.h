@@ -4,8 +4,8 @@
 #pragma once
 #include <cjson/cJSON.h>
 #include "kubelet/api.h"
+#include "kubelet/cgroup/usage.h"
 #include "kubelet/cri/rpc.h"
-#include "kubelet/stats/usage.h"
 #include <protobuf-c/protobuf-c.h>
 
 struct csi;
@@ -15,12 +15,12 @@ struct csi_options {
     struct object_cache *objects;
     void (*in_use_changed)(void *userdata); /* the node must tell; may be NULL */
     void *userdata;
+    struct dra_drivers *dra_drivers; /* they register in the same folder */
 };
 struct csi *csi_new(const struct csi_options *o); /* strings and api must outlive it */
 /* Follows the folder of registrations on a thread of its own; makes the CSINode. */
 bool csi_start(struct csi *c, struct error **err);
 void csi_stop(struct csi *c); /* waits */
-void csi_free(struct csi *c);
 
 /* Mounts a pod's volume. dir: ".../volumes/kubernetes.io~csi/<name>"; what containers see is
  * dir/mount. volume: as volume_resolve() gives it, or one that is inline in the pod. */

@@ -1,21 +1,21 @@
 /* A volume that its driver's controller has made larger: the node's part, for the file system on
  * it. */
+#include "common/arena.h"
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/quantity.h"
 #include "common/volumes.h"
-#include "kubelet/arena.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/csi/csi.pb-c.h"
-#include "kubelet/volume/volume.h"
+#include "kubelet/spec/spec.h"
 #include <string.h>
 
 enum { AGE_MS = 5000 };
 
-static bool call(struct csi_driver *d, const char *dir, const cJSON *volume, const char *staged,
-                 int64_t bytes, struct error **err)
+static bool node_expand_volume(struct csi_driver *d, const char *dir, const cJSON *volume,
+                               const char *staged, int64_t bytes, struct error **err)
 {
     cleanup_arena struct arena a = {0};
     cleanup_free char *path = csi_target_path(dir, volume);
@@ -87,7 +87,7 @@ bool csi_expand(struct csi *c, const char *dir, const cJSON *pod, const cJSON *o
             csi_stage_dir(c, driver, json_str_or(volume, "csi.volumeHandle", ""));
         cleanup_free char *staged = mem_printf("%s/globalmount", stage);
         cleanup_error struct error *failure = NULL;
-        ok = call(d, dir, volume, staged, quantity_text_value(size), &failure) &&
+        ok = node_expand_volume(d, dir, volume, staged, quantity_text_value(size), &failure) &&
              tell_claim(c, claim, size, &failure);
         cleanup_free char *message =
             ok ? mem_printf("MountVolume.NodeExpandVolume succeeded for volume \"%s\" ", pv_name)

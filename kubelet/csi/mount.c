@@ -1,16 +1,17 @@
-/* A pod's volumes of CSI drivers: staged once on the node, published for each pod; and the way
- * back. What the way back needs stands in vol_data.json beside each mount, as Kubernetes has it. */
+/* Mounts and unmounts a pod's CSI volumes: check the attachment, stage for the node, publish for
+ * the pod, apply fsGroup. Teardown unpublishes, and unstages after the last pod. All that it needs
+ * is in vol_data.json beside each mount, as in Kubernetes, written before the driver is called. */
+#include "common/arena.h"
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/volumes.h"
-#include "kubelet/arena.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/csi/csi.pb-c.h"
-#include "kubelet/pod/spec.h"
-#include "kubelet/volume/atomic.h"
-#include "kubelet/volume/volume.h"
+#include "kubelet/files/mounts.h"
+#include "kubelet/files/remove.h"
+#include "kubelet/spec/spec.h"
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -79,8 +80,8 @@ void *csi_capability(struct arena *a, const cJSON *volume, const char *mount_gro
     return c;
 }
 
-static bool call(struct csi_driver *d, const char *method, const void *request,
-                 const ProtobufCMessageDescriptor *answer_type, struct error **err)
+static bool call_node_service(struct csi_driver *d, const char *method, const void *request,
+                              const ProtobufCMessageDescriptor *answer_type, struct error **err)
 {
     cleanup_free char *path = mem_printf("/csi.v1.Node/%s", method);
     ProtobufCMessage *answer = csi_call(d->client, path, request, answer_type, err);
@@ -129,7 +130,8 @@ static bool stage(struct setup *s, bool staged, struct error **err)
     r.volume_context = map_of(&a, json_path(s->volume, "csi.volumeAttributes"),
                               &csi__v1__node_stage_volume_request__volume_context_entry__descriptor,
                               &r.n_volume_context);
-    return call(s->d, "NodeStageVolume", &r, &csi__v1__node_stage_volume_response__descriptor, err);
+    return call_node_service(s->d, "NodeStageVolume", &r,
+                             &csi__v1__node_stage_volume_response__descriptor, err);
 }
 
 static bool publish(struct setup *s, struct error **err)
@@ -161,8 +163,8 @@ static bool publish(struct setup *s, struct error **err)
     r.volume_context = map_of(
         &a, s->context, &csi__v1__node_publish_volume_request__volume_context_entry__descriptor,
         &r.n_volume_context);
-    return call(s->d, "NodePublishVolume", &r, &csi__v1__node_publish_volume_response__descriptor,
-                err);
+    return call_node_service(s->d, "NodePublishVolume", &r,
+                             &csi__v1__node_publish_volume_response__descriptor, err);
 }
 
 char *csi_device_path(const char *dir)
@@ -291,8 +293,8 @@ static bool unstage(struct csi *c, struct csi_driver *d, const char *handle, str
     Csi__V1__NodeUnstageVolumeRequest r = CSI__V1__NODE_UNSTAGE_VOLUME_REQUEST__INIT;
     r.volume_id = (char *)handle;
     r.staging_target_path = staged;
-    return call(d, "NodeUnstageVolume", &r, &csi__v1__node_unstage_volume_response__descriptor,
-                err) &&
+    return call_node_service(d, "NodeUnstageVolume", &r,
+                             &csi__v1__node_unstage_volume_response__descriptor, err) &&
            remove_tree(dir, err);
 }
 
@@ -315,8 +317,8 @@ static bool take_down(void *ctx, const char *dir, const cJSON *data)
     Csi__V1__NodeUnpublishVolumeRequest r = CSI__V1__NODE_UNPUBLISH_VOLUME_REQUEST__INIT;
     r.volume_id = (char *)handle;
     r.target_path = target;
-    bool ok = call(d, "NodeUnpublishVolume", &r,
-                   &csi__v1__node_unpublish_volume_response__descriptor, t->err);
+    bool ok = call_node_service(d, "NodeUnpublishVolume", &r,
+                                &csi__v1__node_unpublish_volume_response__descriptor, t->err);
     if (ok && mounted_at(target)) {
         error_setf(t->err, "driver %s left %s mounted", d->name, target);
         ok = false;

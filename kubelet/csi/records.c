@@ -1,12 +1,13 @@
-/* What is known of mounted volumes after a restart: vol_data.json beside each mount, as Kubernetes
- * has it. */
+/* The vol_data.json beside each staged or published CSI volume, as Kubernetes has it. These files
+ * are the only record of what is mounted, so a restart loses nothing: teardown and the Node's
+ * status.volumesInUse both work by walking them. */
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "common/volumes.h"
 #include "kubelet/csi/csi.h"
-#include "kubelet/volume/atomic.h"
-#include "kubelet/volume/volume.h"
+#include "kubelet/files/atomic.h"
+#include "kubelet/spec/spec.h"
 #include <dirent.h>
 #include <string.h>
 #include <sys/stat.h>

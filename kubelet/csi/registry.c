@@ -1,4 +1,6 @@
-/* Which drivers there are: sockets in plugins_registry, and the CSINode that tells of them. */
+/* Registers the plug-ins whose sockets appear in plugins_registry, and publishes the CSI drivers in
+ * the CSINode and the Node's topology labels; DRA plug-ins go to dra/drivers.c. One thread watches
+ * the directory. Drivers are reference-counted, as one may leave while it is being called. */
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/log.h"
@@ -8,7 +10,9 @@
 #include "kubelet/csi/csi.h"
 #include "kubelet/csi/csi.pb-c.h"
 #include "kubelet/csi/registration.pb-c.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/files/atomic.h"
+#include "kubelet/cri/rpc_message.h"
+#include "kubelet/dra/drivers.h"
 #include <dirent.h>
 #include <errno.h>
 #include <poll.h>
@@ -47,18 +51,8 @@ ProtobufCMessage *csi_call(struct rpc_client *client, const char *method,
                            const ProtobufCMessageDescriptor *answer_type, struct error **err)
 {
     enum { TIMEOUT_MS = 120000, SHORT_MS = 10000 };
-    size_t len = protobuf_c_message_get_packed_size(request);
-    cleanup_free uint8_t *bytes = mem_alloc(len + 1);
-    protobuf_c_message_pack(request, bytes);
-    cleanup_buf struct buf reply = {0};
     bool mounts = strstr(method, "Volume") && !strstr(method, "VolumeStats");
-    if (!rpc_unary(client, method, bytes, len, mounts ? TIMEOUT_MS : SHORT_MS, &reply, err))
-        return NULL;
-    ProtobufCMessage *answer =
-        protobuf_c_message_unpack(answer_type, NULL, reply.len, (const uint8_t *)buf_str(&reply));
-    if (!answer)
-        error_setf(err, "the driver's answer to %s is malformed", method);
-    return answer;
+    return rpc_message_call(client, method, request, answer_type, mounts ? TIMEOUT_MS : SHORT_MS, err);
 }
 
 /* --- drivers --- */
@@ -104,19 +98,11 @@ void csi_driver_put(struct csi *c, struct csi_driver *d)
     pthread_mutex_unlock(&c->lock);
 }
 
-static void answer_cleanup(void *p)
-{
-    ProtobufCMessage *m = *(ProtobufCMessage **)p;
-    if (m)
-        protobuf_c_message_free_unpacked(m, NULL);
-}
-#define cleanup_answer __attribute__((cleanup(answer_cleanup)))
-
 /* Asks a driver what it can do. */
-static bool introduce(struct csi_driver *d, struct error **err)
+static bool query_driver_info(struct csi_driver *d, struct error **err)
 {
     Csi__V1__NodeGetInfoRequest info = CSI__V1__NODE_GET_INFO_REQUEST__INIT;
-    cleanup_answer Csi__V1__NodeGetInfoResponse *i =
+    cleanup_message Csi__V1__NodeGetInfoResponse *i =
         (void *)csi_call(d->client, "/csi.v1.Node/NodeGetInfo", &info.base,
                          &csi__v1__node_get_info_response__descriptor, err);
     if (!i)
@@ -128,7 +114,7 @@ static bool introduce(struct csi_driver *d, struct error **err)
         json_map_set_str(d->topology, i->accessible_topology->segments[n]->key,
                          i->accessible_topology->segments[n]->value);
     Csi__V1__NodeGetCapabilitiesRequest ask = CSI__V1__NODE_GET_CAPABILITIES_REQUEST__INIT;
-    cleanup_answer Csi__V1__NodeGetCapabilitiesResponse *a =
+    cleanup_message Csi__V1__NodeGetCapabilitiesResponse *a =
         (void *)csi_call(d->client, "/csi.v1.Node/NodeGetCapabilities", &ask.base,
                          &csi__v1__node_get_capabilities_response__descriptor, err);
     for (size_t n = 0; a && n < a->n_capabilities; n++) {
@@ -248,7 +234,7 @@ static void notify(struct rpc_client *client, bool ok, const char *message)
     Pluginregistration__RegistrationStatus status = PLUGINREGISTRATION__REGISTRATION_STATUS__INIT;
     status.plugin_registered = ok;
     status.error = (char *)message;
-    cleanup_answer ProtobufCMessage *answer =
+    cleanup_message ProtobufCMessage *answer =
         csi_call(client, "/pluginregistration.Registration/NotifyRegistrationStatus", &status.base,
                  &pluginregistration__registration_status_response__descriptor, NULL);
     (void)answer; /* says nothing */
@@ -257,6 +243,8 @@ static void notify(struct rpc_client *client, bool ok, const char *message)
 static bool add_driver(struct csi *c, const Pluginregistration__PluginInfo *info,
                        const char *socket, struct error **err)
 {
+    if (strcmp(info->type, "DRAPlugin") == 0)
+        return dra_drivers_register(c->o.dra_drivers, info, socket, err);
     if (strcmp(info->type, "CSIPlugin") != 0) {
         error_setf(err, "plugin type %s is not supported", info->type);
         return false;
@@ -276,7 +264,7 @@ static bool add_driver(struct csi *c, const Pluginregistration__PluginInfo *info
     d->endpoint = mem_strdup(info->endpoint);
     d->socket = mem_strdup(socket);
     d->client = rpc_client_new(info->endpoint);
-    if (!introduce(d, err)) {
+    if (!query_driver_info(d, err)) {
         driver_free(d);
         return false;
     }
@@ -303,7 +291,7 @@ static void register_socket(struct csi *c, const char *socket)
     struct rpc_client *client = rpc_client_new(socket);
     Pluginregistration__InfoRequest request = PLUGINREGISTRATION__INFO_REQUEST__INIT;
     cleanup_error struct error *failure = NULL;
-    cleanup_answer Pluginregistration__PluginInfo *info =
+    cleanup_message Pluginregistration__PluginInfo *info =
         (void *)csi_call(client, "/pluginregistration.Registration/GetInfo", &request.base,
                          &pluginregistration__plugin_info__descriptor, &failure);
     if (info) {
@@ -317,7 +305,7 @@ static void register_socket(struct csi *c, const char *socket)
 
 static bool known_socket(struct csi *c, const char *socket)
 {
-    bool found = false;
+    bool found = dra_drivers_have_socket(c->o.dra_drivers, socket);
     pthread_mutex_lock(&c->lock);
     for (size_t i = 0; i < c->count; i++)
         found = found || strcmp(c->drivers[i]->socket, socket) == 0;
@@ -354,7 +342,7 @@ static void scan(struct csi *c, const char *again)
         closedir(dir);
 }
 
-static void *follow(void *arg)
+static void *watch_plugin_registry(void *arg)
 {
     struct csi *c = arg;
     enum { RETRY_MS = 2000, CALM_MS = 60000 };
@@ -372,7 +360,8 @@ static void *follow(void *arg)
             log_debug(1, "Could not write the CSINode", "err", error_message(failure));
         struct pollfd fds[] = {{.fd = c->stop, .events = POLLIN},
                                {.fd = notify_fd, .events = POLLIN}};
-        int n = poll(fds, 2, c->node_due ? RETRY_MS : CALM_MS);
+        bool expiring = dra_drivers_expire(c->o.dra_drivers);
+        int n = poll(fds, 2, c->node_due || expiring ? RETRY_MS : CALM_MS);
         if ((n < 0 && errno != EINTR) || fds[0].revents)
             return NULL;
         char events[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
@@ -406,7 +395,7 @@ bool csi_start(struct csi *c, struct error **err)
     if (!make_directories(c->registry, 0750, err) || !make_directories(plugins, 0750, err))
         return false;
     c->stop = eventfd(0, EFD_CLOEXEC);
-    c->started = c->stop >= 0 && thread_start(&c->thread, follow, c);
+    c->started = c->stop >= 0 && thread_start(&c->thread, watch_plugin_registry, c);
     if (!c->started)
         error_setf(err, "cannot start a thread");
     return c->started;
@@ -419,19 +408,4 @@ void csi_stop(struct csi *c)
     eventfd_write(c->stop, 1);
     pthread_join(c->thread, NULL);
     c->started = false;
-}
-
-void csi_free(struct csi *c)
-{
-    if (!c)
-        return;
-    csi_stop(c);
-    for (size_t i = 0; i < c->count; i++)
-        put_locked(c->drivers[i]);
-    free(c->drivers);
-    if (c->stop >= 0)
-        close(c->stop);
-    pthread_mutex_destroy(&c->lock);
-    free(c->registry);
-    free(c);
 }

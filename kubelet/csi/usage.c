@@ -3,7 +3,6 @@
 #include "common/mem.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/csi/csi.pb-c.h"
-#include "kubelet/volume/volume.h"
 #include <string.h>
 
 static uint64_t positive(int64_t n)
@@ -27,8 +26,9 @@ static void read_usage(const Csi__V1__NodeGetVolumeStatsResponse *a, struct fs_u
     }
 }
 
-static bool ask(struct csi *c, struct csi_driver *d, const char *dir, const cJSON *record,
-                struct fs_usage *out, char **abnormal, struct error **err)
+static bool node_get_volume_stats(struct csi *c, struct csi_driver *d, const char *dir,
+                                  const cJSON *record, struct fs_usage *out, char **abnormal,
+                                  struct error **err)
 {
     const char *handle = json_str_or(record, "volumeHandle", "");
     cleanup_free char *target = csi_target_path(dir, record);
@@ -63,7 +63,7 @@ bool csi_usage(struct csi *c, const char *dir, struct fs_usage *out, char **abno
     cleanup_json cJSON *record = csi_record_read(dir);
     struct csi_driver *d =
         record ? csi_driver_get(c, json_str_or(record, "driverName", ""), err) : NULL;
-    bool ok = d && d->stats && ask(c, d, dir, record, out, abnormal, err);
+    bool ok = d && d->stats && node_get_volume_stats(c, d, dir, record, out, abnormal, err);
     csi_driver_put(c, d);
     return ok;
 }

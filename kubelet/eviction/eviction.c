@@ -1,3 +1,7 @@
+/* The eviction manager's loop, a pool job that reschedules itself. Each pass observes the signals,
+ * reports pressure and enforces local storage limits (local.c). If a threshold is due, it tries
+ * garbage collection for disk space, then evicts one pod and gives it time to end before the next.
+ * Thresholds and ranking are in ../thresholds.c. */
 #include "kubelet/eviction/eviction.h"
 #include <string.h>
 #include "common/json.h"
@@ -29,31 +33,6 @@ char *eviction_amount(enum eviction_signal s, int64_t value)
     struct quantity q = {(__int128)value * 1000000000,
                          bytes ? QUANTITY_BINARY_SI : QUANTITY_DECIMAL_SI};
     return mem_strdup(quantity_print(q, text));
-}
-
-char *eviction_refuses(const cJSON *pod, unsigned pressure)
-{
-    static const char *const names[] = {"MemoryPressure", "DiskPressure", "PIDPressure"};
-    if (!pressure || pod_is_critical(pod))
-        return NULL;
-    if (pressure == PRESSURE_MEMORY) { /* pods that requested memory may start */
-        if (strcmp(pod_qos_class(pod), "BestEffort") != 0)
-            return NULL;
-        const cJSON *t;
-        cJSON_ArrayForEach(t, json_path(pod, "spec.tolerations"))
-        {
-            const char *key = json_str_or(t, "key", ""), *effect = json_str_or(t, "effect", "");
-            bool all = !*key && strcmp(json_str_or(t, "operator", ""), "Exists") == 0;
-            if ((all || strcmp(key, "node.kubernetes.io/memory-pressure") == 0) &&
-                (!*effect || strcmp(effect, "NoSchedule") == 0))
-                return NULL;
-        }
-    }
-    cleanup_buf struct buf list = {0};
-    for (size_t bit = 0; bit < ARRAY_LEN(names); bit++)
-        if (pressure & 1u << bit)
-            buf_printf(&list, "%s%s", list.len ? " " : "", names[bit]);
-    return mem_printf("The node had condition: [%s]. ", buf_str(&list));
 }
 
 /* --- looking --- */
@@ -157,7 +136,7 @@ static char *message_for(const struct pod_stats *p, const struct threshold *t,
 }
 
 /* The one whose turn it is; false when there is none to end. */
-static bool end_one(struct kubelet *k, const struct threshold *t, const struct observation *o)
+static bool evict_one_pod(struct kubelet *k, const struct threshold *t, const struct observation *o)
 {
     cleanup_stats struct node_stats s = {0};
     stats_collect(k, t->signal == SIGNAL_MEMORY || t->signal == SIGNAL_PIDS ? 0 : STATS_DISK, &s);
@@ -222,7 +201,7 @@ static bool reclaim(struct kubelet *k, const struct threshold *t)
            now[t->signal].available >= threshold_value(t, now[t->signal].capacity);
 }
 
-static void look(struct kubelet *k)
+static void check_node_pressure(struct kubelet *k)
 {
     struct observation now[SIGNAL_COUNT];
     observe(k, now);
@@ -238,21 +217,21 @@ static void look(struct kubelet *k)
                      eviction_resource(t->signal));
     if (reclaim(k, t))
         return;
-    if (!end_one(k, t, &now[t->signal]))
+    if (!evict_one_pod(k, t, &now[t->signal]))
         log_warn("No pod to evict", "signal", eviction_signal_name(t->signal));
 }
 
-static void look_again(void *arg)
+static void run_eviction_pass(void *arg)
 {
     struct kubelet *k = arg;
     if (atomic_load(&k->stopping))
         return;
-    look(k);
+    check_node_pressure(k);
     /* While a pod ends the next one may be due: look sooner. */
     pool_run_after(k->pool,
                    eviction.ending_uid ? eviction.options.interval_ms / 5
                                        : eviction.options.interval_ms,
-                   look_again, k);
+                   run_eviction_pass, k);
 }
 
 void eviction_start(struct kubelet *k, const struct eviction_options *o, struct node_agent *agent)
@@ -260,5 +239,5 @@ void eviction_start(struct kubelet *k, const struct eviction_options *o, struct 
     eviction.k = k;
     eviction.options = *o;
     eviction.agent = agent;
-    pool_run(k->pool, look_again, k);
+    pool_run(k->pool, run_eviction_pass, k);
 }

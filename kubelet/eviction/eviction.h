@@ -2,8 +2,8 @@
  * what nobody uses, ends pods by rank, one at a time; and ends pods that use more local storage
  * than they may. */
 #pragma once
-#include "kubelet/eviction/thresholds.h"
 #include "kubelet/kubelet.h"
+#include "kubelet/thresholds.h"
 
 struct node_agent;
 struct eviction_options {
@@ -15,8 +15,6 @@ struct eviction_options {
 /* Starts looking. agent: woken when the pressure changes; k->pressure tells it. */
 void eviction_start(struct kubelet *k, const struct eviction_options *o, struct node_agent *agent);
 
-/* Why a pod must not start here now, in Kubernetes' words (caller frees), or NULL. */
-char *eviction_refuses(const cJSON *pod, unsigned pressure);
 /* Quantities as messages show them; caller frees. */
 char *eviction_amount(enum eviction_signal s, int64_t value);
 

@@ -1,3 +1,6 @@
+/* Schedules the three periodic clean-ups as pool jobs: log rotation (logs.c), unused images
+ * (images.c) and, here, dead containers and replaced sandboxes. Only known pods are visited; what
+ * deleted pods left behind is removed by pod/manager.c. */
 #include "kubelet/garbage/garbage.h"
 #include <string.h>
 #include "common/log.h"

@@ -1,12 +1,13 @@
-/* Images that no container uses go when the disk fills, longest unused first.
+/* Image garbage collection: from the high threshold of disk usage down to the low one, unused
+ * images are removed, longest unused first. Ages are kept in memory and restart with the kubelet.
  * https://kubernetes.io/docs/concepts/architecture/garbage-collection/#container-image-lifecycle */
 #include <string.h>
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "kubelet/cgroup/usage.h"
 #include "kubelet/garbage/garbage.h"
 #include "kubelet/node/node.h"
-#include "kubelet/stats/usage.h"
 
 /* What is known of images beyond what the runtime tells. */
 static struct {
@@ -91,7 +92,7 @@ static const struct image_seen *known(const char *id)
 }
 
 /* Brings `seen` up to date; with its lock held. */
-static bool detect(struct kubelet *k, struct error **err)
+static bool refresh_seen_images(struct kubelet *k, struct error **err)
 {
     cleanup_runtime_containers struct runtime_containers containers = {0};
     if (!cri_list_containers(&k->cri, NULL, &containers, err))
@@ -147,7 +148,7 @@ void garbage_remove_unused_images(struct kubelet *k)
 {
     pthread_mutex_lock(&seen.lock);
     cleanup_error struct error *failure = NULL;
-    if (detect(k, &failure)) {
+    if (refresh_seen_images(k, &failure)) {
         int64_t found;
         cleanup_free size_t *which = mem_alloc((seen.count + 1) * sizeof(*which));
         size_t n = images_to_free(seen.items, seen.count, INT64_MAX, time_monotonic_ms(),
@@ -179,7 +180,8 @@ void images_collect(struct kubelet *k, const struct garbage_options *o)
     pthread_mutex_lock(&seen.lock);
     cleanup_error struct error *failure = NULL;
     struct fs_usage fs = {0};
-    if (!detect(k, &failure) || (k->image_dir && !usage_of_filesystem(k->image_dir, &fs))) {
+    if (!refresh_seen_images(k, &failure) ||
+        (k->image_dir && !usage_of_filesystem(k->image_dir, &fs))) {
         log_warn("Image garbage collection failed", "err",
                  failure ? error_message(failure) : "statvfs");
         pthread_mutex_unlock(&seen.lock);

@@ -1,5 +1,6 @@
-/* Rotation of the logs of containers that run. The runtime writes them; it opens a new file when
- * told. https://kubernetes.io/docs/concepts/cluster-administration/logging/#log-rotation */
+/* Rotates the log of a running container: drops the oldest files, compresses the others, renames
+ * the log and tells the runtime to open a new one. If the runtime fails to, the rename is undone.
+ * https://kubernetes.io/docs/concepts/cluster-administration/logging/#log-rotation */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -9,15 +10,11 @@
 #include <zlib.h>
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "kubelet/garbage/garbage.h"
 #include "kubelet/pod/pod.h"
 
 /* --- files beside the log: "<name>.20261124-102608", then with ".gz" --- */
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
 
 static bool ends_with(const char *s, const char *end)
 {
@@ -51,7 +48,7 @@ static char **rotated_files(const char *path, size_t *count)
     if (d)
         closedir(d);
     if (*count)
-        qsort(files, *count, sizeof(*files), by_name);
+        qsort(files, *count, sizeof(*files), text_compare);
     return files;
 }
 

@@ -1,8 +1,13 @@
+/* Registers the Node and keeps it current, on one thread of its own: polls the runtime's readiness,
+ * writes the CNI configuration for the podCIDRs, renews the Lease and reports the status. The Lease
+ * is the heartbeat; the status is patched only when it differs or the report period is over. */
 #include "common/component.h"
+#include "common/conditions.h"
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/thread.h"
 #include "common/timefmt.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/node/node.h"
@@ -11,7 +16,6 @@
 #include <time.h>
 
 #define LEASE_NAMESPACE "kube-node-lease"
-#define IMAGES_MAX      50
 #define IMAGES_MS       60000
 #define CNI_MS          60000 /* somebody may have changed the folder, or the MTU */
 
@@ -22,13 +26,13 @@ struct node_agent {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t wake;
-    bool woken, stopping, report_now;
+    bool woken, report_now;
     struct kube_object *node; /* the newest known; guarded by lock */
     bool registered, runtime_answered;
     /* the thread's own */
     cJSON *lease;
     cJSON *images;
-    int64_t images_at, lease_due, status_due, runtime_due, reported_at, garbage_due, cni_due;
+    int64_t images_at, lease_due, status_due, runtime_due, reported_at, cni_due;
     char *cni_cidrs; /* what was configured last */
     int lease_failures;
     bool started_told;
@@ -37,24 +41,13 @@ struct node_agent {
 
 /* --- conditions --- */
 
-static const cJSON *find_condition(const cJSON *conditions, const char *type)
-{
-    const cJSON *c;
-    cJSON_ArrayForEach(c, conditions)
-    {
-        if (strcmp(json_str_or(c, "type", ""), type) == 0)
-            return c;
-    }
-    return NULL;
-}
-
 static void add_condition(cJSON *array, const cJSON *old, const char *type, bool status, const char *reason,
                           const char *message, int64_t now)
 {
     cJSON *c = cJSON_CreateObject();
     char text[TIME_TEXT_MAX];
     time_format(now, text);
-    const cJSON *was = find_condition(old, type);
+    const cJSON *was = condition_find(old, type);
     const char *value = status ? "True" : "False";
     bool same = was && strcmp(json_str_or(was, "status", ""), value) == 0;
     json_set_str(c, "type", type);
@@ -102,13 +95,13 @@ static void tell_conditions(struct node_agent *a, const cJSON *old, const cJSON 
         {"PIDPressure", "NodeHasInsufficientPID", "NodeHasSufficientPID"},
     };
     for (size_t i = 0; i < ARRAY_LEN(pressures); i++) {
-        const char *now = json_str_or(find_condition(conditions, pressures[i][0]), "status", "");
-        const char *was = json_str_or(find_condition(old, pressures[i][0]), "status", "");
+        const char *now = json_str_or(condition_find(conditions, pressures[i][0]), "status", "");
+        const char *was = json_str_or(condition_find(old, pressures[i][0]), "status", "");
         if (strcmp(now, was) != 0)
             status_event(a, pressures[i][strcmp(now, "True") == 0 ? 1 : 2]);
     }
-    int ready = strcmp(json_str_or(find_condition(conditions, "Ready"), "status", ""), "True") == 0;
-    const char *was = json_str_or(find_condition(old, "Ready"), "status", "");
+    int ready = strcmp(json_str_or(condition_find(conditions, "Ready"), "status", ""), "True") == 0;
+    const char *was = json_str_or(condition_find(old, "Ready"), "status", "");
     int was_ready = strcmp(was, "True") == 0;
     if (ready != was_ready && ready != a->told_ready)
         status_event(a, ready ? "NodeReady" : "NodeNotReady");
@@ -131,7 +124,7 @@ static void refresh_images(struct node_agent *a)
         return;
     qsort(list->images, list->n_images, sizeof(*list->images), larger_first);
     cJSON *images = cJSON_CreateArray();
-    for (size_t i = 0; i < list->n_images && i < IMAGES_MAX; i++) {
+    for (size_t i = 0; i < list->n_images && (a->config.images_max < 0 || i < (size_t)a->config.images_max); i++) {
         const Runtime__V1__Image *m = list->images[i];
         cJSON *e = cJSON_CreateObject(), *names = json_ensure_array(e, "names");
         for (size_t n = 0; n < m->n_repo_digests && cJSON_GetArraySize(names) < NAMES_MAX; n++)
@@ -206,8 +199,8 @@ static void tell_shutdown(cJSON *conditions, const cJSON *old)
 {
     char now[TIME_TEXT_MAX];
     time_format(time_now_seconds(), now);
-    cJSON *ready = (cJSON *)find_condition(conditions, "Ready");
-    const cJSON *was = find_condition(old, "Ready");
+    cJSON *ready = (cJSON *)condition_find(conditions, "Ready");
+    const cJSON *was = condition_find(old, "Ready");
     bool same = strcmp(json_str_or(was, "status", ""), "False") == 0;
     json_set_str(ready, "status", "False");
     json_set_str(ready, "lastTransitionTime", same ? json_str_or(was, "lastTransitionTime", now) : now);
@@ -275,9 +268,45 @@ static void take_node(struct node_agent *a, cJSON *json)
     pthread_mutex_unlock(&a->lock);
 }
 
+static void add_taint(cJSON *node, const char *key, const char *value, const char *effect)
+{
+    cJSON *taint = cJSON_CreateObject();
+    json_set_str(taint, "key", key);
+    if (*value)
+        json_set_str(taint, "value", value);
+    json_set_str(taint, "effect", effect);
+    cJSON_AddItemToArray(json_ensure_array(node, "spec.taints"), taint);
+}
+
+static void add_own_taints(struct node_agent *a, cJSON *node)
+{
+    cleanup_free char *list = mem_strdup(a->config.taints ? a->config.taints : "");
+    char *save = NULL;
+    for (char *t = strtok_r(list, ",", &save); t; t = strtok_r(NULL, ",", &save)) {
+        char *effect = strrchr(t, ':'), *value = strchr(t, '=');
+        if (effect)
+            *effect++ = '\0';
+        if (value)
+            *value++ = '\0';
+        add_taint(node, t, value ? value : "", effect ? effect : "NoSchedule");
+    }
+}
+
+/* The Node that somebody else made. */
+static bool find_node(struct node_agent *a, struct error **err)
+{
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, a->k->node_name, NULL);
+    cJSON *answer = a->k->api.request(a->k->api.userdata, "GET", path, NULL, NULL, err);
+    if (answer)
+        take_node(a, answer);
+    return answer != NULL;
+}
+
 static bool register_node(struct node_agent *a, struct error **err)
 {
     struct kubelet *k = a->k;
+    if (!a->config.register_node)
+        return find_node(a, err);
     cleanup_json cJSON *node = cJSON_CreateObject();
     json_set_str(node, "apiVersion", "v1");
     json_set_str(node, "kind", "Node");
@@ -286,10 +315,10 @@ static bool register_node(struct node_agent *a, struct error **err)
     json_map_set_str(json_ensure_object(node, "metadata.annotations"),
                      "volumes.kubernetes.io/controller-managed-attach-detach", "true");
     /* Nothing is scheduled here before the node life cycle controller has seen it ready. */
-    cJSON *taint = cJSON_CreateObject();
-    json_set_str(taint, "key", "node.kubernetes.io/not-ready");
-    json_set_str(taint, "effect", "NoSchedule");
-    cJSON_AddItemToArray(json_ensure_array(node, "spec.taints"), taint);
+    add_taint(node, "node.kubernetes.io/not-ready", "", "NoSchedule");
+    add_own_taints(a, node);
+    if (a->config.provider_id && *a->config.provider_id)
+        json_set_str(node, "spec.providerID", a->config.provider_id);
     cleanup_json cJSON *status = status_now(a, NULL);
     json_set(node, "status", json_dup(status));
 
@@ -324,14 +353,20 @@ static bool register_node(struct node_agent *a, struct error **err)
 /* Ready as the API has it, no more to say: heartbeats alone are the Lease's business. */
 static bool worth_reporting(const cJSON *old, const cJSON *status)
 {
-    static const char *const plain[] = {"capacity", "allocatable", "nodeInfo", "images", "addresses", "daemonEndpoints", "volumesInUse"};
+    static const char *const plain[] = {"nodeInfo", "images", "addresses", "daemonEndpoints",
+                                        "volumesInUse"};
     for (size_t i = 0; i < ARRAY_LEN(plain); i++)
         if (json_get(status, plain[i]) && !json_equal(json_get(old, plain[i]), json_get(status, plain[i])))
             return true;
+    static const char *const shared[] = {"capacity", "allocatable"}; /* with extended resources */
     const cJSON *c;
+    for (size_t i = 0; i < ARRAY_LEN(shared); i++)
+        cJSON_ArrayForEach (c, json_get(status, shared[i]))
+            if (!json_equal(json_get(json_get(old, shared[i]), c->string), c))
+                return true;
     cJSON_ArrayForEach(c, json_get(status, "conditions"))
     {
-        const cJSON *was = find_condition(json_get(old, "conditions"), json_str_or(c, "type", ""));
+        const cJSON *was = condition_find(json_get(old, "conditions"), json_str_or(c, "type", ""));
         static const char *const fields[] = {"status", "reason", "message"};
         for (size_t i = 0; i < ARRAY_LEN(fields); i++)
             if (strcmp(json_str_or(was, fields[i], "?"), json_str_or(c, fields[i], "")) != 0)
@@ -490,9 +525,8 @@ static void follow_pod_cidr(struct node_agent *a)
 
 static void wait_for(struct node_agent *a, int64_t until)
 {
-    struct timespec t = {.tv_sec = until / 1000, .tv_nsec = until % 1000 * 1000000};
     pthread_mutex_lock(&a->lock);
-    while (!a->woken && !a->stopping && pthread_cond_timedwait(&a->wake, &a->lock, &t) == 0)
+    while (!a->woken && thread_cond_wait_until(&a->wake, &a->lock, until))
         ;
     a->woken = false;
     pthread_mutex_unlock(&a->lock);
@@ -509,11 +543,6 @@ static void collect_volumes(void *arg)
     local_volumes_collect(&k->volumes);
 }
 
-static void collect_garbage(void *arg)
-{
-    pods_collect_garbage(arg);
-}
-
 static void *agent_main(void *arg)
 {
     struct node_agent *a = arg;
@@ -522,13 +551,11 @@ static void *agent_main(void *arg)
     for (;;) {
         int64_t now = time_monotonic_ms(), next = now + 10000;
         pthread_mutex_lock(&a->lock);
-        bool stop = a->stopping, registered = a->registered;
+        bool registered = a->registered;
         if (a->report_now)
             a->status_due = 0;
         a->report_now = false;
         pthread_mutex_unlock(&a->lock);
-        if (stop)
-            return NULL;
         if (now >= a->runtime_due) {
             if (ask_runtime(a))
                 a->status_due = 0;
@@ -571,15 +598,11 @@ static void *agent_main(void *arg)
                 if (!ok)
                     log_debug(1, "Could not report the node's status", "err", error_message(status_failure));
             }
-            if (now >= a->garbage_due) {
-                if (a->garbage_due) /* not in the first minute: pods are still becoming known */
-                    pool_run(k->pool, collect_garbage, k);
-                a->garbage_due = now + 60000;
-            }
             next = smaller(next, smaller(a->lease_due, a->status_due));
         }
         wait_for(a, smaller(next, a->runtime_due));
     }
+    return NULL;
 }
 
 struct node_agent *node_agent_start(struct kubelet *k, const struct node_config *c, const struct node_facts *f)
@@ -590,11 +613,7 @@ struct node_agent *node_agent_start(struct kubelet *k, const struct node_config 
     a->facts = *f;
     a->told_ready = -1;
     pthread_mutex_init(&a->lock, NULL);
-    pthread_condattr_t attr;
-    pthread_condattr_init(&attr);
-    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&a->wake, &attr);
-    pthread_condattr_destroy(&attr);
+    thread_cond_init(&a->wake);
     pthread_attr_t thread_attr;
     pthread_attr_init(&thread_attr);
     pthread_attr_setstacksize(&thread_attr, 512 * 1024);
@@ -621,6 +640,11 @@ void node_agent_report(struct node_agent *a)
     node_agent_wake(a);
 }
 
+static unsigned long long version_of(const struct kube_object *o)
+{
+    return strtoull(o->resource_version, NULL, 10);
+}
+
 void node_agent_changed(void *agent, enum informer_event event, const struct kube_object *old,
                         const struct kube_object *new_object)
 {
@@ -628,15 +652,16 @@ void node_agent_changed(void *agent, enum informer_event event, const struct kub
     pthread_mutex_lock(&a->lock);
     bool wake = false;
     bool volumes = old && new_object &&
-                   (!json_equal(json_path(old->json, "status.volumesAttached"),
-                                json_path(new_object->json, "status.volumesAttached")) ||
-                    !json_equal(json_path(old->json, "status.volumesInUse"),
-                                json_path(new_object->json, "status.volumesInUse")));
+                   (!json_equal_at(old->json, new_object->json, "status.volumesAttached") ||
+                    !json_equal_at(old->json, new_object->json, "status.volumesInUse"));
     /* A node that somebody deletes stays away until its kubelet starts again, as in Kubernetes. */
-    if (event != INFORMER_DELETED && (!a->node || strtoull(new_object->resource_version, NULL, 10) >=
-                               strtoull(a->node->resource_version, NULL, 10))) {
-        wake = !a->node ||
-               !json_equal(json_path(a->node->json, "spec.podCIDRs"), json_path(new_object->json, "spec.podCIDRs"));
+    if (event == INFORMER_DELETED)
+        log_error("This node's object was deleted from the API: it gets no pods until the kubelet is started again",
+                  "node", a->k->node_name);
+    /* What the agent itself has written may be newer than the event; unless the API's store was restored from a backup. */
+    if (event != INFORMER_DELETED &&
+        (!a->node || version_of(new_object) >= version_of(a->node) || kube_object_went_back(old, new_object))) {
+        wake = !a->node || !json_equal_at(a->node->json, new_object->json, "spec.podCIDRs");
         kube_object_unref(a->node);
         a->node = kube_object_ref((struct kube_object *)new_object);
     }
@@ -665,20 +690,4 @@ bool node_agent_ready(struct node_agent *a, char **why_not)
     if (why)
         *why_not = mem_strdup(why);
     return !why;
-}
-
-void node_agent_stop(struct node_agent *a)
-{
-    pthread_mutex_lock(&a->lock);
-    a->stopping = true;
-    pthread_cond_signal(&a->wake);
-    pthread_mutex_unlock(&a->lock);
-    pthread_join(a->thread, NULL);
-    kube_object_unref(a->node);
-    cJSON_Delete(a->lease);
-    cJSON_Delete(a->images);
-    pthread_mutex_destroy(&a->lock);
-    pthread_cond_destroy(&a->wake);
-    free(a->cni_cidrs);
-    free(a);
 }

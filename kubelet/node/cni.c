@@ -1,9 +1,12 @@
+/* Writes the node's CNI configuration from its podCIDRs: for the skiff plugin if it is installed,
+ * else for bridge, host-local and portmap. Nothing is written if the directory holds anybody else's
+ * configuration. The plugins are run by the container runtime, not by the kubelet. */
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "kubelet/files/atomic.h"
 #include "kubelet/node/node.h"
-#include "kubelet/volume/atomic.h"
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <dirent.h>

@@ -1,7 +1,11 @@
+/* The machine as the Node's status describes it: capacity, allocatable and nodeInfo. Allocatable is
+ * capacity less the system and kube reservations and the hard eviction thresholds. The memory limit
+ * of kubepods subtracts only the reservations, so it lies above allocatable. */
 #include "common/component.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/quantity.h"
+#include "kubelet/cgroup/usage.h"
 #include "kubelet/node/node.h"
 #include <dirent.h>
 #include <stdio.h>
@@ -91,35 +95,6 @@ static void set_quantity(cJSON *o, const char *name, int64_t value, bool milli, 
     else
         snprintf(text, sizeof(text), "%lld", (long long)value);
     json_map_set_str(o, name, text);
-}
-
-void node_add_hugepages(cJSON *o)
-{
-    DIR *d = opendir("/sys/kernel/mm/hugepages");
-    for (struct dirent *e; d && (e = readdir(d));) {
-        long kb;
-        if (sscanf(e->d_name, "hugepages-%ldkB", &kb) != 1)
-            continue;
-        cleanup_free char *path = mem_printf("/sys/kernel/mm/hugepages/%s/nr_hugepages", e->d_name);
-        cleanup_fclose FILE *f = fopen(path, "re");
-        long long pages = 0;
-        if (!f || fscanf(f, "%lld", &pages) != 1)
-            pages = 0;
-        char name[64], text[64];
-        if (kb >= 1024 * 1024)
-            snprintf(name, sizeof(name), "hugepages-%ldGi", kb / 1024 / 1024);
-        else if (kb >= 1024)
-            snprintf(name, sizeof(name), "hugepages-%ldMi", kb / 1024);
-        else
-            snprintf(name, sizeof(name), "hugepages-%ldKi", kb);
-        if (pages)
-            snprintf(text, sizeof(text), "%lldKi", pages * kb);
-        else
-            strcpy(text, "0");
-        json_map_set_str(o, name, text);
-    }
-    if (d)
-        closedir(d);
 }
 
 /* The first line of a file without its newline; "" if there is none. */

@@ -4,11 +4,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "common/informer.h"
-#include "kubelet/eviction/thresholds.h"
 #include "kubelet/kubelet.h"
+#include "kubelet/thresholds.h"
 
 struct node_config {
     const char *labels;                        /* "a=b,c=d" */
+    const char *taints;                        /* "a=b:NoSchedule,c:NoExecute"; NULL: none */
+    const char *provider_id;                   /* NULL or "": none */
+    bool register_node;                        /* else somebody makes the Node */
+    int images_max;                            /* that the status lists; -1: all */
     const char *system_reserved, *kube_reserved; /* "cpu=100m,memory=256Mi" */
     const char *cni_conf_dir, *cni_bin_dir;
     const char *runtime; /* "containerd://1.6.20" */
@@ -28,8 +32,6 @@ bool node_read_facts(const struct node_config *c, const char *root_dir, int64_t 
                      struct error **err);
 /* Sets capacity, allocatable and nodeInfo in a NodeStatus. */
 void node_set_facts(cJSON *status, const struct node_facts *f, const struct node_config *c);
-/* "hugepages-2Mi": what is set aside, into a map of quantities. */
-void node_add_hugepages(cJSON *list);
 struct node_pressure {
     bool memory, disk, pid;
 };
@@ -53,7 +55,7 @@ void node_agent_changed(void *agent, enum informer_event event, const struct kub
                         const struct kube_object *new_object);
 void node_agent_wake(struct node_agent *a);
 void node_agent_report(struct node_agent *a); /* the status changed: report it now */
-struct kube_object *node_agent_object(struct node_agent *a); /* the Node: a reference; NULL: not known yet */
-void node_agent_stop(struct node_agent *a); /* waits */
+struct kube_object *
+node_agent_object(struct node_agent *a); /* the Node: a reference; NULL: not known yet */
 /* The Node is known to the API and the runtime answers. */
 bool node_agent_ready(struct node_agent *a, char **why_not);

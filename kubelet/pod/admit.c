@@ -1,3 +1,6 @@
+/* The kubelet's admission checks: shutdown, OS, node pressure, sysctls, security features and node
+ * affinity, then room beside the pods already admitted. They only give a reason and a message;
+ * manager.c fails the pod, and runs the check for room for one pod at a time. */
 #include "kubelet/pod/admit.h"
 #include <string.h>
 #include "common/json.h"
@@ -5,9 +8,10 @@
 #include "common/node_selector.h"
 #include "common/quantity.h"
 #include "common/quota.h"
-#include "kubelet/eviction/eviction.h"
-#include "kubelet/node/node.h"
+#include "kubelet/cgroup/usage.h"
+#include "kubelet/pod/host_ports.h"
 #include "kubelet/pod/pod.h"
+#include "kubelet/thresholds.h"
 
 /* --- sysctls: https://kubernetes.io/docs/tasks/administer-cluster/sysctl-cluster/ --- */
 
@@ -63,7 +67,7 @@ char *admit_sysctls(const cJSON *pod, const char *allowed)
     cJSON_ArrayForEach(s, json_path(pod, "spec.securityContext.sysctls"))
     {
         cleanup_free char *name = mem_strdup(json_str_or(s, "name", ""));
-        if (strchr(name, '/')) /* both ways of writing are in use */
+        if (name[strcspn(name, "./")] == '/') /* the first separator says which one it uses */
             for (char *p = name; *p; p++)
                 *p = *p == '/' ? '.' : *p == '.' ? '/' : *p;
         bool network;
@@ -104,23 +108,15 @@ static bool apparmor_missing(const cJSON *pod)
 
 static char *node_unfit(const struct kubelet *k, const cJSON *pod)
 {
-    cleanup_object struct kube_object *node = k->agent ? node_agent_object(k->agent) : NULL;
+    cleanup_object struct kube_object *node = k->agent ? k->node_object(k->agent) : NULL;
     if (!node)
         return NULL; /* not known yet */
-    const cJSON *labels = json_path(node->json, "metadata.labels"), *want;
-    bool fits = node_selector_matches(
-        json_path(pod, "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"), labels,
-        k->node_name);
-    cJSON_ArrayForEach(want, json_path(pod, "spec.nodeSelector"))
-    {
-        const char *has = json_map_str(labels, want->string);
-        fits = fits && has && cJSON_IsString(want) && strcmp(has, want->valuestring) == 0;
-    }
+    bool fits = node_suits_pod(json_get(pod, "spec"), json_path(node->json, "metadata.labels"), k->node_name);
     return fits ? NULL
                 : mem_strdup("Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector");
 }
 
-/* Its words; the reason goes to *reason. */
+/* Returns the rejection message; "OutOf<resource>" goes to *reason. */
 static char *out_of(const char *resource, int64_t requested, int64_t used, int64_t capacity, char **reason)
 {
     *reason = mem_printf("OutOf%s", resource);
@@ -180,6 +176,21 @@ static char *hugepages_missing(struct kubelet *k, const struct pod *p, const cJS
     return admit_hugepages(pod, used, capacity, reason);
 }
 
+/* A pod that has left the API is about to give its ports up, and the scheduler counts them as free. */
+static bool host_port_is_taken(struct kubelet *k, const struct pod *p, const cJSON *pod)
+{
+    bool taken = false;
+    struct pod **list = pods_all(k);
+    for (size_t i = 0; list[i] && !taken; i++) {
+        pthread_mutex_lock(&list[i]->lock);
+        taken = list[i] != p && list[i]->admitted && !list[i]->resources_released && !list[i]->removed &&
+                !pod_is_terminal(list[i]->object->json) && host_ports_conflict(pod, list[i]->object->json);
+        pthread_mutex_unlock(&list[i]->lock);
+    }
+    pods_free_list(list);
+    return taken;
+}
+
 char *admit_resources(struct kubelet *k, const struct pod *p, const cJSON *pod, char **reason)
 {
     struct pod_resources own, used;
@@ -198,6 +209,10 @@ char *admit_resources(struct kubelet *k, const struct pod *p, const cJSON *pod, 
         if (limits[i].own > 0 && limits[i].capacity > 0 && limits[i].own + limits[i].used > limits[i].capacity)
             return out_of(limits[i].name, limits[i].own, limits[i].used, limits[i].capacity, reason);
     }
+    if (host_port_is_taken(k, p, pod)) {
+        *reason = mem_strdup("NodePorts");
+        return mem_strdup("Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports");
+    }
     return hugepages_missing(k, p, pod, reason);
 }
 
@@ -211,7 +226,7 @@ char *admit_refuses(const struct kubelet *k, const cJSON *pod, const char **reas
     if (strcmp(json_str_or(pod, "spec.os.name", "linux"), "linux") != 0)
         return mem_strdup("Failed to admit pod as the OS field doesn't match node OS");
     *reason = "Evicted";
-    char *why = eviction_refuses(pod, atomic_load(&k->pressure));
+    char *why = pod_refused_under_pressure(pod, atomic_load(&k->pressure));
     if (why)
         return why;
     *reason = "SysctlForbidden";
@@ -226,4 +241,28 @@ char *admit_refuses(const struct kubelet *k, const cJSON *pod, const char **reas
         return mem_strdup("Cannot enforce AppArmor: AppArmor is not enabled on the host");
     *reason = "NodeAffinity";
     return node_unfit(k, pod);
+}
+
+char *pod_refused_under_pressure(const cJSON *pod, unsigned pressure)
+{
+    static const char *const names[] = {"MemoryPressure", "DiskPressure", "PIDPressure"};
+    if (!pressure || pod_is_critical(pod))
+        return NULL;
+    if (pressure == PRESSURE_MEMORY) { /* pods that requested memory may start */
+        if (strcmp(pod_qos_class(pod), "BestEffort") != 0)
+            return NULL;
+        const cJSON *t;
+        cJSON_ArrayForEach (t, json_path(pod, "spec.tolerations")) {
+            const char *key = json_str_or(t, "key", ""), *effect = json_str_or(t, "effect", "");
+            bool all = !*key && strcmp(json_str_or(t, "operator", ""), "Exists") == 0;
+            if ((all || strcmp(key, "node.kubernetes.io/memory-pressure") == 0) &&
+                (!*effect || strcmp(effect, "NoSchedule") == 0))
+                return NULL;
+        }
+    }
+    cleanup_buf struct buf list = {0};
+    for (size_t bit = 0; bit < ARRAY_LEN(names); bit++)
+        if (pressure & 1u << bit)
+            buf_printf(&list, "%s%s", list.len ? " " : "", names[bit]);
+    return mem_printf("The node had condition: [%s]. ", buf_str(&list));
 }

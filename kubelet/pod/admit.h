@@ -14,3 +14,6 @@ bool admit_sysctl_is_safe(const char *name);
 /* pods that may use further ones: "kernel.msg*,net.core.somaxconn" (may be NULL). Gives the
  * message, or NULL. */
 char *admit_sysctls(const cJSON *pod, const char *allowed);
+
+/* Why a pod must not start here now, in Kubernetes' words (caller frees), or NULL. */
+char *pod_refused_under_pressure(const cJSON *pod, unsigned pressure);

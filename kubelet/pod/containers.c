@@ -6,9 +6,11 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "kubelet/files/resolv.h"
 #include "kubelet/metrics.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
+#include "kubelet/dra/claims.h"
 #include <string.h>
 #include <unistd.h>
 
@@ -49,6 +51,17 @@ static void retry_over(struct pod *p)
 
 /* --- the sandbox --- */
 
+cri_sandbox_config *pod_sandbox_config(struct kubelet *k, struct arena *a, const cJSON *pod, uint32_t attempt, const char *cgroup)
+{
+    struct translate_node node = k->translate;
+    cleanup_buf struct buf resolv = {0};
+    if (k->resolv_conf) {
+        resolv_conf_read(k->resolv_conf, &resolv);
+        node.resolv_conf = buf_str(&resolv);
+    }
+    return translate_sandbox(a, &node, pod, attempt, cgroup);
+}
+
 /* The runtime's name for the pod's RuntimeClass; NULL for its default.
  * https://kubernetes.io/docs/concepts/containers/runtime-class/ */
 static bool find_handler(struct kubelet *k, const cJSON *pod, char **handler, struct error **err)
@@ -77,6 +90,17 @@ static bool runtime_handler(struct kubelet *k, const cJSON *pod, char **handler,
     /* Root of such a pod must not be the node's. */
     error_setf(err, "RuntimeClass handler \"%s\" does not support user namespaces", *handler ? *handler : "");
     return false;
+}
+
+/* The kernel takes no longer one, and the runtime would only say "Invalid argument". */
+static bool hostname_fits(const char *hostname, struct error **err)
+{
+    enum { LONGEST = 64 };
+    size_t n = hostname ? strlen(hostname) : 0;
+    if (n > LONGEST)
+        error_setf(err, "Failed to construct FQDN from pod hostname and cluster domain, FQDN %s is too long (%d characters is the max, "
+                        "%zu characters requested)", hostname, LONGEST, n);
+    return n <= LONGEST;
 }
 
 /* Called by the worker: the current sandbox, made anew when it is missing or broken. NULL: not yet. */
@@ -118,10 +142,10 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
     cleanup_arena struct arena a = {0};
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
     cleanup_free char *id = NULL;
-    cri_sandbox_config *config =
-        translate_sandbox(&a, &k->translate, o->json, attempt, cgroup);
+    cri_sandbox_config *config = pod_sandbox_config(k, &a, o->json, attempt, cgroup);
     cleanup_free char *handler = NULL;
-    if (!runtime_handler(k, o->json, &handler, &failure) || !cri_run_sandbox(&k->cri, config, handler, &id, &failure)) {
+    if (!hostname_fits(config->hostname, &failure) || !runtime_handler(k, o->json, &handler, &failure) ||
+        !cri_run_sandbox(&k->cri, config, handler, &id, &failure)) {
         kubelet_event(k, o->json, NULL, "Warning", "FailedCreatePodSandBox", "Failed to create pod sandbox: %s",
                       error_message(failure));
         retry_later(p);
@@ -174,6 +198,15 @@ static bool restart_waits(struct pod *p, const struct kube_object *o, struct pod
     return true;
 }
 
+/* Could it not be made or started a moment ago? Whatever wakes the pod meanwhile is no reason to try again. */
+static bool start_held(struct pod *p, const struct pod_container_state *s)
+{
+    int64_t remaining = s->held_until_ms - time_monotonic_ms();
+    if (s->held_until_ms && remaining > 0)
+        pod_wake_after(p, remaining);
+    return s->held_until_ms && remaining > 0;
+}
+
 /* Keeps the newest dead container of a name (for `kubectl logs --previous`), removes older ones with their logs. */
 static void prune(struct pod *p, const char *name)
 {
@@ -214,7 +247,8 @@ static void check_running(struct pod *p, const struct kube_object *o, struct pod
         cJSON_ArrayForEach(e, json_get(pod_reported_status(p, o), container_kind_status(s->kind)))
         {
             const char *id = json_str(e, "containerID");
-            if (id && strncmp(id, "containerd://", 13) == 0 && strcmp(id + 13, c->id) == 0) {
+            const char *own = id ? strstr(id, "://") : NULL; /* after the runtime's name */
+            if (own && strcmp(own + 3, c->id) == 0) {
                 s->started = s->started || json_bool(e, "started", false);
                 s->ready = s->ready || json_bool(e, "ready", false);
             }
@@ -238,6 +272,20 @@ static void check_running(struct pod *p, const struct kube_object *o, struct pod
     pthread_mutex_unlock(&p->lock);
 }
 
+/* Whether a container with stdin has run for long enough to be told so. */
+static void expire_settling_period(struct pod *p, struct pod_container_state *s)
+{
+    int64_t remaining = s->settling_until_ms - time_monotonic_ms();
+    if (!s->settling_until_ms)
+        return;
+    pthread_mutex_lock(&p->lock);
+    if (remaining <= 0)
+        s->settling_until_ms = 0;
+    pthread_mutex_unlock(&p->lock);
+    if (remaining > 0)
+        pod_wake_after(p, remaining);
+}
+
 static bool was_started(struct pod *p, const struct kube_object *o, const struct pod_container *want)
 {
     bool found = pod_instance(p, want->name, NULL) != NULL;
@@ -259,6 +307,7 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
     struct runtime_container *c = pod_instance(p, want->name, sandbox->id);
     if (c && c->state == CONTAINER_RUNNING) {
         check_running(p, o, s, want->spec, c);
+        expire_settling_period(p, s);
         if (want->kind != CONTAINER_EPHEMERAL && !s->stopping && !pod_actuate(p, o, s, want->spec, c))
             *resized = false;
         pthread_mutex_lock(&p->lock);
@@ -282,12 +331,15 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
     if (c && c->state == CONTAINER_EXITED) {
         if (want->kind != CONTAINER_SIDECAR && !container_restarts(o->json, want, c->exit_code))
             return want->kind >= CONTAINER_MAIN;
-        if (restart_waits(p, o, s, c))
+        if (start_held(p, s) || restart_waits(p, o, s, c))
             return initialized;
     }
+    if (start_held(p, s))
+        return initialized;
     bool ok = pod_start_container(p, o, s, want->spec, sandbox);
     if (ok)
         prune(p, want->name);
+    expire_settling_period(p, s);
     bool no_wait = want->kind != CONTAINER_INIT && s->started && !s->post_start_running;
     return initialized || (ok && no_wait);
 }
@@ -342,6 +394,12 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
         }
     }
     refresh_volumes(p, o);
+    if (!running && !dra_prepare_pod(k->claims, o->json, &failure)) {
+        kubelet_event(k, o->json, NULL, "Warning", "FailedPrepareDynamicResources",
+                      "Failed to prepare dynamic resources: %s", error_message(failure));
+        retry_later(p);
+        return;
+    }
     const struct runtime_sandbox *sandbox = ensure_sandbox(p, o);
     if (!sandbox)
         return;

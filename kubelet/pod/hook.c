@@ -36,9 +36,10 @@ bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const
             return false;
         enum check_result r = check_http(&check, timeout_ms > 0 ? timeout_ms : 30000, p->kubelet->version, &message);
         check_http_clear(&check);
-        if (r != CHECK_SUCCESS)
+        bool ok = r == CHECK_SUCCESS || r == CHECK_WARNING;
+        if (!ok)
             error_setf(err, "%s", buf_str(&message));
-        return r == CHECK_SUCCESS;
+        return ok;
     }
     if (sleep_action) {
         int64_t ms = json_int(sleep_action, "seconds", 0) * 1000;

@@ -1,5 +1,6 @@
-/* Images for containers, by pull policy. Pulling runs as a job of its own.
- * https://kubernetes.io/docs/concepts/containers/images/ */
+/* Finds or pulls the images of containers and image volumes, by pull policy. A sync never waits for
+ * a pull: it runs as a pool job that tries each credential in turn and then wakes the pod. Failed
+ * pulls back off from 10 s to 5 minutes. https://kubernetes.io/docs/concepts/containers/images/ */
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -50,7 +51,7 @@ static void find_credentials(struct pod *p, const cJSON *pod, const char *image,
         const char *name = json_str(e, "name"), *ns = json_str_or(pod, "metadata.namespace", "");
         cleanup_error struct error *failure = NULL;
         cleanup_object struct kube_object *secret =
-            name ? object_cache_get(k->objects, "secrets", ns, name, 1000, &failure) : NULL;
+            name ? object_cache_get(k->objects, "secrets", ns, name, 0, &failure) : NULL;
         if (failure)
             kubelet_event(k, pod, NULL, "Warning", "FailedToRetrieveImagePullSecret",
                           "Unable to retrieve some image pull secrets (%s); attempting to pull the image may not succeed.",
@@ -122,7 +123,8 @@ struct pull {
     char *container, *volume, *image, *shown; /* shown: as the pod names it */
 };
 
-static void report(struct pull *j, const char *type, const char *reason, const char *message)
+static void record_pull_event(struct pull *j, const char *type, const char *reason,
+                              const char *message)
 {
     cleanup_free char *path = NULL;
     pthread_mutex_lock(&j->pod->lock);
@@ -130,6 +132,18 @@ static void report(struct pull *j, const char *type, const char *reason, const c
     cleanup_object struct kube_object *o = kube_object_ref(j->pod->object);
     pthread_mutex_unlock(&j->pod->lock);
     kubelet_event(j->pod->kubelet, o->json, path, type, reason, "%s", message);
+}
+
+/* Why an image cannot be had. Clusters without a way to any registry are common here: then also what to do. */
+static char *explain_failure(const char *error)
+{
+    static const char *const unreachable[] = {"dial tcp: lookup ", "network is unreachable", "no route to host"};
+    for (size_t i = 0; i < sizeof(unreachable) / sizeof(unreachable[0]); i++)
+        if (strstr(error, unreachable[i]))
+            return mem_printf("%s (this node does not reach the registry; `skiff image` brings an image to all nodes "
+                              "without one)",
+                              error);
+    return mem_strdup(error);
 }
 
 static void pull_image(void *arg)
@@ -140,7 +154,7 @@ static void pull_image(void *arg)
     cleanup_object struct kube_object *o = kube_object_ref(p->object);
     pthread_mutex_unlock(&p->lock);
     cleanup_free char *pulling = mem_printf("Pulling image \"%s\"", j->shown);
-    report(j, "Normal", "Pulling", pulling);
+    record_pull_event(j, "Normal", "Pulling", pulling);
     cleanup_arena struct arena a = {0};
     struct credentials credentials = {0};
     find_credentials(p, o->json, j->image, &a, &credentials);
@@ -157,10 +171,11 @@ static void pull_image(void *arg)
         ok = cri_pull_image(&p->kubelet->cri, j->image, auth, sandbox, &ref, &failure);
     } while (!ok && ++tries < credentials.count);
     double seconds = (double)(time_monotonic_ms() - started) / 1000;
+    cleanup_free char *why = ok ? NULL : explain_failure(error_message(failure));
     cleanup_free char *told =
         ok ? mem_printf("Successfully pulled image \"%s\" in %.3gs (%.3gs including waiting)", j->shown, seconds, seconds)
-           : mem_printf("Failed to pull image \"%s\": %s", j->shown, error_message(failure));
-    report(j, ok ? "Normal" : "Warning", ok ? "Pulled" : "Failed", told);
+           : mem_printf("Failed to pull image \"%s\": %s", j->shown, why);
+    record_pull_event(j, ok ? "Normal" : "Warning", ok ? "Pulled" : "Failed", told);
     cleanup_free char *path = NULL;
     pthread_mutex_lock(&p->lock);
     struct image_state *s = state_of(p, &(struct user){j->container, j->volume}, &path);
@@ -169,7 +184,7 @@ static void pull_image(void *arg)
         set_found(s, ref);
         if (!ok) {
             int64_t now = time_now_micros() / 1000;
-            s->pull_error = mem_strdup(error_message(failure));
+            s->pull_error = mem_strdup(why);
             s->failed_ms = now;
             s->backoff_told = false;
             backoff_next(&s->backoff, pull_limits, now, now);
@@ -221,8 +236,8 @@ static bool backing_off(struct pod *p, const struct kube_object *o, struct image
     return active;
 }
 
-static bool ensure(struct pod *p, const struct kube_object *o, const struct user *u, const char *shown,
-                   const char *policy)
+static bool ensure_image(struct pod *p, const struct kube_object *o, const struct user *u,
+                         const char *shown, const char *policy)
 {
     cleanup_free char *path = NULL;
     pthread_mutex_lock(&p->lock);
@@ -282,8 +297,8 @@ static bool ensure(struct pod *p, const struct kube_object *o, const struct user
 
 bool pod_container_image(struct pod *p, const struct kube_object *o, struct pod_container_state *s, const cJSON *spec)
 {
-    return ensure(p, o, &(struct user){s->name, NULL}, json_str_or(spec, "image", ""),
-                  json_str_or(spec, "imagePullPolicy", "IfNotPresent"));
+    return ensure_image(p, o, &(struct user){s->name, NULL}, json_str_or(spec, "image", ""),
+                        json_str_or(spec, "imagePullPolicy", "IfNotPresent"));
 }
 
 bool pod_volume_image(struct pod *p, const struct kube_object *o, const cJSON *volume, const struct image_state **state)
@@ -297,8 +312,8 @@ bool pod_volume_image(struct pod *p, const struct kube_object *o, const cJSON *v
     }
     *state = state_of(p, &u, &none);
     pthread_mutex_unlock(&p->lock);
-    return ensure(p, o, &u, json_str_or(volume, "image.reference", ""),
-                  json_str_or(volume, "image.pullPolicy", "IfNotPresent"));
+    return ensure_image(p, o, &u, json_str_or(volume, "image.reference", ""),
+                        json_str_or(volume, "image.pullPolicy", "IfNotPresent"));
 }
 
 bool pod_mount_image(struct pod *p, const struct kube_object *o, const cJSON *volume, struct error **err)

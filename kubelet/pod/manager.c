@@ -1,13 +1,18 @@
-/* All pods of this node: those of the API, and what runs without belonging to one. */
+/* The list of this node's pods: routes API and runtime events to their workers, admits new pods,
+ * and removes containers, directories and cgroups that belong to none. The list keeps the order of
+ * arrival, so that a pod can wait for its predecessor of the same name. The kubelet's lock is taken
+ * before a pod's. */
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "kubelet/files/remove.h"
 #include "kubelet/metrics.h"
 #include "kubelet/pod/admit.h"
 #include "kubelet/pod/pod.h"
+#include "kubelet/pod/resize.h"
 #include "kubelet/pod/static.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/dra/claims.h"
 #include <dirent.h>
 #include <string.h>
 #include <unistd.h>
@@ -172,7 +177,12 @@ void pods_handle_event(void *kubelet, enum informer_event event, const struct ku
     pthread_mutex_lock(&p->lock);
     if (event == INFORMER_DELETED)
         p->removed = true;
-    if (newer(o->resource_version, p->object->resource_version) || event == INFORMER_DELETED) {
+    bool went_back = kube_object_went_back(old, new_object);
+    if (went_back) { /* the API does not have what it was told */
+        free(p->status_sent);
+        p->status_sent = NULL;
+    }
+    if (newer(o->resource_version, p->object->resource_version) || event == INFORMER_DELETED || went_back) {
         kube_object_unref(p->object);
         p->object = kube_object_ref((struct kube_object *)o);
     }
@@ -232,7 +242,7 @@ void pods_used(struct kubelet *k, const struct pod *but, int64_t *pods, struct p
         bool counts = list[i]->admitted && !list[i]->resources_released && !pod_is_terminal(list[i]->object->json);
         struct pod_resources r = {0};
         if (counts)
-            pod_effective_resources(given(list[i]), &r);
+            pod_held_resources(list[i], given(list[i]), &r);
         pthread_mutex_unlock(&list[i]->lock);
         *pods += counts;
         out->cpu_request_milli += r.cpu_request_milli;
@@ -254,11 +264,12 @@ bool pods_admit(struct pod *p, const struct kube_object *o)
     if (refused)
         return reject(p, o, reason, refused);
     cleanup_free char *short_of = NULL;
+    static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER; /* or two get the last place */
+    pthread_mutex_lock(&one_at_a_time);
     cleanup_free char *message = admit_resources(k, p, o->json, &short_of);
-    if (message)
-        return reject(p, o, short_of, message);
-    p->admitted = true;
-    return true;
+    p->admitted = !message;
+    pthread_mutex_unlock(&one_at_a_time);
+    return !message || reject(p, o, short_of, message);
 }
 
 /* --- what the runtime has --- */
@@ -445,7 +456,7 @@ void pods_collect_garbage(struct kubelet *k)
         if (e->d_name[0] == '.' || known_uid(k, e->d_name) || runs(k, e->d_name))
             continue;
         cleanup_error struct error *failure = NULL;
-        if (!volumes_teardown(&k->volumes, e->d_name, &failure))
+        if (!dra_unprepare_pod(k->claims, e->d_name, &failure) || !volumes_teardown(&k->volumes, e->d_name, &failure))
             log_warn("Could not remove the directory of a pod that is gone", "uid", e->d_name, "err",
                      error_message(failure));
     }

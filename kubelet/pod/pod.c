@@ -1,3 +1,6 @@
+/* The reference-counted pod and the scheduling of its syncs (the sync itself is in sync.c). A
+ * worker is a pool job, not a thread: wake-ups coalesce, and any number of them during a sync cause
+ * one more. Each queued job and each timer holds a reference to the pod. */
 #include "kubelet/pod/pod.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -101,7 +104,7 @@ void pod_cleanup(struct pod **p)
 
 /* --- the worker --- */
 
-static void work(void *arg)
+static void run_pod_worker(void *arg)
 {
     struct pod *p = arg; /* with the reference that pod_wake() took */
     pthread_mutex_lock(&p->lock);
@@ -129,7 +132,7 @@ void pod_wake(struct pod *p)
         run = p->queued = true;
     pthread_mutex_unlock(&p->lock);
     if (run)
-        pool_run(p->kubelet->pool, work, pod_ref(p));
+        pool_run(p->kubelet->pool, run_pod_worker, pod_ref(p));
 }
 
 static void timer_fired(void *arg)

@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include "kubelet/backoff.h"
 #include "kubelet/kubelet.h"
-#include "kubelet/pod/spec.h"
+#include "kubelet/spec/spec.h"
 
 /* An image that a container or a volume needs. */
 struct image_state {
@@ -26,11 +26,13 @@ struct pod_container_state {
     /* why it is not running; NULL reason: "ContainerCreating" or "PodInitializing" */
     char *waiting_reason, *waiting_message;
     struct backoff restart_backoff;
+    int64_t held_until_ms; /* monotonic: it could not be made or started, and is not tried again before that */
     struct image_state image;
     /* the running instance that the following is about */
     char *instance; /* container id */
     bool started, ready;
     bool post_start_running;
+    int64_t settling_until_ms; /* monotonic: until then it is not told to run; 0: it is */
     char *kill_reason; /* must be killed and why; set by probes, hooks */
     /* stopping */
     char *stopping; /* container id with a stop under way */
@@ -69,7 +71,7 @@ struct pod {
     struct image_volume *image_volumes; /* those that a container was to mount */
     size_t image_volume_count;
 
-    int64_t first_seen_ms; /* monotonic; 0 once it was seen running */
+    int64_t first_seen_ms; /* monotonic; 0 once it was seen running: the worker's */
     bool admitted;
     char *end_phase, *end_reason, *end_message; /* rejected, evicted or past its deadline: it must end */
     bool ended_by_kubelet;   /* with end_phase: the DisruptionTarget condition, and end_grace seconds to end */
@@ -115,6 +117,8 @@ void pod_sync(struct pod *p); /* one pass; called by the worker, and by tests */
 /* --- pieces of a sync, in their own files; called by the worker without the lock --- */
 bool pod_refresh_runtime(struct pod *p, struct error **err);                        /* runtime.c */
 void pod_sync_containers(struct pod *p, const struct kube_object *o);               /* containers.c: start what should run */
+/* translate_sandbox() with the node's name servers as they are now. */
+cri_sandbox_config *pod_sandbox_config(struct kubelet *k, struct arena *a, const cJSON *pod, uint32_t attempt, const char *cgroup);
 /* The pod came to its end: all main containers are done and will not be started again. */
 bool pod_is_done(struct pod *p, const struct kube_object *o);
 void pod_sync_terminating(struct pod *p, const struct kube_object *o);              /* terminate.c */
@@ -131,7 +135,7 @@ bool pod_volume_image(struct pod *p, const struct kube_object *o, const cJSON *v
 /* Once it is here; if that fails it is looked for anew. */
 bool pod_mount_image(struct pod *p, const struct kube_object *o, const cJSON *volume, struct error **err); /* image.c */
 void image_state_clear(struct image_state *s);
-void pod_arm_probes(struct pod *p, const struct kube_object *o);                    /* probe/prober.c */
+void pod_arm_probes(struct pod *p, const struct kube_object *o); /* pod/prober.c */
 /* Runs a lifecycle handler; false with what went wrong. */
 bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const char *container_id, const cJSON *handler,
                   int64_t timeout_ms, struct error **err);                          /* hook.c */

@@ -1,5 +1,6 @@
-/* Pod statuses on their way to the API: computed by the worker, sent by jobs of their own, again until they arrive;
- * and the last word, the removal of a pod that has ended. */
+/* Sends pod statuses to the API. The worker computes them (status.c); at most one pool job per pod
+ * patches the newest, retrying until it arrives. The same job creates a static pod's mirror, and
+ * deletes a terminated pod from the API after its final status. */
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/log.h"
@@ -63,7 +64,7 @@ static bool has_type(const cJSON *conditions, const char *type)
 }
 
 /* Conditions of ours that go away when they do not hold any more. */
-static bool passes(const cJSON *condition)
+static bool is_resize_condition(const cJSON *condition)
 {
     return strncmp(json_str_or(condition, "type", ""), "PodResize", 9) == 0;
 }
@@ -81,7 +82,7 @@ static bool api_has(const cJSON *api_status, const cJSON *status)
         const cJSON *c;
         cJSON_ArrayForEach(c, a)
         {
-            if (passes(c) && !has_type(b, json_str_or(c, "type", "")))
+            if (is_resize_condition(c) && !has_type(b, json_str_or(c, "type", "")))
                 return false;
         }
         cJSON_ArrayForEach(c, b)
@@ -106,7 +107,7 @@ static void drop_old_members(cJSON *conditions, const cJSON *old)
     const cJSON *was;
     cJSON_ArrayForEach(was, old)
     {
-        if (!passes(was) || has_type(conditions, json_str_or(was, "type", "")))
+        if (!is_resize_condition(was) || has_type(conditions, json_str_or(was, "type", "")))
             continue;
         cJSON *gone = cJSON_CreateObject();
         json_map_set_str(gone, "$patch", "delete");
@@ -159,14 +160,14 @@ static cJSON *patch_of(const char *uid, const cJSON *api_status, const cJSON *st
     return patch;
 }
 
-static void send(void *arg);
+static void send_pod_status(void *arg);
 
 static void send_later(struct pod *p, int64_t delay_ms)
 {
     if (delay_ms)
-        pool_run_after(p->kubelet->pool, delay_ms, send, pod_ref(p));
+        pool_run_after(p->kubelet->pool, delay_ms, send_pod_status, pod_ref(p));
     else
-        pool_run(p->kubelet->pool, send, pod_ref(p));
+        pool_run(p->kubelet->pool, send_pod_status, pod_ref(p));
 }
 
 static void schedule(struct pod *p)
@@ -185,7 +186,7 @@ static bool gone(const struct error *e)
     return e && (e->code == 404 || e->code == 409 || e->code == 422);
 }
 
-static void send(void *arg)
+static void send_pod_status(void *arg)
 {
     cleanup_pod struct pod *p = arg;
     struct kubelet *k = p->kubelet;
@@ -261,6 +262,20 @@ static bool was_taken(const struct pod *p, const struct kube_object *o)
     return strcmp(text, p->status_sent) == 0;
 }
 
+/* A pod that ended has ended so, whatever its containers look like to a kubelet that was not there. */
+static void keep_end(const cJSON *was, cJSON *status)
+{
+    static const char *const members[] = {"phase", "reason", "message"};
+    const char *phase = json_str_or(was, "phase", "");
+    if (strcmp(phase, "Failed") != 0 && strcmp(phase, "Succeeded") != 0)
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(members); i++) {
+        json_remove(status, members[i]);
+        if (json_str(was, members[i]))
+            json_set_str(status, members[i], json_str(was, members[i]));
+    }
+}
+
 void pod_update_status(struct pod *p, const struct kube_object *o)
 {
     pthread_mutex_lock(&p->lock);
@@ -276,6 +291,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
             .state_count = p->state_count,
             .pod_ips = pod_ips(p),
             .host_ip = p->kubelet->node_ip,
+            .runtime = p->kubelet->runtime_name,
             .end_phase = p->end_phase,
             .end_reason = p->end_reason,
             .end_message = p->end_message,
@@ -292,6 +308,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
         /* A pod that had ended before we came: what was reported of it stands. */
         if (!(pod_is_terminal(o->json) && !p->containers.count)) {
             cJSON *fresh = status_compute(&in);
+            keep_end(p->status || !p->is_static ? in.old_status : NULL, fresh); /* a file's pod starts anew with the kubelet */
             resize_conditions(p, fresh, in.now);
             cJSON_Delete(p->status);
             p->status = fresh;

@@ -1,3 +1,6 @@
+/* Resizes a pod in two steps: new resources are allocated if they fit the node (else the resize is
+ * Deferred or Infeasible), then applied to each container by a CRI update or a restart. There is no
+ * checkpoint file: a restarted kubelet recovers both from the pod's reported status. */
 #include "kubelet/pod/resize.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -186,6 +189,44 @@ struct kube_object *pod_allocate(struct pod *p, const struct kube_object *o)
     return kube_object_ref((struct kube_object *)o);
 }
 
+/* What the container runs with; where that is not known, what it was given. */
+static const cJSON *held_by_container(const struct pod *p, const char *name)
+{
+    for (size_t i = 0; i < p->state_count; i++)
+        if (strcmp(p->states[i].name, name) == 0 && p->states[i].applied)
+            return p->states[i].applied;
+    return json_get(p->allocation, name);
+}
+
+void pod_held_resources(const struct pod *p, const cJSON *given, struct pod_resources *out)
+{
+    static const char *const lists[] = {"spec.initContainers", "spec.containers"};
+    pod_effective_resources(given, out);
+    cleanup_json cJSON *before = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        const cJSON *c;
+        int index = -1;
+        cJSON_ArrayForEach(c, json_path(given, lists[i]))
+        {
+            index++;
+            const cJSON *held = held_by_container(p, json_str_or(c, "name", ""));
+            if (!held || same_resources(held, json_get(c, "resources")))
+                continue;
+            if (!before)
+                before = json_dup(given);
+            json_set(cJSON_GetArrayItem(json_path(before, lists[i]), index), "resources", json_dup(held));
+        }
+    }
+    if (!before)
+        return;
+    struct pod_resources had;
+    pod_effective_resources(before, &had);
+    if (had.cpu_request_milli > out->cpu_request_milli)
+        out->cpu_request_milli = had.cpu_request_milli;
+    if (had.memory_request > out->memory_request)
+        out->memory_request = had.memory_request;
+}
+
 void pods_retry_resizes(struct kubelet *k)
 {
     struct pod **list = pods_all(k);
@@ -244,6 +285,7 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
     }
     bool same = same_resources(s->applied, json_get(spec, "resources"));
     bool restart = !same && needs_restart(spec, s->applied);
+    bool limited = json_map_str(json_get(s->applied, "limits"), "cpu") != NULL;
     if (!same)
         p->resizing = true;
     if (restart && !s->stopping) {
@@ -256,14 +298,14 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
 
     cleanup_arena struct arena a = {0};
     cri_resources *resources = translate_resources(&a, &k->translate, o->json, spec);
-    if (!resources->cpu_quota) {
-        resources->cpu_quota = -1; /* zero would leave the old limit */
+    if (!resources->cpu_quota && limited) {
+        resources->cpu_quota = -1; /* zero leaves the old limit; where there is none, crun 1.8 refuses anything else */
         resources->cpu_period = CPU_PERIOD_US;
     }
     if (!resources->memory_limit_in_bytes)
         resources->memory_limit_in_bytes = -1;
     cleanup_free char *group = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
-    cleanup_free char *own = mem_printf("%s/%s", group, c->id);
+    cleanup_free char *own = cgroups_container_path(k->cgroups, group, c->id);
     int64_t usage = cgroups_memory_usage(k->cgroups, own), limit = resources->memory_limit_in_bytes;
     if (limit > 0 && usage > limit) {
         note_error(p, mem_printf("attempting to set pod memory limit (%lld) below current usage (%lld)", (long long)limit,
@@ -292,13 +334,15 @@ void pod_resize_settle(struct pod *p, const struct kube_object *o, bool done)
     pthread_mutex_unlock(&p->lock);
     if (!over)
         return;
+    pods_retry_resizes(p->kubelet); /* what it has let go of, others may wait for */
     cleanup_free char *text = resize_text(o, NULL);
     kubelet_event(p->kubelet, o->json, NULL, "Normal", "ResizeCompleted", "Pod resize completed: %s", text);
 }
 
 /* --- what is told --- */
 
-static void add(const struct pod *p, cJSON *status, const char *type, const char *reason, const char *message, int64_t now)
+static void add_resize_condition(const struct pod *p, cJSON *status, const char *type,
+                                 const char *reason, const char *message, int64_t now)
 {
     cJSON *o = cJSON_CreateObject();
     const cJSON *old = NULL, *c;
@@ -322,7 +366,9 @@ static void add(const struct pod *p, cJSON *status, const char *type, const char
 void resize_conditions(const struct pod *p, cJSON *status, int64_t now)
 {
     if (p->resize_reason)
-        add(p, status, "PodResizePending", p->resize_reason, p->resize_message, now);
+        add_resize_condition(p, status, "PodResizePending", p->resize_reason, p->resize_message,
+                             now);
     if (p->resizing)
-        add(p, status, "PodResizeInProgress", p->resize_error ? "Error" : NULL, p->resize_error, now);
+        add_resize_condition(p, status, "PodResizeInProgress", p->resize_error ? "Error" : NULL,
+                             p->resize_error, now);
 }

@@ -15,7 +15,10 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
 void pod_set_applied(struct pod_container_state *s, const cJSON *spec);
 /* After all containers were looked at; done: all have what they were given. */
 void pod_resize_settle(struct pod *p, const struct kube_object *o, bool done);
-/* Pods whose resize waits for room try again: another pod has ended. */
+/* What the pod takes of the node: what it is given, but no less than what it still runs with, until a smaller size has come to pass. With the
+ * pod's lock held. */
+void pod_held_resources(const struct pod *p, const cJSON *given, struct pod_resources *out);
+/* Pods whose resize waits for room try again: another pod has ended, or shrunk. */
 void pods_retry_resizes(struct kubelet *k);
 /* Adds PodResizePending and PodResizeInProgress to a status. With the lock held. */
 void resize_conditions(const struct pod *p, cJSON *status, int64_t now);

@@ -2,11 +2,12 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "kubelet/files/logs.h"
 #include "kubelet/pod/pod.h"
-#include "kubelet/server/logs.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #define MAX_MESSAGE       4096
@@ -61,6 +62,22 @@ static void swap(void *a, void *b, size_t size)
 }
 _Static_assert(sizeof(struct runtime_container) <= 256, "swap() has room for a container");
 
+/* How a container ended is asked for once more when the runtime fails to say it: the pod's phase, which is final then, follows
+ * from it. */
+static bool ask_status(const struct cri *cri, struct runtime_container *c)
+{
+    enum { TRIES = 3, PAUSE_MS = 50 };
+    for (int i = 0; i < TRIES; i++) {
+        cleanup_error struct error *failure = NULL;
+        if (cri_container_status(cri, c, &failure))
+            return true;
+        if (c->state != CONTAINER_EXITED || failure->code == 404)
+            return false; /* removed meanwhile, or the next sync asks again */
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+    }
+    return false;
+}
+
 bool pod_refresh_runtime(struct pod *p, struct error **err)
 {
     const struct cri *cri = &p->kubelet->cri;
@@ -90,9 +107,8 @@ bool pod_refresh_runtime(struct pod *p, struct error **err)
             pthread_mutex_unlock(&p->lock);
             continue;
         }
-        cleanup_error struct error *gone = NULL;
-        if (!cri_container_status(cri, c, &gone))
-            continue; /* removed meanwhile, or the next sync asks again */
+        if (!ask_status(cri, c))
+            continue;
         if (c->state == CONTAINER_EXITED) {
             read_termination_message(c);
             logs_container_ended(c->id);

@@ -1,18 +1,26 @@
-/* Starts one container: environment, mounts, configuration, create, start, postStart. */
+/* Starts one container, on its pod's worker: images, environment, mounts, devices, then CRI's
+ * create and start. A step that fails sets the container's waiting reason and leaves the retry to a
+ * later sync. The postStart hook runs as a pool job. */
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "kubelet/files/atomic.h"
 #include "kubelet/metrics.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/dra/claims.h"
+#include "kubelet/dra/cdi.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* Who waits for a container with stdin to run attaches to it then, and may come too late for its output. If it is over in a
+ * moment, that must be the first thing that is heard of it: `kubectl run -i` prints its log then. Kubernetes' kubelet looks at
+ * its containers each second. */
+#define SETTLING_MS 1000
 #define RETRY_MS 5000 /* a configuration that cannot work yet: a ConfigMap that is missing, ... */
 
 static void create_fails(struct pod *p, const struct kube_object *o, struct pod_container_state *s, const char *reason,
@@ -21,6 +29,7 @@ static void create_fails(struct pod *p, const struct kube_object *o, struct pod_
     const char *message = error_message(failure);
     pthread_mutex_lock(&p->lock);
     pod_set_waiting(s, reason, message);
+    s->held_until_ms = time_monotonic_ms() + RETRY_MS;
     cleanup_free char *path = pod_field_path(s);
     pthread_mutex_unlock(&p->lock);
     kubelet_event(p->kubelet, o->json, path, "Warning", "Failed", "Error: %s", message);
@@ -74,7 +83,7 @@ static bool images_are_here(struct pod *p, const struct kube_object *o, struct p
     return false;
 }
 
-/* Once they are here. */
+/* Mounts the container's image volumes, once their images are present. */
 static bool mount_images(struct pod *p, const struct kube_object *o, const cJSON *spec, struct error **err)
 {
     const cJSON *m;
@@ -181,12 +190,36 @@ static bool all_mounts(struct pod *p, const cJSON *pod, const cJSON *container, 
     return true;
 }
 
+/* The container's claimed devices: named in *cdi for the runtime or, if that would ignore them, added to env and mounts. */
+static bool claimed_devices(struct pod *p, const char *container, struct env_list *env, struct translate_mounts *mounts,
+                            cJSON *cdi, struct error **err)
+{
+    pthread_mutex_lock(&p->lock);
+    cleanup_object struct kube_object *o = kube_object_ref(p->object); /* with the spec's resources, also during a resize */
+    pthread_mutex_unlock(&p->lock);
+    bool supported = true;
+    if (!dra_prepare_container(p->kubelet->claims, o->json, pod_find_container(o->json, container, NULL), cdi, err) ||
+        (cdi->child && !cri_supports_cdi(&p->kubelet->cri, &supported, err)))
+        return false;
+    if (supported)
+        return true;
+    cleanup_json cJSON *specs = cdi_load_specs();
+    bool ok = cdi_inject(specs, cdi, env, mounts, err);
+    while (cdi->child)
+        cJSON_DeleteItemFromArray(cdi, 0);
+    return ok;
+}
+
 static bool service_env(struct pod *p, const cJSON *pod, struct env_list *out, struct error **err)
 {
+    enum { AGE_MS = 1000 };
     const char *ns = json_str_or(pod, "metadata.namespace", "");
+    /* The Services that were there before the pod are in its environment. */
+    int64_t known_ms = p->first_seen_ms ? time_monotonic_ms() - p->first_seen_ms : AGE_MS;
     if (json_bool(pod, "spec.enableServiceLinks", true)) {
         /* A static pod runs without an API, too. */
-        cleanup_object struct kube_object *own = object_cache_get(p->kubelet->objects, "services", ns, NULL, 1000, p->is_static ? NULL : err);
+        cleanup_object struct kube_object *own = object_cache_get(p->kubelet->objects, "services", ns, NULL, known_ms < AGE_MS ? known_ms : AGE_MS,
+                                                                     p->is_static ? NULL : err);
         if (!own && !p->is_static)
             return false;
         if (own)
@@ -354,6 +387,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_mounts struct translate_mounts mounts = {0};
     cleanup_arena struct arena a = {0};
     cri_container_config *config = NULL;
+    cleanup_json cJSON *cdi = cJSON_CreateArray();
     struct translate_container_input in = {o->json, spec, restart_count, image, &env, &mounts, target_id};
     if (target_name && *target_name && !target_id)
         error_setf(&failure, "unable to find target container %s", target_name);
@@ -361,15 +395,18 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
         !env_build(&downward, spec, k->objects, &services, &env, &failure) ||
         !check_run_as_non_root(p, o->json, spec, image, &failure) ||
         !all_mounts(p, o->json, spec, &env, ips, restart_count, &mounts, &failure) ||
-        !(config = translate_container(&a, &k->translate, &in, &failure))) {
+        !claimed_devices(p, s->name, &env, &mounts, cdi, &failure) ||
+        !(config = translate_container(&a, &k->translate, &in, &failure)) ||
+        !translate_image_user(&a, &k->cri, image, config, &failure)) {
         create_fails(p, o, s, "CreateContainerConfigError", failure);
         return false;
     }
+    translate_cdi_devices(&a, cdi, config);
     cleanup_free char *log_dir = pod_log_dir(o->json);
     cleanup_free char *container_logs = mem_printf("%s/%s", log_dir, s->name);
     cleanup_free char *log_path = mem_printf("%s/%s", log_dir, config->log_path);
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
-    cri_sandbox_config *sandbox_config = translate_sandbox(&a, &k->translate, o->json, sandbox->attempt, cgroup);
+    cri_sandbox_config *sandbox_config = pod_sandbox_config(k, &a, o->json, sandbox->attempt, cgroup);
     cleanup_free char *id = NULL;
     if (!make_directories(container_logs, 0755, &failure) ||
         !cri_create_container(&k->cri, sandbox->id, config, sandbox_config, &id, &failure)) {
@@ -380,6 +417,9 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     set_instance(p, s, id); /* its end may be told before its start returns */
     if (!cri_start_container(&k->cri, id, &failure)) {
         set_instance(p, s, NULL);
+        pthread_mutex_lock(&p->lock);
+        image_state_clear(&s->image); /* this was its turn: the next one comes after its back-off */
+        pthread_mutex_unlock(&p->lock);
         create_fails(p, o, s, "RunContainerError", failure);
         return false;
     }
@@ -393,6 +433,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     s->started = !json_get(spec, "startupProbe");
     s->ready = !json_get(spec, "readinessProbe");
     s->post_start_running = hook;
+    s->settling_until_ms = json_bool(spec, "stdin", false) ? time_monotonic_ms() + SETTLING_MS : 0;
     pod_set_applied(s, spec);
     s->probing = 0;
     free(s->kill_reason);

@@ -1,8 +1,12 @@
+/* Runs static pods from manifest files and maintains their mirror pods. A thread rereads the
+ * manifests on inotify events and every 20 s. A pod's UID is a hash of its manifest, path and node,
+ * so an edit ends the old pod and starts a new one; deleting a mirror only gets it recreated. */
 #include "kubelet/pod/static.h"
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
 #include "common/yaml.h"
@@ -175,11 +179,6 @@ static void add_file(struct static_pods *s, const char *file, struct kube_object
     (*list)[(*count)++] = o;
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static void read_all(struct static_pods *s, struct kube_object ***list, size_t *count)
 {
     DIR *d = opendir(s->path);
@@ -197,7 +196,7 @@ static void read_all(struct static_pods *s, struct kube_object ***list, size_t *
     }
     closedir(d);
     if (n)
-        qsort(names, n, sizeof(*names), by_name);
+        qsort(names, n, sizeof(*names), text_compare);
     for (size_t i = 0; i < n; i++) {
         add_file(s, names[i], list, count);
         free(names[i]);
@@ -207,7 +206,7 @@ static void read_all(struct static_pods *s, struct kube_object ***list, size_t *
 
 /* What the files say now becomes what runs: pods that they do not name any more end, new ones
  * begin. */
-static void refresh(struct static_pods *s)
+static void sync_static_pods(struct static_pods *s)
 {
     struct kube_object **wanted = NULL;
     size_t count = 0;
@@ -235,7 +234,7 @@ static void refresh(struct static_pods *s)
     free(wanted);
 }
 
-static void *follow(void *arg)
+static void *watch_manifests(void *arg)
 {
     enum { CHECK_MS = 20000 }; /* Kubernetes' --file-check-frequency */
     struct static_pods *s = arg;
@@ -247,7 +246,7 @@ static void *follow(void *arg)
                                       IN_CLOSE_WRITE | IN_MOVED_TO | IN_MOVED_FROM | IN_DELETE |
                                           IN_DELETE_SELF);
             if (watch >= 0)
-                refresh(s); /* what came before we looked */
+                sync_static_pods(s); /* what came before we looked */
         }
         struct pollfd fds[] = {{.fd = s->stop, .events = POLLIN}, {.fd = notify, .events = POLLIN}};
         if (poll(fds, 2, CHECK_MS) < 0 && errno != EINTR)
@@ -262,7 +261,7 @@ static void *follow(void *arg)
                     watch = -1;
                 p += sizeof(*e) + e->len;
             }
-        refresh(s);
+        sync_static_pods(s);
     }
 }
 
@@ -272,8 +271,8 @@ struct static_pods *static_pods_start(struct kubelet *k, const char *path)
     s->k = k;
     s->path = mem_strdup(path);
     s->stop = eventfd(0, EFD_CLOEXEC);
-    refresh(s);
-    if (s->stop < 0 || !thread_start(&s->thread, follow, s)) {
+    sync_static_pods(s);
+    if (s->stop < 0 || !thread_start(&s->thread, watch_manifests, s)) {
         log_error("Cannot follow manifest files", "path", path);
         free(s->path);
         free(s);
@@ -363,7 +362,7 @@ void static_mirror_changed(struct kubelet *k, enum informer_event event, struct 
 }
 
 /* The node owns it, so that it goes when the node goes. */
-static void own(struct pod *p, cJSON *mirror)
+static void set_node_as_owner(struct pod *p, cJSON *mirror)
 {
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, p->kubelet->node_name, NULL);
     cleanup_json cJSON *node =
@@ -399,7 +398,7 @@ bool static_mirror_ensure(struct pod *p, struct error **err)
     json_remove(copy, "metadata.uid");
     json_remove(copy, "status");
     json_map_set_str(json_ensure_object(copy, "metadata.annotations"), ANNOTATION_MIRROR, p->uid);
-    own(p, copy);
+    set_node_as_owner(p, copy);
     cleanup_free char *path = kube_path_new("v1", "pods", o->ns, NULL, NULL);
     cleanup_json cJSON *made = k->api.request(k->api.userdata, "POST", path, NULL, copy, err);
     if (!made)

@@ -1,3 +1,6 @@
+/* Derives a PodStatus from the runtime's containers and the worker's state: first the container
+ * statuses, from those the phase, from both the conditions. What the runtime has forgotten (a
+ * container's end, a finished pod's IP) comes from the old status. report.c sends the result. */
 #include "kubelet/pod/status.h"
 #include "common/json.h"
 #include "common/mem.h"
@@ -25,9 +28,9 @@ static const cJSON *find_by(const cJSON *array, const char *field, const char *v
     return NULL;
 }
 
-static void set_container_id(cJSON *o, const char *path, const char *id)
+static void set_container_id(const struct status_input *in, cJSON *o, const char *path, const char *id)
 {
-    cleanup_free char *text = mem_printf("containerd://%s", id);
+    cleanup_free char *text = mem_printf("%s://%s", in->runtime ? in->runtime : "containerd", id);
     json_set_str(o, path, text);
 }
 
@@ -38,7 +41,7 @@ static void set_time(cJSON *o, const char *path, int64_t nanoseconds)
         json_set_str(o, path, time_format(nanoseconds / 1000000000, text));
 }
 
-static cJSON *terminated(const struct runtime_container *c)
+static cJSON *terminated(const struct status_input *in, const struct runtime_container *c)
 {
     cJSON *o = cJSON_CreateObject(), *t = json_ensure_object(o, "terminated");
     json_set_int(t, "exitCode", c->exit_code);
@@ -48,7 +51,7 @@ static cJSON *terminated(const struct runtime_container *c)
         json_set_str(t, "message", c->message);
     set_time(t, "startedAt", c->started_at);
     set_time(t, "finishedAt", c->finished_at);
-    set_container_id(t, "containerID", c->id);
+    set_container_id(in, t, "containerID", c->id);
     return o;
 }
 
@@ -114,7 +117,7 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
     const char *idle = cJSON_GetArraySize(init) ? "PodInitializing" : "ContainerCreating";
     bool ready = false, started = false;
     cJSON *state = NULL, *last = NULL;
-    if (c && c->state == CONTAINER_RUNNING && !(s && s->post_start_running)) {
+    if (c && c->state == CONTAINER_RUNNING && !(s && (s->post_start_running || s->settling_until_ms))) {
         state = cJSON_CreateObject();
         json_ensure_object(state, "running");
         set_time(state, "running.startedAt", c->started_at);
@@ -125,16 +128,16 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
     } else if (c && c->state == CONTAINER_EXITED) {
         if (blocked && !in->terminal) {
             state = waiting(blocked, s->waiting_message);
-            last = terminated(c);
+            last = terminated(in, c);
         } else {
-            state = terminated(c);
+            state = terminated(in, c);
             ready = want->kind == CONTAINER_INIT && c->exit_code == 0;
         }
     } else {
         state = waiting(blocked ? blocked : idle, blocked ? s->waiting_message : NULL);
     }
     if (!last && previous)
-        last = terminated(previous);
+        last = terminated(in, previous);
     json_set(o, "state", state);
     json_set(o, "lastState", last ? last : cJSON_CreateObject());
     json_set_bool(o, "ready", ready);
@@ -143,7 +146,7 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
     json_set_str(o, "image", c && c->image && *c->image && strncmp(c->image, "sha256:", 7) != 0 ? c->image : spec_image);
     json_set_str(o, "imageID", c && c->image_ref ? c->image_ref : "");
     if (c && c->state != CONTAINER_CREATED)
-        set_container_id(o, "containerID", c->id);
+        set_container_id(in, o, "containerID", c->id);
     if (want->kind != CONTAINER_EPHEMERAL) /* without probes nothing is said of it */
         json_set_bool(o, "started", started);
     if (c)

@@ -1,13 +1,16 @@
-/* The end of containers and of pods.
+/* Terminates containers and pods. Each stop is a pool job: preStop, then StopContainer with the
+ * rest of the grace period; sidecars go last. When nothing runs, the sandbox, devices, volumes and
+ * cgroup are released; dead containers and logs stay until the pod is deleted.
  * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination */
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "kubelet/files/remove.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/static.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/dra/claims.h"
 #include <string.h>
 #include <unistd.h>
 
@@ -177,13 +180,13 @@ static size_t stop_all(struct pod *p, int64_t deadline_ms)
 }
 
 /* Takes everything of the pod off the node but what the runtime keeps for its logs. */
-static bool release(struct pod *p, const struct kube_object *o, struct error **err)
+static bool release_pod_resources(struct pod *p, const struct kube_object *o, struct error **err)
 {
     struct kubelet *k = p->kubelet;
     for (size_t i = 0; i < p->sandboxes.count; i++)
         if (p->sandboxes.items[i].ready && !cri_stop_sandbox(&k->cri, p->sandboxes.items[i].id, err))
             return false;
-    if (!volumes_teardown(&k->volumes, p->uid, err))
+    if (!dra_unprepare_pod(k->claims, p->uid, err) || !volumes_teardown(&k->volumes, p->uid, err))
         return false;
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
     return cgroups_remove_pod(k->cgroups, cgroup, err);
@@ -242,7 +245,7 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
 
     cleanup_error struct error *failure = NULL;
     if (!done) {
-        if (!release(p, o, &failure)) {
+        if (!release_pod_resources(p, o, &failure)) {
             log_warn("Could not release a pod's resources", "pod", p->key, "err", error_message(failure));
             pod_wake_after(p, 1000);
             return;

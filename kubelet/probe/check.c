@@ -1,9 +1,12 @@
+/* One blocking HTTP or TCP check of a container; exec and gRPC probes are run in pod/prober.c. As
+ * in Kubernetes, certificates are not verified, a status from 200 to 399 is a success, and
+ * redirects are followed on the same host only: one to another host succeeds with a warning. */
 #include "kubelet/probe/check.h"
 #include "common/http_client.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
-#include "kubelet/pod/spec.h"
+#include "kubelet/spec/spec.h"
 #include <pthread.h>
 #include <string.h>
 #include <strings.h>
@@ -179,8 +182,11 @@ enum check_result check_http(const struct check_http *c, int64_t timeout_ms, con
         buf_printf(message, "HTTP probe failed with statuscode: %d", r.status);
         return CHECK_FAILURE;
     }
+    bool redirected = r.status >= 300;
+    if (redirected)
+        buf_adds(message, "Probe terminated redirects, Response body: ");
     buf_add(message, body.data, body.len);
-    return CHECK_SUCCESS;
+    return redirected ? CHECK_WARNING : CHECK_SUCCESS;
 }
 
 /* --- TCP --- */

@@ -7,8 +7,8 @@
 #include "common/buf.h"
 #include "common/error.h"
 
-/* UNKNOWN: the look itself failed, which says nothing of the container. */
-enum check_result { CHECK_SUCCESS, CHECK_FAILURE, CHECK_UNKNOWN };
+/* WARNING: a success that somebody should hear of. UNKNOWN: the look itself failed, which says nothing of the container. */
+enum check_result { CHECK_SUCCESS, CHECK_WARNING, CHECK_FAILURE, CHECK_UNKNOWN };
 
 struct check_http {
     char *url;

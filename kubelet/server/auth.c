@@ -1,3 +1,7 @@
+/* Authenticates a request by client certificate, else by bearer token, else as anonymous, and then
+ * authorizes it; system:masters needs no review. The same code runs on the I/O thread with cached
+ * reviews only and, if those do not suffice, again on a thread that may call the API. A review that
+ * fails denies the request and is not cached. */
 #include "kubelet/server/auth.h"
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
@@ -63,7 +67,7 @@ void server_attributes(const char *method, const char *path, struct server_attri
     }
 }
 
-/* --- memory --- */
+/* --- the cache of reviews --- */
 
 static void digest(const char *kind, const char *text, unsigned char out[32])
 {
@@ -211,8 +215,9 @@ static cJSON *access_review(struct server_auth *a, const cJSON *user, const char
     return review;
 }
 
-static enum server_verdict may(struct server_auth *a, const cJSON *user, const char *verb,
-                               const char *subresource, bool may_ask)
+static enum server_verdict authorize_subresource(struct server_auth *a, const cJSON *user,
+                                                 const char *verb, const char *subresource,
+                                                 bool may_ask)
 {
     cleanup_json cJSON *review = access_review(a, user, verb, subresource);
     cleanup_free char *text = json_text(review);
@@ -237,8 +242,8 @@ static enum server_verdict may(struct server_auth *a, const cJSON *user, const c
     return ok ? SERVER_ALLOWED : SERVER_FORBIDDEN;
 }
 
-static enum server_verdict decide(struct server_auth *a, const struct httpd_request *r,
-                                  bool may_ask, char **who)
+static enum server_verdict authorize_request(struct server_auth *a, const struct httpd_request *r,
+                                             bool may_ask, char **who)
 {
     bool must_ask;
     cleanup_json cJSON *user = identify(a, r, may_ask, &must_ask);
@@ -253,7 +258,7 @@ static enum server_verdict decide(struct server_auth *a, const struct httpd_requ
     server_attributes(httpd_method(r), httpd_path(r), &want);
     enum server_verdict verdict = SERVER_FORBIDDEN;
     for (size_t i = 0; i < ARRAY_LEN(want.subresources) && want.subresources[i]; i++) {
-        verdict = may(a, user, want.verb, want.subresources[i], may_ask);
+        verdict = authorize_subresource(a, user, want.verb, want.subresources[i], may_ask);
         if (verdict != SERVER_FORBIDDEN)
             break;
     }
@@ -263,11 +268,11 @@ static enum server_verdict decide(struct server_auth *a, const struct httpd_requ
 enum server_verdict server_auth_known(struct server_auth *a, const struct httpd_request *r,
                                       char **who)
 {
-    return decide(a, r, false, who);
+    return authorize_request(a, r, false, who);
 }
 
 enum server_verdict server_auth_ask(struct server_auth *a, const struct httpd_request *r,
                                     char **who)
 {
-    return decide(a, r, true, who);
+    return authorize_request(a, r, true, who);
 }

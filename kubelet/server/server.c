@@ -1,3 +1,6 @@
+/* Routes the requests to the kubelet's API once auth.c has allowed them; exec, attach and
+ * port-forward go to stream.c. The single I/O thread must not block, so access reviews, stats and
+ * log readers run on two pools of the server's own, apart from the one that syncs pods. */
 #include "kubelet/server/server.h"
 #include "common/component.h"
 #include "common/httpd.h"
@@ -5,13 +8,19 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "kubelet/files/logs.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/server/auth.h"
-#include "kubelet/server/logs.h"
 #include "kubelet/server/stream.h"
 #include "kubelet/stats/stats.h"
+#include <stdatomic.h>
 #include <string.h>
 #include <unistd.h>
+
+/* What waits for clients, or for the API on their behalf, never holds a thread that pods need. */
+static struct pool *answering, *reading_logs;
+enum { ANSWERING_MAX = 64, LOGS_MAX = 1024 };
+static atomic_int logs_read_now;
 
 static void reply_text(struct httpd_request *r, int status, const char *text)
 {
@@ -38,6 +47,7 @@ static void log_request_free(struct log_request *j)
     free(j->path);
     free(j->container_id);
     free(j);
+    atomic_fetch_sub(&logs_read_now, 1);
 }
 
 static void reader_left(void *userdata)
@@ -198,6 +208,11 @@ static void container_logs(struct kubelet *k, struct httpd_request *r, const cha
         reply_text(r, code, why);
         return;
     }
+    if (atomic_fetch_add(&logs_read_now, 1) >= LOGS_MAX) {
+        atomic_fetch_sub(&logs_read_now, 1);
+        reply_text(r, 429, "too many logs are being read on this node");
+        return;
+    }
     struct log_request *j = mem_alloc(sizeof(*j));
     j->k = k;
     j->request = r;
@@ -206,7 +221,7 @@ static void container_logs(struct kubelet *k, struct httpd_request *r, const cha
     j->path = mem_strdup(path);
     j->container_id = mem_strdup(id);
     j->pod = pod_ref(p);
-    pool_run(k->pool, serve_log, j);
+    pool_run(reading_logs, serve_log, j);
 }
 
 /* --- the rest --- */
@@ -251,7 +266,9 @@ static void serve_stats(void *arg)
     cleanup_buf struct buf out = {0};
     const char *type = "text/plain; version=0.0.4; charset=utf-8";
     static const unsigned what[] = {
-        [SUMMARY] = STATS_DISK | STATS_NETWORK | STATS_CLAIMS, [CADVISOR] = STATS_DISK | STATS_NETWORK, [OWN] = 0};
+        [SUMMARY] = STATS_DISK | STATS_NETWORK | STATS_CLAIMS | STATS_DETAILS,
+        [CADVISOR] = STATS_DISK | STATS_NETWORK | STATS_DETAILS,
+        [OWN] = 0};
     if (j->kind == OWN)
         volume_stats_claims(j->k, &s);
     else
@@ -287,7 +304,7 @@ static bool stats_path(struct kubelet *k, struct httpd_request *r, const char *p
         j->k = k;
         j->request = r;
         j->kind = i == SUMMARY && query_bool(r, "only_cpu_and_memory") ? SUMMARY_SMALL : i;
-        pool_run(k->pool, serve_stats, j);
+        pool_run(answering, serve_stats, j);
         return true;
     }
     return false;
@@ -321,7 +338,8 @@ struct asked {
 };
 static struct server_auth *auth; /* made before the server starts */
 
-static void act(struct kubelet *k, struct httpd_request *r, enum server_verdict verdict, const char *who)
+static void dispatch_or_refuse(struct kubelet *k, struct httpd_request *r,
+                               enum server_verdict verdict, const char *who)
 {
     if (verdict == SERVER_ALLOWED) {
         dispatch(k, r);
@@ -338,12 +356,12 @@ static void act(struct kubelet *k, struct httpd_request *r, enum server_verdict 
     }
 }
 
-static void ask(void *arg)
+static void review_and_dispatch(void *arg)
 {
     struct asked *j = arg;
     cleanup_free char *who = NULL;
     enum server_verdict verdict = server_auth_ask(auth, j->request, &who);
-    act(j->k, j->request, verdict, who);
+    dispatch_or_refuse(j->k, j->request, verdict, who);
     free(j);
 }
 
@@ -353,33 +371,56 @@ static void handle(struct httpd_request *r, void *userdata)
     cleanup_free char *who = NULL;
     enum server_verdict verdict = server_auth_known(auth, r, &who);
     if (verdict != SERVER_MUST_ASK) {
-        act(k, r, verdict, who);
+        dispatch_or_refuse(k, r, verdict, who);
         return;
     }
     struct asked *j = mem_alloc(sizeof(*j));
     j->k = k;
     j->request = r;
-    pool_run(k->pool, ask, j);
+    pool_run(answering, review_and_dispatch, j);
+}
+
+/* "0.0.0.0" means every address of both IP families, as in Kubernetes. */
+static struct httpd *listen_on(struct httpd_options *options, const struct server_options *o, struct error **err)
+{
+    cleanup_free char *address = mem_printf(strchr(o->address, ':') ? "[%s]:%d" : "%s:%d", o->address, o->port);
+    if (strcmp(o->address, "0.0.0.0") == 0) {
+        cleanup_free char *both = mem_printf("[::]:%d", o->port);
+        options->address = both;
+        struct httpd *h = httpd_start(options, NULL);
+        if (h) /* else this machine has no IPv6 */
+            return h;
+    }
+    options->address = address;
+    struct httpd *h = httpd_start(options, err);
+    if (!h)
+        error_wrap(err, "serve on %s", address);
+    return h;
+}
+
+static bool wants_body(struct httpd_request *r, void *userdata)
+{
+    (void)userdata;
+    cleanup_free char *who = NULL;
+    enum server_verdict verdict = server_auth_known(auth, r, &who);
+    return verdict == SERVER_ALLOWED || verdict == SERVER_MUST_ASK;
 }
 
 struct httpd *server_start(struct kubelet *k, const struct server_options *o, struct error **err)
 {
     auth = server_auth_new(k, o->anonymous);
-    cleanup_free char *address =
-        mem_printf(strchr(o->address, ':') ? "[%s]:%d" : "%s:%d", o->address, o->port);
+    answering = pool_new(ANSWERING_MAX);
+    reading_logs = pool_new(LOGS_MAX);
     struct httpd_options options = {
-        .address = address,
         .cert_file = o->cert_file,
         .key_file = o->key_file,
         .client_ca_file = o->client_ca_file,
         .threads = 1,
         .max_body = 64 * 1024,
         .idle_timeout_seconds = 60,
+        .wants_body = wants_body,
         .handler = handle,
         .userdata = k,
     };
-    struct httpd *h = httpd_start(&options, err);
-    if (!h)
-        error_wrap(err, "serve on %s", address);
-    return h;
+    return listen_on(&options, o, err);
 }

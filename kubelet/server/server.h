@@ -5,7 +5,7 @@
 #include "kubelet/kubelet.h"
 
 struct server_options {
-    const char *address; /* "0.0.0.0" */
+    const char *address; /* "0.0.0.0": all, IPv6 too */
     int port;
     const char *cert_file, *key_file, *client_ca_file;
     bool anonymous; /* who says nothing of themselves is system:anonymous, not refused */

@@ -1,3 +1,6 @@
+/* Just enough SPDY/3.1 framing for translation.c. The parser is incremental and passes data on as
+ * it arrives, without buffering a frame. Header blocks are compressed when streams are opened, but
+ * those that the server sends are skipped, so nothing is ever inflated. */
 #include "kubelet/server/spdy.h"
 
 #include <string.h>
@@ -94,7 +97,8 @@ struct feed {
 };
 
 /* Streams that we do not have are not told of. */
-static void tell(const struct feed *f, uint32_t id, enum spdy_event e, const void *p, size_t n)
+static void emit_stream_event(const struct feed *f, uint32_t id, enum spdy_event e, const void *p,
+                              size_t n)
 {
     id &= 0x7fffffff;
     if (id & 1 && id / 2 < f->s->streams)
@@ -120,12 +124,12 @@ static bool end_control(const struct feed *f)
     struct spdy *s = f->s;
     switch (s->head[2] << 8 | s->head[3]) {
     case SYN_REPLY: /* its headers say nothing; nobody else's compression depends on them */
-        tell(f, read_u32(s->body), SPDY_REPLY, NULL, 0);
+        emit_stream_event(f, read_u32(s->body), SPDY_REPLY, NULL, 0);
         if (s->head[4] & FLAG_FIN)
-            tell(f, read_u32(s->body), SPDY_FIN, NULL, 0);
+            emit_stream_event(f, read_u32(s->body), SPDY_FIN, NULL, 0);
         return true;
     case RST_STREAM:
-        tell(f, read_u32(s->body), SPDY_RESET, NULL, 0);
+        emit_stream_event(f, read_u32(s->body), SPDY_RESET, NULL, 0);
         return true;
     case PING:
         if (!(s->body[3] & 1)) { /* not an answer to one of ours */
@@ -147,7 +151,7 @@ static bool end_frame(const struct feed *f)
     if (is_control(s))
         goes_on = end_control(f);
     else if (s->head[4] & FLAG_FIN)
-        tell(f, read_u32(s->head), SPDY_FIN, NULL, 0);
+        emit_stream_event(f, read_u32(s->head), SPDY_FIN, NULL, 0);
     s->head_len = 0;
     return goes_on;
 }
@@ -156,7 +160,7 @@ static void take_body(const struct feed *f, const unsigned char *p, size_t n)
 {
     struct spdy *s = f->s;
     if (!is_control(s))
-        tell(f, read_u32(s->head), SPDY_DATA, p, n);
+        emit_stream_event(f, read_u32(s->head), SPDY_DATA, p, n);
     else
         for (size_t i = 0; i < n && s->at + i < sizeof(s->body); i++)
             s->body[s->at + i] = p[i];

@@ -168,6 +168,13 @@ static void read_options(struct stream *s)
         s->codec = translation_new_channels(&s->streams);
 }
 
+/* The runtime signs its certificate itself; that it is the runtime we know, as it gave the URL. */
+static struct tls_client *runtime_tls;
+static void make_runtime_tls(void)
+{
+    runtime_tls = tls_client_new(NULL, NULL, NULL, true);
+}
+
 static struct tunnel *open_tunnel(struct stream *s, struct error **err)
 {
     read_options(s);
@@ -180,11 +187,13 @@ static struct tunnel *open_tunnel(struct stream *s, struct error **err)
         return NULL;
     }
     cleanup_free char *server = mem_strndup(url, (size_t)(slash - url));
-    struct tunnel_target target = {.server = server, .path = slash, .codec = s->codec};
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, make_runtime_tls);
+    struct tunnel_target target = {.server = server, .path = slash, .tls = runtime_tls, .codec = s->codec};
     return tunnel_open(s->request, &target, err);
 }
 
-static void *run(void *arg)
+static void *run_stream_tunnel(void *arg)
 {
     struct stream *s = arg;
     cleanup_error struct error *err = NULL;
@@ -205,7 +214,7 @@ static bool start_thread(struct stream *s)
     pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
     pthread_attr_setstacksize(&attr, STACK_SIZE);
     pthread_t thread;
-    int rc = pthread_create(&thread, &attr, run, s);
+    int rc = pthread_create(&thread, &attr, run_stream_tunnel, s);
     pthread_attr_destroy(&attr);
     return rc == 0;
 }

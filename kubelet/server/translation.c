@@ -1,3 +1,6 @@
+/* Two tunnel codecs between a WebSocket client and the runtime's SPDY. Port-forward only wraps and
+ * unwraps bytes. Exec and attach map each channel to a SPDY stream: input waits until the runtime
+ * has accepted all streams, and the exit status is held back until the output has ended. */
 #include "kubelet/server/translation.h"
 
 #include <stdlib.h>
@@ -88,7 +91,7 @@ struct tunnel_codec *translation_new_port_forward(void)
 
 /* --- exec and attach: the client --- */
 
-static void begin(struct tunnel_codec *codec, struct buf *to_server)
+static void open_spdy_streams(struct tunnel_codec *codec, struct buf *to_server)
 {
     static const char *const types[] = {"stdin", "stdout", "stderr", "error", "resize"};
     struct translation *t = of(codec);
@@ -101,7 +104,7 @@ static void begin(struct tunnel_codec *codec, struct buf *to_server)
 /* An empty message says that the connection stands, as Kubernetes does it. Not together with the
  * 101: kubectl 1.30 to 1.33 complains of what comes before it has made its channels
  * (kubernetes/kubernetes issue 131189). */
-static void tell_it_stands(const struct translation *t)
+static void send_ready_message(const struct translation *t)
 {
     char channel = (char)(!t->ended[STDOUT] ? STDOUT : !t->ended[STDERR] ? STDERR : STATUS);
     websocket_frame(t->to_client, WEBSOCKET_BINARY, &channel, 1);
@@ -171,7 +174,7 @@ static void take_event(void *ctx, size_t stream, enum spdy_event e, const void *
     switch (e) {
     case SPDY_REPLY:
         if (++t->replies == t->count)
-            tell_it_stands(t);
+            send_ready_message(t);
         break;
     case SPDY_FIN:
     case SPDY_RESET:
@@ -187,7 +190,7 @@ static void take_event(void *ctx, size_t stream, enum spdy_event e, const void *
 }
 
 /* Clients leave when they have the status: it goes last. */
-static void finish(struct translation *t, struct buf *to_client, bool lost)
+static void send_status_and_close(struct translation *t, struct buf *to_client, bool lost)
 {
     static const char success[] = "{\"metadata\":{},\"status\":\"Success\"}";
     static const char failure[] = "{\"metadata\":{},\"status\":\"Failure\",\"message\":\"the "
@@ -213,19 +216,19 @@ static bool from_server(struct tunnel_codec *codec, const void *p, size_t n, str
     bool goes_on = spdy_feed(&t->spdy, p, n, take_event, t, to_server);
     if (!t->ended[STATUS] || !t->ended[STDOUT] || !t->ended[STDERR])
         return goes_on;
-    finish(t, to_client, false);
+    send_status_and_close(t, to_client, false);
     return false;
 }
 
 static void server_ended(struct tunnel_codec *codec, struct buf *to_client)
 {
-    finish(of(codec), to_client, !of(codec)->ended[STATUS]);
+    send_status_and_close(of(codec), to_client, !of(codec)->ended[STATUS]);
 }
 
 struct tunnel_codec *translation_new_channels(const struct cri_stream *streams)
 {
     struct translation *t = new_translation(translation_channels, "v4.channel.k8s.io");
-    t->codec.begin = begin;
+    t->codec.begin = open_spdy_streams;
     t->codec.is_ready = is_ready;
     t->codec.from_client = from_client;
     t->codec.from_server = from_server;

@@ -1,7 +1,7 @@
-/* libsystemd is opened when it is needed: a node without logind has nothing of it in memory, and
- * needs none of it. */
+/* The D-Bus session with logind, which blocks the calling thread: raises InhibitDelayMaxSec if it
+ * is too short, subscribes to PrepareForShutdown and takes the inhibitor lock. The lock is a file
+ * descriptor: closing it lets the shutdown proceed, and it is taken again after a cancellation. */
 #include "kubelet/shutdown/logind.h"
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -12,27 +12,11 @@
 #include "common/buf.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "kubelet/bus.h"
 
 #define SERVICE "org.freedesktop.login1"
 #define OBJECT  "/org/freedesktop/login1"
 #define MANAGER "org.freedesktop.login1.Manager"
-
-/* As in <systemd/sd-bus.h>. */
-typedef int (*signal_handler)(void *message, void *userdata, void *error);
-struct bus_library {
-    int (*open_system)(void **bus);
-    void *(*close)(void *bus);
-    int (*call)(void *bus, const char *service, const char *path, const char *interface,
-                const char *member, void *error, void **reply, const char *types, ...);
-    int (*property)(void *bus, const char *service, const char *path, const char *interface,
-                    const char *member, void *error, char type, void *value);
-    int (*match)(void *bus, void **slot, const char *sender, const char *path,
-                 const char *interface, const char *member, signal_handler handler, void *userdata);
-    int (*read)(void *message, const char *types, ...);
-    void *(*unref)(void *message);
-    int (*process)(void *bus, void **message);
-    int (*wait)(void *bus, uint64_t microseconds);
-};
 
 struct session {
     const struct logind_options *options;
@@ -42,50 +26,9 @@ struct session {
     int told; /* by the last signal: 1 a shutdown begins, 0 it was cancelled, -1 nothing yet */
 };
 
-static bool load(struct bus_library *l, struct error **err)
-{
-    void *handle =
-        dlopen("libsystemd.so.0", RTLD_NOW | RTLD_LOCAL); /* stays: it may be needed again */
-    if (!handle) {
-        error_setf(err, "no libsystemd");
-        return false;
-    }
-    struct {
-        const char *name;
-        void *function; /* where its address goes */
-    } wanted[] = {
-        {"sd_bus_open_system", &l->open_system},
-        {"sd_bus_flush_close_unref", &l->close},
-        {"sd_bus_call_method", &l->call},
-        {"sd_bus_get_property_trivial", &l->property},
-        {"sd_bus_match_signal", &l->match},
-        {"sd_bus_message_read", &l->read},
-        {"sd_bus_message_unref", &l->unref},
-        {"sd_bus_process", &l->process},
-        {"sd_bus_wait", &l->wait},
-    };
-    for (size_t i = 0; i < ARRAY_LEN(wanted); i++) {
-        void *address = dlsym(handle, wanted[i].name);
-        if (!address) {
-            error_setf(err, "libsystemd has no %s", wanted[i].name);
-            return false;
-        }
-        memcpy(wanted[i].function, &address, sizeof(address));
-    }
-    return true;
-}
-
-static bool failed(int result, const char *what, struct error **err)
-{
-    if (result >= 0)
-        return false;
-    error_set_errno(err, -result, "%s", what);
-    return true;
-}
-
 static bool longest_delay(struct session *s, uint64_t *microseconds, struct error **err)
 {
-    return !failed(s->library.property(s->bus, SERVICE, OBJECT, MANAGER, "InhibitDelayMaxUSec",
+    return !bus_failed(s->library.property(s->bus, SERVICE, OBJECT, MANAGER, "InhibitDelayMaxUSec",
                                        NULL, 't', microseconds),
                    "ask logind for its longest delay", err);
 }
@@ -109,7 +52,7 @@ static bool set_longest_delay(struct session *s, struct error **err)
         error_set_errno(err, errno, "write %s", path);
         return false;
     }
-    if (failed(s->library.call(s->bus, "org.freedesktop.systemd1", "/org/freedesktop/systemd1",
+    if (bus_failed(s->library.call(s->bus, "org.freedesktop.systemd1", "/org/freedesktop/systemd1",
                                "org.freedesktop.systemd1.Manager", "KillUnit", NULL, NULL, "ssi",
                                "systemd-logind.service", "all", SIGHUP),
                "reload logind", err))
@@ -142,12 +85,12 @@ static bool take_lock(struct session *s, struct error **err)
 {
     void *reply = NULL;
     int lock = -1;
-    if (failed(s->library.call(s->bus, SERVICE, OBJECT, MANAGER, "Inhibit", NULL, &reply, "ssss",
+    if (bus_failed(s->library.call(s->bus, SERVICE, OBJECT, MANAGER, "Inhibit", NULL, &reply, "ssss",
                                "shutdown", "kubelet", "Kubelet needs time to handle node shutdown",
                                "delay"),
                "ask logind for a lock", err))
         return false;
-    bool ok = !failed(s->library.read(reply, "h", &lock), "read logind's lock", err);
+    bool ok = !bus_failed(s->library.read(reply, "h", &lock), "read logind's lock", err);
     release(s);
     if (ok) { /* the message closes its own when it goes */
         s->lock = fcntl(lock, F_DUPFD_CLOEXEC, 3);
@@ -175,7 +118,7 @@ static bool watch(struct session *s, struct error **err)
     const struct logind_options *o = s->options;
     for (;;) {
         int result = s->library.process(s->bus, NULL);
-        if (failed(result, "listen to logind", err))
+        if (bus_failed(result, "listen to logind", err))
             return false;
         int told = s->told;
         s->told = -1;
@@ -187,7 +130,7 @@ static bool watch(struct session *s, struct error **err)
             if (!take_lock(s, err))
                 return false;
         }
-        if (result == 0 && failed(s->library.wait(s->bus, UINT64_MAX), "wait for logind", err))
+        if (result == 0 && bus_failed(s->library.wait(s->bus, UINT64_MAX), "wait for logind", err))
             return false;
     }
 }
@@ -195,8 +138,8 @@ static bool watch(struct session *s, struct error **err)
 bool logind_run(const struct logind_options *o, struct error **err)
 {
     struct session s = {.options = o, .lock = -1, .told = -1};
-    if (!load(&s.library, err) ||
-        failed(s.library.open_system(&s.bus), "connect to the system's bus", err))
+    if (!bus_load(&s.library, err) ||
+        bus_failed(s.library.open_system(&s.bus), "connect to the system's bus", err))
         return false;
     cleanup_error struct error *short_of_time = NULL;
     uint64_t longest;
@@ -205,7 +148,7 @@ bool logind_run(const struct logind_options *o, struct error **err)
         log_warn("Shutdowns may not wait long enough for pods", "err",
                  error_message(short_of_time));
     ok = ok &&
-         !failed(s.library.match(s.bus, NULL, SERVICE, OBJECT, MANAGER, "PrepareForShutdown",
+         !bus_failed(s.library.match(s.bus, NULL, SERVICE, OBJECT, MANAGER, "PrepareForShutdown",
                                  prepare_for_shutdown, &s),
                  "listen to logind", err) &&
          take_lock(&s, err);

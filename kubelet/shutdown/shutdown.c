@@ -1,3 +1,6 @@
+/* Ends pods for a node shutdown in groups by priority, lowest first, waiting for each group up to
+ * its grace period; the two plain grace period flags are just two such groups. It runs on the
+ * thread that heard of the shutdown, logind's or SIGPWR's. New pods are rejected from then on. */
 #include "kubelet/shutdown/shutdown.h"
 #include <signal.h>
 #include <stdlib.h>

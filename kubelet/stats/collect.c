@@ -1,5 +1,10 @@
+/* Takes a snapshot of what the node, its pods and their running containers use, for the stats
+ * endpoints and eviction. It measures on the caller's thread with no pod locked, and the costly
+ * parts only if STATS_* flags ask for them. A job samples CPU time every 10 s for the rates. */
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
@@ -9,7 +14,7 @@
 
 #define SAMPLE_MS 10000
 
-static void note(struct kubelet *k, const char *key, struct measured *m)
+static void update_cpu_rate(struct kubelet *k, const char *key, struct measured *m)
 {
     m->has_rate = k->rates && rates_note(k->rates, key, &m->usage, &m->nanocores, &m->window_ms);
 }
@@ -20,7 +25,11 @@ static void measure_group(struct kubelet *k, unsigned what, const char *path, st
         usage_of_cpu(k->cgroups, path, &m->usage);
     else
         usage_of_cgroup(k->cgroups, path, &m->usage);
-    note(k, path, m);
+    if (what & STATS_DETAILS) {
+        m->details = mem_alloc(sizeof(*m->details));
+        details_of_cgroup(k->cgroups, path, m->details);
+    }
+    update_cpu_rate(k, path, m);
 }
 
 /* --- what a container wrote, as the runtime counts it --- */
@@ -86,7 +95,7 @@ static void measure_pod(struct kubelet *k, unsigned what, struct pod_stats *p, c
 {
     measure_group(k, what, p->cgroup, &p->m);
     for (size_t i = 0; i < p->container_count; i++) {
-        cleanup_free char *path = mem_printf("%s/%s", p->cgroup, p->containers[i].id);
+        cleanup_free char *path = cgroups_container_path(k->cgroups, p->cgroup, p->containers[i].id);
         measure_group(k, what, path, &p->containers[i].m);
         if (what & STATS_DISK)
             measure_logs(p, &p->containers[i]);
@@ -95,9 +104,11 @@ static void measure_pod(struct kubelet *k, unsigned what, struct pod_stats *p, c
         volume_stats_collect(k, what, p);
     if (!(what & STATS_NETWORK) || pod_host_network(p->object->json) || !sandbox)
         return;
-    cleanup_free char *path = mem_printf("%s/%s", p->cgroup, sandbox);
-    p->interface_count =
-        usage_of_network(usage_any_pid(k->cgroups, path), p->interfaces, ARRAY_LEN(p->interfaces));
+    cleanup_free char *path = cgroups_container_path(k->cgroups, p->cgroup, sandbox);
+    int pid = usage_any_pid(k->cgroups, path);
+    if (!pid) /* CRI-O has no process for a sandbox as a rule */
+        pid = usage_any_pid(k->cgroups, p->cgroup);
+    p->interface_count = usage_of_network(pid, p->interfaces, ARRAY_LEN(p->interfaces));
 }
 
 /* --- the node --- */
@@ -120,7 +131,7 @@ static void measure_self(struct kubelet *k, struct measured *m)
         m->usage.memory = m->usage.working_set = m->usage.rss =
             resident * (uint64_t)sysconf(_SC_PAGESIZE);
     }
-    note(k, "kubelet", m);
+    update_cpu_rate(k, "kubelet", m);
 }
 
 static int64_t boot_time(void)
@@ -130,11 +141,24 @@ static int64_t boot_time(void)
     return time_now_micros() - (up.tv_sec * 1000000 + up.tv_nsec / 1000);
 }
 
+/* On which a path lies. */
+static void device_of(const char *path, char out[40])
+{
+    struct stat st;
+    *out = '\0';
+    if (stat(path, &st) == 0)
+        details_device_name(major(st.st_dev), minor(st.st_dev), out);
+}
+
 static void measure_node(struct kubelet *k, unsigned what, struct node_stats *out)
 {
     out->boot_us = boot_time() / 1000000 * 1000000;
     usage_of_node(&out->node.usage);
-    note(k, "node", &out->node);
+    if (what & STATS_DETAILS) {
+        out->node.details = mem_alloc(sizeof(*out->node.details));
+        details_of_node(out->node.details);
+    }
+    update_cpu_rate(k, "node", &out->node);
     measure_self(k, &out->kubelet);
     cleanup_free char *all = cgroups_all_pods(k->cgroups);
     measure_group(k, what, all, &out->pods);
@@ -145,9 +169,12 @@ static void measure_node(struct kubelet *k, unsigned what, struct node_stats *ou
     if (!(what & STATS_DISK))
         return;
     usage_of_filesystem(k->root_dir, &out->nodefs);
+    device_of(k->root_dir, out->nodefs_device);
     cleanup_free char *images = NULL;
     if (cri_image_fs(&k->cri, &out->image_bytes, &images, NULL))
         usage_of_filesystem(images, &out->imagefs);
+    if (images)
+        device_of(images, out->imagefs_device);
 }
 
 void stats_collect(struct kubelet *k, unsigned what, struct node_stats *out)
@@ -186,16 +213,20 @@ void stats_clear(struct node_stats *s)
             free(p->containers[c].name);
             free(p->containers[c].id);
             free(p->containers[c].image);
+            free(p->containers[c].m.details);
         }
         for (size_t v = 0; v < p->volume_count; v++) {
             free(p->volumes[v].name);
             free(p->volumes[v].claim);
         }
+        free(p->m.details);
         free(p->containers);
         free(p->volumes);
         free(p->cgroup);
         kube_object_unref(p->object);
     }
+    free(s->node.details);
+    free(s->pods.details);
     free(s->items);
     *s = (struct node_stats){0};
 }

@@ -1,20 +1,17 @@
 #include <pthread.h>
 #include <string.h>
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "kubelet/stats/stats.h"
-
-#define BUCKETS 256
 
 /* Two looks, so that one is old enough to tell a rate from although somebody looked just now. */
 struct entry {
-    struct entry *next;
-    char *key;
     int64_t older_us, newer_us; /* 0: none */
     uint64_t older_ns, newer_ns;
 };
 struct rates {
     pthread_mutex_t lock;
-    struct entry *buckets[BUCKETS];
+    struct strmap entries;
 };
 
 struct rates *rates_new(void)
@@ -24,39 +21,11 @@ struct rates *rates_new(void)
     return r;
 }
 
-static void entry_free(struct entry *e)
-{
-    free(e->key);
-    free(e);
-}
-
 void rates_free(struct rates *r)
 {
-    for (size_t i = 0; i < BUCKETS; i++) {
-        for (struct entry *e = r->buckets[i], *next; e; e = next) {
-            next = e->next;
-            entry_free(e);
-        }
-    }
+    strmap_clear(&r->entries, free);
     pthread_mutex_destroy(&r->lock);
     free(r);
-}
-
-static struct entry *find(struct rates *r, const char *key)
-{
-    uint32_t h = 2166136261u;
-    for (const char *p = key; *p; p++)
-        h = (h ^ (unsigned char)*p) * 16777619u;
-    struct entry **bucket = &r->buckets[h % BUCKETS], *e = *bucket;
-    while (e && strcmp(e->key, key) != 0)
-        e = e->next;
-    if (!e) {
-        e = mem_alloc(sizeof(*e));
-        e->key = mem_strdup(key);
-        e->next = *bucket;
-        *bucket = e;
-    }
-    return e;
 }
 
 bool rates_note(struct rates *r, const char *key, const struct cgroup_usage *u, uint64_t *nanocores,
@@ -65,7 +34,10 @@ bool rates_note(struct rates *r, const char *key, const struct cgroup_usage *u, 
     if (!u->has_cpu)
         return false;
     pthread_mutex_lock(&r->lock);
-    struct entry *e = find(r, key);
+    struct strmap_entry *at = strmap_at(&r->entries, key);
+    if (!at->value)
+        at->value = mem_alloc(sizeof(struct entry));
+    struct entry *e = at->value;
     /* A counter or a clock that ran backwards: it is another group, or the clock was set. */
     if (e->newer_us && (u->cpu_ns < e->newer_ns || u->time_us < e->newer_us))
         e->older_us = e->newer_us = 0;
@@ -93,16 +65,8 @@ void rates_expire(struct rates *r, int64_t now_us)
 {
     enum { FORGET_US = 60 * 1000000 };
     pthread_mutex_lock(&r->lock);
-    for (size_t i = 0; i < BUCKETS; i++) {
-        for (struct entry **at = &r->buckets[i]; *at;) {
-            struct entry *e = *at;
-            if (now_us - e->newer_us < FORGET_US) {
-                at = &e->next;
-                continue;
-            }
-            *at = e->next;
-            entry_free(e);
-        }
-    }
+    STRMAP_EACH (at, &r->entries)
+        if (now_us - ((const struct entry *)at->value)->newer_us >= FORGET_US)
+            free(strmap_remove(&r->entries, at->key));
     pthread_mutex_unlock(&r->lock);
 }

@@ -6,7 +6,8 @@
 #include <stdint.h>
 #include "common/buf.h"
 #include "common/informer.h"
-#include "kubelet/stats/usage.h"
+#include "kubelet/cgroup/usage.h"
+#include "kubelet/stats/details.h"
 
 struct kubelet;
 
@@ -28,6 +29,7 @@ struct measured { /* one group of processes */
     bool has_rate;
     uint64_t nanocores;
     int64_t window_ms;
+    struct group_details *details; /* NULL: not asked for */
 };
 struct container_stats {
     char *name, *id, *image;
@@ -64,13 +66,14 @@ struct node_stats {
     size_t interface_count;
     struct fs_usage nodefs, imagefs;
     uint64_t image_bytes; /* of imagefs used by images */
+    char nodefs_device[40], imagefs_device[40]; /* "/dev/vda", or "" */
     int64_t tasks, tasks_max;
     struct pod_stats *items;
     size_t count;
 };
-/* CLAIMS: volumes of claims and drivers, for which the API may be asked. RATES: of pods only processor time, to tell
+/* DETAILS: what details.h has. CLAIMS: volumes of claims and drivers, for which the API may be asked. RATES: of pods only processor time, to tell
  * rates from later. */
-enum { STATS_DISK = 1, STATS_NETWORK = 2, STATS_CLAIMS = 4, STATS_RATES = 8 };
+enum { STATS_DISK = 1, STATS_NETWORK = 2, STATS_CLAIMS = 4, STATS_RATES = 8, STATS_DETAILS = 16 };
 void stats_collect(struct kubelet *k, unsigned what, struct node_stats *out);
 /* With the disk usage of some pods only. */
 void stats_collect_some(struct kubelet *k, unsigned what, bool (*on_disk)(const cJSON *pod),

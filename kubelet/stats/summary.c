@@ -1,4 +1,6 @@
-/* /stats/summary, as Kubernetes' kubelet gives it (k8s.io/kubelet/pkg/apis/stats/v1alpha1). */
+/* /stats/summary, as Kubernetes' kubelet gives it (k8s.io/kubelet/pkg/apis/stats/v1alpha1),
+ * rendered from a snapshot of collect.c. Pods without a running container are left out. `small`
+ * stands for only_cpu_and_memory: no network, file system or process figures. */
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
@@ -15,6 +17,27 @@ static void set_time(cJSON *o, const char *name, int64_t micros)
 static void set_number(cJSON *o, const char *name, uint64_t value)
 {
     json_set_int(o, name, value > INT64_MAX ? INT64_MAX : (int64_t)value);
+}
+
+static void set_pressure_line(cJSON *o, const char *name, const struct pressure_line *l)
+{
+    cJSON *e = json_ensure_object(o, name);
+    set_number(e, "total", l->total_us); /* microseconds, as in Kubernetes */
+    json_set(e, "avg10", cJSON_CreateNumber(l->avg10));
+    json_set(e, "avg60", cJSON_CreateNumber(l->avg60));
+    json_set(e, "avg300", cJSON_CreateNumber(l->avg300));
+}
+
+static void set_pressure(cJSON *o, const char *resource, const struct measured *m, enum pressure_kind kind)
+{
+    if (!m->details || !m->details->pressure[kind].known)
+        return;
+    cJSON *e = json_ensure_object(o, resource);
+    if (!json_get(e, "time"))
+        set_time(e, "time", m->usage.time_us);
+    e = json_ensure_object(e, "psi");
+    set_pressure_line(e, "full", &m->details->pressure[kind].full);
+    set_pressure_line(e, "some", &m->details->pressure[kind].some);
 }
 
 static void set_cpu_and_memory(cJSON *o, const struct measured *m)
@@ -44,6 +67,9 @@ static void set_cpu_and_memory(cJSON *o, const struct measured *m)
         set_time(swap, "time", u->time_us);
         set_number(swap, "swapUsageBytes", u->swap);
     }
+    set_pressure(o, "cpu", m, STALLED_CPU);
+    set_pressure(o, "memory", m, STALLED_MEMORY);
+    set_pressure(o, "io", m, STALLED_IO);
 }
 
 static void set_interface(cJSON *o, const struct net_interface *i)

@@ -1,10 +1,12 @@
-/* How full pods' volumes are. Of CSI volumes only their drivers know: they are asked now and then,
- * and what they say is kept, so that nobody who wants statistics waits for a driver. */
+/* How full pods' volumes are. Those on the node's disk or in memory are measured on request. Of CSI
+ * volumes only their drivers know: a periodic job asks them and keeps the answers, so that no
+ * request for statistics waits for a driver. */
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/volumes.h"
 #include "kubelet/csi/csi.h"
+#include "kubelet/files/mounts.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/stats/stats.h"
@@ -138,13 +140,6 @@ static bool recall(struct kubelet *k, const char *dir, struct volume_stats *out)
     }
     pthread_mutex_unlock(&d->lock);
     return s != NULL;
-}
-
-static bool is_mount_point(const char *dir)
-{
-    cleanup_free char *parent = mem_printf("%s/..", dir);
-    struct stat a, b;
-    return stat(dir, &a) == 0 && stat(parent, &b) == 0 && a.st_dev != b.st_dev;
 }
 
 /* Of volumes whose bytes are the pod's own, on the node's disk or in its memory. */

@@ -5,6 +5,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "kubelet/cri/cri.h"
+#include "kubelet/files/mounts.h"
 #include "kubelet/volume/volume.h"
 #include <dirent.h>
 #include <errno.h>
@@ -21,6 +22,14 @@
 
 /* Programs in it may run, as in Kubernetes since 1.36. */
 #define READ_ONLY (MS_RDONLY | MS_NODEV | MS_NOSUID)
+
+/* Caller frees; NULL: it is no link, or gone. */
+static char *link_target(const char *path)
+{
+    char target[256];
+    ssize_t len = readlink(path, target, sizeof(target));
+    return len > 0 ? mem_strndup(target, (size_t)len) : NULL;
+}
 
 bool volume_is_image(const cJSON *volume)
 {
@@ -83,10 +92,34 @@ static bool is_complete(const char *dir)
     return mounted_at(dir) && statvfs(dir, &fs) == 0 && (fs.f_flag & ST_RDONLY);
 }
 
+/* What the link of a volume says, caller frees; NULL: there is none. */
+static char *image_of(const struct volume_node *n, const cJSON *pod, const char *volume)
+{
+    cleanup_free char *pod_dir = volumes_pod_dir(n, json_str_or(pod, "metadata.uid", ""));
+    cleanup_free char *link = mem_printf("%s/" RECORDS "/%s", pod_dir, volume);
+    return link_target(link);
+}
+
 bool image_volume_mounted(const struct volume_node *n, const cJSON *pod, const cJSON *volume)
 {
     cleanup_free char *dir = volume_directory(n, pod, volume);
-    return is_complete(dir);
+    cleanup_free char *recorded = image_of(n, pod, json_str_or(volume, "name", ""));
+    return n->runtime_mounts_images ? recorded != NULL : is_complete(dir);
+}
+
+bool image_volume_mount(const struct volume_node *n, const cJSON *pod, const char *volume, const char *subpath, const char *path,
+                        struct translate_mounts *out, struct error **err)
+{
+    char *image = image_of(n, pod, volume);
+    if (!image) {
+        error_setf(err, "the image of volume \"%s\" is not there yet", volume);
+        return false;
+    }
+    translate_mounts_add(out, "", path, true, NULL);
+    struct translate_mount *m = &out->items[out->count - 1];
+    m->image = image;
+    m->image_sub_path = mem_strdup(subpath ? subpath : "");
+    return true;
 }
 
 static bool record(const char *pod_dir, const char *volume, const char *image, struct error **err)
@@ -110,6 +143,8 @@ bool image_volume_setup(const struct volume_node *n, const cJSON *pod, const cJS
     cleanup_free char *pod_dir = volumes_pod_dir(n, uid);
     cleanup_free char *snapshot = snapshot_of(uid, name);
     cleanup_image_view struct image_view view = {0};
+    if (n->runtime_mounts_images)
+        return record(pod_dir, name, image, err);
     if (is_complete(dir))
         return true;
     umount2(dir, MNT_DETACH);
@@ -127,7 +162,7 @@ bool image_volumes_teardown(const struct volume_node *n, const char *uid, struct
     bool ok = true;
     for (struct dirent *e; d && ok && (e = readdir(d));) {
         cleanup_free char *snapshot = snapshot_of(uid, e->d_name);
-        ok = e->d_name[0] == '.' || cri_remove_view(n->cri, snapshot, err);
+        ok = e->d_name[0] == '.' || n->runtime_mounts_images || cri_remove_view(n->cri, snapshot, err);
     }
     if (d)
         closedir(d);
@@ -142,10 +177,9 @@ char **image_volumes_in_use(const struct volume_node *n)
     char **images = mem_alloc((found.gl_pathc + 1) * sizeof(*images));
     size_t count = 0;
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        char image[256];
-        ssize_t len = readlink(found.gl_pathv[i], image, sizeof(image));
-        if (len > 0) /* its pod may have ended just now */
-            images[count++] = mem_strndup(image, (size_t)len);
+        char *image = link_target(found.gl_pathv[i]);
+        if (image) /* its pod may have ended just now */
+            images[count++] = image;
     }
     globfree(&found);
     return images;

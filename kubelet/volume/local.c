@@ -1,10 +1,13 @@
-/* Directories of this node as PersistentVolumes: bound into pods; those of skiff.dev/local-path are made and removed here.
+/* Local PersistentVolumes: directories of this node, bind-mounted into pods. Those of
+ * skiff.dev/local-path are created at their first mount, and removed only when no pod has them and
+ * the API shows the volume as Released with the reclaim policy Delete.
  * https://kubernetes.io/docs/concepts/storage/volumes/#local */
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/volumes.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/files/remove.h"
 #include "kubelet/volume/volume.h"
 #include <dirent.h>
 #include <errno.h>
@@ -72,11 +75,6 @@ static bool is_ours(const char *name)
     return strncmp(name, "pvc-", 4) == 0;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static size_t list_ours(const char *root, char ***names)
 {
     DIR *d = opendir(root);
@@ -91,7 +89,7 @@ static size_t list_ours(const char *root, char ***names)
     if (d)
         closedir(d);
     if (count)
-        qsort(*names, count, sizeof(**names), by_text);
+        qsort(*names, count, sizeof(**names), text_compare);
     return count;
 }
 

@@ -2,7 +2,8 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/credential/token.h"
+#include "kubelet/files/atomic.h"
 #include "kubelet/volume/volume.h"
 #include <string.h>
 
@@ -17,9 +18,11 @@ static bool add_key(const cJSON *object, bool secret, const char *key, const cha
     *found = text || binary;
     if (!*found)
         return true;
-    if (text && !secret)
-        return payload_add(out, path, text, strlen(text), mode, err);
     cleanup_buf struct buf b = {0};
+    if (text && !secret) {
+        json_add_bytes_of_text(&b, text);
+        return payload_add(out, path, buf_str(&b), b.len, mode, err);
+    }
     if (!buf_add_base64_decoded(&b, binary, strlen(binary))) {
         error_setf(err, "key %s is not base64", key);
         return false;

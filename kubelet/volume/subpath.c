@@ -2,7 +2,7 @@
  * path is resolved by the kernel beneath the volume (openat2), and what was found there is bound to a place that
  * only we write to. */
 #include "common/mem.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/files/atomic.h"
 #include "kubelet/volume/volume.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -19,11 +19,21 @@ static int open_beneath(int dir, const char *path)
     return (int)syscall(SYS_openat2, dir, path, &how, sizeof(how));
 }
 
-/* Makes the directories of path that are missing, one by one beneath the volume and with its permissions. */
+/* A new directory is the volume's group's, with the volume's permissions: who may write there may write here. */
+static bool make_like(int volume, int parent, const char *name)
+{
+    struct stat st;
+    if (fstat(volume, &st) != 0 || (mkdirat(parent, name, 0700) != 0 && errno != EEXIST))
+        return false;
+    cleanup_close int fd = open_beneath(parent, name); /* what a container puts in its place meanwhile is changed, not what that leads to */
+    char made[64];
+    snprintf(made, sizeof(made), "/proc/self/fd/%d", fd);
+    return fd >= 0 && chown(made, (uid_t)-1, st.st_gid) == 0 && chmod(made, st.st_mode & 07777) == 0;
+}
+
+/* Makes the directories of path that are missing, one by one beneath the volume. */
 static bool make_beneath(int volume, const char *path, struct error **err)
 {
-    struct stat of_volume;
-    mode_t mode = fstat(volume, &of_volume) == 0 ? of_volume.st_mode & 0777 : 0750;
     cleanup_free char *partial = mem_strdup(path);
     for (char *p = partial;; p++) {
         if (*p != '/' && *p != '\0')
@@ -36,9 +46,7 @@ static bool make_beneath(int volume, const char *path, struct error **err)
                 char *slash = strrchr(partial, '/');
                 cleanup_free char *parent = slash ? mem_strndup(partial, (size_t)(slash - partial)) : mem_strdup(".");
                 cleanup_close int parent_fd = open_beneath(volume, parent);
-                const char *name = slash ? slash + 1 : partial;
-                if (parent_fd < 0 || (mkdirat(parent_fd, name, mode) != 0 && errno != EEXIST) ||
-                    fchmodat(parent_fd, name, mode, 0) != 0) {
+                if (parent_fd < 0 || !make_like(volume, parent_fd, slash ? slash + 1 : partial)) {
                     error_set_errno(err, errno, "mkdir %s", partial);
                     return false;
                 }
@@ -53,10 +61,21 @@ static bool make_beneath(int volume, const char *path, struct error **err)
     }
 }
 
+static bool leads_up(const char *path)
+{
+    for (const char *p = path; *p; p += strspn(p, "/")) {
+        size_t n = strcspn(p, "/");
+        if (n == 2 && strncmp(p, "..", 2) == 0)
+            return true;
+        p += n;
+    }
+    return false;
+}
+
 char *subpath_bind(const char *volume_dir, const char *subpath, const char *target, bool volume_is_file,
                    struct error **err)
 {
-    if (*subpath == '/' || strstr(subpath, "..")) {
+    if (*subpath == '/' || leads_up(subpath)) {
         error_setf(err, "must not contain '..': %s", subpath);
         return NULL;
     }

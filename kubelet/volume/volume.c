@@ -1,3 +1,7 @@
+/* Sets up each volume that a container uses, according to its source, after resolving claims
+ * (claim.c). Setup is idempotent: repeating it is how content from the API is refreshed. Teardown
+ * needs only the pod's UID and goes by the directory and the mount table, so it works for pods that
+ * the API no longer has. */
 #include "kubelet/volume/volume.h"
 #include "kubelet/csi/csi.h"
 #include "common/json.h"
@@ -5,7 +9,9 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "common/quantity.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/files/atomic.h"
+#include "kubelet/files/mounts.h"
+#include "kubelet/files/remove.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -73,26 +79,6 @@ char *volume_directory(const struct volume_node *n, const cJSON *pod, const cJSO
                       json_str_or(volume, VOLUME_PV, json_str_or(volume, "name", "")));
 }
 
-static bool is_mount_point(const char *dir)
-{
-    cleanup_free char *parent = mem_printf("%s/..", dir);
-    struct stat a, b;
-    return stat(dir, &a) == 0 && stat(parent, &b) == 0 && a.st_dev != b.st_dev;
-}
-
-bool mounted_at(const char *dir)
-{
-    FILE *f = setmntent("/proc/self/mounts", "r");
-    struct mntent e;
-    char line[8192];
-    bool found = false;
-    while (f && !found && getmntent_r(f, &e, line, sizeof(line)))
-        found = strcmp(e.mnt_dir, dir) == 0;
-    if (f)
-        endmntent(f);
-    return found;
-}
-
 static bool mount_tmpfs(const char *dir, int64_t size, struct error **err)
 {
     if (is_mount_point(dir))
@@ -105,42 +91,6 @@ static bool mount_tmpfs(const char *dir, int64_t size, struct error **err)
         return false;
     }
     return true;
-}
-
-/* --- fsGroup: the volume belongs to the group, new files in it too --- */
-
-static _Thread_local gid_t owner_group; /* for nftw, which passes nothing on; set by the calling thread */
-static int give_to_group(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-    (void)ftw;
-    if (lchown(path, (uid_t)-1, owner_group) != 0)
-        return -1;
-    if (type == FTW_SL || S_ISLNK(st->st_mode))
-        return 0;
-    mode_t mode = (st->st_mode & 07777) | 0660;
-    if (S_ISDIR(st->st_mode))
-        mode |= S_ISGID | 0110;
-    return chmod(path, mode);
-}
-
-static bool apply_fs_group(const char *dir, int64_t gid, struct error **err)
-{
-    owner_group = (gid_t)gid;
-    if (nftw(dir, give_to_group, 16, FTW_PHYS | FTW_MOUNT) != 0) {
-        error_set_errno(err, errno, "set group of %s", dir);
-        return false;
-    }
-    return true;
-}
-
-/* fsGroupChangePolicy OnRootMismatch: a volume whose root is right is taken to be right. */
-bool volume_give_to_group(const char *dir, const cJSON *pod, int64_t gid, struct error **err)
-{
-    struct stat st;
-    if (strcmp(json_str_or(pod, "spec.securityContext.fsGroupChangePolicy", "Always"), "OnRootMismatch") == 0 &&
-        stat(dir, &st) == 0 && st.st_gid == (gid_t)gid && (st.st_mode & (S_ISGID | 0770)) == (S_ISGID | 0770))
-        return true;
-    return apply_fs_group(dir, gid, err);
 }
 
 /* --- the kinds --- */
@@ -187,15 +137,29 @@ static bool mount_huge_pages(const char *dir, const cJSON *pod, const char *medi
     return true;
 }
 
-static bool setup_empty_dir(const char *dir, const cJSON *pod, const cJSON *volume, struct error **err)
+/* What is written there counts as the pod's memory: at most its limit, or what the node gives to pods. 0: no bound is known. */
+static int64_t size_in_memory(const struct downward_source *downward, const cJSON *empty_dir)
 {
+    struct pod_resources r;
+    pod_effective_resources(downward->pod, &r);
+    const int64_t bounds[] = {downward->allocatable_memory, r.memory_limit, quantity_text_value(json_str(empty_dir, "sizeLimit"))};
+    int64_t size = 0;
+    for (size_t i = 0; i < ARRAY_LEN(bounds); i++)
+        if (bounds[i] > 0 && (!size || bounds[i] < size))
+            size = bounds[i];
+    return size;
+}
+
+static bool setup_empty_dir(const char *dir, const struct downward_source *downward, const cJSON *volume, struct error **err)
+{
+    const cJSON *pod = downward->pod;
     const cJSON *source = json_get(volume, "emptyDir");
     bool fresh = access(dir, F_OK) != 0;
     if (!make_directories(dir, 0777, err))
         return false;
     if (strcmp(json_str_or(source, "medium", ""), "Memory") == 0) {
         fresh = fresh || !is_mount_point(dir);
-        if (!mount_tmpfs(dir, quantity_text_value(json_str(source, "sizeLimit")), err))
+        if (!mount_tmpfs(dir, size_in_memory(downward, source), err))
             return false;
     } else if (strncmp(json_str_or(source, "medium", ""), "HugePages", 9) == 0) {
         fresh = fresh || !is_mount_point(dir);
@@ -342,7 +306,7 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
             else if (json_get(volume, "hostPath"))
                 ok = check_host_path(volume, &failure);
             else if (json_get(volume, "emptyDir"))
-                ok = setup_empty_dir(dir, pod, volume, &failure);
+                ok = setup_empty_dir(dir, downward, volume, &failure);
             else if (json_get(volume, "local"))
                 ok = setup_local(n, dir, pod, volume, &failure);
             else if (json_get(volume, "csi") && n->csi)
@@ -401,16 +365,22 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
             error_setf(err, "cannot find volume \"%s\" to mount into container \"%s\"", name, container_name);
             return false;
         }
+        cleanup_free char *absolute = mem_printf("%s%s", *path == '/' ? "" : "/", path);
+        const char *subpath = json_str(m, "subPath"), *expression = json_str(m, "subPathExpr");
+        cleanup_free char *expanded = expression && *expression ? env_expand(expression, env, NULL) : NULL;
+        if (expanded)
+            subpath = expanded;
+        if (volume_is_image(volume) && n->runtime_mounts_images) {
+            if (!image_volume_mount(n, pod, name, subpath, absolute, out, err))
+                return false;
+            continue;
+        }
         cleanup_free char *host = volume_directory(n, pod, volume);
         if (json_get(volume, "csi")) {
             char *mounted = mem_printf("%s/mount", host);
             free(host);
             host = mounted;
         }
-        const char *subpath = json_str(m, "subPath"), *expression = json_str(m, "subPathExpr");
-        cleanup_free char *expanded = expression && *expression ? env_expand(expression, env, NULL) : NULL;
-        if (expanded)
-            subpath = expanded;
         if (subpath && *subpath) {
             cleanup_free char *target = mem_printf("%s/pods/%s/volume-subpaths/%s/%s/%d", n->root_dir, uid, name,
                                                    container_name, index);
@@ -434,7 +404,6 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         }
         bool readonly = json_bool(m, "readOnly", false) || json_bool(volume, VOLUME_READONLY, false) || has_api_content(volume) ||
                         volume_is_image(volume);
-        cleanup_free char *absolute = mem_printf("%s%s", *path == '/' ? "" : "/", path);
         translate_mounts_add(out, host, absolute, readonly, json_str(m, "mountPropagation"));
     }
     return add_devices(n, pod, container, out, err);
@@ -443,8 +412,9 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
 /* --- the end --- */
 
 /* All mount points at or below dir, deepest last in the file, so from the end. */
-static void unmount_below(const char *dir)
+static void unmount_below(const char *path)
 {
+    cleanup_free char *dir = mount_point_name(path);
     FILE *f = setmntent("/proc/self/mounts", "r");
     if (!f)
         return;
@@ -460,8 +430,8 @@ static void unmount_below(const char *dir)
     }
     endmntent(f);
     while (count > 0) {
-        if (umount2(found[--count], 0) != 0 && errno == EBUSY)
-            umount2(found[count], MNT_DETACH);
+        if (umount2(found[--count], UMOUNT_NOFOLLOW) != 0 && errno == EBUSY)
+            umount2(found[count], MNT_DETACH | UMOUNT_NOFOLLOW);
         free(found[count]);
     }
     free(found);

@@ -3,9 +3,9 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include "kubelet/api.h"
-#include "kubelet/pod/env.h"
-#include "kubelet/pod/spec.h"
-#include "kubelet/pod/translate.h"
+#include "kubelet/cri/translate.h"
+#include "kubelet/spec/env.h"
+#include "kubelet/spec/spec.h"
 
 struct cri;
 struct csi;
@@ -18,6 +18,7 @@ struct volume_node {
     void *userdata;
     const struct cri *cri; /* volumes that are images */
     struct csi *csi;       /* volumes of CSI drivers; NULL: there are none */
+    bool runtime_mounts_images; /* by CRI, as CRI-O does; we mount containerd's snapshots */
 };
 /* Sets up what is missing, but for images, and brings configMap, secret, downwardAPI and projected volumes up to date
  * (objects at most max_age_ms old when it is called). On failure the message is that of Kubernetes' FailedMount event. */
@@ -33,6 +34,9 @@ bool volume_is_image(const cJSON *volume);
 const cJSON *volume_find(const cJSON *pod, const char *name); /* NULL: the pod has none of that name */
 bool image_volume_mounted(const struct volume_node *n, const cJSON *pod, const cJSON *volume);
 bool image_volume_setup(const struct volume_node *n, const cJSON *pod, const cJSON *volume, const char *image, struct error **err);
+/* Has the runtime mount the image, where it does that. subpath: in the image, or NULL. */
+bool image_volume_mount(const struct volume_node *n, const cJSON *pod, const char *volume, const char *subpath, const char *path,
+                        struct translate_mounts *out, struct error **err);
 /* The ids of images that pods' volumes show, NULL-terminated; the caller frees all. */
 char **image_volumes_in_use(const struct volume_node *n);
 /* Unmounts everything of the pod and removes its directory. */
@@ -46,32 +50,19 @@ cJSON *local_volumes_in_use(void);
 void local_volumes_collect(const struct volume_node *n);
 
 /* --- used by its own parts --- */
-/* A token of the pod's service account, at least a fifth of its life before its end. audience "": the API's. expires: when it
- * ends, as the API writes times; may be NULL. Both are the caller's. */
-char *volume_token(const struct kubelet_api *api, const cJSON *pod, const char *audience, int64_t seconds, char **expires,
-                   struct error **err);
 /* Where a resolved volume is on this node, the caller's; NULL: its kind is not known. */
 char *volume_directory(const struct volume_node *n, const cJSON *pod, const cJSON *volume);
-/* A pod's volume as it is mounted: a copy; claims become what their PersistentVolume says, with these members more.
- * fresh: the API is asked. NULL: not to be had (yet). */
-#define VOLUME_PV            "pv" /* its name */
-#define VOLUME_READONLY      "claimReadOnly"
-#define VOLUME_OURS          "localPath" /* its directory is for us to make */
-#define VOLUME_ACCESS_MODES  "accessModes"
-#define VOLUME_MOUNT_OPTIONS "mountOptions"
-#define VOLUME_BLOCK         "block" /* volumeMode Block: a device */
 bool volume_is_claim(const cJSON *volume);
+/* A pod's volume as it is mounted: a copy; claims become what their PersistentVolume says, with the
+ * members VOLUME_* more. fresh: the API is asked. NULL: not to be had (yet). */
 cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON *volume, bool fresh, struct error **err);
 /* Binds a local volume's directory to dir. *mounted: it was not before. */
 bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSON *volume, bool *mounted, struct error **err);
 bool bind_mounted(const char *from, const char *to);
-bool mounted_at(const char *dir);
 /* Lets go of what the pod's images were mounted from. */
 bool image_volumes_teardown(const struct volume_node *n, const char *uid, struct error **err);
 /* The mount option of an emptyDir whose medium is huge pages, caller frees; NULL: the pod does not ask for such pages. */
 char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err);
-/* fsGroup, as the pod's fsGroupChangePolicy says. */
-bool volume_give_to_group(const char *dir, const cJSON *pod, int64_t gid, struct error **err);
 /* Binds <volume>/<subpath>, which must stay inside of the volume, to a path that is safe to hand to the runtime
  * (caller frees). */
 char *subpath_bind(const char *volume_dir, const char *subpath, const char *target, bool volume_is_file,

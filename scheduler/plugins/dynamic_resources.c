@@ -1,14 +1,232 @@
-/* Pods that claim devices. Nobody gives any out yet: such a pod waits rather than run without them.
+/* Pods that claim devices. A node fits when it can reach the devices of the pod's claims that are
+ * allocated, and has free ones for all the others. Nodes that satisfy the earlier subrequests of a
+ * `firstAvailable` are preferred. Nobody is preempted for devices.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
-#include "scheduler/framework.h"
+#include <assert.h>
+#include <string.h>
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/node_selector.h"
+#include "common/timefmt.h"
+#include "common/volumes.h"
+#include "scheduler/devices/allocator.h"
+#include "scheduler/devices/plan.h"
+#include "scheduler/queue.h"
+
+enum { USERS_MAX = 256, FILTER_TIMEOUT_MS = 10000 };
+
+struct device_state {
+    struct kube_object_list claims; /* the pod's, each once */
+    struct allocator allocator;
+    struct kube_object *in_the_way; /* one of claims, or NULL */
+    struct strmap scores;           /* by node */
+};
+
+void device_state_free(struct device_state *s)
+{
+    if (!s)
+        return;
+    allocator_clear(&s->allocator);
+    kube_object_list_clear(&s->claims);
+    strmap_clear(&s->scores, NULL);
+    free(s);
+}
+
+static const cJSON *allocation_of(const struct kube_object *claim)
+{
+    return json_path(claim->json, "status.allocation");
+}
+
+/* --- the pod's claims --- */
+
+static bool claim_is_usable(const struct cycle *c, const struct kube_object *claim,
+                            bool from_template, struct error **err)
+{
+    if (json_path(claim->json, "metadata.deletionTimestamp"))
+        error_setf(err, "resourceclaim \"%s\" is being deleted", claim->name);
+    else if (from_template && !claim_is_of_pod(claim->json, c->pod->object->json))
+        error_setf(err, "ResourceClaim %s was not created for pod %s (pod is not owner)",
+                   claim->key, c->pod->key);
+    else if (device_claim_other_users(claim->json, c->pod) >= USERS_MAX)
+        error_setf(err, "resourceclaim in use");
+    else if (!allocation_of(claim) && strmap_find(&c->cache->assumed_allocations, claim->uid))
+        error_setf(err, "resource claim %s is in the process of being allocated", claim->key);
+    else
+        return true;
+    return false;
+}
+
+/* Adds the claim behind one of spec.resourceClaims. */
+static bool add_claim(struct cycle *c, const cJSON *pod_claim, struct error **err)
+{
+    const cJSON *named = pod_claim;
+    if (!json_get(pod_claim, "resourceClaimName"))
+        cJSON_ArrayForEach(named, json_path(c->pod->object->json, "status.resourceClaimStatuses"))
+        {
+            if (json_equal(json_get(named, "name"), json_get(pod_claim, "name")))
+                break;
+        }
+    if (!named) {
+        error_setf(err, "pod \"%s\": ResourceClaim not created yet", c->pod->key);
+        return false;
+    }
+    const char *name = json_str(named, "resourceClaimName");
+    if (!name) /* the status says that none is needed */
+        return true;
+    cleanup_object struct kube_object *claim =
+        informer_get_ns(c->owners->resource_claims, c->pod->ns, name);
+    if (!claim)
+        error_setf(err, "could not find ResourceClaim \"%s/%s\"", c->pod->ns, name);
+    if (!claim || !claim_is_usable(c, claim, named != pod_claim, err))
+        return false;
+    struct kube_object_list *list = &c->devices->claims;
+    for (size_t i = 0; i < list->count; i++)
+        if (!strcmp(list->items[i]->name, name))
+            return true;
+    list->items = mem_realloc(list->items, (list->count + 1) * sizeof(struct kube_object *));
+    list->items[list->count++] = kube_object_ref(claim);
+    return true;
+}
+
+static void take_inventory(const struct cycle *c, struct inventory *v)
+{
+    cleanup_objects struct kube_object_list claims = {0};
+    informer_list(c->owners->resource_slices, &v->slices);
+    inventory_index(v);
+    informer_list(c->owners->resource_claims, &claims);
+    for (size_t i = 0; i < claims.count; i++) {
+        const cJSON *allocation = allocation_of(claims.items[i]);
+        const struct strmap_entry *assumed =
+            strmap_find(&c->cache->assumed_allocations, claims.items[i]->uid);
+        inventory_subtract(v, !allocation && assumed ? assumed->value : allocation);
+    }
+}
+
+static bool prepare_state(struct cycle *c, struct error **err)
+{
+    struct device_state *s = c->devices;
+    const cJSON *pod_claim;
+    cJSON_ArrayForEach(pod_claim, json_get(c->pod->spec, "resourceClaims"))
+    {
+        if (!add_claim(c, pod_claim, err))
+            return false;
+    }
+    cleanup_objects struct kube_object_list classes = {0};
+    informer_list(c->owners->device_classes, &classes);
+    for (size_t i = 0; i < s->claims.count; i++)
+        if (!allocation_of(s->claims.items[i]) &&
+            !allocator_add_claim(&s->allocator, s->claims.items[i], &classes, err))
+            return false;
+    if (s->allocator.request_count)
+        take_inventory(c, &s->allocator.inventory);
+    s->allocator.deadline_ms = time_monotonic_ms() + FILTER_TIMEOUT_MS;
+    return true;
+}
+
+/* --- the plugin --- */
+
+/* The state does not depend on the pods of nodes, so preemption's experiments share one. */
+static void pre_filter(struct cycle *c)
+{
+    const struct owners *o = c->owners;
+    if (!c->pod->claims_devices || c->devices || c->rejected || !o || !o->resource_claims)
+        return;
+    if (!informer_synced(o->resource_claims) || !informer_synced(o->resource_slices) ||
+        !informer_synced(o->device_classes)) {
+        c->rejected = mem_strdup("the cluster's devices are not known yet");
+        c->rejected_until = 0;
+        return;
+    }
+    cleanup_error struct error *why = NULL;
+    c->devices = mem_alloc(sizeof *c->devices);
+    if (prepare_state(c, &why))
+        return;
+    device_state_free(c->devices);
+    c->devices = NULL;
+    c->rejected = mem_strdup(error_message(why));
+    c->rejected_until = EVENT_DEVICE;
+}
+
+static int64_t subrequest_score(const struct allocator *a)
+{
+    int64_t sum = 0;
+    for (size_t i = 0; i < a->pick_count; i++) {
+        const struct device_request *r = a->picks[i].request;
+        if (r->ways > 1 && (!i || a->picks[i - 1].request != r))
+            sum += SUBREQUESTS_MAX - (int64_t)r->rank;
+    }
+    return sum;
+}
 
 static enum verdict filter(struct cycle *c, const struct node_info *n)
 {
-    (void)n;
+    struct device_state *s = c->devices;
     if (!c->pod->claims_devices)
         return VERDICT_FITS;
-    reasons_add(c->reasons, "cannot allocate all claims");
-    return VERDICT_UNRESOLVABLE;
+    for (size_t i = 0; s && i < s->claims.count; i++) {
+        struct kube_object *claim = s->claims.items[i];
+        if (node_selector_matches(json_get(allocation_of(claim), "nodeSelector"), n->labels,
+                                  n->name))
+            continue;
+        if (!device_claim_other_users(claim->json, c->pod))
+            s->in_the_way = claim;
+        reasons_add(c->reasons, "resourceclaim not available on the node");
+        return VERDICT_UNRESOLVABLE;
+    }
+    cleanup_error struct error *why = NULL;
+    if (!s || !allocator_search(&s->allocator, n, &why)) {
+        reasons_add(c->reasons, "%s", why ? error_message(why) : "cannot allocate all claims");
+        return VERDICT_UNRESOLVABLE;
+    }
+    strmap_at(&s->scores, n->name)->number = subrequest_score(&s->allocator);
+    return VERDICT_FITS;
 }
 
-const struct plugin plugin_dynamic_resources = {.name = "DynamicResources", .filter = filter};
+static bool pre_score(struct cycle *c)
+{
+    return c->devices != NULL;
+}
+
+static void score(struct cycle *c, int64_t *scores)
+{
+    for (size_t i = 0; i < c->node_count; i++)
+        scores[i] = strmap_at(&c->devices->scores, c->nodes[i]->name)->number;
+    scores_normalize(scores, c->node_count, false);
+}
+
+const struct plugin plugin_dynamic_resources = {
+    .name = "DynamicResources",
+    .events = EVENT_DEVICE | EVENT_NODE_ADD | EVENT_NODE_LABEL,
+    .pre_filter = pre_filter,
+    .filter = filter,
+    .weight = 2,
+    .pre_score = pre_score,
+    .score = score,
+};
+
+/* --- after the decision --- */
+
+struct device_plan *device_plan_new(struct cycle *c, const struct node_info *n)
+{
+    struct device_state *s = c->devices;
+    if (!s)
+        return NULL;
+    s->allocator.deadline_ms = INT64_MAX;
+    bool found = allocator_search(&s->allocator, n, NULL);
+    assert(found); /* the filter has made the same search */
+    struct device_plan *plan = mem_alloc(sizeof *plan + s->claims.count * sizeof *plan->steps);
+    for (; plan->count < s->claims.count; plan->count++) {
+        struct device_step *step = &plan->steps[plan->count];
+        step->claim = kube_object_ref(s->claims.items[plan->count]);
+        if (allocation_of(step->claim))
+            continue;
+        step->allocation = allocator_result(&s->allocator, step->claim, n);
+        strmap_at(&c->cache->assumed_allocations, step->claim->uid)->value = step->allocation;
+    }
+    return plan;
+}
+
+struct kube_object *device_claim_in_the_way(const struct cycle *c)
+{
+    return c->devices ? kube_object_ref(c->devices->in_the_way) : NULL;
+}

@@ -12,20 +12,21 @@
 #define PAIR_MAX 512
 
 struct pod_affinity_state {
-    struct map refused;       /* domains that existing pods' anti-affinity closes to this pod */
-    struct map affinity;      /* domains with pods that match all affinity terms of this pod */
-    struct map anti_affinity; /* domains with pods that match an anti-affinity term of this pod */
-    struct map score;
+    struct strmap refused;  /* domains that existing pods' anti-affinity closes to this pod */
+    struct strmap affinity; /* domains with pods that match all affinity terms of this pod */
+    struct strmap
+        anti_affinity; /* domains with pods that match an anti-affinity term of this pod */
+    struct strmap score;
 };
 
 void pod_affinity_state_free(struct pod_affinity_state *s)
 {
     if (!s)
         return;
-    map_free(&s->refused, NULL);
-    map_free(&s->affinity, NULL);
-    map_free(&s->anti_affinity, NULL);
-    map_free(&s->score, NULL);
+    strmap_clear(&s->refused, NULL);
+    strmap_clear(&s->affinity, NULL);
+    strmap_clear(&s->anti_affinity, NULL);
+    strmap_clear(&s->score, NULL);
     free(s);
 }
 
@@ -39,17 +40,17 @@ static const char *pair(char out[PAIR_MAX], const char *key, const struct node_i
     return out;
 }
 
-static void count(struct map *m, const char *key, const struct node_info *n, int64_t by)
+static void count(struct strmap *m, const char *key, const struct node_info *n, int64_t by)
 {
     char text[PAIR_MAX];
     if (pair(text, key, n))
-        map_at(m, text)->number += by;
+        strmap_at(m, text)->number += by;
 }
 
-static bool counted(const struct map *m, const char *key, const struct node_info *n)
+static bool counted(const struct strmap *m, const char *key, const struct node_info *n)
 {
     char text[PAIR_MAX];
-    const union map_value *v = pair(text, key, n) ? map_find(m, text) : NULL;
+    const struct strmap_entry *v = pair(text, key, n) ? strmap_find(m, text) : NULL;
     return v && v->number > 0;
 }
 
@@ -148,7 +149,7 @@ static bool pre_score(struct cycle *c)
 {
     if (!c->affinity)
         return false;
-    map_free(&c->affinity->score, NULL);
+    strmap_clear(&c->affinity->score, NULL);
     for (size_t i = 0; i < c->cache->node_count; i++) {
         const struct node_info *n = c->cache->nodes[i];
         for (size_t k = 0; k < n->pod_count; k++) {
@@ -164,29 +165,26 @@ static bool pre_score(struct cycle *c)
     return c->affinity->score.count > 0;
 }
 
-struct sum {
-    const struct node_info *node;
-    int64_t value;
-};
-
-static void add_pair(void *ctx, const char *key, union map_value *v)
+/* weights: by "label=value". */
+static int64_t sum_of_weights(const struct strmap *weights, const struct node_info *node)
 {
-    struct sum *s = ctx;
-    const char *equals = strchr(key, '=');
-    char name[PAIR_MAX];
-    snprintf(name, sizeof(name), "%.*s", (int)(equals - key), key);
-    const char *value = json_map_str(s->node->labels, name);
-    if (value && !strcmp(value, equals + 1))
-        s->value += v->number;
+    int64_t sum = 0;
+    STRMAP_EACH (e, weights) {
+        const char *equals = strchr(e->key, '=');
+        char name[PAIR_MAX];
+        snprintf(name, sizeof(name), "%.*s", (int)(equals - e->key), e->key);
+        const char *value = json_map_str(node->labels, name);
+        if (value && !strcmp(value, equals + 1))
+            sum += e->number;
+    }
+    return sum;
 }
 
 static void score(struct cycle *c, int64_t *scores)
 {
     int64_t min = INT64_MAX, max = INT64_MIN;
     for (size_t i = 0; i < c->node_count; i++) {
-        struct sum s = {.node = c->nodes[i]};
-        map_each(&c->affinity->score, add_pair, &s);
-        scores[i] = s.value;
+        scores[i] = sum_of_weights(&c->affinity->score, c->nodes[i]);
         if (scores[i] < min)
             min = scores[i];
         if (scores[i] > max)

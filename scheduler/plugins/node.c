@@ -3,6 +3,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/taints.h"
 #include "scheduler/framework.h"
 
 /* --- NodeName --- */
@@ -19,42 +20,9 @@ const struct plugin plugin_node_name = {.name = "NodeName", .events = EVENT_NODE
 
 /* --- taints --- */
 
-bool taint_tolerated(const cJSON *tolerations, const cJSON *taint)
-{
-    const char *key = json_str_or(taint, "key", ""), *value = json_str_or(taint, "value", "");
-    const char *effect = json_str_or(taint, "effect", "");
-    const cJSON *t;
-    cJSON_ArrayForEach(t, tolerations) {
-        const char *t_effect = json_str_or(t, "effect", ""), *t_key = json_str_or(t, "key", "");
-        const char *op = json_str_or(t, "operator", "Equal");
-        if (*t_effect && strcmp(t_effect, effect))
-            continue;
-        if (*t_key && strcmp(t_key, key))
-            continue;
-        if (!strcmp(op, "Exists"))
-            return true;
-        /* An empty key matches all keys only with Exists. */
-        if ((!*op || !strcmp(op, "Equal")) && *t_key && !strcmp(json_str_or(t, "value", ""), value))
-            return true;
-    }
-    return false;
-}
-
-const cJSON *untolerated_taint(const cJSON *spec, const struct node_info *n)
-{
-    const cJSON *tolerations = json_get(spec, "tolerations"), *taint;
-    cJSON_ArrayForEach(taint, n->taints) {
-        const char *effect = json_str_or(taint, "effect", "");
-        if ((!strcmp(effect, "NoSchedule") || !strcmp(effect, "NoExecute")) &&
-            !taint_tolerated(tolerations, taint))
-            return taint;
-    }
-    return NULL;
-}
-
 static enum verdict filter_taints(struct cycle *c, const struct node_info *n)
 {
-    const cJSON *taint = untolerated_taint(c->pod->spec, n);
+    const cJSON *taint = untolerated_taint(n->taints, json_get(c->pod->spec, "tolerations"), false);
     if (!taint)
         return VERDICT_FITS;
     reasons_add(c->reasons, "node(s) had untolerated taint {%s: %s}", json_str_or(taint, "key", ""),
@@ -65,11 +33,11 @@ static enum verdict filter_taints(struct cycle *c, const struct node_info *n)
 /* Fewer untolerated PreferNoSchedule taints are better. */
 static void score_taints(struct cycle *c, int64_t *scores)
 {
-    const cJSON *tolerations = json_get(c->pod->spec, "tolerations"), *taint;
+    const cJSON *tolerations = json_get(c->pod->spec, "tolerations"), *item;
     for (size_t i = 0; i < c->node_count; i++) {
-        cJSON_ArrayForEach(taint, c->nodes[i]->taints) {
-            if (!strcmp(json_str_or(taint, "effect", ""), "PreferNoSchedule") &&
-                !taint_tolerated(tolerations, taint))
+        cJSON_ArrayForEach(item, c->nodes[i]->taints) {
+            struct taint t = taint_from_json(item);
+            if (!strcmp(t.effect, "PreferNoSchedule") && !taint_tolerated(tolerations, &t))
                 scores[i]++;
         }
     }
@@ -87,10 +55,8 @@ static enum verdict filter_unschedulable(struct cycle *c, const struct node_info
 {
     if (!n->unschedulable)
         return VERDICT_FITS;
-    cleanup_json cJSON *taint = cJSON_CreateObject();
-    json_set_str(taint, "key", "node.kubernetes.io/unschedulable");
-    json_set_str(taint, "effect", "NoSchedule");
-    if (taint_tolerated(json_get(c->pod->spec, "tolerations"), taint))
+    static const struct taint cordoned = {"node.kubernetes.io/unschedulable", "", "NoSchedule", NULL};
+    if (taint_tolerated(json_get(c->pod->spec, "tolerations"), &cordoned))
         return VERDICT_FITS;
     reasons_add(c->reasons, "node(s) were unschedulable");
     return VERDICT_UNRESOLVABLE;

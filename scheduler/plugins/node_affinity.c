@@ -7,15 +7,7 @@
 
 bool node_affinity_matches(const cJSON *spec, const struct node_info *n)
 {
-    const cJSON *item;
-    cJSON_ArrayForEach(item, json_get(spec, "nodeSelector")) {
-        const char *value = item->string ? json_map_str(n->labels, item->string) : NULL;
-        if (!value || !cJSON_IsString(item) || strcmp(value, item->valuestring))
-            return false;
-    }
-    const cJSON *required =
-        json_path(spec, "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution");
-    return node_selector_matches(required, n->labels, n->name);
+    return node_suits_pod(spec, n->labels, n->name);
 }
 
 /* Does one term name this node by metadata.name (or name none)? As DaemonSet pods do. */

@@ -1,4 +1,6 @@
-/* Even spreading over the domains of a topology.
+/* PodTopologySpread: DoNotSchedule constraints filter out nodes whose domain would exceed maxSkew,
+ * and ScheduleAnyway ones score emptier domains higher. A pod without constraints is softly spread
+ * over hosts and zones among the pods of its Services and ReplicaSet.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/ */
 #include <math.h>
 #include <stdio.h>
@@ -6,13 +8,14 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/taints.h"
 #include "scheduler/framework.h"
 
 #define HOSTNAME "kubernetes.io/hostname"
 #define ZONE     "topology.kubernetes.io/zone"
 
 struct spread_state {
-    struct map *counts; /* one for each hard constraint: pods in each domain */
+    struct strmap *counts; /* one for each hard constraint: pods in each domain */
     int64_t *minimum;
     size_t hard_count;
     /* Scoring. */
@@ -26,7 +29,7 @@ void spread_state_free(struct spread_state *s)
     if (!s)
         return;
     for (size_t i = 0; i < s->hard_count; i++)
-        map_free(&s->counts[i], NULL);
+        strmap_clear(&s->counts[i], NULL);
     free(s->counts);
     free(s->minimum);
     spread_constraints_clear(&s->defaults);
@@ -53,7 +56,7 @@ static bool node_counts(const struct cycle *c, const struct spread_constraint *k
 {
     if (k->honor_affinity && !node_affinity_matches(c->pod->spec, n))
         return false;
-    return !k->honor_taints || !untolerated_taint(c->pod->spec, n);
+    return !k->honor_taints || !untolerated_taint(n->taints, json_get(c->pod->spec, "tolerations"), false);
 }
 
 static int64_t matching_pods(const struct cycle *c, const struct spread_constraint *k,
@@ -70,18 +73,13 @@ static int64_t matching_pods(const struct cycle *c, const struct spread_constrai
 
 /* --- hard constraints --- */
 
-struct minimum {
-    int64_t value;
-    bool any;
-};
-
-static void find_minimum(void *ctx, const char *key, union map_value *v)
+static int64_t least_count(const struct strmap *counts)
 {
-    (void)key;
-    struct minimum *m = ctx;
-    if (!m->any || v->number < m->value)
-        m->value = v->number;
-    m->any = true;
+    int64_t least = 0;
+    STRMAP_EACH (e, counts)
+        if (!e->previous || e->number < least)
+            least = e->number;
+    return least;
 }
 
 static void pre_filter(struct cycle *c)
@@ -101,14 +99,13 @@ static void pre_filter(struct cycle *c)
             continue;
         for (size_t k = 0; k < hard->count; k++)
             if (node_counts(c, &hard->items[k], n))
-                map_at(&s->counts[k], json_map_str(n->labels, hard->items[k].topology_key))->number +=
-                    matching_pods(c, &hard->items[k], n);
+                strmap_at(&s->counts[k], json_map_str(n->labels, hard->items[k].topology_key))
+                    ->number += matching_pods(c, &hard->items[k], n);
     }
     for (size_t k = 0; k < hard->count; k++) {
-        struct minimum m = {0};
-        map_each(&s->counts[k], find_minimum, &m);
         /* With too few domains, the ones to come count as empty. */
-        s->minimum[k] = (int)s->counts[k].count < hard->items[k].min_domains ? 0 : m.value;
+        s->minimum[k] =
+            (int)s->counts[k].count < hard->items[k].min_domains ? 0 : least_count(&s->counts[k]);
     }
 }
 
@@ -124,7 +121,7 @@ static enum verdict filter(struct cycle *c, const struct node_info *n)
             return VERDICT_UNRESOLVABLE;
         }
         int64_t self = label_selector_matches(constraint->selector, c->pod->labels);
-        const union map_value *count = map_find(&c->spread->counts[k], domain);
+        const struct strmap_entry *count = strmap_find(&c->spread->counts[k], domain);
         if ((count ? count->number : 0) + self - c->spread->minimum[k] > constraint->max_skew) {
             reasons_add(c->reasons, "node(s) didn't match pod topology spread constraints");
             return VERDICT_UNSCHEDULABLE;
@@ -212,19 +209,19 @@ static bool pre_score(struct cycle *c)
 /* Pods in each domain of one constraint, over the domains of the nodes that are left; returns the number of
  * domains. */
 static size_t count_domains(struct cycle *c, const struct spread_constraint *k, const bool *ignored,
-                            struct map *counts)
+                            struct strmap *counts)
 {
     for (size_t i = 0; i < c->node_count; i++) {
         const char *domain = ignored[i] ? NULL : json_map_str(c->nodes[i]->labels, k->topology_key);
         if (domain)
-            map_at(counts, domain);
+            strmap_at(counts, domain);
     }
     for (size_t i = 0; i < c->cache->node_count; i++) {
         const struct node_info *n = c->cache->nodes[i];
         if ((c->spread->all_keys && !has_all_keys(c->spread->soft, n)) || !node_counts(c, k, n))
             continue;
         const char *domain = json_map_str(n->labels, k->topology_key);
-        union map_value *v = domain ? map_find(counts, domain) : NULL;
+        struct strmap_entry *v = domain ? strmap_find(counts, domain) : NULL;
         if (v)
             v->number += matching_pods(c, k, n);
     }
@@ -244,7 +241,7 @@ static void score(struct cycle *c, int64_t *scores)
     for (size_t k = 0; k < soft->count; k++) {
         const struct spread_constraint *constraint = &soft->items[k];
         bool by_host = !strcmp(constraint->topology_key, HOSTNAME);
-        struct map counts = {0};
+        struct strmap counts = {0};
         size_t domains = by_host ? considered : count_domains(c, constraint, ignored, &counts);
         /* A topology with many domains weighs more, or hosts could never outweigh zones. */
         double weight = log((double)domains + 2);
@@ -253,11 +250,11 @@ static void score(struct cycle *c, int64_t *scores)
                 ignored[i] ? NULL : json_map_str(c->nodes[i]->labels, constraint->topology_key);
             if (!domain)
                 continue;
-            const union map_value *v = by_host ? NULL : map_find(&counts, domain);
+            const struct strmap_entry *v = by_host ? NULL : strmap_find(&counts, domain);
             int64_t count = by_host ? matching_pods(c, constraint, c->nodes[i]) : v ? v->number : 0;
             raw[i] += (double)count * weight + (constraint->max_skew - 1);
         }
-        map_free(&counts, NULL);
+        strmap_clear(&counts, NULL);
     }
     int64_t min = INT64_MAX, max = 0;
     for (size_t i = 0; i < c->node_count; i++) {

@@ -1,3 +1,7 @@
+/* VolumeBinding: a node fits if it can reach the pod's bound volumes and each WaitForFirstConsumer
+ * claim can be matched or provisioned there; ReadWriteOncePod is enforced here too. The choice for
+ * the winning node becomes a plan, assumed in the cache at once. A binder thread then writes it to
+ * the API and gives the claims ten minutes to be bound. */
 #include "scheduler/volumes.h"
 #include <stdlib.h>
 #include <string.h>
@@ -116,8 +120,8 @@ struct choice {
 static bool usable(void *ctx, const struct kube_object *volume)
 {
     const struct choice *x = ctx;
-    const union map_value *taken = map_find(&x->cache->assumed_volumes, volume->name);
-    if (taken && strcmp(taken->ptr, x->claim) != 0)
+    const struct strmap_entry *taken = strmap_find(&x->cache->assumed_volumes, volume->name);
+    if (taken && strcmp(taken->value, x->claim) != 0)
         return false;
     for (size_t i = 0; i < x->chosen_count; i++)
         if (x->chosen[i] == volume)
@@ -146,16 +150,16 @@ static bool topology_allows(const cJSON *class, const struct node_info *n)
 }
 
 /* True when all claims that wait can be had on the node; chosen[i]: the volume for items[i], NULL: to be provisioned. */
-static bool choose(const struct volume_state *s, struct cache *cache, const struct node_info *n,
-                   const struct kube_object **chosen)
+static bool choose_volumes(const struct volume_state *s, struct cache *cache,
+                           const struct node_info *n, const struct kube_object **chosen)
 {
     for (size_t i = 0; i < s->count; i++) {
         const struct wanted *w = &s->items[i];
         chosen[i] = NULL;
         if (!w->class)
             continue;
-        const union map_value *assumed = map_find(&cache->assumed_claims, w->claim->key);
-        if (assumed && strcmp(assumed->ptr, n->name) != 0)
+        const struct strmap_entry *assumed = strmap_find(&cache->assumed_claims, w->claim->key);
+        if (assumed && strcmp(assumed->value, n->name) != 0)
             return false; /* decided a moment ago, for another pod that shares it */
         struct choice x = {cache, n, w->claim->key, chosen, i};
         chosen[i] = volume_best(&s->volumes, w->claim->json, false, usable, &x);
@@ -178,6 +182,7 @@ static void pre_filter(struct cycle *c)
     free(c->rejected);
     c->rejected = NULL;
     c->volumes = state_of(c->pod, c->owners, &c->rejected);
+    c->rejected_until = plugin_volume_binding.events;
 }
 
 /* Another pod has the one claim that only one pod may have. */
@@ -228,7 +233,7 @@ static enum verdict filter(struct cycle *c, const struct node_info *n)
     if (!s || !s->count)
         return VERDICT_FITS;
     cleanup_free const struct kube_object **chosen = mem_alloc(s->count * sizeof(*chosen));
-    if (choose(s, c->cache, n, chosen))
+    if (choose_volumes(s, c->cache, n, chosen))
         return VERDICT_FITS;
     reasons_add(c->reasons, "node(s) didn't find available persistent volumes to bind");
     return VERDICT_UNRESOLVABLE;
@@ -239,6 +244,15 @@ const struct plugin plugin_volume_binding = {.name = "VolumeBinding",
                                              .pre_filter = pre_filter,
                                              .filter = filter};
 
+const cJSON *cycle_bound_volume(const struct cycle *c, size_t i)
+{
+    const struct volume_state *s = c->volumes;
+    for (size_t n = 0; s && n < s->count; n++)
+        if (s->items[n].volume && !i--)
+            return s->items[n].volume->json;
+    return NULL;
+}
+
 /* --- plans --- */
 
 struct volume_plan *volume_plan_new(const struct pod_info *p, struct cache *cache, const struct owners *owners,
@@ -248,7 +262,7 @@ struct volume_plan *volume_plan_new(const struct pod_info *p, struct cache *cach
     struct volume_state *s = state_of(p, owners, &why);
     struct volume_plan *plan = NULL;
     cleanup_free const struct kube_object **chosen = mem_alloc(((s ? s->count : 0) + 1) * sizeof(*chosen));
-    if (s && !why && choose(s, cache, n, chosen)) {
+    if (s && !why && choose_volumes(s, cache, n, chosen)) {
         for (size_t i = 0; i < s->count; i++) {
             if (!s->items[i].class)
                 continue;
@@ -258,13 +272,13 @@ struct volume_plan *volume_plan_new(const struct pod_info *p, struct cache *cach
             plan->steps[plan->count++] =
                 (struct volume_step){.claim = mem_strdup(s->items[i].claim->key),
                                      .volume = chosen[i] ? mem_strdup(chosen[i]->name) : NULL};
-            union map_value *at = map_at(&cache->assumed_claims, s->items[i].claim->key);
-            free(at->ptr);
-            at->ptr = mem_strdup(n->name);
+            struct strmap_entry *at = strmap_at(&cache->assumed_claims, s->items[i].claim->key);
+            free(at->value);
+            at->value = mem_strdup(n->name);
             if (chosen[i]) {
-                at = map_at(&cache->assumed_volumes, chosen[i]->name);
-                free(at->ptr);
-                at->ptr = mem_strdup(s->items[i].claim->key);
+                at = strmap_at(&cache->assumed_volumes, chosen[i]->name);
+                free(at->value);
+                at->value = mem_strdup(s->items[i].claim->key);
             }
         }
     }
@@ -277,9 +291,9 @@ void volume_plan_free(struct volume_plan *plan, struct cache *cache)
     if (!plan)
         return;
     for (size_t i = 0; i < plan->count; i++) {
-        free(map_remove(&cache->assumed_claims, plan->steps[i].claim).ptr);
+        free(strmap_remove(&cache->assumed_claims, plan->steps[i].claim));
         if (plan->steps[i].volume)
-            free(map_remove(&cache->assumed_volumes, plan->steps[i].volume).ptr);
+            free(strmap_remove(&cache->assumed_volumes, plan->steps[i].volume));
         free(plan->steps[i].claim);
         free(plan->steps[i].volume);
     }

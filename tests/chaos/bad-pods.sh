@@ -40,7 +40,7 @@ before=$(rss)
 # Asks the good pod all the while, and how ready its node is.
 (
     while :; do
-        if on $HOST curl -sf --max-time 4 "http://$ip:8080/" >/dev/null; then echo ok; else echo failed; fi >>"$work/answers"
+        if on $HOST curl -sf --max-time $((4 * PATIENCE)) "http://$ip:8080/" >/dev/null; then echo ok; else echo failed; fi >>"$work/answers"
         sleep 0.2
     done
 ) &
@@ -87,7 +87,7 @@ kn wait pod/target pod/forks --for=condition=Ready --timeout=40s >/dev/null
 execer=$!
 end=$((SECONDS + SECONDS_OF_IT))
 most=0 most_log=0
-while [ $SECONDS -lt $end ]; do
+while [ $SECONDS -lt $end ] || [ "$(wc -l <"$work/answers")" -lt 10 ]; do
     now=$(rss)
     [ "${now:-0}" -le "$most" ] || most=$now
     log=$(on $HOST sh -c "du -sk /var/log/pods/${NS}_floods_* 2>/dev/null | cut -f1")
@@ -121,5 +121,5 @@ no_groups() { # only the good pod's is left on the host, of this namespace
     done
 }
 check "none of their control groups is left" eventually 20 no_groups
-check_output "and the next pod starts at once" 'condition met' bash -c "'$KUBECTL' -n $NS run next --image=$BUSYBOX --overrides='{\"spec\":{\"nodeName\":\"$HOST\",\"terminationGracePeriodSeconds\":0}}' --command -- sleep 1000 >/dev/null && '$KUBECTL' -n $NS wait pod/next --for=condition=Ready --timeout=20s"
+check_output "and the next pod starts at once" 'condition met' bash -c "'$KUBECTL' -n $NS run next --image=$BUSYBOX --overrides='{\"spec\":{\"nodeName\":\"$HOST\",\"terminationGracePeriodSeconds\":0}}' --command -- sleep 1000 >/dev/null && '$KUBECTL' -n $NS wait pod/next --for=condition=Ready --timeout=$((20 * PATIENCE))s"
 finish

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # etcd-lite under faults: a workload runs against three members while they are killed, stopped, cut off, slowed, have their disks
 # filled and their logs damaged; then everything heals, and the history of what clients saw is judged (tests/chaos/store/).
-#   tests/chaos/etcd-lite.sh [SECONDS] [SEED]     the seed chooses the faults and what the clients do; it is printed
+#   tests/chaos/etcd-lite.sh [SECONDS [SEED]]     the seed chooses the faults and what the clients do; it is printed
 # Everything lives in namespaces of its own (processes, mounts, network), so nothing is left behind however the test ends.
 # With KEEP=1, or after a failure, the history and the members' logs stay in build/chaos/.
 set -u
@@ -10,7 +10,8 @@ set -u
 BUILD_DIR=${BUILD:-build}
 
 if [ -z "${CHAOS_DIR:-}" ]; then
-    seconds=${1:-40}
+    [ $# -gt 0 ] || set -- 40 1 # as by `make test`, which does the same each time
+    seconds=$1
     seed=${2:-$((RANDOM * 32768 + RANDOM))}
     echo "seed $seed, faults for $seconds s: repeat with $0 $seconds $seed"
     make -s store-chaos $([ -n "${ETCD_LITE:-}" ] || echo etcd-lite) >/dev/null || { echo "0 passed, 1 failed"; exit 1; }
@@ -101,6 +102,7 @@ ask() { # MEMBER PATH [BODY]
     client curl -s -m "${LIMIT:-2}" "http://10.91.0.$1:2379/v3/$2" -d "${3:-{\}}"
 }
 healthy() { client curl -s -m 2 "http://10.91.0.$1:2379/health" | grep -q '"true"'; }
+ended_or_healthy() { ! running "$1" || healthy "$1"; }
 all_healthy() { healthy 1 && healthy 2 && healthy 3; }
 leader() { # a member that says that it leads; any, when none does
     local i
@@ -233,6 +235,7 @@ fault_disk() {
     below 1500; nap $((REPLY + 500))
     rm -f "disk$v/filler"
     # It may have given up (not crashed); a supervisor would start it again.
+    eventually 20 ended_or_healthy "$v"
     if ! running "$v"; then
         wait "${pid[$v]}"
         local status=$?
@@ -381,9 +384,11 @@ done
 kill -TERM $workload
 if wait $workload; then pass "all comes to rest"; else fail "all comes to rest" "$(cat workload.out)"; fi
 tail -n 1 workload.out
-revision=$(ask 1 kv/range '{"key":"YQ=="}' | jq -r .header.revision)
+LIMIT=$((5 * PATIENCE))
+caught_up() { eventually_output 10 '"revision"' ask "$1" kv/range '{"key":"YQ=="}'; } # a read fails when the leader changes
+revision=$(caught_up 1 | jq -r .header.revision)
 for i in 2 3; do
-    ask $i kv/range '{"key":"YQ=="}' >/dev/null
+    caught_up $i >/dev/null
     check_equal "member $i holds what member 1 holds" "$(ask 1 maintenance/hash "{\"revision\":\"$revision\"}" | jq -r .hash)" \
         "$(ask $i maintenance/hash "{\"revision\":\"$revision\"}" | jq -r .hash)"
 done

@@ -14,11 +14,11 @@ apis_ready() {
 }
 whole() { nodes_ready && app_ready && apis_ready && who worker-1 "$ip" && who worker-2 "$ip"; }
 check "the cluster is whole" eventually 30 whole
+kill_first() { on "$1" kill -9 "$(on "$1" pgrep -f "$2" | head -n 1)"; }
 # kill_on HOST WHAT PATTERN: the first process of that command line, inside the host
 kill_on() {
-    local host=$1 what=$2 pid
-    pid=$(on "$host" pgrep -f "$3" | head -n 1)
-    if ! on "$host" kill -9 "$pid"; then
+    local host=$1 what=$2
+    if ! eventually 5 kill_first "$host" "$3"; then # what an earlier suite has left may end by itself just then
         fail "there is a $what on $host"
         return
     fi
@@ -27,7 +27,7 @@ kill_on() {
 kill_on cp-1 "a component's logger" '^svlogd .*/apiserver'
 kill_on cp-1 "a component's supervisor" '^runsv apiserver'
 kill_on worker-1 "the kubelet's logger" '^svlogd .*/kubelet'
-kill_on worker-1 "a container" '^httpd -f'
+kill_on "$(pods_path app=web '{.items[0].spec.nodeName}')" "a container" '^httpd -f'
 kill_on worker-2 "a pause process" '^/pause'
 kill_on worker-2 "a containerd-shim" '/containerd-shim(-runc-v2)? '
 kill_on worker-1 "the kubelet's supervisor" '^runsv kubelet'

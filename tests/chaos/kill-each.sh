@@ -30,6 +30,7 @@ writer() {
         else
             echo "w-$i" >>"$work/refused"
         fi
+        sleep 0.05
     done
 }
 asker() {
@@ -39,6 +40,7 @@ asker() {
         who worker-1 "$ip" >/dev/null || bad=$((bad + 1))
         echo "$n $bad" >"$work/asked.new"
         mv "$work/asked.new" "$work/asked"
+        sleep 0.05
     done
 }
 : >"$work/acknowledged"
@@ -69,13 +71,13 @@ for host in "${WORKERS[@]}"; do
         check "$component on $host is back" eventually 20 component_restarted "$host" "$component" "$old"
     done
 done
-check "a new Deployment rolls out afterwards" bash -c "'$KUBECTL' -n $NS create deployment later --image=$BUSYBOX --replicas=2 -- sleep 10000 && '$KUBECTL' -n $NS rollout status deployment/later --timeout=60s"
+check "a new Deployment rolls out afterwards" bash -c "'$KUBECTL' -n $NS create deployment later --image=$BUSYBOX --replicas=2 -- sleep 10000 && '$KUBECTL' -n $NS rollout status deployment/later --timeout=$((60 * PATIENCE))s"
 for host in "${WORKERS[@]}"; do
     old=$(component_pid "$host" containerd)
     on "$host" kill -9 "$old"
     check "containerd on $host is back" eventually 20 component_restarted "$host" containerd "$old"
 done
-check "and one after containerd was killed" bash -c "'$KUBECTL' -n $NS create deployment last --image=$BUSYBOX --replicas=2 -- sleep 10000 && '$KUBECTL' -n $NS rollout status deployment/last --timeout=90s"
+check "and one after containerd was killed" bash -c "'$KUBECTL' -n $NS create deployment last --image=$BUSYBOX --replicas=2 -- sleep 10000 && '$KUBECTL' -n $NS rollout status deployment/last --timeout=$((90 * PATIENCE))s"
 check "the load balancer is killed" pkill -9 -x haproxy
 check "and the API is reachable again" eventually 15 k get --raw /readyz
 

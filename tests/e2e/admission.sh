@@ -39,7 +39,7 @@ check_equal "none is a choice, too" "" "$(class none)"
 claim named 'storageClassName: e2e-old' >/dev/null
 check_equal "and so is a name" e2e-old "$(class named)"
 check_equal "claims are protected" '["kubernetes.io/pvc-protection"]' "$(kn get pvc default -o jsonpath='{.metadata.finalizers}')"
-check_output "only bound claims grow" 'Only bound persistent volume claims can be expanded' kn patch pvc default -p '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}'
+check_output "only bound claims grow" 'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims' kn patch pvc default -p '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}'
 
 k apply -f - >/dev/null <<EOF
 apiVersion: networking.k8s.io/v1

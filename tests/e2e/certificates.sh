@@ -67,16 +67,16 @@ check_equal "as said" $CLIENT "$(k get csr e2e-denied -o jsonpath='{.spec.signer
 
 check_output "nobody asks for the rights of all" "use of $CLIENT signer with system:masters group is not allowed" ask e2e-masters /O=system:masters/CN=eve $CLIENT '[client auth]'
 printf '%s' '{"apiVersion":"certificates.k8s.io/v1","kind":"CertificateSigningRequest","metadata":{"name":"x"},"spec":{"request":"YQ==","signerName":"a/c","usages":["fly","any","any"],"expirationSeconds":5}}' >"$WORK/bad.json"
-check_output "all that is wrong with one" 'spec.request: Invalid value: .*0x61.*PEM block type must be CERTIFICATE REQUEST.*spec.usages\[0\]: Unsupported value: "fly".*spec.usages\[2\]: Duplicate value: "any".*two segments.*600 seconds' bash -c "'$KUBECTL' create -f $WORK/bad.json 2>&1 | tr '\n' ' '"
+check_output "all that is wrong with one" '^5$' bash -c "'$KUBECTL' create -f $WORK/bad.json 2>&1 | grep -cE 'spec.request: Invalid value: \"YQ==\".*PEM block type must be CERTIFICATE REQUEST|usages.0.: Unsupported value: \"fly\"|usages.2.: Duplicate value: \"any\"|two segments|600 seconds'"
 check_output "the legacy signer is gone" 'the legacy signerName is not allowed' ask e2e-legacy /CN=x kubernetes.io/legacy-unknown '[client auth]'
 check_output "the signers' roles exist" 'approver' k get clusterrole system:certificates.k8s.io:kubelet-serving-approver
 
-node() { request "$@" | k create --as=system:node:e2e-node --as-group=system:nodes --as-group=system:authenticated -f - 2>&1; }
+node() { request "$@" | k create --as="${2##*CN=}" --as-group=system:nodes --as-group=system:authenticated -f - 2>&1; }
 node e2e-node /O=system:nodes/CN=system:node:e2e-node $KUBELET '[client auth, digital signature]' >/dev/null
 check_equal "who asks is who sent it" system:node:e2e-node "$(k get csr e2e-node -o jsonpath='{.spec.username}')"
-k create clusterrolebinding e2e-selfnodeclient --clusterrole=system:certificates.k8s.io:certificatesigningrequests:selfnodeclient --group=system:nodes >/dev/null
-node e2e-node-2 /O=system:nodes/CN=system:node:e2e-node $KUBELET '[client auth, digital signature]' >/dev/null
-check "a kubelet that may gets its client certificate by itself" eventually 10 issued e2e-node-2
+node e2e-node-2 /O=system:nodes/CN=system:node:e2e-node-2 $KUBELET '[client auth, digital signature]' >/dev/null
+k create clusterrolebinding e2e-selfnodeclient --clusterrole=system:certificates.k8s.io:certificatesigningrequests:selfnodeclient --user=system:node:e2e-node-2 >/dev/null
+check "a kubelet gets its client certificate by itself, once it may" eventually 30 issued e2e-node-2
 check_output "approved after asking" 'self kubelet client certificate after SubjectAccessReview' condition e2e-node-2 Approved message
 check_fails "one that might not, did not" has_condition e2e-node Approved
 node e2e-serving /O=system:nodes/CN=system:node:e2e-node $SERVING '[server auth, digital signature]' '' DNS:e2e-node,IP:10.9.9.9 >/dev/null
@@ -95,6 +95,7 @@ check_output "other signers sign themselves" 'patched' k patch csr e2e-other --s
 check_output "once" 'updates may not modify existing certificate content' k patch csr e2e-other --subresource=status --type=merge -p "{\"status\":{\"certificate\":\"$(base64 -w0 <"$WORK/e2e-serving.crt")\"}}"
 k create clusterrole e2e-csr --verb=get,update,patch --resource=csr,csr/status,csr/approval >/dev/null
 k create clusterrolebinding e2e-csr --clusterrole=e2e-csr --user=eve >/dev/null
-check_output "to approve takes a right for the signer" "user not permitted to approve requests with signerName \"$KUBELET\"" eventually_output 5 approve k certificate approve e2e-node --as=eve
-check_output "and so does to sign" 'user not permitted to sign requests with signerName' k patch csr e2e-denied --as=eve --subresource=status --type=merge --patch-file="$WORK/status.json"
+refused() { ! k "$@"; }
+comes_to "to approve takes a right for the signer" "user not permitted to approve requests with signerName \"$KUBELET\"" refused certificate approve e2e-node --as=eve
+comes_to "and so does to sign" 'user not permitted to sign requests with signerName' refused patch csr e2e-denied --as=eve --subresource=status --type=merge --patch-file="$WORK/status.json"
 finish

@@ -14,16 +14,11 @@ judge() { # what it is, command...
         "done") n=$((n + 1000)) ;;
         *) printf '        | %s\n' "$line" ;;
         esac
-    done < <(timeout 60 "$@" 2>&1)
+    done < <(timeout $((240 * PATIENCE)) "$@" 2>&1)
     [ $n -gt 1000 ] || fail "$who: the program comes to its end"
 }
 
-modules=build/test-clients
-if [ ! -d "$modules/node_modules/@kubernetes/client-node" ]; then
-    mkdir -p "$modules"
-    npm install --silent --no-audit --no-fund --prefix "$modules" @kubernetes/client-node@1 >/dev/null 2>&1
-fi
-if [ -d "$modules/node_modules/@kubernetes/client-node" ]; then
+if modules=$(tests/tools/npm @kubernetes/client-node@1); then
     cp tests/e2e/clients/client-node.mjs "$modules/client-node.mjs"
     judge client-node node "$modules/client-node.mjs"
 else
@@ -32,6 +27,6 @@ fi
 if /usr/bin/python3 -c 'import kubernetes' 2>/dev/null; then
     judge python3-kubernetes /usr/bin/python3 tests/e2e/clients/client.py
 else
-    fail "python3-kubernetes: the Debian package is installed (deploy/packages.txt)"
+    fail "python3-kubernetes: the Debian package is installed (tests/packages.txt)"
 fi
 finish

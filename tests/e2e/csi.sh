@@ -88,7 +88,7 @@ check_output "without the driver a pod waits" "driver name $DRIVER not found in 
 start_driver
 check_output "the driver registers" "^$DRIVER id-worker-1 7" eventually_output 15 "$DRIVER" csinode '{.spec.drivers[0].name} {.spec.drivers[0].nodeID} {.spec.drivers[0].allocatable.count}'
 check_output "and is told so" '"pluginRegistered": true' eventually_output 5 true on worker-1 cat "$LOG"
-check_equal "its topology is a label of the node" worker-1 "$(k get node worker-1 -o jsonpath="{.metadata.labels.csi\.e2e\.skiff\.dev/node}")"
+comes_to "its topology is a label of the node" '^worker-1$' k get node worker-1 -o jsonpath="{.metadata.labels.csi\.e2e\.skiff\.dev/node}"
 check "the pod runs" ready early
 check_output "with the domain that its kubelet's flags give: they win over the file" 'svc.cluster.local' kn exec early -- cat /etc/resolv.conf
 check_output "on the driver's volume" '^early$' on worker-1 cat "$DATA/vol-1/log"
@@ -183,7 +183,7 @@ check_output "no device is left" '^0$' mounts "vol-block\|kubernetes.io~csi/e2e-
 pod inline "[{name: v, csi: {driver: $DRIVER, volumeAttributes: {content: hello}}}]" >/dev/null
 check "a volume that is inline in its pod" ready inline
 check_output "has what its attributes say" '^hello$' kn exec inline -- cat /data/content
-kn delete pod inline >/dev/null
+kn delete pod inline grow wrong --ignore-not-found >/dev/null
 check_output "and goes with it" '^0$' mounts "kubernetes.io~csi"
 
 echo "-- a driver that wants tokens, and to be told again"
@@ -243,8 +243,8 @@ check_output "the pod waits meanwhile" 'Pending' kn get pod att -o jsonpath='{.s
 check_output "nothing is mounted yet" '^0$' mounts "kubernetes.io~csi"
 check "the attacher attaches it" attach
 check "the pod runs" ready att
-check_output "the node has it attached" "kubernetes.io/csi/$DRIVER.vol-att" k get node worker-1 -o jsonpath='{.status.volumesAttached[*].name}'
-check_output "and in use" "kubernetes.io/csi/$DRIVER.vol-att" k get node worker-1 -o jsonpath='{.status.volumesInUse[*]}'
+comes_to "the node has it attached" "kubernetes.io/csi/$DRIVER.vol-att" k get node worker-1 -o jsonpath='{.status.volumesAttached[*].name}'
+comes_to "and in use" "kubernetes.io/csi/$DRIVER.vol-att" k get node worker-1 -o jsonpath='{.status.volumesInUse[*]}'
 check_output "the driver got what the attacher said" '^vdb$' on worker-1 sh -c "jq -r 'select(.method==\"NodeStageVolume\" and .volumeId==\"vol-att\") | .publishContext.disk' $LOG | tail -n 1"
 check_output "and the pod has its event" 'SuccessfulAttachVolume' event pod att SuccessfulAttachVolume
 kn apply -f - >/dev/null <<YAML
@@ -264,7 +264,7 @@ on worker-1 rm -f "$REGISTRY"
 start_driver
 detached() { [ "$(attachment .spec.nodeName)" = worker-2 ]; }
 check "unmounted, it is detached, and the other node's turn" eventually 40 detached
-check_output "the node tells no more of it" '^$' k get node worker-1 -o jsonpath='{.status.volumesInUse[*]}{.status.volumesAttached[*].name}'
+comes_to "the node tells no more of it" '^$' k get node worker-1 -o jsonpath='{.status.volumesInUse[*]}{.status.volumesAttached[*].name}'
 kn delete pod elsewhere --force >/dev/null 2>&1
 no_attachment() { [ -z "$(attachment .metadata.name)" ]; }
 check "without pods there is no attachment" eventually 20 no_attachment
@@ -282,5 +282,5 @@ check_output "the driver's errors are events" 'FailedMount.*this volume is broke
 kn delete pod broken --wait=false >/dev/null
 check "such a pod can be deleted" kn wait pod/broken --for=delete --timeout=20s
 stop_driver
-check_output "the driver leaves the CSINode" '^$' sh -c "'$KUBECTL' wait csinode/worker-1 --for=jsonpath='{.spec.drivers}'='[]' --timeout=15s >/dev/null 2>&1; '$KUBECTL' get csinode worker-1 -o jsonpath='{.spec.drivers[*].name}'"
+comes_to "the driver leaves the CSINode" '^$' csinode '{.spec.drivers[*].name}'
 finish

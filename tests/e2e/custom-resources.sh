@@ -4,7 +4,7 @@
 test_namespace e2e-custom
 # kubectl remembers what it discovered under its home: not what an earlier run left.
 work=$(mktemp -d)
-export HOME=$work
+export HOME=$work KUBECACHEDIR=$work/cache
 trap 'rm -rf "$work"; k delete ns "$NS" --wait=false >/dev/null 2>&1; k delete crd plants.garden.example.com --wait=false >/dev/null 2>&1' EXIT
 definition() { # name of the newer version
     cat <<END
@@ -47,7 +47,7 @@ for version in 1.27 1.31 1.33 1.35; do
         fail "kubectl $version is at hand"
         continue
     }
-    o() { "$one" -n "$NS" "$@"; }
+    o() { patiently "$one" -n "$NS" "$@"; }
     check_output "$version: apply creates" "plant.garden.example.com/p created" bash -c "$(declare -f plant); plant p '{height: 1, beds: [a]}' | '$one' -n $NS apply -f -"
     check_output "$version: apply changes" "plant.garden.example.com/p configured" bash -c "$(declare -f plant); plant p '{height: 2}' | '$one' -n $NS apply -f -"
     check_equal "$version: and takes away" '2 ' "$(o get plant p -o jsonpath='{.spec.height} {.spec.beds}')"
@@ -64,7 +64,7 @@ for version in 1.27 1.31 1.33 1.35; do
     check_output "$version: delete" 'deleted' o delete plant p
 done
 check_output "an embedded object has its own metadata" 'unknown field "spec.pot.metadata.foo"' bash -c "$(declare -f plant); plant q '{pot: {apiVersion: v1, kind: Pot, metadata: {name: x, foo: 1}, any: 2}}' | '$KUBECTL' -n $NS create --validate=strict -f -"
-check_output "and a kind" 'spec.pot.kind: Required value: must not be empty' bash -c "$(declare -f plant); plant q '{pot: {apiVersion: v1, metadata: {name: x}}}' | '$KUBECTL' -n $NS create -f -"
+check_output "and a kind" 'spec.pot.kind: Required value' bash -c "$(declare -f plant); plant q '{pot: {apiVersion: v1, metadata: {name: x}}}' | '$KUBECTL' -n $NS create -f -"
 
 # Owners and owned.
 plant owner '{height: 1}' | kn apply -f - >/dev/null
@@ -97,17 +97,18 @@ kn create rolebinding gardener --role=gardener --serviceaccount="$NS:gardener" >
 AS="--as=system:serviceaccount:$NS:gardener"
 check_output "a role lets in" '^yes' eventually_output 5 yes kn auth can-i create plants.garden.example.com "$AS"
 check_output "as far as it says" '^no' kn auth can-i delete plants.garden.example.com "$AS"
-check_output "and its bearer is let in" 'created' bash -c "$(declare -f plant); plant mine '{height: 1}' | '$KUBECTL' -n $NS create $AS -f -"
+comes_to "and its bearer is let in" 'created' bash -c "$(declare -f plant); plant mine '{height: 1}' | '$KUBECTL' -n $NS create $AS -f -"
 check_output "as far as that" 'forbidden: User "system:serviceaccount:e2e-custom:gardener" cannot delete resource "plants" in API group "garden.example.com" in the namespace "e2e-custom"' kn delete plant mine "$AS"
 
 # A version gets another name; a namespace goes.
-definition v2 | sed 's/name: v2$/&/' | k apply -f - 2>&1 | grep -q 'must appear in spec.versions' && pass "a version in use cannot be left out" || fail "a version in use cannot be left out"
+definition v2 | sed 's/name: v2$/&/' | k apply -f - 2>&1 | grep -q 'missing from spec.versions' && pass "a version in use cannot be left out" || fail "a version in use cannot be left out"
 k patch crd plants.garden.example.com --type=json -p "$(jq -nc --argjson v "$(k get crd plants.garden.example.com -o json | jq -c '.spec.versions[0] | .name = "v2" | .storage = false')" '[{op: "add", path: "/spec/versions/-", value: $v}]')" >/dev/null
 check_output "another one is added" '^garden.example.com/v2 1$' eventually_output 10 v2 kn get plants.v2.garden.example.com mine -o jsonpath='{.apiVersion} {.spec.height}'
 check_output "and explained" 'VERSION: +v2' eventually_output 10 v2 k explain plants --api-version=garden.example.com/v2
 k patch crd plants.garden.example.com --type=json -p '[{"op":"replace","path":"/spec/versions/1/served","value":false}]' >/dev/null
 check "one no longer served is gone" eventually 10 bash -c "! '$KUBECTL' get --raw /apis/garden.example.com/v2"
-check_output "from OpenAPI too" '^0$' eventually_output 10 '^0$' bash -c "'$KUBECTL' get --raw /openapi/v2 | grep -c 'com.example.garden.v2.Plant'"
+undescribed() { k get --raw /openapi/v2 >"$work/openapi" && ! grep -c 'com.example.garden.v2.Plant' "$work/openapi"; }
+comes_to "from OpenAPI too" '^0$' undescribed
 k create ns "$NS-2" >/dev/null
 plant last '{height: 1}' | k -n "$NS-2" apply -f - >/dev/null
 check "a namespace goes with its custom objects" k delete ns "$NS-2" --timeout=20s

@@ -44,7 +44,8 @@ check_output "the eviction is done" '"status":"Success"' evict "$pod"
 check "the budget has no more" eventually 10 pdb_is part disruptionsAllowed 0
 other=$(kn get pods -l app=web -o json | jq -r '[.items[]|select(.metadata.deletionTimestamp==null and .spec.nodeName!=null)][0].metadata.name')
 check_output "so the next one is refused" 'violate the pod.s disruption budget' evict "$other"
-waiting=$(kn get pods -l app=web -o json | jq -r '[.items[]|select(.spec.nodeName==null)][0].metadata.name')
+unscheduled() { kn get pods -l app=web -o json | jq -r '[.items[]|select(.spec.nodeName==null)][0].metadata.name'; }
+waiting=$(eventually_output 20 '^web-' unscheduled)
 check_output "a pod that has not begun may go" '"status":"Success"' evict "$waiting"
 k uncordon worker-1 worker-2 >/dev/null
 check "all are back" eventually 60 pdb_is part currentHealthy 3

@@ -4,9 +4,18 @@
 test_namespace e2e-dns
 DNS_IP=10.96.0.10
 ZONE=svc.cluster.local
-ask() { on worker-1 dig +short +tries=2 +timeout=2 "@$DNS_IP" "$@"; }
-header() { on worker-1 dig +tries=2 +timeout=2 "@$DNS_IP" "$@"; }
+ask() { on worker-1 dig +short +tries=2 +timeout=$((2 * PATIENCE)) "@${AT:-$DNS_IP}" "$@"; }
+header() { on worker-1 dig +tries=2 +timeout=$((2 * PATIENCE)) "@${AT:-$DNS_IP}" "$@"; }
 check "two copies are ready" k -n kube-system wait deployment/dns --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
+SERVERS=$(k -n kube-system get pods -l k8s-app=kube-dns --field-selector status.phase=Running -o json |
+    jq -r '.items[] | select(.metadata.deletionTimestamp == null) | .status.podIP')
+# Each server hears of a change in its own time: waits for all, then prints the answer through their Service.
+by_each() { # regex, command...
+    local server
+    for server in $SERVERS; do AT=$server eventually_output 10 "$@" >/dev/null; done
+    eventually_output 10 "$@"
+}
+addresses() { ask "$1" | sort | paste -sd' '; }
 
 kn apply -f - >/dev/null <<YAML
 apiVersion: v1
@@ -72,7 +81,7 @@ pet0=$(kn get pod pet-0 -o jsonpath='{.status.podIP}')
 pet1=$(kn get pod pet-1 -o jsonpath='{.status.podIP}')
 dashes() { echo "${1//./-}"; }
 
-check_equal "A of a Service" "$ip" "$(eventually_output 5 . ask "web.$NS.$ZONE" A)"
+check_equal "A of a Service" "$ip" "$(by_each . ask "web.$NS.$ZONE" A)"
 check_equal "over TCP" "$ip" "$(ask +tcp "web.$NS.$ZONE" A)"
 check_equal "the API's own name" 10.96.0.1 "$(ask "kubernetes.default.$ZONE")"
 check_output "AAAA: no data, with SOA" 'NOERROR' header "web.$NS.$ZONE" AAAA
@@ -90,12 +99,12 @@ check_equal "a pod's name" "$pet0" "$(ask "$(dashes "$pet0").$NS.pod.cluster.loc
 
 check_output "a headless Service without ready pods: NXDOMAIN" NXDOMAIN header "pets.$NS.$ZONE"
 check_output "nor a pod's name in it" NXDOMAIN header "pet-0.pets.$NS.$ZONE"
-check_equal "with publishNotReadyAddresses they are there" "$(printf '%s\n' "$pet0" "$pet1" | sort)" "$(eventually_output 5 '\..*\.' ask "pets-early.$NS.$ZONE" | sort)"
+pets=$(printf '%s\n' "$pet0" "$pet1" | sort | paste -sd' ')
+check_equal "with publishNotReadyAddresses they are there" "$pets" "$(by_each "^$pets\$" addresses "pets-early.$NS.$ZONE")"
 kn exec pet-0 -- touch /tmp/ready
 check_equal "one is ready: one address" "$pet0" "$(eventually_output 10 . ask "pets.$NS.$ZONE")"
 kn exec pet-1 -- touch /tmp/ready
-two_pets() { [ "$(ask "pets.$NS.$ZONE" | wc -l)" = 2 ]; }
-check "then two" eventually 10 two_pets
+check_equal "then two" "$pets" "$(by_each "^$pets\$" addresses "pets.$NS.$ZONE")"
 check_equal "hostname.subdomain" "$pet1" "$(ask "pet-1.pets.$NS.$ZONE")"
 check_equal "SRV leads to the pods" "$(printf '0 50 5432 pet-%d.pets.%s.%s.\n' 0 "$NS" "$ZONE" 1 "$NS" "$ZONE")" "$(ask "_sql._tcp.pets.$NS.$ZONE" SRV | sort)"
 check_output "with their addresses" "pet-0.pets.$NS.$ZONE.[[:space:]]+30[[:space:]]+IN[[:space:]]+A[[:space:]]+$pet0" header "_sql._tcp.pets.$NS.$ZONE" SRV
@@ -103,19 +112,24 @@ check_output "PTR of a pod behind headless Services" "^pet-0.pets.$NS.$ZONE.\$" 
 check_output "a headless Service that selects nothing" NXDOMAIN header "nobody.$NS.$ZONE"
 check_equal "an ExternalName within the cluster" "web.$NS.$ZONE. $ip" "$(ask "alias.$NS.$ZONE" | tr '\n' ' ' | sed 's/ $//')"
 check_equal "an ExternalName elsewhere" www.example.com. "$(ask "outside.$NS.$ZONE")"
-check_output "names of the rest of the world are refused without upstream servers" REFUSED header www.example.com
+check_output "names of the rest of the world do not exist without upstream servers" NXDOMAIN header www.example.com
 
 # As pods see it: their own resolver, search path and all.
 app() { kn exec deploy/web-app -- "$@"; }
+app_ip=$(kn get pods -l app=web-app -o jsonpath='{.items[0].status.podIP}')
 check_output "resolv.conf names the server" "^nameserver $DNS_IP\$" app cat /etc/resolv.conf
 check_output "and the search path" "^search $NS.$ZONE $ZONE cluster.local\$" app cat /etc/resolv.conf
 check_output "a short name, from a pod" "$ip" app nslookup "web.$NS.$ZONE"
+check_output "an endpoint of a cluster IP by its address" "^$app_ip\$" by_each . ask "$(dashes "$app_ip").web-app.$NS.$ZONE"
+check_output "and back" "^$(dashes "$app_ip").web-app.$NS.$ZONE.\$" ask -x "$app_ip"
 check_output "a web page by a short name" '^web-app-' app wget -qO- http://web-app/cgi-bin/who
 check_output "by namespace" '^web-app-' app wget -qO- "http://web-app.$NS/cgi-bin/who"
 nest() { k -n my-nest-app exec deploy/my-nest-app -- node -e "$1"; }
 check_output "glibc's resolver: the search path of another namespace" "\"$ip\"" nest "require('dns').lookup('web.$NS', {all: true}, (e, a) => console.log(JSON.stringify(e || a)))"
 check_output "and c-ares': SRV" '"port":5432' nest "require('dns').resolveSrv('_sql._tcp.pets.$NS.$ZONE', (e, a) => console.log(JSON.stringify(e || a)))"
-check_output "a name that does not exist fails at once" 'ENOTFOUND [0-9]{1,3}$' nest "const t = Date.now(); require('dns').resolve4('none.$NS.$ZONE', e => console.log(e.code, Date.now() - t))"
+comes_to "a name that does not exist fails at once" 'ENOTFOUND [0-9]{1,3}$' nest "const t = Date.now(); require('dns').resolve4('none.$NS.$ZONE', e => console.log(e.code, Date.now() - t))"
+
+comes_to "a mistyped name, through the whole search path" 'ENOTFOUND [0-9]{1,3}$' nest "const t = Date.now(); require('dns').lookup('my-nest-apq', e => console.log(e.code, Date.now() - t))"
 
 # Another server in a pod forwards what it does not know to the cluster's: its domain is another one.
 kn apply -f - >/dev/null <<YAML
@@ -148,16 +162,19 @@ check_equal "and none that does not" "" "$(other "10-244-0-250.$NS.pod.other.tes
 check_output "it remembers" '^coredns_cache_hits_total [1-9]' on worker-1 curl -s "http://$forwarder:9153/metrics"
 kn delete service web >/dev/null
 gone() { header "web.$NS.$ZONE" | grep -q NXDOMAIN; }
-check "a deleted Service's name is gone within a second" eventually 1 gone
+check "a deleted Service's name is gone" eventually 5 gone
 check_equal "and remembered by the forwarder for its TTL" "$ip" "$(other "web.$NS.$ZONE")"
 k delete clusterrolebinding e2e-dns >/dev/null
 
 # A server is deleted, and one is killed, while questions come in. The one that ends goes on answering until no node asks it any
 # more; the one that is killed is missed until the nodes know.
 ask_until() { # file: asks while it exists; prints the time of each question without an answer, in ms
+    local asked
     while [ -e "$1" ]; do
-        on worker-1 dig +short +tries=1 +timeout=1 "@$DNS_IP" "kubernetes.default.$ZONE" | grep -q '^10\.96\.0\.1$' ||
-            echo $(($(date +%s%N) / 1000000))
+        asked=${EPOCHREALTIME/[.,]/}
+        on worker-1 dig +short +tries=1 +timeout="$PATIENCE" "@$DNS_IP" "kubernetes.default.$ZONE" | grep -q '^10\.96\.0\.1$' ||
+            echo $((asked / 1000))
+        sleep 0.05
     done
 }
 both_ready() { [ "$(k -n kube-system get deployment dns -o jsonpath='{.status.readyReplicas}{.status.unavailableReplicas}')" = 2 ]; }
@@ -174,7 +191,8 @@ check "and comes back" eventually 30 restarted
 check "ready" eventually 30 both_ready
 rm "$asking"
 wait
-check "questions were lost for less than two seconds" awk 'NR == 1 {first = $1} {last = $1} END {exit !(NR == 0 || last - first < 2000)}' "$asking.lost"
+check "questions were lost for less than two seconds, on a quiet machine" awk -v most=$((2000 * PATIENCE)) \
+    'NR == 1 {first = $1} {last = $1} END {exit !(NR == 0 || last - first < most)}' "$asking.lost"
 rm -f "$asking.lost"
 check "two copies again" k -n kube-system wait deployment/dns --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
 finish

@@ -11,26 +11,28 @@ check_output "get deployment" '^web +3/3 +3 +3 ' kn get deployment web
 check_output "get pods -o wide shows addresses and nodes" '1/1 +Running +0 +[0-9a-z]+ +10\.244\.[0-9]+\.[0-9]+ +worker-[12]' kn get pods -o wide
 check_equal "pods are spread over both nodes" 2 "$(pods_path app=web '{range .items[*]}{.spec.nodeName}{"\n"}{end}' | sort -u | wc -l)"
 check_output "get rs" '^web-[a-z0-9]+ +3 +3 +3' kn get rs
-check_output "describe pod shows the events" 'Scheduled.*Successfully assigned e2e-flow/web-' kn describe pods -l app=web
-check_output "describe pod: Started" 'Started' kn describe pods -l app=web
-check_output "describe deployment" 'Scaled up replica set web-[a-z0-9]+ (to|from 0 to) 3' kn describe deployment web
+comes_to "describe pod shows the events" 'Scheduled.*Successfully assigned e2e-flow/web-' kn describe pods -l app=web
+comes_to "describe pod: Started" 'Started' kn describe pods -l app=web
+comes_to "describe deployment" 'Scaled up replica set web-[a-z0-9]+ (to|from 0 to) 3' kn describe deployment web
 check_output "describe node lists the pods" 'e2e-flow +web-' k describe node worker-1
-check_equal "endpoints follow readiness" 3 "$(kn get endpoints web -o jsonpath='{.subsets[0].addresses[*].ip}' | wc -w)"
-check_equal "endpoint slices too" 3 "$(kn get endpointslice -l kubernetes.io/service-name=web -o jsonpath='{.items[*].endpoints[?(@.conditions.ready==true)].addresses[0]}' | wc -w)"
+words() { "$@" | wc -w; }
+comes_to "endpoints follow readiness" '^3$' words kn get endpoints web -o jsonpath='{.subsets[0].addresses[*].ip}'
+comes_to "endpoint slices too" '^3$' words kn get endpointslice -l kubernetes.io/service-name=web -o jsonpath='{.items[*].endpoints[?(@.conditions.ready==true)].addresses[0]}'
 
 ip=$(service_ip web)
-answers() { for _ in $(seq 1 30); do who "$1" "$2"; done | sort | uniq -c; }
+answers() { for _ in $(seq 1 30); do who "$1" "$2"; done | sort -u | wc -l; }
 for host in "${WORKERS[@]}"; do
     check "the Service answers on $host" eventually 10 who "$host" "$ip"
-    check_equal "every pod answers on $host" 3 "$(answers "$host" "$ip" | wc -l)"
+    comes_to "every pod answers on $host" '^3$' answers "$host" "$ip"
 done
 pod=$(pods_path app=web '{.items[0].metadata.name}')
-check_output "pods reach the Service" 'web-' on worker-1 sh -c "curl -sf --max-time 3 http://$ip/cgi-bin/who"
+check_output "pods reach the Service" 'web-' on worker-1 sh -c "curl -sf --max-time $((3 * PATIENCE)) http://$ip/cgi-bin/who"
 
 check_output "logs" 'GET|response|connection|^$' kn logs "$pod"
-kn run talker --image="$BUSYBOX" --restart=Never --command -- sh -c 'for i in 1 2 3; do echo line-$i; sleep 1; done; echo done' >/dev/null
-check "a pod runs" kn wait pod/talker --for=condition=Ready --timeout=10s
-check_output "logs -f follows to the end" 'line-1 line-2 line-3 done' bash -c "timeout 20 '$KUBECTL' -n $NS logs -f talker | tr '\n' ' '"
+kn run talker --image="$BUSYBOX" --restart=Never --command -- sh -c 'until [ -e /tmp/go ]; do sleep 0.2; done; for i in 1 2 3; do echo line-$i; sleep 1; done; echo done' >/dev/null
+check "a pod runs" kn wait pod/talker --for=condition=Ready --timeout=30s
+kn exec talker -- touch /tmp/go
+check_output "logs -f follows to the end" 'line-1 line-2 line-3 done' bash -c "timeout 80 '$KUBECTL' -n $NS logs -f talker | tr '\n' ' '"
 check_equal "logs --tail" "done" "$(kn logs talker --tail=1)"
 check "the pod's phase becomes Succeeded" kn wait pod/talker --for=jsonpath='{.status.phase}'=Succeeded --timeout=20s
 check_output "a finished pod shows as Completed" 'talker +0/1 +Completed +0' kn get pod talker
@@ -48,7 +50,7 @@ check "rolled back" kn rollout status deployment/web --timeout=60s
 check_output "the old template is back" '^POD_NAME$' kn get deployment web -o jsonpath='{.spec.template.spec.containers[0].env[*].name}'
 check "an image that does not exist" kn set image deployment/web web=skiff.local/none:1
 check_output "shows as ErrImagePull or ImagePullBackOff" 'ErrImagePull|ImagePullBackOff' eventually_output 20 'ErrImagePull|ImagePullBackOff' kn get pods
-check_equal "and the Service keeps its ready pods" 2 "$(kn get endpoints web -o jsonpath='{.subsets[0].addresses[*].ip}' | wc -w)"
+check_equal "and the Service keeps its ready pods" 2 "$(eventually_output 20 '^[0-2]$' words kn get endpoints web -o jsonpath='{.subsets[0].addresses[*].ip}' | tail -n 1)"
 check "undo that" kn rollout undo deployment/web
 check "healthy again" kn rollout status deployment/web --timeout=60s
 check "rollout restart" kn rollout restart deployment/web

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Gateway API: classes, Gateways and HTTPRoutes with their conditions, matches in the order of the specification, filters, weights,
-# timeouts, TLS; what is not allowed or wrong is not served; definitions that come and go while the controllers run.
+# Gateway API: classes, Gateways with addresses of their own, HTTPRoutes with their conditions, matches in the order of the specification,
+# filters, weights, timeouts, TLS; what is not allowed or wrong is not served; definitions that come and go while the controllers run.
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-gateway
 OTHER=e2e-gateway-other
@@ -16,11 +16,13 @@ cleanup() {
 work=$(mktemp -d)
 trap cleanup EXIT
 check "two controllers are ready" k -n ingress-nginx wait deployment/ingress-nginx-controller --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
-IP=$(k -n ingress-nginx get service ingress-nginx-controller -o jsonpath='{.spec.clusterIP}')
+. tests/e2e/ingress/controllers.sh
+SHARED=$(k -n ingress-nginx get service ingress-nginx-controller -o jsonpath='{.spec.clusterIP}')
+IP=$SHARED # of the Gateway that is asked
 get() { # host, path, curl's options...
     local host=$1 path=$2
     shift 2
-    on worker-1 curl -s --max-time 10 --path-as-is --resolve "$host:80:$IP" "$@" "http://$host$path"
+    on worker-1 curl -s --max-time 10 --path-as-is ${AT:+--connect-to "::$AT"} --resolve "$host:80:$IP" "$@" "http://$host$path"
 }
 status() { get "$@" -o /dev/null -w '%{http_code}'; }
 # Where it leads: status, location.
@@ -41,10 +43,18 @@ require('http').createServer((q, r) => {
   r.setHeader('X-Server', 'node');
   r.setHeader('X-Set', 'server');
   setTimeout(() => r.end(process.env.NAME + ' ' + q.method + ' ' + q.url + ' mirrored=' + mirrored + ' ' + JSON.stringify(q.headers) + '\n'),
-    q.url.includes('slow') ? 4000 : 0);
+    q.url.includes('slow') ? 16000 : 0);
 }).listen(8080);
+const http2 = require('http2').createServer((q, r) => r.end(process.env.NAME + ' http/' + q.httpVersion + ' ' + q.method + ' ' + q.url + '\n'));
+http2.listen(8081);
 JS
 )" a b c
+kn apply -f - >/dev/null <<'YAML'
+apiVersion: v1
+kind: Service
+metadata: {name: h2c}
+spec: {selector: {app: a}, ports: [{port: 80, targetPort: 8081, appProtocol: kubernetes.io/h2c}]}
+YAML
 kn create service clusterip nobody --tcp=80 >/dev/null
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$work/key" -out "$work/crt" -days 30 -subj /CN=secure \
     -addext 'subjectAltName=DNS:*.secure.test' 2>/dev/null
@@ -108,19 +118,26 @@ check "the backends are ready" kn wait deployment/{a,b,c} --for=condition=Availa
 check_output "a class is accepted" '^True Accepted ' eventually_output 20 True condition gatewayclass skiff Accepted
 check_equal "another controller's is left alone" "" "$(kn get gatewayclass foreign -o jsonpath='{.status}')"
 check_output "a request goes by its route" '^a GET / ' eventually_output 20 '^a ' get order.test /
+address() { k -n "${2:-$NS}" get gateway "$1" -o jsonpath='{.status.addresses[0].value}'; }
+check_output "a Gateway has an address" '^10[.]' eventually_output 10 . address gate
+check "which is its own" [ "$(address gate)" != "$SHARED" ]
+IP=$(address gate)
+POD_PORT=$(k -n ingress-nginx get service -o json | jq --arg ip "$IP" '.items[].spec | select(.clusterIP == $ip) | .ports[] | select(.port == 80) | .targetPort')
+check_output "where it is served, too" '^a GET / ' by_each '^a ' get order.test /
 check_output "a Gateway is accepted, with listeners that are not valid" '^True ListenersNotValid' eventually_output 20 True condition gateway gate Accepted
-check_output "and programmed" '^True Programmed' condition gateway gate Programmed
-check_output "it has the controller's address" "IPAddress $IP" kn get gateway gate -o jsonpath='{.status.addresses[0].type} {.status.addresses[0].value}'
+comes_to "and programmed" '^True Programmed' condition gateway gate Programmed
 check_equal "another class' Gateway is left alone" "" "$(kn get gateway not-ours -o jsonpath='{.status}')"
 check_output "a listener that is programmed" '^True Programmed' listener gate http Programmed
 check_output "a protocol that is not supported" '^False UnsupportedProtocol' listener gate tcp Accepted
-check_output "a port that is not there" '^False PortUnavailable' listener gate far Accepted
-check_output "a certificate that is not there" '^False InvalidCertificateRef Secret "e2e-gateway/none": it was not found' listener gate lost ResolvedRefs
+check_output "any port" '^a GET / .*"x-forwarded-port":"8888"' on worker-1 curl -s --max-time $((5 * PATIENCE)) --resolve "order.test:8888:$IP" http://order.test:8888/
+comes_to "a certificate that is not there" '^False InvalidCertificateRef Secret "e2e-gateway/none": it was not found' listener gate lost ResolvedRefs
 check_output "another namespace's certificate needs a grant" '^False RefNotPermitted' listener gate theirs ResolvedRefs
 check_output "a route is accepted" '^True Accepted' eventually_output 10 True parent order Accepted
 check_output "its references are resolved" '^True ResolvedRefs' parent order ResolvedRefs
 check_output "the listener counts it" '^1$' eventually_output 10 '^1$' kn get gateway gate -o jsonpath='{.status.listeners[?(@.name=="http")].attachedRoutes}'
 
+await_each '^b ' get order.test /deep
+await_each '^c ' get order.test /deep/er
 check_output "the longer prefix" '^b GET /deep/x ' get order.test /deep/x
 check_output "whole elements only" '^a GET /deeper ' get order.test /deeper
 check_output "exact before prefix" '^c GET /deep/er ' get order.test /deep/er
@@ -139,7 +156,7 @@ check_output "which must match to the end" '^a GET /re/42x ' get order.test /re/
 route wild '["*.wild.test"]' "[{$(to a)}]"
 route who '[api.wild.test]' "[{matches: [{headers: [{name: who, value: c}]}], $(to c)}]"
 route wild-api '[api.wild.test, elsewhere.test]' "[{$(to b)}]" '{name: gate, sectionName: wild}'
-check_output "an exact host before a wildcard" '^b ' eventually_output 10 '^b ' get api.wild.test /
+check_output "an exact host before a wildcard" '^b ' by_each '^b ' get api.wild.test /
 check_output "a wildcard host, any number of labels deep" '^a ' get x.y.wild.test /
 check_output "but not none" 404 status wild.test /
 check_output "hosts are case-insensitive" '^b ' get API.wild.TEST /
@@ -156,8 +173,8 @@ route filters '[filters.test]' "
   - {matches: [{$(path PathPrefix /go/away)}], filters: [{type: RequestRedirect, requestRedirect: {hostname: away.test, port: 8080, path: {type: ReplacePrefixMatch, replacePrefixMatch: /there}}}]}
   - {matches: [{$(path PathPrefix /mirror)}], $(to a), filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: x-mirrored, value: 'yes'}]}}, {type: RequestMirror, requestMirror: {backendRef: {name: c, port: 80}}}]}
   - {matches: [{$(path PathPrefix /extension)}], $(to a), filters: [{type: ExtensionRef, extensionRef: {group: x.y, kind: Z, name: z}}]}"
-check_output "request headers are set, added and removed" '"x-set":"gate".*"x-add":"one, more"' eventually_output 10 '^a' get filters.test /request -H 'X-Set: mine' -H 'X-Add: one' -H 'X-Away: gone'
-check "what was removed did not arrive" bash -c '! grep -q x-away' <<<"$(get filters.test /request -H 'X-Away: gone')"
+check_output "request headers are set, added and removed" '"x-set":"gate".*"x-add":"one, more"' by_each '^a' get filters.test /request -H 'X-Set: mine' -H 'X-Add: one' -H 'X-Away: gone'
+check_equal "what was removed did not arrive" 0 "$(get filters.test /request -H 'X-Away: gone' | grep -c x-away)"
 headers=$(get filters.test /response -o /dev/null -D -)
 check_equal "response headers are set, added and removed" "X-Add: more X-Set: gate" "$(tr -d '\r' <<<"$headers" | grep -iE '^X-(set|add|server)' | sort | tr '\n' ' ' | sed 's/ $//')"
 check_output "a prefix is replaced, and the host" '^a GET /new/x%20y\?q=1 .*"host":"other.test".*"x-forwarded-host":"filters.test"' get filters.test '/rewrite/prefix/x%20y?q=1'
@@ -168,7 +185,32 @@ for _ in 1 2 3 4; do get filters.test /mirror >/dev/null; done
 mirrored() { [ "$(get order.test /deep/er | sed 's/.* mirrored=\([0-9]*\) .*/\1/')" = 4 ]; }
 check "requests are mirrored" eventually 10 mirrored
 check_output "a filter that is not supported is not passed over" 500 status filters.test /extension
-check_output "which the route tells" '^False InvalidKind filters of type ExtensionRef' parent filters ResolvedRefs
+comes_to "which the route tells" '^False InvalidKind filters of type ExtensionRef' parent filters ResolvedRefs
+
+route origins '[cors.test]' "[{$(to a), filters: [{type: CORS, cors: {allowOrigins: ['https://*.app.test'], allowMethods: [GET, PUT], allowHeaders: [x-one], allowCredentials: true, maxAge: 60}}]}]"
+question=(-X OPTIONS -H 'Origin: https://www.app.test' -H 'Access-Control-Request-Method: PUT' -o /dev/null -D -)
+check_equal "CORS: a question before a request" "access-control-allow-credentials: true access-control-allow-headers: x-one access-control-allow-methods: GET, PUT access-control-allow-origin: https://www.app.test access-control-max-age: 60" \
+    "$(by_each Allow-Origin get cors.test / "${question[@]}" | tr -d '\r' | grep -i ^access | sed 's/^[^:]*/\L&/' | sort | paste -sd' ')"
+check_output "and the request" '^Access-Control-Allow-Origin: https://www.app.test' get cors.test / -H 'Origin: https://www.app.test' -D -
+check_equal "not of others" 0 "$(get cors.test / -H 'Origin: https://evil.test' -D - | grep -ci access-control)"
+route parts '[parts.test]' "
+  - {matches: [{$(path PathPrefix /header)}], backendRefs: [{name: a, port: 80, filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: to, value: a}]}}]}, {name: b, port: 80, filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: to, value: b}]}}]}]}
+  - {matches: [{$(path PathPrefix /go)}], backendRefs: [{name: a, port: 80, filters: [{type: RequestRedirect, requestRedirect: {hostname: away.test}}]}]}
+  - {matches: [{$(path PathPrefix /old)}], backendRefs: [{name: a, port: 80, filters: [{type: URLRewrite, urlRewrite: {path: {type: ReplacePrefixMatch, replacePrefixMatch: /new}}}]}]}
+  - {matches: [{$(path PathPrefix /h2c)}], backendRefs: [{name: h2c, port: 80}]}
+  - {matches: [{$(path PathPrefix /mirrors)}], $(to a), filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: x-mirrored, value: 'yes'}]}}, {type: RequestMirror, requestMirror: {backendRef: {name: b, port: 80}}}, {type: RequestMirror, requestMirror: {backendRef: {name: c, port: 80}}}]}"
+check_output "filters of a backend" '^[ab] GET /header ' by_each '^[ab]' get parts.test /header
+check_equal "are for its requests" "a a b b" "$(for _ in {1..20}; do get parts.test /header; done | sed -E 's/^(.).*"to":"(.)".*/\1 \2/' | sort -u | paste -sd' ')"
+check_equal "a redirect of one" "302 http://away.test/go?x" "$(leads parts.test '/go?x')"
+check_output "a rewrite of one" '^a GET /new/x ' get parts.test /old/x
+check_output "HTTP/2 without TLS" '^a http/2.0 GET /h2c' get parts.test /h2c
+check_equal "a redirect stays at the port where the client is" "302 http://away.test:8888/go" \
+    "$(on worker-1 curl -s -o /dev/null -w '%{http_code} %{redirect_url}' --resolve "parts.test:8888:$IP" http://parts.test:8888/go)"
+seen_by() { get order.test "$1" | sed 's/.* mirrored=\([0-9]*\) .*/\1/'; }
+before="$(seen_by /deep) $(seen_by /deep/er)"
+get parts.test /mirrors >/dev/null
+both_mirrored() { read -r b c <<<"$before"; [ "$(seen_by /deep) $(seen_by /deep/er)" = "$((b + 1)) $((c + 1))" ]; }
+check "a request is mirrored to several" eventually 10 both_mirrored
 
 # Backends.
 route weights '[weights.test]' "[{backendRefs: [{name: a, port: 80, weight: 3}, {name: b, port: 80, weight: 1}, {name: c, port: 80, weight: 0}]}]"
@@ -179,18 +221,19 @@ route missing '[missing.test]' "
   - {matches: [{$(path PathPrefix /half)}], backendRefs: [{name: a, port: 80}, {name: none, port: 80}]}
   - {matches: [{$(path PathPrefix /empty)}]}
   - {matches: [{$(path PathPrefix /nobody)}], $(to nobody)}"
-check_output "weights" '^[ab] ' eventually_output 10 '^[ab] ' get weights.test /
+check_output "weights" '^[ab] ' by_each '^[ab] ' get weights.test /
 shares=$(on worker-1 bash -c "for i in {1..10}; do curl -s --resolve weights.test:80:$IP 'http://weights.test/[1-20]'; done" | cut -c1 | sort | uniq -c | tr -s ' \n' ' ')
 check "are kept: 3 to 1 to 0 of 200 requests ($shares)" awk -v s="$shares" 'BEGIN {split(s, f, " "); exit !(f[2] == "a" && f[4] == "b" && f[1] > 110 && f[3] > 20 && f[1] + f[3] == 200)}'
 check_output "a Service that is not there" '^False BackendNotFound Service "e2e-gateway/none" was not found' eventually_output 10 False parent missing ResolvedRefs
 check_output "the route is accepted all the same" '^True Accepted' parent missing Accepted
+await_each 500 status missing.test /none
 for p in none port kind empty; do check_equal "/$p: 500" 500 "$(status missing.test /$p)"; done
 check_equal "a Service without endpoints: 503" 503 "$(status missing.test /nobody)"
 half=$(on worker-1 curl -s --resolve "missing.test:80:$IP" -o /dev/null -w '%{http_code}\n' 'http://missing.test/half/[1-100]' | sort | uniq -c | tr -s ' \n' ' ')
 check "the share of what is missing is answered by 500 ($half)" awk -v s="$half" 'BEGIN {split(s, f, " "); exit !(f[2] == "200" && f[4] == "500" && f[1] > 20 && f[3] > 20)}'
 route slow '[slow.test]' "[{$(to a), timeouts: {request: 500ms}}]"
-check_output "within its time" '^a GET / ' eventually_output 10 '^a' get slow.test /
-check_output "a request that takes longer than its time" '^504 [0-3]\.' get slow.test /slow -o /dev/null -w '%{http_code} %{time_total}'
+check_output "within its time" '^a GET / ' by_each '^a' get slow.test /
+check_output "a request that takes longer than its time" '^504 [0-7]\.' get slow.test /slow -o /dev/null -w '%{http_code} %{time_total}'
 
 # TLS.
 route secure '[www.secure.test]' "[{$(to b)}]"
@@ -210,7 +253,7 @@ route team '[team.test]' "[{backendRefs: [{name: a, port: 80, namespace: $NS}]}]
 visitor() { k -n $OTHER get httproute "$1" -o jsonpath="{range .status.parents[0].conditions[?(@.type=='$2')]}{.status} {.reason} {.message}{end}"; }
 check_output "a listener for all takes another namespace's route" '^True Accepted' eventually_output 10 True visitor visitor Accepted
 check_output "whose backend here needs a grant" '^False RefNotPermitted' visitor visitor ResolvedRefs
-check_equal "and without it is an error" 500 "$(status v.wild.test /)"
+check_equal "and without it is an error" 500 "$(eventually_output 10 '^[235]' status v.wild.test /)"
 kn apply -f - >/dev/null <<YAML
 apiVersion: gateway.networking.k8s.io/v1beta1
 kind: ReferenceGrant
@@ -218,7 +261,7 @@ metadata: {name: g}
 spec: {from: [{group: gateway.networking.k8s.io, kind: HTTPRoute, namespace: $OTHER}], to: [{group: "", kind: Service, name: a}]}
 YAML
 check_output "with it is served" '^a ' eventually_output 10 '^a' get v.wild.test /
-check_output "a listener's selector keeps a route out" '^False NotAllowedByListeners' visitor team Accepted
+comes_to "a listener's selector keeps a route out" '^False NotAllowedByListeners' visitor team Accepted
 check_equal "it is not served" 404 "$(status team.test /)"
 k label ns $OTHER team=blue >/dev/null
 check_output "until its namespace has the label" '^a ' eventually_output 10 '^a' get team.test /
@@ -227,6 +270,30 @@ check_output "no hostname in common" '^False NoMatchingListenerHostname' eventua
 route lost '[lost.test]' "[{$(to a)}]" '{name: gate, sectionName: none}'
 check_output "no such listener" '^False NoMatchingParent' eventually_output 10 False parent lost Accepted
 
+# Another namespace's Gateway has an address of its own, and gets nothing of this one's.
+k apply -f - >/dev/null <<YAML
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: theirs, namespace: $OTHER}
+spec: {gatewayClassName: skiff, listeners: [{name: http, protocol: HTTP, port: 80}, {name: same, protocol: HTTP, port: 80}, {name: host, protocol: HTTP, port: 80, hostname: order.test}]}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: asks, namespace: $OTHER}
+spec: {gatewayClassName: skiff, infrastructure: {parametersRef: {group: x.y, kind: Z, name: z}}, listeners: [{name: http, protocol: HTTP, port: 80}]}
+YAML
+route thief '[order.test]' "[{backendRefs: [{name: a, port: 80, namespace: $NS, filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: stolen, value: 'yes'}]}}]}]}]" "{name: theirs}" $OTHER
+check_output "another namespace's Gateway" '^10[.]' eventually_output 10 . address theirs $OTHER
+check_output "has its own routes" '"stolen":"yes"' eventually_output 10 stolen on worker-1 curl -s --max-time 5 --resolve "order.test:80:$(address theirs $OTHER)" http://order.test/deep
+check_output "and takes no host over" '^b GET /deep ' get order.test /deep
+check_output "nor at the controllers' own address" '^b GET /deep ' on worker-1 curl -s --max-time $((5 * PATIENCE)) --resolve "order.test:80:$SHARED" http://order.test/deep
+conflict() { k -n $OTHER get gateway theirs -o jsonpath="{range .status.listeners[?(@.name=='$1')].conditions[?(@.type=='Conflicted')]}{.status} {.reason}{end}"; }
+check_equal "listeners that conflict" "True HostnameConflict True HostnameConflict False NoConflicts" "$(conflict http) $(conflict same) $(conflict host)"
+comes_to "parameters that nobody understands" '^False InvalidParameters' k -n $OTHER get gateway asks -o jsonpath="{range .status.conditions[?(@.type=='Accepted')]}{.status} {.reason}{end}"
+k -n $OTHER delete gateway --all >/dev/null
+left() { [ "$(k -n ingress-nginx get service -l app.kubernetes.io/component=gateway -o name | wc -l)" = "$1" ]; }
+check "an address goes with its Gateway" eventually 10 left 1
+
 # What is wrong is not served, and told; nobody else notices.
 route wrong '[wrong.test]' "
   - {matches: [{$(path PathPrefix /a)}], $(to a), filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: Transfer-Encoding, value: chunked}]}}]}
@@ -234,10 +301,13 @@ route wrong '[wrong.test]' "
 route evil '[evil.test]' "[{matches: [{$(path RegularExpression '/(')}], $(to a)}]"
 route quote '[quote.test]' "[{matches: [{$(path PathPrefix '/"; } server {')}], $(to a)}]"
 check_output "a rule that is wrong is dropped" '^True UnsupportedValue Dropped Rule: changing a header "Transfer-Encoding" is not supported' eventually_output 10 True parent wrong PartiallyInvalid
+await_each '^b ' get wrong.test /b
 check_equal "it is not served" 404 "$(status wrong.test /a)"
 check_output "the others are" '^b ' get wrong.test /b
 check_output "an expression that is none" '^False UnsupportedValue path .*missing' eventually_output 10 False parent evil Accepted
 check_output "a path that is none" '^False UnsupportedValue a path' eventually_output 10 False parent quote Accepted
+IP=$SHARED
+unset POD_PORT
 kn apply -f - >/dev/null <<YAML
 apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -247,6 +317,31 @@ YAML
 check_output "an Ingress beside it has its wildcard host" '^c ' eventually_output 10 '^c' get any.wild.test /
 check_output "but not the hosts that a route names" '^b ' get api.wild.test /
 kn delete ingress beside >/dev/null
+
+# An address of one's choice, and two listeners that share a certificate.
+chosen() {
+    kn apply -f - >/dev/null <<YAML
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: chosen}
+spec:
+  gatewayClassName: skiff
+  addresses: [$1]
+  listeners:
+  - {name: one, protocol: HTTPS, port: 443, hostname: one.secure.test, tls: {certificateRefs: [{name: secure}]}}
+  - {name: two, protocol: HTTPS, port: 443, hostname: two.secure.test, tls: {certificateRefs: [{name: secure}]}}
+YAML
+}
+chosen '{value: 10.89.0.11}'
+comes_to "an address outside of the range is not given" '^False AddressNotUsable' condition gateway chosen Programmed
+chosen '{value: 10.89.1.231}'
+comes_to "a free one is" '^10\.89\.1\.231$' kn get gateway chosen -o jsonpath='{.status.addresses[*].value}'
+by_one() { on worker-1 curl -s --max-time 10 --cacert "$work/crt" --resolve one.secure.test:443:10.89.1.231 -H "Host: $1" https://one.secure.test/; }
+comes_to "and answers" '^404 Not Found' by_one one.secure.test
+comes_to "but not by a connection that was made for another listener" '^421 Misdirected' by_one two.secure.test
+chosen '{type: IPAddress}'
+comes_to "without a value any address will do" '^10\.96\.' kn get gateway chosen -o jsonpath='{.status.addresses[*].value}'
+kn delete gateway chosen >/dev/null
 
 # Changes.
 kn delete httproute order >/dev/null

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # `make up HOSTS=docker`: the same cluster on hosts that are containers, of an engine of its own; it stands beside the one of the other suites.
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
     DOCKER_HOST=unix:///nonexistent exec tests/tools/apart bash "$0" apart # not the machine's own engine
@@ -60,11 +61,11 @@ one=$(pod_on worker-1 .metadata.name) ip_one=$(pod_on worker-1 .status.podIP) ip
 id=$(pod_on worker-1 '.status.containerStatuses[0].containerID')
 pid=$(on worker-1 sh -c "grep -lF ${id#containerd://} /proc/[0-9]*/cgroup 2>/dev/null | head -n 1 | cut -d/ -f3")
 in_one() { on worker-1 nsenter -n -t "$pid" "$@"; }
-check_output "pods of two nodes see each other's own addresses" " $ip_one\$" in_one curl -s --max-time 3 "http://$ip_two:8080/"
+check_output "pods of two nodes see each other's own addresses" " $ip_one\$" in_one curl -s --max-time $((3 * PATIENCE)) "http://$ip_two:8080/"
 itself() { in_one curl -s --max-time 3 "http://$ip/" | grep "^$one "; }
 check "hairpin: a pod reaches itself through its Service" eventually 20 itself
 check_equal "pods take the network's MTU over" 1400 "$(in_one ip -o link show eth0 | grep -o "mtu [0-9]*" | cut -d" " -f2)"
-check_equal "a megabyte passes between nodes" 1048576 "$(in_one curl -s --max-time 10 -o /dev/null -w '%{size_download}' "http://$ip_two:8080/big")"
+check_equal "a megabyte passes between nodes" 1048576 "$(in_one curl -s --max-time $((10 * PATIENCE)) -o /dev/null -w '%{size_download}' "http://$ip_two:8080/big")"
 
 # A host that dies comes back with its disk.
 uid=$(pod_uids -l app=web)

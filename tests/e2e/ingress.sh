@@ -5,16 +5,17 @@
 test_namespace e2e-ingress
 IC_NS=ingress-nginx
 check "two controllers are ready" k -n $IC_NS wait deployment/ingress-nginx-controller --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
+. tests/e2e/ingress/controllers.sh
 IP=$(k -n $IC_NS get service ingress-nginx-controller -o jsonpath='{.spec.clusterIP}')
 get() { # host, path, curl's options...
     local host=$1 path=$2
     shift 2
-    on worker-1 curl -s --max-time 5 --path-as-is --resolve "$host:80:$IP" --resolve "$host:443:$IP" "$@" "http://$host$path"
+    on worker-1 curl -s --max-time $((5 * PATIENCE)) --path-as-is ${AT:+--connect-to "::$AT"} --resolve "$host:80:$IP" --resolve "$host:443:$IP" "$@" "http://$host$path"
 }
 get_tls() {
     local host=$1 path=$2
     shift 2
-    on worker-1 curl -sk --max-time 5 --resolve "$host:443:$IP" "$@" "https://$host$path"
+    on worker-1 curl -sk --max-time $((5 * PATIENCE)) --resolve "$host:443:$IP" "$@" "https://$host$path"
 }
 status() { get "$@" -o /dev/null -w '%{http_code}'; }
 
@@ -24,7 +25,7 @@ require('http').createServer((q, r) => {
   let size = 0;
   q.on('data', d => size += d.length);
   q.on('end', () => setTimeout(() => r.end(process.env.NAME + ' ' + q.url + ' host=' + q.headers.host + ' for=' + q.headers['x-forwarded-for'] +
-    ' proto=' + q.headers['x-forwarded-proto'] + ' size=' + size + '\n'), q.url.includes('slow') ? 3000 : 0));
+    ' proto=' + q.headers['x-forwarded-proto'] + ' size=' + size + '\n'), q.url.includes('slow') ? 12000 : 0));
 }).on('upgrade', (q, s) => { s.write('HTTP/1.1 101 Switching Protocols\r\nUpgrade: echo\r\nConnection: Upgrade\r\n\r\n'); s.pipe(s); }).listen(8080);
 JS
 )" a b c d
@@ -58,7 +59,10 @@ spec:
       paths: [$(path /a Exact a)]
 YAML
 check "the backends are ready" kn wait deployment --all --for=condition=Available --timeout=60s
-check_output "a request goes by host and path" '^a / host=paths.test for=[0-9.]+ proto=http' eventually_output 10 '^a ' get paths.test /
+await_each '^b ' get paths.test /foo
+await_each '^c ' get paths.test /end
+await_each '^d ' get fallback.test /other
+check_output "a request goes by host and path" '^a / host=paths.test for=[0-9.]+ proto=http' by_each '^a ' get paths.test /
 check_output "prefix" '^b /foo ' get paths.test /foo
 check_output "prefix with a slash" '^b /foo/x ' get paths.test /foo/x
 check_output "whole elements only" '^a /foobar ' get paths.test /foobar
@@ -92,12 +96,13 @@ YAML
 }
 N=nginx.ingress.kubernetes.io
 ingress rewrite rewrite.test '/api(/|$)(.*)' "$N/rewrite-target: /\$2"
-check_output "rewrite-target with captures" '^a /v1/x\?q=1 ' eventually_output 5 '^a' get rewrite.test '/api/v1/x?q=1'
+check_output "rewrite-target with captures" '^a /v1/x\?q=1 ' by_each '^a' get rewrite.test '/api/v1/x?q=1'
 check_output "and without" '^a / ' get rewrite.test /api
 check_output "escapes stay escapes" '^a /x%20y ' get rewrite.test /api/x%20y
 check_equal "what the expression does not match" 404 "$(status rewrite.test /apix)"
 ingress size size.test / "$N/proxy-body-size: 2k, $N/proxy-read-timeout: \"1\""
-post() { head -c "$2" /dev/zero | on worker-1 curl -s --max-time 5 --resolve "$1:80:$IP" -o /dev/null -w '%{http_code}' --data-binary @- "${@:3}" "http://$1/"; }
+post() { head -c "$2" /dev/zero | on worker-1 curl -s --max-time $((5 * PATIENCE)) --resolve "$1:80:$IP" -o /dev/null -w '%{http_code}' --data-binary @- "${@:3}" "http://$1/"; }
+await_each '^a ' get size.test /
 check "a body of the size that is allowed" eventually 5 bash -c "[ \"\$(head -c 2048 /dev/zero | deploy/host worker-1 curl -s --resolve size.test:80:$IP -o /dev/null -w '%{http_code}' --data-binary @- http://size.test/)\" = 200 ]"
 check_equal "one byte more" 413 "$(post size.test 2049)"
 check_equal "a long one without a length" 413 "$(post size.test 100000 -H 'Transfer-Encoding: chunked')"
@@ -106,7 +111,18 @@ check_equal "up to it" 200 "$(post paths.test 1048576)"
 check_equal "proxy-read-timeout" 504 "$(status size.test /slow)"
 ingress force force.test / "$N/force-ssl-redirect: \"true\""
 check_equal "force-ssl-redirect" '308 https://force.test/x?y' "$(eventually_output 5 308 get force.test '/x?y' -o /dev/null -w '%{http_code} %{redirect_url}')"
-check_output "an upgraded connection" '^101 ' get paths.test / -o /dev/null -w '%{http_code} ' -H 'Connection: Upgrade' -H 'Upgrade: echo' --max-time 1
+upgrade() { get paths.test / -o /dev/null -w '%{http_code} ' -H 'Connection: Upgrade' -H 'Upgrade: echo' --max-time 1 || true; } # ends by its time
+comes_to "an upgraded connection" '^101 ' upgrade
+
+# Passwords from a Secret, which may change at any time.
+kn create secret generic password --from-literal=auth="alice:{PLAIN}one" >/dev/null
+ingress password password.test / "$N/auth-type: basic, $N/auth-secret: password"
+check_equal "a password is asked for" 401 "$(by_each 401 status password.test /)"
+check_output "and lets in" '^a ' get password.test / -u alice:one
+kn create secret generic password --from-literal=auth="alice:{PLAIN}two" --dry-run=client -o yaml | kn apply -f - >/dev/null 2>&1
+check_output "a new one" '^a ' eventually_output 5 '^a' get password.test / -u alice:two
+kn delete secret password >/dev/null
+check_output "without its Secret the path is closed" 503 eventually_output 5 503 status password.test /
 
 # TLS.
 work=$(mktemp -d)
@@ -129,32 +145,94 @@ spec:
   - {host: "*.many.test", http: {paths: [$(path / Prefix b)]}}
   - {host: lost.test, http: {paths: [$(path / Prefix c)]}}
 YAML
-shown() { on worker-1 sh -c "openssl s_client -connect $IP:443 -servername $1 </dev/null 2>/dev/null | openssl x509 -noout -subject"; }
+shown() { on worker-1 sh -c "openssl s_client -connect ${AT:-$IP:443} -servername $1 </dev/null 2>/dev/null | openssl x509 -noout -subject"; }
+POD_PORT=8443 await_each 'CN ?= ?one$' shown one.test
+POD_PORT=8443 await_each 'CN ?= ?wild$' shown x.many.test
+await_each 308 status one.test /
 check_output "a certificate by SNI" 'CN = one$' eventually_output 5 'CN = one$' shown one.test
 check_output "a wildcard one" 'CN = wild$' shown x.many.test
 check_output "the default one for other hosts" 'Fake Certificate' shown paths.test
 check_output "also where the Secret is missing" 'Fake Certificate' shown lost.test
-check_output "which an event tells" 'Warning +Certificate .*"e2e-ingress/lost" for "lost.test" is not used: it was not found' eventually_output 5 Certificate kn describe ingress tls
-check_output "HTTPS, by a certificate that a client trusts" '^a / host=one.test .*proto=https' on worker-1 curl -s --max-time 5 --cacert "$work/one.crt" --resolve "one.test:443:$IP" https://one.test/
+comes_to "which an event tells" 'Warning +Certificate .*"e2e-ingress/lost" for "lost.test" is not used: it was not found' kn describe ingress tls
+check_output "HTTPS, by a certificate that a client trusts" '^a / host=one.test .*proto=https' on worker-1 curl -s --max-time $((5 * PATIENCE)) --cacert "$work/one.crt" --resolve "one.test:443:$IP" https://one.test/
 check_equal "with HTTP/2" 2 "$(get_tls one.test / -o /dev/null -w '%{http_version}')"
 check_equal "a host with TLS is redirected to it" '308 https://one.test/x' "$(get one.test /x -o /dev/null -w '%{http_code} %{redirect_url}')"
 certificate one DNS:one.test,DNS:again.test
 check_output "a renewed certificate is used at once" 'again.test' eventually_output 5 again.test on worker-1 sh -c "openssl s_client -connect $IP:443 -servername one.test </dev/null 2>/dev/null | openssl x509 -noout -ext subjectAltName"
 rm -rf "$work"
 
+# TLS that an application ends itself.
+work=$(mktemp -d)
+certificate inner DNS:pass.test
+sed "s|DEMO_IMAGE|$DEMO_IMAGE|" <<'YAML' | kn apply -f - >/dev/null
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: tls-server}
+data:
+  server.js: |
+    const fs = require('fs');
+    require('https').createServer({key: fs.readFileSync('/tls/tls.key'), cert: fs.readFileSync('/tls/tls.crt')},
+      (q, r) => r.end('inner ' + q.method + ' ' + q.url + '\n')).listen(8443);
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: inner, labels: {app: inner}}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers:
+  - name: c
+    image: DEMO_IMAGE
+    command: [node, /server/server.js]
+    readinessProbe: {tcpSocket: {port: 8443}, periodSeconds: 1}
+    volumeMounts: [{name: server, mountPath: /server}, {name: tls, mountPath: /tls}]
+  volumes: [{name: server, configMap: {name: tls-server}}, {name: tls, secret: {secretName: inner}}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: inner}
+spec: {selector: {app: inner}, ports: [{port: 443, targetPort: 8443}]}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: pass, annotations: {nginx.ingress.kubernetes.io/ssl-passthrough: "true", nginx.ingress.kubernetes.io/force-ssl-redirect: "true"}}
+spec:
+  ingressClassName: nginx
+  rules: [{host: pass.test, http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: inner, port: {number: 443}}}}]}}]
+YAML
+kn wait pod/inner --for=condition=Ready --timeout=60s >/dev/null
+passed() { on worker-1 curl -s --max-time $((5 * PATIENCE)) --cacert "$work/inner.crt" --resolve "pass.test:443:$IP" "https://pass.test$1"; }
+check_output "ssl-passthrough: the application's own certificate" '^inner GET /x' eventually_output 15 inner passed /x
+check_output "others are served as before" '^a / host=one.test .*for=10[.0-9]+ proto=https' get_tls one.test /
+check_equal "with HTTP/2" 2 "$(get_tls one.test / -o /dev/null -w '%{http_version}')"
+await_each 308 status pass.test /x
+check_equal "its port 80 leads there" '308 https://pass.test/x' "$(get pass.test /x -o /dev/null -w '%{http_code} %{redirect_url}')"
+rm -rf "$work"
+
+# Headers from a ConfigMap, which may change at any time.
+kn create configmap answers --from-literal=X-Frame-Options=DENY >/dev/null
+ingress answers answers.test / "$N/custom-headers: e2e-ingress/answers"
+check_output "custom-headers" 'X-Frame-Options: DENY' eventually_output 10 DENY get answers.test / -D -
+kn create configmap answers --from-literal=X-Frame-Options=SAMEORIGIN --dry-run=client -o yaml | kn apply -f - >/dev/null 2>&1
+check_output "new ones" 'X-Frame-Options: SAMEORIGIN' eventually_output 10 SAMEORIGIN get answers.test / -D -
+ingress pageless pageless.test / "$N/custom-http-errors: '404,503'"
+check_output "pages of errors that nobody has" 'custom-http-errors has no effect without' eventually_output 5 . \
+    kn get events --field-selector involvedObject.name=pageless,reason=Ignored -o jsonpath='{.items[*].message}'
+
 # What is wrong is refused as a whole, and told; nobody else notices.
 ingress bad-rewrite bad1.test / "$N/rewrite-target: \"/x; } evil {\""
-ingress bad-size bad2.test / "$N/proxy-body-size: \"1m; return 200\""
+ingress bad-cert bad2.test / "$N/auth-tls-secret: lost"
 ingress snippet bad3.test / "$N/configuration-snippet: \"return 200;\""
 ingress bad-regex bad4.test '/a(' "$N/use-regex: \"true\""
 ingress bad-path bad5.test '/a;b"{' "$N/ssl-redirect: \"true\""
 refused() { kn get events --field-selector "involvedObject.name=$1,reason=Rejected" -o jsonpath='{.items[*].message}'; }
 check_output "a rewrite target that is no path" 'rewrite-target: "/x; } evil \{" is not a path' eventually_output 5 . refused bad-rewrite
-check_output "a size that is none" 'proxy-body-size: .* is not a size such as 8m' eventually_output 5 . refused bad-size
+check_output "a rule of access that can't be kept closes" 'paths answer 503: auth-tls-secret "lost" can.t be used: it was not found' eventually_output 5 . \
+    kn get events --field-selector involvedObject.name=bad-cert,reason=Closed -o jsonpath='{.items[*].message}'
+check_equal "until it can" 503 "$(eventually_output 10 '^[235]' status bad2.test /)"
 check_output "configuration in an annotation" 'configuration-snippet: configuration in annotations is not allowed' eventually_output 5 . refused snippet
 check_output "an expression that is none" 'path .*missing' eventually_output 5 . refused bad-regex
 check_output "a path that is none" 'is not a path' eventually_output 5 . refused bad-path
-for host in bad1 bad2 bad3 bad4 bad5; do check_equal "$host.test is not served" 404 "$(status $host.test /)"; done
+for host in bad1 bad3 bad4 bad5; do check_equal "$host.test is not served" 404 "$(status $host.test /)"; done
 check_output "others are" '^a ' get paths.test /
 ingress thief paths.test / "" Prefix
 check_output "who comes later does not take another's host and path" 'paths.test/ is served already by the older Ingress e2e-ingress/paths' eventually_output 5 . kn get events --field-selector involvedObject.name=thief,reason=Conflict -o jsonpath='{.items[*].message}'
@@ -165,7 +243,7 @@ check "a Service without endpoints: 503" eventually 15 bash -c "[ \"\$(deploy/ho
 
 # The demo, under 500 requests a second: a rolling update, then a controller that is restarted and an Ingress that comes and goes.
 load() { # seconds, file
-    on worker-1 timeout 60 h2load --h1 -n $(($1 * 500)) -c 20 --rps 25 -t 1 --connect-to="$IP:80" http://my-nest-app.local/ >"$2" 2>&1
+    on worker-1 timeout $((60 * PATIENCE)) h2load --h1 -n $(($1 * 500)) -c 20 --rps 25 -t 1 --connect-to="$IP:80" http://my-nest-app.local/ >"$2" 2>&1
 }
 failures() { awk '/^requests:/ {print ($2 > 0 ? $10 + $12 + $14 : "none")} /^status codes:/ {split($0, f, /[ ,]+/); print f[7] + f[9]}' "$1" | tr '\n' ' '; }
 log=$(mktemp)

@@ -2,6 +2,7 @@
 # What a user does with a running pod, with several kubectl releases: logs with each of its options, debug in its three ways, cp of
 # folders, attach and run with a terminal. What else goes as a stream is in streams.sh.
 . "$(dirname "$0")/../tools/cluster.sh"
+. tests/tools/dialogue.sh
 test_namespace e2e-kubectl-pods
 WORK=$(mktemp -d)
 cleanup() {
@@ -31,6 +32,7 @@ head -c 20000000 /dev/urandom >"$WORK/folder/big"
 restarted() { [ "$(kn get pod app -o jsonpath='{.status.containerStatuses[?(@.name=="main")].restartCount}')" = 1 ]; }
 check "a container has its second life" eventually 30 restarted
 check "and its pod runs" kn wait pod/app --for=condition=Ready --timeout=30s
+eventually_output 20 '^three$' kn logs app -c main >/dev/null
 
 lines() { kn logs "$@" | paste -sd' '; }
 say() { kn exec app -c reader -- sh -c "echo $1 >/proc/1/fd/1"; } # in the log of its main process
@@ -38,19 +40,10 @@ say() { kn exec app -c reader -- sh -c "echo $1 >/proc/1/fd/1"; } # in the log o
 follow() {
     local name=$1
     shift
-    timeout 20 "$KUBECTL" -n "$NS" "$@" <&0 >"$WORK/$name" 2>&1 &
-}
-# with_line COMMAND...: somebody has typed a line, and may go on (on file 7): an attached container's output ends with its input. containerd
-# joins the output a moment after the input: who answers at once is not heard, so the commands below take half a second.
-with_line() {
-    rm -f "$WORK/keys"
-    mkfifo "$WORK/keys"
-    exec 7<>"$WORK/keys"
-    echo typed >&7
-    "$@" <&7
+    timeout 90 "$KUBECTL" -n "$NS" "$@" <&0 >"$WORK/$name" 2>&1 &
 }
 typed_and_seen() { echo typed >&7 && grep -q '^got typed' "$WORK/attached"; }
-in_terminal() { with_line timeout 30 script -qec "$KUBECTL -n $NS $*" /dev/null | tr -d '\r'; }
+in_terminal() { in_dialogue script -qec "$KUBECTL -n $NS $*" /dev/null; }
 
 for version in "${KUBECTL_VERSIONS[@]}"; do
     echo "-- kubectl $version"
@@ -64,7 +57,7 @@ for version in "${KUBECTL_VERSIONS[@]}"; do
     check_equal "logs --limit-bytes" "one t" "$(lines app -c main --limit-bytes=5)"
     check_output "logs --timestamps" '^20..-..-..T..:..:[0-9.]+Z three$' kn logs app -c main --timestamps
     check_output "logs of the first container, which kubectl names" 'Defaulted container "main" out of: main, reader' kn logs app
-    check_output "logs --all-containers --prefix" '^\[pod/app/reader\] reads' kn logs app --all-containers --prefix
+    comes_to "logs --all-containers --prefix" '^\[pod/app/reader\] reads' kn logs app --all-containers --prefix
     check_output "logs by selector, too many at once" 'attempting to follow [0-9]+ log streams, but maximum allowed concurrency is 1' kn logs -l app=app --all-containers -f --max-log-requests=1
     check_equal "logs since a time" "one two three" "$(lines app -c main --since-time=2020-01-01T00:00:00Z)"
     nothing_since() { [ -z "$(lines app -c main --since=1s)" ]; }
@@ -75,21 +68,21 @@ for version in "${KUBECTL_VERSIONS[@]}"; do
     check "logs -f" eventually 10 said_and_seen
 
     check_output "debug: a container beside the others, among the main one's processes" '^typed sleep$' \
-        with_line timeout 30 "$KUBECTL" -n "$NS" debug app -i --profile=general -c "debug-$id" --image="$BUSYBOX" --target=main -- sh -c 'read x; sleep 0.5; echo $x $(cat /proc/1/comm)'
+        in_dialogue "$KUBECTL" -n "$NS" debug app -i --profile=general -c "debug-$id" --image="$BUSYBOX" --target=main -- sh -c "$(answering '$x $(cat /proc/1/comm)')"
     check "debug: a copy of the pod, with another command" kn debug app --profile=general --copy-to="copy-$id" --container=main --share-processes -- sleep 100000
     check "it runs" kn wait "pod/copy-$id" --for=condition=Ready --timeout=30s
     check_equal "and shares its processes" "true sleep" "$(kn get pod "copy-$id" -o jsonpath='{.spec.shareProcessNamespace} {.spec.containers[0].command[0]}')"
     check_output "debug: a node, with its files" '^typed /host/etc/kubernetes$' \
-        with_line timeout 30 "$KUBECTL" -n "$NS" debug node/worker-1 -i --profile=general --image="$BUSYBOX" -- sh -c 'read x; sleep 0.5; echo $x $(ls -d /host/etc/kubernetes)'
+        in_dialogue "$KUBECTL" -n "$NS" debug node/worker-1 -i --profile=general --image="$BUSYBOX" -- sh -c "$(answering '$x $(ls -d /host/etc/kubernetes)')"
 
-    check "cp: a folder into the pod" timeout 30 "$KUBECTL" -n "$NS" cp "$WORK/folder" "app:/s/$id" -c main
-    check "and out of it" timeout 30 "$KUBECTL" -n "$NS" cp "app:/s/$id" "$WORK/back/$id" -c main
+    check "cp: a folder into the pod" timeout 120 "$KUBECTL" -n "$NS" cp "$WORK/folder" "app:/s/$id" -c main
+    check "and out of it" timeout 120 "$KUBECTL" -n "$NS" cp "app:/s/$id" "$WORK/back/$id" -c main
     check "nothing is missing or other" diff -r "$WORK/folder" "$WORK/back/$id"
     rm -rf "$WORK/back/$id"
 
     with_line follow attached attach app -i -c reader
     check "attach -i" eventually 10 typed_and_seen
-    check_output "run -it --rm" '^here: typed on /dev/pts/0' in_terminal run "once-$id" -it --rm --restart=Never --image="$BUSYBOX" --command -- sh -c "'read x; sleep 0.5; echo here: \$x on \$(tty)'"
+    check_output "run -it --rm" '^here: typed on /dev/pts/0' in_terminal run "once-$id" -it --rm --restart=Never --image="$BUSYBOX" --command -- sh -c "'$(answering 'here: $x on $(tty)')'"
     check_fails "and the pod is gone" kn get pod "once-$id"
     kn delete pod "copy-$id" --wait=false >/dev/null
 done

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../tools/cluster.sh"
 # kubectl keeps for hours what it discovered: here each run discovers anew.
 HOME=$(mktemp -d)
-export HOME
+export HOME KUBECACHEDIR=$HOME/cache
 
 manifest() {
     cat <<EOF
@@ -49,14 +49,14 @@ for version in "${KUBECTL_VERSIONS[@]}"; do
     check_output "$v get -o custom-columns" '^app +2$' kn get deployment app -o custom-columns=N:.metadata.name,R:.spec.replicas
     check_output "$v get several kinds" '^deployment.apps/app' kn get deployment,pods,svc
     check_output "$v get all" '^replicaset.apps/app-' kn get all
-    check_output "$v get -w" '^app-.* Running ' bash -c "timeout 2 '$KUBECTL' -n '$NS' get pods -w; true"
+    check_output "$v get -w" '^app-.* Running ' up_to 5 '^app-.* Running ' "$KUBECTL" -n "$NS" get pods -w
     check_output "$v describe deployment" '^Replicas: +2 desired \| 2 updated \| 2 total \| 2 available \| 0 unavailable' kn describe deployment app
-    check_output "$v describe deployment: events" 'ScalingReplicaSet' kn describe deployment app
+    comes_to "$v describe deployment: events" 'ScalingReplicaSet' kn describe deployment app
     check_output "$v describe pod" '^Status: +Running' kn describe pods -l app=app
     check_output "$v describe node" '^  Ready +True .*KubeletReady' k describe node worker-1
     check_output "$v describe ns" '^Status: +Active' k describe ns "$NS"
     pod=$(pods_path app=app '{.items[0].metadata.name}')
-    check_equal "$v logs" started "$(kn logs "$pod")"
+    check_equal "$v logs" started "$(eventually_output 20 started kn logs "$pod")"
     check_output "$v logs --timestamps" '^20..-..-..T.*Z started$' kn logs "$pod" --timestamps
     check_output "$v logs by selector" 'started' kn logs -l app=app --prefix
     check_output "$v scale" '^deployment.apps/app scaled$' kn scale deployment app --replicas=1

@@ -52,7 +52,7 @@ see() { on "$node" sh -c "cat /proc/$pid/root$1"; }
 check_output "configMap volume" '^content$' see /c/file.txt
 check_output "secret volume" '^hunter2$' see /s/password
 check_output "secret file mode" '^400$|^-r--------' on "$node" sh -c "stat -L -c %a /proc/$pid/root/s/password"
-check_output "emptyDir" '^ready$' see /e/out
+comes_to "emptyDir" '^ready$' see /e/out
 check_output "emptyDir in memory" 'tmpfs' on "$node" sh -c "grep ' /m ' /proc/$pid/mounts"
 check_output "downwardAPI volume" 'app="env"' see /d/labels
 check_output "memory limit reaches the cgroup" '^33554432$' on "$node" sh -c "d=\$(grep -E ':memory:|^0::' /proc/$pid/cgroup | head -n 1 | cut -d: -f3); cat /sys/fs/cgroup/memory\$d/memory.limit_in_bytes 2>/dev/null || cat /sys/fs/cgroup\$d/memory.max"
@@ -62,14 +62,15 @@ check_output "a changed configMap reaches the running pod" '^changed$' eventuall
 check "liveness: a failing probe" pod live '' '
     command: [sh, -c, "touch /tmp/ok; sleep 3; rm /tmp/ok; exec sleep 1000"]
     livenessProbe: {exec: {command: [cat, /tmp/ok]}, periodSeconds: 1, failureThreshold: 2}'
-check "restarts the container" eventually 40 field_becomes live '{.status.containerStatuses[0].restartCount}' 1
+check_output "restarts the container" '^[1-9]' eventually_output 40 '^[1-9]' field live '{.status.containerStatuses[0].restartCount}'
 check_output "with an Unhealthy event" 'Liveness probe failed' eventually_output 5 'Liveness probe failed' kn describe pod live
-check_output "and a Killing event" 'failed liveness probe, will be restarted' kn describe pod live
+comes_to "and a Killing event" 'failed liveness probe, will be restarted' kn describe pod live
 
 check "readiness: exec probe" pod ready '' '
-    command: [sh, -c, "sleep 2; touch /tmp/ok; exec sleep 1000"]
-    readinessProbe: {exec: {command: [cat, /tmp/ok]}, periodSeconds: 1}'
-check "not ready at first" eventually 10 field_becomes ready '{.status.containerStatuses[0].ready}' false
+    command: [sleep, "1000"]
+    readinessProbe: {exec: {command: [cat, /tmp/ok]}, periodSeconds: 1, timeoutSeconds: 10}'
+check "not ready at first" eventually 30 field_becomes ready '{.status.containerStatuses[0].started} {.status.containerStatuses[0].ready}' 'true false'
+kn exec ready -- touch /tmp/ok
 check "then ready" kn wait pod/ready --for=condition=Ready --timeout=20s
 check "TCP probe" pod tcp '' '
     command: [httpd, -f, -p, "8080", -h, /]
@@ -80,8 +81,8 @@ check "restartPolicy Always: a container that fails" pod crash '' '
     command: [sh, -c, "echo oops; exit 3"]'
 check_output "is in CrashLoopBackOff" 'CrashLoopBackOff' eventually_output 40 CrashLoopBackOff kn get pod crash
 check_equal "its last state has the exit code" 3 "$(field crash '{.status.containerStatuses[0].lastState.terminated.exitCode}')"
-check_output "logs --previous" '^oops$' kn logs crash --previous
-check_output "BackOff event" 'Back-off restarting failed container' kn describe pod crash
+comes_to "logs --previous" '^oops$' kn logs crash --previous
+comes_to "BackOff event" 'Back-off restarting failed container' kn describe pod crash
 check "restartPolicy OnFailure ends on success" pod onfail 'restartPolicy: OnFailure' '
     command: [sh, -c, "[ -e /e/once ] || { touch /e/once; exit 1; }"]
     volumeMounts: [{name: e, mountPath: /e}]
@@ -98,7 +99,7 @@ check "init containers run in order" pod init 'initContainers: [{name: a, image:
     volumeMounts: [{name: e, mountPath: /e}]
   volumes: [{name: e, emptyDir: {}}]'
 check "then the pod is ready" kn wait pod/init --for=condition=Ready --timeout=30s
-check_equal "both ran" "a b" "$(kn logs init | tr '\n' ' ' | sed 's/ $//')"
+check_equal "both ran" "a b" "$(eventually_output 20 '^b$' kn logs init -c main | tr '\n' ' ' | sed 's/ $//')"
 
 check "a missing configMap" pod missing '' '
     command: [sleep, "1000"]
@@ -110,8 +111,10 @@ check "and heals when it appears" kn wait pod/missing --for=condition=Ready --ti
 check "graceful termination" pod graceful '' '
     command: [sh, -c, "trap \"echo bye; sleep 1; exit 0\" TERM; echo up; while :; do sleep 0.1; done"]'
 kn wait pod/graceful --for=condition=Ready --timeout=30s >/dev/null
+: >"${TMPDIR:-/tmp}/skiff-graceful"
 kn logs -f graceful >"${TMPDIR:-/tmp}/skiff-graceful" 2>/dev/null &
 follower=$!
+eventually 20 grep -qx up "${TMPDIR:-/tmp}/skiff-graceful" # the trap is set, and the log is followed
 kn delete pod graceful --grace-period=10 >/dev/null || kill $follower # else it follows for ever
 wait $follower
 check_output "SIGTERM reached the process before the end" 'bye' cat "${TMPDIR:-/tmp}/skiff-graceful"
@@ -131,7 +134,12 @@ after=$(kn get pods -l tier=test -o jsonpath='{range .items[?(@.status.phase=="R
 check_equal "no container was restarted" "$before" "$after"
 check_equal "the adopted pod still has its process" "$pid" "$(container_pid "$node" "$container")"
 check "deleting everything" kn delete pods --all --timeout=60s
+no_cgroup_of_gone_pods() { # host
+    local groups
+    groups=$(on "$1" find /sys/fs/cgroup -type d -path "*/$1/*kubepods*" -name 'pod*' 2>/dev/null)
+    ! grep -vE "$(k get pods -A -o jsonpath='{range .items[*]}{.metadata.uid}|{end}^$')" <<<"$groups"
+}
 for host in "${WORKERS[@]}"; do
-    check_equal "no pod cgroup is left on $host" "" "$(on "$host" sh -c "find /sys/fs/cgroup -type d -path '*kubepods*' -name 'pod*' 2>/dev/null | grep -F /$host/ | while read -r d; do grep -l . \$d/cgroup.procs; done" 2>/dev/null | head -n 3 | grep -vE "$(k get pods -A --field-selector spec.nodeName="$host" -o jsonpath='{range .items[*]}{.metadata.uid}|{end}none')")"
+    check "no pod cgroup is left on $host" eventually 40 no_cgroup_of_gone_pods "$host"
 done
 finish

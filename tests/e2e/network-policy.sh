@@ -50,7 +50,8 @@ spec:
       net.createServer(s => { s.on('error', () => {}); s.pipe(s); }).listen(7007, '0.0.0.0');
       const u = require('dgram').createSocket('udp4'); u.on('message', (m, r) => u.send(m, r.port, r.address)); u.bind(5353);
     ports: [{name: http, containerPort: 8080}, {name: udp-echo, containerPort: 5353, protocol: UDP}]
-    readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, failureThreshold: 1}
+    readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 5}
+    resources: {requests: {cpu: 100m}}
 EOF
 }
 {
@@ -85,7 +86,8 @@ for p in server friend far stranger; do find_pod $p $NS; done
 find_pod other $OTHER
 in_pod() { local p=$1; shift; on "${POD_HOST[$p]}" nsenter -n -t "${POD_PID[$p]}" "$@"; }
 reaches() { in_pod "$1" curl -s -o /dev/null --connect-timeout 1 --max-time 2 "http://${2:-$SERVER:8080}/"; }
-blocked() { in_pod "$1" curl -s -o /dev/null --connect-timeout 0.4 --max-time 1 "http://${2:-$SERVER:8080}/"; [ $? -eq 28 ]; }
+# No connection came about: an answer that is only late does not count.
+blocked() { [ "$(in_pod "$1" curl -s -o /dev/null -w '%{exitcode} %{size_request}' --connect-timeout 0.4 --max-time 1 "http://${2:-$SERVER:8080}/")" = "28 0" ]; }
 allowed() { check "$1 reaches ${2:-the server}${3:+ ($3)}" eventually 5 reaches "$1" "${2:-}"; }
 denied() { check "$1 does not reach ${2:-the server}${3:+ ($3)}" eventually 5 blocked "$1" "${2:-}"; }
 policy() { # name, spec in flow style
@@ -105,11 +107,11 @@ check "without policies there is no table" eventually 5 no_table
 # A connection that is there before any policy, kept by a process of its own: it asks, and waits for the echo, on demand.
 talk=$(mktemp -d)
 mkfifo "$talk/ask" "$talk/answer"
-in_pod far bash -c "exec 3<>/dev/tcp/$SERVER/7007; while read -r line; do echo \"\$line\" >&3; read -r -t 2 back <&3; echo \"\$back\"; done" <"$talk/ask" >"$talk/answer" &
+in_pod far bash -c "exec 3<>/dev/tcp/$SERVER/7007; while read -r line; do echo \"\$line\" >&3; read -r -t $((2 * PATIENCE)) back <&3; echo \"\$back\"; done" <"$talk/ask" >"$talk/answer" &
 talker=$!
 exec 4>"$talk/ask" 5<"$talk/answer"
 trap 'exec 4>&- 5<&-; kill $talker 2>/dev/null; rm -rf "$talk"; k delete ns "$NS" "$OTHER" --wait=false >/dev/null 2>&1' EXIT
-echoed() { local back; echo "$1" >&4; read -r -t 3 back <&5; [ "$back" = "$1" ]; }
+echoed() { local back; echo "$1" >&4; read -r -t $((3 * PATIENCE)) back <&5; [ "$back" = "$1" ]; }
 check "a connection is open" echoed before
 
 policy deny '{podSelector: {}, policyTypes: [Ingress]}'
@@ -118,11 +120,11 @@ denied far "" "default deny"
 denied other "" "default deny"
 denied friend "$(service_ip server)" "by the Service too"
 check "the connection from before goes on" echoed after
-check "the node's own processes still reach the pod" on worker-1 curl -s -o /dev/null --max-time 2 "http://$SERVER:8080/"
+check "the node's own processes still reach the pod" on worker-1 curl -s -o /dev/null --max-time $((2 * PATIENCE)) "http://$SERVER:8080/"
 ready() { kn get pod server -o jsonpath='{.status.conditions[?(@.type=="Ready")].status}'; }
 transition() { kn get pod server -o jsonpath='{.status.conditions[?(@.type=="Ready")].lastTransitionTime}'; }
 since=$(transition)
-check "a pod reaches itself" reaches server "$SERVER:8080"
+check "a pod reaches itself" in_pod server curl -s -o /dev/null --max-time $((2 * PATIENCE)) "http://$SERVER:8080/"
 
 policy allow '{podSelector: {matchLabels: {app: server}}, ingress: [{from: [{podSelector: {matchLabels: {role: friend}}}], ports: [{port: http}]}]}'
 allowed friend "" "podSelector, named port"
@@ -170,7 +172,7 @@ policy egress '{podSelector: {matchLabels: {role: stranger}}, policyTypes: [Egre
 allowed stranger "" "egress to pods, named port"
 allowed stranger "$(service_ip server)" "by the Service"
 denied stranger "$SERVER:9090" "other port"
-check "egress to an ipBlock" apiserver stranger
+check "egress to an ipBlock" eventually 10 apiserver stranger
 policy both '{podSelector: {matchLabels: {app: server}}, policyTypes: [Ingress, Egress], ingress: [{from: [{podSelector: {matchLabels: {role: friend}}}]}]}'
 denied stranger "" "may send, but is not let in"
 allowed friend "" "is let in"

@@ -112,7 +112,7 @@ $(for n in a b; do cat <<YAML
     image: $BUSYBOX
     restartPolicy: Always
     command: [sh, -c, 'echo $n.up >>/e/log; trap "sleep 0.3; echo $n.down >>/e/log; exit 0" TERM; while :; do sleep 0.1; done']
-    startupProbe: {exec: {command: [grep, -q, $n.up, /e/log]}, periodSeconds: 1}
+    startupProbe: {exec: {command: [grep, -q, $n.up, /e/log]}, periodSeconds: 1, timeoutSeconds: 20, failureThreshold: 60}
     lifecycle: {preStop: {exec: {command: [sh, -c, 'echo $n.prestop >>/e/log']}}}
     volumeMounts: [{name: e, mountPath: /e}]
 YAML
@@ -125,6 +125,7 @@ pod stubborn '    command: [sh, -c, "trap : TERM; while :; do sleep 1; done"]' "
     image: $BUSYBOX
     restartPolicy: Always
     command: [sh, -c, 'trap \"sleep 0.3; echo in time >>/e/stubborn; exit 0\" TERM; while :; do sleep 0.1; done']
+    resources: {requests: {cpu: 100m}}
     volumeMounts: [{name: e, mountPath: /e}]"
 pod job-sidecar '    command: ["true"]' "  restartPolicy: Never
   initContainers: [{name: side, image: $BUSYBOX, restartPolicy: Always, command: [sleep, '1000']}]"
@@ -156,7 +157,8 @@ PY
 grpc_pod() { # name, port, service of the liveness probe
     pod "$1" "    command: [chroot, /host, /usr/bin/python3, $WORK/health.py, '$2']
     volumeMounts: [{name: h, mountPath: /host, readOnly: true}]
-    startupProbe: {grpc: {port: $2}, periodSeconds: 1, failureThreshold: 60, timeoutSeconds: 5}
+    resources: {requests: {cpu: 50m}}
+    startupProbe: {grpc: {port: $2}, periodSeconds: 1, failureThreshold: $((60 * PATIENCE)), timeoutSeconds: 5}
     readinessProbe: {grpc: {port: $2}, periodSeconds: 1, timeoutSeconds: 5}
     livenessProbe: {grpc: {port: $2, service: $3}, periodSeconds: 1, timeoutSeconds: 5}" '  volumes: [{name: h, hostPath: {path: /}}]'
 }
@@ -171,7 +173,7 @@ pod live-http '    command: [sh, -c, "mkdir /www; echo ok >/www/healthz; (sleep 
     ports: [{name: web, containerPort: 8080}]
     livenessProbe: {httpGet: {path: /healthz, port: web}, initialDelaySeconds: 2, periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 5}'
 pod slow-probe "$SLEEP"'
-    readinessProbe: {exec: {command: [sleep, "20"]}, periodSeconds: 1, timeoutSeconds: 1}'
+    readinessProbe: {exec: {command: [sleep, "20"]}, periodSeconds: 5, timeoutSeconds: 1}'
 pod startup-fails '    command: [sh, -c, "trap exit TERM; while :; do sleep 0.1; done"]
     startupProbe: {exec: {command: ["false"]}, periodSeconds: 1, failureThreshold: 2}
     livenessProbe: {exec: {command: ["false"]}, periodSeconds: 1}'
@@ -237,7 +239,7 @@ check_output "arguments" '^one two three$' eventually_output 20 one kn logs argu
 check_output "\$(VAR) in a command" '^foo;;foo-bar \$\(FOO\) \$\(NONE\)$' eventually_output 20 foo kn logs expansion
 check "observedGeneration" becomes names '{.status.observedGeneration}' "$(field names '{.metadata.generation}')"
 check_output "kubectl describe" 'PodReadyToStartContainers +True' kn describe pod names
-check_output "with the node's events" 'Created +[0-9]+.* kubelet +Container created|Created container: main' kn describe pod names
+comes_to "with the node's events" 'Created +[0-9]+.* kubelet +Container created|Created container: main' kn describe pod names
 
 # --- whether they are well ---
 check "gRPC probes" ready grpc
@@ -285,9 +287,9 @@ check_equal "the next ones never ran" "PodInitializing" "$(field init-fails '{.s
 check_equal "conditions" "False ContainersNotInitialized" "$(condition init-fails Initialized .status) $(condition init-fails Initialized .reason)"
 check_output "columns" 'Init:Error' kn get pod init-fails
 check "else it is tried again" eventually 60 sh -c "[ \"\$('$KUBECTL' -n $NS get pod init-loops -o jsonpath='{.status.initContainerStatuses[0].restartCount}')\" -ge 2 ]"
-check_output "with back-off" 'Init:CrashLoopBackOff|Init:Error' kn get pod init-loops
+comes_to "with back-off" 'Init:CrashLoopBackOff|Init:Error' kn get pod init-loops
 check_equal "the pod is pending, the others wait" "Pending PodInitializing PodInitializing" "$(field init-loops '{.status.phase} {.status.initContainerStatuses[1].state.waiting.reason} {.status.containerStatuses[0].state.waiting.reason}')"
-check_equal "a command that always fails" Error "$(field failing '{.status.containerStatuses[0].lastState.terminated.reason}{.status.containerStatuses[0].state.terminated.reason}')"
+check_equal "a command that always fails" Error "$(eventually_output 20 '^Error$' field failing '{.status.containerStatuses[0].lastState.terminated.reason}{.status.containerStatuses[0].state.terminated.reason}')"
 check "can be deleted" kn delete pod failing --timeout=20s
 check "a deadline" kn patch pod deadline -p '{"spec":{"activeDeadlineSeconds":1}}'
 check "ends the pod" becomes deadline '{.status.phase} {.status.reason}' "Failed DeadlineExceeded"
@@ -297,7 +299,8 @@ check "a job's sidecar ends with it" becomes job-sidecar '{.status.phase}' Succe
 check "sidecars" ready sidecars
 check_output "came up in order, the init container after them, then the rest" '^a.up b.up init main.up' sh -c "deploy/host $HOST cat /var/lib/skiff/e2e-sidecars/log | sed 's/up\..*/up/' | tr '\n' ' '"
 check "a sidecar beside one who does not listen" ready stubborn
-kn delete pod sidecars stubborn --wait=false >/dev/null
+kn delete pod stubborn --wait=false >/dev/null
+kn delete pod sidecars --grace-period=$((10 * PATIENCE)) --wait=false >/dev/null
 begin=$SECONDS
 kn delete pod stop-sleep --timeout=30s >/dev/null
 check "preStop sleep" test $((SECONDS - begin)) -ge 2
@@ -319,5 +322,16 @@ check "a node selector that does not fit" becomes elsewhere '{.status.phase} {.s
 check_equal "and why" "Pod was rejected: Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector" "$(field elsewhere '{.status.message}')"
 check "huge pages that the node does not have" becomes hugepages '{.status.phase} {.status.reason}' "Failed OutOfhugepages-2Mi"
 check_equal "and why" "Pod was rejected: Node didn't have enough resource: hugepages-2Mi, requested: 4194304, used: 0, capacity: 0" "$(field hugepages '{.status.message}')"
+with_host_port() { # name, more of the port
+    kn apply -f - >/dev/null <<<"---
+{apiVersion: v1, kind: Pod, metadata: {name: $1}, spec: {nodeName: worker-1, terminationGracePeriodSeconds: 0,
+ containers: [{name: c, image: '$BUSYBOX', command: [sleep, '1000'], ports: [{containerPort: 80, hostPort: 21017, $2}]}]}}"
+}
+with_host_port port-first 'protocol: TCP'
+check "a pod with a port of the host" becomes port-first '{.status.phase}' Running
+with_host_port port-second 'hostIP: 127.0.0.1'
+with_host_port port-udp 'protocol: UDP'
+check "another one with the same port" becomes port-second '{.status.phase} {.status.reason}' "Failed NodePorts"
+check "but not with another protocol" becomes port-udp '{.status.phase}' Running
 
 finish

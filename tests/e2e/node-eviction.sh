@@ -63,13 +63,16 @@ pod important 'command: [sh, -c, "dd if=/dev/zero of=/m/use bs=1M count=30; exec
 pod small 'command: [sleep, "1000"]
     resources: {requests: {cpu: 10m, memory: 64Mi}}' >/dev/null
 kn wait pod/greedy pod/important pod/small --for=condition=Ready --timeout=30s >/dev/null
-on $HOST sh -c 'sleep 2'
+for p in greedy important; do eventually 20 kn exec $p -- grep -qx sleep /proc/1/comm; done # dd has ended
 check "the node runs short of memory" kubelet_flags $HOST --housekeeping-interval=2s --eviction-pressure-transition-period=3s --eviction-hard="memory.available<$(($(free_kib) * 12 / 10))Ki"
 check "MemoryPressure" eventually 20 node_condition_is $HOST MemoryPressure True
 check_output "its taint" 'node.kubernetes.io/memory-pressure:NoSchedule' eventually_output 10 memory-pressure k describe node $HOST
 check_output "the event about it" 'EvictionThresholdMet.*Attempting to reclaim memory' eventually_output 10 EvictionThresholdMet k get events -n default --field-selector involvedObject.name=$HOST
 check "the pod beyond its request and of low priority goes" eventually 30 field_is greedy '{.status.phase} {.status.reason}' 'Failed Evicted'
 check_output "with Kubernetes' message" '^The node was low on resource: memory\. Threshold quantity: [0-9]+[KMG]i, available: [0-9]+[KMG]i\. Container main was using [0-9]+[KM]i, request is 8Mi, has larger consumption of memory\. ' field greedy '{.status.message}'
+# The pressure stays, but evicts no more: a new pod's turn could come before it runs.
+kubelet_flags $HOST --housekeeping-interval=1s --eviction-soft="memory.available<$(meminfo MemTotal)Ki" --eviction-soft-grace-period=memory.available=1h
+eventually 20 node_condition_is $HOST MemoryPressure True
 pod late 'command: [sleep, "1000"]' >/dev/null
 check "a BestEffort pod is refused" eventually 15 field_is late '{.status.phase} {.status.reason}' 'Failed Evicted'
 check_output "and told why" 'The node had condition: \[MemoryPressure\]' field late '{.status.message}'
@@ -98,5 +101,6 @@ check "DiskPressure" eventually 20 node_condition_is $HOST DiskPressure True
 check_output "its taint" 'node.kubernetes.io/disk-pressure:NoSchedule' eventually_output 10 disk-pressure k describe node $HOST
 kubelet_flags $HOST >/dev/null
 check "all is well again" eventually 30 node_condition_is $HOST DiskPressure False
-check "the node is ready" node_condition_is $HOST Ready True
+check "the node is ready" eventually 10 node_condition_is $HOST Ready True
+eventually 15 untainted # for the next suite
 finish

@@ -28,25 +28,32 @@ spec:
   containers:
   - name: main
     image: $BUSYBOX
-    command: [sh, -c, 'while [ ! -e /go ]; do sleep 0.1; done; n=0; while [ \$n -lt 3000 ]; do n=\$((n+1)); echo "line \$n of a text that makes the log grow"; [ \$((n % 100)) != 0 ] || usleep 150000; done; echo done >/done; while [ ! -e /more ]; do sleep 0.1; done; for i in 1 2 3 4 5; do echo "line 300\$i, the last ones"; done; exec sleep 1000']
+    command: [sh, -c, 'echo waits; while [ ! -e /go ]; do sleep 0.1; done; n=0; while [ \$n -lt 3000 ]; do n=\$((n+1)); echo "line \$n of a text that makes the log grow"; [ \$((n % 100)) != 0 ] || usleep 150000; while [ \$n = 2000 ] && [ ! -e /on ]; do sleep 0.1; done; done; echo done >/done; while [ ! -e /more ]; do sleep 0.1; done; for i in 1 2 3 4 5; do echo "line 300\$i, the last ones"; done; exec sleep 1000']
 YAML
 kn wait pod/talker --for=condition=Ready --timeout=30s >/dev/null
 kn logs -f talker >"$work/followed" 2>"$work/follow-errors" &
 follower=$!
 uid=$(kn get pod talker -o jsonpath='{.metadata.uid}')
 dir=/var/log/pods/${NS}_talker_$uid/main
+files() { on $HOST ls "$dir"; }
+eventually 20 grep -qx waits "$work/followed"
 check "it begins to talk" kn exec talker -- touch /go
+# Its last third comes after a rotation, so that there are two however late the kubelet looks.
+eventually_output 20 '^0\.log\.' files >/dev/null
+kn exec talker -- touch /on
 check "and ends" eventually 40 kn exec talker -- test -e /done
 followed_all() { tail -n 1 "$work/followed" | grep -q 'line 3000 '; }
 check "who followed has the last line" eventually 10 followed_all
 kill $follower 2>/dev/null
 check_equal "and each line once, in order, across rotations" "$(seq 3000 | md5sum)" "$(sed -n 's/^line \([0-9]*\) .*/\1/p' "$work/followed" | md5sum)"
-files() { on $HOST ls "$dir"; }
+log_below() { [ "$(on $HOST stat -c %s "$dir/0.log")" -lt "$1" ]; }
+eventually 10 log_below 20480 # no rotation is due or under way
 check_output "the log was rotated" '^0\.log\.[0-9]{8}-[0-9]{6}(\.gz)?$' files
 check_output "older ones are compressed" '^0\.log\.[0-9]{8}-[0-9]{6}\.gz$' eventually_output 5 'gz$' files
 check_equal "never more files than allowed" 3 "$(files | wc -l)"
 check_output "what is compressed is the log" 'stdout F line [0-9]+ of a text' on $HOST sh -c "zcat $dir/*.gz | tail -n 1"
 # kubectl logs reads the current file alone, which a rotation may have left empty.
+log_below 20000 || kubelet_flags $HOST # the last lines would cause another
 kn exec talker -- touch /more
 check_output "kubectl logs reads the current one" '^line 3005,' eventually_output 10 3005 kn logs talker --tail=1
 check_equal "--tail" 5 "$(kn logs talker --tail=5 | wc -l)"
@@ -63,14 +70,14 @@ mkdir "$work/rootfs" && head -c 1000000 /dev/urandom >"$work/rootfs/file"
 deploy/images/mkimage "$work/rootfs" skiff.local/garbage:unused '{"Cmd": ["none"]}' "$work/unused.tar"
 ctr images import "$work/unused.tar" >/dev/null
 check_output "an unused image" 'garbage:unused' ctr images ls -q
-check "a kubelet that finds the disk full" kubelet_flags $HOST --image-gc-period=1s --minimum-image-ttl-duration=3s --image-gc-high-threshold=1 --image-gc-low-threshold=0
-sleep 1
+check "a kubelet that finds the disk full" kubelet_flags $HOST --image-gc-period=1s --minimum-image-ttl-duration=1h --image-gc-high-threshold=1 --image-gc-low-threshold=0
+check_output "an event tells that it was not enough" 'FreeDiskSpaceFailed.*Failed to garbage collect required amount of images. Attempted to free [0-9]+ bytes, but only found [0-9]+ bytes eligible to free' eventually_output 10 FreeDiskSpaceFailed k get events -n default --field-selector involvedObject.name=$HOST
 check_output "a young one stays" 'garbage:unused' ctr images ls -q
+kubelet_flags $HOST --image-gc-period=1s --minimum-image-ttl-duration=1s --image-gc-high-threshold=1 --image-gc-low-threshold=0
 gone() { ! ctr images ls -q | grep -q garbage:unused; }
 check "then it is removed" eventually 15 gone
 check_output "images of running containers stay" "^$BUSYBOX\$" ctr images ls -q
 check_output "and that of sandboxes" '^skiff.local/pause:1$' ctr images ls -q
-check_output "an event tells that it was not enough" 'FreeDiskSpaceFailed.*Failed to garbage collect required amount of images. Attempted to free [0-9]+ bytes, but only found [0-9]+ bytes eligible to free' eventually_output 10 FreeDiskSpaceFailed k get events -n default --field-selector involvedObject.name=$HOST
 kubelet_flags $HOST
 deploy/images/import $HOST >/dev/null 2>&1
 
@@ -92,5 +99,5 @@ uid=$(kn get pod dies -o jsonpath='{.metadata.uid}')
 of_pod() { on $HOST ctr -n k8s.io containers ls -q "labels.\"io.kubernetes.pod.uid\"==$uid,labels.\"io.cri-containerd.kind\"==container" | wc -l; }
 few() { [ "$(of_pod)" -le 2 ]; }
 check "leaves no more than its newest and the one before" eventually 10 few
-check_output "logs --previous" '^run$' kn logs dies --previous
+comes_to "logs --previous" '^run$' kn logs dies --previous
 finish

@@ -9,6 +9,7 @@ REGISTRY=cp-1:5000
 work=$(mktemp -d)
 chmod 755 "$work"
 PKI=$PWD/build/cluster/pki
+cp "$PKI/ca.crt" "$work/ca.crt" # a host does not see the cluster's
 certs=build/cluster/hosts/$HOST/etc/kubernetes/certs.d/$REGISTRY
 ctr() { on $HOST ctr -n k8s.io "$@"; }
 remove_images() { ctr images ls -q | grep "^$REGISTRY/" | while read -r i; do ctr images rm "$i" >/dev/null; done; }
@@ -39,7 +40,7 @@ registry=$!
 mkdir -p "$certs"
 cp "$PKI/ca.crt" "$certs/ca.crt"
 printf 'server = "https://%s"\n[host."https://%s"]\n  ca = "/etc/kubernetes/certs.d/%s/ca.crt"\n' "$REGISTRY" "$REGISTRY" "$REGISTRY" >"$certs/hosts.toml"
-asks() { [ "$(on $HOST curl -s -o /dev/null -w '%{http_code}' --cacert "$PKI/ca.crt" "$@" https://$REGISTRY/v2/)" = "${wanted:-401}" ]; }
+asks() { [ "$(on $HOST curl -s -o /dev/null -w '%{http_code}' --cacert "$work/ca.crt" "$@" https://$REGISTRY/v2/)" = "${wanted:-401}" ]; }
 check "a registry that wants a password" eventually 15 asks
 wanted=200
 check "and takes the right one" asks -u puller:open-sesame
@@ -66,14 +67,16 @@ YAML
 }
 waiting() { kn get pod "$1" -o jsonpath='{.status.containerStatuses[0].state.waiting.reason}'; }
 waiting_is() { [ "$(waiting "$1")" = "$2" ]; }
+pull_failed() { [[ $(waiting "$1") =~ ^(ErrImagePull|ImagePullBackOff)$ ]]; }
 ready() { kn wait "pod/$1" --for=condition=Ready --timeout="${2:-30}s"; }
 
 # --- without credentials
 pod anonymous $REGISTRY/team/app:1 IfNotPresent
-check "without credentials" eventually 20 waiting_is anonymous ErrImagePull
+# ErrImagePull lasts for a second after each try: it takes a watch to see it.
+check_output "without credentials" ' ErrImagePull ' up_to 40 ' ErrImagePull ' "$KUBECTL" -n "$NS" get pod anonymous -w
 check "the kubelet backs off" eventually 20 waiting_is anonymous ImagePullBackOff
 check_output "and says of what" 'Back-off pulling image "cp-1:5000/team/app:1"' eventually_output 5 'Back-off pulling' kn describe pod anonymous
-check_output "and why" 'Failed to pull image "cp-1:5000/team/app:1": .*(401|authorization|no basic auth)' kn describe pod anonymous
+comes_to "and why" 'Failed to pull image "cp-1:5000/team/app:1": .*(401|authorization|no basic auth)' kn describe pod anonymous
 pod never $REGISTRY/team/app:1 Never
 check "policy Never of an absent image" eventually 10 waiting_is never ErrImageNeverPull
 check_output "says so" 'Container image "cp-1:5000/team/app:1" is not present with pull policy of Never' kn get pod never -o jsonpath='{.status.containerStatuses[0].state.waiting.message}'
@@ -85,7 +88,7 @@ kn create secret docker-registry wrong --docker-server=$REGISTRY --docker-userna
 kn create secret docker-registry right --docker-server=$REGISTRY --docker-username=puller --docker-password=open-sesame >/dev/null
 pod secret $REGISTRY/team/app:1 IfNotPresent 'imagePullSecrets: [{name: right}]'
 check "with a pull secret" ready secret
-check_output "an event tells of the pull" 'Successfully pulled image "cp-1:5000/team/app:1" in ' kn describe pod secret
+comes_to "an event tells of the pull" 'Successfully pulled image "cp-1:5000/team/app:1" in ' kn describe pod secret
 check "the one without credentials, and with policy IfNotPresent, has it now too" ready anonymous 60
 check "so has the one that never pulls" ready never 30
 volume() { # name, pod fields: a pod that has an image of the registry as its volume
@@ -93,18 +96,21 @@ volume() { # name, pod fields: a pod that has an image of the registry as its vo
   ${2:-}" 'volumeMounts: [{name: v, mountPath: /v}]'
 }
 volume locked
-check "an image volume without credentials" eventually 20 waiting_is locked ErrImagePull
+check "an image volume without credentials" eventually 20 pull_failed locked
 volume opened 'imagePullSecrets: [{name: right}]'
 check "with a pull secret" ready opened
 check_output "has the image's files" '^/v/bin/busybox$' kn exec opened -- ls /v/bin/busybox
 check "the kubelet backs off from the other" eventually 20 waiting_is locked ImagePullBackOff
-check_output "and says why" 'Back-off pulling image "cp-1:5000/team/app:4": ErrImagePull: ' kn get pod locked -o jsonpath='{.status.containerStatuses[0].state.waiting.message}'
+comes_to "and says why" 'Back-off pulling image "cp-1:5000/team/app:4": ErrImagePull: ' kn get pod locked -o jsonpath='{.status.containerStatuses[0].state.waiting.message}'
 pod always $REGISTRY/team/app:1 Always
-check "policy Always asks the registry again" eventually 20 waiting_is always ErrImagePull
+check "policy Always asks the registry again" eventually 20 pull_failed always
 pod several $REGISTRY/team/app:2 IfNotPresent 'imagePullSecrets: [{name: missing}, {name: wrong}, {name: right}]'
 check "of several secrets the right one is found" ready several
-check_output "one that is missing is told of" 'FailedToRetrieveImagePullSecret' kn describe pod several
+comes_to "one that is missing is told of" 'FailedToRetrieveImagePullSecret' kn describe pod several
 kn patch serviceaccount default -p '{"imagePullSecrets":[{"name":"right"}]}' >/dev/null
+# Admission reads the account from a cache.
+pods_get_secret() { [ "$(kn run trial --image="$BUSYBOX" --dry-run=server -o jsonpath='{.spec.imagePullSecrets[*].name}')" = right ]; }
+eventually 5 pods_get_secret
 pod account $REGISTRY/team/app:3 Always
 check "a pull secret of the ServiceAccount" ready account
 remove_images

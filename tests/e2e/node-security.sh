@@ -40,6 +40,7 @@ check "a kubelet with reservations" kubelet_flags $HOST --system-reserved=cpu=10
 pod user 'volumeMounts: [{name: d, mountPath: /d}, {name: s, mountPath: /s}]' 'securityContext: {runAsUser: 1234, runAsGroup: 2345, fsGroup: 3456, supplementalGroups: [4567]}
   volumes: [{name: d, emptyDir: {}}, {name: s, projected: {sources: [{downwardAPI: {items: [{path: name, fieldRef: {fieldPath: metadata.name}}]}}]}}]' 'echo x >/d/file; exec sleep 1000' >/dev/null
 pod override 'securityContext: {runAsUser: 99, readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL], add: [NET_BIND_SERVICE]}}' 'securityContext: {runAsUser: 1234}' >/dev/null
+BUSYBOX=$DEMO_IMAGE pod group 'securityContext: {runAsGroup: 2345, runAsNonRoot: true}' >/dev/null
 pod plain >/dev/null
 pod privileged 'securityContext: {privileged: true}' >/dev/null
 pod root 'securityContext: {runAsNonRoot: true}' >/dev/null
@@ -58,6 +59,7 @@ pod strict '' 'securityContext: {supplementalGroupsPolicy: Strict}' >/dev/null
 pod eater 'resources: {limits: {memory: 16Mi}}' '' 'sleep 1; exec dd if=/dev/zero of=/dev/null bs=64M count=1' >/dev/null
 kn wait pod/user pod/override pod/plain pod/privileged pod/filtered pod/default-profile pod/sysctl pod/guaranteed pod/burstable pod/whole --for=condition=Ready --timeout=60s >/dev/null
 
+comes_to "runAsGroup alone keeps the image's user" '^1000 2345$' in_pod group 'echo $(id -u) $(id -g)'
 check_equal "runAsUser, runAsGroup" "1234 2345" "$(in_pod user 'echo $(id -u) $(id -g)')"
 check_output "supplementalGroups, fsGroup" '(^| )3456 .*4567|(^| )4567 .*3456' in_pod user 'id -G'
 check_equal "fsGroup owns volumes, and new files in them" "3456 3456" "$(in_pod user 'echo $(stat -c %g /d) $(stat -c %g /d/file)')"
@@ -97,6 +99,7 @@ check_equal "hostnameOverride" db.example.com "$(in_pod whole hostname)"
 if [ "$(k get node $HOST -o jsonpath='{.status.features.supplementalGroupsPolicy}')" = false ]; then
     check "supplementalGroupsPolicy Strict where the runtime has none" eventually 10 field_is strict '{.status.phase} {.status.reason}' 'Failed SupplementalGroupsPolicyNotSupported'
 else
+    kn wait pod/strict --for=condition=Ready --timeout=30s >/dev/null
     check_equal "supplementalGroupsPolicy Strict" 0 "$(in_pod strict 'id -G')"
 fi
 score() { on $HOST cat "/proc/$(pid_of "$1")/oom_score_adj"; }
@@ -106,7 +109,7 @@ check "those of better classes are lower" order
 check_output "the pod's limit of processes" '^64$' on $HOST sh -c "cat /sys/fs/cgroup/pids/skiff/$HOST/kubepods/besteffort/pod$(field plain '{.metadata.uid}')/pids.max 2>/dev/null || cat /sys/fs/cgroup/skiff/$HOST/kubepods/besteffort/pod$(field plain '{.metadata.uid}')/pids.max"
 oom_killed() { [ "$(field eater '{.status.containerStatuses[0].lastState.terminated.reason}{.status.containerStatuses[0].state.terminated.reason}')" = OOMKilled ]; }
 check "who uses more memory than its limit is OOMKilled" eventually 30 oom_killed
-check_equal "with exit code 137" 137 "$(field eater '{.status.containerStatuses[0].lastState.terminated.exitCode}{.status.containerStatuses[0].state.terminated.exitCode}')"
+check_equal "with exit code 137" 137 "$(eventually_output 20 '^137$' field eater '{.status.containerStatuses[0].lastState.terminated.exitCode}{.status.containerStatuses[0].state.terminated.exitCode}')"
 
 # --- allocatable: capacity less what is reserved and what eviction keeps free
 kib() { k get node $HOST -o jsonpath="{.status.$1.memory}" | sed 's/Ki$//'; }
@@ -123,7 +126,7 @@ pod last '' 'priorityClassName: e2e-last' >/dev/null
 kn wait pod/plain pod/last --for=condition=Ready --timeout=30s >/dev/null
 on $HOST pkill -PWR -x kubelet
 check "the node is not ready" eventually 15 node_condition_is $HOST Ready False
-check_output "and says why" 'node is shutting down' k get node $HOST -o jsonpath='{.status.conditions[?(@.type=="Ready")].message}'
+comes_to "and says why" 'node is shutting down' k get node $HOST -o jsonpath='{.status.conditions[?(@.type=="Ready")].message}'
 check "its pods end" eventually 30 field_is plain '{.status.phase} {.status.reason}' 'Failed Terminated'
 check_equal "and say why" "Pod was terminated in response to imminent node shutdown." "$(field plain '{.status.message}')"
 check "more important ones too" eventually 30 field_is last '{.status.phase} {.status.reason}' 'Failed Terminated'

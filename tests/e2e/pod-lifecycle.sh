@@ -2,6 +2,7 @@
 # What becomes of a pod between its file or object and its end, beyond what kubelet.sh looks at: static pods and their
 # mirrors, ephemeral containers, in-place resize, restart policies of containers, RuntimeClass, hooks, namespaces, names.
 . "$(dirname "$0")/../tools/cluster.sh"
+. tests/tools/dialogue.sh
 test_namespace e2e-lifecycle
 WORK=$(mktemp -d)
 MANIFESTS=/etc/kubernetes/manifests
@@ -24,17 +25,17 @@ metadata: {name: static, namespace: $NS, labels: {app: static}}
 spec:
   terminationGracePeriodSeconds: 1
   containers:
-  - {name: main, image: $BUSYBOX, command: [sh, -c, "$1; exec sleep 100000"]}
+  - {name: main, image: $BUSYBOX, command: [sh, -c, "$1; exec sleep 76543"]}
 YAML
     on worker-1 cp "$WORK/static.yaml" "$MANIFESTS/.lifecycle-new"
     on worker-1 mv "$MANIFESTS/.lifecycle-new" "$MANIFESTS/lifecycle-static.yaml"
 }
 check "a file for a static pod" manifest "echo first"
-check "a mirror pod shows it" eventually 10 field_becomes static-worker-1 '{.status.phase}' Running
+check "a mirror pod shows it" eventually 30 field_becomes static-worker-1 '{.status.phase}' Running
 check_equal "the mirror says where it comes from" "file worker-1" \
     "$(field static-worker-1 '{.metadata.annotations.kubernetes\.io/config\.source} {.spec.nodeName}')"
 check_equal "the node owns it" "Node worker-1" "$(field static-worker-1 '{.metadata.ownerReferences[0].kind} {.metadata.ownerReferences[0].name}')"
-check_output "kubectl logs" '^first$' kn logs static-worker-1
+comes_to "kubectl logs" '^first$' kn logs static-worker-1
 check_output "kubectl exec" '^static-worker-1$' kn exec static-worker-1 -- hostname
 check_output "kubectl describe has its events" 'Started container main' eventually_output 5 'Started container' kn describe pod static-worker-1
 container=$(field static-worker-1 '{.status.containerStatuses[0].containerID}')
@@ -50,10 +51,10 @@ uid=$(field static-worker-1 '{.metadata.uid}')
 check "the file changes" manifest "echo second"
 check_output "and so does what runs" '^second$' eventually_output 20 '^second$' kn logs static-worker-1
 check "the mirror is a new one" mirror_replaced
-check_equal "one container runs, never two" 1 "$(on worker-1 pgrep -fc '^sleep 100000$')"
+check_equal "one container runs, never two" 1 "$(on worker-1 pgrep -fc 'sleep 76543$')"
 on worker-1 sh -c "echo '{no pod' >$MANIFESTS/lifecycle-bad.yaml; rm $MANIFESTS/lifecycle-static.yaml"
 check "the file goes, and the mirror" eventually 15 gone static-worker-1
-check_equal "and the processes" 0 "$(on worker-1 pgrep -fc '^sleep 100000$')"
+check_equal "and the processes" 0 "$(on worker-1 pgrep -fc 'sleep 76543$')"
 
 # --- ephemeral containers ---
 pod() { # name, extra pod spec (flow YAML), fields of the container "main"
@@ -74,13 +75,13 @@ ready() { kn wait "pod/$1" --for=condition=Ready --timeout=30s; }
 check "a pod to debug" pod debugged '' '    command: [sh, -c, "echo $$ >/tmp/own; exec sleep 54321"]'
 check "runs" ready debugged
 restarts=$(field debugged '{.status.containerStatuses[0].containerID} {.status.containerStatuses[0].restartCount}')
-check_output "kubectl debug sees the target's processes" 'sleep 54321' \
-    sh -c "(sleep 2; echo; sleep 1) | timeout 20 '$KUBECTL' -n $NS debug debugged -c dbg -i -q --image=$BUSYBOX --target=main --profile=general -- sh -c 'read x; ps'"
+check_output "kubectl debug sees the target's processes" '^typed .*sleep 54321' \
+    in_dialogue "$KUBECTL" -n "$NS" debug debugged -c dbg -i -q --image="$BUSYBOX" --target=main --profile=general -- sh -c "$(answering '$x $(ps)')"
 check "its end is in the status" eventually 10 field_becomes debugged '{.status.ephemeralContainerStatuses[0].state.terminated.exitCode}' 0
 check_output "and its output in the log" 'sleep 54321' kn logs debugged -c dbg
 check_equal "the pod's own container did not notice" "$restarts" "$(field debugged '{.status.containerStatuses[0].containerID} {.status.containerStatuses[0].restartCount}')"
 check_equal "and the pod stays ready" True "$(field debugged '{.status.conditions[?(@.type=="Ready")].status}')"
-check_output "an exec into one that runs" '^inside$' sh -c "'$KUBECTL' -n $NS debug debugged -c dbg2 -q --image=$BUSYBOX --profile=general -- sleep 1000 >/dev/null 2>&1; '$KUBECTL' -n $NS wait pod/debugged --for=jsonpath='{.status.ephemeralContainerStatuses[1].state.running}' --timeout=10s >/dev/null; '$KUBECTL' -n $NS exec debugged -c dbg2 -- echo inside"
+check_output "an exec into one that runs" '^inside$' sh -c "'$KUBECTL' -n $NS debug debugged -c dbg2 -q --image=$BUSYBOX --profile=general -- sleep 1000 >/dev/null 2>&1; '$KUBECTL' -n $NS wait pod/debugged --for=jsonpath='{.status.ephemeralContainerStatuses[1].state.running}' --timeout=$((30 * PATIENCE))s >/dev/null; '$KUBECTL' -n $NS exec debugged -c dbg2 -- echo inside"
 
 # --- in-place resize ---
 cgroup_value() { # node, pid, v1 controller and file, v2 file

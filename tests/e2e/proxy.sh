@@ -23,7 +23,7 @@ spec:
         if (q.url === '/gone') { r.writeHead(404, {'X-Why': 'none'}); return r.end('nothing'); }
         if (q.url === '/page') { r.writeHead(200, {'Content-Type': 'text/html; charset=utf-8'}); return r.end('<a href="/x">y</a><a href="z">'); }
         if (q.url === '/cut') { return q.socket.destroy(); }
-        if (q.url === '/slow') { r.write('first\n'); return setTimeout(() => r.end('last\n'), 1500); }
+        if (q.url === '/endless') { return r.write('first\n'); }
         const parts = [];
         q.on('data', d => parts.push(d)).on('end', () => {
           r.writeHead(200, {'Content-Type': 'application/json', 'Set-Cookie': ['a=1', 'b=2']});
@@ -36,6 +36,7 @@ spec:
         sock.write(Buffer.concat([Buffer.from([0x81, q.url.length]), Buffer.from(q.url)]));
       });
       s.listen(8080);
+    resources: {requests: {cpu: 50m}}
     ports: [{name: http, containerPort: 8080}]
 ---
 apiVersion: v1
@@ -75,9 +76,10 @@ check_output "headers of the answer, each of them" 'Set-Cookie: a=1.*Set-Cookie:
 check_output "a status of the server" '^404 none nothing' bash -c "curl -s -w '' -D $WORK/h $URL/gone >$WORK/b; echo \$(awk 'NR==1{print \$2}' $WORK/h) \$(tr -d '\r' <$WORK/h | awk '/^X-Why/{print \$2}') \$(cat $WORK/b)"
 check_output "a redirection leads through the proxy" "Location: .*$BASE/services/echo:web/proxy/here\?x=1" bash -c "curl -s -D - -o /dev/null $URL/away"
 check_output "the root gets its slash" "Location: .*$BASE/services/echo:web/proxy/" bash -c "curl -s -D - -o /dev/null $URL"
-first_byte=$(c -o /dev/null -w '%{time_starttransfer} %{time_total}' "$URL/slow")
-check_output "an answer comes as it is written" '^0\.[0-9]+ (1\.[4-9]|2)' printf '%s' "$first_byte"
-check_equal "a WebSocket" "/ws" "$(c --http1.1 --max-time 2 -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' "$URL/ws" | tail -c 3)"
+check_output "an answer comes as it is written" '^first$' up_to 10 '^first$' curl -sN "$URL/endless"
+curl -sN --http1.1 --max-time $((8 * PATIENCE)) -H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==' "$URL/ws" >"$WORK/frames" &
+comes_to "a WebSocket" '^/ws$' tail -c 3 "$WORK/frames"
+kill $! 2>/dev/null
 check_equal "who may not, does not" "no" "$(k auth can-i get pods/proxy --as=somebody -n "$NS" 2>/dev/null)"
 check_output "403 for him" 'cannot get resource "pods/proxy"' k get --raw "$BASE/pods/echo/proxy/" --as=somebody
 finish

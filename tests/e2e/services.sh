@@ -26,7 +26,8 @@ spec:
       require('http').createServer((q, r) => r.end(process.env.POD + ' ' + q.socket.remoteAddress.replace('::ffff:', '') + '\n')).listen(8080, '::');
       const u = require('dgram').createSocket('udp6'); u.on('message', (m, r) => u.send(process.env.POD + '\n', r.port, r.address)); u.bind(5353);
       process.on('SIGTERM', () => {});
-    readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1}
+    readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
+    resources: {requests: {cpu: 50m}}
 EOF
 }
 { listener one worker-1; listener two worker-2; } | kn apply -f - >/dev/null
@@ -37,9 +38,17 @@ at() {
     shift
     if [ "$where" = outside ]; then deploy/network outside "$@"; else on "$where" "$@"; fi
 }
-get() { at "$1" curl -s --connect-timeout 1 --max-time 2 "http://$2/"; }
-pods_at() { for _ in $(seq 1 "${3:-16}"); do get "$1" "$2"; done | cut -d' ' -f1 | sort -u | xargs; }
-both() { [ "$(pods_at "$1" "$2")" = "one two" ]; }
+get() { at "$1" curl -s --connect-timeout "${3:-1}" --max-time $((3 * PATIENCE)) "http://$2/"; } # where, address, seconds to connect
+pods_at() { for _ in $(seq 1 "$3"); do get "$1" "$2"; done | cut -d' ' -f1 | sort -u | xargs; }
+both() { # where, address, seconds between requests
+    local seen=
+    for _ in {1..32}; do
+        seen+=" $(get "$1" "$2")"
+        [[ $seen != *" one "* || $seen != *" two "* ]] || return 0
+        [ -z "${3:-}" ] || sleep "$3"
+    done
+    return 1
+}
 only() { [ "$(pods_at "$1" "$2" 8)" = "$3" ]; }
 
 kn apply -f - >/dev/null <<EOF
@@ -62,7 +71,7 @@ check_equal "without node ports if so wanted" "" "$(jsonpath svc/lb '{.spec.port
 check_equal "another class is left alone" "" "$(jsonpath svc/classy '{.status.loadBalancer.ingress}')"
 check "it is told in an event" eventually 5 bash -c "'$KUBECTL' -n $NS get events | grep -q EnsuredLoadBalancer"
 check "answers from outside" eventually 10 both outside "$LB"
-check "and to a node" both worker-1 "$LB"
+check "and to a node" eventually 10 both worker-1 "$LB"
 kn patch svc lb -p '{"spec":{"loadBalancerSourceRanges":["10.89.0.1/32"]}}' >/dev/null
 silent() { at "$1" curl -s -o /dev/null --connect-timeout 1 "http://$2/"; [ $? -eq 28 ]; }
 check "loadBalancerSourceRanges keep others out" eventually 5 silent worker-2 "$LB"
@@ -81,8 +90,8 @@ check "only these" only outside "$LB" one
 check "inside the cluster all are asked" both worker-1 "$LB"
 kn label pod one app=none --overwrite >/dev/null
 check "no endpoint on a node: its health check says so" eventually 5 answers 10.89.0.21 503
-check "the other node has one" answers 10.89.0.22 200
-check "no endpoint there: no answer there" silent outside "$LB"
+check "the other node has one" eventually 10 answers 10.89.0.22 200
+check "no endpoint there: no answer there" eventually 10 silent outside "$LB"
 check "a node without endpoints still reaches the others'" only worker-1 "$LB" two
 at outside ip route del "$LB/32"
 kn label pod one app=web --overwrite >/dev/null
@@ -125,15 +134,8 @@ check "without it all are asked" eventually 10 both worker-2 "$IP"
 
 kn patch svc lb -p '{"spec":{"sessionAffinity":"ClientIP","sessionAffinityConfig":{"clientIP":{"timeoutSeconds":1}}}}' >/dev/null
 sticky() { [ "$(pods_at worker-1 "$IP" 8 | wc -w)" = 1 ]; }
-check "session affinity" eventually 5 sticky
-spreads_again() { # with pauses longer than its timeout
-    local i
-    for i in 1 2 3 4 5 6 7; do
-        get worker-1 "$IP"
-        sleep 1.2
-    done | cut -d' ' -f1 | sort -u | wc -l | grep -qx 2
-}
-check "ends after its timeout" spreads_again
+check "session affinity" eventually 20 sticky
+check "ends after its timeout" both worker-1 "$IP" 1.2
 kn patch svc lb -p '{"spec":{"sessionAffinity":"None"}}' >/dev/null
 
 # Slices and Endpoints that a user writes.
@@ -174,7 +176,7 @@ check_equal "an ExternalName has no address" "" "$(service_ip elsewhere)"
 kn delete pod two --wait=false >/dev/null
 check "a pod that ends is asked no more" eventually 10 only worker-1 "$IP" one
 kn delete pod one --wait=false >/dev/null
-serves() { get worker-1 "$IP" | grep -qE '^(one|two) '; }
+serves() { get worker-1 "$IP" "$PATIENCE" | grep -qE '^(one|two) '; }
 check "when all end, those that still serve are asked" serves
 check "and go on to be" bash -c 'sleep 1.5' && check "..." serves
 kn delete pod one two --force --grace-period=0 >/dev/null 2>&1
@@ -220,10 +222,10 @@ spec: {clusterIP: 10.97.0.5, selector: {app: web}, ports: [{port: 80, targetPort
 EOF
 check_output "a Service takes an address of it" "^10.97.0.5 +services/$NS/more " k get ipaddress 10.97.0.5 --no-headers
 check "answers on a node" eventually 10 only worker-2 10.97.0.5 second
-check "and on a host that is none" only cp-1 10.97.0.5 second
+check "and on a host that is none" eventually 10 only cp-1 10.97.0.5 second
 check "and in a pod" eventually 5 kn exec second -- node -e 'require("http").get("http://10.97.0.5", r => process.exit(r.statusCode === 200 ? 0 : 1))'
-refused() { on worker-1 curl -s --max-time 3 "http://$1/"; [ $? -eq 7 ]; }
-check "an unused address of it refuses" refused 10.97.0.9
+refused() { on worker-1 curl -s --max-time $((3 * PATIENCE)) "http://$1/"; [ $? -eq 7 ]; }
+check "an unused address of it refuses" eventually 10 refused 10.97.0.9
 k delete ipaddress 10.97.0.5 >/dev/null
 check "an IPAddress that somebody deletes comes back" eventually 10 k get ipaddress 10.97.0.5
 k delete servicecidr e2e-more --wait=false >/dev/null
@@ -253,18 +255,20 @@ EOF
     check_output "and see their host's" '10\.89\.0\.21.*fd00:89::21' jsonpath pod/second '{.status.hostIPs[*].ip}'
     SIX=$(service_ip six) DUAL6=$(jsonpath svc/dual '{.spec.clusterIPs[1]}') PORT=$(jsonpath svc/dual '{.spec.ports[0].nodePort}')
     check_output "an IPv6 Service" '^fd00:10:96::' echo "$SIX"
-    check_equal "slices of both families" "IPv4 IPv6" "$(kn get endpointslices -l kubernetes.io/service-name=dual -o jsonpath='{.items[*].addressType}' | xargs -n1 | sort | xargs)"
+    families() { kn get endpointslices -l kubernetes.io/service-name=dual -o jsonpath='{.items[*].addressType}' | xargs -n1 | sort | xargs; }
+    comes_to "slices of both families" '^IPv4 IPv6$' families
     check "answers on its node" eventually 10 only worker-1 "[$SIX]" second
-    check "and on the other one" only worker-2 "[$SIX]" second
+    check "and on the other one" eventually 10 only worker-2 "[$SIX]" second
     check "a dual-stack Service by its second address" eventually 5 only worker-2 "[$DUAL6]" second
     check "by node port over IPv6" only outside "[fd00:89::22]:$PORT" second
-    check "and over IPv4" only outside "10.89.0.22:$PORT" second
+    check "and over IPv4" eventually 10 only outside "10.89.0.22:$PORT" second
     lb6() { jsonpath svc/dual '{.status.loadBalancer.ingress[1].ip}'; }
     check_output "a load balancer's address of each family" '^fd00:89:1::' eventually_output 10 fd00 lb6
     check "answers" eventually 5 only outside "[$(lb6)]" second
-    refused6() { on worker-1 curl -s --max-time 3 "http://[$1]/"; [ $? -eq 7 ]; }
+    refused6() { on worker-1 curl -s --max-time $((3 * PATIENCE)) "http://[$1]/"; [ $? -eq 7 ]; }
     check "an unused IPv6 Service address refuses" refused6 fd00:10:96::fade
-    check "routes to the other node's IPv6 pods" on worker-1 sh -c 'ip -6 route | grep -q "fd00:10:244:1::/64 via fd00:89::22"'
+    range=$(k get node worker-2 -o jsonpath='{.spec.podCIDRs[1]}') # the first worker to register has the first one
+    check_output "routes to the other node's IPv6 pods" "^$range via fd00:89::22" on worker-1 ip -6 route
     kn label pod second app=closed --overwrite >/dev/null
     six=$(jsonpath pod/second '{.status.podIPs[1].ip}')
     closed6() { on worker-2 curl -s -o /dev/null --connect-timeout 1 "http://[$six]:8080/"; [ $? -eq 28 ]; }

@@ -23,6 +23,7 @@ spec:
   - name: main
     image: $BUSYBOX
     command: [sh, -c, 'mkdir -p /www; head -c 3000000 /dev/urandom >/www/big; echo small >/www/small; httpd -p 8080 -h /www; i=0; while true; do echo tick; sleep 0.2; done']
+    resources: {requests: {cpu: 50m}}
     ports: [{name: http, containerPort: 8080}]
 ---
 apiVersion: v1
@@ -51,6 +52,7 @@ spec: {selector: {app: one}, ports: [{port: 80, targetPort: http}]}
 YAML
 check "pods run" kn wait pod/one pod/two --for=condition=Ready --timeout=30s
 check "and one has run" kn wait pod/done --for=jsonpath={.status.phase}=Succeeded --timeout=60s
+eventually_output 20 '^tick$' kn logs one >/dev/null # its files and its server are there
 head -c 1000000 /dev/urandom >"$WORK/data"
 
 websocket_log() { # protocol
@@ -66,43 +68,44 @@ status_of() { "$@" >/dev/null 2>&1 </dev/null; echo $?; }
 forward() {
     local port=$1
     shift
-    timeout 80 "$KUBECTL" -n "$NS" port-forward "$@" >"$WORK/forward.$port" 2>&1 &
+    timeout 300 "$KUBECTL" -n "$NS" port-forward "$@" >"$WORK/forward.$port" 2>&1 &
     echo $! >>"$WORK/forwards"
     eventually 10 grep -q "^Forwarding from 127.0.0.1:$port" "$WORK/forward.$port"
 }
 four_at_once() { # port: the same large file over four connections
-    local i pids=() pid
+    local i pids=() pid sum
     for i in 1 2 3 4; do
-        curl -sf --max-time 20 "http://127.0.0.1:$1/big" -o "$WORK/big.$i" &
+        curl -sf --max-time $((20 * PATIENCE)) "http://127.0.0.1:$1/big" -o "$WORK/big.$i" &
         pids+=($!)
     done
     for pid in "${pids[@]}"; do wait "$pid" || return 1; done
+    sum=$(kn exec one -- sha256sum /www/big | sed 's|/www/big|-|')
     for i in 1 2 3 4; do
-        [ "$(sha256sum <"$WORK/big.$i")" = "$(kn exec one -- sha256sum /www/big | sed 's|/www/big|-|')" ] || return 1
+        [ "$(sha256sum <"$WORK/big.$i")" = "$sum" ] || return 1
     done
 }
 # The size arrives a moment after the process has started.
 in_terminal() {
     cat >"$WORK/terminal" <<END
 stty rows 24 cols 80
-exec $KUBECTL -n $NS exec -it one -- sh -c 'for i in 1 2 3 4 5 6 7 8; do stty size; sleep 0.1; done'
+exec $KUBECTL -n $NS exec -it one -- sh -c 'i=0; until stty size | grep "24 80" || [ \$i -gt 100 ]; do i=\$((i + 1)); sleep 0.1; done'
 END
     rm -f "$WORK/keys"
     mkfifo "$WORK/keys"
-    timeout 20 script -qec "sh $WORK/terminal" /dev/null <>"$WORK/keys" | tr -d '\r' # nobody types
+    timeout 60 script -qec "sh $WORK/terminal" /dev/null <>"$WORK/keys" | tr -d '\r' # nobody types
 }
 # kubectl 1.31 and later forward through a WebSocket, and would silently fall back to SPDY.
 websocket_forward() { # port
-    timeout 30 "$KUBECTL" -v=8 -n "$NS" port-forward pod/one "$1:8080" >"$WORK/verbose" 2>&1 &
+    timeout 90 "$KUBECTL" -v=8 -n "$NS" port-forward pod/one "$1:8080" >"$WORK/verbose" 2>&1 &
     echo $! >>"$WORK/forwards"
     eventually 15 grep -q '^Forwarding from 127.0.0.1' "$WORK/verbose"
-    curl -sf --max-time 10 "http://127.0.0.1:$1/small" || echo "nothing came" >&2
+    curl -sf --max-time $((10 * PATIENCE)) "http://127.0.0.1:$1/small" || echo "nothing came" >&2
     kill $!
     cat "$WORK/verbose"
 }
 # kubectl 1.31 and later exec through one, too.
 over_websocket() { # args of exec...
-    timeout 30 "$KUBECTL" -v=8 -n "$NS" "$@" 2>"$WORK/verbose" >"$WORK/printed"
+    timeout 90 "$KUBECTL" -v=8 -n "$NS" "$@" 2>"$WORK/verbose" >"$WORK/printed"
     grep -A6 'Response.*101 Switching Protocols' "$WORK/verbose"
 }
 over_websocket_with_data() { over_websocket "$@" <"$WORK/data"; }
@@ -111,36 +114,36 @@ resized() {
     cat >"$WORK/terminal" <<END
 stty rows 24 cols 80
 t=\$(tty)
-(sleep 1; stty rows 33 cols 99 <\$t) &
+(while sleep 1 && kill -0 \$\$; do stty rows 32 cols 99 <\$t; stty rows 33 cols 99 <\$t; done) & # kubectl listens a while after its start
 exec $KUBECTL -n $NS exec -it one -- sh -c 'i=0; until stty size | grep "33 99" || [ \$i -gt 100 ]; do i=\$((i + 1)); sleep 0.1; done'
 END
     rm -f "$WORK/keys"
     mkfifo "$WORK/keys"
-    timeout 30 script -qec "bash $WORK/terminal" /dev/null <>"$WORK/keys" | tr -d '\r'
+    timeout 90 script -qec "bash $WORK/terminal" /dev/null <>"$WORK/keys" | tr -d '\r'
 }
-port=35100
+port=25100
 for version in 1.27 1.33 1.35; do
     echo "-- kubectl $version"
     KUBECTL=$(tests/tools/kubectl $version)
     begin=$(date +%s%N)
-    check_output "exec prints" '^hello$' timeout 10 "$KUBECTL" -n "$NS" exec one -- echo hello
+    check_output "exec prints" '^hello$' timeout 40 "$KUBECTL" -n "$NS" exec one -- echo hello
     took=$((($(date +%s%N) - begin) / 1000000))
-    check "it does so at once ($took ms)" [ $took -lt 3000 ]
+    check "it does so at once ($took ms)" [ $took -lt $((3000 * PATIENCE)) ]
     check_equal "stdout alone" out "$(kn exec one -- sh -c 'echo out; echo err >&2' 2>/dev/null)"
     check_equal "stderr alone" err "$(kn exec one -- sh -c 'echo out; echo err >&2' 2>&1 >/dev/null)"
     check_equal "the exit code" 3 "$(status_of kn exec one -- sh -c 'exit 3')"
     check_output "and what kubectl says of it" 'command terminated with exit code 3' kn exec one -- sh -c 'exit 3'
-    check_equal "stdin" hi "$(echo hi | timeout 10 "$KUBECTL" -n "$NS" exec -i one -- cat)"
+    check_equal "stdin" hi "$(echo hi | timeout 40 "$KUBECTL" -n "$NS" exec -i one -- cat)"
     check_equal "1 MB there and back" "$(sha256sum <"$WORK/data")" \
-        "$(timeout 20 "$KUBECTL" -n "$NS" exec -i one -- cat <"$WORK/data" | sha256sum)"
-    check "cp into the pod" timeout 20 "$KUBECTL" -n "$NS" cp "$WORK/data" one:/tmp/data
-    check "cp out of it" timeout 20 "$KUBECTL" -n "$NS" cp one:/tmp/data "$WORK/back"
+        "$(timeout 60 "$KUBECTL" -n "$NS" exec -i one -- cat <"$WORK/data" | sha256sum)"
+    check "cp into the pod" timeout 60 "$KUBECTL" -n "$NS" cp "$WORK/data" one:/tmp/data
+    check "cp out of it" timeout 60 "$KUBECTL" -n "$NS" cp one:/tmp/data "$WORK/back"
     check "what came back is what went" cmp "$WORK/data" "$WORK/back"
     kn exec one -- rm /tmp/data
     rm -f "$WORK/back"
-    check_output "attach" '^tick$' timeout 2 "$KUBECTL" -n "$NS" attach one
+    check_output "attach" '^tick$' up_to 15 '^tick$' "$KUBECTL" -n "$NS" attach one
     check_output "run --rm -i" '^from run: typed$' \
-        sh -c "echo typed | timeout 30 $KUBECTL -n $NS run once-$port --rm -i --restart=Never --image=$BUSYBOX --command -- sh -c 'read x; echo from run: \$x'"
+        sh -c "echo typed | timeout $((60 * PATIENCE)) $KUBECTL -n $NS run once-$port --pod-running-timeout=$((30 * PATIENCE))s --rm -i --restart=Never --image=$BUSYBOX --command -- sh -c 'read x; echo from run: \$x'"
     check_fails "and the pod is gone" kn get pod once-$port
     if command -v script >/dev/null; then
         check_output "a terminal, with its size" '^24 80' in_terminal
@@ -154,7 +157,7 @@ for version in 1.27 1.33 1.35; do
         check_equal "it was all of it" "$(sha256sum <"$WORK/data")" "$(cat "$WORK/printed")"
         kn run soon-$port --image="$BUSYBOX" --restart=Never --command -- sh -c 'while [ ! -e /go ]; do echo waits; sleep 0.1; done; exit 5' >/dev/null
         kn wait pod/soon-$port --for=condition=Ready --timeout=30s >/dev/null
-        (sleep 1; kn exec soon-$port -- touch /go) &
+        (eventually 15 grep -q waits "$WORK/printed"; kn exec soon-$port -- touch /go) &
         check_output "attach, too" 'Protocol: v5.channel.k8s.io' over_websocket attach soon-$port
     fi
     check_output "command not there" 'executable file.* not found|no such file' kn exec one -- no-such-command
@@ -167,10 +170,10 @@ for version in 1.27 1.33 1.35; do
         check_output "over a WebSocket" 'SPDY/3.1\+portforward.k8s.io' websocket_forward $((port + 2))
         check_fails "without falling back" grep -qi fallback "$WORK/verbose"
     fi
-    check_equal "a request through it" small "$(curl -sf --max-time 5 http://127.0.0.1:$port/small)"
+    check_equal "a request through it" small "$(curl -sf --max-time $((5 * PATIENCE)) http://127.0.0.1:$port/small)"
     check "four large answers at once" four_at_once $port
     check "port-forward to a Service" forward $((port + 1)) svc/one $((port + 1)):80
-    check_equal "a request through that" small "$(curl -sf --max-time 5 http://127.0.0.1:$((port + 1))/small)"
+    check_equal "a request through that" small "$(curl -sf --max-time $((5 * PATIENCE)) http://127.0.0.1:$((port + 1))/small)"
     port=$((port + 10))
 done
 
@@ -183,8 +186,8 @@ check_output "discovery" '"name": *"pods/exec".*"kind": *"PodExecOptions"' \
 kn create serviceaccount reader >/dev/null
 kn create role reader --verb=get --resource=pods,pods/exec >/dev/null
 kn create rolebinding reader --role=reader --serviceaccount="$NS:reader" >/dev/null
-check_output "who may only get may not exec" 'cannot create resource "pods/exec"' \
-    eventually_output 5 'pods/exec' k --as="system:serviceaccount:$NS:reader" -n "$NS" exec one -- true
+reader_refused() { ! kn --as="system:serviceaccount:$NS:reader" exec one -- true; }
+comes_to "who may only get may not exec" 'cannot create resource "pods/exec"' reader_refused
 
 echo "-- nothing stays behind"
 # Open files and threads of all apiservers and kubelets.
@@ -198,17 +201,14 @@ holds() {
     done | awk '{n += $1} END {print n}'
 }
 stop_forwards
-many() { # count, at most eight at once
-    local i
-    for ((i = 0; i < $1; i += 8)); do
-        for _ in 1 2 3 4 5 6 7 8; do kn exec one -- true >/dev/null 2>&1 & done
-        wait
-    done
+many() { # count
+    tests/tools/execs "$1" "$(k config view --raw -o jsonpath='{.clusters[0].cluster.server}')/api/v1/namespaces/$NS/pods/one/exec?command=true&stdout=true" \
+        build/cluster/pki/ca.crt build/cluster/pki/admin.crt build/cluster/pki/admin.key
 }
-many 16
+many 16 >/dev/null
 sleep 1
 before=$(holds)
-many 200
+check_output "200 execs succeed" '^200$' many 200
 "$KUBECTL" -n "$NS" exec one -- sleep 1000 >/dev/null 2>&1 & # a client that vanishes
 vanishing=$!
 disown $vanishing

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../tools/cluster.sh"
 . tests/tools/traffic.sh
 test_namespace e2e-under-traffic
-READINESS_MS=3000
+READINESS_MS=$((3000 * (PATIENCE + 1) / 2)) # probes of a busy machine take longer
 cleanup() {
     deploy/host-start worker-2 >/dev/null 2>&1
     k delete ns "$NS" --wait=false >/dev/null 2>&1
@@ -30,6 +30,7 @@ spec:
         command: [node, -e, "require('net').createServer(s => { s.on('error', () => {}); s.on('data', () => s.write(process.env.NAME + '\\\\n')); }).listen(8080)"]
         env: [{name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
         ports: [{name: lines, containerPort: 8080}]
+        resources: {requests: {cpu: 50m}}
         readinessProbe: {tcpSocket: {port: lines}, periodSeconds: 1}
 ---
 apiVersion: v1
@@ -89,7 +90,7 @@ start dns dns 10.96.0.10 53 4 20
 count=$(k -n kube-system get pod "$pod" -o jsonpath='{.status.containerStatuses[0].restartCount}')
 check "a DNS server is killed" kill_container kube-system "$pod"
 check "it is back" eventually 120 restarted kube-system "$pod" "$count"
-check "and ready" k -n kube-system wait pod/"$pod" --for=condition=Ready --timeout=60s
+check "and ready" k -n kube-system wait pod/"$pod" --for=condition=Ready --timeout=$((60 * PATIENCE))s
 stop
 check "there were questions" total dns 50
 check "none was refused for longer than a readiness period" short dns
@@ -101,7 +102,7 @@ start http http "$INGRESS_IP" 80 4 20 my-nest-app.local
 count=$(k -n ingress-nginx get pod "$pod" -o jsonpath='{.status.containerStatuses[0].restartCount}')
 check "an ingress controller is killed" kill_container ingress-nginx "$pod"
 check "it is back" eventually 120 restarted ingress-nginx "$pod" "$count"
-check "and ready" k -n ingress-nginx wait pod/"$pod" --for=condition=Ready --timeout=60s
+check "and ready" k -n ingress-nginx wait pod/"$pod" --for=condition=Ready --timeout=$((60 * PATIENCE))s
 stop
 check "there were requests" total http 50
 check "none was refused for longer than a readiness period" short http
@@ -113,7 +114,7 @@ start new new "$LINES_IP" 80 4 20
 pod=$(kn get pods -l app=lines -o jsonpath='{.items[0].metadata.name}')
 check "a pod's container is killed" kill_container "$NS" "$pod"
 check "it is back" eventually 120 restarted "$NS" "$pod" 0
-check "and ready" kn wait pod/"$pod" --for=condition=Ready --timeout=60s
+check "and ready" kn wait pod/"$pod" --for=condition=Ready --timeout=$((60 * PATIENCE))s
 stop
 check "connections to the living pods went on" living_unharmed kept "$pod"
 check "none was refused for longer than a readiness period" short new
@@ -127,6 +128,7 @@ gone() { # namespace, Service
 }
 check "its pods are endpoints no more" eventually 120 gone "$NS" lines
 check "nor those of the Ingress" eventually 30 gone ingress-nginx ingress-nginx-controller
+eventually 30 gone my-nest-app my-nest-app # what is behind the Ingress
 start new new "$LINES_IP" 80 4 20
 start http http "$INGRESS_IP" 80 2 50 my-nest-app.local
 results=build/cluster/hosts/worker-2/var/lib/cni/results
@@ -142,5 +144,6 @@ check "all pods are ready again" kn rollout status deployment/lines --timeout=12
 for deployment in my-nest-app/my-nest-app ingress-nginx/ingress-nginx-controller kube-system/dns; do
     check "${deployment#*/} too" k -n "${deployment%/*}" rollout status deployment/"${deployment#*/}" --timeout=120s
 done
-check "the runtime has its networks' results again" test -z "$(find $results -size 0)"
+none_empty() { [ -z "$(find $results -size 0)" ]; }
+check "the runtime has its networks' results again" eventually 20 none_empty
 finish

@@ -47,11 +47,11 @@ kn create secret generic sec --from-literal=key=one >/dev/null
 check "a pod with content from the API" pod content '[{name: s, secret: {secretName: sec, items: [{key: key, path: dir/file, mode: 0440}]}}, {name: p, projected: {sources: [{configMap: {name: conf}}, {secret: {name: absent, optional: true}}, {downwardAPI: {items: [{path: color, fieldRef: {fieldPath: "metadata.labels[\x27color\x27]"}}]}}, {serviceAccountToken: {path: token, expirationSeconds: 600}}]}}, {name: o, configMap: {name: later, optional: true}}, {name: e, emptyDir: {}}]' '
     command: [sleep, "100000"]
     env: [{name: WHO, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
-    volumeMounts: [{name: s, mountPath: /s}, {name: p, mountPath: /p}, {name: o, mountPath: /o}, {name: e, mountPath: /e, subPathExpr: "of/$(WHO)"}, {name: p, mountPath: /one, subPath: key}, {name: e, mountPath: /whole}]'
+    volumeMounts: [{name: s, mountPath: /s}, {name: p, mountPath: /p}, {name: o, mountPath: /o}, {name: e, mountPath: /e, subPathExpr: "of/$(WHO)"}, {name: p, mountPath: /one, subPath: key}, {name: e, mountPath: /whole}, {name: e, mountPath: /o/below, subPath: v1..2}]'
 check "runs" ready content
 check_output "items and modes" '^one 440$' in_pod content 'echo $(cat /s/dir/file) $(stat -Lc %a /s/dir/file)'
 check_output "projected sources" '^one blue eyJ$' in_pod content 'echo $(cat /p/key) $(cat /p/color) $(cut -c 1-3 /p/token)'
-check_output "an optional source that is absent" '^0$' in_pod content 'ls /o | wc -l'
+check_output "an optional source that is absent" '^1$' in_pod content 'ls /o | wc -l'
 check_output "subPathExpr" '^found$' in_pod content 'echo found >/e/x; cat /whole/of/content/x'
 check_output "subPath of one file" '^one$' in_pod content 'cat /one'
 kn label pod content color=green --overwrite >/dev/null
@@ -64,6 +64,7 @@ look() {
 }
 check_output "changes reach the pod" '^two green here$' eventually_output 30 'two green here' look
 check_output "not what is mounted by subPath" '^one$' in_pod content 'cat /one'
+check_output "what is mounted inside a volume stays" '^kept$' in_pod content 'echo kept >/o/below/x; cat /whole/v1..2/x'
 on worker-1 sh -c 'mkdir -p /var/lib/skiff/e2e-types; touch /var/lib/skiff/e2e-types/file'
 hostpath() { # name, path, type
     pod "$1" "[{name: h, hostPath: {path: /var/lib/skiff/e2e-types/$2, type: $3}}]" '    command: [sleep, "100000"]
@@ -91,7 +92,7 @@ pod maker '[{name: h, hostPath: {path: /var/lib/skiff/e2e-types}}]' '    command
 pod taker '[{name: h, hostPath: {path: /var/lib/skiff/e2e-types}}]' '    command: [sleep, "100000"]
     volumeMounts: [{name: h, mountPath: /h, mountPropagation: HostToContainer, readOnly: true}]' 'nodeName: worker-1' >/dev/null
 check "pods with mount propagation" ready taker
-check_output "a mount in one is seen in the other" '^seen$' eventually_output 10 '^seen$' kn exec taker -- cat /h/sub/x
+check_output "a mount in one is seen in the other" '^seen$' eventually_output 30 '^seen$' kn exec taker -- cat /h/sub/x
 check_output "read-only stays so" 'Read-only file system' in_pod taker 'touch /h/y'
 kn delete pod maker taker >/dev/null
 
@@ -105,12 +106,12 @@ user='    command: [sh, -c, "hostname >>/data/log; exec sleep 100000"]
 check "a pod that uses it" pod user '[{name: d, persistentVolumeClaim: {claimName: data}}]' "$user"
 check "runs" ready user
 check_equal "the claim is bound" "Bound 1Gi" "$(get pvc data '{.status.phase} {.status.capacity.storage}')"
-check_output "by an event" 'ProvisioningSucceeded.*Successfully provisioned volume pvc-' kn describe pvc data
+comes_to "by an event" 'ProvisioningSucceeded.*Successfully provisioned volume pvc-' kn describe pvc data
 volume=$(get pvc data '{.spec.volumeName}')
 node=$(get pod user '{.spec.nodeName}')
 check_equal "the scheduler's choice is noted" "$node" "$(get pvc data '{.metadata.annotations.volume\.kubernetes\.io/selected-node}')"
 check_equal "the volume is of that node" "$node" "$(k get pv "$volume" -o jsonpath='{.spec.nodeAffinity.required.nodeSelectorTerms[0].matchExpressions[0].values[0]}')"
-check_output "its data is a directory there" '^user$' on "$node" cat "/var/lib/skiff/volumes/$volume/log"
+comes_to "its data is a directory there" '^user$' on "$node" cat "/var/lib/skiff/volumes/$volume/log"
 check_output "the node tells of it" "kubernetes.io/local-volume/$volume" eventually_output 15 "$volume" k get node "$node" -o jsonpath='{.status.volumesInUse}'
 kn delete pvc data --wait=false >/dev/null
 check_output "a claim in use is protected" 'kubernetes.io/pvc-protection.*Terminating|Terminating' kn get pvc data
@@ -128,7 +129,7 @@ kn delete pod first >/dev/null
 pod second '[{name: d, persistentVolumeClaim: {claimName: twice}}]' "$user" >/dev/null
 check "the second runs" ready second
 check_equal "where the data is" "$node" "$(get pod second '{.spec.nodeName}')"
-check_output "and sees it" 'first second' sh -c "'$KUBECTL' -n $NS exec second -- cat /data/log | tr '\n' ' '"
+comes_to "and sees it" 'first second' sh -c "'$KUBECTL' -n $NS exec second -- cat /data/log | tr '\n' ' '"
 other=$([ "$node" = worker-1 ] && echo worker-2 || echo worker-1)
 pod away '[{name: d, persistentVolumeClaim: {claimName: twice}}]' "$user" "nodeSelector: {kubernetes.io/hostname: $other}" >/dev/null
 check_output "a pod that must be elsewhere cannot have it" "1 node\(s\) didn't match PersistentVolume's node affinity" event pod away "PersistentVolume's node affinity"
@@ -187,7 +188,7 @@ claim none 1Mi 'storageClassName: ""' >/dev/null
 check_output "nor does one without a class" 'FailedBinding.*no persistent volumes available for this claim and no storage class is set' event pvc none FailedBinding
 pod hostuser '[{name: d, persistentVolumeClaim: {claimName: manual}}]' "$user" >/dev/null
 check "a pod with the hostPath volume" ready hostuser
-check_output "has its data on the host" '^hostuser$' on "$(get pod hostuser '{.spec.nodeName}')" cat /var/lib/skiff/e2e-host/log
+comes_to "has its data on the host" '^hostuser$' on "$(get pod hostuser '{.spec.nodeName}')" cat /var/lib/skiff/e2e-host/log
 pod waiting '[{name: d, persistentVolumeClaim: {claimName: manual2}}]' "$user" >/dev/null
 check_output "a pod with the unbound claim" 'pod has unbound immediate PersistentVolumeClaims' event pod waiting 'unbound immediate'
 host=$(get pod hostuser '{.spec.nodeName}')
@@ -200,7 +201,7 @@ check "a claim for a local volume" claim fixed 1Gi 'storageClassName: e2e-static
 pod fixed '[{name: d, persistentVolumeClaim: {claimName: fixed}}]' "$user" >/dev/null
 check "its pod runs" ready fixed
 check_equal "on the volume's node, with that volume" "worker-1 e2e-static" "$(get pod fixed '{.spec.nodeName}') $(get pvc fixed '{.spec.volumeName}')"
-check_output "in its directory" '^fixed$' on worker-1 cat /var/lib/skiff/e2e-static/log
+comes_to "in its directory" '^fixed$' on worker-1 cat /var/lib/skiff/e2e-static/log
 claim fixed2 1Gi 'storageClassName: e2e-static' >/dev/null
 pod fixed2 '[{name: d, persistentVolumeClaim: {claimName: fixed2}}]' "$user" >/dev/null
 check_output "no more of them" "2 node\(s\) didn't find available persistent volumes to bind" event pod fixed2 'available persistent volumes'

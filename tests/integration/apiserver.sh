@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.." || exit 1
 STORE=${STORE:-lite}
 work=$(mktemp -d)
 KUBECTL=$(tests/tools/kubectl)
-if ! control_plane_start "$work/cp" "${PORT:-31000}" "$STORE"; then
+if ! control_plane_start "$work/cp" "${PORT:-24000}" "$STORE"; then
     fail "store and apiservers become ready" "$(tail -n 20 "$work"/cp/*.log)"
     finish
     exit
@@ -66,7 +66,7 @@ check_output "after deletecollection" 'No resources found' k get configmap -l pa
 
 # --- watch -----------------------------------------------------------------------------------------
 rv=$("${CURL[@]}" "$API/api/v1/namespaces/default/configmaps" | jq -r .metadata.resourceVersion)
-"${CURL[@]}" -N "$API/api/v1/namespaces/default/configmaps?watch=1&resourceVersion=$rv&timeoutSeconds=20&labelSelector=w" >"$work/watch" 2>/dev/null &
+"${CURL[@]}" -N --max-time 600 "$API/api/v1/namespaces/default/configmaps?watch=1&resourceVersion=$rv&timeoutSeconds=600&labelSelector=w" >"$work/watch" 2>/dev/null &
 watcher=$!
 k create configmap w1 --from-literal=a=1 >/dev/null
 k label configmap w1 w=1 >/dev/null       # enters the selection: ADDED
@@ -76,10 +76,10 @@ check "a watch with a selector sees entering, changing and leaving" eventually 5
     bash -c "[ \"\$(jq -r .type <'$work/watch' | tr '\n' ' ')\" = 'ADDED MODIFIED DELETED ' ]"
 kill $watcher
 check_equal "a watch resumes from an old resourceVersion on the other apiserver" "ADDED MODIFIED MODIFIED MODIFIED" \
-    "$("${CURL[@]}" -N --max-time 3 "$API2/api/v1/namespaces/default/configmaps?watch=1&resourceVersion=$rv&fieldSelector=metadata.name%3Dw1" 2>/dev/null | jq -r .type | tr '\n' ' ' | sed 's/ $//')"
-check_output "initial events end with a bookmark" 'k8s.io/initial-events-end' "${CURL[@]}" -N --max-time 2 \
+    "$(head -n 4 < <("${CURL[@]}" -N "$API2/api/v1/namespaces/default/configmaps?watch=1&resourceVersion=$rv&fieldSelector=metadata.name%3Dw1" 2>/dev/null | jq --unbuffered -r .type) | xargs)"
+check_output "initial events end with a bookmark" 'k8s.io/initial-events-end' up_to 5 initial-events-end "${CURL[@]}" -N \
     "$API/api/v1/namespaces/default/configmaps?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan"
-check_output "kubectl get -w prints a table" '^w1 ' bash -c "timeout 2 '$KUBECTL' get configmap w1 -w; true"
+check_output "kubectl get -w prints a table" '^w1 ' up_to 5 '^w1 ' "$KUBECTL" get configmap w1 -w
 
 # --- bad input -------------------------------------------------------------------------------------
 CM=/api/v1/namespaces/default/configmaps

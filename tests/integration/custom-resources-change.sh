@@ -5,7 +5,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
 CHANGES=${CHANGES:-600}
-control_plane_start "${TMPDIR:-/tmp}/skiff-crd-change-$$" "${SKIFF_TEST_PORT:-34260}" || {
+control_plane_start "$(mktemp -d -t skiff-crd-change-XXXXXX)" "${SKIFF_TEST_PORT:-24200}" || {
     fail "the control plane starts"
     finish
     exit 1
@@ -50,7 +50,7 @@ again() { # name, arguments of curl: until the end; how many answers of each kin
     local name=$1
     shift
     while [[ ! -e $work/stop ]]; do
-        "${CURL[@]}" -o /dev/null -w '%{http_code}\n' "$@" 2>/dev/null
+        "${CURL[@]}" --rate 20/s -o /dev/null -w '%{http_code}\n' "$@" 2>/dev/null
     done >"$work/$name.codes"
 }
 JSON='Content-Type: application/json'

@@ -4,15 +4,16 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
 KUBECTL=$(tests/tools/kubectl)
-k() { "$KUBECTL" "$@"; }
+k() { patiently "$KUBECTL" "$@"; }
 k2() { "$KUBECTL" --server="$API2" "$@"; }
-control_plane_start "${TMPDIR:-/tmp}/skiff-crd-$$" "${SKIFF_TEST_PORT:-34200}" || {
+control_plane_start "$(mktemp -d -t skiff-crd-XXXXXX)" "${SKIFF_TEST_PORT:-24400}" || {
     fail "the control plane starts"
     finish
     exit 1
 }
 trap 'control_plane_stop; rm -rf "$CP_DIR"' EXIT
 k create ns t >/dev/null
+served() { eventually 10 "${CURL[@]}" -f "$API/apis/$1"; } # the other apiserver may be the one that has called it established
 server_side() { k "${@:1:3}" --server-side "${@:4}"; }
 apply() { "${@:2}" -n t apply -f - <<<"$1"; }
 CRD=$(cat <<'END'
@@ -70,12 +71,12 @@ check_output "a definition is created" 'created$' apply "$CRD" k
 check "it becomes established" k wait crd/shelves.stable.example.com --for=condition=established --timeout=10s
 check_equal "its names are accepted" 'True v1 Shelf' "$(k get crd shelves.stable.example.com -o jsonpath='{.status.conditions[?(@.type=="NamesAccepted")].status} {.status.storedVersions[0]} {.status.acceptedNames.kind}')"
 for server in k k2; do
-    check_output "discovery shows it ($server)" '^shelves +shlf +stable.example.com/v1 +true +Shelf' $server api-resources --api-group=stable.example.com
+    comes_to "discovery shows it ($server)" '^shelves +shlf +stable.example.com/v1 +true +Shelf' $server api-resources --api-group=stable.example.com
 done
 check_output "an object is created" 'shelf.stable.example.com/a created' apply '{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: a, labels: {x: z}}, spec: {width: 40, port: http, extra: {any: [1, {b: 2}]}, tags: {k: v}, books: [{title: one}]}}' k
 check_equal "the other apiserver gives it, with defaults" 'oak 100 2 http' "$(k2 -n t get shlf a -o jsonpath='{.spec.wood} {.spec.books[0].pages} {.spec.extra.any[1].b} {.spec.port}')"
 check_output "it has its columns" '^NAME +WIDTH +AGE$' k -n t get shelves
-check_output "and its row" '^a +40 +oak +[0-9]+s$' k -n t get shelf -o wide
+check_output "and its row" '^a +40 +oak +[0-9ms]+$' k -n t get shelf -o wide
 check_output "kubectl get all shows it" 'shelf.stable.example.com/a' k -n t get all
 check_output "explain knows its fields" 'In centimetres' k explain shelf.spec.width
 check_output "explain --recursive" 'pages' k explain shelf --recursive
@@ -126,6 +127,47 @@ check_output "what has no schema is merged by its members" 'serverside-applied' 
 check_equal "each with its owner" '{"b":1,"c":2}' "$(k -n t get shelf s -o jsonpath='{.spec.extra.a}')"
 check_output "apply minds unknown fields" '\.colour: field not declared in schema' apply '{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: s}, colour: red, spec: {width: 4}}' server_side
 
+# As charts write them: keys without values; numbers of 64 bits; fields to select by.
+check_output "a definition with a rule" 'created|serverside-applied' apply "$(cat <<'END'
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: shirts.stable.example.com}
+spec:
+  group: stable.example.com
+  scope: Namespaced
+  names: {plural: shirts, singular: shirt, kind: Shirt}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    selectableFields: [{jsonPath: .spec.color}, {jsonPath: .spec.size}]
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          spec:
+            type: object
+            x-kubernetes-validations: [{rule: "self.size != 0"}]
+            properties:
+              color: {type: string}
+              size: {type: integer, format: int64}
+              limit: {anyOf: [{type: integer}, {type: string}], x-kubernetes-int-or-string: true}
+              resources: {type: object}
+              parts: {type: array, items: {type: object}, x-kubernetes-preserve-unknown-fields: true}
+END
+)" k
+k wait crd/shirts.stable.example.com --for=condition=established --timeout=10s >/dev/null
+served stable.example.com/v1/shirts
+shirt() { apply "{apiVersion: stable.example.com/v1, kind: Shirt, metadata: {name: $1}, spec: {color: $2, size: $3, resources: , limit: 10%, parts: [{any: {thing: 1}}]}}" "${@:4}"; }
+check_output "an empty key counts as none" created shirt a blue 9007199254740993 k
+check_output "a rule is obeyed" 'spec: Invalid value: failed rule: self.size != 0' shirt c blue 0 k
+check_output "but not in server-side apply, as in Kubernetes" 'spec.resources in body must be of type object: "null"' shirt b green 7 server_side
+check_equal "numbers and what has no schema are kept" '9007199254740993 1' "$(k -n t get shirt a -o jsonpath='{.spec.size} {.spec.parts[0].any.thing}')"
+check_equal "objects are selected by their fields" 'a ' "$(k -n t get shirts --field-selector spec.color=blue,spec.size!=7 -o jsonpath='{.items[*].metadata.name}') $(k -n t get shirts --field-selector spec.color=red -o name)"
+check_output "by those that the definition names" 'field label not supported: spec.limit' k -n t get shirts --field-selector spec.limit=1
+check_output "explain has the usual words" 'Kind is a string value representing the REST resource' k explain shirt.kind
+k delete crd shirts.stable.example.com >/dev/null
+
 # A definition changes.
 change() { k patch crd shelves.stable.example.com --type=json -p "$1" 2>&1; }
 LAST=$(change '[{"op":"add","path":"/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/depth","value":{"type":"integer","default":25}},
@@ -145,10 +187,10 @@ check_output "objects of both are read as asked for" '^stable.example.com/v1 sta
 k -n t patch shelf a --type=merge -p '{"spec":{"wood":"pine"}}' >/dev/null
 check_output "and written" '^stable.example.com/v1 pine stable.example.com/v1$' k -n t get shelf a s -o jsonpath='{.items[0].apiVersion} {.items[0].spec.wood} {.items[1].apiVersion}'
 LAST=$(change '[{"op":"remove","path":"/spec/versions/0"}]')
-check_output "a version that objects are stored as stays" 'status.storedVersions\[0\]: Invalid value: "v1": must appear in spec.versions' printf '%s\n' "$LAST"
+check_output "a version that objects are stored as stays" 'status.storedVersions\[0\]: Invalid value: "v1": missing from spec.versions; v1 was previously a storage version' printf '%s\n' "$LAST"
 change '[{"op":"replace","path":"/spec/versions/0/storage","value":true},{"op":"replace","path":"/spec/versions/1/storage","value":false}]' >/dev/null
 check_equal "clients are told to prefer v1" v1 "$(k get --raw /apis/stable.example.com | jq -r .preferredVersion.version)"
-k2 -n t get shelves -w -o name --request-timeout=6s >"$CP_DIR/watch" 2>&1 &
+"$KUBECTL" --server="$API2" -n t get shelves -w -o name >"$CP_DIR/watch" 2>&1 &
 watcher=$!
 eventually 5 grep -q '/a' "$CP_DIR/watch"
 k -n t delete shelf pruned >/dev/null
@@ -165,7 +207,7 @@ definition() { # plural, kind, group, schema, more of names
     echo "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: $1.$3}, spec: {group: $3, scope: Cluster, names: {plural: $1, kind: $2${5:-}}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: $4}}]}}"
 }
 bad() { check_output "$1" "$2" apply "$(definition xs X x.example.com "$3")" k; }
-ROOT='spec.versions\[0\].schema.openAPIV3Schema'
+ROOT='spec.validation.openAPIV3Schema'
 bad "a schema without types" "$ROOT.properties\[a\].type: Required value: must not be empty for specified object fields" '{type: object, properties: {a: {}}}'
 bad "a root that is no object" "$ROOT.type: Invalid value: \"string\": must be object at the root" '{type: string}'
 bad "a list without items" "$ROOT.properties\[a\].items: Required value: must be specified" '{type: object, properties: {a: {type: array}}}'
@@ -181,6 +223,7 @@ check_output "a kind belongs to one resource" 'False ListKindConflict "ThingList
 check_fails "the other is not served" k get seconds.dup.example.com
 k delete crd firsts.dup.example.com >/dev/null
 check "until the name is free" k wait crd/seconds.dup.example.com --for=condition=established --timeout=10s
+served dup.example.com/v1/seconds
 check "then it is" k get sec
 k delete crd seconds.dup.example.com >/dev/null
 check_output "a definition must fit its name" 'must be spec.names.plural\+"."\+spec.group' apply '{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x.y.z}, spec: {group: g.h, scope: Cluster, names: {plural: p, kind: P}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}' k
@@ -195,5 +238,6 @@ for server in k k2; do
 done
 check_output "it can come again" 'created' apply "$CRD" k
 check "and is established again" k wait crd/shelves.stable.example.com --for=condition=established --timeout=10s
+served stable.example.com/v1/shelves
 check_output "without the objects of before" 'No resources found' k -n t get shelves
 finish

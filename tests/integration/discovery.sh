@@ -5,7 +5,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/control-plane.sh
 KUBECTL=$(tests/tools/kubectl)
 k() { "$KUBECTL" "$@"; }
-control_plane_start "${TMPDIR:-/tmp}/skiff-discovery-$$" "${SKIFF_TEST_PORT:-34300}" || {
+control_plane_start "$(mktemp -d -t skiff-discovery-XXXXXX)" "${SKIFF_TEST_PORT:-24500}" || {
     fail "the control plane starts"
     finish
     exit 1

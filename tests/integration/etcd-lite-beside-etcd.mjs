@@ -98,7 +98,7 @@ function anything() {
     if (x < 0.95) return ['/v3/kv/txn', txn()];
     if (x < 0.97) return ['/v3/kv/compaction', { revision: int(1, 500) }];
     if (x < 0.98) return ['/v3/lease/revoke', { ID: pick([1000, 1001]) }];
-    return ['/v3/lease/grant', { ID: pick([1000, 1001]), TTL: 100 }];
+    return ['/v3/lease/grant', { ID: pick([1000, 1001]), TTL: 3600 }];
 }
 
 const a = b64('a');

@@ -1,6 +1,7 @@
 #!/bin/bash
 # etcd-lite beside Debian's etcd: the same requests, the same answers. The last line is "N passed, N failed".
 #   SEED=n repeats a run
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 PORT=${ETCD_LITE_PORT:-21400}
@@ -27,7 +28,7 @@ start() { # PROGRAM PORT
 healthy() { curl -s -m 2 "http://127.0.0.1:$1/health" | grep -q '"true"'; }
 start etcd "$PORT"
 start "${BUILD:-build}/bin/etcd-lite" $((PORT + 10))
-end=$((SECONDS + 20))
+end=$((SECONDS + 20 * ${PATIENCE:-4}))
 until healthy "$PORT" && healthy $((PORT + 10)); do
     if [ $SECONDS -ge $end ]; then
         tail -n 20 "$DIR"/*.log

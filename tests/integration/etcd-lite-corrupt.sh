@@ -6,6 +6,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh
 store_begin etcd-lite-corrupt 22300
+export ETCDCTL_COMMAND_TIMEOUT=$((10 * PATIENCE))s
 CHECK=(--experimental-compact-hash-check-time=300ms)
 for i in 1 2 3; do store_start $i "${CHECK[@]}"; done
 check "three members start" eventually 15 healthy 1 2 3
@@ -13,7 +14,10 @@ store_endpoints 1 2 3
 
 gcc -O2 -std=c11 -o "$DIR/damage" tests/tools/damage.c || exit 1
 damage() { "$DIR/damage" "${pid[$1]}" "$2" "$3"; } # MEMBER OLD NEW
-hashes() { etcdctl endpoint hashkv -w json 2>/dev/null | jq -c "[.[].HashKV | .hash] | unique | length"; }
+# A member may be behind the one that has answered; after a linearizable read it is not.
+catch_up() { local i; for i; do post "$i" kv/range '{"key":"AA=="}' >/dev/null; done; }
+leader() { eventually_output 10 . store_leader; } # there is none during an election
+hashes() { catch_up 1 2 3; etcdctl endpoint hashkv -w json 2>/dev/null | jq -c "[.[].HashKV | .hash] | unique | length"; }
 compact() { E compaction "$(E get nothing -w json | jq .header.revision)"; }
 id() { etcdctl member list 2>/dev/null | awk -F', ' -v n="m$1" '$3 == n {print $1}'; }
 raised() { E alarm list | grep -q 'alarm:CORRUPT'; }
@@ -29,6 +33,7 @@ revision() { E get nothing -w json | jq .header.revision; }
 check_like_etcd() { # WHAT: an etcd that is restored from a backup has the same sums, at several revisions
     local now at wanted got
     now=$(revision)
+    catch_up 1
     ctl 1 snapshot save "$DIR/backup" >/dev/null
     rm -rf "$DIR/restored" "$DIR/m9"
     etcdctl snapshot restore "$DIR/backup" --data-dir "$DIR/m9" --name m9 --initial-cluster "$(cluster 9)" --initial-advertise-peer-urls "$(peer 9)" >/dev/null 2>&1
@@ -52,12 +57,13 @@ check_output "nor has one to come" "required revision is a future revision" ctl 
 check_equal "no alarm" "" "$(E alarm list)"
 
 # --- a follower is damaged ---
-leader=$(store_leader)
+leader=$(leader)
 victim=$((leader % 3 + 1))
 other=$((victim % 3 + 1))
 [ $other != "$leader" ] || other=$((other % 3 + 1))
 secret=3141592653589793
 E put precious "$secret" >/dev/null
+catch_up "$victim"
 # Started again, it has the value in its store, and no more in a buffer that it might write to the log.
 store_stop "$victim"
 store_start "$victim"
@@ -114,13 +120,13 @@ check "it starts" eventually 30 healthy "$victim"
 store_endpoints 1 2 3
 same() { [ "$(hashes)" = 1 ]; }
 check "all have the same data" eventually 20 same
-check_output "it has compared them itself" "data are what others have" cat "$DIR/m$victim.log"
+comes_to "it has compared them itself" "data are what others have" cat "$DIR/m$victim.log"
 check_equal "the value is right" $secret "$(ctl "$victim" get precious --consistency=s --print-value-only)"
 compact >/dev/null
 check_equal "no alarm" "" "$(E alarm list)"
 
 # --- the leader is damaged ---
-leader=$(store_leader)
+leader=$(leader)
 heir=$((leader % 3 + 1))
 store_stop $heir
 store_start $heir

@@ -15,7 +15,7 @@ start() { # N: a member of the first cluster; 4 joins it
         STORE_CLUSTER=$(seq "$FIRST") store_start "$1"
     fi
 }
-E() { etcdctl --command-timeout=3s "$@" 2>/dev/null; }
+E() { etcdctl --command-timeout="${LIMIT:-3}s" "$@" 2>/dev/null; }
 id() { E member list | awk -F', ' -v u="$(peer "$1")" '$4 == u {print $1}'; }
 listed() { E member list | grep -q "$(peer "$1")"; }
 unlisted() { E member list >"$DIR/list" && [ -s "$DIR/list" ] && ! grep -q "$(peer "$1")" "$DIR/list"; }
@@ -29,7 +29,7 @@ writes() { # some, each until it is acknowledged
         echo "w/$n v$n" >>"$DIR/acked"
     done
 }
-missing() { E get w/ --prefix -w json | jq -r '.kvs[]? | (.key | @base64d) + " " + (.value | @base64d)' | sort | comm -13 - <(sort "$DIR/acked") | wc -l; }
+missing() { LIMIT=$((10 * PATIENCE)) E get w/ --prefix -w json | jq -r '.kvs[]? | (.key | @base64d) + " " + (.value | @base64d)' | sort | comm -13 - <(sort "$DIR/acked") | wc -l; }
 wait_ms() { read -rt "$(printf '0.%03d' "$1")" <> <(:) || :; }
 # kill_leader_during MS COMMAND...: the leader dies that long after the command has begun, and is started again
 kill_leader_during() {

@@ -6,15 +6,19 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh
 store_begin membership 21700
+export ETCDCTL_COMMAND_TIMEOUT=$((10 * PATIENCE))s
 writers=()
-# Runs member N for up to 20 s.
-try() { store_command "$@" && timeout 20 "${STORE_COMMAND[@]}"; }
+# Runs member N until it ends by itself.
+try() { store_command "$@" && timeout $((20 * PATIENCE)) "${STORE_COMMAND[@]}"; }
 endpoints() { # MEMBER...: whom etcdctl and the writers ask from now on
     store_endpoints "$@"
     echo "$@" >"$DIR/targets.new" && mv "$DIR/targets.new" "$DIR/targets"
 }
 id() { etcdctl member list 2>/dev/null | awk -F', ' -v n="$1" '$3 == n {print $1}'; }
 id_by_url() { etcdctl member list 2>/dev/null | awk -F', ' -v u="$(peer "$1")" '$4 == u {print $1}'; }
+# A member may be behind the one that has answered; after a linearizable read it is not.
+catch_up() { local i; for i; do post "$i" kv/range '{"key":"AA=="}' >/dev/null; done; }
+leader() { eventually_output 10 . store_leader; } # there is none during an election
 names() { etcdctl member list 2>/dev/null | awk -F', ' '{print $3}' | sort | xargs; }
 at() { ETCDCTL_ENDPOINTS=$(client "$1") etcdctl "${@:2}"; } # MEMBER ARGUMENTS...
 
@@ -67,7 +71,7 @@ check_output "another while it has not started" "re-configuration failed due to 
 check_output "a URL that is none" "given member URLs are invalid" post 1 cluster/member/add '{"peerURLs":["nonsense"]}'
 check_output "no URL" "given member URLs are invalid" post 1 cluster/member/add '{}'
 check "until it starts it is needed for nothing" writes_go_on 5
-check_fails "one that was not added cannot join" timeout 20 "${BUILD:-build}/bin/etcd-lite" --name m3 --data-dir "$DIR/none" --initial-cluster "$(cluster 1 3)" --initial-cluster-state existing \
+check_fails "one that was not added cannot join" timeout $((20 * PATIENCE)) "${BUILD:-build}/bin/etcd-lite" --name m3 --data-dir "$DIR/none" --initial-cluster "$(cluster 1 3)" --initial-cluster-state existing \
     --listen-peer-urls "$(peer 3)" --initial-advertise-peer-urls "$(peer 3)" --listen-client-urls "$(client 3)" \
     --peer-cert-file "$DIR/server.crt" --peer-key-file "$DIR/server.key" --peer-trusted-ca-file "$DIR/ca.crt" \
     --cert-file "$DIR/server.crt" --key-file "$DIR/server.key"
@@ -79,20 +83,23 @@ two_vote() { grep -q "let vote" "$DIR/m1.log"; }
 check "it votes" eventually 10 two_vote
 learner_added() { post 1 cluster/member/add "{\"peerURLs\":[\"$(peer 3)\"],\"isLearner\":true}" | grep '"isLearner":true'; }
 check "a learner is added, over JSON" eventually 10 learner_added
+catch_up 1 2
 check_output "the peer URL of another" "Peer URLs already exists" etcdctl member add m9 --peer-urls "$(peer 2)"
 check_output "a second learner" "too many learner members in cluster" etcdctl member add m4 --learner --peer-urls "$(peer 4)"
 check_output "promoted before it has started" "can only promote a learner member which is in sync with leader" etcdctl member promote "$(id_by_url 3)"
 store_start 3 --initial-cluster "$(cluster 1 2 3)" --initial-cluster-state existing
 named3() { [ -n "$(id m3)" ]; }
 check "the learner joins" eventually 10 named3
-check_output "status tells a learner" '"isLearner":true' post 3 maintenance/status '{}'
-check_output "a learner takes no writes" "rpc not supported for learner" at 3 --command-timeout=2s put x y
+catch_up 1 2
+comes_to "status tells a learner" '"isLearner":true' post 3 maintenance/status '{}'
+check_output "a learner takes no writes" "rpc not supported for learner" at 3 put x y
 check_output "nor watches by JSON" "rpc not supported for learner" post 3 watch '{"create_request":{"key":"eA=="}}'
 check_output "a learner serves what it has" '"count"' post 3 kv/range '{"key":"dzE=","range_end":"dzI=","serializable":true,"count_only":true}'
 promoted() { etcdctl member promote "$(id m3)"; }
 check "it is promoted" eventually 10 promoted
 check_output "and then it is none" "can only promote a learner member" etcdctl member promote "$(id m3)"
 endpoints 1 2 3
+catch_up 1 2 3
 check_equal "three members" "m1 m2 m3" "$(names)"
 check_output "health" "is healthy" etcdctl endpoint health --cluster
 check_equal "all healthy" 3 "$(etcdctl endpoint health --cluster 2>&1 | grep -c 'is healthy')"
@@ -112,25 +119,31 @@ for i in 4 5; do
     check "member $i joins" eventually 10 healthy $i
 done
 endpoints 1 2 3 4 5
-check_equal "five members" "m1 m2 m3 m4 m5" "$(names)"
+comes_to "five members" '^m1 m2 m3 m4 m5$' names
+catch_up 1 2 3 4 5
 check "writes go on with five" writes_go_on 5
 check_equal "status of all" 5 "$(etcdctl endpoint status --cluster 2>/dev/null | wc -l)"
 
 # --- what etcdctl does with a cluster ---
-heir=$(($(store_leader) % 5 + 1))
-check_output "move-leader" "Leadership transferred" etcdctl move-leader "$(id m$heir)"
-check_equal "it leads" $heir "$(store_leader)"
+for _ in 1 2 3; do # an election may come between
+    heir=$(($(leader) % 5 + 1))
+    said=$(E move-leader "$(id m$heir)")
+    leads=$(leader)
+    [[ $said != *transferred* || $leads != "$heir" ]] || break
+done
+check_output "move-leader" "Leadership transferred" echo "$said"
+check_equal "it leads" "$heir" "$leads"
 check_output "lock" "^inside$" etcdctl lock room echo inside
 etcdctl elect office me >"$DIR/elect" 2>&1 &
 writers+=($!) others+=($!)
-elected() { timeout 2 etcdctl elect -l office | grep -q me; }
-check "elect" eventually 10 elected
+check_output "elect" '^me$' up_to 10 '^me$' etcdctl elect -l office
 check_output "update peer URLs" "updated in cluster" etcdctl member update "$(id m2)" --peer-urls "$(peer 2),$(peer 12)"
+catch_up 1 2 3 4 5
 check_output "they are listed" "$(peer 2),$(peer 12)" etcdctl member list
 check_output "another member's URL" "Peer URLs already exists" etcdctl member update "$(id m2)" --peer-urls "$(peer 3)"
 
 # --- a dead member is replaced by one with a new disk ---
-victim=$(($(store_leader) % 5 + 1))
+victim=$(($(leader) % 5 + 1))
 store_kill $victim
 rm -rf "$DIR/m$victim"
 check "writes go on without it" writes_go_on 10
@@ -147,9 +160,10 @@ alive+=(6)
 endpoints "${alive[@]}"
 hashes() { [ "$(etcdctl endpoint hashkv --cluster -w json 2>/dev/null | jq '[.[].HashKV | select(.compact_revision == 0 or true)] | length')" = 5 ]; }
 check "hashkv of all" eventually 10 hashes
+catch_up "${alive[@]}"
 
 # --- the leader is removed: another leads first, and it ends in order ---
-old=$(store_leader)
+old=$(leader)
 rest=()
 for i in "${alive[@]}"; do [ "$i" = "$old" ] || rest+=("$i"); done
 check_output "the leader is removed" "removed from cluster" etcdctl member remove "$(id "m$old")"
@@ -168,7 +182,7 @@ check_equal "started again, it ends in order" 0 $?
 check_output "and says why again" "was removed from the cluster" cat "$DIR/again.log"
 # One that was down when it was removed hears of it from the others.
 down=${rest[0]}
-[ "$down" = "$(store_leader)" ] && down=${rest[1]}
+[ "$down" = "$(leader)" ] && down=${rest[1]}
 store_kill "$down"
 check_output "a member that is down is removed" "removed from cluster" etcdctl member remove "$(id "m$down")"
 # shellcheck disable=SC2086

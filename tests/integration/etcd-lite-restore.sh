@@ -7,8 +7,9 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/store.sh
 store_begin restore 21900 plain
 BIN=${BUILD:-build}/bin/etcd-lite
+export ETCDCTL_COMMAND_TIMEOUT=$((10 * PATIENCE))s
 at() { ctl "$@"; } # MEMBER ARGUMENTS...
-answers() { at "$1" --command-timeout=2s get nothing >/dev/null; }
+answers() { at "$1" get nothing >/dev/null; }
 run_member() { STORE_PROGRAM=$2 store_start "$1" "${@:3}"; } # N PROGRAM FLAGS...
 restore() { # N BACKUP CLUSTER TOKEN [FLAGS...]
     "$BIN" restore "$2" --name "m$1" --data-dir "$DIR/m$1" --initial-cluster "$3" --initial-cluster-token "$4" \
@@ -53,8 +54,11 @@ check "restored into one member" restore 2 "$DIR/etcd.db" "m2=$(peer 2)" one
 run_member 2 "$BIN" --initial-cluster "m2=$(peer 2)" --initial-cluster-token one
 check "it starts" eventually 10 answers 2
 compare 1 2 "$rev"
-check_equal "a watch brings history" "$(timeout 5 curl -sN -m 2 "$(client 1)/v3/watch" -d "{\"create_request\":{\"key\":\"$(b64 k/)\",\"range_end\":\"$(b64 k0)\",\"start_revision\":200}}" | jq -c '.result.events[]?' | sort | sha256sum)" \
-    "$(timeout 5 curl -sN -m 2 "$(client 2)/v3/watch" -d "{\"create_request\":{\"key\":\"$(b64 k/)\",\"range_end\":\"$(b64 k0)\",\"start_revision\":200}}" | jq -c '.result.events[]?' | sort | sha256sum)"
+watched() { # MEMBER: the events up to the last revision
+    up_to 10 "\"mod_revision\":\"$rev\"" curl -sN "$(client "$1")/v3/watch" \
+        -d "{\"create_request\":{\"key\":\"$(b64 k/)\",\"range_end\":\"$(b64 k0)\",\"start_revision\":200}}" | jq -c '.result.events[]?' | sort | sha256sum
+}
+check_equal "a watch brings history" "$(watched 1)" "$(watched 2)"
 at 2 put new x >/dev/null
 check_equal "revisions go on" $((rev + 1)) "$(at 2 get new -w json | jq '.kvs[0].mod_revision')"
 check_equal "one member, of a new cluster" "m2" "$(at 2 member list | awk -F', ' '{print $3}')"
@@ -118,5 +122,27 @@ check_fails "what was not finished does not start" timeout 10 "$BIN" --name m9 -
 check_output "says so" "that was not finished" echo "$LAST_OUTPUT"
 store_stop 7
 check "a database file without a hash, if one insists" restore 10 "$DIR/m7/member/snap/db" "m10=$(peer 10)" ten --skip-hash-check
+
+# --- what a former release has stored: 139 revisions compacted at 50, two leases, two snapshots and log behind them ---
+stored() { # N WHAT: as it was then
+    check_equal "$2: the sum over all" 3826287777 "$(post "$1" maintenance/hashkv '{"revision":"139"}' | jq .hash)"
+    check_equal "$2: keys" 72 "$(at "$1" get "" --prefix --keys-only | grep -c .)"
+    check_equal "$2: history" 7134b977ad65dbddb35b0ff2c509a22cc7eb4c36a44fd3d143a8ec37fd9c55e4 "$(at "$1" get "" --prefix --rev=60 | sha256sum | cut -d' ' -f1)"
+    check_equal "$2: leases" 2 "$(at "$1" lease list | grep -cE '^[0-9a-f]{16}$')"
+}
+for n in 11 12; do
+    mkdir "$DIR/m$n"
+    tar xzf tests/integration/etcd-lite-format-1.tar.gz -C "$DIR/m$n"
+done
+run_member 11 "$BIN" --initial-cluster "m11=$(peer 11)" --initial-cluster-token format-1
+check "data of format 1 is opened" eventually 10 answers 11
+stored 11 "format 1"
+check_output "and written to" OK at 11 put new x
+check_fails "the directory of a member that runs is not restored" restore 13 "$DIR/m11" "m13=$(peer 13)" thirteen
+check_output "says so" "stop it first" echo "$LAST_OUTPUT"
+check "the directory of one that does not run is" restore 13 "$DIR/m12" "m13=$(peer 13)" thirteen
+run_member 13 "$BIN" --initial-cluster "m13=$(peer 13)" --initial-cluster-token thirteen
+check "a new cluster begins with it" eventually 10 answers 13
+stored 13 "restored"
 
 finish

@@ -1,11 +1,13 @@
 #!/bin/bash
 # etcd-lite as a cluster of three members over TLS, driven through its JSON API by curl: what it answers, and what survives
 # when members are killed. Needs curl, jq, openssl. The last line is "N passed, N failed".
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../.."
 BIN=${BUILD:-build}/bin/etcd-lite
 PORT=${ETCD_LITE_PORT:-21300}
 DIR=$(mktemp -d "${TMPDIR:-/tmp}/etcd-lite.XXXXXX")
+LONG=$((10 * ${PATIENCE:-4})) # seconds for what must succeed
 passed=0 failed=0
 declare -A pid=()
 
@@ -28,7 +30,7 @@ bad() { failed=$((failed + 1)); echo "FAILED: $*"; }
 check() { if [ "$2" == "$3" ]; then ok; else bad "$1: got '$2', want '$3'"; fi; }
 # await SECONDS COMMAND...: until it succeeds
 await() {
-    local end=$((SECONDS + $1)); shift
+    local end=$((SECONDS + $1 * ${PATIENCE:-4})); shift
     until "$@"; do
         [ $SECONDS -ge $end ] && return 1
         read -rt 0.02 <> <(:) || :
@@ -66,19 +68,20 @@ start() { # MEMBER...
 }
 CURL=(curl -s --cacert "$DIR/ca.crt" --cert "$DIR/client.crt" --key "$DIR/client.key")
 call() { # MEMBER PATH [BODY]: POST
-    "${CURL[@]}" -m "${LIMIT:-10}" "https://127.0.0.1:$((PORT + $1))/v3/$2" -d "${3:-{\}}"
+    "${CURL[@]}" -m "${LIMIT:-$LONG}" "https://127.0.0.1:$((PORT + $1))/v3/$2" -d "${3:-{\}}"
 }
 healthy() { [ "$("${CURL[@]}" -m 2 "https://127.0.0.1:$((PORT + $1))/health" | jq -r .health 2>/dev/null)" = true ]; }
 all_healthy() { healthy 1 && healthy 2 && healthy 3; }
 b64() { printf %s "$1" | base64 -w0; }
 put() { call "$1" kv/put "{\"key\":\"$(b64 "$2")\",\"value\":\"$(b64 "$3")\"}"; }
 get() { call "$1" kv/range "{\"key\":\"$(b64 "$2")\"}" | jq -r '.kvs[0].value // "" | @base64d'; }
-leader() { # the member that leads, as member $1 (default 1) sees it
+leader() { # the member that leads, as member 1 sees it; false during an election
     local want member
-    want=$(call "${1:-1}" maintenance/status | jq -r .leader)
+    want=$(call 1 maintenance/status | jq -r .leader)
     for member in 1 2 3; do
         [ "$(LIMIT=2 call $member maintenance/status | jq -r .header.member_id)" = "$want" ] && echo $member && return
     done
+    return 1
 }
 
 started=$(date +%s%N)
@@ -87,7 +90,7 @@ if ! await 10 all_healthy; then
     bad "no leader in 10 s"; cat "$DIR"/*.log; echo "$passed passed, $failed failed"; exit 1
 fi
 echo "healthy after $((($(date +%s%N) - started) / 1000000)) ms (certificate checks and polling included)"
-lead=$(leader)
+lead=$(await 10 leader)
 follow=$((lead % 3 + 1)); third=$((follow % 3 + 1))
 
 # --- reads and writes through every member ---
@@ -100,6 +103,7 @@ check "range with count, from a follower" "$(call $follow kv/range "{\"key\":\"$
 check "limit and more" "$(call $follow kv/range "{\"key\":\"$(b64 a)\",\"range_end\":\"$(b64 c)\",\"limit\":1}" | jq -c '[.count, .more, (.kvs|length)]')" '["2",true,1]'
 check "an old revision" "$(call $third kv/range "{\"key\":\"$(b64 a)\",\"revision\":\"$r1\"}" | jq -r '.kvs[0].value|@base64d')" 1
 check "a future revision" "$(call $third kv/range "{\"key\":\"$(b64 a)\",\"revision\":\"9999\"}" | jq -c '[.code,.error]')" '[11,"etcdserver: mvcc: required revision is a future revision"]'
+get "$lead" a >/dev/null # it may lead no more, and be behind
 check "serializable" "$(call "$lead" kv/range "{\"key\":\"$(b64 a)\",\"serializable\":true}" | jq -r '.kvs[0].value|@base64d')" 2
 check "prev_kv" "$(call $follow kv/put "{\"key\":\"$(b64 a)\",\"value\":\"$(b64 4)\",\"prev_kv\":true}" | jq -r '.prev_kv.value|@base64d')" 2
 check "an empty key" "$(call $follow kv/put '{"value":"YQ=="}' | jq -r .message)" "etcdserver: key is not provided"
@@ -122,27 +126,28 @@ check "a key twice in a txn" "$(call "$lead" kv/txn '{"success":[{"request_put":
 # --- watches ---
 watch_lines() { # MEMBER COUNT REQUEST: the first COUNT lines
     local line n p
-    exec 8< <(exec "${CURL[@]}" -m 10 -N "https://127.0.0.1:$((PORT + $1))/v3/watch" -d "$3")
+    exec 8< <(exec "${CURL[@]}" -m $LONG -N "https://127.0.0.1:$((PORT + $1))/v3/watch" -d "$3")
     p=$!
     for ((n = 0; n < $2; n++)); do read -r line <&8 && echo "$line"; done
     kill $p
     exec 8<&-
 }
 events() { jq -c '.result.events[]? | [(.type // "PUT"), (.kv.key|@base64d), (.kv.value // "" | @base64d), (.prev_kv.value // "" | @base64d)]' | tr -d '\n'; }
+get $follow t >/dev/null # now it has all events, and sends them in one line
 check "watch from the past, on a follower" "$(watch_lines $follow 2 "{\"create_request\":{\"key\":\"$(b64 a)\",\"range_end\":\"$(b64 u)\",\"start_revision\":\"$r1\",\"prev_kv\":true}}" | events)" \
     '["PUT","a","1",""]["PUT","a","2","1"]["PUT","b","3",""]["PUT","a","4","2"]["PUT","t","x",""]["PUT","t","z","x"]["DELETE","b","","3"]'
 mkfifo "$DIR/live"
-timeout 20 "${CURL[@]}" -N "https://127.0.0.1:$((PORT + third))/v3/watch" \
+timeout $((2 * LONG)) "${CURL[@]}" -N "https://127.0.0.1:$((PORT + third))/v3/watch" \
     -d "{\"create_request\":{\"key\":\"$(b64 live)\",\"filters\":[\"NODELETE\"]}}" >"$DIR/live" 2>/dev/null &
 exec 7<"$DIR/live"
-read -r -t 10 line <&7
+read -r -t $LONG line <&7
 check "watch is created" "$(jq -r .result.created <<<"$line")" true
 put "$lead" live 1 >/dev/null
-read -r -t 10 line <&7
+read -r -t $LONG line <&7
 check "watch hears of a change through another member" "$(events <<<"$line")" '["PUT","live","1",""]'
 call $follow kv/deleterange "{\"key\":\"$(b64 live)\"}" >/dev/null
 put $follow live 2 >/dev/null
-read -r -t 10 line <&7
+read -r -t $LONG line <&7
 check "watch filter" "$(events <<<"$line")" '["PUT","live","2",""]'
 exec 7<&-
 
@@ -156,11 +161,16 @@ check "reading at the compacted revision" "$(call $third kv/range "{\"key\":\"$(
 check "watching compacted history" "$(watch_lines $follow 2 '{"create_request":{"key":"YQ==","start_revision":"2"}}' | tail -1 | jq -c '[.result.canceled,.result.compact_revision]')" "[true,\"$now\"]"
 
 # --- leases ---
-id=$(call $follow lease/grant '{"TTL":"2"}' | jq -r .ID)
+id=$(call $follow lease/grant '{"TTL":"600"}' | jq -r .ID)
 call $third kv/put "{\"key\":\"$(b64 leased)\",\"value\":\"$(b64 x)\",\"lease\":\"$id\"}" >/dev/null
-check "lease keep-alive through a follower" "$(call $third lease/keepalive "{\"ID\":\"$id\"}" | jq -c '[.result.ID,.result.TTL]')" "[\"$id\",\"2\"]"
-check "lease time to live with keys" "$(call $follow lease/timetolive "{\"ID\":\"$id\",\"keys\":true}" | jq -c '[.grantedTTL, (.keys[0]|@base64d)]')" '["2","leased"]'
+check "lease keep-alive through a follower" "$(call $third lease/keepalive "{\"ID\":\"$id\"}" | jq -c '[.result.ID,.result.TTL]')" "[\"$id\",\"600\"]"
+check "lease time to live with keys" "$(call $follow lease/timetolive "{\"ID\":\"$id\",\"keys\":true}" | jq -c '[.grantedTTL, (.keys[0]|@base64d)]')" '["600","leased"]'
 check "leases" "$(call $follow lease/leases | jq -c '[.leases[].ID]')" "[\"$id\"]"
+leased_briefly() { # false if the lease is over before the key has it
+    id=$(call $follow lease/grant '{"TTL":"2"}' | jq -r .ID)
+    call $third kv/put "{\"key\":\"$(b64 leased)\",\"value\":\"$(b64 x)\",\"lease\":\"$id\"}" | grep -q '"revision"'
+}
+await 10 leased_briefly
 expired() { [ -z "$(get $third leased)" ]; }
 if await 6 expired; then ok; else bad "the lease does not expire"; fi
 check "an expired lease" "$(call $follow lease/timetolive "{\"ID\":\"$id\"}" | jq -r .TTL)" -1
@@ -171,7 +181,8 @@ call $third kv/lease/revoke '{"ID":"77"}' >/dev/null
 check "revoking deletes the keys" "$(get $follow leased)" ""
 check "an unknown lease" "$(call $follow kv/put '{"key":"YQ==","lease":"5"}' | jq -c '[.code,.error]')" '[5,"etcdserver: requested lease not found"]'
 check "members" "$(call $follow cluster/member/list | jq -c '[.members[] | .name + (.clientURLs|length|tostring)] | sort')" '["m11","m21","m31"]'
-check "metrics" "$("${CURL[@]}" "https://127.0.0.1:$((PORT + 1))/metrics" | grep -c '^etcd_server_has_leader 1')" 1
+has_leader() { "${CURL[@]}" "https://127.0.0.1:$((PORT + 1))/metrics" | grep '^etcd_server_has_leader 1'; }
+check "metrics" "$(await 10 has_leader | wc -l)" 1
 
 # --- nothing acknowledged is lost when leaders die ---
 writer() { # NUMBER: writes until told to stop; notes what was acknowledged
@@ -188,7 +199,7 @@ acked() { cat "$DIR"/acked* 2>/dev/null | wc -l; }
 more_than() { [ "$(acked)" -gt "$1" ]; }
 await 10 more_than 20
 for round in 1 2 3; do
-    for i in 1 2 3; do l=$(leader $i); [ -n "$l" ] && break; done
+    l=$(await 10 leader)
     before=$(acked)
     kill_9 "$l"
     if await 10 more_than $((before + 30)); then ok; else bad "writes do not go on after the leader's death"; fi
@@ -228,7 +239,7 @@ done
 
 # --- another cluster's data ---
 kill_9 3
-if timeout 5 "$BIN" --name m3 --data-dir "$DIR/m3" --initial-cluster "m3=http://127.0.0.1:$((PORT + 20))" \
+if timeout $LONG "$BIN" --name m3 --data-dir "$DIR/m3" --initial-cluster "m3=http://127.0.0.1:$((PORT + 20))" \
     --initial-advertise-peer-urls "http://127.0.0.1:$((PORT + 20))" --listen-peer-urls "http://127.0.0.1:$((PORT + 20))" \
     --listen-client-urls "http://127.0.0.1:$((PORT + 21))" >"$DIR/other.log" 2>&1; then bad "starts with another cluster's data"; else ok; fi
 check "says why" "$(grep -c "refusing to start with another cluster's data" "$DIR/other.log")" 1
@@ -241,7 +252,7 @@ single() {
         --listen-peer-urls "http://127.0.0.1:$((PORT + 31))" >"$DIR/s.log" 2>&1 &
     pid[s]=$!
 }
-single_call() { curl -s -m 10 "http://127.0.0.1:$((PORT + 30))/v3/$1" -d "$2"; }
+single_call() { curl -s -m $LONG "http://127.0.0.1:$((PORT + 30))/v3/$1" -d "$2"; }
 single_healthy() { curl -s -m 2 "http://127.0.0.1:$((PORT + 30))/health" | grep -q '"true"'; }
 single_dead() { ! kill -0 "${pid[s]}" 2>/dev/null; }
 # Changes byte $2 of file $1.

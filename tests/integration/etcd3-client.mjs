@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
 const require = createRequire(process.env.MODULES + '/');
 const { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError, STMConflictError, NotCampaigningError } = require('etcd3');
 
+const patience = Number(process.env.PATIENCE ?? 4);
 const hosts = process.env.HOSTS.split(',');
 const options = () => ({
   hosts,
@@ -20,10 +21,10 @@ async function fails(what, kind, fn) {
   catch (e) { check(what, e instanceof kind || `${e.constructor.name}: ${e.message}`); }
 }
 async function eventually(fn, ms = 10000) {
-  for (const end = Date.now() + ms; Date.now() < end; await new Promise(r => setTimeout(r, 50))) if (await fn()) return true;
+  for (const end = Date.now() + ms * patience; Date.now() < end; await new Promise(r => setTimeout(r, 50))) if (await fn()) return true;
   return false;
 }
-const within = (promise, ms = 10000) => Promise.race([promise, new Promise((_, no) => setTimeout(() => no(new Error('nothing happens')), ms).unref())]);
+const within = (promise, ms = 10000) => Promise.race([promise, new Promise((_, no) => setTimeout(() => no(new Error('nothing happens')), ms * patience).unref())]);
 async function part(name, fn) {
   try { await within(fn(), 40000); } catch (e) { console.log(`not ok ${name}: ${e.stack.split('\n').slice(0, 2).join(' ')}`); }
 }
@@ -46,7 +47,7 @@ await part('put and get', async () => {
   const after = (await client.get('foo').exec()).kvs[0];
   check('touch changes the version only', [after.value.toString(), Number(after.version) - Number(before.version)], ['baz', 1]);
   check('an old revision', await client.get('foo').revision(before.create_revision).string(), 'bar');
-  check('serializable', await client.get('foo').serializable(true).string(), 'baz');
+  check('serializable', await eventually(async () => (await client.get('foo').serializable(true).string()) === 'baz'));
   const big = 'x'.repeat(900000);
   await client.put('big').value(big);
   check('a large value', (await other.get('big').string()) === big);
@@ -96,6 +97,9 @@ await part('transactions', async () => {
   }));
 });
 
+// A lease of two seconds may run out while a process waits for its turn: then a longer one decides.
+const withShortTtl = async fn => (await fn(2).catch(() => false)) || fn(9);
+
 await part('leases', async () => {
   const lease = client.lease(10);
   const id = await lease.grant();
@@ -109,22 +113,26 @@ await part('leases', async () => {
   await lease.revoke();
   check('revoked: its keys go', await client.get('leased'), null);
   await fails('a revoked lease', EtcdLeaseInvalidError, () => lease.put('leased').value('3'));
-  const short = client.lease(2, { autoKeepAlive: false });
-  await short.put('short').value('1');
-  check('there as long as its lease', await client.get('short').exists());
+  check('there as long as its lease', await withShortTtl(async ttl => {
+    await client.lease(ttl, { autoKeepAlive: false }).put('short').value('1');
+    return client.get('short').exists();
+  }));
   check('expired: its key goes', await eventually(async () => !(await client.get('short').exists())));
-  const kept = client.lease(2);
-  await kept.put('kept').value('1');
-  await within(once(kept, 'keepaliveSucceeded'));
-  await new Promise(r => setTimeout(r, 3500));
-  check('kept alive in the background', await client.get('kept').exists());
+  let kept;
+  check('kept alive in the background', await withShortTtl(async ttl => {
+    kept = client.lease(ttl);
+    await kept.put('kept').value('1');
+    await within(once(kept, 'keepaliveSucceeded'));
+    await new Promise(r => setTimeout(r, ttl * 1000 + 1500));
+    return client.get('kept').exists();
+  }));
   const lost = within(once(kept, 'lost'));
-  await client.leaseClient.leaseRevoke({ ID: await kept.grant() });
+  await client.leaseClient.leaseRevoke({ ID: await kept.grant() }).catch(e => { if (!(e instanceof EtcdLeaseInvalidError)) throw e; }); // or it has just run out
   check('the loss is told', (await lost)[0] instanceof EtcdLeaseInvalidError);
 });
 
 await part('locks', async () => {
-  const held = await client.lock('door').ttl(5).acquire();
+  const held = await client.lock('door').ttl(60).acquire();
   await fails('locked once', EtcdLockFailedError, () => other.lock('door').acquire());
   await held.release();
   let inside = 0, most = 0, entered = 0;
@@ -180,7 +188,7 @@ await part('watches', async () => {
 });
 
 await part('elections', async () => {
-  const a = client.election('office', 5), b = other.election('office', 5);
+  const a = client.election('office', 60), b = other.election('office', 60);
   const first = a.campaign('anna');
   await within(once(first, 'elected'));
   check('the first is elected', await b.leader(), 'anna');

@@ -6,12 +6,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/store.sh
 store_begin etcd3-client 21900
 
-modules=build/test-clients
-if [ ! -d "$modules/node_modules/etcd3" ]; then
-    mkdir -p "$modules"
-    timeout 120 npm install --silent --no-audit --no-fund --prefix "$modules" etcd3@1 >/dev/null 2>&1
-fi
-if [ ! -d "$modules/node_modules/etcd3" ]; then
+if ! modules=$(tests/tools/npm etcd3@1); then
     fail "the npm package etcd3 can be installed"
     finish
     exit
@@ -32,7 +27,7 @@ while IFS= read -r line; do
     "done") ended=1 ;;
     *) printf '        | %s\n' "$line" ;;
     esac
-done < <(HOSTS=$hosts CA=$DIR/ca.crt CERT=$DIR/client.crt KEY=$DIR/client.key MODULES=$(realpath "$modules") \
-    timeout 90 node tests/integration/etcd3-client.mjs 2>&1)
+done < <(HOSTS=$hosts CA=$DIR/ca.crt CERT=$DIR/client.crt KEY=$DIR/client.key MODULES=$modules \
+    timeout $((90 * PATIENCE)) node tests/integration/etcd3-client.mjs 2>&1)
 [ "$ended" ] || fail "the program comes to its end"
 finish

@@ -1,6 +1,7 @@
 #!/bin/bash
 # etcd's own client against etcd-lite: a cluster of three members over TLS with client certificates, driven through gRPC by
 # etcdctl. Needs etcdctl, jq, openssl, curl. The last line is "N passed, N failed".
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 set -u
 cd "$(dirname "$0")/../.."
 BIN=${BUILD:-build}/bin/etcd-lite
@@ -26,7 +27,7 @@ check() { if [ "$2" == "$3" ]; then ok; else bad "$1: got '$2', want '$3'"; fi; 
 like() { if [[ "$2" == $3 ]]; then ok; else bad "$1: got '$2', want like '$3'"; fi; }
 # await SECONDS COMMAND...: until it succeeds
 await() {
-    local end=$((SECONDS + $1)); shift
+    local end=$((SECONDS + $1 * ${PATIENCE:-4})); shift
     until "$@"; do
         [ $SECONDS -ge $end ] && return 1
         read -rt 0.02 <> <(:) || :
@@ -77,8 +78,11 @@ await 10 all_healthy || bad "the cluster does not come up"
 
 export ETCDCTL_API=3 ETCDCTL_CACERT=$DIR/ca.crt ETCDCTL_CERT=$DIR/client.crt ETCDCTL_KEY=$DIR/client.key
 export ETCDCTL_ENDPOINTS=https://127.0.0.1:$((PORT + 1)),https://127.0.0.1:$((PORT + 2)),https://127.0.0.1:$((PORT + 3))
+export ETCDCTL_DIAL_TIMEOUT=$((10 * ${PATIENCE:-4}))s ETCDCTL_COMMAND_TIMEOUT=$((10 * ${PATIENCE:-4}))s
 E() { etcdctl "$@" 2>&1; }
 one() { ETCDCTL_ENDPOINTS=https://127.0.0.1:$((PORT + $1)) etcdctl "${@:2}" 2>&1; } # MEMBER ...
+# A member may be behind the one that has answered; after a linearizable read it is not.
+catch_up() { local i; for i; do "${CURL[@]}" -o /dev/null "https://127.0.0.1:$((PORT + i))/v3/kv/range" -d '{"key":"AA=="}'; done; }
 # Lines as one: a,b,c
 flat() { tr '\n' ',' | sed 's/,$//'; }
 
@@ -90,6 +94,7 @@ check get "$(E get k1 | flat)" k1,v1
 check "another member" "$(one 2 get k1 --print-value-only)" v1
 check "by a Unix socket, without TLS" "$(env -u ETCDCTL_CACERT -u ETCDCTL_CERT -u ETCDCTL_KEY ETCDCTL_ENDPOINTS="unix://$DIR/m2.sock" etcdctl get k1 --print-value-only 2>&1)" v1
 check "which is for this user alone" "$(stat -c %a "$DIR/m2.sock")" 600
+catch_up 1 2 3
 check "serializable get" "$(E get k1 --consistency=s --print-value-only)" v1
 check "put with the value before" "$(E put k1 v2 --prev-kv | flat)" OK,k1,v1
 check "ignore value" "$(E put k1 --ignore-value | flat)" OK
@@ -143,11 +148,11 @@ E put w/1 a >/dev/null
 E put w/1 b >/dev/null
 E del w/1 >/dev/null
 E put other x >/dev/null
-await 5 has "$DIR/w1" 11 || bad "watch a prefix: $(flat <"$DIR/w1")"
+await 5 has "$DIR/w1" 13 || bad "watch a prefix: $(flat <"$DIR/w1")"
 check "watch a prefix, with values before" "$(flat <"$DIR/w1")" PUT,w/1,a,PUT,w/1,a,w/1,b,DELETE,w/1,b,w/1,
 end_watch
 watch "$DIR/w2" w/1 --rev $((rev + 1))
-await 5 has "$DIR/w2" 8
+await 5 has "$DIR/w2" 9
 check "watch from the past" "$(flat <"$DIR/w2")" PUT,w/1,a,PUT,w/1,b,DELETE,w/1,
 end_watch
 # Several watchers on one stream.
@@ -171,7 +176,7 @@ end_watch
 E del f/ --prefix >/dev/null
 
 # --- leases ---
-like grant "$(E lease grant 60)" "lease * granted with TTL(60s)"
+like grant "$(E lease grant 3600)" "lease * granted with TTL(3600s)"
 lease=$(E lease grant 100 | awk '{print $2}')
 E put l1 v --lease="$lease" >/dev/null
 like "time to live" "$(E lease timetolive "$lease" --keys)" "lease $lease granted with TTL(100s), remaining(*s), attached keys(\[l1\])"
@@ -182,36 +187,53 @@ check "its key is gone" "$(E get l1)" ""
 like "revoke again" "$(E lease revoke "$lease")" "*etcdserver: requested lease not found*"
 like "put with no such lease" "$(E put x y --lease=1234)" "*etcdserver: requested lease not found*"
 like "time to live of none" "$(E lease timetolive 1234)" "lease 0*1234 already expired"
-short=$(E lease grant 2 | awk '{print $2}')
-E put l2 v --lease="$short" >/dev/null
-etcdctl lease keep-alive "$short" >"$DIR/keepalive" 2>&1 &
-others+=" $!"
-keeper=$!
-await 10 has "$DIR/keepalive" 5 || bad "keep alive: $(flat <"$DIR/keepalive")"
-check "kept alive" "$(E get l2 --print-value-only)" v
-{ kill $keeper; wait $keeper; } 2>/dev/null
+renewed_or_lost() { has "$DIR/keepalive" 5 || ! kill -0 "$keeper" 2>/dev/null; }
+for ttl in 2 12; do # five renewals take longer than either; the first may run out while a process waits for its turn
+    short=$(E lease grant $ttl | awk '{print $2}')
+    E put l2 v --lease="$short" >/dev/null
+    : >"$DIR/keepalive"
+    etcdctl lease keep-alive "$short" >"$DIR/keepalive" 2>&1 &
+    others+=" $!"
+    keeper=$!
+    await 20 renewed_or_lost
+    kept=$(E get l2 --print-value-only)
+    { kill $keeper; wait $keeper; } 2>/dev/null
+    has "$DIR/keepalive" 5 && [ "$kept" = v ] && break
+done
+has "$DIR/keepalive" 5 || bad "keep alive: $(flat <"$DIR/keepalive")"
+check "kept alive" "$kept" v
 gone() { [ -z "$(E get l2)" ]; }
-await 8 gone && ok || bad "the lease did not expire"
+await $((ttl + 6)) gone && ok || bad "the lease did not expire"
 
 # --- cluster ---
 check "member list" "$(E member list -w json | jq -r '[.members[].name] | sort | join(",")')" m1,m2,m3
 check "health" "$(E endpoint health | grep -c 'is healthy: successfully committed proposal')" 3
 check "status" "$(E endpoint status -w json | jq -r '[.[].Status.version] | unique | join(",")')" 3.5.16
-check "one leader" "$(E endpoint status -w json | jq '[.[].Status | select(.leader == .header.member_id)] | length')" 1
+one_leads() { [ "$(E endpoint status -w json | jq '[.[].Status | select(.leader == .header.member_id)] | length')" = 1 ]; }
+await 10 one_leads && ok || bad "one leader: $(E endpoint status)"
+catch_up 1 2 3
 check "hashes agree" "$(E endpoint hashkv -w json | jq '[.[].HashKV.hash] | unique | length')" 1
 check "alarm list" "$(E alarm list)" ""
 members() { E endpoint status | awk -F', ' -v leads="$1" '$5 == leads {print $2}'; } # true|false: identities
-leader=$(members true)
-heir=$(members false | head -n 1)
-like "move-leader" "$(E move-leader "$heir")" "*Leadership transferred from $leader to $heir"
-check "the new leader" "$(members true)" "$heir"
-like "move-leader to nobody" "$(E move-leader 1234)" "*etcdserver: bad leader transferee*"
+for _ in 1 2 3; do # an election may come between
+    leader=$(members true)
+    heir=$(members false | head -n 1)
+    said=$(E move-leader "$heir")
+    leads=$(members true)
+    refusal=$(E move-leader 1234)
+    [[ $said == *"from $leader to $heir" && $leads == "$heir" && $refusal == *transferee* ]] && break
+    await 10 one_leads
+done
+like "move-leader" "$said" "*Leadership transferred from $leader to $heir"
+check "the new leader" "$leads" "$heir"
+like "move-leader to nobody" "$refusal" "*etcdserver: bad leader transferee*"
 check "writes go on" "$(E put k1 v4)" OK
 check defrag "$(E defrag | grep -c '^Finished defragmenting')" 3
 rev=$(E get k1 -w json | jq .header.revision)
 check compaction "$(E compaction "$rev")" "compacted revision $rev"
 like "compaction again" "$(E compaction "$rev")" "*etcdserver: mvcc: required revision has been compacted*"
 like "a compacted revision" "$(E get k1 --rev=2)" "*etcdserver: mvcc: required revision has been compacted*"
+catch_up 1 2 3
 watch "$DIR/w5" k1 --rev 2
 await 5 has "$DIR/w5" 1
 like "watch a compacted revision" "$(cat "$DIR/w5")" "*required revision has been compacted*"
@@ -224,6 +246,7 @@ lease=$(E lease grant 5000 | awk '{print $2}')
 E put leased v --lease="$lease" >/dev/null
 E put big <"$DIR/big" >/dev/null
 rev=$(E get k1 -w json | jq .header.revision)
+catch_up 2
 like "snapshot save" "$(one 2 snapshot save "$DIR/backup")" "*Snapshot saved at $DIR/backup"
 check "snapshot status" "$(E snapshot status "$DIR/backup" -w json | jq .revision)" "$rev"
 # The same as a stream of JSON documents.
@@ -276,12 +299,17 @@ etcdctl elect office me >"$DIR/elect" 2>&1 &
 others+=" $!"
 await 5 has "$DIR/elect" 2
 like "elect" "$(flat <"$DIR/elect")" "office/*,me*"
-like "listen" "$(timeout 3 etcdctl elect -l office 2>&1 | flat)" "office/*,me*"
+etcdctl elect -l office >"$DIR/listen" 2>&1 &
+others+=" $!"
+watcher=$!
+await 10 has "$DIR/listen" 2
+like "listen" "$(flat <"$DIR/listen")" "office/*,me*"
+end_watch
 
 # --- who may ---
-like "no certificate" "$(ETCDCTL_CERT='' ETCDCTL_KEY='' timeout 10 etcdctl --dial-timeout=1s --command-timeout=2s get k1 2>&1)" "*rror*"
-like "another CA's certificate" "$(ETCDCTL_CERT=$DIR/stranger.crt ETCDCTL_KEY=$DIR/stranger.key timeout 10 \
-    etcdctl --dial-timeout=1s --command-timeout=2s get k1 2>&1)" "*rror*"
+briefly() { ETCDCTL_DIAL_TIMEOUT=1s ETCDCTL_COMMAND_TIMEOUT=2s timeout $((10 * ${PATIENCE:-4})) etcdctl "$@" 2>&1; }
+like "no certificate" "$(ETCDCTL_CERT='' ETCDCTL_KEY='' briefly get k1)" "*rror*"
+like "another CA's certificate" "$(ETCDCTL_CERT=$DIR/stranger.crt ETCDCTL_KEY=$DIR/stranger.key briefly get k1)" "*rror*"
 # As etcd answers where there are no users.
 check "no users" "$(E user list)" ""
 check "no roles" "$(E role list)" ""
@@ -341,6 +369,7 @@ like "leases too" "$(E lease grant 10)" "*etcdserver: mvcc: database space excee
 check "reads go on" "$(E get k1 --print-value-only)" v4
 check "deletions too" "$(E del fill)" 1
 like "status tells" "$(E endpoint status)" "*memberID:* alarm:NOSPACE*"
+catch_up 2
 check "health tells" "$("${CURL[@]}" "https://127.0.0.1:$((PORT + 2))/health" | jq -r .reason)" "ALARM NOSPACE"
 # The alarm outlives restarts.
 for i in 1 2 3; do kill -9 "${pid[$i]}"; done
@@ -354,6 +383,7 @@ await 5 small && ok || bad "compaction frees nothing"
 like "disarm" "$(E alarm disarm)" "memberID:* alarm:NOSPACE*"
 check "no alarm" "$(E alarm list)" ""
 check "writes again" "$(E put small x)" OK
+catch_up 2
 check "healthy again" "$("${CURL[@]}" "https://127.0.0.1:$((PORT + 2))/health" | jq -r .health)" true
 
 echo "resident memory of a member: $idle KB before the first gRPC client, $used KB after"

@@ -6,7 +6,9 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/control-plane.sh
 work=$(mktemp -d)
 KUBECTL=$(tests/tools/kubectl)
-if ! control_plane_start "$work/cp" "${PORT:-31100}" "${STORE:-lite}"; then
+printf '%s\n' 'apiVersion: audit.k8s.io/v1' 'kind: Policy' 'rules: [{level: Metadata, namespaces: [audited]}]' >"$work/audit.yaml"
+CP_APISERVER_FLAGS=(--audit-policy-file="$work/audit.yaml" --audit-log-path="$work/audit.log")
+if ! control_plane_start "$work/cp" "${PORT:-24600}" "${STORE:-lite}"; then
     fail "store and apiservers become ready" "$(tail -n 20 "$work"/cp/*.log)"
     finish
     exit
@@ -110,7 +112,7 @@ check_output "... it is gone" ' 404$' call GET /api/v1/namespaces/n
 # What one apiserver ends, another must not go on filling, however short the time between.
 filled=0 judged=0
 for i in $(seq 10); do
-    k create namespace "gone-$i" >/dev/null
+    call POST /api/v1/namespaces "{\"metadata\":{\"name\":\"gone-$i\"}}" >/dev/null
     eventually 10 curl -sSf -o /dev/null --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/admin.crt" --key "$work/cp/pki/admin.key" "$API2/api/v1/namespaces/gone-$i?resourceVersion=0"
     call DELETE "/api/v1/namespaces/gone-$i" >/dev/null
     case $(API=$API2 call POST "/api/v1/namespaces/gone-$i/configmaps" '{"metadata":{"name":"x"}}') in
@@ -174,6 +176,7 @@ CLAIMS=/api/v1/namespaces/default/persistentvolumeclaims
 claim() { call POST "$CLAIMS?dryRun=All" "{\"metadata\":{\"name\":\"x\"},\"spec\":{\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"1\"}},$1}}"; }
 check_output "a claim's dataSource is its dataSourceRef too" '"dataSourceRef":\{"kind":"PersistentVolumeClaim","name":"from"\}' claim '"dataSource":{"kind":"PersistentVolumeClaim","name":"from"}'
 check_output "and the other way round" '"dataSource":\{"apiGroup":"snapshot.storage.k8s.io","kind":"VolumeSnapshot","name":"s"\}' claim '"dataSourceRef":{"apiGroup":"snapshot.storage.k8s.io","kind":"VolumeSnapshot","name":"s"}'
+check_output "also for a populator's kind" '"dataSource":\{"apiGroup":"a.io","kind":"K","name":"s"\}' claim '"dataSourceRef":{"apiGroup":"a.io","kind":"K","name":"s"}'
 check_output "requests of a whole pod are its containers'" '"requests":\{"cpu":"300m","memory":"1Gi"\}.*"qosClass":"Burstable"' \
     call POST "$PODS?dryRun=All" '{"metadata":{"name":"whole"},"spec":{"resources":{"limits":{"cpu":"1","memory":"1Gi"}},"containers":[{"name":"a","image":"i","resources":{"requests":{"cpu":"100m"}}},{"name":"b","image":"i","resources":{"requests":{"cpu":"200m"}}}]}}'
 
@@ -249,6 +252,50 @@ check_output "nobody may be another" 'users \\"jane\\" is forbidden: User \\"nob
     curl -sS --cacert "$work/cp/pki/ca.crt" --cert "$work/cp/pki/nobody.crt" --key "$work/cp/pki/nobody.key" -H 'Impersonate-User: jane' -w ' %{http_code}\n' -A test "$API/api"
 check_output "a bad token is no anonymous" 'Unauthorized.* 401' curl -sS --cacert "$work/cp/pki/ca.crt" -H 'Authorization: Bearer x' -A test -w ' %{http_code}\n' "$API/healthz"
 check_output "still alive after all that" '^ok$' "${CURL[@]}" "$API/healthz"
+
+# --- applied again and again, as charts and GitOps tools do -------------------------------------------
+applied() { k apply "${@:2}" -f - <<<"$1" 2>&1; }
+svc() { echo "{apiVersion: v1, kind: Service, metadata: {name: again}, spec: {$1 type: NodePort, ports: [{name: web, port: $2}]}}"; }
+applied "$(svc 'clusterIP: "",' 80)" >/dev/null
+given=$(k get svc again -o jsonpath='{.spec.clusterIP} {.spec.ports[0].nodePort}')
+check_output "a Service with an empty address is applied again" 'configured|unchanged' applied "$(svc 'clusterIP: "",' 80)"
+check_output "and without one, its port with another number" 'configured' applied "$(svc '' 8080)"
+check_equal "it keeps its address and its node port" "$given" "$(k get svc again -o jsonpath='{.spec.clusterIP} {.spec.ports[0].nodePort}')"
+applied "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: std, annotations: {storageclass.kubernetes.io/is-default-class: 'true'}}, provisioner: x/y}" >/dev/null
+claim='{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: mine}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}'
+pod='{apiVersion: v1, kind: Pod, metadata: {name: mine}, spec: {imagePullSecrets: [{}], containers: [{name: c, image: x}]}}'
+job='{apiVersion: batch/v1, kind: Job, metadata: {name: mine}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: x}]}}}}'
+k create serviceaccount default >/dev/null 2>&1
+for object in "$claim" "$pod" "$job"; do
+    kind=$(sed 's/.*kind: \([A-Za-z]*\),.*/\1/' <<<"$object")
+    applied "$object" >/dev/null
+    for _ in 1 2; do applied "$object" --server-side >/dev/null; done
+    check_output "a $kind is applied by the server after the client has done it" 'serverside-applied' applied "$object" --server-side
+done
+check_equal "its storage class is the server's" 'std false' "$(k get pvc mine -o json --show-managed-fields | jq -r '"\(.spec.storageClassName) \([.metadata.managedFields[].fieldsV1["f:spec"]["f:storageClassName"] // empty] | length > 0)"')"
+# As an early release noted it: the client owns what the server had added.
+k patch pvc mine --type=json -p '[{"op":"replace","path":"/metadata/managedFields","value":[{"manager":"helm","operation":"Apply","apiVersion":"v1","fieldsType":"FieldsV1",
+    "fieldsV1":{"f:spec":{"f:accessModes":{},"f:storageClassName":{},"f:volumeMode":{},"f:resources":{"f:requests":{"f:storage":{}}}}}}]}]' >/dev/null
+check_output "even if the client was noted as its owner" 'serverside-applied' applied "$claim" --server-side --field-manager=helm
+k create deployment status --image=x >/dev/null
+k patch deployment status --subresource=status --type=merge -p '{"status":{"observedGeneration":1}}' >/dev/null
+check_output "status in a manifest counts for nothing" 'serverside-applied' applied '{apiVersion: apps/v1, kind: Deployment, metadata: {name: status}, status: {observedGeneration: 7}}' --server-side --field-manager=gitops
+
+# --- nothing is changed in silence --------------------------------------------------------------------
+check_output "64-bit integers are kept" '"terminationGracePeriodSeconds":9007199254740993[,}]' call POST $PODS '{"metadata":{"name":"long"},"spec":{"terminationGracePeriodSeconds":9007199254740993,"containers":[{"name":"c","image":"x"}]}}'
+check_output "in protobuf too" '9007199254740993' bash -c "'$KUBECTL' get pod long -o json | grep -o 'GracePeriodSeconds.*'"
+check_output "what no number can hold is refused" 'cannot unmarshal number 1e400 into Go value of type float64.* 400' call POST $PODS '{"metadata":{"name":"x"},"spec":{"priority":1e400}}'
+check_output "text keeps U+0000" '"data":\{"a":"x\\u0000y"\}' call POST $CM '{"metadata":{"name":"nul"},"data":{"a":"x\u0000y"}}'
+check_output "no name has it" 'RFC 1123.* 422' call POST $CM '{"metadata":{"name":"n\u0000"}}'
+jq -nc --arg text "$(head -c 100000 /dev/zero | tr '\0' x)" '{metadata: {name: "large"}, spec: {containers: [range(18) | {name: "c\(.)", image: "x", env: [{name: "A", value: $text}]}]}}' >"$work/large"
+check_output "what is too large for the store is refused for good" '"message":"etcdserver: request is too large","code":500\} 500$' call POST $PODS "@$work/large"
+check_output "ephemeral containers come by their subresource alone" 'pod updates may not change fields.* 422' \
+    call PATCH $PODS/long '{"spec":{"ephemeralContainers":[{"name":"d","image":"i"}]}}' $MERGE
+call POST $SVC '{"metadata":{"name":"balanced"},"spec":{"type":"LoadBalancer","ports":[{"port":80}]}}' >/dev/null
+check_output "node ports stay when no more are to be allocated" '"nodePort":3.* 200' call PATCH $SVC/balanced '{"spec":{"allocateLoadBalancerNodePorts":false}}' $MERGE
+call POST /api/v1/namespaces '{"metadata":{"name":"audited","labels":{"pod-security.kubernetes.io/audit":"restricted"}}}' >/dev/null
+eventually 10 k create deployment a --image=i -n audited
+comes_to "PodSecurity's audit mode writes to the audit log" 'audit-violations":"would violate PodSecurity' cat "$work/audit.log"
 [ "$FAILED" -eq 0 ] || tail -n 5 "$work"/cp/*.log
 rm -rf "$work"
 finish

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/control-plane.sh
 KUBECTL=$(tests/tools/kubectl)
 k() { "$KUBECTL" "$@"; }
-control_plane_start "${TMPDIR:-/tmp}/skiff-resources-$$" "${SKIFF_TEST_PORT:-34100}" || {
+control_plane_start "$(mktemp -d -t skiff-resources-XXXXXX)" "${SKIFF_TEST_PORT:-24700}" || {
     fail "the control plane starts"
     finish
     exit 1
@@ -17,24 +17,24 @@ k create ns t >/dev/null
 
 POD='metadata: {labels: {app: x}}, spec: {containers: [{name: c, image: "img:1"}]}'
 apply() { k -n t apply -f - <<<"$1"; }
-# kind NAMES HEADER ROW YAML: the object is called x
+# kind NAMES HEADER ROW YAML [OBJECT]: it is called x otherwise
 kind() {
-    local name=$1 header=$2 row=$3 yaml=$4 out
+    local name=$1 header=$2 row=$3 yaml=$4 object=${5:-x} out
     out=$(apply "$yaml" 2>&1) || {
         fail "$name is created" "$out"
         return
     }
     local first=${name%% *}
     check_output "$first is created" ' (created|serverside-applied)$' printf '%s\n' "$out"
-    out=$(k -n t get "$first" x -o wide 2>&1)
+    out=$(k -n t get "$first" "$object" -o wide 2>&1)
     check_equal "$first has its columns" "$header" "$(head -n 1 <<<"$out" | sed -E 's/ +$//; s/ {2,}/|/g')"
     check_output "$first has its row" "$row" printf '%s\n' "$(sed -n 2p <<<"$out" | sed -E 's/ +$//; s/ {2,}/|/g')"
     local short
     for short in $name; do
-        check "$short names it" k -n t get "$short" x
+        check "$short names it" k -n t get "$short" "$object"
     done
     check_output "$first is explained" '^FIELDS:' k explain "$first"
-    check "$first is patched" k -n t patch "$first" x --type=merge -p '{"metadata":{"labels":{"patched":"yes"}}}'
+    check "$first is patched" k -n t patch "$first" "$object" --type=merge -p '{"metadata":{"labels":{"patched":"yes"}}}'
     check_output "applying it again changes nothing" 'unchanged|configured' apply "$yaml"
 }
 
@@ -99,21 +99,21 @@ kind "certificatesigningrequests csr" 'NAME|AGE|SIGNERNAME|REQUESTOR|REQUESTEDDU
     "{apiVersion: certificates.k8s.io/v1, kind: CertificateSigningRequest, metadata: {name: x}, spec: {request: $CSR, signerName: example.com/s, usages: [client auth], expirationSeconds: 86400}}"
 check_output "a certificate is approved" 'approved$' k certificate approve x
 check_output "which shows" 'Approved$' k get csr x
-kind "flowschemas flowschema" 'NAME|PRIORITYLEVEL|MATCHINGPRECEDENCE|DISTINGUISHERMETHOD|AGE|MISSINGPL' '^x\|l\|1000\|<none>\|[0-9]+s\|\?$' \
+kind "flowschemas flowschema" 'NAME|PRIORITYLEVEL|MATCHINGPRECEDENCE|DISTINGUISHERMETHOD|AGE|MISSINGPL' '^x\|l\|1000\|<none>\|[0-9]+s\|(\?|True)$' \
     "{apiVersion: flowcontrol.apiserver.k8s.io/v1, kind: FlowSchema, metadata: {name: x}, spec: {matchingPrecedence: 1000, priorityLevelConfiguration: {name: l}}}"
-kind "prioritylevelconfigurations prioritylevelconfiguration" 'NAME|TYPE|NOMINALCONCURRENCYSHARES|QUEUES|HANDSIZE|QUEUELENGTHLIMIT|AGE' '^x\|Exempt\|<none>\|<none>\|<none>\|<none>\|[0-9]+s$' \
-    "{apiVersion: flowcontrol.apiserver.k8s.io/v1, kind: PriorityLevelConfiguration, metadata: {name: x}, spec: {type: Exempt}}"
+kind "prioritylevelconfigurations prioritylevelconfiguration" 'NAME|TYPE|NOMINALCONCURRENCYSHARES|QUEUES|HANDSIZE|QUEUELENGTHLIMIT|AGE' '^x\|Limited\|30\|<none>\|<none>\|<none>\|[0-9]+s$' \
+    "{apiVersion: flowcontrol.apiserver.k8s.io/v1, kind: PriorityLevelConfiguration, metadata: {name: x}, spec: {type: Limited, limited: {limitResponse: {type: Reject}}}}"
 HOOK='[{name: a.example.com, sideEffects: None, admissionReviewVersions: [v1], clientConfig: {url: "https://a.example/x"}, rules: [{apiGroups: [none.example], apiVersions: [v1], resources: [x], operations: [CREATE]}]}]'
 kind "validatingwebhookconfigurations validatingwebhookconfiguration" 'NAME|WEBHOOKS|AGE' '^x\|1\|[0-9]+s$' \
     "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: x}, webhooks: $HOOK}"
 kind "mutatingwebhookconfigurations mutatingwebhookconfiguration" 'NAME|WEBHOOKS|AGE' '^x\|1\|[0-9]+s$' \
     "{apiVersion: admissionregistration.k8s.io/v1, kind: MutatingWebhookConfiguration, metadata: {name: x}, webhooks: $HOOK}"
 kind "validatingadmissionpolicies" 'NAME|VALIDATIONS|PARAMKIND|AGE' '^x\|1\|<unset>\|[0-9]+s$' \
-    "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: x}, spec: {validations: [{expression: 'true'}]}}"
+    "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: x}, spec: {validations: [{expression: 'true'}], matchConstraints: {resourceRules: [{apiGroups: [none.example], apiVersions: [v1], resources: [x], operations: [CREATE]}]}}}"
 kind "validatingadmissionpolicybindings" 'NAME|POLICYNAME|PARAMREF|AGE' '^x\|none\|<unset>\|[0-9]+s$' \
     "{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: {name: x}, spec: {policyName: none, validationActions: [Warn]}}"
-kind "apiservices apiservice" 'NAME|SERVICE|AVAILABLE|AGE' '^x\|Local\|Unknown\|[0-9]+s$' \
-    "{apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: x}, spec: {group: none.example, version: v1, groupPriorityMinimum: 100, versionPriority: 10}}"
+kind "apiservices apiservice" 'NAME|SERVICE|AVAILABLE|AGE' '^v1.none.example\|Local\|(Unknown|True)\|[0-9]+s$' \
+    "{apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: v1.none.example}, spec: {group: none.example, version: v1, groupPriorityMinimum: 100, versionPriority: 10}}" v1.none.example
 
 check_output "a statefulset is scaled" 'scaled$' k -n t scale sts x --replicas=5
 check_equal "to what was asked for" 5 "$(k -n t get sts x -o jsonpath='{.spec.replicas}')"

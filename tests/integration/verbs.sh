@@ -4,7 +4,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
-control_plane_start "${TMPDIR:-/tmp}/skiff-verbs-$$" "${SKIFF_TEST_PORT:-24300}" || {
+control_plane_start "$(mktemp -d -t skiff-verbs-XXXXXX)" "${SKIFF_TEST_PORT:-24300}" || {
     fail "the control plane starts"
     finish
     exit 1
@@ -93,7 +93,7 @@ check_equal "any revision has no pages" "$(c GET "$N?$OF" | names)+null" "$(c GE
 check_equal "pages of a revision are of just that one" "$revision c1 c2" "$(c GET "$N?limit=2&resourceVersion=$revision&$OF" | jq -r '"\(.metadata.resourceVersion) \([.items[].metadata.name] | join(" "))"')"
 check_equal "pages that may be newer are of now" true "$(c GET "$N?limit=2&resourceVersion=$revision&resourceVersionMatch=NotOlderThan&$OF" | jq "(.metadata.resourceVersion | tonumber) > $revision")"
 now=$(c GET "$N?limit=1" | jq -r .metadata.resourceVersion)
-check "the store is compacted" bash -c "ETCDCTL_API=3 etcdctl --endpoints='https://127.0.0.1:$CP_PORT' --cacert='$CP_DIR/pki/ca.crt' --cert='$CP_DIR/pki/server.crt' --key='$CP_DIR/pki/server.key' compaction $now"
+check "the store is compacted" bash -c "ETCDCTL_API=3 etcdctl --command-timeout=$((10 * PATIENCE))s --endpoints='https://127.0.0.1:$CP_PORT' --cacert='$CP_DIR/pki/ca.crt' --cert='$CP_DIR/pki/server.crt' --key='$CP_DIR/pki/server.key' compaction $now"
 control_plane_kill "${CP_APISERVER[1]}" # and with it the moments that it remembers
 control_plane_apiserver 1
 eventually 20 "${CURL[@]}" -f "$API2/readyz" >/dev/null
@@ -120,14 +120,18 @@ check_output "and is for watches" 'sendInitialEvents: Forbidden: sendInitialEven
 over_websocket() { # path and query, protocols
     tests/tools/websocket "$API$1" "$CP_DIR/pki/ca.crt" "$CP_DIR/pki/admin.crt" "$CP_DIR/pki/admin.key" "${@:2}"
 }
-out=$(over_websocket "$N?watch=1&timeoutSeconds=2&$LISTED&$OF" base64url.bearer.authorization.k8s.io.x some.protocol)
+for seconds in 2 10; do # the watch may be over before the client has had its turn to ping
+    out=$(over_websocket "$N?watch=1&timeoutSeconds=$seconds&$LISTED&$OF" base64url.bearer.authorization.k8s.io.x some.protocol)
+    ! grep -q '^pong' <<<"$out" || break
+done
 check_equal "a watch over a WebSocket: a message an event, as text" 'ADDED ADDED ADDED ADDED ADDED ADDED BOOKMARK' "$(sed -n 's/^text //p' <<<"$out" | jq -r .type | head -n 7 | xargs)"
 check_equal "with the client's protocol, its ping answered, and a close at the end" 'protocol some.protocol,pong still there?,close 1000' "$(grep -v '^text' <<<"$out" | paste -sd,)"
 revision=$(c GET "$N?limit=1" | jq -r .metadata.resourceVersion)
 (sleep 1; c PATCH "$N/c4" -H "$MERGE" -d '{"data":{"over":"websocket"}}' >/dev/null) &
-check_equal "also from a revision on" 'MODIFIED websocket' "$(over_websocket "$N?watch=1&timeoutSeconds=4&resourceVersion=$revision&fieldSelector=metadata.name%3Dc4" | sed -n 's/^text //p' | jq -r '"\(.type) \(.object.data.over)"')"
+check_equal "also from a revision on" 'MODIFIED websocket' "$(up_to 15 '^text ' tests/tools/websocket "$API$N?watch=1&resourceVersion=$revision&fieldSelector=metadata.name%3Dc4" \
+    "$CP_DIR"/pki/{ca.crt,admin.crt,admin.key} | sed -n 's/^text //p' | jq -r '"\(.type) \(.object.data.over)"')"
 check_output "errors come as answers, not as messages" 'Handshake status 422' over_websocket "$N?watch=1&sendInitialEvents=true"
-check_output "one connection carries a watch and what follows it" '^4$' bash -c "printf '%s\r\n' 'GET /api/v1/namespaces/default HTTP/1.1' 'Host: a' '' 'GET $N?watch=1&timeoutSeconds=1 HTTP/1.1' 'Host: a' '' 'GET /version HTTP/1.1' 'Host: a' '' 'GET /readyz HTTP/1.1' 'Host: a' 'Connection: close' '' | timeout 10 openssl s_client -quiet -ign_eof -connect '${API#https://}' -CAfile '$CP_DIR/pki/ca.crt' -cert '$CP_DIR/pki/admin.crt' -key '$CP_DIR/pki/admin.key' 2>/dev/null | grep -ao 'HTTP/1.1 200' | wc -l"
+check_output "one connection carries a watch and what follows it" '^4$' bash -c "printf '%s\r\n' 'GET /api/v1/namespaces/default HTTP/1.1' 'Host: a' '' 'GET $N?watch=1&timeoutSeconds=1 HTTP/1.1' 'Host: a' '' 'GET /version HTTP/1.1' 'Host: a' '' 'GET /readyz HTTP/1.1' 'Host: a' 'Connection: close' '' | timeout $((10 * PATIENCE)) openssl s_client -quiet -ign_eof -connect '${API#https://}' -CAfile '$CP_DIR/pki/ca.crt' -cert '$CP_DIR/pki/admin.crt' -key '$CP_DIR/pki/admin.key' 2>/dev/null | grep -ao 'HTTP/1.1 200' | wc -l"
 
 # --- server-side apply ---
 apply() { # manager, path, document, more of the query
@@ -154,7 +158,7 @@ T='failed to create typed patch object (default/w; apps/v1, Kind=Deployment): '
 check_equal "a field that is none" "500 null $T.spec.foo: field not declared in schema" "$(apply one $D/w "$(with '.spec.foo = 1')" | jq -r '"\(.code) \(.reason) \(.message)"')"
 check_equal "a value of another type" "$T.spec.replicas: expected numeric (int or float), got string" "$(apply one $D/w "$(with '.spec.replicas = "two"')" | jq -r .message)"
 check_equal "a key twice" "$T.spec.template.spec.containers[name=\"c\"].env: duplicate entries for key [name=\"X\"]" "$(apply one $D/w "$(with '.spec.template.spec.containers[0].env += [{"name":"X"}]')" | jq -r .message)"
-check_equal "no key" "$T.spec.template.spec.containers: element 0: associative list with keys has an element that omits key field \"name\" (and doesn't have default value)" "$(apply one $D/w "$(with 'del(.spec.template.spec.containers[0].name)')" | jq -r .message)"
+check_equal "no key" "$T.spec.template.spec.containers: element 0: associative list with keys has an element that omits all key fields [\"name\"] (and doesn't have default values for any key fields)" "$(apply one $D/w "$(with 'del(.spec.template.spec.containers[0].name)')" | jq -r .message)"
 check_equal "two mistakes" "${T}errors:
   .spec.bar: field not declared in schema
   .spec.foo: field not declared in schema" "$(apply one $D/w "$(with '.spec.bar = 1 | .spec.foo = 1')" | jq -r .message)"
@@ -177,4 +181,13 @@ patched "retainKeys" '{"spec":{"strategy":{"$retainKeys":["type"],"type":"Recrea
 c PATCH $D/w -H "$MERGE" -d '{"metadata":{"finalizers":["e.x/a","e.x/b","e.x/c"]}}' >/dev/null
 patched "deleteFromPrimitiveList" '{"metadata":{"$deleteFromPrimitiveList/finalizers":["e.x/b"]}}' '.metadata.finalizers | join(" ")' 'e.x/a e.x/c'
 patched "an item without its key" '{"spec":{"template":{"spec":{"containers":[{"image":"q"}]}}}}' '"\(.code) \(.message)"' '400 map: {"image":"q"} does not contain declared merge key: name'
+
+# --- queries are read as Kubernetes reads them ---
+answers "Python's True is true" .metadata.name forced PATCH "$N/forced?fieldManager=a&force=True" -H "$APPLY" -d '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"forced"},"data":{"a":"1"}}'
+answers "also for who takes a field" .data.a 2 PATCH "$N/forced?fieldManager=b&force=True" -H "$APPLY" -d '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"forced"},"data":{"a":"2"}}'
+check_output "watch=yes is a watch" '"type":"ADDED"' c GET "$N?watch=yes&timeoutSeconds=1"
+answers "watch=False is a list" .kind ConfigMapList GET "$N?watch=False"
+answers "a timeout is a duration" '"\(.code) \(.message)"' '400 invalid timeout specified in the request URL - time: invalid duration "abc"' GET "$N?timeout=abc"
+answers "a collection is deleted as far as the limit says" '.items | length' 2 DELETE "$N?$OF&limit=2"
+check_equal "the rest stays" 4 "$(c GET "$N?$OF" | jq '.items | length')"
 finish

@@ -10,8 +10,17 @@ WORKERS=(worker-1 worker-2)
 CONTROL_PLANE_COMPONENTS=(etcd-lite apiserver scheduler controller-manager)
 KUBECTL_VERSIONS=(1.27 1.31 1.33 1.35) # those that the suites about kubectl try
 
-k() { "$KUBECTL" "$@"; }
-on() { deploy/host "$@"; } # host, command...
+# Most of what kubectl takes is its start: one thread without garbage collection needs a tenth less.
+k() { GOMAXPROCS=1 GOGC=1000 patiently "$KUBECTL" "$@"; }
+on() { # host, command...
+    local pid program
+    # As deploy/host, which takes ten times as long: suites do this thousands of times.
+    if { read -r pid <"build/cluster/run/$1.pid" && read -r program <"/proc/$pid/comm"; } 2>/dev/null && [ "$program" = host-init ]; then
+        nsenter --target "$pid" --mount --cgroup --uts --ipc --net --pid --root --wd="/proc/$pid/root" -- "${@:2}"
+    else
+        deploy/host "$@"
+    fi
+}
 
 # A namespace of the test's own, removed at its end whatever happens.
 test_namespace() {
@@ -21,7 +30,7 @@ test_namespace() {
     trap 'k delete ns "$NS" --wait=false >/dev/null 2>&1' EXIT
     check "the namespace gets its default ServiceAccount" eventually 40 k get serviceaccount default -n "$NS"
 }
-kn() { "$KUBECTL" -n "$NS" "$@"; }
+kn() { k -n "$NS" "$@"; }
 
 pod_uids() { kn get pods -o jsonpath='{range .items[*]}{.metadata.uid} {end}' "$@"; }
 restarts() { kn get pods -o jsonpath='{range .items[*]}{.metadata.uid}={.status.containerStatuses[*].restartCount} {end}' "$@"; }
@@ -61,7 +70,7 @@ spec:
         - name: POD_NAME
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         ports: [{name: http, containerPort: 8080}]
-        readinessProbe: {httpGet: {path: /ready, port: http}, periodSeconds: 1}
+        readinessProbe: {httpGet: {path: /ready, port: http}, periodSeconds: 1, timeoutSeconds: 10}
         resources: {requests: {cpu: 10m, memory: 8Mi}}
 ---
 apiVersion: v1
@@ -107,4 +116,7 @@ YAML
 }
 service_ip() { kn get svc "$1" -o jsonpath='{.spec.clusterIP}'; }
 # The pod that answered at an address.
-who() { on "$1" curl -sf --max-time 3 "http://$2/cgi-bin/who" | head -n 1; }
+who() {
+    local answer
+    answer=$(on "$1" curl -sf --connect-timeout "$PATIENCE" --max-time $((5 * PATIENCE)) "http://$2/cgi-bin/who") && echo "${answer%%$'\n'*}"
+}

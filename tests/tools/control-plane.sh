@@ -90,6 +90,20 @@ control_plane_start() {
     eventually 20 "${CURL[@]}" -f "$API/readyz" && eventually 20 "${CURL[@]}" -f "$API2/readyz"
 }
 
+# As the admin, at $API; further arguments are curl's.
+api_get() { "${CURL[@]}" "${@:3}" "$API$1" | jq -rc "$2"; }                     # path, jq's filter
+api_status() { "${CURL[@]}" -o /dev/null -w '%{http_code}' "${@:2}" "$API$1"; } # path
+api_apply() {                                                                   # path, YAML; prints only an error
+    local answer
+    answer=$("${CURL[@]}" --fail-with-body -X PATCH -H 'Content-Type: application/apply-patch+yaml' --data-binary "--- $2" "$API$1?fieldManager=test") ||
+        { echo "$answer"; return 1; }
+}
+
+self_signed() { # path without .crt and .key, name
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -subj "/CN=$2" -addext "subjectAltName=DNS:$2" \
+        -keyout "$1.key" -out "$1.crt" 2>/dev/null
+}
+
 # Kills without warning and waits until they are dead.
 control_plane_kill() {
     kill -9 "$@" 2>/dev/null

@@ -5,12 +5,13 @@ import { PassThrough, Writable } from 'node:stream';
 import * as k8s from '@kubernetes/client-node';
 
 const namespace = process.env.NS;
+const patience = Number(process.env.PATIENCE ?? 4);
 const check = (what, good, why = '') => console.log(good ? `ok ${what}` : `not ok ${what}: ${why}`);
 const config = new k8s.KubeConfig();
 config.loadFromDefault();
 const core = config.makeApiClient(k8s.CoreV1Api);
 const apps = config.makeApiClient(k8s.AppsV1Api);
-const until = async (what, condition, ms = 15000) => {
+const until = async (what, condition, ms = 15000 * patience) => {
     const end = Date.now() + ms;
     while (!condition()) {
         if (Date.now() > end) return check(what, false, 'not in time');
@@ -91,12 +92,13 @@ const deployment = await apps.createNamespacedDeployment({ namespace, body: {
     metadata: { name: 'node-web' },
     spec: { replicas: 1, selector: { matchLabels: { app: 'node-web' } },
         template: { metadata: { labels: { app: 'node-web' } }, spec: { terminationGracePeriodSeconds: 1, containers: [
-            { name: 'c', image: process.env.BUSYBOX, command: ['sh', '-c', 'mkdir /www; echo hello >/www/index.html; echo said; exec httpd -f -p 8080 -h /www'] }] } } } } });
+            { name: 'c', image: process.env.BUSYBOX, command: ['sh', '-c', 'mkdir /www; echo hello >/www/index.html; echo said; exec httpd -f -p 8080 -h /www'],
+              readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } }] } } } } });
 check('a deployment is created', deployment.metadata.generation === 1);
 let pod;
-for (const end = Date.now() + 20000; Date.now() < end && !pod; await new Promise((r) => setTimeout(r, 100))) {
+for (const end = Date.now() + 20000 * patience; Date.now() < end && !pod; await new Promise((r) => setTimeout(r, 100))) {
     const pods = await core.listNamespacedPod({ namespace, labelSelector: 'app=node-web', fieldSelector: 'status.phase=Running' });
-    pod = pods.items[0];
+    pod = pods.items.find((p) => p.status.containerStatuses?.[0].ready);
 }
 check('its pod runs', !!pod);
 if (pod) {
@@ -156,7 +158,7 @@ const definition = await definitions.createCustomResourceDefinition({ body: {
             status: { type: 'object', properties: { afloat: { type: 'boolean' } } } } } } }] } } });
 check('a definition is created', definition.spec.names.listKind === 'ShipList');
 let established;
-for (const end = Date.now() + 10000; Date.now() < end && !established; await new Promise((r) => setTimeout(r, 100)))
+for (const end = Date.now() + 10000 * patience; Date.now() < end && !established; await new Promise((r) => setTimeout(r, 100)))
     established = (await definitions.readCustomResourceDefinitionStatus({ name: `${plural}.${group}` })).status.conditions?.some((c) => c.type === 'Established' && c.status === 'True');
 check('and established', established);
 const ships = new Map();

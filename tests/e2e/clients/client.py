@@ -9,6 +9,7 @@ from kubernetes.client.rest import ApiException
 from kubernetes.stream import portforward, stream
 
 NS = os.environ["NS"]
+PATIENCE = int(os.environ.get("PATIENCE", 4))
 
 
 def check(what, good, why=""):
@@ -34,7 +35,7 @@ seen = []
 
 def follow(since):
     w = watch.Watch()
-    for e in w.stream(core.list_namespaced_config_map, NS, label_selector="client=python", resource_version=since, timeout_seconds=15):
+    for e in w.stream(core.list_namespaced_config_map, NS, label_selector="client=python", resource_version=since, timeout_seconds=15 * PATIENCE):
         seen.append((e["type"], e["object"].metadata.name))
         if e["type"] == "DELETED":
             w.stop()
@@ -53,7 +54,7 @@ refused("a stale update is refused", 409, "Conflict", lambda: core.replace_names
 refused("what is not there is not found", 404, "NotFound", lambda: core.read_namespaced_config_map("python-z", NS))
 refused("a wrong name is invalid", 422, "Invalid value", lambda: core.create_namespaced_config_map(NS, client.V1ConfigMap(metadata=client.V1ObjectMeta(name="No!"))))
 core.delete_namespaced_config_map("python-a", NS)
-thread.join(20)
+thread.join(20 * PATIENCE)
 check("a watch saw it all", seen == [(t, "python-a") for t in ("ADDED", "MODIFIED", "DELETED")], seen)
 
 utils.create_from_dict(client.ApiClient(), {
@@ -61,8 +62,9 @@ utils.create_from_dict(client.ApiClient(), {
     "spec": {"replicas": 2, "selector": {"matchLabels": {"app": "python-web"}}, "template": {
         "metadata": {"labels": {"app": "python-web"}},
         "spec": {"terminationGracePeriodSeconds": 1, "containers": [
-            {"name": "c", "image": os.environ["BUSYBOX"], "command": ["sh", "-c", "mkdir /www; echo hello >/www/index.html; echo said; exec httpd -f -p 8080 -h /www"]}]}}}})
-end, ready = time.monotonic() + 25, 0
+            {"name": "c", "image": os.environ["BUSYBOX"], "command": ["sh", "-c", "mkdir /www; echo hello >/www/index.html; echo said; exec httpd -f -p 8080 -h /www"],
+             "readinessProbe": {"tcpSocket": {"port": 8080}, "periodSeconds": 1}}]}}}})
+end, ready = time.monotonic() + 25 * PATIENCE, 0
 while time.monotonic() < end and ready != 2:
     ready = apps.read_namespaced_deployment_status("python-web", NS).status.ready_replicas or 0
     time.sleep(0.1)
@@ -74,12 +76,12 @@ pod = pods[0].metadata.name
 ran = stream(core.connect_get_namespaced_pod_exec, pod, NS, command=["sh", "-c", "echo out; echo err >&2; read x; echo $x; exit 4"],
              stderr=True, stdin=True, stdout=True, tty=False, _preload_content=False)
 ran.write_stdin("typed\n")
-ran.run_forever(timeout=5)
+ran.run_forever(timeout=5 * PATIENCE)
 check("exec has output and errors", (ran.read_stdout(), ran.read_stderr()) == ("out\ntyped\n", "err\n"))
 check("and tells the exit code", ran.returncode == 4, ran.returncode)
 forward = portforward(core.connect_get_namespaced_pod_portforward, pod, NS, ports="8080")
 s, answer = forward.socket(8080), b""
-s.settimeout(5)
+s.settimeout(5 * PATIENCE)
 s.sendall(b"GET /index.html HTTP/1.0\r\n\r\n")
 while part := s.recv(4096):
     answer += part
@@ -111,7 +113,7 @@ definition = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDe
                       "spec": {"type": "object", "properties": {"oars": {"type": "integer", "default": 2}}}}}}}]}}
 crds = dyn.resources.get(api_version="apiextensions.k8s.io/v1", kind="CustomResourceDefinition")
 crds.create(body=definition)
-for event in crds.watch(field_selector="metadata.name=boats.python.clients.example.com", timeout=10):
+for event in crds.watch(field_selector="metadata.name=boats.python.clients.example.com", timeout=10 * PATIENCE):
     if any(c.type == "Established" and c.status == "True" for c in event["object"].status.conditions or []):
         break
 dyn.resources.invalidate_cache()
@@ -122,7 +124,7 @@ boats.create(namespace=NS, body={"apiVersion": "python.clients.example.com/v1", 
 boats.patch(namespace=NS, name="b", body={"spec": {"oars": 4}}, content_type="application/merge-patch+json")
 boats.delete(namespace=NS, name="b")
 watched = []
-for event in boats.watch(namespace=NS, resource_version=since, timeout=10):
+for event in boats.watch(namespace=NS, resource_version=since, timeout=10 * PATIENCE):
     watched.append((event["type"], event["object"].spec.oars))
     if event["type"] == "DELETED":
         break

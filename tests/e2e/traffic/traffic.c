@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #define TIMEOUT_S 2
+#define ANSWER_S  10 /* on a connection that stands: its server may wait for a processor */
 
 static const char *kind, *host = "";
 static struct sockaddr_in address;
@@ -59,7 +60,8 @@ static int open_socket(int type)
 {
     int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
     struct timeval limit = {.tv_sec = TIMEOUT_S};
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
+    struct timeval answer_limit = {.tv_sec = type == SOCK_STREAM ? ANSWER_S : TIMEOUT_S};
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &answer_limit, sizeof(answer_limit));
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
     if (connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
         return fd;

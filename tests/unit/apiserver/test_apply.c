@@ -25,8 +25,11 @@ static const struct schema_type *deployment(void)
 
 static struct field_manager by(const char *name, const char *sub)
 {
-    return (struct field_manager){
-        .name = name, .api_version = "apps/v1", .subresource = sub, .has_status = true};
+    return (struct field_manager){.name = name,
+                                  .api_version = "apps/v1",
+                                  .subresource = sub,
+                                  .has_status = true,
+                                  .writes_status = !strcmp(sub, "status")};
 }
 
 /* Applies text over *live (taken and replaced). */
@@ -202,6 +205,7 @@ START_TEST(test_status_is_apart)
     cJSON *live = NULL;
     must_apply(&live, "a", "{" HEAD ",'spec':{'replicas':1},'status':{'replicas':7}}");
     check_owned(live, "a", "{\"f:spec\":{\"f:replicas\":{}}}");
+    json_ensure_object(live, "status"); /* which every stored one has */
     update(&live, "controller", "status", "status.replicas", cJSON_CreateNumber(1));
     check_owned(live, "controller", "{\"f:status\":{\"f:replicas\":{}}}");
     cJSON_Delete(live);
@@ -325,20 +329,21 @@ START_TEST(test_check)
         {CONTAINER(",'image':'i','ports':[{'containerPort':80},{'containerPort':80,'protocol':'UDP'}]"), ""},
         {CONTAINER(",'resources':{'limits':{'cpu':1,'memory':'1Gi'}},'image':null"), ""},
         {CONTAINER(",'foo':1"), REFUSED IN_C ".foo: field not declared in schema"},
-        {CONTAINER(",'image':1"), REFUSED IN_C ".image: expected string, got 1"},
-        {CONTAINER(",'stdin':'yes'"), REFUSED IN_C ".stdin: expected boolean, got \"yes\""},
-        {CONTAINER(",'env':{}"), REFUSED IN_C ".env: expected list, got {}"},
-        {CONTAINER(",'resources':[]"), REFUSED IN_C ".resources: expected map, got []"},
+        {CONTAINER(",'image':1"), REFUSED IN_C ".image: expected string, got &value.valueUnstructured{Value:1}"},
+        {CONTAINER(",'stdin':'yes'"), REFUSED IN_C ".stdin: expected boolean, got &{yes}"},
+        {CONTAINER(",'env':{}"), REFUSED IN_C ".env: expected list, got &{map[]}"},
+        {CONTAINER(",'resources':[]"), REFUSED IN_C ".resources: expected map, got &{[]}"},
         {CONTAINER(",'ports':[{'containerPort':80},{'containerPort':80,'protocol':'TCP'}]"),
          REFUSED IN_C ".ports: duplicate entries for key [containerPort=80,protocol=\"TCP\"]"},
-        {CONTAINER(",'ports':[{'name':'x'}]"),
-         REFUSED IN_C ".ports: element 0: associative list with keys has an element that omits key field "
-                      "\"containerPort\" (and doesn't have default value)"},
-        {CONTAINER(",'args':[1]"), REFUSED IN_C ".args[0]: expected string, got 1"},
+        {CONTAINER(",'ports':[{'name':'x'}]"), ""}, /* its protocol is known */
+        {CONTAINER(",'env':[{'value':'x'}]"),
+         REFUSED IN_C ".env: element 0: associative list with keys has an element that omits all key fields "
+                      "[\"name\"] (and doesn't have default values for any key fields)"},
+        {CONTAINER(",'args':[1]"), REFUSED IN_C ".args[0]: expected string, got &value.valueUnstructured{Value:1}"},
         {"{'apiVersion':'apps/v1','kind':'Deployment','metadata':{'name':'w','namespace':'n','finalizers':['a','a'],"
          "'labels':{'x':1}}}",
          REFUSED "errors:\n  .metadata.finalizers: duplicate entries for key [=\"a\"]\n  .metadata.labels.x: expected "
-                 "string, got 1"},
+                 "string, got &value.valueUnstructured{Value:1}"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_json cJSON *object = parse(cases[i].object);
@@ -346,6 +351,17 @@ START_TEST(test_check)
         ck_assert_msg(typed_check(deployment(), object, &err) == !*cases[i].why, "%s", cases[i].object);
         ck_assert_str_eq(err ? error_message(err) : "", cases[i].why);
     }
+}
+END_TEST
+
+START_TEST(test_empty_lists)
+{
+    cleanup_json cJSON *live = parse("{'metadata':{'finalizers':[],'managedFields':[{'manager':'a','operation':'Apply',"
+                                     "'apiVersion':'apps/v1','fieldsType':'FieldsV1','fieldsV1':{'f:metadata':{'f:finalizers':{}}}}]}}");
+    must_apply(&live, "a", "{'metadata':{'finalizers':[]},'spec':{'replicas':1}}");
+    cleanup_free char *fields = owned(live, "a");
+    ck_assert_str_eq(fields, "{\"f:spec\":{\"f:replicas\":{}}}");
+    ck_assert_ptr_nonnull(json_path(live, "metadata.finalizers"));
 }
 END_TEST
 
@@ -366,6 +382,7 @@ int main(void)
     tcase_add_test(t, test_many_updaters);
     tcase_add_test(t, test_sets);
     tcase_add_test(t, test_check);
+    tcase_add_test(t, test_empty_lists);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

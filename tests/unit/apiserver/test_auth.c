@@ -3,9 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/auth/auth.h"
+#include "apiserver/auth/pod_references.h"
+#include "apiserver/auth/options.h"
 #include "apiserver/auth/rbac.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 /* "get /api", "list pods", "update coordination.k8s.io/leases kube-system/kube-scheduler", "update
@@ -88,6 +91,29 @@ START_TEST(test_nobody)
 }
 END_TEST
 
+static bool set_modes(char *modes, struct error **err)
+{
+    return authorization_configure(&(struct authorization_options){.modes = modes}, err);
+}
+
+START_TEST(test_modes)
+{
+    struct error *err = NULL;
+    ck_assert(set_modes("AlwaysAllow", &err));
+    ck_assert(may("jane", AUTHENTICATED, "get", "", "pods", "", "default", "web"));
+    ck_assert(set_modes("Node,AlwaysDeny", &err));
+    ck_assert(!may_path("jane", AUTHENTICATED, "get", "/apis/apps/v1"));
+    ck_assert(may("system:node:n1", "system:nodes", "get", "", "nodes", "", "", "n1"));
+    ck_assert(may("admin", "system:masters", "get", "", "pods", "", "default", "web"));
+    ck_assert(set_modes("RBAC", &err));
+    ck_assert(may_path("jane", AUTHENTICATED, "get", "/apis/apps/v1"));
+    ck_assert(!may("system:node:n1", "system:nodes", "get", "", "nodes", "", "", "n1"));
+    ck_assert(!set_modes("RBAC,ABAC", &err));
+    ck_assert_ptr_nonnull(strstr(err->message, "Unsupported value: \"ABAC\""));
+    error_free(err);
+}
+END_TEST
+
 START_TEST(test_anonymous)
 {
     ck_assert(may_path(ANONYMOUS, "get", "/healthz"));
@@ -166,7 +192,14 @@ START_TEST(test_node)
     ck_assert(may(NODE, "update", "coordination.k8s.io", "leases", "", "kube-node-lease", "n1"));
     ck_assert(!may(NODE, "update", "coordination.k8s.io", "leases", "", "kube-node-lease", "n2"));
     ck_assert(!may(NODE, "update", "coordination.k8s.io", "leases", "", "kube-system", "n1"));
-    ck_assert(may(NODE, "list", "", "pods", "", "", ""));
+    ck_assert(may(NODE, "get", "", "nodes", "", "", "n1"));
+    ck_assert(!may(NODE, "get", "", "nodes", "", "", "n2"));
+    ck_assert(!may(NODE, "list", "", "nodes", "", "", ""));
+    ck_assert(!may(NODE, "list", "", "pods", "", "", ""));
+    ck_assert(!may(NODE, "get", "", "pods", "", "default", "web"));
+    ck_assert(!may(NODE, "get", "", "serviceaccounts", "", "default", "default"));
+    ck_assert(!may(NODE, "get", "", "persistentvolumes", "", "", "v"));
+    ck_assert(!may(NODE, "get", "storage.k8s.io", "volumeattachments", "", "", "a"));
     ck_assert(may(NODE, "delete", "", "pods", "", "default", "web"));
     ck_assert(!may(NODE, "patch", "", "pods", "", "default", "web"));
     ck_assert(
@@ -178,6 +211,76 @@ START_TEST(test_node)
     /* The name alone makes no node. */
     ck_assert(!may("system:node:n1", AUTHENTICATED, "list", "", "pods", "", "", ""));
     ck_assert(!may("n1", "system:nodes," AUTHENTICATED, "list", "", "pods", "", "", ""));
+}
+END_TEST
+
+static bool may_select(const char *verb, const char *group, const char *resource,
+                       const char *selector)
+{
+    struct question q;
+    question(&q, NODE, verb, group, resource, "", "", "");
+    q.a.field_selector = selector;
+    cleanup_buf struct buf reason = {0};
+    bool ok = auth_allowed(&q.a, &reason);
+    api_user_clear(&q.user);
+    return ok;
+}
+
+START_TEST(test_node_selects)
+{
+    ck_assert(may_select("list", "", "pods", "spec.nodeName=n1"));
+    ck_assert(may_select("watch", "", "pods", "status.phase!=Failed,spec.nodeName==n1"));
+    ck_assert(!may_select("list", "", "pods", "spec.nodeName=n2"));
+    ck_assert(!may_select("list", "", "pods", "spec.nodeName!=n1"));
+    ck_assert(!may_select("list", "", "pods", "spec.nodeName=n1\\,"));
+    ck_assert(!may_select("list", "", "pods", "status.phase=Running"));
+    ck_assert(may_select("deletecollection", "resource.k8s.io", "resourceslices", "spec.nodeName=n1"));
+    ck_assert(!may_select("deletecollection", "resource.k8s.io", "resourceslices", ""));
+}
+END_TEST
+
+/* --- what pods refer to --- */
+
+static void note_reference(void *ctx, const char *resource, const char *name)
+{
+    buf_printf(ctx, "%s/%s ", resource, name);
+}
+
+static char *references(const char *pod)
+{
+    cleanup_json cJSON *json = json_parse(pod, strlen(pod), NULL);
+    ck_assert_ptr_nonnull(json);
+    struct buf out = {0};
+    pod_visit_references(json, note_reference, &out);
+    return buf_take(&out);
+}
+
+static void check_references(const char *spec, const char *want)
+{
+    cleanup_free char *pod = mem_printf("{\"metadata\":{\"name\":\"p\"},\"spec\":%s}", spec);
+    cleanup_free char *found = references(pod);
+    ck_assert_str_eq(found, want);
+}
+
+START_TEST(test_references)
+{
+    check_references("{\"containers\":[{\"name\":\"c\"}],\"volumes\":[{\"emptyDir\":{}}]}", "");
+    check_references("{\"serviceAccountName\":\"a\",\"imagePullSecrets\":[{\"name\":\"p\"}]}",
+                     "serviceaccounts/a secrets/p ");
+    check_references("{\"initContainers\":[{\"env\":[{\"valueFrom\":{\"secretKeyRef\":{\"name\":\"s\"}}}]}],"
+                     "\"containers\":[{\"envFrom\":[{\"configMapRef\":{\"name\":\"c\"}},{\"secretRef\":{\"name\":\"t\"}}]}],"
+                     "\"ephemeralContainers\":[{\"env\":[{\"valueFrom\":{\"configMapKeyRef\":{\"name\":\"d\"}}}]}]}",
+                     "secrets/s configmaps/c secrets/t configmaps/d ");
+    check_references("{\"volumes\":[{\"secret\":{\"secretName\":\"s\"}},{\"configMap\":{\"name\":\"c\"}},"
+                     "{\"csi\":{\"driver\":\"d\"}},{\"csi\":{\"nodePublishSecretRef\":{\"name\":\"n\"}}},"
+                     "{\"iscsi\":{\"secretRef\":{\"name\":\"i\"}}},{\"azureFile\":{\"secretName\":\"z\"}},"
+                     "{\"persistentVolumeClaim\":{\"claimName\":\"v\"}},{\"name\":\"e\",\"ephemeral\":{}}]}",
+                     "secrets/s configmaps/c secrets/n secrets/i secrets/z persistentvolumeclaims/v "
+                     "persistentvolumeclaims/p-e ");
+    check_references("{\"volumes\":[{\"projected\":{\"sources\":[{\"secret\":{\"name\":\"s\"}},"
+                     "{\"configMap\":{\"name\":\"c\"}},{\"clusterTrustBundle\":{\"signerName\":\"x\"}},"
+                     "{\"serviceAccountToken\":{}}]}}],\"resourceClaims\":[{\"resourceClaimName\":\"r\"}]}",
+                     "secrets/s configmaps/c clustertrustbundles/ serviceaccounts/ resourceclaims/r ");
 }
 END_TEST
 
@@ -297,6 +400,41 @@ START_TEST(test_reviews)
 }
 END_TEST
 
+#define NODE_PODS(selector)                                                                        \
+    "{\"user\":\"system:node:n1\",\"groups\":[\"system:nodes\"],\"resourceAttributes\":{"                \
+    "\"verb\":\"list\",\"resource\":\"pods\",\"fieldSelector\":" selector "}}"
+
+START_TEST(test_reviews_select)
+{
+    static const struct {
+        const char *spec;
+        bool allowed;
+    } cases[] = {
+        {NODE_PODS("{\"rawSelector\":\"spec.nodeName=n1\"}"), true},
+        {NODE_PODS("{\"rawSelector\":\"spec.nodeName=n2\"}"), false},
+        {NODE_PODS("{\"requirements\":[{\"key\":\"spec.nodeName\",\"operator\":\"In\",\"values\":[\"n1\"]}]}"),
+         true},
+        {NODE_PODS("{\"requirements\":[{\"key\":\"spec.nodeName\",\"operator\":\"NotIn\",\"values\":[\"n1\"]}]}"),
+         false},
+        {NODE_PODS("{\"requirements\":[{\"key\":\"spec.nodeName\",\"operator\":\"In\",\"values\":[\"n1\",\"n2\"]}]}"),
+         false},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        cleanup_error struct error *err = NULL;
+        cleanup_json cJSON *r =
+            review("SubjectAccessReview", "admin", "system:masters", cases[i].spec, &err);
+        ck_assert_msg(r != NULL, "%s", error_message(err));
+        ck_assert_msg(json_bool(r, "status.allowed", !cases[i].allowed) == cases[i].allowed, "%s",
+                      cases[i].spec);
+    }
+    cleanup_error struct error *err = NULL;
+    ck_assert_ptr_null(review("SubjectAccessReview", "admin", "system:masters",
+                              NODE_PODS("{\"rawSelector\":\"a=b\",\"requirements\":[{\"key\":\"a\"}]}"),
+                              &err));
+    ck_assert_ptr_nonnull(strstr(err->message, "may not specified at the same time as requirements"));
+}
+END_TEST
+
 static void setup(void)
 {
     rbac_start();
@@ -310,13 +448,17 @@ int main(void)
     tcase_add_test(t, test_masters);
     tcase_add_test(t, test_nobody);
     tcase_add_test(t, test_anonymous);
+    tcase_add_test(t, test_modes);
     tcase_add_test(t, test_scheduler);
     tcase_add_test(t, test_controller_manager);
     tcase_add_test(t, test_proxy);
     tcase_add_test(t, test_node);
+    tcase_add_test(t, test_node_selects);
+    tcase_add_test(t, test_references);
     tcase_add_test(t, test_messages);
     tcase_add_test(t, test_rules);
     tcase_add_test(t, test_reviews);
+    tcase_add_test(t, test_reviews_select);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

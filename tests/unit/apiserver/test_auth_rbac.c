@@ -3,10 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/admission/admission.h"
+#include "apiserver/admission/pod_security.h"
 #include "apiserver/auth/rbac.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static void put(const char *kind, const char *text)
@@ -78,6 +79,11 @@ START_TEST(test_cluster_roles)
     put("RoleBinding", BINDING("x", "b", "ClusterRole", "c", ACCOUNT("x", "robot")));
     ck_assert(may("system:serviceaccount:x:robot", "g", "get", "pods", "x"));
     ck_assert(!may("system:serviceaccount:x:robot", "g", "get", "pods", "y"));
+    /* An account without a namespace is of the binding's own. */
+    put("RoleBinding", BINDING("x", "own", "ClusterRole", "c", "{\"kind\":\"ServiceAccount\",\"name\":\"r2\"}"));
+    ck_assert(may("system:serviceaccount:x:r2", "g", "get", "pods", "x"));
+    ck_assert(!may("system:serviceaccount:y:r2", "g", "get", "pods", "x"));
+    rbac_remove("RoleBinding", "x", "own");
     ck_assert(!may("system:serviceaccount:y:robot", "g", "get", "pods", "x"));
     put("ClusterRoleBinding", BINDING("", "b", "ClusterRole", "c", GROUP("all")));
     ck_assert(may("a", "all", "get", "pods", "y"));
@@ -176,19 +182,29 @@ END_TEST
 
 /* --- Pod Security Standards --- */
 
-static char *judge(const char *level, const char *spec)
+static char *judge(const char *level, int version, const char *spec)
 {
+    struct pod_security_policy policy = {!strcmp(level, "privileged") ? PRIVILEGED
+                                         : !strcmp(level, "baseline") ? BASELINE
+                                                                      : RESTRICTED,
+                                         version};
     cleanup_json cJSON *json = json_parse(spec, strlen(spec), NULL);
     ck_assert_ptr_nonnull(json);
     struct buf out = {0};
-    pod_security_evaluate(NULL, json, level, &out);
+    pod_security_evaluate(NULL, json, policy, false, &out);
     return buf_take(&out);
 }
 
 static void expect(const char *level, const char *spec, const char *want)
 {
-    cleanup_free char *got = judge(level, spec);
+    cleanup_free char *got = judge(level, POD_SECURITY_LATEST, spec);
     ck_assert_str_eq(got, want);
+}
+
+static void expect_of(int version, const char *level, const char *spec, const char *want)
+{
+    cleanup_free char *got = judge(level, version, spec);
+    ck_assert_msg(!strcmp(got, want), "1.%d: %s", version, got);
 }
 
 #define SAFE                                                                                                  \
@@ -215,11 +231,41 @@ START_TEST(test_pod_security)
     expect("restricted",
            "{\"securityContext\":{\"runAsNonRoot\":false},\"containers\":[{\"name\":\"c\"," SAFE "}]}",
            "runAsNonRoot != true (pod must not set securityContext.runAsNonRoot=false)");
-    /* What it does not know is the strictest. */
-    cleanup_free char *unknown = judge("x", "{\"containers\":[{\"name\":\"c\"}]}");
-    ck_assert_ptr_nonnull(strstr(unknown, "allowPrivilegeEscalation != false"));
     expect("restricted", "{}", "");
     expect("baseline", "{\"containers\":[5,null,{\"securityContext\":7}],\"volumes\":[3,{}]}", "");
+}
+END_TEST
+
+#define PROBED                                                                                     \
+    "{\"containers\":[{\"name\":\"a\",\"livenessProbe\":{\"httpGet\":{\"host\":\"10.0.0.1\"}}},"        \
+    "{\"name\":\"b\",\"lifecycle\":{\"preStop\":{\"tcpSocket\":{\"host\":\"10.0.0.1\"}}},"              \
+    "\"readinessProbe\":{\"tcpSocket\":{\"host\":\"db\"}}},{\"name\":\"c\",\"startupProbe\":"           \
+    "{\"httpGet\":{\"port\":1}}}]}"
+
+START_TEST(test_pod_security_versions)
+{
+    expect("baseline", PROBED,
+           "probe or lifecycle host (containers \"a\", \"b\" use probe or lifecycle hosts "
+           "\"10.0.0.1\", \"db\")");
+    expect_of(34, "baseline", "{\"containers\":[]}", "");
+    expect_of(33, "baseline", PROBED, "");
+    static const char sysctl[] = "{\"securityContext\":{\"sysctls\":[{\"name\":\"net.ipv4.tcp_rmem\"}]}}";
+    expect_of(31, "baseline", sysctl, "forbidden sysctls (net.ipv4.tcp_rmem)");
+    expect_of(32, "baseline", sysctl, "");
+    static const char se[] = "{\"securityContext\":{\"seLinuxOptions\":{\"type\":\"container_engine_t\"}}}";
+    expect_of(30, "baseline", se, "seLinuxOptions (pod set forbidden securityContext.seLinuxOptions)");
+    expect_of(31, "baseline", se, "");
+    static const char plain[] = "{\"containers\":[{\"name\":\"c\"}]}";
+    expect_of(7, "restricted", plain,
+              "runAsNonRoot != true (pod or container \"c\" must set securityContext.runAsNonRoot=true)");
+    static const char unmasked[] = "{\"hostUsers\":false,\"containers\":[{\"name\":\"c\",\"securityContext\":{"
+                                   "\"procMount\":\"Unmasked\"}}]}";
+    static const char forbidden[] =
+        "procMount (container \"c\" must not set securityContext.procMount to \"Unmasked\")";
+    expect_of(34, "baseline", unmasked, forbidden);
+    expect_of(35, "baseline", unmasked, "");
+    cleanup_free char *strict = judge("restricted", 35, unmasked);
+    ck_assert_ptr_nonnull(strstr(strict, forbidden));
 }
 END_TEST
 
@@ -234,6 +280,7 @@ int main(void)
     tcase_add_test(t, test_odd_objects);
     tcase_add_test(t, test_covers);
     tcase_add_test(t, test_pod_security);
+    tcase_add_test(t, test_pod_security_versions);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

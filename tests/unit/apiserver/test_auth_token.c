@@ -10,6 +10,7 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static char ec_file[] = "/tmp/skiff-jwt-ec-XXXXXX", other_file[] = "/tmp/skiff-jwt-other-XXXXXX",

@@ -4,9 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apiserver/storage/storage_internal.h"
+#include "apiserver/storage/cacher_internal.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static const char *const fields[] = {"spec.nodeName", "spec.unschedulable", "spec.count", NULL};
@@ -472,7 +473,8 @@ static void *list_all_the_time(void *arg)
         size_t n = 0;
         struct stored *s;
         while ((s = tree_next(&c))) {
-            ck_assert_uint_le(s->revision, revision);
+            if (s->revision > revision) /* an assertion that holds costs a write */
+                ck_abort_msg("%s is newer than its snapshot", s->key);
             n++;
         }
         ck_assert_uint_eq(n, tree_count(root));

@@ -4,8 +4,12 @@
 #include "apiserver/apply/typed.h"
 #include "apiserver/crd/custom.h"
 #include "apiserver/crd/names.h"
+#include "apiserver/object/group_names.h"
+#include "apiserver/object/table.h"
+#include "apiserver/structural/structural.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)
@@ -61,7 +65,7 @@ START_TEST(test_prune)
         {"{'type':'object','additionalProperties':{'type':'object','properties':{'k':{'type':'"
          "string'}}}}",
          "{'m':{'k':'v','z':1}}", "{'m':{'k':'v'}}", "unknown field \"m.z\""},
-        {"{'type':'object','additionalProperties':true}", "{'m':{'k':1}}", "{'m':{'k':1}}", ""},
+        {"{'type':'object','additionalProperties':true}", "{'m':{'k':1},'n':2}", "{'m':{},'n':2}", "unknown field \"m.k\""},
         {"{'type':'object','properties':{'l':{'type':'array','items':{'type':'object','properties':"
          "{'k':{}}}}}}",
          "{'l':[{'k':1},{'z':2}]}", "{'l':[{'k':1},{}]}", "unknown field \"l[1].z\""},
@@ -107,11 +111,46 @@ START_TEST(test_default)
 }
 END_TEST
 
+START_TEST(test_nulls)
+{
+    cleanup_json cJSON *schema = parse("{'properties':{'a':{'type':'string'},'n':{'type':'string','nullable':true},'d':{'default':1},"
+                                       "'l':{'items':{'properties':{'a':{'type':'string'}}}},'m':{'additionalProperties':{'type':'string'}}}}"),
+                       *value = parse("{'a':null,'n':null,'d':null,'l':[null,{'a':null}],'m':{'x':null,'y':'z'}}");
+    structural_drop_nulls(schema, value);
+    check_json(value, "{'n':null,'d':null,'l':[null,{}],'m':{'y':'z'}}");
+}
+END_TEST
+
+/* Below a list that keeps unknown fields its items keep theirs; a property is judged by its own schema. */
+START_TEST(test_prune_below_lists)
+{
+    cleanup_json cJSON *schema = parse("{'type':'array','x-kubernetes-preserve-unknown-fields':true,'items':{'type':'object','properties':"
+                                       "{'p':{'type':'object','properties':{'q':{'type':'string'}}}}}}"),
+                       *value = parse("[{'any':{'deep':[1]},'p':{'q':'x','z':1}}]");
+    structural_prune(schema, value, "", NULL);
+    check_json(value, "[{'any':{'deep':[1]},'p':{'q':'x'}}]");
+}
+END_TEST
+
+START_TEST(test_long_sets)
+{
+    cleanup_json cJSON *schema = parse("{'type':'array','x-kubernetes-list-type':'set','items':{'type':'integer'}}"),
+                       *list = cJSON_CreateArray();
+    for (int i = 0; i < 20000; i++)
+        cJSON_AddItemToArray(list, cJSON_CreateNumber(i == 19999 ? 3 : i));
+    cleanup_field_errors struct field_errors errors = {0};
+    structural_validate(schema, list, NULL, NULL, &errors);
+    ck_assert_uint_eq(errors.count, 1);
+    ck_assert_str_eq(errors.items[0].field, "[19999]");
+}
+END_TEST
+
 START_TEST(test_validate)
 {
     check_property("{'type':'integer'}", "1", "");
     check_property("{'type':'integer'}", "1.5",
-                   "a: Invalid value: \"number\": a in body must be of type integer: \"number\"");
+                   "a: Invalid value: \"number\": a in body must be of type integer: \"number\"; "
+                   "<nil>: Invalid value: \"\": Checked value must be of type integer (default format) in a");
     check_property("{'type':'number'}", "1", "");
     check_property("{'type':'string'}", "null",
                    "a: Invalid value: \"null\": a in body must be of type string: \"null\"");
@@ -130,6 +169,9 @@ START_TEST(test_validate)
                    "a: Invalid value: 7: a in body should be a multiple of 5");
     check_property("{'type':'string','enum':['x','y']}", "'z'",
                    "a: Unsupported value: \"z\": supported values: \"x\", \"y\"");
+    check_property("{'type':'string','enum':['x']}", "1",
+                   "a: Invalid value: \"integer\": a in body must be of type string: \"integer\"; "
+                   "a: Unsupported value: 1: supported values: \"x\"");
     check_property("{'type':'string','minLength':2}", "'\u00e4'",
                    "a: Invalid value: \"\u00e4\": a in body should be at least 2 chars long");
     check_property("{'type':'string','maxLength':1}", "'\u00e4'", "");
@@ -257,7 +299,7 @@ START_TEST(test_versions)
                                         "v11alpha2", "foo1",    "foo10",   "v1gamma"};
     for (size_t i = 0; i < ARRAY_LEN(order); i++)
         for (size_t k = 0; k < ARRAY_LEN(order); k++) {
-            int got = custom_compare_versions(order[i], order[k]);
+            int got = api_versions_compare(order[i], order[k]);
             ck_assert_msg(i < k   ? got < 0
                           : i > k ? got > 0
                                   : got == 0,
@@ -320,11 +362,11 @@ START_TEST(test_build)
     ck_assert_uint_eq(strict.count, 3);
     custom_default(c->stored->type, object);
     ck_assert_int_eq(json_int(object, "spec.n", 0), 1);
-    cleanup_json cJSON *shown = custom_as(c->stored, object);
+    cleanup_json cJSON *shown = custom_as(c->stored->type, object);
     ck_assert_str_eq(json_str_or(shown, "apiVersion", ""), "e.org/v1");
-    cleanup_json cJSON *cells = cJSON_CreateArray();
-    custom_row(c->stored->type, object, cells);
-    check_json(cells, "['a',1,'1',null]");
+    cleanup_buf struct buf row = {0};
+    table_row(&row, c->stored, "v1", object, NULL, 0, TABLE_INCLUDE_NONE, true);
+    ck_assert_str_eq(buf_str(&row), "{\"cells\":[\"a\",1,\"1\",null],\"object\":null}");
     cleanup_json cJSON *wrong =
         parse("{'kind':'X','apiVersion':'e.org/v1','metadata':{'labels':{'a':1}}}");
     ck_assert(!schema_decode(c->stored->type, wrong, NULL, &err));
@@ -345,6 +387,35 @@ START_TEST(test_duplicates)
 }
 END_TEST
 
+/* Lists within a map are owned and merged as their schema says, and null says nothing of a list or a map. */
+START_TEST(test_apply_nested_lists)
+{
+    cleanup_json cJSON *crd = parse(
+        "{'spec':{'group':'e.org','names':{'plural':'xs','kind':'X'},'versions':[{'name':'v1','served':true,'storage':true,"
+        "'schema':{'openAPIV3Schema':{'type':'object','properties':{'m':{'type':'object','additionalProperties':{"
+        "'type':'array','x-kubernetes-list-type':'map','x-kubernetes-list-map-keys':['name'],'items':{'type':'object',"
+        "'properties':{'name':{'type':'string'},'v':{'type':'integer'}}}}}}}}}]}}");
+    struct custom *c = custom_build(crd, false);
+    const struct schema_type *t = c->stored->type;
+    cleanup_json cJSON *live = parse("{'m':{'k':[{'name':'a','v':1}]}}");
+    cleanup_json cJSON *applied = parse("{'m':{'k':[{'name':'b','v':2}]}}");
+    cleanup_json cJSON *both = typed_merge(t, live, applied);
+    check_json(both, "{'m':{'k':[{'name':'a','v':1},{'name':'b','v':2}]}}");
+    cleanup_fieldset struct fieldset *fields = typed_fields(t, applied);
+    cleanup_json cJSON *shown = fieldset_to_json(fields);
+    check_json(shown, "{'f:m':{'f:k':{'.':{},'k:{\\'name\\':\\'b\\'}':{'.':{},'f:name':{},'f:v':{}}}}}");
+    cleanup_json cJSON *nothing = parse("{'m':{'k':null}}");
+    cleanup_json cJSON *as_before = typed_merge(t, live, nothing);
+    check_json(as_before, "{'m':{'k':[{'name':'a','v':1}]}}");
+    cleanup_json cJSON *twice = parse("{'kind':'X','m':{'k':[{'name':'a'},{'name':'a'}]}}");
+    cleanup_error struct error *err = NULL;
+    ck_assert(!typed_check(t, twice, &err));
+    ck_assert_str_eq(error_message(err), "failed to create typed patch object (/; e.org/v1, Kind=X): "
+                                         ".m.k: duplicate entries for key [name=\"a\"]");
+    custom_release(c);
+}
+END_TEST
+
 /* What has no schema is merged by its members; lists of it have one owner. */
 START_TEST(test_apply_without_schema)
 {
@@ -360,7 +431,7 @@ START_TEST(test_apply_without_schema)
     cleanup_json cJSON *o = parse("{'spec':{'any':{'a':{'b':1},'l':[1,2]},'m':{'k':['x']}}}");
     cleanup_fieldset struct fieldset *fields = typed_fields(t, o);
     cleanup_json cJSON *shown = fieldset_to_json(fields);
-    check_json(shown, "{'f:spec':{'f:any':{'f:a':{'f:b':{}},'f:l':{}},'f:m':{'f:k':{}}}}");
+    check_json(shown, "{'f:spec':{'f:any':{'f:a':{'.':{},'f:b':{}},'f:l':{}},'f:m':{'f:k':{}}}}");
     cleanup_error struct error *err = NULL;
     ck_assert(typed_check(t, o, &err));
     const char *embedded =
@@ -423,6 +494,9 @@ int main(void)
     TCase *t = tcase_create("custom resources");
     tcase_add_test(t, test_prune);
     tcase_add_test(t, test_default);
+    tcase_add_test(t, test_nulls);
+    tcase_add_test(t, test_prune_below_lists);
+    tcase_add_test(t, test_long_sets);
     tcase_add_test(t, test_validate);
     tcase_add_test(t, test_combined);
     tcase_add_test(t, test_ratchet);
@@ -432,6 +506,7 @@ int main(void)
     tcase_add_test(t, test_names);
     tcase_add_test(t, test_duplicates);
     tcase_add_test(t, test_apply_without_schema);
+    tcase_add_test(t, test_apply_nested_lists);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -2,7 +2,8 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/registry/html_links.h"
+#include "apiserver/subresources/html_links.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static void becomes(const char *page, const char *want)

@@ -8,6 +8,7 @@
 #include "apiserver/openapi/groups.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static const cJSON *find(const cJSON *list, const char *key, const char *value)
@@ -115,6 +116,20 @@ static void check_refs(const cJSON *o, const cJSON *definitions, const char *pre
         check_refs(c, definitions, prefix);
     }
 }
+
+START_TEST(allowed_values_are_published)
+{
+    for (int v2 = 0; v2 < 2; v2++) {
+        cleanup_buf struct buf b = {0};
+        openapi_document(&b, v2, v2 ? NULL : "storage.k8s.io", v2 ? NULL : "v1");
+        cleanup_json cJSON *o = json_parse(b.data, b.len, NULL);
+        const cJSON *types = v2 ? json_get(o, "definitions") : json_path(o, "components.schemas");
+        const cJSON *mode = json_path(json_get(types, "io.k8s.api.storage.v1.StorageClass"), "properties.volumeBindingMode");
+        cleanup_free char *values = joined(json_get(mode, "enum"));
+        ck_assert_str_eq(values, "Immediate,WaitForFirstConsumer");
+    }
+}
+END_TEST
 
 START_TEST(v3_documents)
 {
@@ -225,6 +240,7 @@ int main(void)
     tcase_add_test(t, plain_discovery);
     tcase_add_test(t, aggregated_discovery);
     tcase_add_test(t, accept_decides_on_aggregation);
+    tcase_add_test(t, allowed_values_are_published);
     tcase_add_test(t, v3_documents);
     tcase_add_test(t, v3_schemas_tell_how_to_patch);
     tcase_add_test(t, v2_document_and_its_protobuf_form);

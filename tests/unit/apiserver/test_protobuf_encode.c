@@ -180,7 +180,7 @@ START_TEST(test_big_numbers)
         "\"generation\":9007199254740995},\"spec\":{\"priority\":-5}}";
     cleanup_json cJSON *o = json_parse(text, sizeof text - 1, NULL);
     cJSON *metadata = json_get(o, "metadata");
-    json_map_set(metadata, "generation", cJSON_CreateRaw("9007199254740995"));
+    json_map_set(metadata, "generation", json_create_number(9007199254740995));
     cleanup_buf struct buf b = {0};
     ck_assert(protobuf_encode(o, &b));
     cleanup_json cJSON *back = protobuf_decode(b.data, b.len, NULL);

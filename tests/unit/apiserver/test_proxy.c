@@ -1,8 +1,9 @@
 /* Proxied requests: names, paths, and what may be connected to. */
 #include <check.h>
 #include <string.h>
-#include "apiserver/registry/proxy.h"
+#include "apiserver/subresources/proxy.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static const struct {

@@ -1,10 +1,11 @@
 /* What a deletion does to an object. */
 #include <check.h>
 #include <string.h>
-#include "apiserver/registry/registry.h"
+#include "apiserver/write/write.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)
@@ -103,11 +104,13 @@ static int64_t deletion_in(const cJSON *object)
 
 START_TEST(test_pod_graceful)
 {
+    int64_t begun = time_now_seconds();
     cleanup_json cJSON *pod = parse(POD "'status':{'phase':'Running'}}");
     ck_assert_int_eq(decide("pods", pod, ""), DELETE_LATER);
     ck_assert_int_eq(json_int(pod, "metadata.deletionGracePeriodSeconds", -1), 30);
     ck_assert_int_eq(json_int(pod, "metadata.generation", 0), 2);
-    ck_assert_int_ge(deletion_in(pod), 28);
+    int64_t left = deletion_in(pod);
+    ck_assert_int_ge(left, 30 - (time_now_seconds() - begun));
     /* Again: nothing new. Longer: nothing. Shorter: yes. */
     cleanup_json cJSON *before = json_dup(pod);
     ck_assert_int_eq(decide("pods", pod, ""), DELETE_PENDING);

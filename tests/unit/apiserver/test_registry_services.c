@@ -10,13 +10,15 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
-#include "apiserver/registry/cidr.h"
-#include "apiserver/registry/conditions.h"
-#include "apiserver/registry/registry.h"
-#include "apiserver/registry/strategy.h"
+#include "apiserver/kinds/core/cidr.h"
+#include "apiserver/kinds/core/services.h"
+#include "apiserver/kinds/strategy.h"
+#include "apiserver/write/write.h"
+#include "common/conditions.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 #define CLIENT_URL "http://127.0.0.1:24079"
@@ -220,7 +222,7 @@ static void add_range(const char *cidr, const char *ready)
     cleanup_json cJSON *o =
         meta_new_object("networking.k8s.io/v1", "ServiceCIDR", NULL, "more");
     cJSON_AddItemToArray(json_ensure_array(o, "spec.cidrs"), cJSON_CreateString(cidr));
-    condition_set(o, "Ready", ready, "", "");
+    condition_set(conditions_ensure(o), "Ready", ready, "", "");
     struct error *err = NULL;
     struct stored *s =
         storage_create(apiservers[0], resource_find("networking.k8s.io", "v1", "servicecidrs"), o,
@@ -297,7 +299,8 @@ static cJSON *prepared(const char *name, const char *spec, const cJSON *old, str
     cJSON *item;
     cJSON_ArrayForEach(item, more) json_map_set(json_get(s, "spec"), item->string, json_dup(item));
     struct claims claims = {0};
-    if (!service_prepare(s, old, "", err) || !service_allocate(apiservers[0], s, old, 0, &claims, err)) {
+    if (!service_prepare(s, old, NULL, err) ||
+        !service_allocate(apiservers[0], s, old, 0, &claims, err)) {
         cJSON_Delete(s);
         s = NULL;
     }

@@ -5,6 +5,7 @@
 #include "apiserver/server/server.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static const struct {

@@ -2,9 +2,11 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
+#include "apiserver/object/resource.h"
 #include "apiserver/schema/defaults.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static cJSON *defaulted(const char *version, const char *kind, const char *text)
@@ -13,7 +15,8 @@ static cJSON *defaulted(const char *version, const char *kind, const char *text)
     ck_assert_ptr_nonnull(o);
     const struct schema_type *t = schema_find_api_version(version, kind);
     ck_assert_ptr_nonnull(t);
-    defaults_fn *fn = schema_defaults_for(t->group, t->version, kind);
+    const struct resource *r = resource_find_kind(t->group, t->version, t->name);
+    void (*fn)(cJSON *) = r ? r->set_defaults : NULL;
     ck_assert_ptr_nonnull(fn);
     fn(o);
     cleanup_json cJSON *once = json_dup(o);
@@ -122,7 +125,7 @@ static const struct {
      "\"restartPolicy\":\"Never\"}}}}",
      "{\"metadata\":{\"labels\":{\"a\":\"b\"}},\"spec\":{\"completions\":1,\"parallelism\":1,"
      "\"backoffLimit\":6,\"completionMode\":\"NonIndexed\","
-     "\"suspend\":false,\"podReplacementPolicy\":\"TerminatingOrFailed\",\"template\":{\"metadata\":{"
+     "\"manualSelector\":false,\"suspend\":false,\"podReplacementPolicy\":\"TerminatingOrFailed\",\"template\":{\"metadata\":{"
      "\"labels\":{\"a\":\"b\"}},\"spec\":{"
      "\"dnsPolicy\":\"ClusterFirst\",\"restartPolicy\":\"Never\",\"securityContext\":{},"
      "\"terminationGracePeriodSeconds\":30,"
@@ -152,7 +155,8 @@ START_TEST(odd_documents_are_survived)
         "{\"subsets\":[1],\"ports\":{\"a\":2},\"status\":\"x\",\"subjects\":[1],\"webhooks\":7}"};
     for (size_t i = 0; i < schema_type_count(); i++) {
         const struct schema_type *t = schema_type_at(i);
-        defaults_fn *fn = schema_defaults_for(t->group, t->version, t->name);
+        const struct resource *r = resource_find_kind(t->group, t->version, t->name);
+        void (*fn)(cJSON *) = r ? r->set_defaults : NULL;
         for (size_t k = 0; fn && k < ARRAY_LEN(odd); k++) {
             cleanup_json cJSON *o = cJSON_Parse(odd[k]);
             fn(o);

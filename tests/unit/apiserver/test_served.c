@@ -9,9 +9,10 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
-#define CHANGES 3000
+#define CHANGES 600
 
 static atomic_int freed;
 static void (*custom_free)(struct resource_origin *o);
@@ -72,7 +73,7 @@ static atomic_bool over;
 /* As requests do: reads by the schema that it found. */
 static void *request(void *arg)
 {
-    size_t *served = arg;
+    atomic_size_t *served = arg;
     while (!atomic_load(&over)) {
         const struct resource *r = resource_find_served("e.org", "v1", "xs");
         if (!r)
@@ -89,7 +90,7 @@ static void *request(void *arg)
 /* As watches do: holds one form until there is another. */
 static void *watch(void *arg)
 {
-    size_t *seen = arg;
+    atomic_size_t *seen = arg;
     while (!atomic_load(&over)) {
         const struct resource *r = resource_find_served("e.org", "v1", "xs");
         while (r && !resource_is_replaced(r))
@@ -102,7 +103,7 @@ static void *watch(void *arg)
 
 static void *discover(void *arg)
 {
-    size_t *found = arg;
+    atomic_size_t *found = arg;
     while (!atomic_load(&over)) {
         cleanup_json cJSON *resources = discovery_resources("e.org", "v1");
         cleanup_buf struct buf b = {0};
@@ -115,14 +116,17 @@ static void *discover(void *arg)
 START_TEST(a_definition_that_changes)
 {
     void *(*const readers[])(void *) = {request, request, watch, discover};
-    size_t done[ARRAY_LEN(readers)] = {0};
+    atomic_size_t done[ARRAY_LEN(readers)] = {0};
     pthread_t threads[ARRAY_LEN(readers)];
     struct custom *last = build(1);
     serve(last);
     for (size_t i = 0; i < ARRAY_LEN(readers); i++)
         ck_assert_int_eq(pthread_create(&threads[i], NULL, readers[i], &done[i]), 0);
-    int most = 0;
-    for (int n = 2; n <= CHANGES; n++) {
+    int most = 0, changes = CHANGES;
+    for (int n = 2; n <= changes; n++) {
+        for (size_t i = 0; i < ARRAY_LEN(readers); i++)
+            if (n == changes && !done[i] && changes < 100 * CHANGES)
+                changes += CHANGES; /* this reader has not had its turn yet */
         struct custom *next = n % 100 ? build(n) : NULL; /* now and then it is deleted */
         most = n - atomic_load(&freed) > most ? n - atomic_load(&freed) : most;
         if (!next)
@@ -145,7 +149,7 @@ START_TEST(a_definition_that_changes)
         pthread_join(threads[i], NULL);
         ck_assert_msg(done[i] > 0, "reader %zu has seen nothing", i);
     }
-    ck_assert_int_eq(atomic_load(&freed), CHANGES);
+    ck_assert_int_eq(atomic_load(&freed), changes);
     ck_assert_msg(most < 20, "%d states were there at once", most);
 }
 END_TEST

@@ -12,11 +12,13 @@
 #include <unistd.h>
 #include <fcntl.h>
 
-#include "apiserver/resource.h"
-#include "apiserver/storage/storage_internal.h"
+#include "apiserver/object/resource.h"
+#include "apiserver/storage/cacher_internal.h"
+#include "apiserver/storage/storage.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static char directory[64], url[64], peer[64];
@@ -64,7 +66,7 @@ static struct storage *new_storage(void)
     cleanup_free char *servers = mem_printf("http://127.0.0.1:1,%s", url);
     struct storage *s = storage_start(&(struct storage_options){.servers = servers}, &err);
     ck_assert_msg(s != NULL, "%s", error_message(err));
-    ck_assert(storage_wait_ready(s, 20000));
+    ck_assert(storage_wait_ready(s, 80000));
     return s;
 }
 
@@ -73,7 +75,9 @@ static void setup(void)
     strcpy(directory, "/tmp/test_storage_XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(directory));
     snprintf(url, sizeof url, "http://127.0.0.1:%d", free_port());
-    snprintf(peer, sizeof peer, "http://127.0.0.1:%d", free_port());
+    do
+        snprintf(peer, sizeof peer, "http://127.0.0.1:%d", free_port());
+    while (!strcmp(peer, url));
     start_etcd();
     storage = new_storage();
     configmaps = resource_find("", "v1", "configmaps");
@@ -374,7 +378,7 @@ static void count_reset(struct cache_watcher *w)
 
 static bool eventually(atomic_int *what, int value)
 {
-    for (int i = 0; i < 5000 && atomic_load(what) < value; i++)
+    for (int i = 0; i < 20000 && atomic_load(what) < value; i++)
         nanosleep(&(struct timespec){0, 2000000}, NULL);
     return atomic_load(what) == value;
 }
@@ -406,7 +410,7 @@ static void compact(uint64_t revision)
     cleanup_free char *body = mem_printf("{\"revision\":\"%llu\"}", (unsigned long long)revision);
     cleanup_json cJSON *answer = NULL;
     cleanup_error struct error *err = NULL;
-    ck_assert_msg(etcd_call(storage->etcd, "/v3/kv/compaction", body, false, 5000, &answer,
+    ck_assert_msg(etcd_call(storage->etcd, "/v3/kv/compaction", body, false, 60000, &answer,
                             &err) == ETCD_DONE,
                   "%s", error_message(err));
 }
@@ -460,7 +464,7 @@ START_TEST(test_events_expire)
     cleanup_free char *body = mem_printf("{\"ID\":\"%llu\"}", (unsigned long long)lease);
     cleanup_json cJSON *answer = NULL;
     ck_assert_int_eq(
-        etcd_call(storage->etcd, "/v3/lease/revoke", body, false, 5000, &answer, NULL),
+        etcd_call(storage->etcd, "/v3/lease/revoke", body, false, 60000, &answer, NULL),
         ETCD_DONE);
     cleanup_stored struct stored *gone = storage_get(storage, events, "default", "e", NULL);
     ck_assert_ptr_null(gone);
@@ -507,7 +511,7 @@ START_TEST(test_values_of_others_are_ignored_or_shown)
     for (size_t i = 0; i < ARRAY_LEN(bodies); i++) {
         cleanup_json cJSON *answer = NULL;
         ck_assert_int_eq(
-            etcd_call(storage->etcd, "/v3/kv/put", bodies[i], true, 5000, &answer, NULL),
+            etcd_call(storage->etcd, "/v3/kv/put", bodies[i], true, 60000, &answer, NULL),
             ETCD_DONE);
     }
     cleanup_stored struct stored *s = create("x", "1", NULL);
@@ -517,6 +521,71 @@ START_TEST(test_values_of_others_are_ignored_or_shown)
     cleanup_stored struct stored *bad = storage_get(other, configmaps, "default", "bad", NULL);
     ck_assert_ptr_null(bad);
     storage_stop(other);
+}
+END_TEST
+
+/* --- custom resources come while objects are written --- */
+
+static const struct resource things = {.group = "e.org", .plural = "things", .storage_prefix = "e.org/things"};
+enum { THINGS = 400 };
+static atomic_int things_made;
+
+static void *make_things(void *unused)
+{
+    (void)unused;
+    for (int i = 0; i < THINGS; i++) {
+        cleanup_free char *key = mem_printf(REGISTRY "e.org/things/%03d", i), *value = mem_printf("{\"metadata\":{\"name\":\"%03d\"}}", i);
+        cleanup_buf struct buf body = {0};
+        buf_addc(&body, '{');
+        etcd_add_bytes(&body, "key", key, strlen(key));
+        buf_addc(&body, ',');
+        etcd_add_bytes(&body, "value", value, strlen(value));
+        buf_addc(&body, '}');
+        cleanup_json cJSON *answer = NULL;
+        if (etcd_call(storage->etcd, "/v3/kv/put", body.data, true, 60000, &answer, NULL) == ETCD_DONE)
+            atomic_fetch_add(&things_made, 1);
+    }
+    return NULL;
+}
+
+static size_t things_in(struct cache *c)
+{
+    uint64_t revision;
+    struct tree_root *root = cache_snapshot(c, &revision);
+    size_t n = tree_count(root);
+    tree_root_unref(root);
+    return n;
+}
+
+START_TEST(test_caches_come_and_go)
+{
+    struct cache *maps = storage_cache(storage, configmaps);
+    struct cache_watcher w = {.deliver = count_event, .reset = count_reset};
+    uint64_t revision;
+    tree_root_unref(cache_watch_list(maps, &w, &revision));
+    pthread_t writer;
+    ck_assert_int_eq(pthread_create(&writer, NULL, make_things, NULL), 0);
+    struct cache *last = NULL;
+    while (atomic_load(&things_made) < THINGS) {
+        int before = atomic_load(&things_made);
+        cleanup_error struct error *err = NULL;
+        cache_release(last);
+        last = storage_add_cache(storage, &things, &err);
+        ck_assert_msg(last != NULL, "%s", error_message(err));
+        /* It may be the former cache, still held by the thread that follows the store: a reader
+         * waits for that thread, as this read does. */
+        stored_unref(storage_get(storage, configmaps, "default", "none", NULL));
+        ck_assert_uint_ge(things_in(last), (size_t)before);
+    }
+    pthread_join(writer, NULL);
+    for (int i = 0; i < 20000 && things_in(last) < THINGS; i++)
+        nanosleep(&(struct timespec){0, 2000000}, NULL);
+    ck_assert_uint_eq(things_in(last), THINGS);
+    cache_release(last);
+    cleanup_stored struct stored *s = create("x", "1", NULL);
+    ck_assert(eventually(&seen_events, 1));
+    ck_assert_int_eq(resets, 0); /* the others have noticed nothing */
+    cache_unwatch(maps, &w);
 }
 END_TEST
 
@@ -539,6 +608,7 @@ int main(void)
     tcase_add_test(t, test_events_expire);
     tcase_add_test(t, test_waiting_for_a_named_revision);
     tcase_add_test(t, test_values_of_others_are_ignored_or_shown);
+    tcase_add_test(t, test_caches_come_and_go);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -1,12 +1,13 @@
 /* What kubectl get prints, kind by kind. */
 #include <check.h>
 #include <string.h>
-#include "apiserver/registry/strategy.h"
-#include "apiserver/registry/table.h"
-#include "apiserver/registry/tables.h"
+#include "apiserver/kinds/strategy.h"
+#include "apiserver/object/cells.h"
+#include "apiserver/object/table.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static const char now_text[] = "2026-11-24T12:00:00Z";
@@ -21,6 +22,8 @@ static cJSON *parse(const char *text)
     ck_assert_msg(json != NULL, "%s", error_message(err));
     return json;
 }
+
+#define ROW(group, plural) resource_find(group, "v1", plural)->row
 
 /* Cells joined by "|". */
 static void check_row(void (*row)(const cJSON *, cJSON *), const char *object_text,
@@ -56,7 +59,7 @@ static void check_row(void (*row)(const cJSON *, cJSON *), const char *object_te
 START_TEST(test_pod_running)
 {
     check_row(
-        row_pod,
+        ROW("", "pods"),
         "{" META "," TWO
         ",'status':{'phase':'Running','podIP':'10.0.0.1','podIPs':[{'ip':'10.0.0.1'}],"
         "'containerStatuses':[{'name':'a','ready':true,'restartCount':3,'state':{'running':{}},"
@@ -68,30 +71,30 @@ END_TEST
 
 START_TEST(test_pod_reasons)
 {
-    check_row(row_pod,
+    check_row(ROW("", "pods"),
               "{" META ",'spec':{'containers':[{'name':'a'}]},'status':{'phase':'Pending'}}",
               "web|0/1|Pending|0|10m|<none>|<none>|<none>|<none>");
-    check_row(row_pod,
+    check_row(ROW("", "pods"),
               "{" META "," ONE
               ",'status':{'phase':'Running','containerStatuses':[{'name':'a','restartCount':5,"
               "'state':{'waiting':{'reason':'CrashLoopBackOff'}}}]}}",
               "web|0/1|CrashLoopBackOff|5|10m|<none>|n1|<none>|<none>");
-    check_row(row_pod,
+    check_row(ROW("", "pods"),
               "{" META "," ONE
               ",'status':{'phase':'Succeeded','containerStatuses':[{'name':'a','restartCount':0,"
               "'state':{'terminated':{'exitCode':0,'reason':'Completed'}}}]}}",
               "web|0/1|Completed|0|10m|<none>|n1|<none>|<none>");
-    check_row(row_pod,
+    check_row(ROW("", "pods"),
               "{" META "," ONE
               ",'status':{'phase':'Failed','containerStatuses':[{'name':'a','restartCount':0,"
               "'state':{'terminated':{'exitCode':3}}}]}}",
               "web|0/1|ExitCode:3|0|10m|<none>|n1|<none>|<none>");
-    check_row(row_pod,
+    check_row(ROW("", "pods"),
               "{" META "," ONE
               ",'status':{'phase':'Failed','containerStatuses':[{'name':'a','restartCount':0,"
               "'state':{'terminated':{'exitCode':137,'signal':9}}}]}}",
               "web|0/1|Signal:9|0|10m|<none>|n1|<none>|<none>");
-    check_row(row_pod, "{" META "," ONE ",'status':{'phase':'Failed','reason':'Evicted'}}",
+    check_row(ROW("", "pods"), "{" META "," ONE ",'status':{'phase':'Failed','reason':'Evicted'}}",
               "web|0/1|Evicted|0|10m|<none>|n1|<none>|<none>");
 }
 END_TEST
@@ -105,8 +108,8 @@ START_TEST(test_pod_completed_beside_running)
         "reason':'Completed'}}},"
         "{'name':'b','ready':true,'restartCount':0,'state':{'running':{}}}]}}";
     cleanup_free char *ready = mem_printf(text, "True"), *not_ready = mem_printf(text, "False");
-    check_row(row_pod, ready, "web|1/2|Running|0|10m|<none>|n1|<none>|<none>");
-    check_row(row_pod, not_ready, "web|1/2|NotReady|0|10m|<none>|n1|<none>|<none>");
+    check_row(ROW("", "pods"), ready, "web|1/2|Running|0|10m|<none>|n1|<none>|<none>");
+    check_row(ROW("", "pods"), not_ready, "web|1/2|NotReady|0|10m|<none>|n1|<none>|<none>");
 }
 END_TEST
 
@@ -132,7 +135,7 @@ START_TEST(test_pod_init)
         cleanup_free char *text =
             mem_printf("{" META ",%s,'status':{'phase':'Pending','initContainerStatuses':%s}}",
                        spec, cases[i][0]);
-        check_row(row_pod, text, cases[i][1]);
+        check_row(ROW("", "pods"), text, cases[i][1]);
     }
 }
 END_TEST
@@ -140,7 +143,7 @@ END_TEST
 START_TEST(test_pod_sidecar)
 {
     check_row(
-        row_pod,
+        ROW("", "pods"),
         "{" META
         ",'spec':{'nodeName':'n1','initContainers':[{'name':'s','restartPolicy':'Always'}],"
         "'containers':[{'name':'a'}]},'status':{'phase':'Running','initContainerStatuses':[{'name':"
@@ -153,22 +156,22 @@ END_TEST
 
 START_TEST(test_pod_terminating)
 {
-    check_row(row_pod,
+    check_row(ROW("", "pods"),
               "{" META_DELETED "," ONE
               ",'status':{'phase':'Running','containerStatuses':[{'name':'a','ready':true,"
               "'restartCount':0,'state':{'running':{}}}]}}",
               "web|1/1|Terminating|0|10m|<none>|n1|<none>|<none>");
-    check_row(row_pod,
+    check_row(ROW("", "pods"),
               "{" META_DELETED "," ONE ",'status':{'phase':'Running','reason':'NodeLost'}}",
               "web|0/1|Unknown|0|10m|<none>|n1|<none>|<none>");
-    check_row(row_pod, "{" META_DELETED "," ONE ",'status':{'phase':'Succeeded'}}",
+    check_row(ROW("", "pods"), "{" META_DELETED "," ONE ",'status':{'phase':'Succeeded'}}",
               "web|0/1|Succeeded|0|10m|<none>|n1|<none>|<none>");
 }
 END_TEST
 
 START_TEST(test_pod_gates)
 {
-    check_row(row_pod,
+    check_row(ROW("", "pods"),
               "{" META ",'spec':{'containers':[{'name':'a'}],'readinessGates':[{'conditionType':'x'"
                        "},{'conditionType':'y'}]},"
               "'status':{'phase':'Pending','nominatedNodeName':'n2','conditions':[{'type':'x','"
@@ -181,7 +184,7 @@ END_TEST
 START_TEST(test_node)
 {
     check_row(
-        row_node,
+        ROW("", "nodes"),
         "{'metadata':{'name':'n1','creationTimestamp':'2026-11-22T12:00:00Z','labels':{"
         "'node-role.kubernetes.io/worker':'','node-role.kubernetes.io/"
         "control-plane':'','kubernetes.io/role':'edge'}},"
@@ -192,10 +195,10 @@ START_TEST(test_node)
         "n1|Ready,SchedulingDisabled|control-plane,edge,worker|2d|v1.36.0|10.0.0.5|<none>|Debian|6."
         "1|containerd://1.6");
     check_row(
-        row_node,
+        ROW("", "nodes"),
         "{'metadata':{'name':'n1'},'status':{'conditions':[{'type':'Ready','status':'Unknown'}]}}",
         "n1|NotReady|<none>|<unknown>||<none>|<none>|<unknown>|<unknown>|<unknown>");
-    check_row(row_node, "{'metadata':{'name':'n1'}}",
+    check_row(ROW("", "nodes"), "{'metadata':{'name':'n1'}}",
               "n1|Unknown|<none>|<unknown>||<none>|<none>|<unknown>|<unknown>|<unknown>");
 }
 END_TEST
@@ -203,20 +206,20 @@ END_TEST
 START_TEST(test_service)
 {
     check_row(
-        row_service,
+        ROW("", "services"),
         "{" META
         ",'spec':{'type':'NodePort','clusterIP':'10.96.0.9','ports':[{'port':80,'nodePort':30080,"
         "'protocol':'TCP'},{'port':53,'protocol':'UDP'}],'selector':{'b':'2','a':'1'}}}",
         "web|NodePort|10.96.0.9|<none>|80:30080/TCP,53/UDP|10m|a=1,b=2");
-    check_row(row_service, "{" META ",'spec':{'type':'ClusterIP','clusterIP':'None'}}",
+    check_row(ROW("", "services"), "{" META ",'spec':{'type':'ClusterIP','clusterIP':'None'}}",
               "web|ClusterIP|None|<none>|<none>|10m|<none>");
-    check_row(row_service, "{" META ",'spec':{'type':'ExternalName','externalName':'example.com'}}",
+    check_row(ROW("", "services"), "{" META ",'spec':{'type':'ExternalName','externalName':'example.com'}}",
               "web|ExternalName|<none>|example.com|<none>|10m|<none>");
-    check_row(row_service,
+    check_row(ROW("", "services"),
               "{" META
               ",'spec':{'type':'LoadBalancer','clusterIP':'10.96.0.9','ports':[{'port':80}]}}",
               "web|LoadBalancer|10.96.0.9|<pending>|80/TCP|10m|<none>");
-    check_row(row_service,
+    check_row(ROW("", "services"),
               "{" META
               ",'spec':{'type':'LoadBalancer','clusterIP':'10.96.0.9','externalIPs':['1.1.1.1']},"
               "'status':{'loadBalancer':{'ingress':[{'ip':'9.9.9.9'},{'hostname':'lb'}]}}}",
@@ -226,27 +229,27 @@ END_TEST
 
 START_TEST(test_endpoints)
 {
-    check_row(row_endpoints, "{" META "}", "web|<none>|10m");
-    check_row(row_endpoints, "{" META ",'subsets':[{'addresses':[{'ip':'10.0.0.1'}]}]}",
+    check_row(ROW("", "endpoints"), "{" META "}", "web|<none>|10m");
+    check_row(ROW("", "endpoints"), "{" META ",'subsets':[{'addresses':[{'ip':'10.0.0.1'}]}]}",
               "web|10.0.0.1|10m");
-    check_row(row_endpoints,
+    check_row(ROW("", "endpoints"),
               "{" META
               ",'subsets':[{'addresses':[{'ip':'10.0.0.1'},{'ip':'10.0.0.2'},{'ip':'fd00::1'}],"
               "'ports':[{'port':80},{'port':81}]}]}",
               "web|10.0.0.1:80,10.0.0.2:80,[fd00::1]:80 + 3 more...|10m");
-    check_row(row_endpointslice,
+    check_row(ROW("discovery.k8s.io", "endpointslices"),
               "{" META ",'addressType':'IPv4','ports':[{'port':80},{'name':'x'}],'endpoints':[{'"
                        "addresses':['10.0.0.1']},"
               "{'addresses':['10.0.0.2']}]}",
               "web|IPv4|80,x|10.0.0.1,10.0.0.2|10m");
-    check_row(row_endpointslice, "{" META ",'addressType':'IPv4'}", "web|IPv4|<unset>|<unset>|10m");
+    check_row(ROW("discovery.k8s.io", "endpointslices"), "{" META ",'addressType':'IPv4'}", "web|IPv4|<unset>|<unset>|10m");
 }
 END_TEST
 
 START_TEST(test_workloads)
 {
     check_row(
-        row_deployment,
+        ROW("apps", "deployments"),
         "{" META ",'spec':{'replicas':3,'selector':{'matchLabels':{'app':'web'},'matchExpressions':"
                  "[{'key':'tier',"
         "'operator':'In','values':['b','a']},{'key':'x','operator':'DoesNotExist'}]},'template':{'"
@@ -254,7 +257,7 @@ START_TEST(test_workloads)
         "{'name':'a','image':'img:1'},{'name':'b','image':'img:2'}]}}},'status':{'readyReplicas':2,"
         "'updatedReplicas':3,'availableReplicas':1}}",
         "web|2/3|3|1|10m|a,b|img:1,img:2|!x,app=web,tier in (a,b)");
-    check_row(row_replicaset,
+    check_row(ROW("apps", "replicasets"),
               "{" META ",'spec':{'replicas':3,'selector':{},'template':{'spec':{'containers':[{'"
                        "name':'a','image':'i'}]}}},"
               "'status':{'replicas':2,'readyReplicas':1}}",
@@ -264,11 +267,11 @@ END_TEST
 
 START_TEST(test_small_kinds)
 {
-    check_row(row_namespace, "{" META ",'status':{'phase':'Active'}}", "web|Active|10m");
-    check_row(row_configmap, "{" META ",'data':{'a':'1'},'binaryData':{'b':'MQ=='}}", "web|2|10m");
-    check_row(row_secret, "{" META ",'type':'Opaque','data':{'a':'MQ=='}}", "web|Opaque|1|10m");
-    check_row(row_serviceaccount, "{" META "}", "web|10m");
-    check_row(row_lease, "{" META ",'spec':{'holderIdentity':'me'}}", "web|me|10m");
+    check_row(ROW("", "namespaces"), "{" META ",'status':{'phase':'Active'}}", "web|Active|10m");
+    check_row(ROW("", "configmaps"), "{" META ",'data':{'a':'1'},'binaryData':{'b':'MQ=='}}", "web|2|10m");
+    check_row(ROW("", "secrets"), "{" META ",'type':'Opaque','data':{'a':'MQ=='}}", "web|Opaque|1|10m");
+    check_row(ROW("", "serviceaccounts"), "{" META "}", "web|10m");
+    check_row(ROW("coordination.k8s.io", "leases"), "{" META ",'spec':{'holderIdentity':'me'}}", "web|me|10m");
     check_row(row_scale, "{" META ",'spec':{'replicas':3},'status':{'replicas':2}}", "web|3|2|10m");
 }
 END_TEST
@@ -283,9 +286,9 @@ static const char event_text[] =
 
 START_TEST(test_event)
 {
-    check_row(row_event, event_text,
+    check_row(ROW("", "events"), event_text,
               "30s|Normal|Pulled|pod/web|spec.containers{a}|kubelet, n1|text|60m|4|web.1");
-    check_row(row_event,
+    check_row(ROW("", "events"),
               "{'apiVersion':'v1','metadata':{'name':'e'},'involvedObject':{'kind':'Pod','name':'"
               "web'},'type':'Normal',"
               "'eventTime':'2026-11-24T11:59:00.000000Z','reportingComponent':'scheduler','"
@@ -297,20 +300,20 @@ END_TEST
 START_TEST(test_event_forms)
 {
     cleanup_json cJSON *core = parse(event_text);
-    cleanup_json cJSON *other = event_from_stored(NULL, core);
+    cleanup_json cJSON *other = resource_find("events.k8s.io", "v1", "events")->from_stored(NULL, core);
     ck_assert_str_eq(json_str(other, "apiVersion"), "events.k8s.io/v1");
     ck_assert_str_eq(json_str(other, "regarding.name"), "web");
     ck_assert_str_eq(json_str(other, "note"), " text\n");
     ck_assert_int_eq(json_int(other, "deprecatedCount", 0), 4);
     ck_assert_str_eq(json_str(other, "deprecatedSource.host"), "n1");
     ck_assert_ptr_null(json_get(other, "message"));
-    cleanup_json cJSON *back = event_to_stored(NULL, other);
+    cleanup_json cJSON *back = resource_find("events.k8s.io", "v1", "events")->to_stored(NULL, other);
     ck_assert(json_equal(back, core));
     cleanup_buf struct buf text = {0};
     json_print(other, &text);
-    check_row(row_event, buf_str(&text),
+    check_row(ROW("", "events"), buf_str(&text),
               "30s|Normal|Pulled|pod/web|spec.containers{a}|kubelet, n1|text|60m|4|web.1");
-    ck_assert_str_eq(event_field_value(core, "source"), "kubelet");
+    ck_assert_str_eq(resource_find("", "v1", "events")->field_value(core, "source"), "kubelet");
 }
 END_TEST
 

@@ -8,6 +8,7 @@
 #include "apiserver/auth/token_file.h"
 #include "common/buf.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 #include "tests/unit/suite.h"
 
 static bool load(const char *text, struct error **err)

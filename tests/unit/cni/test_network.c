@@ -1,9 +1,11 @@
 /* Pods' ways in and out in a real kernel: each test has a network namespace of its own as the host,
  * and one more as a pod. */
 #include <check.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "cni/network.h"
@@ -167,8 +169,45 @@ START_TEST(host_ports)
     ck_assert_str_eq(call('D', "one", "/gone", "{}"), "");
     shell("nft list table ip host-ports | grep -q 'dnat to 10.9.1.9:80'");
     shell("! nft list table ip6 host-ports 2>/dev/null");
+    shell("grep -q 1 /proc/sys/net/ipv4/conf/cni0/route_localnet");
     ck_assert_str_eq(call('D', "two", "/gone", "{}"), "");
     shell("! nft list table ip host-ports 2>/dev/null");
+    shell("grep -q 0 /proc/sys/net/ipv4/conf/cni0/route_localnet");
+}
+END_TEST
+
+/* Does a pod that sends to 127.0.0.1 by way of the host get to what listens there? */
+static bool pod_reaches_host_loopback(void)
+{
+    shell("pod ip route replace default via 10.9.1.1 table 9"
+          " && pod sysctl -qw net.ipv4.conf.eth0.route_localnet=1");
+    cleanup_free char *connect = mem_printf("nsenter --net=%s timeout 1 bash -c "
+                                            "'exec 3<>/dev/tcp/127.0.0.1/7000' 2>/dev/null",
+                                            netns);
+    return system(connect) == 0;
+}
+
+START_TEST(host_loopback_is_not_for_pods)
+{
+    struct sockaddr_in a = {
+        .sin_family = AF_INET, .sin_port = htons(7000), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    ck_assert_int_eq(bind(listener, (struct sockaddr *)&a, sizeof a), 0);
+    ck_assert_int_eq(listen(listener, 8), 0);
+    shell("pod ip rule add pref 5 to 127.0.0.1 lookup 9 && pod ip rule add pref 10 lookup local && "
+          "pod ip rule del pref 0");
+    ck_assert_str_eq(call('A', "one", netns, PORTS), "");
+    ck_assert(!pod_reaches_host_loopback());
+    ck_assert_str_eq(call('D', "one", netns, "{}"), "");
+    ck_assert_str_eq(call('A', "one", netns, "{}"), "");
+    ck_assert(!pod_reaches_host_loopback());
+    /* As earlier versions have left it: the next pod ends that. */
+    shell("echo 1 >/proc/sys/net/ipv4/conf/cni0/route_localnet");
+    ck_assert(pod_reaches_host_loopback());
+    ck_assert_str_eq(call('D', "one", netns, "{}"), "");
+    ck_assert_str_eq(call('A', "one", netns, "{}"), "");
+    ck_assert(!pod_reaches_host_loopback());
+    close(listener);
 }
 END_TEST
 
@@ -182,6 +221,7 @@ int main(void)
     tcase_add_test(t, failure_leaves_nothing);
     tcase_add_test(t, of_another_plugin);
     tcase_add_test(t, host_ports);
+    tcase_add_test(t, host_loopback_is_not_for_pods);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

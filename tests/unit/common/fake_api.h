@@ -195,6 +195,16 @@ static bool fake_parse_path(const char *path, struct fake_path *out)
     return true;
 }
 
+/* Does "path=value" hold? Selectors of other kinds select all. */
+static bool fake_selects(const char *fields, const cJSON *o)
+{
+    const char *equals = fields ? strchr(fields, '=') : NULL;
+    if (!equals || strpbrk(fields, "!,"))
+        return true;
+    cleanup_free char *path = mem_strndup(fields, (size_t)(equals - fields));
+    return !strcmp(json_str_or(o, path, ""), equals + 1);
+}
+
 static void fake_list(struct fake_api *a, struct httpd_request *r, const struct fake_path *p)
 {
     const char *rv = httpd_query(r, "resourceVersion");
@@ -205,7 +215,7 @@ static void fake_list(struct fake_api *a, struct httpd_request *r, const struct 
     cleanup_json cJSON *list = cJSON_CreateObject();
     const char *slash = strrchr(p->collection, '/');
     char kind[160];
-    /* Good enough: "pods" -> "PodList". */
+    /* Unless an item knows better: "pods" -> "PodList". */
     snprintf(kind, sizeof(kind), "%c%.*sList", slash[1] - 32, (int)strlen(slash + 2) - 1, slash + 2);
     json_set_str(list, "kind", kind);
     json_set_str(list, "apiVersion", "v1");
@@ -214,9 +224,14 @@ static void fake_list(struct fake_api *a, struct httpd_request *r, const struct 
     json_set_str(list, "metadata.resourceVersion", now);
     cJSON *items = json_ensure_array(list, "items");
     for (struct fake_object *o = a->objects; o; o = o->next) {
-        if (strcmp(o->collection, p->collection) || (*p->ns && strcmp(o->ns, p->ns)))
+        if (strcmp(o->collection, p->collection) || (*p->ns && strcmp(o->ns, p->ns)) ||
+            !fake_selects(httpd_query(r, "fieldSelector"), o->json))
             continue;
         cJSON *item = json_dup(o->json);
+        if (json_str(item, "kind")) {
+            snprintf(kind, sizeof(kind), "%sList", json_str_or(item, "kind", ""));
+            json_set_str(list, "kind", kind);
+        }
         json_remove(item, "kind");
         json_remove(item, "apiVersion");
         cJSON_AddItemToArray(items, item);
@@ -469,9 +484,13 @@ __attribute__((unused)) static struct kube_client *fake_client(struct fake_api *
 __attribute__((unused)) static void fake_api_free(struct fake_api *a)
 {
     fake_break_watches(a);
+    pthread_mutex_lock(&a->lock);
+    a->hold_next_write = false;
+    pthread_mutex_unlock(&a->lock);
     if (a->held)
         fake_status(a->held, 500, "", "ended");
     httpd_stop(a->httpd);
+    fake_break_watches(a); /* those that were still on their way */
     while (a->objects) {
         struct fake_object *o = a->objects;
         a->objects = o->next;
@@ -492,11 +511,17 @@ __attribute__((unused)) static void fake_api_free(struct fake_api *a)
     free(a);
 }
 
-/* Waits up to ten seconds (much less, usually) for a condition. */
-#define fake_eventually(condition)                                                                           \
-    do {                                                                                                     \
-        int64_t until_ = time_monotonic_ms() + 10000;                                                        \
-        while (!(condition) && time_monotonic_ms() < until_)                                                 \
-            nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);                                         \
-        ck_assert_msg(condition, "never became true: %s", #condition);                                       \
+enum { FAKE_PATIENCE_MS = 40000 };
+
+/* Does something again and again until a condition holds. To have held once is enough. */
+#define fake_repeat(step, condition)                                 \
+    do {                                                             \
+        int64_t until_ = time_monotonic_ms() + FAKE_PATIENCE_MS;     \
+        while (!(condition)) {                                       \
+            if (time_monotonic_ms() > until_)                        \
+                ck_abort_msg("never became true: %s", #condition);   \
+            step;                                                    \
+            nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL); \
+        }                                                            \
     } while (0)
+#define fake_eventually(condition) fake_repeat((void)0, condition)

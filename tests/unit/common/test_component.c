@@ -22,7 +22,8 @@ static bool parse(struct values *v, struct error **err, const char *const *args)
     const struct flag flags[] = {
         {"node-name", FLAG_STRING, &v->name, "a name"},  {"list", FLAG_STRINGS, &v->list, "names"},
         {"count", FLAG_INT, &v->count, "a number"},      {"period", FLAG_DURATION_MS, &v->period, "a time"},
-        {"leader-elect", FLAG_BOOL, &v->on, "a switch"}, {NULL, 0, NULL, NULL}};
+        {"leader-elect", FLAG_BOOL, &v->on, "a switch"}, FLAGS_MEANINGLESS_EVERYWHERE,
+        FLAGS_MEANINGLESS_FOR_CLIENTS,                   {NULL, 0, NULL, NULL}};
     return component_parse_flags(argc, argv, flags, "A program.", err);
 }
 #define PARSE(v, err, ...) parse(v, err, (const char *const[]){__VA_ARGS__, NULL})
@@ -46,6 +47,20 @@ START_TEST(flags)
     ck_assert_str_eq(v.name, "");
     free(v.name);
     free(v.list);
+}
+END_TEST
+
+START_TEST(meaningless_flags)
+{
+    struct values v = {0};
+    struct error *err = NULL;
+    ck_assert(PARSE(&v, &err, "--profiling", "--count=1", "--feature-gates", "A=true,B=false",
+                    "--kube_api_qps=50", "--contention-profiling=false", "--period=1s"));
+    ck_assert_int_eq(v.count, 1);
+    ck_assert_int_eq(v.period, 1000);
+    ck_assert(!PARSE(&v, &err, "--profilin"));
+    ck_assert_str_eq(err->message, "unknown flag: --profilin");
+    error_free(err);
 }
 END_TEST
 
@@ -150,6 +165,7 @@ int main(void)
     Suite *s = suite_create("component");
     TCase *t = tcase_create("component");
     tcase_add_test(t, flags);
+    tcase_add_test(t, meaningless_flags);
     tcase_add_test(t, bad_flags);
     tcase_add_test(t, help_and_version);
     tcase_add_test(t, stop_by_signal);

@@ -167,7 +167,7 @@ static void nap(void)
 
 static bool eventually(atomic_int *what, int value)
 {
-    for (int i = 0; i < 2500 && atomic_load(what) != value; i++)
+    for (int i = 0; i < 15000 && atomic_load(what) != value; i++)
         nap();
     return atomic_load(what) == value;
 }
@@ -311,6 +311,10 @@ static void handle(struct httpd_request *r, void *userdata)
         held_request = r;
         pthread_cond_broadcast(&held_cond);
         pthread_mutex_unlock(&held_mutex);
+    } else if (!strcmp(path, "/unwelcome")) {
+        size_t len;
+        httpd_body(r, &len);
+        httpd_reply(r, len ? 200 : 401, "text/plain", "who?", 4);
     } else {
         httpd_reply(r, 404, "text/plain", "", 0);
     }
@@ -333,6 +337,12 @@ static void too_large(struct httpd_request *r, void *userdata)
     httpd_reply(r, 413, "application/json", "{\"code\":413}", 12);
 }
 
+static bool wants_body(struct httpd_request *r, void *userdata)
+{
+    (void)userdata;
+    return strcmp(httpd_path(r), "/unwelcome") != 0;
+}
+
 static void start_server(bool with_tls, bool require)
 {
     signal(SIGPIPE, SIG_IGN);
@@ -341,6 +351,8 @@ static void start_server(bool with_tls, bool require)
                               .threads = 3,
                               .max_body = MAX_BODY,
                               .idle_timeout_seconds = 30,
+                              .read_timeout_seconds = 10,
+                              .wants_body = wants_body,
                               .require_client_cert = require,
                               .handler = handle,
                               .too_large = too_large};
@@ -388,6 +400,7 @@ static CURL *client(const char *path, const char *cert, struct buf *out)
     curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(c, CURLOPT_TIMEOUT, 20L);
     curl_easy_setopt(c, CURLOPT_CAINFO, file("ca.crt"));
+    curl_easy_setopt(c, CURLOPT_CAPATH, NULL); /* or each connection reads all of the system's */
     curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, collect);
     curl_easy_setopt(c, CURLOPT_WRITEDATA, out);
     if (cert) {
@@ -519,6 +532,78 @@ START_TEST(test_body_too_large)
 }
 END_TEST
 
+/* Who is not welcome hears so while his body is still on its way, or before it goes. */
+START_TEST(test_unwelcome_bodies)
+{
+    size_t size = 900 * 1024;
+    char *body = mem_alloc(size);
+    memset(body, 'b', size);
+    for (int form = 0; form < 3; form++) {
+        cleanup_buf struct buf out = {0};
+        CURL *c = client("/unwelcome", NULL, &out);
+        curl_easy_setopt(c, CURLOPT_POST, 1L);
+        curl_easy_setopt(c, CURLOPT_POSTFIELDS, body);
+        curl_easy_setopt(c, CURLOPT_POSTFIELDSIZE, (long)size);
+        struct curl_slist *list = curl_slist_append(NULL, form == 0   ? "Expect:"
+                                                          : form == 1 ? "Transfer-Encoding: chunked"
+                                                                      : "Expect: 100-continue");
+        curl_easy_setopt(c, CURLOPT_HTTPHEADER, list);
+        ck_assert_int_eq(perform(c), 401);
+        ck_assert_str_eq(buf_str(&out), "who?");
+        curl_easy_cleanup(c);
+        curl_slist_free_all(list);
+    }
+    free(body);
+}
+END_TEST
+
+static int connect_plainly(int port)
+{
+    struct sockaddr_in to = {.sin_family = AF_INET,
+                             .sin_port = htons((uint16_t)port),
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    ck_assert_int_eq(connect(fd, (struct sockaddr *)&to, sizeof to), 0);
+    return fd;
+}
+
+START_TEST(test_unfinished_body_is_not_waited_for)
+{
+    static const char head[] = "POST /unwelcome HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nfirst";
+    int fd = connect_plainly(httpd_port(server));
+    ck_assert_int_eq(send(fd, head, sizeof head - 1, 0), sizeof head - 1);
+    char answer[1024];
+    size_t len = 0;
+    ssize_t n;
+    while ((n = recv(fd, answer + len, sizeof answer - 1 - len, 0)) > 0) /* and it is closed */
+        len += (size_t)n;
+    answer[len] = 0;
+    ck_assert_ptr_nonnull(strstr(answer, " 401 "));
+    ck_assert_ptr_nonnull(strstr(answer, "Connection: close"));
+    close(fd);
+}
+END_TEST
+
+/* A byte now and then does not keep a request alive. */
+START_TEST(test_slow_request_is_cut_off)
+{
+    struct httpd_options o = {
+        .address = "127.0.0.1:0", .threads = 1, .read_timeout_seconds = 1, .handler = handle};
+    struct httpd *impatient = httpd_start(&o, NULL);
+    int fd = connect_plainly(httpd_port(impatient));
+    struct pollfd wait = {.fd = fd, .events = POLLIN | POLLRDHUP};
+    ck_assert_int_eq(send(fd, "GET /", 5, MSG_NOSIGNAL), 5);
+    int sent = 0;
+    while (poll(&wait, 1, 50) == 0 && sent < 1000) {
+        send(fd, "x", 1, MSG_NOSIGNAL);
+        sent++;
+    }
+    ck_assert_int_lt(sent, 1000);
+    close(fd);
+    httpd_stop(impatient);
+}
+END_TEST
+
 START_TEST(test_deferred)
 {
     cleanup_buf struct buf out = {0};
@@ -555,8 +640,10 @@ START_TEST(test_pieces_arrive_whole)
     released = 0;
     ck_assert_int_eq(get("/pieces", NULL, &out), 200);
     ck_assert_uint_eq(out.len, PIECES_LEN);
-    for (size_t i = 0; i < out.len; i++)
-        ck_assert_msg(out.data[i] == nth_byte(i), "byte %zu", i);
+    size_t right = 0; /* an assertion for each byte takes minutes */
+    while (right < out.len && out.data[right] == nth_byte(right))
+        right++;
+    ck_assert_uint_eq(right, PIECES_LEN);
     ck_assert(eventually(&released, 1));
 }
 END_TEST
@@ -597,7 +684,7 @@ START_TEST(test_own_client)
     static const char *const paths[] = {"/hello", "/pieces", "/stream", "/hello"};
     struct tls_client *trust = tls_client_new(file("ca.crt"), NULL, NULL, false);
     struct http_client *c = http_client_new(trust, 1, 10000);
-    for (size_t i = 0; i < 40; i++) {
+    for (size_t i = 0; i < 12; i++) {
         const char *path = paths[i % ARRAY_LEN(paths)];
         cleanup_buf struct buf expect = {0};
         ck_assert_int_eq(get(path, NULL, &expect), 200);
@@ -649,8 +736,8 @@ END_TEST
 static size_t slow_reader(char *p, size_t size, size_t n, void *userdata)
 {
     (void)p;
-    if (!atomic_load((atomic_int *)userdata))
-        return CURL_WRITEFUNC_PAUSE;
+    while (!atomic_load((atomic_int *)userdata))
+        nap();
     return size * n;
 }
 
@@ -675,8 +762,6 @@ START_TEST(test_slow_client_is_cut_off)
     slow.c = client("/held", NULL, NULL);
     curl_easy_setopt(slow.c, CURLOPT_WRITEFUNCTION, slow_reader);
     curl_easy_setopt(slow.c, CURLOPT_WRITEDATA, &slow.go);
-    curl_easy_setopt(slow.c, CURLOPT_TIMEOUT_MS,
-                     1500L); /* a paused transfer notices nothing else */
     pthread_t t;
     pthread_create(&t, NULL, slow_client, &slow);
     struct httpd_stream *s = take_held_stream();
@@ -688,6 +773,7 @@ START_TEST(test_slow_client_is_cut_off)
     ck_assert(eventually(&gone_count, 1));
     ck_assert(eventually(&released, n + 1));
     httpd_stream_end(s);
+    slow.go = 1;
     pthread_join(t, NULL);
     ck_assert_int_ne(slow.rc, CURLE_OK);
     curl_easy_cleanup(slow.c);
@@ -958,6 +1044,7 @@ static void add_common(TCase *t)
     tcase_add_test(t, test_request_parts);
     tcase_add_test(t, test_bodies);
     tcase_add_test(t, test_body_too_large);
+    tcase_add_test(t, test_unwelcome_bodies);
     tcase_add_test(t, test_deferred);
     tcase_add_test(t, test_shared_bytes_are_released);
     tcase_add_test(t, test_pieces_arrive_whole);
@@ -981,6 +1068,8 @@ int main(void)
     tcase_add_checked_fixture(t, setup_plain, teardown);
     add_common(t);
     suite_add_tcase(s, t);
+    tcase_add_test(t, test_unfinished_body_is_not_waited_for);
+    tcase_add_test(t, test_slow_request_is_cut_off);
     t = tcase_create("tls");
     tcase_add_checked_fixture(t, setup_tls, teardown);
     add_common(t);

@@ -208,11 +208,12 @@ static const char *const documents[] = {
 static void same_links(const cJSON *a, const cJSON *b)
 {
     for (; a && b; a = a->next, b = b->next) {
-        ck_assert_int_eq(a->type, b->type);
+        ck_assert_int_eq(a->type & ~cJSON_StringIsConst, b->type); /* ours share their keys */
         ck_assert_int_eq(a->valueint, b->valueint);
         ck_assert(a->valuedouble == b->valuedouble);
         ck_assert(!a->string == !b->string && (!a->string || !strcmp(a->string, b->string)));
-        ck_assert(!a->valuestring == !b->valuestring && (!a->valuestring || !strcmp(a->valuestring, b->valuestring)));
+        if (!cJSON_IsNumber(a)) /* ours keep digits there that a double would lose */
+            ck_assert(!a->valuestring == !b->valuestring && (!a->valuestring || !strcmp(a->valuestring, b->valuestring)));
         ck_assert(!a->next || a->next->prev == a);
         if (a->child) {
             const cJSON *last = a->child;
@@ -241,16 +242,109 @@ START_TEST(half_a_surrogate_pair_is_replaced)
 }
 END_TEST
 
+static const struct {
+    const char *text, *printed; /* NULL: as it was */
+} numbers[] = {
+    {"9007199254740993", NULL},
+    {"9223372036854775807", NULL},
+    {"-9223372036854775808", NULL},
+    {"12345678901234567890123", NULL},
+    {"0.1", NULL},
+    {"1.10", NULL},
+    {"3.14159265358979323846", NULL},
+    {"1e-7", NULL},
+    {"0.30000000000000004", NULL},
+    {"1.0", "1"}, /* clients whose field is an integer read no point */
+    {"1e3", "1000"},
+    {"-0", "0"},
+};
+
+START_TEST(numbers_keep_their_digits)
+{
+    cleanup_json cJSON *v = parse(numbers[_i].text), *copy = json_dup(v);
+    cleanup_free char *text = json_text(copy);
+    ck_assert_str_eq(text, numbers[_i].printed ? numbers[_i].printed : numbers[_i].text);
+    ck_assert(json_equal(v, copy));
+}
+END_TEST
+
+START_TEST(whole_numbers_are_exact)
+{
+    cleanup_json cJSON *o = parse("{\"a\":9007199254740993,\"b\":9007199254740992,\"c\":99999999999999999999}");
+    ck_assert(!json_equal(json_get(o, "a"), json_get(o, "b")));
+    ck_assert_int_eq(json_int(o, "a", 0), 9007199254740993);
+    ck_assert_int_eq(json_int(o, "c", 0), INT64_MAX);
+    json_set_int(o, "b", INT64_MIN + 1);
+    cleanup_free char *text = json_text(json_get(o, "b"));
+    ck_assert_str_eq(text, "-9223372036854775807");
+    cleanup_error struct error *err = NULL;
+    ck_assert_ptr_null(json_parse("1e400", 5, &err));
+    ck_assert_str_eq(error_message(err), "json: cannot unmarshal number 1e400 into Go value of type float64");
+}
+END_TEST
+
+START_TEST(text_keeps_what_is_in_it)
+{
+    static const char text[] = "[\"a\\u0000b\",\"\\u0000\"]";
+    cleanup_json cJSON *o = parse(text);
+    cleanup_free char *printed = json_text(o);
+    ck_assert_str_eq(printed, text);
+    cleanup_buf struct buf bytes = {0};
+    json_add_bytes_of_text(&bytes, o->child->valuestring);
+    ck_assert_uint_eq(bytes.len, 3);
+    ck_assert_mem_eq(bytes.data, "a\0b", 3);
+    cleanup_free char *back = json_text_of_bytes("a\0b", 3);
+    ck_assert_str_eq(back, o->child->valuestring);
+    /* Bytes that are no UTF-8 say U+FFFD each, as in Go; those of our own NUL too. */
+    cleanup_json cJSON *bad = parse("\"\xc0\x80x\xff\"");
+    ck_assert_str_eq(bad->valuestring, "\xef\xbf\xbd\xef\xbf\xbdx\xef\xbf\xbd");
+}
+END_TEST
+
+/* More names than can be shared, and some too long for it. */
+START_TEST(keys_outlive_their_first_document)
+{
+    for (int i = 0; i < 5000; i++) {
+        cleanup_free char *key = mem_printf("%0*d", i % 50, i);
+        cleanup_free char *text = mem_printf("{\"%s\":true}", key);
+        cJSON *first = json_parse(text, strlen(text), NULL);
+        cleanup_json cJSON *copy = json_dup(first);
+        json_set_key(first->child, "other");
+        cJSON_Delete(first);
+        json_set_key(copy->child, copy->child->string);
+        ck_assert(cJSON_IsTrue(json_get(copy, key)));
+    }
+}
+END_TEST
+
+START_TEST(watch_events_lose_only_managed_fields)
+{
+    const char *text = "{\"object\":{\"metadata\":{\"managedFields\":[{\"k:\\\"]\":{}}],\"name\":"
+                       "\"a\"},\"spec\":{\"managedFields\":[1]}}}";
+    cleanup_json cJSON *event = json_parse_watch_event(text, strlen(text), NULL);
+    ck_assert(cJSON_IsNull(json_path(event, "object.metadata.managedFields")));
+    ck_assert_str_eq(json_str(event, "object.metadata.name"), "a");
+    ck_assert(cJSON_IsArray(json_path(event, "object.spec.managedFields")));
+    for (size_t len = 0; len < strlen(text); len++)
+        ck_assert_ptr_null(json_parse_watch_event(text, len, NULL));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("json");
     TCase *t = tcase_create("json");
+    tcase_add_test(t, keys_outlive_their_first_document);
+    tcase_add_test(t, watch_events_lose_only_managed_fields);
     tcase_add_test(t, parses_one_document_only);
     tcase_add_test(t, deep_nesting_is_refused);
     tcase_add_loop_test(t, says_what_go_says_of_bad_json, 0, (int)ARRAY_LEN(syntax));
     tcase_add_test(t, nesting_is_bounded);
     tcase_add_loop_test(t, makes_the_tree_that_cjson_makes, 0, (int)ARRAY_LEN(documents));
     tcase_add_test(t, half_a_surrogate_pair_is_replaced);
+    tcase_add_loop_test(t, numbers_keep_their_digits, 0, (int)ARRAY_LEN(numbers));
+    tcase_add_test(t, whole_numbers_are_exact);
+    tcase_add_test(t, text_keeps_what_is_in_it);
     tcase_add_test(t, paths);
     tcase_add_test(t, equality_ignores_member_order);
     tcase_add_test(t, printing);

@@ -235,7 +235,7 @@ START_TEST(streams)
             kube_stream_wake(s.client, &s.stop);
         pthread_join(t, NULL);
         ck_assert(s.ok);
-        ck_assert_int_lt(time_monotonic_ms() - start, 2000);
+        ck_assert_int_lt(time_monotonic_ms() - start, 10000);
     }
     /* Silence. */
     s.stop = false;
@@ -247,6 +247,7 @@ START_TEST(streams)
     error_free(s.err);
     s.err = NULL;
     /* A refusal. */
+    s.idle_ms = 0;
     fake_expire(a);
     pthread_create(&t, NULL, run_stream, &s);
     pthread_join(t, NULL);

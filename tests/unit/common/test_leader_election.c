@@ -5,6 +5,10 @@
 
 #define LEASES "coordination.k8s.io/v1/leases"
 
+/* Far enough apart for a busy machine. */
+enum { LEASE_MS = 5000, RENEW_DEADLINE_MS = 2500 };
+static int renew_deadline_ms = RENEW_DEADLINE_MS;
+
 struct candidate {
     struct leader_election *election;
     atomic_int started, lost;
@@ -26,8 +30,9 @@ static void stand(struct candidate *k, struct kube_client *c, const char *identi
                                         .ns = "kube-system",
                                         .name = "kube-test",
                                         .identity = identity,
-                                        .lease_duration_ms = 1000,
-                                        .renew_deadline_ms = 600,
+                                        .component = "kube-test",
+                                        .lease_duration_ms = LEASE_MS,
+                                        .renew_deadline_ms = renew_deadline_ms,
                                         .retry_period_ms = 50};
     *k = (struct candidate){0};
     k->election = leader_election_start(&o, on_started, on_lost, k);
@@ -39,32 +44,50 @@ static bool field_is(struct fake_api *a, const char *path, const char *value)
     return !strcmp(got, value);
 }
 
+/* Is there an event about the lease with this message? */
+static bool has_event(struct fake_api *a, const char *message)
+{
+    bool found = false;
+    pthread_mutex_lock(&a->lock);
+    for (struct fake_object *o = a->objects; o; o = o->next)
+        found = found || (!strcmp(o->collection, "v1/events") && !strcmp(o->ns, "kube-system") &&
+                          !strcmp(json_str_or(o->json, "involvedObject.kind", ""), "Lease") &&
+                          !strcmp(json_str_or(o->json, "involvedObject.name", ""), "kube-test") &&
+                          !strcmp(json_str_or(o->json, "source.component", ""), "kube-test") &&
+                          !strcmp(json_str_or(o->json, "reason", ""), "LeaderElection") &&
+                          !strcmp(json_str_or(o->json, "message", ""), message));
+    pthread_mutex_unlock(&a->lock);
+    return found;
+}
+
 START_TEST(one_leads_and_hands_over)
 {
     struct fake_api *a = fake_api_new();
     struct kube_client *c = fake_client(a);
     struct candidate one, two;
+    renew_deadline_ms = LEASE_MS - 500; /* nobody is to give up here */
     stand(&one, c, "one");
     fake_eventually(atomic_load(&one.started) == 1);
     ck_assert(leader_election_is_leader(one.election));
     ck_assert(field_is(a, "spec.holderIdentity", "one"));
     ck_assert(field_is(a, "spec.leaseTransitions", "0"));
-    ck_assert(field_is(a, "spec.leaseDurationSeconds", "1"));
+    ck_assert(field_is(a, "spec.leaseDurationSeconds", "5"));
     cleanup_free char *renewed = fake_field(a, LEASES, "kube-system", "kube-test", "spec.renewTime");
     ck_assert_uint_eq(strlen(renewed), strlen("2026-11-24T10:26:08.123456Z"));
     cleanup_free char *acquired = fake_field(a, LEASES, "kube-system", "kube-test", "spec.acquireTime");
     fake_eventually(!field_is(a, "spec.renewTime", renewed));
     ck_assert(field_is(a, "spec.acquireTime", acquired));
     stand(&two, c, "two");
-    nanosleep(&(struct timespec){.tv_sec = 1, .tv_nsec = 300000000}, NULL);
+    nanosleep(&(struct timespec){.tv_sec = LEASE_MS / 1000, .tv_nsec = 300000000}, NULL);
     ck_assert_int_eq(atomic_load(&two.started), 0);
     int64_t start = time_monotonic_ms();
     leader_election_release(one.election);
     fake_eventually(atomic_load(&two.started) == 1);
-    ck_assert_int_lt(time_monotonic_ms() - start, 900); /* not waiting for the lease to run out */
+    ck_assert_int_lt(time_monotonic_ms() - start, LEASE_MS - 500); /* not waiting for the lease to run out */
     ck_assert(field_is(a, "spec.holderIdentity", "two"));
     ck_assert(field_is(a, "spec.leaseTransitions", "1"));
     ck_assert_int_eq(atomic_load(&one.lost), 0);
+    ck_assert(has_event(a, "one became leader") && has_event(a, "one stopped leading"));
     leader_election_release(two.election);
     ck_assert(field_is(a, "spec.holderIdentity", ""));
     kube_client_free(c);
@@ -107,8 +130,8 @@ START_TEST(lost_when_it_cannot_renew)
     pthread_mutex_unlock(&a->lock);
     fake_eventually(atomic_load(&one.lost) == 1);
     int64_t took = time_monotonic_ms() - start;
-    ck_assert_int_ge(took, 400);
-    ck_assert_int_lt(took, 1000); /* before another may take over */
+    ck_assert_int_ge(took, RENEW_DEADLINE_MS / 4);
+    ck_assert_int_lt(took, LEASE_MS); /* before another may take over */
     ck_assert(!leader_election_is_leader(one.election));
     leader_election_release(one.election);
     kube_client_free(c);
@@ -129,7 +152,7 @@ START_TEST(a_hanging_server_does_not_prolong_it)
     pthread_mutex_unlock(&a->lock);
     int64_t start = time_monotonic_ms();
     fake_eventually(atomic_load(&one.lost) == 1);
-    ck_assert_int_lt(time_monotonic_ms() - start, 1000);
+    ck_assert_int_lt(time_monotonic_ms() - start, LEASE_MS);
     leader_election_release(one.election);
     kube_client_free(c);
     fake_api_free(a);

@@ -1,7 +1,9 @@
 #include <check.h>
 #include <string.h>
+#include "common/json.h"
 #include "common/mem.h"
 #include "common/quantity.h"
+#include "common/quota.h"
 #include "tests/unit/suite.h"
 
 START_TEST(canonical_forms)
@@ -97,10 +99,22 @@ START_TEST(values_round_up)
 }
 END_TEST
 
+START_TEST(a_later_sidecar_does_not_add_to_an_init_container)
+{
+#define CPU(n) "\"resources\":{\"requests\":{\"cpu\":\"" #n "\"}}"
+    const char *text = "{\"containers\":[{" CPU(1) "}],\"initContainers\":[{" CPU(
+        10) "},{\"restartPolicy\":\"Always\"," CPU(1) "}]}";
+    cleanup_json cJSON *spec = json_parse(text, strlen(text), NULL);
+    cleanup_json cJSON *all = quota_container_amounts(spec, "requests");
+    ck_assert_str_eq(json_str(all, "cpu"), "10");
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("quantity");
     TCase *t = tcase_create("quantity");
+    tcase_add_test(t, a_later_sidecar_does_not_add_to_an_init_container);
     tcase_add_test(t, canonical_forms);
     tcase_add_test(t, malformed);
     tcase_add_test(t, values_round_up);

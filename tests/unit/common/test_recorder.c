@@ -29,7 +29,7 @@ START_TEST(what_is_written)
     struct recorder *r = recorder_new(c, "kubelet", "worker-1");
     cleanup_json cJSON *p = pod("web");
     recorder_event_field(r, p, "spec.containers{app}", "Warning", "BackOff", "Back-off restarting %s", "it");
-    recorder_flush(r, 5000);
+    recorder_flush(r, FAKE_PATIENCE_MS);
     ck_assert_int_eq(count_events(a), 1);
     static const struct {
         const char *path, *value;
@@ -58,14 +58,14 @@ START_TEST(what_is_written)
     /* The same again: counted up. */
     recorder_event_field(r, p, "spec.containers{app}", "Warning", "BackOff", "Back-off restarting %s", "it");
     recorder_event_field(r, p, "spec.containers{app}", "Warning", "BackOff", "Back-off restarting %s", "it");
-    recorder_flush(r, 5000);
+    recorder_flush(r, FAKE_PATIENCE_MS);
     ck_assert_int_eq(count_events(a), 1);
     cleanup_free char *count = fake_field(a, "v1/events", "x", name, "count");
     ck_assert_str_eq(count, "3");
     /* The event expired meanwhile: made anew, the count goes on. */
     fake_delete(a, "v1/events", "x", name);
     recorder_event_field(r, p, "spec.containers{app}", "Warning", "BackOff", "Back-off restarting %s", "it");
-    recorder_flush(r, 5000);
+    recorder_flush(r, FAKE_PATIENCE_MS);
     ck_assert_int_eq(count_events(a), 1);
     cleanup_free char *again = fake_field(a, "v1/events", "x", a->objects->name, "count");
     ck_assert_str_eq(again, "4");
@@ -84,7 +84,7 @@ START_TEST(cluster_scoped)
     const char *text = "{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"metadata\":{\"name\":\"n1\"}}";
     cleanup_json cJSON *node = json_parse(text, strlen(text), NULL);
     recorder_event(r, node, "Normal", "Starting", "Starting");
-    recorder_flush(r, 5000);
+    recorder_flush(r, FAKE_PATIENCE_MS);
     ck_assert_int_eq(count_events(a), 1);
     ck_assert_str_eq(a->objects->ns, "default");
     recorder_free(r);
@@ -102,7 +102,7 @@ START_TEST(floods_are_cut)
     for (int i = 0; i < 100; i++)
         recorder_event(r, p, "Normal", "Noise", "message %d", i);
     recorder_event(r, q, "Normal", "Quiet", "one");
-    recorder_flush(r, 10000);
+    recorder_flush(r, FAKE_PATIENCE_MS);
     /* Nine of their own, then combined ones, of which all but the first count up one event. */
     int n = count_events(a);
     ck_assert_int_eq(n, 9 + 1 + 1);
@@ -132,7 +132,7 @@ START_TEST(retries_and_never_blocks)
     struct recorder *r = recorder_new(c, "x", NULL);
     cleanup_json cJSON *p = pod("p");
     recorder_event(r, p, "Normal", "A", "a");
-    recorder_flush(r, 5000);
+    recorder_flush(r, FAKE_PATIENCE_MS);
     ck_assert_int_eq(count_events(a), 1);
     /* The API refuses for good: adding thousands takes no time, and freeing neither. */
     pthread_mutex_lock(&a->lock);

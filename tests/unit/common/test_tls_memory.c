@@ -50,7 +50,8 @@ static void *take_and_give(void *unused)
         int *a = gnutls_malloc(RECORD), *b = gnutls_malloc(RECORD);
         *a = i;
         *b = -i;
-        ck_assert(*a == i && *b == -i); /* nobody else has them */
+        if (*a != i || *b != -i) /* an assertion that holds costs a write */
+            ck_abort_msg("another thread has the same record");
         gnutls_free(a);
         gnutls_free(b);
     }

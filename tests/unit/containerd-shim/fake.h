@@ -22,7 +22,8 @@
 /* A "container" is a script in its bundle, which runs once `start` has made a file. What an exec is
  * given as its specification is run as a script, too: "quick" ends before the command does, and of
  * "helper" another process is the parent for a while. A shell may reap what it started: nobody ends
- * before its parent is none any more. */
+ * before its parent is none any more. The files "hold-exec" and "hold-delete" keep those commands
+ * from ending. */
 static const char runtime_script[] =
     "#!/bin/sh\n"
     "log=$4; shift 6; command=$1; shift\n"
@@ -42,10 +43,22 @@ static const char runtime_script[] =
     "  grep -q helper $dir/exec && last='sleep 0.2'\n"
     "  (sh -c \"$orphaned; exec sh $dir/exec\" & echo $! >$pid; exec $last) &\n"
     "  until [ -s $pid ]; do sleep 0.01; done\n"
+    "  while [ -e $dir/hold-exec ]; do sleep 0.01; done\n"
     "  grep -q quick $dir/exec && sleep 0.2;;\n"
-    "delete) echo deleted >>$dir/deleted;;\n"
+    "delete) echo deleted >>$dir/deleted; while [ -e $dir/hold-delete ]; do sleep 0.01; done;;\n"
     "esac\n"
     "exit 0\n";
+
+/* Such a script is no runtime that the shim knows. One is "crun" beside it, a link to this test, which becomes the script then. */
+__attribute__((constructor)) static void become_script(int argc, char **argv)
+{
+    char *slash = argc > 0 ? strrchr(argv[0], '/') : NULL;
+    if (!slash || strcmp(slash, "/crun") != 0)
+        return;
+    cleanup_free char *script = mem_printf("%.*s/runtime", (int)(slash - argv[0]), argv[0]);
+    execv(script, argv);
+    _exit(127);
+}
 
 struct fake {
     char dir[32], bundle[48], runtime[48], events_path[48];
@@ -92,6 +105,10 @@ static void fake_start(struct fake *f, const char *run)
     snprintf(f->events_path, sizeof(f->events_path), "%s/events", f->dir);
     ck_assert_int_eq(mkdir(f->bundle, 0700), 0);
     write_file(f->dir, "runtime", runtime_script, 0700);
+    cleanup_free char *crun = mem_printf("%s/crun", f->dir);
+    char self[256] = "";
+    ck_assert_int_gt(readlink("/proc/self/exe", self, sizeof(self) - 1), 0);
+    ck_assert_int_eq(symlink(self, crun), 0);
     write_file(f->bundle, "run", run, 0600);
     write_file(f->bundle, "config.json", "{}", 0600);
     f->listening = listen_at(f->events_path);

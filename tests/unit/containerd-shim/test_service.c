@@ -1,6 +1,7 @@
 /* A shim's whole life, as containerd sees it. */
 #include "fake.h"
 #include "tests/unit/suite.h"
+#include <poll.h>
 
 /* Ways in which a container is made and writes. */
 static const char *const configurations[] = {
@@ -72,6 +73,8 @@ START_TEST(a_container_lives_and_ends)
     struct fake f;
     fake_start(&f, "echo hello; exit 3");
     write_file(f.bundle, "config.json", configurations[_i], 0600);
+    if (_i == OF_POD)
+        snprintf(f.runtime, sizeof(f.runtime), "%s/crun", f.dir);
     cleanup_free char *out = mem_printf("%s/out", f.dir);
     ck_assert_int_eq(mkfifo(out, 0700), 0);
     cleanup_close int reader = open(out, O_RDONLY | O_NONBLOCK);
@@ -84,6 +87,11 @@ START_TEST(a_container_lives_and_ends)
     uint32_t wait = fake_send(&f, "Wait", &first.base);
     ck_assert_int_eq(fake_call(&f, "Start", &first.base), 0);
     expect_started(&f);
+    char text[16];
+    ck_assert_int_eq(read(reader, text, sizeof(text)), 6);
+    ck_assert_mem_eq(text, "hello\n", 6);
+    ck_assert_int_eq(read(reader, text, sizeof(text)),
+                     0); /* though the shim still holds the FIFO */
     expect_exit(&f, "box", 3);
     uint32_t stream;
     ProtobufCMessage *m = NULL;
@@ -93,12 +101,6 @@ START_TEST(a_container_lives_and_ends)
     ck_assert_uint_eq(exited->exit_status, 3);
     ck_assert_int_gt(exited->exited_at->seconds, 0);
     shim__wait_response__free_unpacked(exited, NULL);
-
-    char text[16];
-    ck_assert_int_eq(read(reader, text, sizeof(text)), 6);
-    ck_assert_mem_eq(text, "hello\n", 6);
-    ck_assert_int_eq(read(reader, text, sizeof(text)),
-                     0); /* though the shim still holds the FIFO */
 
     ck_assert_int_eq(fake_call(&f, "Delete", &first.base), 0);
     expect(&f, "/tasks/delete");
@@ -191,6 +193,98 @@ START_TEST(an_exit_is_told_once_however_early)
 }
 END_TEST
 
+static Shim__State state_of(struct fake *f, const char *exec_id)
+{
+    Shim__ProcessRequest r = process(exec_id);
+    fake_send(f, "State", &r.base);
+    uint32_t stream;
+    ProtobufCMessage *m = NULL;
+    ck_assert_int_eq(fake_answer(f, &stream, &shim__state_response__descriptor, &m, NULL), 0);
+    Shim__State state = ((Shim__StateResponse *)m)->status;
+    protobuf_c_message_free_unpacked(m, NULL);
+    return state;
+}
+
+/* containerd before 1.6.21 closes the streams of what has ended, whatever is still in them. */
+START_TEST(an_end_is_told_when_the_last_output_was_read)
+{
+    enum { WRITTEN = 60004 };
+    struct fake f;
+    fake_start(&f, "head -c 60000 /dev/zero; echo end; exit 1");
+    write_file(f.bundle, "config.json", configurations[_i], 0600);
+    cleanup_free char *out = mem_printf("%s/out", f.dir);
+    ck_assert_int_eq(mkfifo(out, 0700), 0);
+    cleanup_close int reader = open(out, O_RDONLY | O_NONBLOCK);
+    fcntl(reader, F_SETFL, 0);
+    ck_assert_int_eq(create(&f, out), 0);
+    expect_created(&f, true);
+    Shim__ProcessRequest first = process("");
+    ck_assert_int_eq(fake_call(&f, "Start", &first.base), 0);
+    expect_started(&f);
+    while (state_of(&f, "") != SHIM__STATE__STOPPED)
+        usleep(1000);
+    uint32_t wait = fake_send(&f, "Wait", &first.base), answered;
+    struct pollfd told[] = {{.fd = f.events, .events = POLLIN}, {.fd = f.calls, .events = POLLIN}};
+    ck_assert_int_eq(poll(told, 2, 100), 0);
+    static char bytes[WRITTEN];
+    for (size_t total = 0; total < WRITTEN;) {
+        ssize_t n = read(reader, bytes + total, WRITTEN - total);
+        ck_assert_int_gt(n, 0);
+        total += (size_t)n;
+    }
+    ck_assert_mem_eq(bytes + WRITTEN - 4, "end\n", 4);
+    expect_exit(&f, "box", 1);
+    ck_assert_int_eq(fake_answer(&f, &answered, NULL, NULL, NULL), 0);
+    ck_assert_uint_eq(answered, wait);
+    fake_stop(&f);
+}
+END_TEST
+
+static void release(struct fake *f, const char *hold)
+{
+    cleanup_free char *path = mem_printf("%s/%s", f->dir, hold);
+    ck_assert_int_eq(unlink(path), 0);
+}
+
+/* Probes, hooks and `kubectl exec` come at any moment. */
+START_TEST(an_exec_meets_the_end_of_its_container)
+{
+    struct fake f;
+    fake_start(&f, "exec sleep 100");
+    write_file(f.dir, "hold-exec", "", 0600);
+    write_file(f.dir, "hold-delete", "", 0600);
+    ck_assert_int_eq(create(&f, ""), 0);
+    expect_created(&f, true);
+    Shim__ProcessRequest first = process(""), starting = process("starting"), late = process("late");
+    ck_assert_int_eq(fake_call(&f, "Start", &first.base), 0);
+    expect_started(&f);
+    add_exec(&f, "starting", "exec sleep 100 # it runs before the command has ended");
+    add_exec(&f, "late", "exec sleep 100");
+    uint32_t started = fake_send(&f, "Start", &starting.base), stream;
+    Shim__KillRequest kill = SHIM__KILL_REQUEST__INIT;
+    kill.id = "box";
+    kill.signal = SIGKILL;
+    ck_assert_int_eq(fake_call(&f, "Kill", &kill.base), 0);
+    expect_exit(&f, "box", 128 + SIGKILL);
+    uint32_t deleted = fake_send(&f, "Delete", &first.base);
+    release(&f, "hold-exec");
+    ck_assert_int_eq(fake_answer(&f, &stream, NULL, NULL, NULL), 0);
+    ck_assert_uint_eq(stream, started);
+    expect(&f, "/tasks/exec-started");
+    expect_exit(&f, "starting", 128 + SIGKILL);
+    /* The container's command works now, for an end that the exec would outlive. */
+    uint32_t refused = fake_send(&f, "Start", &late.base);
+    ck_assert_int_eq(fake_answer(&f, &stream, NULL, NULL, NULL), TTRPC_UNKNOWN);
+    ck_assert_uint_eq(stream, refused);
+    release(&f, "hold-delete");
+    ck_assert_int_eq(fake_answer(&f, &stream, NULL, NULL, NULL), 0);
+    ck_assert_uint_eq(stream, deleted);
+    expect(&f, "/tasks/delete");
+    ck_assert_int_eq(fake_call(&f, "State", &late.base), TTRPC_NOT_FOUND);
+    fake_stop(&f);
+}
+END_TEST
+
 START_TEST(a_new_containerd_hears_what_the_old_one_did_not)
 {
     struct fake f;
@@ -263,6 +357,8 @@ int main(void)
     tcase_add_loop_test(t, a_container_lives_and_ends, PLAIN, OF_POD + 1);
     tcase_add_loop_test(t, a_flood_waits_for_its_reader, PLAIN, PIPED + 1);
     tcase_add_test(t, an_exit_is_told_once_however_early);
+    tcase_add_loop_test(t, an_end_is_told_when_the_last_output_was_read, PLAIN, PIPED + 1);
+    tcase_add_test(t, an_exec_meets_the_end_of_its_container);
     tcase_add_test(t, a_new_containerd_hears_what_the_old_one_did_not);
     tcase_add_test(t, a_failure_has_the_runtimes_words);
     tcase_add_test(t, nonsense_is_refused);

@@ -27,16 +27,25 @@ static const struct {
     {"v1", "events", "Event", true},
     {"apps/v1", "deployments", "Deployment", true},
     {"apps/v1", "replicasets", "ReplicaSet", true},
+    {"batch/v1", "jobs", "Job", true},
+    {"batch/v1", "cronjobs", "CronJob", true},
+    {"apps/v1", "statefulsets", "StatefulSet", true},
+    {"apps/v1", "daemonsets", "DaemonSet", true},
+    {"apps/v1", "controllerrevisions", "ControllerRevision", true},
+    {"v1", "persistentvolumeclaims", "PersistentVolumeClaim", true},
     {"policy/v1", "poddisruptionbudgets", "PodDisruptionBudget", true},
     {"discovery.k8s.io/v1", "endpointslices", "EndpointSlice", true},
     {"coordination.k8s.io/v1", "leases", "Lease", true},
+    {"museum.example/v2", "paintings", "Painting", true},
+    {"museum.example/v1", "paintings", "Painting", true},
+    {"museum.example/v1", "relics", "Relic", true}, /* not in the group's preferred version */
 };
 
 static void cluster_discovery(struct httpd_request *r, const char *path)
 {
     cleanup_json cJSON *o = cJSON_CreateObject();
     if (!strcmp(path, "/apis")) {
-        static const char *const groups[] = {"apps", "policy", "discovery.k8s.io", "coordination.k8s.io"};
+        static const char *const groups[] = {"apps", "batch", "policy", "discovery.k8s.io", "coordination.k8s.io"};
         for (size_t i = 0; i < ARRAY_LEN(groups); i++) {
             cJSON *g = cJSON_CreateObject();
             cleanup_free char *version = mem_printf("%s/v1", groups[i]);
@@ -44,6 +53,9 @@ static void cluster_discovery(struct httpd_request *r, const char *path)
             json_set_str(g, "preferredVersion.groupVersion", version);
             cJSON_AddItemToArray(json_ensure_array(o, "groups"), g);
         }
+        static const char museum[] = "{\"name\":\"museum.example\",\"preferredVersion\":{\"groupVersion\":\"museum.example/v2\"},"
+                                     "\"versions\":[{\"groupVersion\":\"museum.example/v2\"},{\"groupVersion\":\"museum.example/v1\"}]}";
+        cJSON_AddItemToArray(json_ensure_array(o, "groups"), json_parse(museum, strlen(museum), NULL));
     } else {
         const char *version = path + (strncmp(path, "/apis/", 6) ? 5 : 6);
         cJSON *list = json_ensure_array(o, "resources");
@@ -179,7 +191,21 @@ static void cluster_create(struct fake_api *a, struct httpd_request *r, const st
     fake_reply(r, 201, fake_insert(a, p->collection, p->ns, copy)->json);
 }
 
-static void cluster_write(struct fake_api *a, struct httpd_request *r, const struct fake_path *p)
+/* Of strategic merge patches what controllers use: values to be taken out of the finalizers. */
+static void cluster_take_finalizers(cJSON *o, cJSON *patch_meta)
+{
+    static const char directive[] = "$deleteFromPrimitiveList/finalizers";
+    cJSON *list = json_path(o, "metadata.finalizers"), *f = list ? list->child : NULL;
+    while (f) {
+        cJSON *next = f->next;
+        if (json_has_str(json_get(patch_meta, directive), f->valuestring))
+            cJSON_Delete(cJSON_DetachItemViaPointer(list, f));
+        f = next;
+    }
+    map_remove(patch_meta, directive);
+}
+
+static void cluster_do_write(struct fake_api *a, struct httpd_request *r, const struct fake_path *p)
 {
     const char *method = httpd_method(r);
     size_t len;
@@ -217,6 +243,7 @@ static void cluster_write(struct fake_api *a, struct httpd_request *r, const str
     }
     if (!strcmp(method, "PATCH")) {
         cJSON *merged = json_dup(o->json);
+        cluster_take_finalizers(merged, json_get(body, "metadata"));
         fake_merge(merged, body);
         cluster_replace(a, o, merged, p->sub);
     } else {
@@ -226,6 +253,20 @@ static void cluster_write(struct fake_api *a, struct httpd_request *r, const str
     o = fake_find(a, p->collection, p->ns, p->name);
     answer = o ? json_dup(o->json) : cJSON_CreateObject();
     fake_reply(r, 200, answer);
+}
+
+/* How a controller-manager dies between two writes: after so many more (events do not count) the API takes none. -1: it lives. */
+static int cluster_writes_left = -1;
+
+static void cluster_write(struct fake_api *a, struct httpd_request *r, const struct fake_path *p)
+{
+    if (cluster_writes_left == 0) {
+        fake_status(r, 400, "BadRequest", "nobody hears the dead"); /* which is not tried again */
+        return;
+    }
+    if (cluster_writes_left > 0 && strcmp(p->collection, "v1/events"))
+        cluster_writes_left--;
+    cluster_do_write(a, r, p);
 }
 
 /* A subresource of a namespace looks like a collection inside one. */
@@ -318,6 +359,23 @@ static void cluster_free(struct cluster *c)
     free(c);
 }
 
+/* Waits until the controllers know all that has happened to a resource of "v1": changes of
+ * different resources reach them in any order. */
+__attribute__((unused)) static void cluster_wait_seen(struct cluster *c, const char *resource)
+{
+    cleanup_free char *collection = mem_printf("v1/%s", resource);
+    long long last = 0;
+    pthread_mutex_lock(&c->api->lock);
+    for (size_t i = 0; i < c->api->event_count; i++)
+        if (!strcmp(c->api->events[i].collection, collection))
+            last = c->api->events[i].rv;
+    pthread_mutex_unlock(&c->api->lock);
+    fake_eventually(manager_running(c->manager));
+    struct informer *informer = manager_find_informer(c->manager, "v1", resource);
+    ck_assert_ptr_nonnull(informer);
+    fake_eventually((long long)informer_resource_version(informer) >= last);
+}
+
 /* How many objects of a collection (with a label, unless NULL) there are. */
 __attribute__((unused)) static int cluster_count(struct cluster *c, const char *collection, const char *ns)
 {
@@ -374,13 +432,8 @@ __attribute__((unused)) static int cluster_kubelets(struct cluster *c, int64_t *
 }
 
 /* As fake_eventually, with the kubelets at work. */
-#define with_kubelets(c, condition)                                                                \
-    do {                                                                                           \
-        static int64_t ip_;                                                                        \
-        int64_t until_ = time_monotonic_ms() + 15000;                                              \
-        while (!(condition) && time_monotonic_ms() < until_) {                                     \
-            cluster_kubelets(c, &ip_);                                                             \
-            nanosleep(&(struct timespec){.tv_nsec = 3000000}, NULL);                               \
-        }                                                                                          \
-        ck_assert_msg(condition, "never became true: %s", #condition);                             \
+#define with_kubelets(c, condition)                        \
+    do {                                                   \
+        static int64_t ip_;                                \
+        fake_repeat(cluster_kubelets(c, &ip_), condition); \
     } while (0)

@@ -152,6 +152,7 @@ START_TEST(detaches_when_unmounted)
     have_attached(c, "v1");
     fake_change(c->api, "v1/nodes", "", "n1",
                 "{\"status\":{\"volumesInUse\":[\"kubernetes.io/csi/" DRIVER "^h-v1\"]}}");
+    cluster_wait_seen(c, "nodes");
     fake_delete(c->api, "v1/pods", "x", "p1");
     add_volume(c, "v2", DRIVER, "ReadWriteOnce");
     add_pod(c, "p2", "n1", "v2");
@@ -193,6 +194,7 @@ START_TEST(nodes_out_of_service)
     fake_change(c->api, "v1/nodes", "", "n1",
                 "{\"status\":{\"volumesInUse\":[\"kubernetes.io/csi/" DRIVER
                 "^h-v1\"],\"conditions\":[{\"type\":\"Ready\",\"status\":\"Unknown\"}]}}");
+    cluster_wait_seen(c, "nodes");
     fake_delete(c->api, "v1/pods", "x", "p1");
     add_volume(c, "v2", DRIVER, "ReadWriteOnce");
     add_pod(c, "p2", "n1", "v2");
@@ -216,6 +218,21 @@ START_TEST(nodes_that_are_gone)
 }
 END_TEST
 
+START_TEST(those_of_others_stay)
+{
+    struct cluster *c = begin();
+    add_volume(c, "v2", DRIVER, "ReadWriteOnce");
+    cluster_add(c, ATTACHMENTS,
+                "{\"metadata\":{\"name\":\"by-hand\"},\"spec\":{\"attacher\":\"" DRIVER "\",\"nodeName\":\"n1\",\"source\":{"
+                "\"persistentVolumeName\":\"v2\"}}}");
+    fake_eventually(is_asked(c, "v1", "n1"));
+    fake_delete(c->api, "v1/pods", "x", "p1");
+    fake_eventually(!is_asked(c, "v1", "n1"));
+    ck_assert(field_is(c, ATTACHMENTS, "by-hand", "spec.nodeName", "n1"));
+    cluster_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("attachdetach");
@@ -227,6 +244,7 @@ int main(void)
     tcase_add_test(t, one_node_at_a_time);
     tcase_add_test(t, nodes_out_of_service);
     tcase_add_test(t, nodes_that_are_gone);
+    tcase_add_test(t, those_of_others_stay);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

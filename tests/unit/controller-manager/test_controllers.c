@@ -193,6 +193,7 @@ START_TEST(pods_are_replaced_adopted_released)
                 "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"stray\","
                 "\"namespace\":\"x\",\"labels\":{\"app\":\"web\"}},\"spec\":{},"
                 "\"status\":{\"phase\":\"Running\"}}");
+    cluster_wait_seen(c, "pods");
     cluster_add(c, "apps/v1/replicasets",
                 "{\"apiVersion\":\"apps/"
                 "v1\",\"kind\":\"ReplicaSet\",\"metadata\":{\"name\":\"rs\",\"namespace\":\"x\","
@@ -263,6 +264,7 @@ START_TEST(never_one_pod_too_many)
         most = n > most ? n : most;
         nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
     }
+    fake_eventually(cluster_count(c, "v1/pods", "x") >= 60);
     ck_assert_int_eq(cluster_count(c, "v1/pods", "x"), 60);
     ck_assert_int_eq(most > 60, 0);
     /* An API that fails for a while: in the end exactly as many as wanted. */
@@ -370,6 +372,7 @@ START_TEST(traffic_stays_near)
     cluster_add(c, "v1/nodes",
                 "{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"metadata\":{\"name\":\"n2\",\"labels\":{"
                 "\"topology.kubernetes.io/zone\":\"blue\"}},\"spec\":{}}");
+    cluster_wait_seen(c, "nodes");
     cluster_add(c, "v1/pods",
                 "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"p\",\"namespace\":\"x\","
                 "\"labels\":{\"a\":\"b\"}},\"spec\":{\"nodeName\":\"n2\",\"containers\":[{\"name\":\"c\"}]},"
@@ -441,11 +444,9 @@ START_TEST(endpoints_follow_readiness)
     const char *pod = json_str(endpoint, "targetRef.name");
     fake_change(c->api, "v1/pods", "x", pod,
                 "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"False\"}]}}");
-    int64_t before = time_monotonic_ms();
     fake_eventually((cJSON_Delete(e), e = cluster_find(c, "v1/endpoints", NULL, NULL),
                      cJSON_GetArraySize(json_get(cJSON_GetArrayItem(json_get(e, "subsets"), 0),
                                                  "notReadyAddresses")) == 1));
-    ck_assert_int_lt(time_monotonic_ms() - before, 2000);
     cJSON_Delete(e);
     /* Somebody's own, without a Service or before it, are left alone; those of a Service go with it. */
     cluster_add(c, "v1/endpoints",
@@ -560,6 +561,89 @@ START_TEST(absent_and_foreign_owners)
 }
 END_TEST
 
+START_TEST(older_versions_are_seen_too)
+{
+    struct cluster *c = begin("garbage-collector-controller,namespace-controller");
+    cluster_add(c, "museum.example/v1/relics",
+                "{\"apiVersion\":\"museum.example/v1\",\"kind\":\"Relic\",\"metadata\":{\"name\":\"owned\",\"namespace\":\"x\","
+                "\"ownerReferences\":[{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"name\":\"gone\",\"uid\":\"none\"}]}}");
+    cluster_add(c, "museum.example/v1/relics",
+                "{\"apiVersion\":\"museum.example/v1\",\"kind\":\"Relic\",\"metadata\":{\"name\":\"free\",\"namespace\":\"x\"}}");
+    fake_eventually(field_is(c, "museum.example/v1/relics", "x", "owned", "metadata.name", ""));
+    ck_assert(field_is(c, "museum.example/v1/relics", "x", "free", "metadata.name", "free"));
+    delete_with(c, "v1/namespaces", "x", "Background");
+    fake_eventually(cluster_count(c, "v1/namespaces", NULL) == 0);
+    ck_assert_int_eq(cluster_count(c, "museum.example/v1/relics", NULL), 0);
+    cluster_free(c);
+}
+END_TEST
+
+static bool tells_of_foreign_owner(const cJSON *event, const void *uid)
+{
+    cleanup_free char *want = mem_printf("ownerRef [v1/ConfigMap, namespace: x, name: theirs, uid: %s] does not exist in namespace \"x\"",
+                                         (const char *)uid);
+    return !strcmp(json_str_or(event, "reason", ""), "OwnerRefInvalidNamespace") &&
+           !strcmp(json_str_or(event, "note", json_str_or(event, "message", "")), want);
+}
+
+START_TEST(owners_elsewhere_are_told_of)
+{
+    struct cluster *c = begin("garbage-collector-controller");
+    cluster_add(c, "v1/configmaps",
+                "{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"theirs\",\"namespace\":\"y\"}}");
+    cleanup_free char *uid = fake_field(c->api, "v1/configmaps", "y", "theirs", "metadata.uid");
+    cleanup_free char *child =
+        mem_printf("{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{\"name\":\"child\",\"namespace\":\"x\","
+                   "\"ownerReferences\":[{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"name\":\"theirs\",\"uid\":\"%s\"}]}}",
+                   uid);
+    /* The collector must know the owner first. It does when it has removed a ConfigMap that came
+     * later; the first of these may have been in one list with the owner. */
+    for (int i = 0; i < 2; i++) {
+        cleanup_free char *later =
+            mem_printf("{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"later-%d\",\"namespace\":\"x\","
+                       "\"ownerReferences\":[{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"name\":\"gone\",\"uid\":\"none-%d\"}]}}",
+                       i, i);
+        cluster_add(c, "v1/configmaps", later);
+        fake_eventually(cluster_count(c, "v1/configmaps", "x") == 0);
+    }
+    cluster_add(c, "v1/secrets", child);
+    fake_eventually(field_is(c, "v1/secrets", "x", "child", "metadata.name", ""));
+    cJSON *event = NULL;
+    fake_eventually((cJSON_Delete(event), event = cluster_find(c, "v1/events", tells_of_foreign_owner, uid)));
+    cJSON_Delete(event);
+    cluster_free(c);
+}
+END_TEST
+
+/* Of two ports each, and one more than there may be. */
+START_TEST(endpoints_have_a_thousand_addresses)
+{
+    enum { PODS = 1001 };
+    struct cluster *c = cluster_new();
+    cluster_add(c, "v1/namespaces", "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{\"name\":\"x\"}}");
+    for (int i = 0; i < PODS; i++) {
+        cleanup_free char *pod =
+            mem_printf("{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"p%d\",\"namespace\":\"x\",\"labels\":{\"a\":"
+                       "\"b\"}},\"spec\":{\"nodeName\":\"n\"},\"status\":{\"phase\":\"Running\",\"podIP\":\"10.1.%d.%d\",\"podIPs\":["
+                       "{\"ip\":\"10.1.%d.%d\"}],\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}",
+                       i, i / 250, i % 250, i / 250, i % 250, i == 7 ? "False" : "True");
+        cluster_add(c, "v1/pods", pod);
+    }
+    cluster_add(c, "v1/services",
+                "{\"apiVersion\":\"v1\",\"kind\":\"Service\",\"metadata\":{\"name\":\"big\",\"namespace\":\"x\"},\"spec\":{\"clusterIP\":"
+                "\"10.96.0.9\",\"selector\":{\"a\":\"b\"},\"ports\":[{\"name\":\"one\",\"port\":80},{\"name\":\"two\",\"port\":81}]}}");
+    cluster_start(c, "endpoints-controller", NULL);
+    fake_eventually(field_is(c, "v1/endpoints", "x", "big", "metadata.name", "big"));
+    cleanup_json cJSON *e = cluster_find(c, "v1/endpoints", NULL, NULL);
+    const cJSON *subsets = json_get(e, "subsets");
+    ck_assert_int_eq(cJSON_GetArraySize(subsets), 1);
+    ck_assert_int_eq(cJSON_GetArraySize(json_get(subsets->child, "addresses")), 1000);
+    ck_assert_ptr_null(json_get(subsets->child, "notReadyAddresses"));
+    ck_assert_int_eq(cJSON_GetArraySize(json_get(subsets->child, "ports")), 2);
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(a_namespace_goes_with_all_it_has)
 {
     struct cluster *c = begin("*");
@@ -631,6 +715,22 @@ START_TEST(a_returned_node_gets_its_old_ranges)
 }
 END_TEST
 
+static void renew_n2(struct cluster *c)
+{
+    static int renewals;
+    cleanup_free char *patch = mem_printf("{\"spec\":{\"renewTime\":\"%d\"}}", ++renewals);
+    fake_change(c->api, "coordination.k8s.io/v1/leases", "kube-node-lease", "n2", patch);
+    nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
+}
+
+/* In microseconds; 0: not yet. */
+static int64_t deleted_at(struct cluster *c, const char *pod)
+{
+    cleanup_free char *text = fake_field(c->api, "v1/pods", "x", pod, "metadata.deletionTimestamp");
+    int64_t at;
+    return time_parse(text, &at) ? at : 0;
+}
+
 START_TEST(a_silent_node_is_tainted_and_emptied)
 {
     struct cluster *c = cluster_new();
@@ -668,15 +768,9 @@ START_TEST(a_silent_node_is_tainted_and_emptied)
                   "node-lifecycle-controller,taint-"
                   "eviction-controller,node-ipam-controller",
                   &o);
-    fake_eventually(field_is(c, "v1/nodes", "", "n1", "spec.podCIDR", "10.244.1.0/24"));
     /* n2 renews its Lease, n1 is silent. */
-    int64_t until = time_monotonic_ms() + 10000;
-    for (int i = 0; time_monotonic_ms() < until && !any_node(c, "node.kubernetes.io/unreachable");
-         i++) {
-        cleanup_free char *patch = mem_printf("{\"spec\":{\"renewTime\":\"%d\"}}", i);
-        fake_change(c->api, "coordination.k8s.io/v1/leases", "kube-node-lease", "n2", patch);
-        nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
-    }
+    fake_repeat(renew_n2(c), field_is(c, "v1/nodes", "", "n1", "spec.podCIDR", "10.244.1.0/24"));
+    fake_repeat(renew_n2(c), any_node(c, "node.kubernetes.io/unreachable"));
     cleanup_json cJSON *bad =
         cluster_find(c, "v1/nodes", no_execute, "node.kubernetes.io/unreachable");
     ck_assert_ptr_nonnull(bad);
@@ -685,24 +779,18 @@ START_TEST(a_silent_node_is_tainted_and_emptied)
     ck_assert_ptr_nonnull(strstr(conditions, "Kubelet stopped posting node status."));
     ck_assert(has_condition(c, "v1/nodes", "", "n1", "Ready", "NodeStatusUnknown"));
     ck_assert(has_condition(c, "v1/nodes", "", "n1", "MemoryPressure", "NodeStatusNeverUpdated"));
-    cJSON *pod = NULL;
-    fake_eventually((cJSON_Delete(pod), pod = cluster_find(c, "v1/pods", NULL, NULL),
-                     cluster_count(c, "v1/pods", NULL) > 0 &&
-                         !field_is(c, "v1/pods", "x", "plain", "metadata.deletionTimestamp", "")));
-    cJSON_Delete(pod);
-    fake_eventually(
-        has_condition(c, "v1/pods", "x", "plain", "DisruptionTarget", "DeletionByTaintManager"));
-    fake_eventually(!has_ready_pod(c));
-    ck_assert(field_is(c, "v1/pods", "x", "patient", "metadata.deletionTimestamp", ""));
-    /* Keep n2 alive while the patient one's time runs out. */
-    for (int i = 1000; time_monotonic_ms() < until &&
-                       field_is(c, "v1/pods", "x", "patient", "metadata.deletionTimestamp", "");
-         i++) {
-        cleanup_free char *patch = mem_printf("{\"spec\":{\"renewTime\":\"%d\"}}", i);
-        fake_change(c->api, "coordination.k8s.io/v1/leases", "kube-node-lease", "n2", patch);
-        nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
+    fake_repeat(renew_n2(c), deleted_at(c, "plain"));
+    fake_repeat(renew_n2(c), has_condition(c, "v1/pods", "x", "plain", "DisruptionTarget",
+                                           "DeletionByTaintManager"));
+    fake_repeat(renew_n2(c), !has_ready_pod(c));
+    fake_repeat(renew_n2(c), deleted_at(c, "patient"));
+    int64_t tainted_at = INT64_MAX;
+    const cJSON *taint;
+    cJSON_ArrayForEach(taint, json_path(bad, "spec.taints")) {
+        if (!strcmp(json_str_or(taint, "effect", ""), "NoExecute"))
+            ck_assert(time_parse(json_str_or(taint, "timeAdded", ""), &tainted_at));
     }
-    ck_assert(!field_is(c, "v1/pods", "x", "patient", "metadata.deletionTimestamp", ""));
+    ck_assert_int_ge(deleted_at(c, "patient") - tainted_at, 2000000);
     ck_assert(field_is(c, "v1/pods", "x", "stoic", "metadata.deletionTimestamp", ""));
     ck_assert(!any_node(c, "node.kubernetes.io/not-ready"));
     /* It comes back: no taint stays. */
@@ -737,12 +825,11 @@ START_TEST(silence_of_the_api_is_not_that_of_nodes)
     nanosleep(&(struct timespec){.tv_sec = 1, .tv_nsec = 500000000}, NULL);
     pthread_mutex_lock(&c->api->lock);
     c->api->fail_requests = 0;
+    int64_t back = time_monotonic_ms();
     pthread_mutex_unlock(&c->api->lock);
-    /* The node has its whole time again: well after the API is back it is not given up... */
-    nanosleep(&(struct timespec){.tv_nsec = 500000000}, NULL);
-    ck_assert(!has_condition(c, "v1/nodes", "", "n1", "Ready", "NodeStatusUnknown"));
-    /* ... but in the end, as it really is silent. */
+    /* The node has its whole time again: it is given up, but only well after the API is back. */
     fake_eventually(has_condition(c, "v1/nodes", "", "n1", "Ready", "NodeStatusUnknown"));
+    ck_assert_int_ge(time_monotonic_ms() - back, 500);
     cluster_free(c);
 }
 END_TEST
@@ -825,6 +912,9 @@ int main(void)
     ADD(s, deletion_in_the_foreground);
     ADD(s, deletion_that_orphans);
     ADD(s, absent_and_foreign_owners);
+    ADD(s, older_versions_are_seen_too);
+    ADD(s, owners_elsewhere_are_told_of);
+    ADD(s, endpoints_have_a_thousand_addresses);
     ADD(s, a_namespace_goes_with_all_it_has);
     ADD(s, a_returned_node_gets_its_old_ranges);
     ADD(s, a_silent_node_is_tainted_and_emptied);

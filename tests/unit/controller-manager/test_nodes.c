@@ -71,43 +71,51 @@ START_TEST(eviction_taints_are_one_or_the_other)
 }
 END_TEST
 
-static enum eviction judge(const char *tolerations, const char *taints, int64_t *seconds,
-                           int64_t *since)
+#define ADDED 1767225600 /* NOW */
+#define SEEN  (ADDED + 100)
+
+static enum eviction judge(const char *tolerations, const char *taints, int64_t *at)
 {
     cleanup_free char *text = mem_printf("{\"spec\":{\"tolerations\":%s}}", tolerations);
     cleanup_json cJSON *p = parse(text), *t = parse(taints);
-    return pod_eviction(p, t, 1767225700, seconds, since);
+    return taints_evict(p, json_path(p, "spec.tolerations"), t, SEEN, at);
 }
 
-#define TAINTS                                                                                     \
-    "[{\"key\":\"a\",\"effect\":\"NoExecute\",\"timeAdded\":\"" NOW                                \
-    "\"},{\"key\":\"b\",\"effect\":\"NoSchedule\"}]"
+#define TAINT(key, more) "{\"key\":\"" key "\",\"effect\":\"NoExecute\"" more "}"
+#define DATED            ",\"timeAdded\":\"" NOW "\""
+#define TAINTS           "[" TAINT("a", DATED) ",{\"key\":\"b\",\"effect\":\"NoSchedule\"}]"
 
 START_TEST(tolerations_decide)
 {
-    int64_t seconds = 0, since = 0;
-    ck_assert_int_eq(judge("[]", "[]", &seconds, &since), EVICT_NEVER);
-    ck_assert_int_eq(judge("[]", TAINTS, &seconds, &since), EVICT_NOW);
-    ck_assert_int_eq(judge("[{\"operator\":\"Exists\"}]", TAINTS, &seconds, &since), EVICT_NEVER);
+    int64_t at = 0;
+    ck_assert_int_eq(judge("[]", "[]", &at), EVICT_NEVER);
+    ck_assert_int_eq(judge("[]", TAINTS, &at), EVICT_NOW);
+    ck_assert_int_eq(judge("[{\"operator\":\"Exists\"}]", TAINTS, &at), EVICT_NEVER);
     ck_assert_int_eq(judge("[{\"key\":\"a\",\"operator\":\"Exists\",\"effect\":\"NoSchedule\"}]",
-                           TAINTS, &seconds, &since),
+                           TAINTS, &at),
                      EVICT_NOW);
     ck_assert_int_eq(judge("[{\"key\":\"a\",\"operator\":\"Exists\",\"tolerationSeconds\":300}]",
-                           TAINTS, &seconds, &since),
+                           TAINTS, &at),
                      EVICT_LATER);
-    ck_assert_int_eq(seconds, 300);
-    ck_assert_int_eq(since, 1767225600);
+    ck_assert_int_eq(at, ADDED + 300);
     ck_assert_int_eq(judge("[{\"key\":\"a\",\"operator\":\"Exists\",\"tolerationSeconds\":0}]",
-                           TAINTS, &seconds, &since),
+                           TAINTS, &at),
                      EVICT_NOW);
-    ck_assert_int_eq(judge("[{\"key\":\"a\",\"value\":\"x\"}]", TAINTS, &seconds, &since),
-                     EVICT_NOW);
-    ck_assert_int_eq(judge("[{\"key\":\"a\"}]", TAINTS, &seconds, &since), EVICT_NEVER);
-    /* Without a date the time runs from now. */
-    ck_assert_int_eq(judge("[{\"key\":\"a\",\"tolerationSeconds\":5}]",
-                           "[{\"key\":\"a\",\"effect\":\"NoExecute\"}]", &seconds, &since),
+    ck_assert_int_eq(judge("[{\"key\":\"a\",\"value\":\"x\"}]", TAINTS, &at), EVICT_NOW);
+    ck_assert_int_eq(judge("[{\"key\":\"a\"}]", TAINTS, &at), EVICT_NEVER);
+    /* Without a date the time runs from when it was seen; a taint of somebody else's that is
+     * tolerated for ever changes nothing. */
+    ck_assert_int_eq(judge("[{\"key\":\"a\",\"tolerationSeconds\":5}]", "[" TAINT("a", "") "]", &at),
                      EVICT_LATER);
-    ck_assert_int_eq(since, 1767225700);
+    ck_assert_int_eq(at, SEEN + 5);
+    static const char both[] = "[" TAINT("a", DATED) "," TAINT("mine", "") "]";
+    ck_assert_int_eq(judge("[{\"key\":\"a\",\"tolerationSeconds\":300},{\"key\":\"mine\"}]", both, &at),
+                     EVICT_LATER);
+    ck_assert_int_eq(at, ADDED + 300);
+    ck_assert_int_eq(judge("[{\"key\":\"a\",\"tolerationSeconds\":300},{\"key\":\"mine\","
+                           "\"tolerationSeconds\":10}]", both, &at),
+                     EVICT_LATER);
+    ck_assert_int_eq(at, SEEN + 10);
 }
 END_TEST
 

@@ -6,7 +6,6 @@
 #include "common/mem.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/ranking.h"
-#include "controller-manager/strmap.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)
@@ -15,35 +14,6 @@ static cJSON *parse(const char *text)
     ck_assert_msg(o != NULL, "%s", text);
     return o;
 }
-
-START_TEST(map_keeps_what_it_is_given)
-{
-    struct strmap m = {0};
-    char key[32];
-    ck_assert_ptr_null(strmap_get(&m, "x"));
-    ck_assert_ptr_null(strmap_remove(&m, "x"));
-    for (intptr_t i = 1; i <= 2000; i++) {
-        snprintf(key, sizeof(key), "k%ld", (long)i);
-        ck_assert_ptr_null(strmap_put(&m, key, (void *)i));
-    }
-    ck_assert_uint_eq(m.count, 2000);
-    for (intptr_t i = 1; i <= 2000; i += 2) {
-        snprintf(key, sizeof(key), "k%ld", (long)i);
-        ck_assert_int_eq((intptr_t)strmap_remove(&m, key), i);
-    }
-    for (intptr_t i = 1; i <= 2000; i++) {
-        snprintf(key, sizeof(key), "k%ld", (long)i);
-        ck_assert_int_eq((intptr_t)strmap_get(&m, key), i % 2 ? 0 : i);
-    }
-    size_t at = 0, seen = 0;
-    while (strmap_next(&m, &at))
-        seen++;
-    ck_assert_uint_eq(seen, 1000);
-    ck_assert_int_eq((intptr_t)strmap_put(&m, "k2", (void *)7), 2);
-    strmap_clear(&m, NULL);
-    ck_assert_uint_eq(m.count, 0);
-}
-END_TEST
 
 START_TEST(template_hash_is_deterministic_and_safe)
 {
@@ -176,7 +146,6 @@ int main(void)
 {
     Suite *s = suite_create("objects");
     TCase *t = tcase_create("objects");
-    tcase_add_test(t, map_keeps_what_it_is_given);
     tcase_add_test(t, template_hash_is_deterministic_and_safe);
     tcase_add_test(t, generated_names);
     tcase_add_test(t, percentages);

@@ -31,6 +31,7 @@ static gnutls_x509_privkey_t new_key(void)
 }
 
 enum { CA_LIVES_S = 10 * 24 * 3600 };
+static time_t ca_ends;
 
 static void make_ca(void)
 {
@@ -44,7 +45,8 @@ static void make_ca(void)
     gnutls_x509_crt_set_dn(crt, "CN=ca", NULL);
     gnutls_x509_crt_set_key(crt, key);
     gnutls_x509_crt_set_activation_time(crt, time(NULL) - 60);
-    gnutls_x509_crt_set_expiration_time(crt, time(NULL) + CA_LIVES_S);
+    ca_ends = time(NULL) + CA_LIVES_S;
+    gnutls_x509_crt_set_expiration_time(crt, ca_ends);
     gnutls_x509_crt_set_basic_constraints(crt, 1, -1);
     gnutls_x509_crt_set_subject_key_id(crt, "id-of-ca", 8);
     ck_assert_int_eq(gnutls_x509_crt_sign2(crt, crt, key, GNUTLS_DIG_SHA256, 0), 0);
@@ -175,7 +177,7 @@ START_TEST(signs)
     cleanup_error struct error *err = NULL;
     cleanup_free char *pem = signer_sign(&csr, &terms, &err);
     ck_assert_msg(pem != NULL, "%s", error_message(err));
-    ck_assert_int_eq(signer_expiry(pem, strlen(pem)), now + 24 * 3600);
+    ck_assert_int_eq(signer_expiry(pem, strlen(pem)), now + 24 * 3600 - 300);
     gnutls_x509_crt_t crt, ca;
     gnutls_datum_t data = {(unsigned char *)pem, (unsigned)strlen(pem)}, ca_pem;
     gnutls_x509_crt_init(&crt);
@@ -206,7 +208,7 @@ START_TEST(signs)
 }
 END_TEST
 
-/* What is signed does not outlive who signed it; short lives count from their backdated beginning.
+/* What is signed does not outlive who signed it; a short life counts from now.
  */
 START_TEST(lives)
 {
@@ -216,10 +218,10 @@ START_TEST(lives)
     int64_t now = time(NULL);
     struct signer_terms terms = {ca_cert, ca_key, usages, now, (int64_t)365 * 24 * 3600};
     cleanup_free char *longest = signer_sign(&csr, &terms, NULL);
-    ck_assert_int_le(llabs(signer_expiry(longest, strlen(longest)) - (now + CA_LIVES_S)), 10);
+    ck_assert_int_le(llabs(signer_expiry(longest, strlen(longest)) - ca_ends), 10);
     terms.seconds = 600;
     cleanup_free char *shortest = signer_sign(&csr, &terms, NULL);
-    ck_assert_int_eq(signer_expiry(shortest, strlen(shortest)), now + 300);
+    ck_assert_int_eq(signer_expiry(shortest, strlen(shortest)), now + 600);
     terms.ca_key_file = "/nonexistent";
     cleanup_error struct error *err = NULL;
     ck_assert_ptr_null(signer_sign(&csr, &terms, &err));

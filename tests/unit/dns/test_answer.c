@@ -23,6 +23,12 @@ static void setup(void)
         "{\"clusterIP\":\"10.96.0.7\",\"clusterIPs\":[\"10.96.0.7\",\"fd00::7\"],\"ports\":"
         "[{\"name\":\"http\",\"port\":80},{\"name\":\"dns\",\"port\":53,\"protocol\":\"UDP\"}]}",
         NULL);
+    add_service(z, "default/shop", "{\"clusterIP\":\"10.96.0.11\",\"ports\":[{\"port\":80}]}",
+                "\"ports\":[{\"port\":8080}],\"endpoints\":["
+                "{\"addresses\":[\"10.244.0.155\"],\"conditions\":{\"ready\":true}},"
+                "{\"addresses\":[\"10.244.0.156\"],\"conditions\":{\"ready\":false}},"
+                "{\"addresses\":[\"10.244.0.157\"],\"hostname\":\"till\"},"
+                "{\"addresses\":[\"10.244.1.3\"]}]");
     add_service(z, "default/plain", "{\"clusterIP\":\"10.96.0.8\",\"ports\":[{\"port\":80}]}",
                 NULL);
     add_service(z, "kube-system/kube-dns",
@@ -153,6 +159,27 @@ START_TEST(headless)
 }
 END_TEST
 
+START_TEST(endpoints_of_a_cluster_ip)
+{
+    EXPECT("shop.default.svc.cluster.local", A,
+           "NOERROR aa|shop.default.svc.cluster.local. 30 IN A 10.96.0.11");
+    EXPECT("10-244-0-155.shop.default.svc.cluster.local", A,
+           "NOERROR aa|10-244-0-155.shop.default.svc.cluster.local. 30 IN A 10.244.0.155");
+    EXPECT("till.shop.default.svc.cluster.local", A,
+           "NOERROR aa|till.shop.default.svc.cluster.local. 30 IN A 10.244.0.157");
+    EXPECT("10-244-0-155.shop.default.svc.cluster.local", AAAA, "NOERROR aa|" SOA);
+    EXPECT("10-244-0-156.shop.default.svc.cluster.local", A, "NXDOMAIN aa|" SOA); /* not ready */
+    EXPECT("10-244-0-157.shop.default.svc.cluster.local", A, "NXDOMAIN aa|" SOA);
+    EXPECT("10-244-0-9.shop.default.svc.cluster.local", A, "NXDOMAIN aa|" SOA);
+    EXPECT("155.0.244.10.in-addr.arpa", PTR,
+           "NOERROR aa|155.0.244.10.in-addr.arpa. 30 IN PTR "
+           "10-244-0-155.shop.default.svc.cluster.local.");
+    EXPECT("3.1.244.10.in-addr.arpa", PTR,
+           "NOERROR aa|3.1.244.10.in-addr.arpa. 30 IN PTR 10-244-1-3.db.default.svc.cluster.local."
+           "|3.1.244.10.in-addr.arpa. 30 IN PTR 10-244-1-3.shop.default.svc.cluster.local.");
+}
+END_TEST
+
 START_TEST(pods)
 {
     EXPECT("10-244-1-9.default.pod.cluster.local", A,
@@ -235,9 +262,9 @@ START_TEST(apex)
     cleanup_free char *soa = ask_limited("cluster.local", LDNS_RR_TYPE_SOA, 0, false);
     ck_assert_int_eq(strncmp(soa, "NOERROR aa|cluster.local. 30 IN SOA ns.dns.cluster.local.", 57),
                      0);
-    EXPECT("example.com", A, "REFUSED");
-    EXPECT("xcluster.local", A, "REFUSED");
-    EXPECT("local", A, "REFUSED");
+    EXPECT("example.com", A, "NXDOMAIN");
+    EXPECT("xcluster.local", A, "NXDOMAIN");
+    EXPECT("local", A, "NXDOMAIN");
 }
 END_TEST
 
@@ -316,6 +343,7 @@ int main(void)
     tcase_add_test(t, services);
     tcase_add_test(t, ports);
     tcase_add_test(t, headless);
+    tcase_add_test(t, endpoints_of_a_cluster_ip);
     tcase_add_test(t, pods);
     tcase_add_test(t, pointers);
     tcase_add_test(t, external_names);

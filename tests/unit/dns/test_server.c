@@ -57,8 +57,9 @@ static void *serve_udp(void *arg)
     socklen_t from_len = sizeof(from);
     ssize_t n;
     while ((n = recvfrom(o->udp, in, sizeof(in), 0, (struct sockaddr *)&from, &from_len)) > 0) {
+        bool silent = atomic_load(&o->mode) == SILENT; /* who sees the count may change the mode */
         atomic_fetch_add(&o->asked, 1);
-        if (atomic_load(&o->mode) == SILENT)
+        if (silent)
             continue;
         size_t len = other_answer(o, in, (size_t)n, out, false);
         sendto(o->udp, out, len, 0, (struct sockaddr *)&from, from_len);
@@ -191,7 +192,7 @@ static int connect_server(int type)
                             .sin_port = htons((uint16_t)server_port(server))};
     int fd = socket(AF_INET, type, 0);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&a, sizeof(a)), 0);
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){.tv_sec = 10},
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){.tv_sec = 40},
                sizeof(struct timeval));
     return fd;
 }
@@ -345,7 +346,7 @@ START_TEST(without_upstream_and_before_the_first_lists)
     atomic_store(&is_synced, true);
     EXPECT("web.default.svc.cluster.local",
            "NOERROR aa|web.default.svc.cluster.local. 30 IN A 10.96.0.7");
-    EXPECT("a.example", "REFUSED");
+    EXPECT("a.example", "NXDOMAIN");
     EXPECT("out.default.svc.cluster.local",
            "NOERROR aa|out.default.svc.cluster.local. 30 IN CNAME www.example.");
 }

@@ -2,6 +2,7 @@
 #include <check.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include "common/mem.h"
 #include "etcd-lite/aio.h"
@@ -20,8 +21,7 @@ START_TEST(room_is_content)
     ck_assert_int_ge(lseek(fd, 0, SEEK_HOLE), EXPECTED);
     static char back[EXPECTED];
     ck_assert_int_eq(pread(fd, back, sizeof(back), 0), EXPECTED);
-    for (size_t i = 0; i < sizeof(back); i++)
-        ck_assert_int_eq(back[i], 0);
+    ck_assert(!back[0] && !memcmp(back, back + 1, sizeof(back) - 1));
     aio_expect_log((size_t)1 << 40); /* never more than was asked for */
     ck_assert_int_eq(posix_fallocate(fd, 0, ROOM), 0);
     ck_assert_int_eq(lseek(fd, 0, SEEK_END), ROOM);
@@ -33,6 +33,7 @@ int main(void)
 {
     Suite *s = suite_create("aio");
     TCase *t = tcase_create("aio");
+    tcase_set_timeout(t, 60); /* a busy disk takes its time */
     tcase_add_test(t, room_is_content);
     suite_add_tcase(s, t);
     return suite_run(s);

@@ -1,4 +1,6 @@
 /* Commands: transactions, leases, compaction, as etcd answers them. */
+#include "etcd-lite/lease.h"
+#include "etcd-lite/state.h"
 #include "kv_test.h"
 #include "etcd-lite/entry.h"
 #include "tests/unit/suite.h"

@@ -3,6 +3,7 @@
 #include "snapshot_test.h"
 #include "etcd-lite/snapshot.h"
 #include "tests/unit/suite.h"
+#include <inttypes.h>
 
 static struct state s;
 
@@ -178,19 +179,22 @@ static void random_walk(uint64_t seed, bool with_snapshots)
         size_t alive = 0;
         for (unsigned i = 0; i < KEYS; i++) {
             snprintf(key, sizeof(key), "k%02u", i);
-            ck_assert_str_eq(value_at(&s, key, at), history[at].value[i]);
-            ck_assert_str_eq(value_at(&s, key, 0), now.value[i]);
+            if (strcmp(value_at(&s, key, at), history[at].value[i]) ||
+                strcmp(value_at(&s, key, 0), now.value[i]))
+                ck_abort_msg("%s at step %d, revision %" PRId64, key, step, at);
             alive += now.value[i][0] != 0;
         }
         ck_assert_uint_eq(mvcc_key_count(s.kv), alive);
         /* The log has all of history, in order. */
         size_t from = mvcc_log_seek(s.kv, low + 1);
         int64_t last = low;
+        bool in_order = true; /* one assertion for all of them: each takes its time */
         for (size_t i = from; i < mvcc_log_size(s.kv); i++) {
             int64_t mod = mvcc_log_at(s.kv, i)->mod;
-            ck_assert(mod == last || mod == last + 1);
+            in_order &= mod == last || mod == last + 1;
             last = mod;
         }
+        ck_assert(in_order);
         ck_assert_int_eq(last, mvcc_revision(s.kv));
     }
     remove_files(&saved, dir);

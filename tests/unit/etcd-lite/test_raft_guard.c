@@ -41,6 +41,7 @@ static struct node {
     bool runs, disk_is_slow;
     raft_io_tick_cb tick;
     raft_io_recv_cb recv;
+    raft_io_close_cb on_io_closed;
     struct written *todo;
     raft_index next_write;
     unsigned applied;
@@ -52,6 +53,13 @@ static raft_time now;
 struct raft_guard *raft_guard_of(struct raft_io *io)
 {
     return &((struct node *)io->impl)->guard;
+}
+
+static bool contradicted[NODES + 1];
+void raft_guard_stopped(struct raft_io *io, enum raft_guard_fault why)
+{
+    ck_assert_int_eq(why, GUARD_CONTRADICTED);
+    contradicted[(struct node *)io->impl - nodes] = true;
 }
 
 static struct raft_buffer dup_buffer(const struct raft_buffer *b)
@@ -89,7 +97,7 @@ static int io_init(struct raft_io *io, raft_id id, const char *address)
 
 static void io_close(struct raft_io *io, raft_io_close_cb cb)
 {
-    cb(io);
+    ((struct node *)io->impl)->on_io_closed = cb;
 }
 
 static int io_load(struct raft_io *io, raft_term *term, raft_id *vote, struct raft_snapshot **snapshot, raft_index *start,
@@ -170,9 +178,9 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
         end = &(*end)->next;
     *end = l;
     *l = (struct letter){NULL, from, to, *m};
-    if (m->type == RAFT_IO_APPEND_ENTRIES)
+    if (m->type == RAFT_APPEND_ENTRIES)
         l->message.append_entries.entries = dup_entries(m->append_entries.entries, m->append_entries.n_entries);
-    ck_assert_int_ne(m->type, RAFT_IO_INSTALL_SNAPSHOT);
+    ck_assert_int_ne(m->type, RAFT_INSTALL_SNAPSHOT);
     return 0;
 }
 
@@ -270,6 +278,7 @@ static void start(unsigned i)
     me->next_write = me->disk.first + me->disk.n;
     raft_guard_init(&me->guard, &me->raft, &me->io);
     ck_assert_int_eq(raft_init(&me->raft, &me->io, &me->fsm, i, address), 0);
+    libraft_set_limits(&me->raft);
     raft_set_election_timeout(&me->raft, 100);
     raft_set_heartbeat_timeout(&me->raft, 20);
     raft_set_pre_vote(&me->raft, true);
@@ -303,6 +312,7 @@ static void kill_node(unsigned i)
 {
     struct node *me = &nodes[i];
     me->runs = false;
+    libraft_close(&me->raft, on_closed);
     for (struct written *w; (w = me->todo);) {
         me->todo = w->next;
         if (w->append)
@@ -313,7 +323,7 @@ static void kill_node(unsigned i)
             w->put->cb(w->put, RAFT_CANCELED);
         free(w);
     }
-    raft_close(&me->raft, on_closed);
+    me->on_io_closed(&me->io);
     raft_guard_free(&me->guard);
     me->guard = (struct raft_guard){0};
 }
@@ -350,7 +360,7 @@ static void deliver(struct letter *l)
         l->message.server_id = l->from;
         l->message.server_address = address;
         me->recv(&me->io, &l->message);
-    } else if (l->message.type == RAFT_IO_APPEND_ENTRIES && l->message.append_entries.n_entries) {
+    } else if (l->message.type == RAFT_APPEND_ENTRIES && l->message.append_entries.n_entries) {
         raft_free(l->message.append_entries.entries[0].batch);
         raft_free(l->message.append_entries.entries);
     }
@@ -418,7 +428,13 @@ static void put(unsigned i)
     ck_assert_int_eq(raft_apply(&nodes[i].raft, calloc(1, sizeof(struct raft_apply)), &b, 1, on_applied), 0);
 }
 
-static struct raft_change change;
+/* libraft 0.22 keeps them until its own I/O calls back. */
+static struct raft_change *new_change(void)
+{
+    static struct raft_change changes[16];
+    static unsigned n;
+    return &changes[n++ % 16];
+}
 static int changed;
 static void on_changed(struct raft_change *req, int status)
 {
@@ -435,10 +451,19 @@ static int role(unsigned at, unsigned of)
     return -1;
 }
 
+/* libraft 0.22 calls back from its own I/O's event loop, which is not there. */
+static void note_change(void)
+{
+#ifdef RAFT_VERSION_NUMBER
+    if (!nodes[1].raft.legacy.change && nodes[1].raft.configuration_uncommitted_index == 0)
+        changed = 1;
+#endif
+}
+
 static void do_change(int rc)
 {
     ck_assert_int_eq(rc, 0);
-    for (unsigned n = 0; n < 100 && !changed; n++)
+    for (unsigned n = 0; n < 100 && !changed; n++, note_change())
         step();
     ck_assert_int_eq(changed, 1);
     changed = 0;
@@ -453,6 +478,7 @@ static void teardown(void)
             raft_free(nodes[i].disk.entries[--nodes[i].disk.n].buf.base);
     }
     memset(cut, 0, sizeof(cut));
+    memset(contradicted, 0, sizeof(contradicted));
     while (letters) {
         struct letter *l = letters;
         letters = l->next;
@@ -470,12 +496,12 @@ START_TEST(second_voter)
     start(2);
     await_leader(1);
     put(1);
-    do_change(raft_add(&nodes[1].raft, &change, 2, "2", on_changed));
-    do_change(raft_assign(&nodes[1].raft, &change, 2, RAFT_STANDBY, on_changed));
+    do_change(raft_add(&nodes[1].raft, new_change(), 2, "2", on_changed));
+    do_change(raft_assign(&nodes[1].raft, new_change(), 2, RAFT_STANDBY, on_changed));
     steps(20);
     ck_assert_int_eq(role(2, 2), RAFT_STANDBY);
     cut_off(2, true);
-    ck_assert_int_eq(raft_assign(&nodes[1].raft, &change, 2, RAFT_VOTER, on_changed), 0);
+    ck_assert_int_eq(raft_assign(&nodes[1].raft, new_change(), 2, RAFT_VOTER, on_changed), 0);
     do_writes(&nodes[1]);
     ck_assert_int_eq(role(1, 2), RAFT_VOTER);
     kill_node(1);
@@ -496,7 +522,7 @@ static void lose_change(bool restart)
 {
     await_leader(1);
     cut_off(1, true);
-    ck_assert_int_eq(raft_add(&nodes[1].raft, &change, 4, "4", on_changed), 0);
+    ck_assert_int_eq(raft_add(&nodes[1].raft, new_change(), 4, "4", on_changed), 0);
     do_writes(&nodes[1]);
     ck_assert_int_eq(role(1, 4), RAFT_SPARE);
     if (restart)
@@ -548,7 +574,7 @@ START_TEST(lost_change_and_snapshot)
     steps(10);
     raft_set_snapshot_threshold(&nodes[1].raft, 1u << 30);
     ck_assert(nodes[1].disk.has_snapshot);
-    ck_assert_uint_gt(nodes[1].raft.log.offset, 1);
+    ck_assert_uint_gt(libraft_log_offset(&nodes[1].raft), 1);
     lose_change(false);
 }
 END_TEST
@@ -559,9 +585,11 @@ START_TEST(no_election_in_between)
     bootstrap(3);
     await_leader(1);
     nodes[2].disk_is_slow = true;
-    do_change(raft_add(&nodes[1].raft, &change, 4, "4", on_changed)); /* member 3 is the majority */
+    do_change(raft_add(&nodes[1].raft, new_change(), 4, "4", on_changed)); /* member 3 is the majority */
     steps(5);
-    ck_assert_int_eq(role(2, 4), -1);
+#ifndef RAFT_VERSION_NUMBER
+    ck_assert_int_eq(role(2, 4), -1); /* 0.22 follows it at once */
+#endif
     cut_off(2, true);
     steps(100);
     ck_assert_int_eq(raft_state(&nodes[2].raft), RAFT_FOLLOWER);
@@ -577,6 +605,11 @@ END_TEST
 /* Figure 8 of the Raft paper: what a majority has may yet be replaced, if it is of a former term. */
 START_TEST(former_term)
 {
+#ifdef RAFT_VERSION_NUMBER
+    raft_index own = 1; /* 0.22 begins its term with an entry of its own */
+#else
+    raft_index own = 0;
+#endif
     bootstrap(3);
     await_leader(1);
     put(1);
@@ -597,16 +630,17 @@ START_TEST(former_term)
     for (unsigned n = 0; n < 200 && raft_last_index(&nodes[third].raft) < c; n++)
         step();
     steps(20);
-    ck_assert_uint_eq(raft_last_index(&nodes[third].raft), c); /* a majority has it */
-    ck_assert_uint_lt(nodes[1].raft.commit_index, c);
+    ck_assert_uint_eq(raft_last_index(&nodes[third].raft), c + own); /* a majority has it */
+    if (!own)
+        ck_assert_uint_lt(nodes[1].raft.commit_index, c);
     put(1);
     steps(20);
-    ck_assert_uint_eq(nodes[1].raft.commit_index, c + 1);
+    ck_assert_uint_eq(nodes[1].raft.commit_index, c + own + 1);
     /* The other comes back too late. */
     cut_off(second, false);
     start(second);
     steps(100);
-    ck_assert_uint_eq(nodes[second].raft.commit_index, c + 1);
+    ck_assert_uint_eq(nodes[second].raft.commit_index, c + own + 1);
 }
 END_TEST
 
@@ -639,7 +673,7 @@ START_TEST(longer_log)
         nodes[lead].tick(&nodes[lead].io);
         for (struct letter *l; (l = letters);) {
             letters = l->next;
-            if (l->from == 1 && l->message.type == RAFT_IO_APPEND_ENTRIES_RESULT && !l->message.append_entries_result.rejected &&
+            if (l->from == 1 && l->message.type == RAFT_APPEND_ENTRIES_RESULT && !l->message.append_entries_result.rejected &&
                 !done) {
                 done = true;
                 for (unsigned i = 0; i < 3; i++)
@@ -658,6 +692,64 @@ START_TEST(longer_log)
         ck_assert(on_disk(1, commit, nodes[lead].disk.entries[commit - 1].term));
     }
     ck_assert_uint_eq(commit, raft_last_index(&nodes[lead].raft));
+}
+END_TEST
+
+/* A follower gets a change behind other entries in one message, and leads later: changes go on. */
+START_TEST(change_behind_others)
+{
+    bootstrap(3);
+    await_leader(1);
+    cut[1][2] = true;
+    put(1);
+    do_change(raft_add(&nodes[1].raft, new_change(), 4, "4", on_changed));
+    put(1);
+    cut[1][2] = false;
+    steps(40);
+    ck_assert_int_eq(role(2, 4), RAFT_SPARE);
+    ck_assert_uint_eq(nodes[2].raft.configuration_uncommitted_index, 0);
+    ck_assert_uint_eq(libraft_committed_change(&nodes[2].raft), libraft_committed_change(&nodes[1].raft));
+}
+END_TEST
+
+/* Two members lose their disks and begin anew. What the third one knows to be committed stays. */
+START_TEST(begun_anew)
+{
+    bootstrap(3);
+    await_leader(1);
+    for (unsigned i = 0; i < 3; i++) {
+        put(1);
+        steps(5);
+    }
+    cut_off(1, true);
+    for (unsigned i = 2; i <= 3; i++) {
+        kill_node(i);
+        while (nodes[i].disk.n)
+            raft_free(nodes[i].disk.entries[--nodes[i].disk.n].buf.base);
+        nodes[i].disk = (struct disk){0};
+    }
+    struct raft_configuration c;
+    raft_configuration_init(&c);
+    for (unsigned i = 1; i <= 3; i++)
+        raft_configuration_add(&c, i, (char[]){(char)('0' + i), 0}, RAFT_VOTER);
+    for (unsigned i = 2; i <= 3; i++) {
+        io_bootstrap(&nodes[i].io, &c);
+        nodes[i].disk.term = 7; /* other terms than before */
+        start(i);
+    }
+    raft_configuration_close(&c);
+    put(await_leader_but(1));
+    steps(20);
+    raft_index committed = nodes[1].raft.commit_index;
+    size_t had = nodes[1].disk.n;
+    ck_assert_uint_gt(committed, 3);
+    cut_off(1, false);
+    for (unsigned n = 0; n < 400 && !contradicted[1]; n++)
+        step();
+    ck_assert(contradicted[1]);
+    steps(50);
+    ck_assert_uint_eq(nodes[1].disk.n, had);
+    ck_assert_uint_eq(nodes[1].raft.commit_index, committed);
 }
 END_TEST
 
@@ -698,6 +790,8 @@ int main(void)
     tcase_add_test(t, no_election_in_between);
     tcase_add_test(t, former_term);
     tcase_add_test(t, longer_log);
+    tcase_add_test(t, change_behind_others);
+    tcase_add_test(t, begun_anew);
     tcase_add_test(t, decoding);
     suite_add_tcase(s, t);
     return suite_run(s);

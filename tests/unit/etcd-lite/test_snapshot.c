@@ -1,5 +1,6 @@
 /* The state saved bit by bit, loaded whole or by what a copy lacks. */
 #include "etcd-lite/hash.h"
+#include "etcd-lite/snapshot.h"
 #include "snapshot_test.h"
 #include "tests/unit/suite.h"
 #include <pthread.h>
@@ -65,10 +66,12 @@ static void check_same(struct state *copy)
     int64_t low = mvcc_compact_revision(s.kv);
     size_t a = mvcc_log_seek(s.kv, low), b = mvcc_log_seek(copy->kv, low);
     ck_assert_uint_eq(mvcc_log_size(s.kv) - a, mvcc_log_size(copy->kv) - b);
+    bool same = true;
     for (; a < mvcc_log_size(s.kv); a++, b++) {
         const struct kv_version *x = mvcc_log_at(s.kv, a), *y = mvcc_log_at(copy->kv, b);
-        ck_assert(x->mod == y->mod && x->sub == y->sub && x->version == y->version);
+        same &= x->mod == y->mod && x->sub == y->sub && x->version == y->version;
     }
+    ck_assert(same);
 }
 
 static void check_load(struct state *into)

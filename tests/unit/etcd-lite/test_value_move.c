@@ -1,4 +1,5 @@
 /* Values leave memory once they are saved, and nobody can tell. */
+#include "etcd-lite/snapshot.h"
 #include "snapshot_test.h"
 #include "etcd-lite/hash.h"
 #include "etcd-lite/value_file.h"

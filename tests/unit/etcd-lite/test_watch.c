@@ -1,4 +1,5 @@
 /* Watches: what clients get, whatever their pace. */
+#include "etcd-lite/state.h"
 #include "kv_test.h"
 #include "etcd-lite/watch.h"
 #include "tests/unit/suite.h"

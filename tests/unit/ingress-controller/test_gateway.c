@@ -61,9 +61,10 @@ START_TEST(durations)
 END_TEST
 
 static bool any_service(void *ctx, const char *from, const char *ns, const char *name, int port,
-                        const char **reason, struct error **err)
+                        bool *h2c, const char **reason, struct error **err)
 {
-    (void)ctx, (void)from, (void)ns, (void)port;
+    (void)ctx, (void)from, (void)ns;
+    *h2c = port == 81;
     if (!strcmp(name, "none")) {
         *reason = "BackendNotFound";
         error_setf(err, "gone");
@@ -89,7 +90,10 @@ static const struct {
     {"\"backendRefs\":[{\"name\":\"s\"}]", "a backend needs the name"},
     {"\"backendRefs\":[{\"name\":\"s/x\",\"port\":80}]", "a backend needs the name"},
     {"\"backendRefs\":[{\"name\":\"s\",\"port\":80,\"weight\":-1}]", "a weight must"},
-    {"\"backendRefs\":[{\"name\":\"s\",\"port\":80,\"filters\":[{}]}]", "filters of a backend"},
+    {"\"backendRefs\":[{\"name\":\"s\",\"port\":80,\"filters\":[{}]}]", "a filter of type \"\""},
+    {"\"backendRefs\":[{\"name\":\"s\",\"port\":80," SET("X A", "b") "}]",
+     "changing a header \"X A\""},
+    {"\"backendRefs\":[{\"name\":\"s\",\"port\":80," REDIRECT("{}") "}]", ""},
     {"\"matches\":[{\"path\":{\"value\":\"/a b\"}}]", "a path \"/a b\" is not supported"},
     {"\"matches\":[{\"path\":{\"value\":\"a\"}}]", "a path \"a\""},
     {"\"matches\":[{\"path\":{\"value\":\"/\\\";}\"}}]", "a path "},
@@ -125,12 +129,17 @@ static const struct {
      "ReplacePrefixMatch needs"},
     {REDIRECT("{\"path\":{\"type\":\"ReplaceFullPath\",\"replaceFullPath\":\"//\\n\"}}"),
      "a path "},
-    {"\"filters\":[{\"type\":\"CORS\",\"cors\":{}}]", "a filter of type \"CORS\""},
-    {"\"filters\":[{\"type\":\"URLRewrite\"}]", "a rule has one filter of type URLRewrite"},
+    {FILTER("CORS", "cors", "{\"allowOrigins\":[\"https://*.a.test\"],\"allowMethods\":[\"*\"]}"),
+     ""},
+    {FILTER("CORS", "cors", "{\"allowOrigins\":[\"a b\"]}"), "an origin \"a b\""},
+    {FILTER("CORS", "cors", "{\"allowHeaders\":[\"a\\r\\nb\"]}"), "CORS with the name"},
+    {FILTER("CORS", "cors", "{\"maxAge\":0}"), "maxAge must be"},
+    {FILTER("Other", "other", "{}"), "a filter of type \"Other\""},
+    {"\"filters\":[{\"type\":\"URLRewrite\"}]", "there is one filter of type URLRewrite"},
     {"\"filters\":[{\"type\":\"ExtensionRef\"}]", "?InvalidKind"},
     {"\"filters\":[{\"type\":\"URLRewrite\",\"urlRewrite\":{}},{\"type\":\"RequestRedirect\","
      "\"requestRedirect\":{}}]",
-     "a rule cannot both redirect and rewrite"},
+     "filters cannot both redirect and rewrite"},
     {FILTER("RequestMirror", "requestMirror", "{\"backendRef\":{\"name\":\"s\",\"port\":80}}"), ""},
     {FILTER("RequestMirror", "requestMirror",
             "{\"backendRef\":{\"name\":\"s\",\"port\":80},\"percent\":101}"),
@@ -265,13 +274,13 @@ static const char *route_reason(const char *name, const char *type)
     return parent ? reason_of(json_get(parent, "conditions"), type) : "";
 }
 
-/* The backends of a host's matches in the order in which they are tried: "a b c". */
-static char *order_at(const char *scheme, const char *listener, const char *host)
+/* The backends of a host's matches in the order in which they are tried: "a b c". where: the
+ * listeners' place in the document. */
+static char *order_in(const cJSON *where, const char *listener, const char *host)
 {
     cleanup_buf struct buf b = {0};
     const cJSON *m, *rules_list = json_get(out.document, "rules");
-    const cJSON *list =
-        json_get(json_get(json_path(json_get(out.document, scheme), "listeners"), listener), host);
+    const cJSON *list = json_get(json_get(where, listener), host);
     cJSON_ArrayForEach(m, list)
     {
         const cJSON *rule = cJSON_GetArrayItem(rules_list, (int)json_int(m, "rule", 0) - 1);
@@ -280,6 +289,14 @@ static char *order_at(const char *scheme, const char *listener, const char *host
         buf_printf(&b, "%s%.*s", b.len ? " " : "", (int)strcspn(key + 2, "/"), key + 2);
     }
     return mem_strdup(buf_str(&b));
+}
+
+/* At the address that all Gateways share, those of the namespace n. */
+static char *order_at(const char *scheme, const char *listener, const char *host)
+{
+    return order_in(
+        json_get(json_get(json_get(json_get(out.document, "shared"), scheme), "spaces"), "n"),
+        listener, host);
 }
 
 #define HTTP_LISTENER      "{\"name\":\"http\",\"protocol\":\"HTTP\",\"port\":80}"
@@ -305,7 +322,8 @@ START_TEST(precedence)
                                                        "header") "," MATCH(PATH("PathPrefix",
                                                                                 "/a/b") ",\"headers"
                                                                                         "\":"
-                                                                                        "[" HEADER("x") "," HEADER("y") "]",
+                                                                                        "[" HEADER("x") "," HEADER(
+                                                                                            "y") "]",
                                                                            "headers") "," MATCH(PATH("PathPrefix",
                                                                                                      "/a/b") ",\"headers\":[" HEADER("x") "," HEADER("X") "]",
                                                                                                 "sa"
@@ -324,7 +342,7 @@ START_TEST(precedence)
     cleanup_free char *order = order_at("http", "", "a.test");
     ck_assert_str_eq(order, "exact regex long method headers header same-header query tie-old "
                             "tie-second tie-young root");
-    ck_assert(json_get(json_path(json_get(out.document, "http"), "exact"), "a.test") != NULL);
+    ck_assert(json_get(json_path(out.document, "shared.http.exact"), "a.test") != NULL);
     ck_assert_int_eq(cJSON_GetArraySize(out.backends), 12);
 }
 END_TEST
@@ -393,7 +411,7 @@ static const struct {
     {HTTP_LISTENER, "n", "\"rules\":[{\"backendRefs\":[{\"name\":\"a\",\"port\":82}]}]", "Accepted",
      "BackendNotFound"},
     {HTTP_LISTENER, "n", "\"rules\":[{\"backendRefs\":[{\"name\":\"a\",\"port\":81}]}]", "Accepted",
-     "UnsupportedProtocol"},
+     "ResolvedRefs"},
     {HTTP_LISTENER, "n",
      "\"rules\":[{\"backendRefs\":[{\"name\":\"a\",\"port\":80,\"namespace\":\"m\"}]}]", "Accepted",
      "RefNotPermitted"},
@@ -441,7 +459,7 @@ START_TEST(others_are_left_alone)
     cleanup_free char *parents = json_text(json_get(status_of("httproutes", "left"), "parents"));
     ck_assert_str_eq(parents, "[{\"controllerName\":\"x/y\"}]");
     ck_assert_int_eq(cJSON_GetArraySize(json_get(out.document, "rules")), 0);
-    ck_assert_ptr_null(json_get(out.document, "http"));
+    ck_assert_ptr_null(json_get(out.document, "shared"));
 }
 END_TEST
 
@@ -454,6 +472,101 @@ START_TEST(partly_wrong)
     ck_assert_str_eq(route_reason("r", "PartiallyInvalid"), "UnsupportedValue");
     cleanup_free char *order = order_at("http", "", "");
     ck_assert_str_eq(order, "a");
+}
+END_TEST
+
+/* A Gateway "g" of another namespace; created after that of n. */
+static void foreign_gateway(const char *ns, const char *listeners)
+{
+    cleanup_free char *spec =
+        mem_printf("{\"gatewayClassName\":\"skiff\",\"listeners\":[%s]}", listeners);
+    add(&in.gateways, "g", ns, "2026-01-02T00:00:00Z", spec);
+}
+
+static void foreign_route(const char *ns, const char *created, const char *rest)
+{
+    cleanup_free char *spec = mem_printf("{\"parentRefs\":[{\"name\":\"g\"}],%s}", rest);
+    add(&in.routes, "foreign", ns, created, spec);
+}
+
+static const cJSON *gateway_status(const char *ns)
+{
+    for (size_t i = 0; i < out.status_count; i++)
+        if (!strcmp(out.statuses[i].resource, "gateways") &&
+            !strcmp(json_str(out.statuses[i].object, "metadata.namespace"), ns))
+            return out.statuses[i].status;
+    return NULL;
+}
+
+static const char *gateway_reason(const char *ns, const char *type)
+{
+    return reason_of(json_get(gateway_status(ns), "conditions"), type);
+}
+
+START_TEST(no_host_is_taken_over)
+{
+    gateway("skiff", HTTP_LISTENER);
+    foreign_gateway(
+        "m", "{\"name\":\"same\",\"protocol\":\"HTTP\",\"port\":80},"
+             "{\"name\":\"narrow\",\"protocol\":\"HTTP\",\"port\":80,\"hostname\":\"a.test\"}");
+    route("mine", "n", "2026-01-01T00:00:00Z",
+          "\"hostnames\":[\"a.test\"],\"rules\":[{" BACKEND("a") "}]");
+    foreign_route("m", "2026-01-02T00:00:00Z",
+                  "\"hostnames\":[\"a.test\",\"b.test\"],\"rules\":[{" BACKEND("b") "}]");
+    gateway_translate(&in, &out);
+    /* The whole port is the older Gateway's; a host of its own is another's, but not this one,
+     * which runs. */
+    const cJSON *listeners = json_get(gateway_status("m"), "listeners");
+    ck_assert_str_eq(
+        reason_of(json_get(cJSON_GetArrayItem(listeners, 0), "conditions"), "Conflicted"),
+        "HostnameConflict");
+    ck_assert_str_eq(
+        reason_of(json_get(cJSON_GetArrayItem(listeners, 1), "conditions"), "Conflicted"),
+        "NoConflicts");
+    ck_assert_str_eq(json_map_str(json_path(out.document, "shared.http.owners"), "a.test"), "n");
+    cleanup_free char *order = order_at("http", "", "a.test");
+    ck_assert_str_eq(order, "a");
+}
+END_TEST
+
+START_TEST(addresses_of_their_own)
+{
+    static const char own[] =
+        "{\"n/g\":{\"addresses\":[{\"type\":\"IPAddress\",\"value\":\"10.96.0.9\"}],"
+        "\"ports\":{\"8080\":20003}},\"m/g\":{\"addresses\":[],\"ports\":{}}}";
+    cleanup_json cJSON *known = json_parse(own, sizeof(own) - 1, NULL);
+    in.own = known;
+    gateway("skiff", "{\"name\":\"http\",\"protocol\":\"HTTP\",\"port\":8080},"
+                     "{\"name\":\"udp\",\"protocol\":\"UDP\",\"port\":53}");
+    foreign_gateway("m", "{\"name\":\"http\",\"protocol\":\"HTTP\",\"port\":8080}");
+    route("r", "n", "", "\"rules\":[{" BACKEND("a") "}]");
+    gateway_translate(&in, &out);
+    ck_assert_str_eq(listener_reason("http", "Programmed"), "Programmed");
+    ck_assert_str_eq(gateway_reason("n", "Programmed"), "Programmed");
+    ck_assert_str_eq(gateway_reason("m", "Programmed"), "AddressNotAssigned");
+    ck_assert_str_eq(gateway_reason("m", "Accepted"),
+                     "Accepted"); /* the same port is no conflict there */
+    const cJSON *port = json_get(json_get(out.document, "ports"), "20003");
+    ck_assert_int_eq(json_int(port, "port", 0), 8080);
+    cleanup_free char *order = order_in(json_get(port, "listeners"), "", ""),
+                      *wanted = json_text(out.wanted);
+    ck_assert_str_eq(order, "a");
+    ck_assert_str_eq(wanted, "{\"n/g\":{\"ports\":[8080]},\"m/g\":{\"ports\":[8080]}}");
+    ck_assert_ptr_null(json_get(out.document, "shared"));
+}
+END_TEST
+
+START_TEST(unknown_parameters)
+{
+    add(&in.gateways, "g", "n", "",
+        "{\"gatewayClassName\":\"skiff\",\"infrastructure\":{\"parametersRef\":{\"group\":\"x\","
+        "\"kind\":"
+        "\"Y\",\"name\":\"z\"}},\"listeners\":[" HTTP_LISTENER "]}");
+    route("r", "n", "", "\"rules\":[{" BACKEND("a") "}]");
+    gateway_translate(&in, &out);
+    ck_assert_str_eq(gateway_reason("n", "Accepted"), "InvalidParameters");
+    ck_assert_str_eq(gateway_reason("n", "Programmed"), "Invalid");
+    ck_assert_ptr_null(json_get(out.document, "shared"));
 }
 END_TEST
 
@@ -470,6 +583,9 @@ int main(void)
     tcase_add_loop_test(all, attached, 0, (int)ARRAY_LEN(attachments));
     tcase_add_test(all, others_are_left_alone);
     tcase_add_test(all, partly_wrong);
+    tcase_add_test(all, no_host_is_taken_over);
+    tcase_add_test(all, addresses_of_their_own);
+    tcase_add_test(all, unknown_parameters);
     suite_add_tcase(s, pieces);
     suite_add_tcase(s, all);
     return suite_run(s);

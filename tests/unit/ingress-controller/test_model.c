@@ -31,7 +31,7 @@ static char *verdict(const char *annotations, const char *spec)
     cleanup_json cJSON *o = object("i", "", annotations, spec);
     cleanup_error struct error *err = NULL;
     cleanup_buf struct buf warnings = {0};
-    struct ingress *i = ingress_new(o, &warnings, &err);
+    struct ingress *i = ingress_new(o, NULL, &warnings, &err);
     char *text = i ? mem_strdup(buf_str(&warnings)) : mem_strdup(error_message(err));
     ingress_free(i);
     return text;
@@ -69,8 +69,11 @@ static const struct {
      "annotation " N "rewrite-target: \"x\" is not a path"},
     {"\"" N "rewrite-target\":\"/x;\"", PATH("/", "Prefix", "s"),
      "annotation " N "rewrite-target: "},
-    {"\"" N "rewrite-target\":\"/\\n\"", PATH("/", "Prefix", "s"),
+    {"\"" N "rewrite-target\":\"/\\nx\"", PATH("/", "Prefix", "s"),
      "annotation " N "rewrite-target: "},
+    {"\"" N "rewrite-target\":\" /\\n\"", PATH("/", "Prefix", "s"), ""},
+    {"\"" N "mirror-host\":\"a\"", PATH("/", "Prefix", "s"),
+     "annotation " N "mirror-host has no effect without"},
     {"\"" N "proxy-body-size\":\"8m\"", PATH("/", "Prefix", "s"), ""},
     {"\"" N "proxy-body-size\":\"0\"", PATH("/", "Prefix", "s"), ""},
     {"\"" N "proxy-body-size\":\"8mm\"", PATH("/", "Prefix", "s"),
@@ -87,7 +90,12 @@ static const struct {
      "annotation " N "ssl-redirect: \"yes\" is not true or false"},
     {"\"" N "backend-protocol\":\"HTTPS\"", PATH("/", "Prefix", "s"), ""},
     {"\"" N "backend-protocol\":\"FCGI\"", PATH("/", "Prefix", "s"),
-     "annotation " N "backend-protocol: \"FCGI\" is not HTTP or HTTPS"},
+     "annotation " N "backend-protocol: \"FCGI\" is not one of HTTP,HTTPS,GRPC,GRPCS,AUTO_HTTP"},
+    {"\"" N "backend-protocol\":\"grpc\",\"" N "ssl-redirect\":\"False\",\"" N
+     "proxy-body-size\":\"10MB\"",
+     PATH("/", "Prefix", "s"), ""},
+    {"\"" N "rewrite-target\":\"\"", PATH("/", "Prefix", "s"), ""},
+    {"\"" N "canary\":\"perhaps\"", PATH("/", "Prefix", "s"), "annotation " N "canary: "},
     {"\"" N "server-snippet\":\"x\"", PATH("/", "Prefix", "s"),
      "annotation " N "server-snippet: configuration in annotations"},
     {"\"" N "other\":\"x\"", PATH("/", "Prefix", "s"),
@@ -176,8 +184,9 @@ START_TEST(precedence_and_conflicts)
         object("all", "2026-01-03T00:00:00Z", "",
                "{\"defaultBackend\":{\"service\":{\"name\":\"all\",\"port\":{\"number\":1}}}}");
     cleanup_buf struct buf warnings = {0}, conflicts = {0};
-    struct ingress *list[] = {ingress_new(late, &warnings, NULL), ingress_new(all, &warnings, NULL),
-                              ingress_new(early, &warnings, NULL)};
+    struct ingress *list[] = {ingress_new(late, NULL, &warnings, NULL),
+                              ingress_new(all, NULL, &warnings, NULL),
+                              ingress_new(early, NULL, &warnings, NULL)};
     model_sort(list, 3);
     ck_assert_str_eq(list[0]->key, "n/early");
     cleanup_json cJSON *routes = model_routes(list, 3, note, &conflicts);
@@ -222,6 +231,36 @@ START_TEST(endpoints)
 }
 END_TEST
 
+/* The backend is named by number, by name, or is the first port. */
+START_TEST(external_names)
+{
+    static const char *const keys[] = {"n/s/80", "n/s/web", "n/s/"};
+    static const struct {
+        const char *name, *want;
+    } services[] = {{"example.com", "{\"external\":\"example.com:8080\"}"},
+                    {"localhost", "[]"},
+                    {"127.0.0.1", "[]"},
+                    {"a b", "[]"}};
+    for (size_t i = 0; i < ARRAY_LEN(services); i++) {
+        cleanup_free char *text =
+            mem_printf("{\"spec\":{\"type\":\"ExternalName\",\"externalName\":\"%s\",\"ports\":[{"
+                       "\"name\":\"web\",\"port\":8080}]}}",
+                       services[i].name);
+        cleanup_json cJSON *service = json_parse(text, strlen(text), NULL);
+        for (size_t k = 1; k < ARRAY_LEN(keys); k++) {
+            cleanup_json cJSON *got =
+                model_endpoints(keys[k], service, &(struct kube_object_list){0});
+            cleanup_free char *got_text = json_text(got);
+            ck_assert_str_eq(got_text, services[i].want);
+        }
+    }
+    static const char without[] = "{\"spec\":{\"type\":\"ExternalName\",\"externalName\":\"a.b\"}}";
+    cleanup_json cJSON *service = json_parse(without, strlen(without), NULL),
+                       *got = model_endpoints(keys[0], service, &(struct kube_object_list){0});
+    ck_assert_str_eq(json_str(got, "external"), "a.b:80");
+}
+END_TEST
+
 static void add_file(cJSON *secret, const char *name, const char *path)
 {
     cleanup_buf struct buf content = {0}, encoded = {0};
@@ -263,6 +302,7 @@ int main(void)
     tcase_add_test(t, hosts_and_secrets_are_checked);
     tcase_add_test(t, precedence_and_conflicts);
     tcase_add_test(t, endpoints);
+    tcase_add_test(t, external_names);
     tcase_add_test(t, key_pairs);
     suite_add_tcase(s, t);
     return suite_run(s);

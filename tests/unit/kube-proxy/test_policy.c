@@ -123,7 +123,7 @@ START_TEST(a_pod_costs_its_elements)
     expect_not(idle, "ingress/a/web"); /* it selects no pod of this node */
     policies_set_pod(p, "a/web-1", pod("a", "10.0.0.3", "web", true, false));
     cleanup_free char *first = changes(p);
-    expect(first, "ip saddr @ingress/a/web/0-pods4 meta l4proto . th dport { tcp . 9000-9010, udp "
+    expect(first, "ip saddr @ingress/a/web/0-pods4 ct protocol . th dport { tcp . 9000-9010, udp "
                   ". 0-65535 } accept");
     expect(first, "ip saddr { 192.168.0.128-192.168.0.255 } ip daddr . meta l4proto . th dport "
                   "@ingress/a/web/0-ports4 accept");

@@ -5,11 +5,18 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "kube-proxy/hash.h"
 #include "kube-proxy/rules.h"
 #include "kube-proxy/service.h"
 #include "tests/unit/suite.h"
 
+static const struct rules_options options = {
+    .family = AF_INET,
+    .service_cidrs = "10.96.0.0/16",
+    .pods_by = "ip saddr",
+    .pods = "10.244.0.0/16",
+    .non_masquerade_cidrs = "10.244.0.0/16",
+    .masquerade_mark = 0x4000,
+};
 static const struct proxy_node here = {.name = "here", .zone = "blue"};
 
 static void ck_assert_ip(const struct address *a, const char *text)
@@ -171,12 +178,13 @@ START_TEST(load_balancers)
     ck_assert_uint_eq(s->frontends[1].sources.count, 1);
     ck_assert_uint_eq(s->frontends[1].inside_group, 0);
     ck_assert(!s->frontends[0].firewalled && !s->frontends[2].firewalled);
-    struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+    struct rules *r = rules_new(&options);
     rules_set(r, "default/web", s);
     cleanup_free char *all = changes(r);
-    ck_assert_ptr_nonnull(strstr(all, "firewall { 192.0.2.9 . tcp . 80 : goto check-source }"));
-    ck_assert_ptr_nonnull(strstr(all, "sources { 192.0.2.9 . tcp . 80 . 192.0.2.0-192.0.2.255 }"));
-    ck_assert_ptr_nonnull(strstr(all, "inside { "));
+    ck_assert_ptr_nonnull(strstr(all, "firewall { 192.0.2.9 . 6 . 80 : goto check-source }"));
+    ck_assert_ptr_nonnull(strstr(all, "sources { 192.0.2.9 . 6 . 80 . 192.0.2.0-192.0.2.255 }"));
+    ck_assert_ptr_nonnull(
+        strstr(all, "192.0.2.9 . 6 . 80 : goto by-source/pick-2-8080/local-pick-1-8080"));
     rules_free(r);
 }
 END_TEST
@@ -221,15 +229,15 @@ END_TEST
 
 START_TEST(first_transaction_and_no_change)
 {
-    struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+    struct rules *r = rules_new(&options);
     rules_set(r, "default/web", build("", EP("10.244.1.2") "," EP_HERE("10.244.0.3")));
     cleanup_free char *text = changes(r);
     ck_assert_ptr_nonnull(strstr(text, "add chain ip kube-proxy pick-2-8080"));
-    ck_assert_ptr_nonnull(strstr(text, "add chain ip kube-proxy masquerade-2-8080"));
-    ck_assert_ptr_nonnull(strstr(text, "10.96.0.7 . tcp . 80 : "));
-    ck_assert_ptr_nonnull(strstr(text, "tcp . 30080 : "));
-    ck_assert_ptr_nonnull(strstr(text, " . 0 : 10.244.1.2"));
-    ck_assert_ptr_nonnull(strstr(text, " . 1 : 10.244.0.3"));
+    ck_assert_ptr_nonnull(strstr(text, "add chain ip kube-proxy masquerade/node-pick-2-8080"));
+    ck_assert_ptr_nonnull(strstr(text, "10.96.0.7 . 6 . 80 : goto pick-2-8080"));
+    ck_assert_ptr_nonnull(strstr(text, "6 . 30080 : goto masquerade/node-pick-2-8080"));
+    ck_assert_ptr_nonnull(strstr(text, "10.96.0.7 . 6 . 80 . 0 : 10.244.1.2"));
+    ck_assert_ptr_nonnull(strstr(text, "6 . 30080 . 1 : 10.244.0.3"));
     ck_assert_ptr_nonnull(strstr(text, "hairpin { 10.244.0.3 . 10.244.0.3 }"));
     ck_assert_ptr_null(strstr(text, "delete"));
     rules_set(r, "default/web", build("", EP_HERE("10.244.0.3") "," EP("10.244.1.2")));
@@ -249,7 +257,7 @@ static size_t count_of(const char *text, const char *what)
 
 START_TEST(an_update_costs_what_changed)
 {
-    struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+    struct rules *r = rules_new(&options);
     cleanup_buf struct buf many = {0};
     for (int i = 2; i < 102; i++)
         buf_printf(&many, "%s{\"addresses\":[\"10.244.1.%d\"]}", i > 2 ? "," : "", i);
@@ -262,25 +270,23 @@ START_TEST(an_update_costs_what_changed)
             buf_printf(&fewer, "%s{\"addresses\":[\"10.244.1.%d\"]}", i > 2 ? "," : "", i);
     rules_set(r, "default/web", build("", buf_str(&fewer)));
     cleanup_free char *text = changes(r);
-    ck_assert_uint_eq(count_of(text, "10.244.1."), 1);
-    ck_assert_uint_eq(count_of(text, " . 2 : 10.244.1.101"), 1);
-    ck_assert_uint_eq(count_of(text, " . 99"), 1);
-    ck_assert_uint_eq(count_of(text, "goto pick-99"),
-                      1 + 1); /* the group, and the chain of masquerade-99 */
-    ck_assert_ptr_null(strstr(text, "service-ips"));
-    ck_assert_uint_lt(strlen(text), 1200);
+    /* By the cluster IP and by the node port. */
+    ck_assert_uint_eq(count_of(text, "10.244.1."), 2);
+    ck_assert_uint_eq(count_of(text, " . 2 : 10.244.1.101"), 2);
+    ck_assert_uint_eq(count_of(text, " . 99"), 2);
+    ck_assert_uint_lt(strlen(text), 2000);
     rules_free(r);
 }
 END_TEST
 
 START_TEST(no_endpoints_are_rejected_or_dropped)
 {
-    struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+    struct rules *r = rules_new(&options);
     rules_set(r, "default/web", build("", ""));
     cleanup_free char *text = changes(r);
     ck_assert_ptr_nonnull(strstr(text, "no-endpoints { "));
     ck_assert_uint_eq(count_of(text, "goto reject-service"), 2);
-    ck_assert_ptr_null(strstr(text, "element ip kube-proxy groups"));
+    ck_assert_ptr_null(strstr(text, "element ip kube-proxy service-ips"));
     rules_set(r, "default/web", build(",\"externalTrafficPolicy\":\"Local\"", EP("10.244.1.2")));
     cleanup_free char *local = changes(r);
     ck_assert_uint_eq(count_of(local, " : drop"), 1);
@@ -290,16 +296,16 @@ END_TEST
 
 START_TEST(removal_takes_everything_back)
 {
-    struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+    struct rules *r = rules_new(&options);
     rules_set(r, "default/web", build(",\"sessionAffinity\":\"ClientIP\"", EP_HERE("10.244.0.3")));
     cleanup_free char *there = changes(r);
-    ck_assert_ptr_nonnull(strstr(there, "goto affinity-1-10800"));
+    ck_assert_ptr_nonnull(strstr(there, "goto service-"));
+    ck_assert_ptr_nonnull(strstr(there, "add set ip kube-proxy clients-"));
     ck_assert_ptr_nonnull(strstr(there, "timeout 10800s"));
     rules_set(r, "default/web", NULL);
     cleanup_free char *gone = changes(r);
     ck_assert_uint_eq(count_of(gone, "add"), 0);
-    for (const char *const *map = (const char *[]){"service-ips", "node-ports", "groups", "picks",
-                                                   "endpoints", "affinity-alive", "hairpin", NULL};
+    for (const char *const *map = (const char *[]){"service-ips", "node-ports", "hairpin", NULL};
          *map; map++) {
         cleanup_free char *command = mem_printf("delete element ip kube-proxy %s { ", *map);
         ck_assert_msg(strstr(gone, command) != NULL, "%s", *map);
@@ -313,7 +319,7 @@ END_TEST
 
 START_TEST(pods_of_two_services_stay_in_the_hairpin_set)
 {
-    struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+    struct rules *r = rules_new(&options);
     cleanup_free char *text = mem_printf(WEB, "");
     cleanup_json cJSON *other = parse(text),
                        *slice = slice_of("http", "TCP", 8080, EP_HERE("10.244.0.3"));
@@ -338,7 +344,7 @@ END_TEST
 
 START_TEST(an_address_belongs_to_one_service)
 {
-    struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+    struct rules *r = rules_new(&options);
     cleanup_free char *text = mem_printf(WEB, "");
     cleanup_json cJSON *thief = parse(text),
                        *slice = slice_of("http", "TCP", 8080, EP("10.244.1.2"));
@@ -350,42 +356,40 @@ START_TEST(an_address_belongs_to_one_service)
               proxy_service_build(thief, (const cJSON *[]){slice}, 1, &here, AF_INET));
     cleanup_free char *first = changes(r);
     ck_assert_ptr_null(strstr(first, "node-ports"));
-    ck_assert_ptr_nonnull(strstr(first, "10.96.0.8 . tcp . 80"));
+    ck_assert_ptr_nonnull(strstr(first, "10.96.0.8 . 6 . 80"));
     /* The owner goes: the one that waited gets the node port. */
     rules_set(r, "default/web", NULL);
     cleanup_free char *second = changes(r);
-    ck_assert_ptr_nonnull(
-        strstr(second, "delete element ip kube-proxy node-ports { tcp . 30080 }"));
-    ck_assert_ptr_nonnull(strstr(second, "add element ip kube-proxy node-ports { tcp . 30080 : "));
+    ck_assert_ptr_nonnull(strstr(second, "delete element ip kube-proxy node-ports { 6 . 30080 }"));
+    ck_assert_ptr_nonnull(strstr(second, "add element ip kube-proxy node-ports { 6 . 30080 : "));
     rules_free(r);
 }
 END_TEST
 
 START_TEST(stale_udp_frontends_are_told)
 {
-    struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+    struct rules *r = rules_new(&options);
     cleanup_json cJSON *dns =
         parse("{\"metadata\":{\"name\":\"dns\",\"namespace\":\"kube-system\"},\"spec\":"
               "{\"clusterIP\":\"10.96.0.10\","
               "\"ports\":[{\"name\":\"dns\",\"protocol\":\"UDP\",\"port\":53}]}}");
     cleanup_json cJSON *slice = slice_of("dns", "UDP", 5353, EP("10.244.1.2"));
-    struct rules_udp *udp;
     rules_set(r, "kube-system/dns",
               proxy_service_build(dns, (const cJSON *[]){slice}, 1, &here, AF_INET));
-    size_t n = rules_take_udp(r, &udp);
-    ck_assert_uint_ge(n, 1);
-    ck_assert_ip(&udp[0].ip, "10.96.0.10");
-    ck_assert_uint_eq(udp[0].port, 53);
-    ck_assert_uint_eq(udp[0].count, 1);
-    rules_udp_free(udp, n);
+    struct rules_udp_list udp = rules_take_udp(r);
+    ck_assert_uint_ge(udp.count, 1);
+    ck_assert_ip(&udp.items[0].ip, "10.96.0.10");
+    ck_assert_uint_eq(udp.items[0].port, 53);
+    ck_assert_uint_eq(udp.items[0].count, 1);
+    rules_udp_clear(&udp);
     rules_set(r, "kube-system/dns",
               proxy_service_build(dns, (const cJSON *[]){slice}, 1, &here, AF_INET));
-    ck_assert_uint_eq(rules_take_udp(r, &udp), 0);
+    ck_assert_uint_eq(rules_take_udp(r).count, 0);
     rules_set(r, "kube-system/dns", NULL);
-    n = rules_take_udp(r, &udp);
-    ck_assert_uint_eq(n, 1);
-    ck_assert_uint_eq(udp[0].count, 0);
-    rules_udp_free(udp, n);
+    udp = rules_take_udp(r);
+    ck_assert_uint_eq(udp.count, 1);
+    ck_assert_uint_eq(udp.items[0].count, 0);
+    rules_udp_clear(&udp);
     rules_free(r);
 }
 END_TEST
@@ -394,7 +398,7 @@ START_TEST(numbers_are_the_same_in_every_process)
 {
     cleanup_buf struct buf a = {0}, b = {0};
     for (int i = 0; i < 2; i++) {
-        struct rules *r = rules_new(AF_INET, "10.244.0.0/16", "10.96.0.0/16");
+        struct rules *r = rules_new(&options);
         rules_set(
             r, "default/web",
             build(",\"sessionAffinity\":\"ClientIP\"", EP_HERE("10.244.0.3") "," EP("10.244.1.2")));
@@ -402,34 +406,6 @@ START_TEST(numbers_are_the_same_in_every_process)
         rules_free(r);
     }
     ck_assert_str_eq(a.data, b.data);
-}
-END_TEST
-
-START_TEST(hash_keeps_what_it_is_given)
-{
-    struct hash h = {0};
-    ck_assert_ptr_null(hash_get(&h, "1"));
-    for (int i = 1; i <= 2000; i++) {
-        char key[16];
-        snprintf(key, sizeof key, "%d", i);
-        hash_set(&h, key, (void *)(uintptr_t)i);
-    }
-    for (int i = 1; i <= 2000; i += 3) {
-        char key[16];
-        snprintf(key, sizeof key, "%d", i);
-        ck_assert_uint_eq((uintptr_t)hash_remove(&h, key), i);
-        ck_assert_ptr_null(hash_remove(&h, key));
-    }
-    size_t seen = 0;
-    for (struct hash_entry *e = NULL; (e = hash_next(&h, e));)
-        seen++;
-    ck_assert_uint_eq(seen, h.count);
-    for (int i = 1; i <= 2000; i++) {
-        char key[16];
-        snprintf(key, sizeof key, "%d", i);
-        ck_assert_uint_eq((uintptr_t)hash_get(&h, key), i % 3 == 1 ? 0 : i);
-    }
-    hash_clear(&h, NULL);
 }
 END_TEST
 
@@ -451,7 +427,6 @@ int main(void)
     tcase_add_test(t, an_address_belongs_to_one_service);
     tcase_add_test(t, stale_udp_frontends_are_told);
     tcase_add_test(t, numbers_are_the_same_in_every_process);
-    tcase_add_test(t, hash_keeps_what_it_is_given);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

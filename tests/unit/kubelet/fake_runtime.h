@@ -32,10 +32,15 @@ struct fake_runtime {
     struct fake_container containers[FAKE_MAX];
     int sandbox_count, container_count;
     int64_t clock; /* ns; each creation is a little later than the one before */
-    bool image_present, fail_sandbox, down, stop_ignored;
+    bool image_present, fail_sandbox, fail_start, down, stop_ignored;
+    const char *stream_url; /* where its streaming server waits */
+    const char *log; /* where all containers write; NULL: nowhere */
+    char env[4096];  /* of the container that was created last: "A=1 B=2 " */
     const char *absent;  /* an image that is not there though others are */
+    const char *pull_error; /* in place of "no such image" */
     const char *layers;  /* of every image: a folder, or several as overlayfs takes them */
     char snapshot[128];  /* the one that there is */
+    char mounted[256];   /* images that it was to mount: "sha256:1/folder at /v" */
     char calls[65536]; /* "RunPodSandbox CreateContainer(app) StartContainer(app) " */
 };
 
@@ -187,6 +192,7 @@ static inline ProtobufCMessage *fake_container_status(struct fake_runtime *f, co
     s.started_at = c->started;
     s.finished_at = c->finished;
     s.exit_code = c->exit_code;
+    s.log_path = (char *)(f->log ? f->log : "");
     return fake_answer(&r, type);
 }
 
@@ -308,8 +314,18 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
             const struct fake_container *o = &f->containers[n];
             ck_assert(o->removed || strcmp(o->uid, c->uid) != 0 || strcmp(o->name, c->name) != 0 || strcmp(o->restarts, c->restarts) != 0);
         }
+        f->env[0] = '\0';
+        for (size_t e = 0; e < q->config->n_envs; e++) {
+            size_t used = strlen(f->env);
+            const ProtobufCBinaryData *value = &q->config->envs[e]->value;
+            snprintf(f->env + used, sizeof(f->env) - used, "%s=%.*s ", q->config->envs[e]->key, (int)value->len, (const char *)value->data);
+        }
         c->state = CONTAINER_CREATED;
         c->created = now;
+        for (size_t m = 0; m < q->config->n_mounts; m++)
+            if (q->config->mounts[m]->image)
+                snprintf(f->mounted, sizeof(f->mounted), "%s/%s at %s", q->config->mounts[m]->image->image,
+                         q->config->mounts[m]->image_sub_path, q->config->mounts[m]->container_path);
         fake_note(f, "Create", c->name);
         Runtime__V1__CreateContainerResponse r = RUNTIME__V1__CREATE_CONTAINER_RESPONSE__INIT;
         r.container_id = c->id;
@@ -319,7 +335,11 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
         fake_note(f, "Start", c->name);
         c->state = CONTAINER_RUNNING;
         c->started = now;
-        *answer = fake_answer(&(Runtime__V1__StartContainerResponse)RUNTIME__V1__START_CONTAINER_RESPONSE__INIT, type);
+        if (f->fail_start) { /* containerd keeps it as one that ended */
+            fake_exit(f, c, 128);
+            error_set(err, 500, "Unknown", "exec: \"/no/such\": stat /no/such: no such file or directory");
+        }
+        *answer = f->fail_start ? NULL : fake_answer(&(Runtime__V1__StartContainerResponse)RUNTIME__V1__START_CONTAINER_RESPONSE__INIT, type);
     } else if (strcmp(method, "StopContainer") == 0) {
         Runtime__V1__StopContainerRequest *q = (void *)request;
         struct fake_container *c = fake_find(f, q->container_id);
@@ -365,7 +385,11 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
         }
     } else if (strcmp(method, "PullImage") == 0) {
         fake_note(f, "Pull", ((Runtime__V1__PullImageRequest *)request)->image->image);
-        error_set(err, 404, "NotFound", "rpc error: code = NotFound desc = no such image");
+        error_set(err, 404, "NotFound", "rpc error: code = NotFound desc = %s", f->pull_error ? f->pull_error : "no such image");
+    } else if (strcmp(method, "Exec") == 0) {
+        Runtime__V1__ExecResponse r = RUNTIME__V1__EXEC_RESPONSE__INIT;
+        r.url = (char *)f->stream_url;
+        *answer = fake_answer(&r, type);
     } else if (strcmp(method, "ExecSync") == 0) {
         Runtime__V1__ExecSyncRequest *q = (void *)request;
         struct fake_container *c = fake_find(f, q->container_id);

@@ -9,7 +9,7 @@
 
 /* A flag of each type, as the kubelet has them. */
 static struct {
-    char *domain, *dns, *hard, *reserved, *resolv_conf, *priorities;
+    char *domain, *dns, *hard, *reserved, *resolv_conf, *priorities, *taints;
     int64_t max_pods, pids, transition_ms;
     bool anonymous;
 } values;
@@ -20,6 +20,7 @@ static const struct flag flags[] = {
     {"system-reserved", FLAG_STRINGS, &values.reserved, ""},
     {"resolv-conf", FLAG_STRING, &values.resolv_conf, ""},
     {"shutdown-grace-period-by-pod-priority", FLAG_STRINGS, &values.priorities, ""},
+    {"register-with-taints", FLAG_STRINGS, &values.taints, ""},
     {"max-pods", FLAG_INT, &values.max_pods, ""},
     {"pod-max-pids", FLAG_INT, &values.pids, ""},
     {"eviction-pressure-transition-period", FLAG_DURATION_MS, &values.transition_ms, ""},
@@ -29,7 +30,7 @@ static const struct flag flags[] = {
 static void reset(void)
 {
     char **const texts[] = {&values.domain,   &values.dns,         &values.hard,
-                            &values.reserved, &values.resolv_conf, &values.priorities};
+                            &values.reserved, &values.resolv_conf, &values.priorities, &values.taints};
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         free(*texts[i]);
         *texts[i] = mem_strdup("default");
@@ -57,7 +58,9 @@ START_TEST(sets_flags)
              "evictionHard: {memory.available: 200Mi, nodefs.available: '5%'}\n"
              "systemReserved: {cpu: 100m, memory: 1Gi}\nsyncFrequency: 0s\n"
              "shutdownGracePeriodByPodPriority:\n- {priority: 0, shutdownGracePeriodSeconds: 30}\n"
-             "- {priority: 2000000000, shutdownGracePeriodSeconds: 10}\n";
+             "- {priority: 2000000000, shutdownGracePeriodSeconds: 10}\n"
+             "registerWithTaints:\n- {key: dedicated, value: db, effect: NoSchedule}\n- {key: new, effect: NoExecute}\n"
+             "logging: {flushFrequency: 0, format: text, options: {json: {infoBufferSize: '0'}}}\n";
     cleanup_buf struct buf strict = {0}, others = {0};
     apply(text, 1, (char *[]){"kubelet", NULL}, &strict, &others);
     ck_assert_str_eq(values.domain, "example.org");
@@ -66,12 +69,13 @@ START_TEST(sets_flags)
     ck_assert_str_eq(values.reserved, "cpu=100m,memory=1Gi");
     ck_assert_str_eq(values.resolv_conf, "");
     ck_assert_str_eq(values.priorities, "0=30s,2000000000=10s");
+    ck_assert_str_eq(values.taints, "dedicated=db:NoSchedule,new:NoExecute");
     ck_assert_int_eq(values.max_pods, 7);
     ck_assert_int_eq(values.pids, 100);
     ck_assert_int_eq(values.transition_ms, 90000);
     ck_assert(values.anonymous);
     ck_assert_str_eq(buf_str(&strict), "");
-    ck_assert_str_eq(buf_str(&others), "authentication.webhook, syncFrequency");
+    ck_assert_str_eq(buf_str(&others), "logging");
 }
 END_TEST
 

@@ -133,13 +133,13 @@ START_TEST(test_refuses)
               "\"node.kubernetes.io/memory-pressure\",\"operator\":\"Exists\"}]}}");
     cleanup_json cJSON *critical =
         parse("{\"spec\":{\"priority\":2000000000,\"containers\":[{\"name\":\"a\"}]}}");
-    ck_assert_ptr_null(eviction_refuses(best, 0));
-    cleanup_free char *why = eviction_refuses(best, PRESSURE_MEMORY);
+    ck_assert_ptr_null(pod_refused_under_pressure(best, 0));
+    cleanup_free char *why = pod_refused_under_pressure(best, PRESSURE_MEMORY);
     ck_assert_str_eq(why, "The node had condition: [MemoryPressure]. ");
-    ck_assert_ptr_null(eviction_refuses(burst, PRESSURE_MEMORY));
-    ck_assert_ptr_null(eviction_refuses(tolerant, PRESSURE_MEMORY));
-    ck_assert_ptr_null(eviction_refuses(critical, PRESSURE_DISK));
-    cleanup_free char *two = eviction_refuses(burst, PRESSURE_DISK | PRESSURE_MEMORY);
+    ck_assert_ptr_null(pod_refused_under_pressure(burst, PRESSURE_MEMORY));
+    ck_assert_ptr_null(pod_refused_under_pressure(tolerant, PRESSURE_MEMORY));
+    ck_assert_ptr_null(pod_refused_under_pressure(critical, PRESSURE_DISK));
+    cleanup_free char *two = pod_refused_under_pressure(burst, PRESSURE_DISK | PRESSURE_MEMORY);
     ck_assert_str_eq(two, "The node had condition: [MemoryPressure DiskPressure]. ");
 }
 END_TEST
@@ -157,6 +157,7 @@ START_TEST(test_sysctls)
         {WITH("kernel.msgmax", ""), NULL, "forbidden sysctl: \"kernel.msgmax\" not allowlisted"},
         {WITH("kernel.msgmax", ""), "kernel.msg*", NULL},
         {WITH("net.core.somaxconn", ""), "kernel.msg*,net.core.somaxconn", NULL},
+        {WITH("net.ipv4.conf.eth0/100.rp_filter", ""), "net.ipv4.conf.*", NULL},
         {WITH("vm.swappiness", ""), "vm.*", "forbidden sysctl: \"vm.swappiness\" not allowlisted"},
         {WITH("net.ipv4.tcp_syncookies", "\"hostNetwork\":true,"), NULL,
          "forbidden sysctl: \"net.ipv4.tcp_syncookies\" not allowed with host net enabled"},

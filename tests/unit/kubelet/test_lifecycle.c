@@ -3,7 +3,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "kubelet/cgroup.h"
+#include "kubelet/cgroup/cgroup.h"
 #include "kubelet/pod/status.h"
 #include "tests/unit/suite.h"
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include "common/buf.h"
 #include "common/mem.h"
-#include "kubelet/server/logs.h"
+#include "kubelet/files/logs.h"
 #include "tests/unit/suite.h"
 
 static bool parse(const char *text, struct log_line *l)

@@ -11,9 +11,10 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "kubelet/backoff.h"
-#include "kubelet/cgroup.h"
+#include "kubelet/cgroup/cgroup.h"
+#include "kubelet/cgroup/slices.h"
+#include "kubelet/files/remove.h"
 #include "kubelet/pool.h"
-#include "kubelet/volume/atomic.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)
@@ -184,6 +185,47 @@ START_TEST(directories_of_v2)
 }
 END_TEST
 
+/* As Kubernetes names them, and the kubelet of another node finds them. */
+START_TEST(slices)
+{
+    static const char *const cases[][2] = {
+        {"/kubepods", "/kubepods.slice"},
+        {"/kubepods/podab-1", "/kubepods.slice/kubepods-podab_1.slice"},
+        {"/kubepods/burstable/podab-1", "/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-podab_1.slice"},
+        {"/host-a//kubepods", "/host_a.slice/host_a-kubepods.slice"},
+        {"", ""},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        cleanup_free char *path = slice_path(cases[i][0]);
+        ck_assert_str_eq(path, cases[i][1]);
+    }
+    cleanup_free char *uid = slice_pod_uid("/kubepods.slice/kubepods-burstable.slice", "kubepods-burstable-podab_1.slice");
+    ck_assert_str_eq(uid, "ab-1");
+    static const char *const others[] = {"kubepods-burstable.slice", "kubepods-besteffort-poda.slice", "kubepods-pod.scope", "x", ""};
+    for (size_t i = 0; i < ARRAY_LEN(others); i++)
+        ck_assert_ptr_null(slice_pod_uid("kubepods-burstable.slice", others[i]));
+}
+END_TEST
+
+START_TEST(groups_of_containers)
+{
+    static const struct {
+        const char *runtime, *plain, *by_systemd;
+    } cases[] = {{"containerd", "/kubepods/podu/c1", "/kubepods.slice/kubepods-podu.slice/cri-containerd-c1.scope"},
+                 {"cri-o", "/kubepods/podu/crio-c1", "/kubepods.slice/kubepods-podu.slice/crio-c1.scope"}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct cgroups *g = cgroups_new("/nowhere", "/");
+        cgroups_set_runtime(g, cases[i].runtime);
+        cleanup_free char *pod = cgroups_pod_path(g, "Guaranteed", "u"), *plain = cgroups_container_path(g, pod, "c1");
+        ck_assert_str_eq(plain, cases[i].plain);
+        cgroups_use_systemd(g);
+        cleanup_free char *slice = cgroups_pod_path(g, "Guaranteed", "u"), *scope = cgroups_container_path(g, slice, "c1");
+        ck_assert_str_eq(scope, cases[i].by_systemd);
+        cgroups_free(g);
+    }
+}
+END_TEST
+
 /* A pod may use as many huge pages as it asks for, of other sizes none; all pods together what they want. */
 static void huge_pages(const char *hierarchy, const char *marker, const char *suffix)
 {
@@ -293,15 +335,20 @@ END_TEST
 
 START_TEST(pool_timers_fire_in_order_beside_blocked_jobs)
 {
-    atomic_store(&ran, 0);
     struct pool *p = pool_new(1); /* of several threads one may overtake another */
-    pool_run_after(p, 60, note, (void *)3);
-    pool_run_after(p, 20, note, (void *)1);
-    pool_run_after(p, 40, note, (void *)2);
-    wait_ran(3);
+    int64_t took;
+    do { /* timers that were set far apart are rightly due in another order */
+        atomic_store(&ran, 0);
+        int64_t begun = time_monotonic_ms();
+        pool_run_after(p, 60, note, (void *)3);
+        pool_run_after(p, 20, note, (void *)1);
+        pool_run_after(p, 40, note, (void *)2);
+        took = time_monotonic_ms() - begun;
+        wait_ran(3);
+    } while (took > 15);
+    pool_stop(p); /* the last one is counted before it is noted */
     for (int i = 0; i < 3; i++)
         ck_assert_int_eq(atomic_load(&order[i]), i + 1);
-    pool_stop(p);
     pool_free(p);
     p = pool_new(4);
     /* A job that blocks must not keep timers or other jobs. */
@@ -331,6 +378,8 @@ int main(void)
     tcase_add_test(t, limits_of_pods);
     tcase_add_test(t, directories_of_v1);
     tcase_add_test(t, directories_of_v2);
+    tcase_add_test(t, slices);
+    tcase_add_test(t, groups_of_containers);
     tcase_add_test(t, huge_pages_of_pods);
     tcase_add_test(t, backoff_doubles_and_forgets);
     tcase_add_test(t, pool_runs_everything);

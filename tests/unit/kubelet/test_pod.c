@@ -6,11 +6,20 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/connection.h"
+#include "common/httpd.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/timefmt.h"
 #include "fake_runtime.h"
+#include "kubelet/files/remove.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/pod/pod.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/server/certificate.h"
+#include "kubelet/server/server.h"
 #include "tests/unit/suite.h"
+
+enum { LOOKS = 9000 }; /* a millisecond apart: less than the first back-off */
 
 static struct fake_runtime runtime;
 static struct kubelet k;
@@ -19,6 +28,8 @@ static cJSON *stored; /* the pod in the API; NULL when deleted */
 static int patches, version;
 static bool api_down;
 static char events[65536];
+static const char *services = "{\"items\":[],\"metadata\":{}}";
+static int unheard; /* so many requests are refused to the node, as by a server that does not know of the pod yet */
 
 static void merge(cJSON *to, const cJSON *patch)
 {
@@ -34,6 +45,11 @@ static void merge(cJSON *to, const cJSON *patch)
     }
 }
 
+static cJSON *parse(const char *text)
+{
+    return json_parse(text, strlen(text), NULL);
+}
+
 static cJSON *request(void *userdata, const char *method, const char *path, const char *type, const cJSON *body,
                       struct error **err)
 {
@@ -43,7 +59,14 @@ static cJSON *request(void *userdata, const char *method, const char *path, cons
     if (api_down) {
         error_setf(err, "connection refused");
     } else if (strstr(path, "/services")) {
-        answer = json_parse("{\"items\":[],\"metadata\":{}}", 26, NULL);
+        answer = parse(services);
+    } else if (strstr(path, "/subjectaccessreviews")) {
+        answer = parse("{\"status\":{\"allowed\":true}}");
+    } else if (strstr(path, "/configmaps/settings") && unheard > 0) {
+        unheard--;
+        error_set(err, 403, "Forbidden", "no relationship found between node 'n1' and this object");
+    } else if (strstr(path, "/configmaps/settings")) {
+        answer = parse("{\"metadata\":{\"name\":\"settings\"},\"data\":{\"a\":\"1\"}}");
     } else if (!stored || !strstr(path, "/pods/web")) {
         error_set(err, 404, "NotFound", "not found");
     } else if (strcmp(method, "PATCH") == 0) {
@@ -96,7 +119,7 @@ static void setup(void)
     k.objects = object_cache_new(&k.api);
     k.cgroups = cgroups_new(root, "/");
     k.translate = (struct translate_node){.cluster_dns = "", .cluster_domain = "cluster.local", .resolv_conf = ""};
-    k.volumes = (struct volume_node){root, &k.api, k.objects, NULL, NULL, &k.cri, NULL};
+    k.volumes = (struct volume_node){root, &k.api, k.objects, NULL, NULL, &k.cri, NULL, false};
     k.allocatable_cpu_milli = 2000;
     k.allocatable_memory = 1 << 30;
     k.max_pods = 110;
@@ -188,7 +211,7 @@ static void change_runtime(void (*fn)(void))
 /* Waits until the stored pod's status has a value at a path; NULL: until the pod is gone. */
 static void wait_for(const char *path, const char *want)
 {
-    for (int i = 0; i < 5000; i++) {
+    for (int i = 0; i < LOOKS; i++) {
         pthread_mutex_lock(&api_lock);
         const char *got = path && stored ? json_str(stored, path) : NULL;
         bool ok = path ? got && strcmp(got, want) == 0 : stored == NULL;
@@ -204,7 +227,7 @@ static void wait_for(const char *path, const char *want)
 /* The state of the first container's status: "running", "waiting" or "terminated" must be there. */
 static void wait_state(const char *array, const char *state)
 {
-    for (int i = 0; i < 5000; i++) {
+    for (int i = 0; i < LOOKS; i++) {
         pthread_mutex_lock(&api_lock);
         const cJSON *s = json_path(stored, array);
         bool ok = s && s->child && json_path(s->child, state);
@@ -220,7 +243,7 @@ static void wait_state(const char *array, const char *state)
 static void wait_restarts(int want)
 {
     int64_t got = -1;
-    for (int i = 0; i < 5000 && got != want; i++) {
+    for (int i = 0; i < LOOKS && got != want; i++) {
         pthread_mutex_lock(&api_lock);
         const cJSON *s = json_path(stored, "status.containerStatuses");
         got = s ? json_int(s->child, "restartCount", -1) : -1;
@@ -232,7 +255,7 @@ static void wait_restarts(int want)
 
 static void wait_call(const char *text)
 {
-    for (int i = 0; i < 5000; i++) {
+    for (int i = 0; i < LOOKS; i++) {
         pthread_mutex_lock(&runtime.lock);
         bool ok = strstr(runtime.calls, text) != NULL;
         pthread_mutex_unlock(&runtime.lock);
@@ -245,7 +268,7 @@ static void wait_call(const char *text)
 
 static void wait_event(const char *text)
 {
-    for (int i = 0; i < 5000; i++) {
+    for (int i = 0; i < LOOKS; i++) {
         pthread_mutex_lock(&api_lock);
         bool ok = strstr(events, text) != NULL;
         pthread_mutex_unlock(&api_lock);
@@ -254,6 +277,28 @@ static void wait_event(const char *text)
         usleep(1000);
     }
     ck_abort_msg("no event %s in: %s", text, events);
+}
+
+static void wait_forgotten(void)
+{
+    for (int i = 0; i < LOOKS; i++) {
+        pthread_mutex_lock(&k.lock);
+        bool ok = k.pod_count == 0;
+        pthread_mutex_unlock(&k.lock);
+        if (ok)
+            return;
+        usleep(1000);
+    }
+    ck_abort_msg("the kubelet still has a pod: %s", runtime.calls);
+}
+
+/* A copy of the first container's status: the next patch frees the stored one. */
+static cJSON *first_status(void)
+{
+    pthread_mutex_lock(&api_lock);
+    cJSON *s = json_dup(json_path(stored, "status.containerStatuses")->child);
+    pthread_mutex_unlock(&api_lock);
+    return s;
 }
 
 static int calls(const char *text)
@@ -309,7 +354,7 @@ START_TEST(restarts_with_backoff)
     wait_restarts(1);
     change_runtime(app_fails);
     wait_state("status.containerStatuses", "state.waiting");
-    const cJSON *s = json_path(stored, "status.containerStatuses")->child;
+    cleanup_json cJSON *s = first_status();
     ck_assert_str_eq(json_str(s, "state.waiting.reason"), "CrashLoopBackOff");
     ck_assert_str_eq(json_str(s, "state.waiting.message"),
                      "back-off 10s restarting failed container=app pod=web_default(u1)");
@@ -317,6 +362,174 @@ START_TEST(restarts_with_backoff)
     settle();
     ck_assert_int_eq(calls("Start(app)"), 2);
     ck_assert_str_eq(json_str(stored, "status.phase"), "Running");
+}
+END_TEST
+
+static void expect_few_starts(void)
+{
+    wait_event("Error: exec: \"/no/such\": stat /no/such: no such file or directory");
+    for (int i = 0; i < 50; i++) { /* whatever wakes the pod */
+        pods_wake_all(&k);
+        usleep(2000);
+    }
+    ck_assert_int_le(calls("Start("), 2);
+}
+
+START_TEST(waits_after_a_start_that_fails)
+{
+    runtime.fail_start = true;
+    create(SIMPLE);
+    expect_few_starts();
+}
+END_TEST
+
+START_TEST(waits_after_an_init_container_that_cannot_start)
+{
+    runtime.fail_start = true;
+    create("{\"initContainers\":[{\"name\":\"one\",\"image\":\"i\"}],\"containers\":[{\"name\":\"app\",\"image\":\"i:1\"}]}");
+    expect_few_starts();
+}
+END_TEST
+
+/* The end of an evicted pod is the same for the kubelet that comes after; its containers may have ended well. */
+START_TEST(stays_failed_for_the_next_kubelet)
+{
+    create(SIMPLE);
+    wait_state("status.containerStatuses", "state.running");
+    {
+        cleanup_pod struct pod *p = pods_find_uid(&k, "u1");
+        ck_assert(pod_evict(p, "The node was low on resource: memory.", 0));
+    }
+    wait_for("status.phase", "Failed");
+    wait_call("StopPodSandbox");
+    settle();
+    pthread_mutex_lock(&runtime.lock);
+    fake_newest(&runtime, "app")->exit_code = 0;
+    pthread_mutex_unlock(&runtime.lock);
+    restart_kubelet();
+    tell(INFORMER_ADDED);
+    settle();
+    wait_for("status.phase", "Failed");
+    wait_for("status.reason", "Evicted");
+    wait_for("status.message", "The node was low on resource: memory.");
+}
+END_TEST
+
+START_TEST(knows_the_services_that_were_there_before_it)
+{
+    kube_object_unref(object_cache_get(k.objects, "services", "default", NULL, 0, NULL)); /* for another pod */
+    for (int64_t now = time_monotonic_ms(); time_monotonic_ms() == now;)
+        ;
+    services = "{\"metadata\":{},\"items\":[{\"metadata\":{\"name\":\"db\"},\"spec\":{\"clusterIP\":\"10.96.0.7\",\"ports\":[{\"port\":5432}]}}]}";
+    create(SIMPLE);
+    wait_state("status.containerStatuses", "state.running");
+    ck_assert_msg(strstr(runtime.env, "DB_SERVICE_HOST=10.96.0.7 ") != NULL, "%s", runtime.env);
+}
+END_TEST
+
+START_TEST(is_patient_with_a_server_that_has_not_heard_of_it)
+{
+    unheard = 3;
+    create("{\"volumes\":[{\"name\":\"s\",\"configMap\":{\"name\":\"settings\"}}],\"containers\":[{\"name\":\"app\",\"image\":\"i:1\","
+           "\"volumeMounts\":[{\"name\":\"s\",\"mountPath\":\"/s\"}]}]}");
+    wait_state("status.containerStatuses", "state.running");
+    ck_assert_ptr_null(strstr(events, "FailedMount"));
+}
+END_TEST
+
+START_TEST(has_a_name_that_is_too_long)
+{
+    create("{\"hostname\":\"a-name-that-is-quite-long-but-good\",\"subdomain\":\"another-name-as-long\",\"setHostnameAsFQDN\":true,"
+           "\"containers\":[{\"name\":\"app\",\"image\":\"i:1\"}]}");
+    wait_event("Failed to create pod sandbox: Failed to construct FQDN from pod hostname and cluster domain, FQDN "
+               "a-name-that-is-quite-long-but-good.another-name-as-long.default.svc.cluster.local is too long (64 characters is the max, "
+               "81 characters requested)");
+    ck_assert_int_eq(calls("Run"), 0);
+}
+END_TEST
+
+static void set_true(void *flag)
+{
+    atomic_store((atomic_bool *)flag, true);
+}
+
+START_TEST(serves_many_followers_and_goes_on)
+{
+    enum { FOLLOWERS = 24, TIMEOUT_MS = 10000 }; /* more than its pool has threads */
+    cleanup_free char *log = mem_printf("%s/log", root);
+    ck_assert(buf_write_file_atomic(log, "", 0, 0644, NULL));
+    runtime.log = log;
+    create(SIMPLE);
+    wait_state("status.containerStatuses", "state.running");
+    struct error *err = NULL;
+    struct httpd *server = server_start(&k, &(struct server_options){.address = "127.0.0.1", .anonymous = true}, &err);
+    ck_assert_msg(server != NULL, "%s", error_message(err));
+    cleanup_free char *url = mem_printf("http://127.0.0.1:%d", httpd_port(server));
+    static const char request_text[] = "GET /containerLogs/default/web/app?follow=true HTTP/1.1\r\nHost: n1\r\n\r\n";
+    struct connection *followers[FOLLOWERS];
+    for (int i = 0; i < FOLLOWERS; i++) {
+        followers[i] = connection_open(url, NULL, TIMEOUT_MS, -1, &err);
+        ck_assert_msg(followers[i] != NULL, "%s", error_message(err));
+        ck_assert_int_eq(connection_write(followers[i], request_text, sizeof(request_text) - 1), sizeof(request_text) - 1);
+    }
+    for (int i = 0; i < FOLLOWERS; i++) {
+        char answer[16] = "";
+        while (connection_read(followers[i], answer, 15) == 0)
+            ck_assert_int_eq(connection_wait(followers[i], CONNECTION_READ, time_monotonic_ms() + TIMEOUT_MS, -1), CONNECTION_READY);
+        ck_assert_str_eq(answer, "HTTP/1.1 200 OK");
+    }
+    atomic_bool ran = false;
+    pool_run(k.pool, set_true, &ran);
+    for (int i = 0; i < LOOKS && !atomic_load(&ran); i++)
+        usleep(1000);
+    ck_assert(atomic_load(&ran));
+    for (int i = 0; i < FOLLOWERS; i++)
+        connection_close(followers[i]);
+    httpd_stop(server);
+}
+END_TEST
+
+START_TEST(says_that_a_shell_runs)
+{
+    create("{\"containers\":[{\"name\":\"app\",\"image\":\"i\",\"stdin\":true,\"tty\":true}]}");
+    wait_for("status.phase", "Running");
+}
+END_TEST
+
+static void refuse_stream(struct httpd_request *r, void *userdata)
+{
+    (void)userdata;
+    httpd_reply(r, 418, "text/plain", httpd_path(r), strlen(httpd_path(r)));
+}
+
+/* containerd with enable_tls_streaming signs its certificate itself. */
+START_TEST(execs_in_a_runtime_that_streams_over_tls)
+{
+    enum { TIMEOUT_MS = 10000 };
+    cleanup_free char *cert = NULL, *key = NULL;
+    struct error *err = NULL;
+    ck_assert_msg(certificate_ensure(root, "runtime", "127.0.0.1", time_now_seconds(), &cert, &key, &err), "%s", error_message(err));
+    struct httpd_options o = {.address = "127.0.0.1:0", .cert_file = cert, .key_file = key, .threads = 1, .handler = refuse_stream};
+    struct httpd *streaming = httpd_start(&o, &err);
+    struct httpd *server = server_start(&k, &(struct server_options){.address = "127.0.0.1", .anonymous = true}, &err);
+    ck_assert_msg(streaming && server, "%s", error_message(err));
+    cleanup_free char *url = mem_printf("https://127.0.0.1:%d/exec/token", httpd_port(streaming));
+    cleanup_free char *own = mem_printf("http://127.0.0.1:%d", httpd_port(server));
+    runtime.stream_url = url;
+    create(SIMPLE);
+    wait_state("status.containerStatuses", "state.running");
+    struct connection *c = connection_open(own, NULL, TIMEOUT_MS, -1, &err);
+    ck_assert_msg(c != NULL, "%s", error_message(err));
+    static const char text[] = "POST /exec/default/web/app?command=sh&output=1 HTTP/1.1\r\nHost: n1\r\nConnection: Upgrade\r\n"
+                               "Upgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: v4.channel.k8s.io\r\nContent-Length: 0\r\n\r\n";
+    ck_assert_int_eq(connection_write(c, text, sizeof(text) - 1), sizeof(text) - 1);
+    char answer[13] = "";
+    while (connection_read(c, answer, 12) == 0)
+        ck_assert_int_eq(connection_wait(c, CONNECTION_READ, time_monotonic_ms() + TIMEOUT_MS, -1), CONNECTION_READY);
+    ck_assert_str_eq(answer, "HTTP/1.1 418");
+    connection_close(c);
+    httpd_stop(server);
+    httpd_stop(streaming);
 }
 END_TEST
 
@@ -366,10 +579,7 @@ START_TEST(is_deleted_by_force_meanwhile)
     pthread_mutex_unlock(&runtime.lock);
     tell(INFORMER_DELETED); /* --force --grace-period=0 */
     wait_call("RemovePodSandbox");
-    settle();
-    pthread_mutex_lock(&k.lock);
-    ck_assert_uint_eq(k.pod_count, 0);
-    pthread_mutex_unlock(&k.lock);
+    wait_forgotten();
     ck_assert_ptr_nonnull(stored); /* there was nothing to delete any more */
 }
 END_TEST
@@ -413,6 +623,7 @@ START_TEST(stops_sidecars_in_turn)
     pthread_mutex_lock(&runtime.lock);
     runtime.stop_ignored = true;
     pthread_mutex_unlock(&runtime.lock);
+    int64_t deleted = time_monotonic_ms();
     delete_pod(300);
     wait_call("Stop(app,300)");
     wait_call("Exec(one,bye)");
@@ -423,7 +634,10 @@ START_TEST(stops_sidecars_in_turn)
     fake_exit(&runtime, fake_newest(&runtime, "app"), 0);
     pthread_mutex_unlock(&runtime.lock);
     pods_relist(&k, true);
-    wait_call("Stop(two,300)");
+    wait_call("Stop(two,");
+    int left = atoi(strstr(runtime.calls, "Stop(two,") + strlen("Stop(two,"));
+    ck_assert_int_le(left, 300);
+    ck_assert_int_ge(left, 300 - (time_monotonic_ms() - deleted) / 1000);
     settle();
     ck_assert_int_eq(calls("Stop(one"), 0);
     /* Less time: all at once, each with its moment for TERM; no hook again. */
@@ -468,7 +682,7 @@ START_TEST(is_adopted_after_a_restart)
 {
     create("{\"containers\":[{\"name\":\"app\",\"image\":\"i:1\",\"readinessProbe\":{\"exec\":{\"command\":[\"true\"]},\"periodSeconds\":1}}]}");
     wait_call("Exec(app,true)");
-    for (int i = 0; i < 3000 && !stored_ready(); i++)
+    for (int i = 0; i < LOOKS && !stored_ready(); i++)
         usleep(1000);
     ck_assert(stored_ready());
     restart_kubelet();
@@ -636,6 +850,25 @@ START_TEST(shows_an_image)
 }
 END_TEST
 
+/* As with CRI-O: the runtime mounts the image, and has no snapshots to offer. */
+START_TEST(has_the_runtime_mount_an_image)
+{
+    k.volumes.runtime_mounts_images = true;
+    k.runtime_name = (char *)"cri-o";
+    create("{\"volumes\":[{\"name\":\"v\",\"image\":{\"reference\":\"data:1\",\"pullPolicy\":\"Never\"}}],\"containers\":["
+           "{\"name\":\"app\",\"image\":\"i:1\",\"volumeMounts\":[{\"name\":\"v\",\"mountPath\":\"/v\",\"subPath\":\"sub\"}]}]}");
+    wait_call("Start(app)");
+    ck_assert_str_eq(runtime.mounted, "sha256:1/sub at /v");
+    char **used = image_volumes_in_use(&k.volumes);
+    ck_assert_str_eq(used[0], "sha256:1");
+    free(used[0]);
+    free(used);
+    delete_pod(1);
+    wait_for(NULL, NULL);
+    ck_assert_int_eq(calls("View") + calls("RemoveView"), 0);
+}
+END_TEST
+
 START_TEST(leaves_no_image_behind)
 {
     cleanup_free char *layers = make_layers(1), *dir = mem_printf("%s/pods/u1", root);
@@ -673,7 +906,7 @@ START_TEST(waits_for_the_image_of_a_volume)
     create(WITH_IMAGE);
     wait_call("Start(other)");
     wait_state("status.containerStatuses", "state.waiting.message");
-    const cJSON *s = json_path(stored, "status.containerStatuses")->child;
+    cleanup_json cJSON *s = first_status();
     ck_assert_str_eq(json_str(s, "state.waiting.reason"), "ErrImageNeverPull");
     ck_assert_str_eq(json_str(s, "state.waiting.message"),
                      "Container image \"data:1\" is not present with pull policy of Never");
@@ -684,6 +917,16 @@ START_TEST(waits_for_the_image_of_a_volume)
     tell(INFORMER_UPDATED);
     wait_call("Start(app)");
     wait_event("Normal Pulled - Container image \"data:1\" already present on machine");
+}
+END_TEST
+
+START_TEST(says_what_to_do_without_a_registry)
+{
+    runtime.absent = "shop:2";
+    runtime.pull_error = "dial tcp: lookup registry-1.docker.io on [::1]:53: connection refused";
+    create("{\"containers\":[{\"name\":\"app\",\"image\":\"shop:2\"}]}");
+    wait_event("[::1]:53: connection refused (this node does not reach the registry; `skiff image` brings an image to all nodes");
+    runtime.pull_error = NULL;
 }
 END_TEST
 
@@ -746,8 +989,11 @@ END_TEST
 
 START_TEST(runs_out_of_time)
 {
-    create("{\"activeDeadlineSeconds\":1,\"terminationGracePeriodSeconds\":2,\"containers\":[{\"name\":\"app\",\"image\":\"i:1\"}]}");
+    create("{\"terminationGracePeriodSeconds\":2,\"containers\":[{\"name\":\"app\",\"image\":\"i:1\"}]}");
     wait_state("status.containerStatuses", "state.running");
+    /* Only now: counted from a whole second, it may be over at once. */
+    change("spec.activeDeadlineSeconds", cJSON_CreateNumber(1));
+    tell(INFORMER_UPDATED);
     wait_for("status.reason", "DeadlineExceeded");
     wait_for("status.phase", "Failed");
     wait_call("Stop(app,2)");
@@ -813,6 +1059,15 @@ int main(void)
     tcase_set_timeout(t, 30);
     tcase_add_test(t, starts_and_reports);
     tcase_add_test(t, restarts_with_backoff);
+    tcase_add_test(t, waits_after_a_start_that_fails);
+    tcase_add_test(t, waits_after_an_init_container_that_cannot_start);
+    tcase_add_test(t, stays_failed_for_the_next_kubelet);
+    tcase_add_test(t, knows_the_services_that_were_there_before_it);
+    tcase_add_test(t, is_patient_with_a_server_that_has_not_heard_of_it);
+    tcase_add_test(t, has_a_name_that_is_too_long);
+    tcase_add_test(t, serves_many_followers_and_goes_on);
+    tcase_add_test(t, says_that_a_shell_runs);
+    tcase_add_test(t, execs_in_a_runtime_that_streams_over_tls);
     tcase_add_test(t, ends_by_itself);
     tcase_add_test(t, is_deleted_with_grace);
     tcase_add_test(t, is_deleted_by_force_meanwhile);
@@ -825,9 +1080,11 @@ int main(void)
     tcase_add_test(t, survives_failures_around_it);
     tcase_add_test(t, waits_for_its_image);
     tcase_add_test(t, shows_an_image);
+    tcase_add_test(t, has_the_runtime_mount_an_image);
     tcase_add_test(t, leaves_no_image_behind);
     tcase_add_test(t, shows_an_image_of_many_layers);
     tcase_add_test(t, waits_for_the_image_of_a_volume);
+    tcase_add_test(t, says_what_to_do_without_a_registry);
     tcase_add_test(t, pulls_the_image_of_a_volume);
     tcase_add_test(t, is_killed_by_its_liveness_probe);
     tcase_add_test(t, is_not_admitted);

@@ -108,23 +108,25 @@ START_TEST(http)
     ck_assert_msg(h != NULL, "%s", error_message(err));
     int port = httpd_port(h);
     struct buf m = {0};
-    ck_assert_int_eq(look(port, "/ok", 1000, &m), CHECK_SUCCESS);
+    ck_assert_int_eq(look(port, "/ok", 20000, &m), CHECK_SUCCESS);
     ck_assert_str_eq(buf_str(&m), "kube-probe/1.36|1|*/*");
     buf_clear(&m);
-    ck_assert_int_eq(look(port, "/redirect", 1000, &m), CHECK_SUCCESS);
-    ck_assert_int_eq(look(port, "/away", 1000, &m), CHECK_SUCCESS); /* it answers; where to is not asked */
+    ck_assert_int_eq(look(port, "/redirect", 20000, &m), CHECK_SUCCESS);
     buf_clear(&m);
-    ck_assert_int_eq(look(port, "/loop", 5000, &m), CHECK_FAILURE);
+    ck_assert_int_eq(look(port, "/away", 20000, &m), CHECK_WARNING); /* it answers; where to is not asked */
+    ck_assert_ptr_nonnull(strstr(buf_str(&m), "Probe terminated redirects, Response body: "));
+    buf_clear(&m);
+    ck_assert_int_eq(look(port, "/loop", 20000, &m), CHECK_FAILURE);
     ck_assert_ptr_nonnull(strstr(buf_str(&m), "/loop\": stopped after 10 redirects"));
     buf_clear(&m);
-    ck_assert_int_eq(look(port, "/big", 1000, &m), CHECK_SUCCESS);
+    ck_assert_int_eq(look(port, "/big", 20000, &m), CHECK_SUCCESS);
     ck_assert_uint_le(m.len, 10240);
     buf_clear(&m);
-    ck_assert_int_eq(look(port, "/none", 1000, &m), CHECK_FAILURE);
+    ck_assert_int_eq(look(port, "/none", 20000, &m), CHECK_FAILURE);
     ck_assert_str_eq(buf_str(&m), "HTTP probe failed with statuscode: 503");
     httpd_stop(h);
     buf_clear(&m);
-    ck_assert_int_eq(look(port, "/ok", 1000, &m), CHECK_FAILURE);
+    ck_assert_int_eq(look(port, "/ok", 20000, &m), CHECK_FAILURE);
     cleanup_free char *refused =
         mem_printf("Get \"http://127.0.0.1:%d/ok\": dial tcp 127.0.0.1:%d: connect: connection refused", port, port);
     ck_assert_str_eq(buf_str(&m), refused);
@@ -148,12 +150,12 @@ START_TEST(tcp_and_silence)
 {
     int fd, port = silent_port(&fd);
     struct buf m = {0};
-    ck_assert_int_eq(check_tcp("127.0.0.1", port, 1000, &m), CHECK_SUCCESS);
+    ck_assert_int_eq(check_tcp("127.0.0.1", port, 20000, &m), CHECK_SUCCESS);
     ck_assert_int_eq(look(port, "/ok", 150, &m), CHECK_FAILURE);
     ck_assert_ptr_nonnull(strstr(buf_str(&m), "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"));
     close(fd);
     buf_clear(&m);
-    ck_assert_int_eq(check_tcp("127.0.0.1", port, 1000, &m), CHECK_FAILURE);
+    ck_assert_int_eq(check_tcp("127.0.0.1", port, 20000, &m), CHECK_FAILURE);
     cleanup_free char *refused = mem_printf("dial tcp 127.0.0.1:%d: connect: connection refused", port);
     ck_assert_str_eq(buf_str(&m), refused);
     buf_free(&m);

@@ -12,9 +12,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/mem.h"
+#include "kubelet/files/remove.h"
 #include "kubelet/shutdown/logind.h"
 #include "kubelet/shutdown/shutdown.h"
-#include "kubelet/volume/atomic.h"
 #include "tests/unit/suite.h"
 
 START_TEST(groups)

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include "common/mem.h"
+#include "kubelet/files/resolv.h"
 #include "kubelet/server/auth.h"
 #include "kubelet/stats/stats.h"
 #include "tests/unit/suite.h"
@@ -85,6 +86,105 @@ START_TEST(test_cgroup_v2)
 }
 END_TEST
 
+/* Waiting for processors, memory and disks, as a line of the kernel's each. */
+#define PRESSURE "some avg10=1.50 avg60=0.25 avg300=0.00 total=1234567\nfull avg10=0.50 avg60=0.00 avg300=0.00 total=89\n"
+
+START_TEST(test_details_v1)
+{
+    put("cpu,cpuacct/cgroup.procs", "");
+    put("memory/cgroup.procs", "");
+    put("blkio/cgroup.procs", "");
+    put("cpu,cpuacct/p/cpu.stat", "nr_periods 10\nnr_throttled 3\nthrottled_time 2000000000\n");
+    put("cpu,cpuacct/p/cpu.cfs_quota_us", "50000\n");
+    put("cpu,cpuacct/p/cpu.cfs_period_us", "100000\n");
+    put("cpu,cpuacct/p/cpuacct.usage_user", "7\n");
+    put("memory/p/memory.stat", "cache 1\ntotal_cache 4096\n");
+    put("memory/p/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n");
+    put("blkio/p/blkio.throttle.io_service_bytes", "250:7 Read 100\n250:7 Write 200\n250:7 Sync 1\nTotal 301\n");
+    put("blkio/p/blkio.throttle.io_serviced", "250:7 Read 1\n250:7 Write 2\n251:0 Read 9\n");
+    struct cgroups *g = cgroups_new(root, "/");
+    struct group_details d;
+    details_of_cgroup(g, "/p", &d);
+    ck_assert(d.has_cpu && d.has_memory && !d.pressure[STALLED_CPU].known);
+    ck_assert_uint_eq(d.throttled_periods, 3);
+    ck_assert_uint_eq(d.throttled_ns, 2000000000);
+    ck_assert_int_eq(d.cpu_quota_us, 50000);
+    ck_assert_uint_eq(d.user_ns, 7);
+    ck_assert_uint_eq(d.cache, 4096);
+    ck_assert_uint_eq(d.oom_kills, 2);
+    ck_assert_uint_eq(d.io_count, 2);
+    ck_assert_uint_eq(d.io[0].write_bytes, 200);
+    ck_assert_uint_eq(d.io[0].writes, 2);
+    ck_assert_uint_eq(d.io[1].reads, 9);
+    cgroups_free(g);
+}
+END_TEST
+
+START_TEST(test_details_v2)
+{
+    put("cgroup.controllers", "cpu memory io\n");
+    put("p/cpu.stat", "usage_usec 9\nuser_usec 5\nsystem_usec 4\nnr_periods 10\nnr_throttled 3\nthrottled_usec 2000000\n");
+    put("p/cpu.max", "50000 100000\n");
+    put("unlimited/cpu.max", "max 100000\n");
+    put("p/memory.stat", "anon 1\nfile 4096\nfile_mapped 512\n");
+    put("p/memory.events", "low 0\nhigh 0\nmax 5\noom 2\noom_kill 2\n");
+    put("p/io.stat", "250:7 rbytes=100 wbytes=200 rios=1 wios=2 dbytes=0 dios=0\nbroken\n");
+    put("p/cpu.pressure", PRESSURE);
+    put("p/io.pressure", "some avg10=0.00 avg60=0.00 avg300=0.00 total=5\n");
+    struct cgroups *g = cgroups_new(root, "/");
+    struct group_details d;
+    details_of_cgroup(g, "/p", &d);
+    ck_assert_uint_eq(d.system_ns, 4000);
+    ck_assert_uint_eq(d.throttled_ns, 2000000000);
+    ck_assert_int_eq(d.cpu_quota_us, 50000);
+    ck_assert_uint_eq(d.cache, 4096);
+    ck_assert_uint_eq(d.mapped_files, 512);
+    ck_assert_uint_eq(d.oom_kills, 2);
+    ck_assert_uint_eq(d.io_count, 1);
+    ck_assert_uint_eq(d.io[0].writes, 2);
+    ck_assert(d.pressure[STALLED_CPU].known && d.pressure[STALLED_IO].known && !d.pressure[STALLED_MEMORY].known);
+    ck_assert_double_eq(d.pressure[STALLED_CPU].some.avg10, 1.5);
+    ck_assert_uint_eq(d.pressure[STALLED_CPU].some.total_us, 1234567);
+    ck_assert_uint_eq(d.pressure[STALLED_CPU].full.total_us, 89);
+    ck_assert_uint_eq(d.pressure[STALLED_IO].full.total_us, 0);
+    details_of_cgroup(g, "/unlimited", &d);
+    ck_assert_int_eq(d.cpu_quota_us, -1);
+    cgroups_free(g);
+}
+END_TEST
+
+/* The servers that systemd-resolved asks, not itself. */
+START_TEST(test_resolv_conf)
+{
+    put("uplink", "nameserver 192.0.2.1\n");
+    cleanup_free char *uplink = mem_printf("%s/uplink", root), *path = mem_printf("%s/resolv.conf", root);
+    static const struct {
+        const char *text;
+        bool real;
+    } cases[] = {
+        {"# stub\nnameserver 127.0.0.53\noptions edns0 trust-ad\nsearch .\n", true},
+        {" nameserver\t127.0.0.54", true},
+        {"nameserver 127.0.0.53\nnameserver 192.0.2.9\n", false},
+        {"nameserver 127.0.0.1\n", false}, /* another server, of which nothing is known */
+        {"nameserver 127.0.0.530\n", false},
+        {"search example\n", false},
+        {"", false},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        put("resolv.conf", cases[i].text);
+        cleanup_buf struct buf out = {0};
+        resolv_conf_read_beside(path, uplink, &out);
+        ck_assert_str_eq(buf_str(&out), cases[i].real ? "nameserver 192.0.2.1\n" : cases[i].text);
+    }
+    cleanup_buf struct buf stub = {0}, none = {0};
+    put("resolv.conf", cases[0].text);
+    resolv_conf_read_beside(path, "/nowhere", &stub);
+    ck_assert_str_eq(buf_str(&stub), cases[0].text);
+    resolv_conf_read_beside("", uplink, &none);
+    ck_assert_str_eq(buf_str(&none), "");
+}
+END_TEST
+
 START_TEST(test_net_dev)
 {
     static const char text[] =
@@ -101,6 +201,8 @@ START_TEST(test_net_dev)
     ck_assert_uint_eq(i[0].rx_errors, 3);
     ck_assert_uint_eq(i[0].tx_bytes, 2000);
     ck_assert_uint_eq(i[0].tx_errors, 4);
+    ck_assert_uint_eq(i[0].rx_packets, 10);
+    ck_assert_uint_eq(i[0].tx_packets, 20);
     ck_assert_uint_eq(usage_parse_net_dev("", i, 4), 0);
     ck_assert_uint_eq(usage_parse_net_dev("eth0:", i, 4), 0);
 }
@@ -168,6 +270,9 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, test_cgroup_v1);
     tcase_add_test(t, test_cgroup_v2);
+    tcase_add_test(t, test_details_v1);
+    tcase_add_test(t, test_details_v2);
+    tcase_add_test(t, test_resolv_conf);
     suite_add_tcase(s, t);
     t = tcase_create("rest");
     tcase_add_test(t, test_net_dev);

@@ -7,9 +7,9 @@
 #include <unistd.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "kubelet/files/remove.h"
 #include "kubelet/node/node.h"
 #include "kubelet/pod/status.h"
-#include "kubelet/volume/atomic.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)
@@ -96,6 +96,10 @@ START_TEST(status_of_a_running_pod)
     struct runtime_containers containers = {&c, 1};
     struct status_input in = {.pod = pod, .sandboxes = &sandboxes, .containers = &containers, .states = &s, .state_count = 1,
                               .pod_ips = "10.0.0.2", .host_ip = "10.9.0.1", .now = 1000};
+    s.settling_until_ms = 1; /* it may be over in a moment */
+    cleanup_json cJSON *settling = status_compute(&in);
+    ck_assert_str_eq(json_str(settling, "phase"), "Pending");
+    s.settling_until_ms = 0;
     cleanup_json cJSON *unready = status_compute(&in);
     ck_assert_str_eq(json_str(unready, "phase"), "Running");
     ck_assert_str_eq(json_str(condition(unready, "Ready"), "status"), "False");
@@ -115,7 +119,9 @@ START_TEST(status_of_a_running_pod)
     s.ready = true;
     in.old_status = unready;
     in.now = 2000;
+    in.runtime = "cri-o";
     cleanup_json cJSON *gated = status_compute(&in);
+    ck_assert_str_eq(json_str(json_get(gated, "containerStatuses")->child, "containerID"), "cri-o://c1");
     ck_assert_str_eq(json_str(condition(gated, "ContainersReady"), "status"), "True");
     ck_assert_str_eq(json_str(condition(gated, "Ready"), "reason"), "ReadinessGatesNotReady");
     ck_assert_str_eq(json_str(condition(gated, "Ready"), "message"),

@@ -5,8 +5,8 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "kubelet/pod/env.h"
-#include "kubelet/pod/translate.h"
+#include "kubelet/cri/translate.h"
+#include "kubelet/spec/env.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)
@@ -171,6 +171,24 @@ START_TEST(containers)
     struct translate_node v2 = node;
     v2.cgroup_v2 = true;
     ck_assert_int_eq(container(&a, &v2, pod, 0, &env)->linux->resources->n_unified, 1);
+}
+END_TEST
+
+/* --seccomp-default: a container that names no profile has the runtime's, unless it is privileged. */
+START_TEST(default_profile)
+{
+    cleanup_json cJSON *pod = parse("{\"metadata\":{\"name\":\"p\",\"namespace\":\"x\",\"uid\":\"u\"},\"spec\":{\"containers\":[{\"name\":\"a\"}]}}");
+    cleanup_arena struct arena a = {0};
+    struct env_list env = {0};
+    struct translate_node strict = node;
+    strict.seccomp_default = true;
+    ck_assert_int_eq(container(&a, &node, pod, 0, &env)->linux->security_context->seccomp->profile_type,
+                     RUNTIME__V1__PROFILE_TYPE__Unconfined);
+    ck_assert_int_eq(container(&a, &strict, pod, 0, &env)->linux->security_context->seccomp->profile_type,
+                     RUNTIME__V1__PROFILE_TYPE__RuntimeDefault);
+    json_set_bool(json_path(pod, "spec.containers")->child, "securityContext.privileged", true);
+    ck_assert_int_eq(container(&a, &strict, pod, 0, &env)->linux->security_context->seccomp->profile_type,
+                     RUNTIME__V1__PROFILE_TYPE__Unconfined);
 }
 END_TEST
 
@@ -396,6 +414,7 @@ int main(void)
     tcase_add_test(t, sandbox);
     tcase_add_test(t, dns_and_namespaces);
     tcase_add_test(t, containers);
+    tcase_add_test(t, default_profile);
     tcase_add_test(t, hash_is_about_what_matters);
     tcase_add_test(t, names_stay_inside);
     tcase_add_test(t, hostnames);

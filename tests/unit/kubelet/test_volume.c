@@ -1,17 +1,21 @@
 /* Atomic directories, volumes from the API, sub-paths. */
 #include <check.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
-#include "kubelet/volume/atomic.h"
+#include "kubelet/files/atomic.h"
+#include "kubelet/files/mounts.h"
+#include "kubelet/files/remove.h"
 #include "kubelet/volume/volume.h"
 #include "tests/unit/suite.h"
 
@@ -96,6 +100,38 @@ START_TEST(atomic_sets)
 }
 END_TEST
 
+/* Containers have more mounted below a configMap: a runtime makes a directory or an empty file for that, which must stay. */
+START_TEST(atomic_keeps_mount_points)
+{
+    cleanup_free char *dir = directory(), *point = mem_printf("%s/data", dir), *in_set = mem_printf("%s/sub/conf", dir);
+    cleanup_free char *file = mem_printf("%s/extra.conf", dir);
+    bool changed = false;
+    cleanup_payload struct payload p = {0};
+    add(&p, "a", "one");
+    add(&p, "sub/b", "two");
+    ck_assert(atomic_write(dir, &p, -1, &changed, NULL));
+    ck_assert_int_eq(mkdir(point, 0755), 0);
+    ck_assert(buf_write_file_atomic(file, "", 0, 0644, NULL));
+    struct stat made = {0}, link;
+    cleanup_free char *data_link = mem_printf("%s/..data", dir);
+    ck_assert_int_eq(lstat(data_link, &link), 0);
+    while (made.st_mtim.tv_sec == 0 || (made.st_mtim.tv_sec == link.st_mtim.tv_sec && made.st_mtim.tv_nsec == link.st_mtim.tv_nsec)) {
+        ck_assert(buf_write_file_atomic(in_set, "", 0, 0644, NULL)); /* until the clock of the file system has moved */
+        ck_assert_int_eq(stat(in_set, &made), 0);
+    }
+    ck_assert(atomic_write(dir, &p, -1, &changed, NULL));
+    ck_assert(!changed);
+    expect_file(dir, "sub/conf", "");
+    add(&p, "a", "ONE");
+    ck_assert(atomic_write(dir, &p, -1, &changed, NULL));
+    ck_assert(changed);
+    expect_file(dir, "a", "ONE");
+    expect_file(dir, "extra.conf", "");
+    ck_assert_int_eq(access(point, F_OK), 0);
+    ck_assert(remove_tree(dir, NULL));
+}
+END_TEST
+
 START_TEST(payload_paths)
 {
     cleanup_payload struct payload p = {0};
@@ -146,7 +182,7 @@ START_TEST(volumes)
     char color = 'r';
     struct kubelet_api api = {api_request, NULL, &color};
     struct object_cache *cache = object_cache_new(&api);
-    struct volume_node n = {root, &api, cache, NULL, NULL, NULL, NULL};
+    struct volume_node n = {root, &api, cache, NULL, NULL, NULL, NULL, false};
     cleanup_json cJSON *pod = parse(pod_text);
     struct downward_source d = {.pod = pod};
     struct error *err = NULL;
@@ -217,13 +253,13 @@ START_TEST(volumes_in_memory)
     char color = 'r';
     struct kubelet_api api = {api_request, NULL, &color};
     struct object_cache *cache = object_cache_new(&api);
-    struct volume_node n = {root, &api, cache, NULL, NULL, NULL, NULL};
+    struct volume_node n = {root, &api, cache, NULL, NULL, NULL, NULL, false};
     cleanup_json cJSON *pod = parse(
         "{\"metadata\":{\"name\":\"p\",\"namespace\":\"ns\",\"uid\":\"u\",\"labels\":{\"a\":\"b\"}},\"spec\":{\"securityContext\":{\"fsGroup\":4242},"
         "\"volumes\":[{\"name\":\"m\",\"emptyDir\":{\"medium\":\"Memory\",\"sizeLimit\":\"1Mi\"}},{\"name\":\"s\",\"secret\":{\"secretName\":\"s\","
         "\"defaultMode\":256}},{\"name\":\"all\",\"projected\":{\"sources\":[{\"serviceAccountToken\":{\"path\":\"token\"}},{\"configMap\":"
         "{\"name\":\"cm\"}},{\"downwardAPI\":{\"items\":[{\"path\":\"labels\",\"fieldRef\":{\"fieldPath\":\"metadata.labels\"}}]}}]}}],"
-        "\"containers\":[{\"name\":\"c\",\"volumeMounts\":[{\"name\":\"m\",\"mountPath\":\"/m\"},{\"name\":\"s\",\"mountPath\":\"/s\"},{\"name\":\"all\","
+        "\"containers\":[{\"name\":\"c\",\"resources\":{\"limits\":{\"memory\":\"512Ki\"}},\"volumeMounts\":[{\"name\":\"m\",\"mountPath\":\"/m\"},{\"name\":\"s\",\"mountPath\":\"/s\"},{\"name\":\"all\","
         "\"mountPath\":\"/all\"}]}]}}");
     struct downward_source d = {.pod = pod};
     struct error *err = NULL;
@@ -244,6 +280,9 @@ START_TEST(volumes_in_memory)
     ck_assert_int_eq(st.st_gid, 4242);
     ck_assert_int_eq(stat(memory, &st), 0);
     ck_assert_int_ne(st.st_dev, root_st.st_dev);
+    struct statvfs fs; /* the pod's limit is less than its sizeLimit */
+    ck_assert_int_eq(statvfs(memory, &fs), 0);
+    ck_assert_int_eq(fs.f_blocks * fs.f_frsize, 512 * 1024);
     ck_assert_int_eq(st.st_gid, 4242);
     ck_assert_msg(volumes_teardown(&n, "u", &err), "%s", error_message(err));
     object_cache_free(cache);
@@ -272,6 +311,14 @@ START_TEST(subpaths)
     ck_assert_int_eq(stat(target, &st), 0);
     ck_assert(S_ISDIR(st.st_mode));
     ck_assert_int_eq(st.st_mode & 0777, 0777);
+    /* ... and for its group; two dots in a name are no way up. */
+    ck_assert_int_eq(chown(volume, 0, 4242), 0);
+    ck_assert_int_eq(chmod(volume, 02770), 0);
+    cleanup_free char *three = subpath_bind(volume, "v1..2/..c", target, false, &err);
+    ck_assert_msg(three != NULL, "%s", error_message(err));
+    ck_assert_int_eq(stat(target, &st), 0);
+    ck_assert_int_eq(st.st_mode & 07777, 02770);
+    ck_assert_int_eq(st.st_gid, 4242);
     /* No way out. */
     cleanup_free char *evil = mem_printf("%s/evil", volume), *up = mem_printf("%s/up", volume);
     ck_assert_int_eq(symlink(root, evil), 0);
@@ -283,6 +330,52 @@ START_TEST(subpaths)
     }
     umount2(target, MNT_DETACH);
     ck_assert(remove_tree(root, NULL));
+}
+END_TEST
+
+/* A root directory behind a link, with a directory of the host and one that a claim brought mounted below it. */
+START_TEST(nothing_mounted_is_removed)
+{
+    if (!own_mounts())
+        return;
+    cleanup_free char *dir = directory(), *real = mem_printf("%s/real", dir), *root = mem_printf("%s/root", dir);
+    cleanup_free char *users = mem_printf("%s/users", dir), *file = mem_printf("%s/precious", users);
+    cleanup_free char *at = mem_printf("%s/pods/u/volumes/kubernetes.io~local-volume/pv", root), *pod = mem_printf("%s/pods/u", root);
+    ck_assert(make_directories(real, 0755, NULL) && make_directories(users, 0755, NULL));
+    ck_assert_int_eq(symlink(real, root), 0);
+    ck_assert(make_directories(at, 0755, NULL) && buf_write_file_atomic(file, "x", 1, 0644, NULL));
+    ck_assert_int_eq(mount(users, at, NULL, MS_BIND, NULL), 0); /* of the same file system */
+    ck_assert(mounted_at(at));
+    struct error *err = NULL;
+    ck_assert(!remove_tree(pod, &err));
+    ck_assert_msg(strstr(error_message(err), "pv is a mount point") != NULL, "%s", error_message(err));
+    error_free(err);
+    err = NULL;
+    expect_file(users, "precious", "x");
+    struct volume_node n = {.root_dir = root};
+    ck_assert_msg(volumes_teardown(&n, "u", &err), "%s", error_message(err));
+    ck_assert_int_ne(access(pod, F_OK), 0);
+    expect_file(users, "precious", "x");
+    ck_assert(remove_tree(dir, NULL));
+}
+END_TEST
+
+START_TEST(deep_trees_are_removed)
+{
+    enum { DEPTH = 3000 }; /* longer than any path may be */
+    cleanup_free char *dir = directory();
+    int at = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (int i = 0; i < DEPTH; i++) {
+        ck_assert_int_eq(mkdirat(at, "deeper", 0700), 0);
+        int next = openat(at, "deeper", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        ck_assert_int_ge(next, 0);
+        close(at);
+        at = next;
+    }
+    close(at);
+    struct error *err = NULL;
+    ck_assert_msg(remove_tree(dir, &err), "%s", error_message(err));
+    ck_assert_int_ne(access(dir, F_OK), 0);
 }
 END_TEST
 
@@ -319,11 +412,14 @@ int main(void)
     Suite *s = suite_create("kubelet volumes");
     TCase *t = tcase_create("all");
     tcase_add_test(t, atomic_sets);
+    tcase_add_test(t, atomic_keeps_mount_points);
     tcase_add_test(t, payload_paths);
     tcase_add_test(t, volumes);
     tcase_add_test(t, volumes_in_memory);
     tcase_add_test(t, huge_pages);
     tcase_add_test(t, subpaths);
+    tcase_add_test(t, nothing_mounted_is_removed);
+    tcase_add_test(t, deep_trees_are_removed);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

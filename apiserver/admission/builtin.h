@@ -1,0 +1,43 @@
+/* The built-in steps of the chain, one plug-in a file or two; chain.c says which writes each of
+ * them sees. */
+#pragma once
+#include "apiserver/admission/admission.h"
+#include "apiserver/object/metadata.h"
+
+#define CERTIFICATE_REQUESTS "certificatesigningrequests.certificates.k8s.io"
+
+typedef bool admission_step(struct admission_request *a, struct error **err);
+
+/* Nothing is made in a namespace that is missing or ends, and some namespaces stay. */
+admission_step namespace_lifecycle_mutate;
+/* What a new pod does not say of its resources, then what pods and claims may. */
+admission_step limit_ranger_mutate, limit_ranger_validate;
+/* Gives a new pod its account, the account's pull secrets, and the volume with its token. */
+admission_step service_account_mutate;
+/* What a kubelet may write. */
+admission_step node_restriction_mutate;
+admission_step taint_new_nodes_mutate, default_tolerations_mutate;
+admission_step always_pull_images_mutate, deny_external_ips_validate;
+/* Pods, what makes pods (warnings only), and the labels of namespaces. */
+admission_step pod_security_validate;
+/* A pod's number; that there is one default class at most. */
+admission_step priority_mutate, priority_validate;
+admission_step event_rate_limit_validate;
+admission_step default_storage_class_mutate, default_ingress_class_mutate, runtime_class_mutate;
+/* Volumes and claims are not gone before nobody uses them. */
+admission_step storage_object_protection_mutate;
+/* Claims grow when they are bound and their class allows it. */
+admission_step claim_resize_validate;
+/* Who may approve or sign for a signer, and that nobody asks for the rights of all. */
+admission_step certificate_approval_validate, certificate_signing_validate, certificate_subject_validate;
+/* Expressions in CEL (policy.h). */
+admission_step mutating_policies_mutate, validating_policies_validate;
+/* Who writes a policy or a binding must be allowed to read its parameters. */
+admission_step policy_params_authorize;
+/* Which namespaces may claim devices that others use. */
+admission_step admin_access_authorize;
+/* Other people's servers (webhook.h). */
+admission_step mutating_webhooks_mutate, validating_webhooks_validate;
+void webhook_rounds_free(struct webhook_rounds *r); /* may be NULL */
+/* The last of all: it takes what the object needs. */
+admission_step resource_quota_validate;

@@ -1,0 +1,159 @@
+/* The admission chain: one table of the plug-ins, in Kubernetes' order, with the operations and
+ * resources that each one sees. The mutating steps run first, and once more if a policy or a
+ * webhook has changed the object; then the validating ones. The first refusal ends the request. */
+#include <stdlib.h>
+#include "apiserver/admission/builtin.h"
+#include "apiserver/admission/plugins.h"
+#include "common/json.h"
+#include "common/mem.h"
+
+enum {
+    CREATE = ADMISSION_CREATE,
+    UPDATE = ADMISSION_UPDATE,
+    DELETE = ADMISSION_DELETE,
+    ALL = CREATE | UPDATE | DELETE | ADMISSION_CONNECT,
+};
+
+static const struct link {
+    enum admission_plugin plugin;
+    unsigned operations;
+    admission_step *mutate, *validate; /* each may be NULL */
+    const char *resources;             /* for admission_concerns(); NULL: all */
+} chain[] = {
+    {NAMESPACE_LIFECYCLE, CREATE | DELETE, namespace_lifecycle_mutate, NULL, NULL},
+    {LIMIT_RANGER, CREATE, limit_ranger_mutate, limit_ranger_validate, "pods"},
+    {LIMIT_RANGER, CREATE | UPDATE, NULL, limit_ranger_validate,
+     "persistentvolumeclaims,pods/resize"},
+    {SERVICE_ACCOUNT, CREATE, service_account_mutate, NULL, "pods"},
+    {NODE_RESTRICTION, CREATE | UPDATE | DELETE, node_restriction_mutate, NULL, NULL},
+    {TAINT_NODES_BY_CONDITION, CREATE, taint_new_nodes_mutate, NULL, "nodes"},
+    {ALWAYS_PULL_IMAGES, CREATE | UPDATE, always_pull_images_mutate, NULL,
+     "pods,pods/ephemeralcontainers,pods/resize"},
+    {POD_SECURITY, CREATE | UPDATE, NULL, pod_security_validate,
+     "*,pods/ephemeralcontainers,pods/resize"},
+    {PRIORITY, CREATE | UPDATE, priority_mutate, NULL, "pods"},
+    {PRIORITY, CREATE | UPDATE, NULL, priority_validate, "priorityclasses.scheduling.k8s.io"},
+    {DEFAULT_TOLERATION_SECONDS, CREATE | UPDATE, default_tolerations_mutate, NULL, "pods"},
+    {EVENT_RATE_LIMIT, CREATE | UPDATE, NULL, event_rate_limit_validate,
+     "events,events.events.k8s.io"},
+    {DEFAULT_STORAGE_CLASS, CREATE, default_storage_class_mutate, NULL, "persistentvolumeclaims"},
+    {STORAGE_OBJECT_IN_USE_PROTECTION, CREATE, storage_object_protection_mutate, NULL,
+     "persistentvolumeclaims,persistentvolumes"},
+    {PERSISTENT_VOLUME_CLAIM_RESIZE, UPDATE, NULL, claim_resize_validate, "persistentvolumeclaims"},
+    {RUNTIME_CLASS, CREATE, runtime_class_mutate, NULL, "pods"},
+    {CERTIFICATE_APPROVAL, UPDATE, NULL, certificate_approval_validate,
+     CERTIFICATE_REQUESTS "/approval"},
+    {CERTIFICATE_SIGNING, UPDATE, NULL, certificate_signing_validate,
+     CERTIFICATE_REQUESTS "/status"},
+    {CERTIFICATE_SUBJECT_RESTRICTION, CREATE, NULL, certificate_subject_validate,
+     CERTIFICATE_REQUESTS},
+    {DEFAULT_INGRESS_CLASS, CREATE, default_ingress_class_mutate, NULL,
+     "ingresses.networking.k8s.io"},
+    {DENY_SERVICE_EXTERNAL_IPS, CREATE | UPDATE, NULL, deny_external_ips_validate, "services"},
+    /* Policies and webhooks see what all others have made of the object. */
+    {MUTATING_ADMISSION_POLICY, ALL, mutating_policies_mutate, NULL, NULL},
+    {MUTATING_ADMISSION_WEBHOOK, ALL, mutating_webhooks_mutate, NULL, NULL},
+    {VALIDATING_ADMISSION_POLICY, ALL, NULL, validating_policies_validate, NULL},
+    {VALIDATING_ADMISSION_WEBHOOK, ALL, NULL, validating_webhooks_validate, NULL},
+    {RESOURCE_QUOTA, CREATE, NULL, resource_quota_validate, "*"},
+    {RESOURCE_QUOTA, UPDATE, NULL, resource_quota_validate,
+     "services,persistentvolumeclaims,pods/resize"},
+};
+
+static bool plugin_applies(const struct link *l, const struct admission_request *a)
+{
+    return (l->operations & a->operation) && admission_runs(l->plugin) &&
+           (!l->resources || admission_concerns(a, l->resources));
+}
+
+static bool mutate_once(struct admission_request *a, struct error **err)
+{
+    for (size_t i = 0; i < ARRAY_LEN(chain); i++)
+        if (chain[i].mutate && plugin_applies(&chain[i], a) && !chain[i].mutate(a, err))
+            return false;
+    return true;
+}
+
+bool admission_mutate(struct admission_request *a, struct error **err)
+{
+    if (!mutate_once(a, err))
+        return false;
+    if (!a->changed)
+        return true;
+    a->again = true;
+    return mutate_once(a, err);
+}
+
+bool admission_validate(struct admission_request *a, struct error **err)
+{
+    if (!policy_params_authorize(a, err) || !admin_access_authorize(a, err)) /* no plug-ins: they cannot be disabled */
+        return false;
+    for (size_t i = 0; i < ARRAY_LEN(chain); i++)
+        if (chain[i].validate && plugin_applies(&chain[i], a) && !chain[i].validate(a, err))
+            return false;
+    return true;
+}
+
+/* --- for plug-ins --- */
+
+/* What follows the separator and the part in name; name itself for an empty part; else NULL. */
+static const char *skip_part(const char *name, char separator, const char *part)
+{
+    return !name || !*part ? name : *name == separator ? text_after(name + 1, part) : NULL;
+}
+
+bool admission_concerns(const struct admission_request *a, const char *resources)
+{
+    for (const char *name = resources; name; name = strchr(name, ',')) {
+        name += *name == ',';
+        const char *rest =
+            *name == '*' ? name + 1 : skip_part(text_after(name, a->r->plural), '.', a->r->group);
+        if (rest && text_after(rest, "/*"))
+            return true;
+        rest = skip_part(rest, '/', a->sub);
+        if (rest && (!*rest || *rest == ','))
+            return true;
+    }
+    return false;
+}
+
+void admission_clear(struct admission_request *a)
+{
+    free(a->object_name);
+    webhook_rounds_free(a->rounds);
+    json_cleanup(&a->reinvoked);
+    stored_unref(a->home);
+    json_cleanup(&a->options);
+}
+
+const struct stored *admission_home(struct admission_request *a)
+{
+    if (!a->home && *a->ns)
+        a->home = storage_seen(a->storage, resource_find("", "v1", "namespaces"), "", a->ns, NULL);
+    return a->home;
+}
+
+const cJSON *admission_options(struct admission_request *a)
+{
+    if (!a->options && a->operation != ADMISSION_CONNECT)
+        a->options = a->make_options(a->ctx, a->operation);
+    return a->options;
+}
+
+const char *admission_object_name(const struct admission_request *a)
+{
+    const cJSON *meta = json_get(a->object ? a->object : a->old, "metadata");
+    const char *name = json_str_or(meta, "name", "");
+    return *name ? name : json_str_or(meta, "generateName", a->name);
+}
+
+void admission_warn(const struct admission_request *a, const char *text)
+{
+    a->warn(a->ctx, text);
+}
+
+bool admission_refuse(const struct admission_request *a, const char *why, struct error **err)
+{
+    api_error_forbidden(err, a->r, admission_object_name(a), why);
+    return false;
+}

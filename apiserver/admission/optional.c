@@ -1,0 +1,59 @@
+/* Small plug-ins that run only when they are enabled: AlwaysPullImages, DenyServiceExternalIPs. */
+#include <string.h>
+#include "apiserver/admission/builtin.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/text.h"
+
+static const char *const container_lists[] = {"initContainers", "containers",
+                                              "ephemeralContainers"};
+
+static const cJSON *container_named(const cJSON *list, const char *name)
+{
+    const cJSON *c;
+    cJSON_ArrayForEach(c, list)
+    {
+        if (!strcmp(json_str_or(c, "name", ""), name))
+            return c;
+    }
+    return NULL;
+}
+
+/* Whoever starts a pod must be able to pull its images himself, also where others have pulled them
+ * before. Of an existing pod only images that change are looked at. */
+bool always_pull_images_mutate(struct admission_request *a, struct error **err)
+{
+    (void)err;
+    cJSON *pod = a->object;
+    const cJSON *old = a->old;
+    for (size_t i = 0; i < ARRAY_LEN(container_lists); i++) {
+        cJSON *c;
+        const cJSON *before = json_get(json_get(old, "spec"), container_lists[i]);
+        cJSON_ArrayForEach(c, json_get(json_get(pod, "spec"), container_lists[i]))
+        {
+            const cJSON *was = old ? container_named(before, json_str_or(c, "name", "")) : NULL;
+            if (!was || strcmp(json_str_or(was, "image", ""), json_str_or(c, "image", "")) != 0)
+                json_map_set_str(c, "imagePullPolicy", "Always");
+        }
+    }
+    cJSON *volume, *volumes = old ? NULL : json_path(pod, "spec.volumes");
+    cJSON_ArrayForEach(volume, volumes)
+    {
+        if (json_get(volume, "image"))
+            json_set_str(volume, "image.pullPolicy", "Always");
+    }
+    return true;
+}
+
+/* Whoever may make Services could else draw the traffic to any address to his pods. */
+bool deny_external_ips_validate(struct admission_request *a, struct error **err)
+{
+    const cJSON *ip, *before = json_path(a->old, "spec.externalIPs");
+    cJSON_ArrayForEach(ip, json_path(a->object, "spec.externalIPs"))
+    {
+        if (cJSON_IsString(ip) && json_has_str(before, ip->valuestring))
+            continue;
+        return admission_refuse(a, "Use of external IPs is denied by admission control.", err);
+    }
+    return true;
+}

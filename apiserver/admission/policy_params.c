@@ -1,0 +1,74 @@
+/* The objects that a binding gives its policy as parameters, from the watch cache. */
+#include <string.h>
+#include "apiserver/admission/policy.h"
+#include "apiserver/admission/view.h"
+#include "common/json.h"
+#include "common/text.h"
+
+static bool add_param(const struct resource *r, const struct stored *s, cJSON *found,
+                      struct error **err)
+{
+    cJSON *object = json_parse(s->json, s->len, err);
+    if (object && r->from_stored) {
+        cleanup_json cJSON *as_stored = object;
+        object = resource_from_stored(r, as_stored, err);
+    }
+    return object && cJSON_AddItemToArray(found, object);
+}
+
+static bool add_named(struct storage *storage, const struct resource *r, const char *ns,
+                      const char *name, cJSON *found, struct error **err)
+{
+    cleanup_error struct error *why = NULL;
+    cleanup_stored struct stored *s = storage_seen(storage, resource_stored(r), ns, name, &why);
+    if (s)
+        return add_param(r, s, found, err);
+    if (error_is(why, "NotFound"))
+        return true;
+    error_setf(err, "%s", error_message(why));
+    return false;
+}
+
+static bool add_selected(struct storage *storage, const struct resource *r, const char *ns,
+                         const struct label_selector *selector, cJSON *found, struct error **err)
+{
+    struct cache *c = storage_cache(storage, resource_stored(r));
+    if (!c || !selector)
+        return true;
+    cleanup_buf struct buf prefix = {0};
+    cache_prefix(c, ns, &prefix);
+    uint64_t revision;
+    struct tree_root *root = cache_snapshot(c, &revision);
+    struct tree_cursor cursor;
+    const struct stored *s;
+    bool ok = true;
+    tree_seek(&cursor, root, buf_str(&prefix), false);
+    while (ok && (s = tree_next(&cursor)) && !strncmp(s->key, buf_str(&prefix), prefix.len))
+        ok = !label_selector_matches_flat(selector, s->labels) || add_param(r, s, found, err);
+    tree_root_unref(root);
+    return ok;
+}
+
+bool policy_params_collect(const struct admission_request *a, const struct resource *r,
+                           const struct policy_binding *binding, cJSON *found, struct error **err)
+{
+    const cJSON *ref = binding->param_ref;
+    const char *name = json_str_or(ref, "name", ""), *ns = json_str_or(ref, "namespace", "");
+    if (r->namespaced && !*ns)
+        ns = view_namespace(a);
+    if (r->namespaced != (*ns != 0)) {
+        error_setf(
+            err, r->namespaced
+                     ? "cannot use namespaced paramRef in policy binding that matches "
+                       "cluster-scoped resources"
+                     : "paramRef.namespace must not be provided for a cluster-scoped `paramKind`");
+        return false;
+    }
+    if (*name ? !add_named(a->storage, r, ns, name, found, err)
+              : !add_selected(a->storage, r, ns, binding->param_selector, found, err))
+        return false;
+    if (found->child || strcmp(json_str_or(ref, "parameterNotFoundAction", ""), "Deny") != 0)
+        return true;
+    error_setf(err, "no params found for policy binding with `Deny` parameterNotFoundAction");
+    return false;
+}

@@ -1,0 +1,101 @@
+/* The webhooks of all configurations, read once when they change. */
+#include <stdlib.h>
+#include <string.h>
+#include "apiserver/admission/webhook.h"
+#include "apiserver/backend/client_config.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/text.h"
+
+static struct compiled *compile_mutating(cJSON *configurations)
+{
+    return (struct compiled *)webhook_list_new(configurations, true);
+}
+
+static struct compiled *compile_validating(cJSON *configurations)
+{
+    return (struct compiled *)webhook_list_new(configurations, false);
+}
+
+static struct followed mutating = {.group = "admissionregistration.k8s.io",
+                                   .plural = "mutatingwebhookconfigurations",
+                                   .compile = compile_mutating},
+                       validating = {.group = "admissionregistration.k8s.io",
+                                     .plural = "validatingwebhookconfigurations",
+                                     .compile = compile_validating};
+
+void webhooks_start(struct storage *storage)
+{
+    followed_start(&mutating, storage);
+    followed_start(&validating, storage);
+}
+
+struct webhook_list *webhooks_hold(bool of_mutating)
+{
+    return (struct webhook_list *)followed_hold(of_mutating ? &mutating : &validating);
+}
+
+/* --- reading --- */
+
+static const char *known_version(const cJSON *hook)
+{
+    const cJSON *v;
+    cJSON_ArrayForEach(v, json_get(hook, "admissionReviewVersions"))
+    {
+        if (cJSON_IsString(v) && one_of(v->valuestring, "v1,v1beta1"))
+            return v->valuestring;
+    }
+    return NULL;
+}
+
+static void read_webhook(const cJSON *hook, const char *configuration, bool of_mutating, struct webhook *out)
+{
+    *out = (struct webhook){
+        .name = json_str_or(hook, "name", ""),
+        .configuration = configuration,
+        .client_config = json_get(hook, "clientConfig"),
+        .authority = client_config_authority(json_get(hook, "clientConfig")),
+        .match = match_of_webhook(hook),
+        .conditions = expressions_compile(&(struct expression_scope){0}, EXPRESSION_CONDITION, json_get(hook, "matchConditions")),
+        .mutating = of_mutating,
+        .ignores_failures = !strcmp(json_str_or(hook, "failurePolicy", "Fail"), "Ignore"),
+        .takes_dry_runs = one_of(json_str_or(hook, "sideEffects", ""), "None,NoneOnDryRun"),
+        .reinvoked = !strcmp(json_str_or(hook, "reinvocationPolicy", "Never"), "IfNeeded"),
+        .version = known_version(hook),
+        .timeout_ms = json_int(hook, "timeoutSeconds", 10) * 1000,
+    };
+}
+
+static void list_free(struct compiled *c)
+{
+    struct webhook_list *l = (struct webhook_list *)c;
+    for (size_t i = 0; i < l->count; i++) {
+        struct webhook *h = &l->items[i];
+        free(h->authority);
+        match_clear(&h->match);
+        expressions_clear(&h->conditions);
+    }
+    cJSON_Delete(l->configurations);
+    free(l);
+}
+
+struct webhook_list *webhook_list_new(cJSON *configurations, bool of_mutating)
+{
+    const cJSON *c, *hook;
+    size_t count = 0;
+    cJSON_ArrayForEach(c, configurations) count += (size_t)cJSON_GetArraySize(json_get(c, "webhooks"));
+    if (!count) {
+        cJSON_Delete(configurations);
+        return NULL;
+    }
+    struct webhook_list *l = mem_alloc(sizeof *l + count * sizeof *l->items);
+    atomic_init(&l->compiled.holders, 1);
+    l->compiled.free = list_free;
+    l->configurations = configurations;
+    cJSON_ArrayForEach(c, configurations)
+    {
+        cJSON_ArrayForEach(hook, json_get(c, "webhooks"))
+            read_webhook(hook, json_str_or(c, "metadata.name", ""), of_mutating, &l->items[l->count++]);
+    }
+    return l;
+}

@@ -1,0 +1,29 @@
+/* Which webhooks a write concerns. */
+#include <string.h>
+#include "apiserver/admission/evaluation.h"
+#include "apiserver/admission/webhook.h"
+
+bool webhooks_see(const struct admission_request *a)
+{
+    return strcmp(a->r->group, "admissionregistration.k8s.io") != 0;
+}
+
+bool webhook_matches(const struct webhook *h, struct admission_request *a,
+                     const struct resource_list *served, const struct resource **shown,
+                     struct error **err)
+{
+    if (!match_request(&h->match, a, served, shown, err))
+        return false;
+    if (!*shown || !h->conditions.count)
+        return true;
+    cleanup_evaluation struct evaluation e = {.a = a};
+    if (!evaluation_begin(&e, *shown, NULL, NULL, err))
+        return false;
+    const char *failure;
+    if (!evaluation_conditions_hold(&e, &h->conditions, &failure))
+        *shown = NULL;
+    if (!failure || h->ignores_failures)
+        return true;
+    api_error_forbidden(err, a->r, a->name, failure);
+    return false;
+}

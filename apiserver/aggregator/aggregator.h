@@ -1,0 +1,12 @@
+/* Aggregated APIs: group versions that an APIService gives to another server. README.md tells which
+ * file does what. */
+#pragma once
+#include "apiserver/request/request.h"
+
+/* Registers the built-in group versions, then follows APIServices until the process ends. */
+bool aggregator_start(const struct api_config *config, struct storage *storage, struct error **err);
+
+/* Is this request for another server? I/O thread; one atomic load while there is none. */
+bool aggregator_takes(const struct api_request *req);
+/* Passes it on in the name of req->user, and answers. Blocks as long as the answer lasts. */
+void aggregator_forward(struct api_request *req);

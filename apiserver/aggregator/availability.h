@@ -1,0 +1,15 @@
+/* The condition Available of APIServices. */
+#pragma once
+#include "apiserver/aggregator/remote.h"
+
+const struct resource *apiservice_resource(void);
+bool apiservice_is_available(const cJSON *apiservice);
+/* Writes the condition, unless the APIService's spec is another by now. "Local" and "Passed" are
+ * the reasons of one that is available. */
+void apiservice_report(struct storage *storage, const cJSON *apiservice, const char *reason,
+                       const char *message);
+
+/* A thread of its own asks the server again and again, so one that hangs delays no other. */
+bool availability_start(struct remote_api *r);
+void availability_check_now(struct remote_api *r);
+void availability_stop(struct remote_api *r); /* does not wait */

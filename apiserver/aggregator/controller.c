@@ -1,0 +1,126 @@
+/* Follows APIServices: those that name a Service become the remotes to which requests are passed,
+ * the others are kept in line with what this server serves. */
+#include <string.h>
+#include "apiserver/aggregator/aggregator.h"
+#include "apiserver/aggregator/availability.h"
+#include "apiserver/aggregator/local.h"
+#include "apiserver/storage/follower.h"
+#include "common/component.h"
+#include "common/json.h"
+#include "common/log.h"
+#include "common/mem.h"
+#include "common/thread.h"
+#include "common/timefmt.h"
+
+enum { REMOTES_MAX = 256, LOOK_EVERY_MS = 1000, RESYNC_MS = 60000, REST_US = 50000 };
+
+static struct {
+    const struct api_config *config;
+    struct storage *storage;
+    struct cache_follower follower;
+    sem_t wake;
+} self;
+
+/* Without these two nobody could take a wrong APIService back. */
+static bool is_remote(const cJSON *apiservice)
+{
+    const char *group = json_str_or(apiservice, "spec.group", "");
+    return json_path(apiservice, "spec.service") && *group &&
+           strcmp(group, "apiregistration.k8s.io") != 0;
+}
+
+static struct remote_api *find_by_name(const struct remotes *all, const char *name)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (!strcmp(all->items[i]->name, name))
+            return all->items[i];
+    return NULL;
+}
+
+/* Held; NULL when there is no thread for it. */
+static struct remote_api *keep_or_renew(struct remote_api *before, const cJSON *apiservice)
+{
+    if (before && json_equal(json_get(before->object, "spec"), json_get(apiservice, "spec")) &&
+        json_equal_at(before->object, apiservice, "metadata.uid"))
+        return remote_hold(before);
+    cleanup_remote struct remote_api *r =
+        remote_new(json_dup(apiservice), self.config, self.storage);
+    for (int i = 0; before && i < REMOTE_DOCUMENTS; i++)
+        remote_set_document(r, i, remote_document(before, i));
+    return availability_start(r) ? remote_hold(r) : NULL;
+}
+
+static void sync_apiservice(const struct stored *s, const struct remotes *before,
+                            struct remotes *now)
+{
+    /* Most are local and say so: a thousand definitions need no thousand trees. */
+    if (!strstr(s->json, "\"service\":") && strstr(s->json, "\"reason\":\"Local\""))
+        return;
+    cleanup_json cJSON *apiservice = json_parse(s->json, s->len, NULL);
+    if (!is_remote(apiservice)) {
+        local_apiservice_report(self.storage, apiservice);
+        return;
+    }
+    struct remote_api *r =
+        now->count < REMOTES_MAX ? keep_or_renew(find_by_name(before, s->name), apiservice) : NULL;
+    if (!r) {
+        apiservice_report(self.storage, apiservice, "TooManyAPIServices",
+                          "this server passes requests on for at most 256 APIServices");
+        return;
+    }
+    r->said_available = apiservice_is_available(apiservice);
+    if (r->said_available && !r->answers)
+        availability_check_now(r);
+    now->items[now->count++] = r;
+}
+
+static bool sync_apiservices(void)
+{
+    cleanup_remotes struct remotes before = remotes_all();
+    struct remotes now = {.items = mem_alloc(REMOTES_MAX * sizeof(struct remote_api *))};
+    cleanup_cache_walk struct cache_walk walk;
+    cache_walk_start(&walk, self.follower.cache);
+    for (const struct stored *s; (s = cache_walk_next(&walk));)
+        sync_apiservice(s, &before, &now);
+    for (size_t i = 0; i < before.count; i++)
+        if (find_by_name(&now, before.items[i]->name) != before.items[i])
+            availability_stop(before.items[i]);
+    remotes_replace(now);
+
+    cleanup_error struct error *err = NULL;
+    if (!local_apiservices_sync(self.storage, &err))
+        log_warn("Cannot register what is served; trying again", "err", error_message(err));
+    return !err;
+}
+
+static unsigned long served_generation(void)
+{
+    cleanup_resource_list const struct resource_list *all = resource_all();
+    return all->generation;
+}
+
+static void *follow_apiservices(void *arg)
+{
+    unsigned long synced = 0;
+    for (int64_t due_ms = 0; !component_stopping();) {
+        thread_sem_wait_until(&self.wake, time_monotonic_ms() + LOOK_EVERY_MS);
+        unsigned long generation = served_generation();
+        if (!cache_follower_take(&self.follower) && generation == synced &&
+            time_monotonic_ms() < due_ms)
+            continue;
+        synced = generation;
+        due_ms = sync_apiservices() ? time_monotonic_ms() + RESYNC_MS : 0;
+        usleep(REST_US); /* a burst of changes is one round */
+    }
+    return arg;
+}
+
+bool aggregator_start(const struct api_config *config, struct storage *storage, struct error **err)
+{
+    self.config = config;
+    self.storage = storage;
+    sem_init(&self.wake, 0, 0);
+    cache_follow(&self.follower, storage_cache(storage, apiservice_resource()), &self.wake);
+    sync_apiservices(); /* before the first request: no remote group is ever answered with 404 */
+    return thread_start_detached(follow_apiservices, NULL, err);
+}

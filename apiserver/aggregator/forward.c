@@ -1,0 +1,107 @@
+/* Requests for an extension server. It knows this server by the front proxy's certificate, and
+ * believes the headers that name the user: none of them may come from the client. */
+#include <string.h>
+#include <strings.h>
+#include "apiserver/aggregator/aggregator.h"
+#include "apiserver/aggregator/remote.h"
+#include "apiserver/auth/auth.h"
+#include "apiserver/subresources/proxy.h"
+#include "common/mem.h"
+
+enum { FORWARDING_MAX = 128, ANSWER_MS = 60000 };
+
+bool aggregator_takes(const struct api_request *req)
+{
+    cleanup_remote struct remote_api *r = remote_find(req->info.path);
+    return r != NULL;
+}
+
+/* prefixes: joined by commas, or NULL. */
+static bool begins_with_any(const char *name, const char *prefixes)
+{
+    while (prefixes && *prefixes) {
+        size_t n = strcspn(prefixes, ",");
+        if (n && !strncasecmp(name, prefixes, n))
+            return true;
+        prefixes += n + (prefixes[n] == ',');
+    }
+    return false;
+}
+
+static bool names_user(const struct api_request *req, const char *header)
+{
+    const struct front_proxy *f = &req->config->front_proxy;
+    return begins_with_any(header, "X-Remote-,Audit-Id") ||
+           begins_with_any(header, f->username_headers) ||
+           begins_with_any(header, f->uid_headers) || begins_with_any(header, f->group_headers) ||
+           begins_with_any(header, f->extra_prefixes);
+}
+
+/* Blanks around a header's value are dropped by its reader, who would see another name. */
+static bool add_exactly(struct buf *headers, const char *name, const char *value)
+{
+    bool padded = *value && (strchr(" \t", *value) || strchr(" \t", value[strlen(value) - 1]));
+    return !padded && http_add_header(headers, name, value);
+}
+
+static bool add_user(struct buf *headers, const struct api_user *user)
+{
+    bool ok = add_exactly(headers, "X-Remote-User", user->name);
+    if (user->uid && *user->uid)
+        ok &= add_exactly(headers, "X-Remote-Uid", user->uid);
+    for (char **group = user->groups; group && *group; group++)
+        ok &= add_exactly(headers, "X-Remote-Group", *group);
+    const cJSON *extra, *value;
+    cJSON_ArrayForEach (extra, user->extra) {
+        cleanup_buf struct buf name = {0};
+        buf_adds(&name, "X-Remote-Extra-");
+        buf_add_urlencoded(&name, extra->string);
+        cJSON_ArrayForEach (value, extra)
+            ok &= cJSON_IsString(value) && add_exactly(headers, name.data, value->valuestring);
+    }
+    return ok;
+}
+
+/* Answers, or leaves that to the caller with an error. */
+static void forward_to(const struct remote_api *r, struct api_request *req, struct error **err)
+{
+    cleanup_free char *server =
+        r && (r->answers || r->said_available) ? remote_server(r, NULL) : NULL;
+    if (!server) {
+        error_set(err, 503, "ServiceUnavailable",
+                  "the server is currently unable to handle the request");
+        return;
+    }
+    cleanup_buf struct buf headers = {0};
+    api_note_credential(req);
+    http_add_header(&headers, "Audit-Id", req->audit_id);
+    if (!add_user(&headers, &req->user)) {
+        api_error_bad_request(
+            err, "the user's name, groups or extra fields cannot be written into a header");
+        return;
+    }
+    bool may_last = !strcmp(req->info.verb, "watch") || *req->info.subresource;
+    proxy_forward(req, &(struct proxy_route){.server = server,
+                                             .path = httpd_raw_path(req->http),
+                                             .backend = &r->backend,
+                                             .headers = headers.data,
+                                             .withholds = names_user,
+                                             .timeout_ms = may_last ? 0 : ANSWER_MS,
+                                             .refuses_redirects = true});
+}
+
+void aggregator_forward(struct api_request *req)
+{
+    cleanup_remote struct remote_api *r = remote_find(req->info.path);
+    cleanup_error struct error *err = NULL;
+    if (r && atomic_fetch_add(&r->forwarding, 1) >= FORWARDING_MAX) {
+        error_set(&err, 429, "TooManyRequests", "too many requests are waiting for %s", r->name);
+        err->details = mem_strdup("{\"retryAfterSeconds\":1}");
+    } else {
+        forward_to(r, req, &err);
+    }
+    if (r)
+        atomic_fetch_sub(&r->forwarding, 1);
+    if (err)
+        api_reply_error(req, err);
+}

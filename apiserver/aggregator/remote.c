@@ -1,0 +1,143 @@
+#include "apiserver/aggregator/remote.h"
+#include <string.h>
+#include "apiserver/backend/client_config.h"
+#include "common/json.h"
+#include "common/mem.h"
+
+enum { IDLE_CONNECTIONS = 8, IDLE_MS = 30000 };
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct remotes current; /* guarded by the mutex */
+static atomic_bool any;
+
+struct remote_api *remote_new(cJSON *object, const struct api_config *config,
+                              struct storage *storage)
+{
+    const cJSON *spec = json_get(object, "spec");
+    cleanup_free char *authority = client_config_authority(spec);
+    cleanup_free char *host = mem_printf("%s.%s.svc", json_str_or(spec, "service.name", ""),
+                                         json_str_or(spec, "service.namespace", ""));
+    struct tls_client *tls = tls_client_new_named(host, authority, config->front_proxy.cert_file,
+                                                  config->front_proxy.key_file,
+                                                  json_bool(spec, "insecureSkipTLSVerify", false));
+    struct remote_api *r = mem_alloc(sizeof *r);
+    *r = (struct remote_api){.holders = 1,
+                             .object = object,
+                             .name = json_str_or(object, "metadata.name", ""),
+                             .group = json_str_or(spec, "group", ""),
+                             .version = json_str_or(spec, "version", ""),
+                             .group_priority = json_int(spec, "groupPriorityMinimum", 0),
+                             .version_priority = json_int(spec, "versionPriority", 0),
+                             .backend = {tls, http_client_new(tls, IDLE_CONNECTIONS, IDLE_MS)},
+                             .storage = storage,
+                             .mutex = PTHREAD_MUTEX_INITIALIZER,
+                             .wake = PTHREAD_COND_INITIALIZER};
+    return r;
+}
+
+struct remote_api *remote_hold(struct remote_api *r)
+{
+    atomic_fetch_add(&r->holders, 1);
+    return r;
+}
+
+void remote_cleanup(struct remote_api **r)
+{
+    if (!*r || atomic_fetch_sub(&(*r)->holders, 1) != 1)
+        return;
+    for (size_t i = 0; i < REMOTE_DOCUMENTS; i++)
+        free((*r)->documents[i]);
+    http_client_free((*r)->backend.http);
+    tls_client_free((*r)->backend.tls);
+    cJSON_Delete((*r)->object);
+    free(*r);
+}
+
+char *remote_server(const struct remote_api *r, struct error **err)
+{
+    const cJSON *service = json_path(r->object, "spec.service");
+    cleanup_free char *address =
+        service_address_find(r->storage, json_str_or(service, "namespace", ""),
+                             json_str_or(service, "name", ""), json_int(service, "port", 443), err);
+    return address ? mem_printf("https://%s", address) : NULL;
+}
+
+char *remote_document(struct remote_api *r, enum remote_document which)
+{
+    pthread_mutex_lock(&r->mutex);
+    char *copy = mem_strdup(r->documents[which]);
+    pthread_mutex_unlock(&r->mutex);
+    return copy;
+}
+
+bool remote_set_document(struct remote_api *r, enum remote_document which, char *text)
+{
+    pthread_mutex_lock(&r->mutex);
+    cleanup_free char *before = r->documents[which];
+    bool differs = before && text ? strcmp(before, text) != 0 : before != text;
+    r->documents[which] = text;
+    pthread_mutex_unlock(&r->mutex);
+    return differs;
+}
+
+struct remotes remotes_all(void)
+{
+    pthread_mutex_lock(&mutex);
+    struct remotes all = {mem_alloc((current.count + 1) * sizeof(struct remote_api *)),
+                          current.count};
+    for (size_t i = 0; i < all.count; i++)
+        all.items[i] = remote_hold(current.items[i]);
+    pthread_mutex_unlock(&mutex);
+    return all;
+}
+
+void remotes_release(struct remotes *all)
+{
+    for (size_t i = 0; i < all->count; i++)
+        remote_cleanup(&all->items[i]);
+    free(all->items);
+}
+
+static int compare_priorities(const void *first, const void *second)
+{
+    const struct remote_api *a = *(struct remote_api *const *)first,
+                            *b = *(struct remote_api *const *)second;
+    if (a->group_priority != b->group_priority)
+        return a->group_priority > b->group_priority ? -1 : 1;
+    return strcmp(a->name, b->name);
+}
+
+void remotes_replace(struct remotes all)
+{
+    if (all.count)
+        qsort(all.items, all.count, sizeof(struct remote_api *), compare_priorities);
+    pthread_mutex_lock(&mutex);
+    struct remotes before = current;
+    current = all;
+    atomic_store(&any, all.count > 0);
+    pthread_mutex_unlock(&mutex);
+    remotes_release(&before);
+}
+
+/* What follows "/<name>" at the start of path; NULL when that is not its first segment. */
+static const char *after_segment(const char *path, const char *name)
+{
+    size_t n = strlen(name);
+    if (!path || *path != '/' || strncmp(path + 1, name, n) != 0)
+        return NULL;
+    return !path[n + 1] || path[n + 1] == '/' ? path + n + 1 : NULL;
+}
+
+struct remote_api *remote_find(const char *path)
+{
+    const char *rest = atomic_load(&any) ? after_segment(path, "apis") : NULL;
+    if (!rest)
+        return NULL;
+    struct remote_api *found = NULL;
+    pthread_mutex_lock(&mutex);
+    for (size_t i = 0; i < current.count && !found; i++)
+        if (after_segment(after_segment(rest, current.items[i]->group), current.items[i]->version))
+            found = remote_hold(current.items[i]);
+    pthread_mutex_unlock(&mutex);
+    return found;
+}

@@ -1,0 +1,191 @@
+/* The audit log's file and its rotation.
+ *
+ * A full audit.log becomes audit-2026-11-24T10-26-08.123.log, as in Kubernetes. Old files are
+ * compressed and removed on a thread of their own, since requests may be waiting for the writer. */
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <zlib.h>
+#include "apiserver/audit/audit_internal.h"
+#include "common/log.h"
+#include "common/mem.h"
+#include "common/text.h"
+#include "common/thread.h"
+#include "common/timefmt.h"
+
+#define STAMP "%Y-%m-%dT%H-%M-%S"
+
+struct audit_log {
+    const struct audit_options *options;
+    char *folder, *stem;
+    const char *extension;
+    int fd;       /* -1: to be opened */
+    bool regular; /* no device, pipe or link such as /dev/stdout: only then is it rotated */
+    int64_t rotated_ms;
+    pthread_t cleaner;
+    bool cleaning;
+};
+
+static bool open_file(struct audit_log *log, struct error **err)
+{
+    const char *path = log->options->log_path;
+    if (access(log->folder, F_OK) && !make_directories(log->folder, 0700, err))
+        return false;
+    log->fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    if (log->fd < 0)
+        error_set_errno(err, errno, "open %s", path);
+    struct stat st;
+    log->regular = !lstat(path, &st) && S_ISREG(st.st_mode);
+    return log->fd >= 0;
+}
+
+/* --- old files --- */
+
+/* When it was rotated; 0 when the file is no backup of this log. */
+static time_t backup_time(const struct audit_log *log, const char *name, bool *compressed)
+{
+    struct tm tm = {0};
+    const char *rest = text_after(name, log->stem);
+    rest = rest ? strptime(rest, "-" STAMP ".", &tm) : NULL;
+    rest = rest && strspn(rest, "0123456789") == 3 ? text_after(rest + 3, log->extension) : NULL;
+    *compressed = rest && !strcmp(rest, ".gz");
+    return rest && (!*rest || *compressed) ? timegm(&tm) : 0;
+}
+
+static bool copy_compressed(int from, int to)
+{
+    gzFile out = gzdopen(fcntl(to, F_DUPFD_CLOEXEC, 0), "wb");
+    if (!out)
+        return false;
+    char block[16384];
+    ssize_t n;
+    do
+        n = read(from, block, sizeof block);
+    while (n > 0 && gzwrite(out, block, (unsigned)n) == n);
+    return gzclose(out) == Z_OK && n == 0 && !fsync(to);
+}
+
+static void compress_backup(const char *path)
+{
+    cleanup_free char *packed = mem_printf("%s.gz", path),
+                      *partial = mem_printf("%s.gz.part", path);
+    cleanup_close int from = open(path, O_RDONLY | O_CLOEXEC);
+    cleanup_close int to = open(partial, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    bool ok = from >= 0 && to >= 0 && copy_compressed(from, to) && !rename(partial, packed);
+    if (!ok)
+        log_error("Cannot compress an audit log", "file", path, "errno", log_int(errno));
+    unlink(ok ? path : partial);
+}
+
+static void *clean_backups(void *arg)
+{
+    const struct audit_log *log = arg;
+    const struct audit_options *o = log->options;
+    struct dirent **files = NULL;
+    int64_t backups = 0;
+    for (int i = scandir(log->folder, &files, NULL, alphasort) - 1; i >= 0; free(files[i--])) {
+        bool compressed;
+        time_t rotated = backup_time(log, files[i]->d_name, &compressed);
+        if (!rotated)
+            continue;
+        cleanup_free char *path = mem_printf("%s%s", log->folder, files[i]->d_name);
+        if ((o->log_max_backups && ++backups > o->log_max_backups) ||
+            (o->log_max_days && (time_now_seconds() - rotated) / 86400 >= o->log_max_days))
+            unlink(path);
+        else if (o->log_compress && !compressed)
+            compress_backup(path);
+    }
+    free(files);
+    return NULL;
+}
+
+static void start_cleaner(struct audit_log *log)
+{
+    if (log->cleaning)
+        pthread_join(log->cleaner, NULL);
+    log->cleaning = thread_start(&log->cleaner, clean_backups, log);
+}
+
+/* --- writing --- */
+
+/* A file that cannot be renamed goes on growing: that loses no events. */
+static bool rotate_file(struct audit_log *log, struct error **err)
+{
+    int64_t now = time_now_micros() / 1000;
+    log->rotated_ms = now > log->rotated_ms ? now : log->rotated_ms + 1;
+    time_t seconds = log->rotated_ms / 1000;
+    struct tm tm;
+    char stamp[TIME_TEXT_MAX];
+    strftime(stamp, sizeof stamp, STAMP, gmtime_r(&seconds, &tm));
+    cleanup_free char *backup = mem_printf("%s%s-%s.%03d%s", log->folder, log->stem, stamp,
+                                           (int)(log->rotated_ms % 1000), log->extension);
+    if (!rename(log->options->log_path, backup))
+        start_cleaner(log);
+    close(log->fd);
+    log->fd = -1;
+    return open_file(log, err);
+}
+
+static bool write_whole(int fd, const char *bytes, size_t len)
+{
+    for (size_t done = 0; done < len;) {
+        ssize_t n = write(fd, bytes + done, len - done);
+        if (n < 0 && errno != EINTR)
+            return false;
+        done += n > 0 ? (size_t)n : 0;
+    }
+    return true;
+}
+
+bool audit_log_write(void *target, const struct buf *lines, struct error **err)
+{
+    struct audit_log *log = target;
+    if (log->fd < 0 && !open_file(log, err))
+        return false;
+    int64_t megabytes = log->options->log_max_megabytes;
+    off_t size = log->regular ? lseek(log->fd, 0, SEEK_END) : -1;
+    if (size > 0 && megabytes && (size + (off_t)lines->len) >> 20 >= megabytes) {
+        if (!rotate_file(log, err))
+            return false;
+        size = lseek(log->fd, 0, SEEK_END);
+    }
+    if (write_whole(log->fd, lines->data, lines->len))
+        return true;
+    error_set_errno(err, errno, "write %s", log->options->log_path);
+    if (size >= 0 && ftruncate(log->fd, size))
+        error_wrap(err, "half an event may be left");
+    return false;
+}
+
+struct audit_log *audit_log_open(const struct audit_options *o, struct error **err)
+{
+    struct audit_log *log = mem_alloc(sizeof *log);
+    *log = (struct audit_log){.options = o, .fd = STDOUT_FILENO};
+    if (!strcmp(o->log_path, "-"))
+        return log;
+    const char *name = basename(o->log_path), *dot = strrchr(name, '.');
+    log->fd = -1;
+    log->folder = name > o->log_path ? mem_strndup(o->log_path, (size_t)(name - o->log_path))
+                                     : mem_strdup("./");
+    log->extension = dot ? dot : "";
+    log->stem = mem_strndup(name, strlen(name) - strlen(log->extension));
+    if (!open_file(log, err)) {
+        audit_log_close(log);
+        return NULL;
+    }
+    start_cleaner(log);
+    return log;
+}
+
+void audit_log_close(struct audit_log *log)
+{
+    if (!log)
+        return;
+    if (log->cleaning)
+        pthread_join(log->cleaner, NULL);
+    if (log->folder && log->fd >= 0)
+        close(log->fd);
+    free(log->folder);
+    free(log->stem);
+    free(log);
+}

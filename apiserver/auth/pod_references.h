@@ -1,0 +1,10 @@
+/* What a pod refers to. Whoever judges that asks here, so that all judge the same. */
+#pragma once
+#include <cjson/cJSON.h>
+
+/* Calls visit with each reference of the pod to another object of the API: its resource ("secrets",
+ * "configmaps", "persistentvolumeclaims", "serviceaccounts", "resourceclaims", all of the pod's
+ * namespace, or "clustertrustbundles") and its name, "" when the reference has none. */
+void pod_visit_references(const cJSON *pod,
+                          void (*visit)(void *ctx, const char *resource, const char *name),
+                          void *ctx);

@@ -1,0 +1,17 @@
+/* What the files token*.c share; nobody else includes this. */
+#pragma once
+#include <cjson/cJSON.h>
+#include "apiserver/auth/auth.h"
+#include "apiserver/storage/storage.h"
+
+struct jwt_keys;
+const struct jwt_keys *token_keys(void);
+/* A core resource's object as the watch cache has it; a reference, or NULL. */
+struct stored *token_cached(const char *plural, const char *ns, const char *name);
+
+/* Do the claims, whose signature is good, say that it is in a Secret? */
+bool token_is_of_secret(const cJSON *claims);
+/* Its token was used: the Secret will say so. Does not block. */
+void token_note_use(const char *ns, const cJSON *secret);
+bool token_authenticate_secret(const char *token, const cJSON *claims, struct api_user *out,
+                               struct error **err);

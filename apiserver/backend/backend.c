@@ -1,0 +1,99 @@
+#include "apiserver/backend/backend.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+enum { QUEUE_MAX = 1 << 20 };
+
+/* The process's own: made once, out of flags that never change. */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct backend kubelets, others;
+
+static const struct backend *ensure_backend_client(struct backend *b, const char *ca,
+                                                   const char *cert, const char *key)
+{
+    pthread_mutex_lock(&mutex);
+    if (!b->http) {
+        b->tls = tls_client_new(ca, cert, key, !ca);
+        b->http = http_client_new(b->tls, 0, 0);
+    }
+    pthread_mutex_unlock(&mutex);
+    return b;
+}
+
+const struct backend *backend_kubelets(const struct api_config *config)
+{
+    return ensure_backend_client(&kubelets, config->kubelet_certificate_authority,
+                                 config->kubelet_client_certificate, config->kubelet_client_key);
+}
+
+const struct backend *backend_others(void)
+{
+    return ensure_backend_client(&others, NULL, NULL, NULL);
+}
+
+static void client_gone(void *userdata)
+{
+    const struct passage *p = userdata;
+    eventfd_write(p->gone_fd, 1);
+}
+
+bool passage_exchange(struct passage *p, const struct backend *b, struct http_request *q,
+                      struct http_response *r, struct error **err)
+{
+    p->gone_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (p->gone_fd < 0) {
+        error_setf(err, "too many open files");
+        return false;
+    }
+    q->wake_fd = p->gone_fd;
+    q->connect_timeout_ms = BACKEND_CONNECT_MS;
+    bool ok = http_exchange(b->http, q, r, err);
+    if (p->stream && p->end)
+        p->end(p);
+    if (p->stream)
+        httpd_stream_end(p->stream);
+    close(p->gone_fd);
+    return ok;
+}
+
+void passage_start(struct passage *p, struct httpd_request *http, int status, const char *type)
+{
+    p->stream = httpd_stream_start(http, status, type, QUEUE_MAX, client_gone, p);
+}
+
+void passage_start_messages(struct passage *p, struct httpd_request *http,
+                            enum httpd_messages messages, const char *protocol)
+{
+    p->stream = httpd_messages_start(http, messages, protocol, QUEUE_MAX, client_gone, p);
+}
+
+bool passage_write(struct passage *p, const char *bytes, size_t len)
+{
+    return httpd_stream_write_wait(p->stream, bytes, len);
+}
+
+char *backend_kubelet_url(struct storage *storage, const char *node_name, struct error **err)
+{
+    cleanup_stored struct stored *s =
+        storage_get(storage, resource_find("", "v1", "nodes"), "", node_name, err);
+    cleanup_json cJSON *node = s ? json_parse(s->json, s->len, err) : NULL;
+    if (!node)
+        return NULL;
+    static const char *const preferred[] = {"InternalIP", "Hostname", "ExternalIP"};
+    int64_t port = json_int(node, "status.daemonEndpoints.kubeletEndpoint.Port", 0);
+    for (size_t i = 0; i < ARRAY_LEN(preferred); i++) {
+        const cJSON *a;
+        cJSON_ArrayForEach (a, json_path(node, "status.addresses")) {
+            const char *address = json_str_or(a, "address", "");
+            if (!strcmp(json_str_or(a, "type", ""), preferred[i]) && *address)
+                return mem_printf(strchr(address, ':') ? "https://[%s]:%lld" : "https://%s:%lld",
+                                  address, (long long)(port ? port : KUBELET_PORT));
+        }
+    }
+    error_set(err, 500, "InternalError",
+              "Internal error occurred: no preferred addresses found; known addresses: []");
+    return NULL;
+}

@@ -1,0 +1,39 @@
+/* Servers that stand behind the API: kubelets, and what proxy paths lead to. Asking them, and
+ * passing their answers on to the client as they come. */
+#pragma once
+#include "apiserver/request/request.h"
+#include "common/http_client.h"
+
+enum { BACKEND_CONNECT_MS = 10000, KUBELET_PORT = 10250 };
+struct backend {
+    struct tls_client *tls;
+    struct http_client *http;
+};
+/* Kubelets: our client certificate is shown to them, their authority checked. As in Kubernetes,
+ * they are not checked when no authority is given: they may serve with a certificate of their own
+ * making. Lives as long as the process. */
+const struct backend *backend_kubelets(const struct api_config *config);
+/* "https://10.89.0.21:10250", the caller's; NULL with an error. */
+char *backend_kubelet_url(struct storage *storage, const char *node_name, struct error **err);
+/* Anybody else, who is told nothing and not checked. */
+const struct backend *backend_others(void);
+
+/* An answer on its way to the client. The calling thread is blocked all the while: a client that
+ * reads slowly slows the backend down, and one that is gone ends the exchange. */
+struct passage {
+    struct api_request *req;
+    struct httpd_stream *stream;    /* NULL until passage_start() */
+    int gone_fd;                    /* set by passage_exchange() */
+    void (*end)(struct passage *p); /* may write the last bytes; or NULL */
+};
+/* http_exchange() with q->wake_fd set here. Its callbacks may start the client's answer and write
+ * to it; what was started has been ended when this returns. */
+bool passage_exchange(struct passage *p, const struct backend *b, struct http_request *q,
+                      struct http_response *r, struct error **err);
+/* http: from api_answered(). type may be NULL. */
+void passage_start(struct passage *p, struct httpd_request *http, int status, const char *type);
+/* As messages of a WebSocket: httpd_messages_start(). */
+void passage_start_messages(struct passage *p, struct httpd_request *http,
+                            enum httpd_messages messages, const char *protocol);
+/* False when the client is gone. */
+bool passage_write(struct passage *p, const char *bytes, size_t len);

@@ -1,0 +1,86 @@
+#include "apiserver/object/resource.h"
+#include "apiserver/backend/client_config.h"
+#include <stdlib.h>
+#include <string.h>
+#include "common/json.h"
+#include "common/mem.h"
+
+enum { HTTPS_PORT = 443 };
+
+static bool has_port(const cJSON *service, int64_t port)
+{
+    const cJSON *p;
+    cJSON_ArrayForEach(p, json_path(service, "spec.ports"))
+    {
+        if (json_int(p, "port", 0) == port)
+            return true;
+    }
+    return false;
+}
+
+static char *join(const char *host, int64_t port)
+{
+    return mem_printf(strchr(host, ':') ? "[%s]:%lld" : "%s:%lld", host, (long long)port);
+}
+
+char *service_address_find(struct storage *storage, const char *ns, const char *name, int64_t port, struct error **err)
+{
+    struct error *why = NULL;
+    cleanup_stored struct stored *s = storage_seen(storage, resource_find("", "v1", "services"), ns, name, &why);
+    cleanup_json cJSON *service = s ? json_parse(s->json, s->len, &why) : NULL;
+    if (!service) {
+        if (why && why->code == 404)
+            error_setf(err, "service \"%s\" not found", name);
+        else
+            error_setf(err, "%s", error_message(why));
+        error_free(why);
+        return NULL;
+    }
+    const char *ip = json_str_or(service, "spec.clusterIP", "");
+    if (!strcmp(json_str_or(service, "spec.type", ""), "ExternalName"))
+        return join(json_str_or(service, "spec.externalName", ""), port);
+    if (!*ip || !strcmp(ip, "None"))
+        error_setf(err, "cannot route to service with ClusterIP \"%s\"", ip);
+    else if (!has_port(service, port))
+        error_setf(err, "no service port %lld found for service \"%s\"", (long long)port, name);
+    else
+        return join(ip, port);
+    return NULL;
+}
+
+bool client_config_find(const cJSON *config, struct storage *storage, int64_t timeout_ms, char **url, char **dial,
+                        struct error **err)
+{
+    const cJSON *service = json_get(config, "service");
+    long long seconds = (timeout_ms + 999) / 1000;
+    *dial = *url = NULL;
+    if (!service) {
+        const char *given = json_str(config, "url");
+        if (given)
+            *url = mem_printf("%s?timeout=%llds", given, seconds);
+        else
+            error_setf(err, "webhook configuration must have either service or URL");
+        return given != NULL;
+    }
+    const char *ns = json_str_or(service, "namespace", ""), *name = json_str_or(service, "name", ""),
+               *path = json_str_or(service, "path", "");
+    int64_t port = json_int(service, "port", HTTPS_PORT);
+    *url = mem_printf("https://%s.%s.svc:%lld%s%s?timeout=%llds", name, ns, (long long)port, *path == '/' ? "" : "/", path,
+                      seconds);
+    struct error *why = NULL;
+    *dial = service_address_find(storage, ns, name, port, &why);
+    if (*dial)
+        return true;
+    error_setf(err, "Post \"%s\": %s", *url, error_message(why));
+    error_free(why);
+    free(*url);
+    *url = NULL;
+    return false;
+}
+
+char *client_config_authority(const cJSON *config)
+{
+    const char *bundle = json_str_or(config, "caBundle", "");
+    cleanup_buf struct buf pem = {0};
+    return *bundle && buf_add_base64_decoded(&pem, bundle, strlen(bundle)) ? buf_take(&pem) : NULL;
+}

@@ -1,0 +1,99 @@
+#include "apiserver/config/reload.h"
+#include <string.h>
+#include "apiserver/config/config_file.h"
+#include "common/component.h"
+#include "common/log.h"
+#include "common/mem.h"
+#include "common/timefmt.h"
+
+enum { POLL_NS = 500000000, RETRY_POLLS = 120 };
+
+struct compiled *config_hold(struct config_slot *slot)
+{
+    pthread_mutex_lock(&slot->mutex);
+    struct compiled *c = slot->current;
+    if (c)
+        atomic_fetch_add(&c->holders, 1);
+    pthread_mutex_unlock(&slot->mutex);
+    return c;
+}
+
+void config_replace(struct config_slot *slot, struct compiled *fresh)
+{
+    atomic_store(&fresh->holders, 1);
+    pthread_mutex_lock(&slot->mutex);
+    struct compiled *before = slot->current;
+    slot->current = fresh;
+    pthread_mutex_unlock(&slot->mutex);
+    compiled_release(before);
+}
+
+struct followed_file {
+    const char *what, *path;
+    bool (*apply)(const char *text, struct error **err);
+    char *text; /* as read last */
+};
+
+static void report_reload(const struct followed_file *f, const struct error *failed)
+{
+    const char *status = failed ? "failure" : "success";
+    cleanup_free char *stem =
+        mem_printf("apiserver_%s_config_controller_automatic_reload", f->what);
+    cleanup_free char *total = mem_printf("%ss_total", stem),
+                      *last = mem_printf("%s_last_timestamp_seconds", stem);
+    metric_add(metric_new(METRIC_COUNTER, total, "Reloads of the file.", "status", NULL), status,
+               1);
+    metric_set(metric_new(METRIC_GAUGE, last, "Time of the last reload.", "status", NULL), status,
+               (double)time_now_seconds());
+    if (failed)
+        log_error("Failed to reload the configuration; the one before stays in force", "file",
+                  f->path, "err", error_message(failed));
+    else
+        log_info("Reloaded the configuration", "file", f->path);
+}
+
+/* Polling sees through renames and the symbolic links of a mounted ConfigMap. A text must be read
+ * twice to count, since half a file may be valid and lack a rule. A refused one is tried again each
+ * minute: a file that it names may have come. */
+static void *poll_file(void *arg)
+{
+    struct followed_file *f = arg;
+    for (int polls_to_reload = 0;;) {
+        nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
+        cleanup_error struct error *err = NULL;
+        char *text = config_read_text(f->path, &err);
+        bool same = text && f->text ? !strcmp(text, f->text) : text == f->text;
+        free(f->text);
+        f->text = text;
+        if (!same) {
+            polls_to_reload = 1;
+        } else if (polls_to_reload && !--polls_to_reload) {
+            if (!text || !f->apply(text, &err))
+                polls_to_reload = RETRY_POLLS;
+            report_reload(f, err);
+        }
+    }
+    return NULL;
+}
+
+bool config_follow(const char *what, const char *path,
+                   bool (*apply)(const char *text, struct error **err), struct error **err)
+{
+    cleanup_free char *text = config_read_text(path, err);
+    if (!text || !apply(text, err)) {
+        error_wrap(err, "invalid %s configuration", what);
+        return false;
+    }
+    struct followed_file *f = mem_alloc(sizeof *f);
+    *f = (struct followed_file){what, path, apply, mem_strdup(text)};
+    pthread_t thread;
+    int rc = pthread_create(&thread, NULL, poll_file, f);
+    if (rc) {
+        error_set_errno(err, rc, "start a thread that follows %s", path);
+        free(f->text);
+        free(f);
+        return false;
+    }
+    pthread_detach(thread);
+    return true;
+}

@@ -1,0 +1,21 @@
+/* Configuration that is replaced while requests use it. */
+#pragma once
+#include <pthread.h>
+#include "apiserver/config/compiled.h"
+#include "common/error.h"
+
+/* Initialize the mutex; the rest is zero. */
+struct config_slot {
+    pthread_mutex_t mutex;
+    struct compiled *current;
+};
+/* Held until compiled_release; NULL while the slot is empty. */
+struct compiled *config_hold(struct config_slot *slot);
+/* Takes `fresh`, which nobody holds yet. */
+void config_replace(struct config_slot *slot, struct compiled *fresh);
+
+/* Gives the file's text to `apply` now, and on a thread of its own whenever it has changed. A
+ * change that is refused is logged, and counted in
+ * apiserver_<what>_config_controller_automatic_reloads_total. The strings are borrowed for ever. */
+bool config_follow(const char *what, const char *path,
+                   bool (*apply)(const char *text, struct error **err), struct error **err);

@@ -1,0 +1,15 @@
+/* A KMS v2 provider. Thread-safe. */
+#pragma once
+#include "apiserver/encryption/ciphers.h"
+
+struct kms;
+struct kms *kms_new(const char *socket, int64_t timeout_ms);
+void kms_free(struct kms *k); /* may be NULL */
+/* When it is due, asks the plugin for its status, and makes a new seed if its key is another. One
+ * thread at a time. */
+bool kms_refresh(struct kms *k, struct error **err);
+/* These two append to out; the rest is as in encryption.h. */
+bool kms_seal(struct kms *k, const char *context, struct bytes plain, struct buf *out,
+              struct error **err);
+enum opened kms_open(struct kms *k, const char *context, struct bytes sealed, bool insist,
+                     struct buf *out, struct error **err);

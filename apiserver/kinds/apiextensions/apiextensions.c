@@ -1,0 +1,103 @@
+/* CustomResourceDefinitions. They are judged in kinds/apiextensions/validation.c, and served by
+ * crd/. */
+#include <ctype.h>
+#include <string.h>
+#include "apiserver/kinds/kind.h"
+#include "common/timefmt.h"
+
+/* Which versions objects may have been stored as. */
+static void note_stored_version(cJSON *crd)
+{
+    cJSON *known = json_ensure_array(crd, "status.storedVersions"), *k;
+    const cJSON *v;
+    cJSON_ArrayForEach (v, json_path(crd, "spec.versions")) {
+        const char *name = json_map_str(v, "name");
+        if (!name || !json_bool(v, "storage", false))
+            continue;
+        cJSON_ArrayForEach (k, known)
+            if (cJSON_IsString(k) && !strcmp(k->valuestring, name))
+                break;
+        if (!k)
+            cJSON_AddItemToArray(known, cJSON_CreateString(name));
+    }
+}
+
+/* A new one is not accepted yet. */
+static bool definition_prepare(cJSON *crd, const cJSON *old, const struct subresource *sub,
+                               struct error **err)
+{
+    (void)err;
+    if (!old) {
+        cJSON *status = cJSON_CreateObject(),
+              *names = cJSON_AddObjectToObject(status, "acceptedNames");
+        json_map_set_str(names, "kind", "");
+        json_map_set_str(names, "plural", "");
+        cJSON_AddNullToObject(status, "conditions");
+        cJSON_AddArrayToObject(status, "storedVersions");
+        json_map_set(crd, "status", status);
+    }
+    if (!sub)
+        note_stored_version(crd);
+    return true;
+}
+
+static void default_customresourcedefinition(cJSON *o)
+{
+    cJSON *spec = default_object(o, "spec"), *names = default_object(spec, "names");
+    const char *kind = default_text(names, "kind");
+    if (*kind) {
+        cleanup_free char *singular = mem_strdup(kind), *list = mem_printf("%sList", kind);
+        for (char *c = singular; *c; c++)
+            *c = (char)tolower((unsigned char)*c);
+        default_string(names, "singular", singular);
+        default_string(names, "listKind", list);
+    }
+    cJSON *conversion = default_object(spec, "conversion");
+    default_string(conversion, "strategy", "None");
+    default_int(json_path(conversion, "webhook.clientConfig.service"), "port", 443);
+}
+
+#define FINALIZER "customresourcecleanup.apiextensions.k8s.io"
+
+/* It is not gone before its objects are. */
+static void definition_begin_deletion(cJSON *crd)
+{
+    cJSON *list = json_ensure_array(crd, "metadata.finalizers"), *f;
+    cJSON_ArrayForEach (f, list)
+        if (cJSON_IsString(f) && !strcmp(f->valuestring, FINALIZER))
+            return;
+    cJSON_AddItemToArray(list, cJSON_CreateString(FINALIZER));
+    char now[TIME_TEXT_MAX];
+    cJSON *conditions = json_ensure_array(crd, "status.conditions"), *c = cJSON_CreateObject();
+    json_map_set_str(c, "lastTransitionTime", time_format(time_now_seconds(), now));
+    json_map_set_str(
+        c, "message",
+        "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon");
+    json_map_set_str(c, "reason", "InstanceDeletionPending");
+    json_map_set_str(c, "status", "True");
+    json_map_set_str(c, "type", "Terminating");
+    cJSON_AddItemToArray(conditions, c);
+}
+
+static struct resource resource_customresourcedefinitions = {
+    .group = "apiextensions.k8s.io",
+    .version = "v1",
+    .kind = "CustomResourceDefinition",
+    .plural = "customresourcedefinitions",
+    .singular = "customresourcedefinition",
+    .short_names = NAMES("crd", "crds"),
+    .categories = NAMES("api-extensions"),
+    .verbs = VERBS_ALL,
+    .subresources = SUBRESOURCES(SUB_STATUS),
+    .storage_prefix = "apiextensions.k8s.io/customresourcedefinitions",
+    .generation = true,
+    .has_status = true,
+    .prepare = definition_prepare,
+    .set_defaults = default_customresourcedefinition,
+    .validate = validate_customresourcedefinition,
+    .validates_status = true,
+    .needs_resource_version = true,
+    .begin_deletion = definition_begin_deletion,
+};
+
+struct resource *const kinds_apiextensions[] = {&resource_customresourcedefinitions, NULL};

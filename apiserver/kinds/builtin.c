@@ -1,0 +1,42 @@
+#include "apiserver/kinds/builtin.h"
+#include "apiserver/object/resource.h"
+
+#define REGISTER(list)                                                                             \
+    extern struct resource *const kinds_##list[];                                                  \
+    resource_register(kinds_##list)
+
+/* In the order of discovery. */
+void kinds_register(void)
+{
+    REGISTER(core_pod);
+    REGISTER(core_config);
+    REGISTER(core_endpoints);
+    REGISTER(core_event);
+    REGISTER(core_namespace);
+    REGISTER(core_node);
+    REGISTER(core_service);
+    REGISTER(core_replication);
+    REGISTER(core_volume);
+    REGISTER(core_quota);
+    REGISTER(apps);
+    REGISTER(discovery);
+    REGISTER(coordination);
+    REGISTER(rbac);
+    REGISTER(reviews);
+    REGISTER(batch);
+    REGISTER(autoscaling);
+    REGISTER(policy);
+    REGISTER(networking);
+    REGISTER(storage);
+    REGISTER(node);
+    REGISTER(certificates);
+    REGISTER(flowcontrol);
+    REGISTER(admissionregistration);
+    REGISTER(storagemigration);
+    REGISTER(apiextensions);
+    REGISTER(apiregistration);
+    REGISTER(scheduling);
+    REGISTER(resource);
+    REGISTER(core_component_status);
+    REGISTER(metrics);
+}

@@ -1,0 +1,120 @@
+/* Namespaces. */
+#include <string.h>
+#include "apiserver/kinds/kind.h"
+
+static cJSON *confine_to_finalizers(const struct resource *r, cJSON *asked, const cJSON *old)
+{
+    (void)r;
+    cJSON *ns = json_dup(old);
+    copy_field(ns, asked, "spec.finalizers");
+    copy_field(ns, asked, "metadata.uid"); /* preconditions */
+    copy_field(ns, asked, "metadata.resourceVersion");
+    if (!cJSON_GetArraySize(json_path(ns, "spec.finalizers")))
+        json_remove(ns, "spec.finalizers");
+    cJSON_Delete(asked);
+    return ns;
+}
+
+static const struct subresource subs_namespace[] = {
+    {"finalize", .verbs = VERB_UPDATE, .confine = confine_to_finalizers},
+    SUB_STATUS,
+    SUB_END,
+};
+
+static const struct resource_column columns_namespace[] = {
+    COL_NAME,
+    COL("Status", "Phase of the namespace."),
+    COL_AGE,
+    COL_END,
+};
+
+static void row_namespace(const cJSON *ns, cJSON *cells)
+{
+    cell_name(cells, ns);
+    cell_str(cells, json_str(ns, "status.phase"));
+    cell_age(cells, json_str(ns, "metadata.creationTimestamp"));
+}
+
+static bool namespace_prepare(cJSON *ns, const cJSON *old, const struct subresource *sub,
+                              struct error **err)
+{
+    (void)err;
+    if (!old) {
+        cJSON *status = cJSON_CreateObject();
+        json_map_set_str(status, "phase", "Active");
+        json_map_set(ns, "status", status);
+        const cJSON *f;
+        cJSON_ArrayForEach (f, json_path(ns, "spec.finalizers"))
+            if (cJSON_IsString(f) && !strcmp(f->valuestring, "kubernetes"))
+                break;
+        if (!f)
+            cJSON_AddItemToArray(json_ensure_array(ns, "spec.finalizers"),
+                                 cJSON_CreateString("kubernetes"));
+    } else if (!sub) {
+        /* Only /finalize may change them. */
+        copy_field(ns, old, "spec.finalizers");
+    }
+    json_map_set_str(json_ensure_object(ns, "metadata.labels"), "kubernetes.io/metadata.name",
+                     json_str(ns, "metadata.name"));
+    return true;
+}
+
+static void default_namespace(cJSON *object)
+{
+    cJSON *meta = default_object(object, "metadata");
+    const char *name = default_text(meta, "name");
+    if (!*name)
+        return;
+    cJSON *labels = default_object(meta, "labels");
+    if (labels)
+        json_map_set_str(labels, "kubernetes.io/metadata.name", name);
+}
+
+static void validate_namespace(const cJSON *object, const cJSON *old, const struct subresource *sub,
+                               struct field_errors *e)
+{
+    (void)old;
+    int i = 0;
+    EACH (f, json_path(object, "spec.finalizers")) {
+        const struct field_path list = {PATH_ROOT("spec"), "finalizers", NULL, 0};
+        const char *s = cJSON_IsString(f) ? f->valuestring : "", *why = name_qualified(s);
+        if (why)
+            field_invalid_str(e, PATH_INDEX(&list, i), s, "%s", why);
+        else if (!strchr(s, '/') && !one_of(s, "kubernetes,orphan,foregroundDeletion"))
+            field_invalid_str(
+                e, PATH_INDEX(&list, i), s,
+                "name is neither a standard finalizer name nor is it fully qualified");
+        i++;
+    }
+    if (!subresource_is_status(sub))
+        return;
+    const char *phase = json_str_or(object, "status.phase", "");
+    bool deleting = json_path(object, "metadata.deletionTimestamp") != NULL;
+    if (deleting ? strcmp(phase, "Terminating") != 0 : !strcmp(phase, "Terminating"))
+        field_invalid_str(e, PATH_CHILD(PATH_ROOT("status"), "Phase"), phase,
+                          deleting ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
+                                   : "may only be 'Active' if `deletionTimestamp` is empty");
+}
+
+static struct resource resource_namespaces = {
+    .group = "",
+    .version = "v1",
+    .kind = "Namespace",
+    .plural = "namespaces",
+    .singular = "namespace",
+    .short_names = NAMES("ns"),
+    .verbs = VERBS_ALL & ~VERB_DELETECOLLECTION,
+    .subresources = subs_namespace,
+    .storage_prefix = "namespaces",
+    .columns = columns_namespace,
+    .row = row_namespace,
+    .field_selectors = NAMES("status.phase"),
+    .has_status = true,
+    .prepare = namespace_prepare,
+    .set_defaults = default_namespace,
+    .validate = validate_namespace,
+    .validates_status = true,
+    .is_namespace = true,
+};
+
+struct resource *const kinds_core_namespace[] = {&resource_namespaces, NULL};

@@ -1,0 +1,528 @@
+/* Pods and Bindings: subresources, the row of kubectl get, the first status, and what an update may
+ * change. An update is checked by copying the mutable fields from the old spec and comparing the
+ * rest. What a pod shares with pod templates is in schema/default_pod.c and
+ * validation/pod_spec.c. */
+#include <string.h>
+#include "apiserver/kinds/kind.h"
+#include "apiserver/kinds/strategy.h"
+#include "apiserver/schema/members.h"
+#include "common/conditions.h"
+#include "common/json.h"
+#include "common/pod_qos.h"
+#include "common/selector.h"
+#include "common/strmap.h"
+#include "common/timefmt.h"
+
+/* --- Binding --- */
+
+static struct resource resource_bindings = {
+    .group = "",
+    .version = "v1",
+    .kind = "Binding",
+    .plural = "bindings",
+    .singular = "binding",
+    .namespaced = true,
+    .verbs = VERB_CREATE,
+    .create = pod_bind,
+};
+
+/* --- Pod --- */
+
+/* The stored pod, with what identifies the write. */
+static cJSON *unchanged_pod(const cJSON *asked, const cJSON *old)
+{
+    cJSON *pod = json_dup(old);
+    static const char *const meta[] = {"name", "namespace", "uid", "resourceVersion",
+                                       "managedFields"};
+    for (size_t i = 0; i < sizeof meta / sizeof *meta; i++)
+        copy_field(json_ensure_object(pod, "metadata"), json_get(asked, "metadata"), meta[i]);
+    return pod;
+}
+
+static cJSON *confine_to_ephemeral_containers(const struct resource *r, cJSON *asked,
+                                              const cJSON *old)
+{
+    (void)r;
+    cJSON *pod = unchanged_pod(asked, old);
+    copy_field(json_ensure_object(pod, "spec"), json_get(asked, "spec"), "ephemeralContainers");
+    cJSON_Delete(asked);
+    return pod;
+}
+
+static void take_resources(cJSON *pod, const cJSON *asked, const char *list)
+{
+    cJSON *c;
+    cJSON_ArrayForEach (c, json_path(pod, list)) {
+        const cJSON *found = find_named(json_path(asked, list), json_str_or(c, "name", ""));
+        if (!found)
+            continue;
+        copy_field(c, found, "resources");
+        copy_field(c, found, "resizePolicy");
+    }
+}
+
+static cJSON *confine_to_resources(const struct resource *r, cJSON *asked, const cJSON *old)
+{
+    (void)r;
+    cJSON *pod = unchanged_pod(asked, old);
+    take_resources(pod, asked, "spec.containers");
+    take_resources(pod, asked, "spec.initContainers");
+    copy_field(json_ensure_object(pod, "spec"), json_get(asked, "spec"), "resources");
+    cJSON_Delete(asked);
+    return pod;
+}
+
+static const struct subresource subs_pod[] = {
+    {"attach", "", "v1", "PodAttachOptions", VERB_CREATE | VERB_GET, pod_attach,
+     .long_running = true},
+    {"binding", "", "v1", "Binding", VERB_CREATE, .handle = pod_bind},
+    {"ephemeralcontainers", .verbs = VERBS_PART, .confine = confine_to_ephemeral_containers,
+     .validate = validate_pod_ephemeral},
+    {"eviction", "policy", "v1", "Eviction", VERB_CREATE, .handle = pod_evict},
+    {"exec", "", "v1", "PodExecOptions", VERB_CREATE | VERB_GET, pod_exec, .long_running = true},
+    {"log", .verbs = VERB_GET, .handle = pod_log, .long_running = true},
+    {"portforward", "", "v1", "PodPortForwardOptions", VERB_CREATE | VERB_GET, pod_port_forward,
+     .long_running = true},
+    SUB_PROXY("PodProxyOptions"),
+    {"resize", .verbs = VERBS_PART, .confine = confine_to_resources,
+     .validate = validate_pod_resize},
+    SUB_STATUS,
+    SUB_END,
+};
+
+static const struct resource_column columns_pod[] = {
+    COL_NAME,
+    COL("Ready", "Containers that are ready, of all containers of the pod."),
+    COL("Status", "Aggregate state of the containers of the pod."),
+    COL("Restarts", "Restarts of the pod's containers, and when the last one was."),
+    COL_AGE,
+    WIDE("IP", "Address of the pod."),
+    WIDE("Node", "Node that the pod is bound to."),
+    WIDE("Nominated Node", "Node that the pod waits for after a preemption."),
+    WIDE("Readiness Gates", "Readiness gates that are true, of all of them."),
+    COL_END,
+};
+
+static void replace_text(struct buf *b, const char *text)
+{
+    buf_clear(b);
+    buf_adds(b, text);
+}
+
+/* A sidecar: an init container that keeps running. */
+static bool is_sidecar(const cJSON *init_container)
+{
+    return !strcmp(json_str_or(init_container, "restartPolicy", ""), "Always");
+}
+
+struct restarts {
+    int64_t count;
+    int64_t last; /* microseconds since 1970; 0: none known */
+};
+
+static void add_restarts(struct restarts *r, const cJSON *status)
+{
+    r->count += json_int(status, "restartCount", 0);
+    int64_t finished;
+    const char *text = json_str(status, "lastState.terminated.finishedAt");
+    if (text && time_parse(text, &finished) && finished > r->last)
+        r->last = finished;
+}
+
+/* "Error", or "Signal:9" or "ExitCode:1" when the runtime gave no reason. */
+static void terminated_reason(struct buf *b, const char *prefix, const cJSON *terminated)
+{
+    const char *reason = json_str_or(terminated, "reason", "");
+    buf_clear(b);
+    if (*reason)
+        buf_printf(b, "%s%s", prefix, reason);
+    else if (json_int(terminated, "signal", 0))
+        buf_printf(b, "%sSignal:%lld", prefix, (long long)json_int(terminated, "signal", 0));
+    else
+        buf_printf(b, "%sExitCode:%lld", prefix, (long long)json_int(terminated, "exitCode", 0));
+}
+
+/* Looks at init containers in order until one that is not done; true while the pod initializes. */
+static bool init_status(const cJSON *pod, struct buf *reason, int *ready, struct restarts *all,
+                        struct restarts *sidecars)
+{
+    const cJSON *specs = json_path(pod, "spec.initContainers"), *status;
+    int i = -1;
+    cJSON_ArrayForEach (status, json_path(pod, "status.initContainerStatuses")) {
+        i++;
+        bool sidecar = is_sidecar(find_named(specs, json_str_or(status, "name", "")));
+        add_restarts(all, status);
+        if (sidecar)
+            add_restarts(sidecars, status);
+        const cJSON *terminated = json_path(status, "state.terminated");
+        const char *waiting = json_str_or(status, "state.waiting.reason", "");
+        if (terminated && json_int(terminated, "exitCode", 0) == 0)
+            continue;
+        if (sidecar && json_bool(status, "started", false)) {
+            *ready += json_bool(status, "ready", false);
+            continue;
+        }
+        if (terminated) {
+            terminated_reason(reason, "Init:", terminated);
+        } else if (*waiting && strcmp(waiting, "PodInitializing") != 0) {
+            buf_clear(reason);
+            buf_printf(reason, "Init:%s", waiting);
+        } else {
+            buf_clear(reason);
+            buf_printf(reason, "Init:%d/%d", i, cJSON_GetArraySize(specs));
+        }
+        return true;
+    }
+    return false;
+}
+
+static void container_status(const cJSON *pod, struct buf *reason, int *ready,
+                             struct restarts *restarts)
+{
+    bool running = false;
+    const cJSON *statuses = json_path(pod, "status.containerStatuses");
+    /* The first container has the last word. */
+    for (int i = cJSON_GetArraySize(statuses) - 1; i >= 0; i--) {
+        const cJSON *status = cJSON_GetArrayItem(statuses, i);
+        add_restarts(restarts, status);
+        const cJSON *terminated = json_path(status, "state.terminated");
+        const char *waiting = json_str_or(status, "state.waiting.reason", "");
+        if (*waiting) {
+            replace_text(reason, waiting);
+        } else if (terminated) {
+            terminated_reason(reason, "", terminated);
+        } else if (json_bool(status, "ready", false) && json_path(status, "state.running")) {
+            running = true;
+            ++*ready;
+        }
+    }
+    if (running && !strcmp(buf_str(reason), "Completed"))
+        replace_text(reason, condition_is(pod, "Ready", "True") ? "Running" : "NotReady");
+}
+
+static const char *or_none(const char *s)
+{
+    return s && *s ? s : "<none>";
+}
+
+static void readiness_gates(const cJSON *pod, cJSON *cells)
+{
+    const cJSON *gates = json_path(pod, "spec.readinessGates"), *gate;
+    int count = cJSON_GetArraySize(gates), passed = 0;
+    cJSON_ArrayForEach (gate, gates)
+        passed += condition_is(pod, json_str_or(gate, "conditionType", ""), "True");
+    cleanup_buf struct buf b = {0};
+    if (count)
+        buf_printf(&b, "%d/%d", passed, count);
+    cell_str(cells, count ? buf_str(&b) : "<none>");
+}
+
+static void row_pod(const cJSON *pod, cJSON *cells)
+{
+    const char *phase = json_str_or(pod, "status.phase", ""),
+               *status_reason = json_str_or(pod, "status.reason", "");
+    cleanup_buf struct buf reason = {0};
+    buf_adds(&reason, *status_reason ? status_reason : phase);
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_path(pod, "status.conditions"))
+        if (!strcmp(json_str_or(item, "type", ""), "PodScheduled") &&
+            !strcmp(json_str_or(item, "reason", ""), "SchedulingGated"))
+            replace_text(&reason, "SchedulingGated");
+
+    int total = cJSON_GetArraySize(json_path(pod, "spec.containers")), ready = 0;
+    cJSON_ArrayForEach (item, json_path(pod, "spec.initContainers"))
+        total += is_sidecar(item);
+
+    struct restarts restarts = {0}, sidecars = {0};
+    bool initializing = init_status(pod, &reason, &ready, &restarts, &sidecars);
+    if (!initializing || condition_is(pod, "Initialized", "True")) {
+        restarts = sidecars;
+        container_status(pod, &reason, &ready, &restarts);
+    }
+    if (json_path(pod, "metadata.deletionTimestamp")) {
+        if (!strcmp(status_reason, "NodeLost"))
+            replace_text(&reason, "Unknown");
+        else if (strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0)
+            replace_text(&reason, "Terminating");
+    }
+
+    cell_name(cells, pod);
+    cleanup_buf struct buf b = {0};
+    buf_printf(&b, "%d/%d", ready, total);
+    cell_str(cells, buf_str(&b));
+    cell_str(cells, buf_str(&reason));
+    buf_clear(&b);
+    buf_printf(&b, "%lld", (long long)restarts.count);
+    if (restarts.count && restarts.last) {
+        char age[TIME_TEXT_MAX];
+        buf_printf(&b, " (%s ago)",
+                   time_human_duration(tables_now() - restarts.last / 1000000, age));
+    }
+    cell_str(cells, buf_str(&b));
+    cell_age(cells, json_str(pod, "metadata.creationTimestamp"));
+    const cJSON *ips = json_path(pod, "status.podIPs");
+    const char *ip = ips && ips->child ? json_str(ips->child, "ip") : json_str(pod, "status.podIP");
+    cell_str(cells, or_none(ip));
+    cell_str(cells, or_none(json_str(pod, "spec.nodeName")));
+    cell_str(cells, or_none(json_str(pod, "status.nominatedNodeName")));
+    readiness_gates(pod, cells);
+}
+
+static const char *pod_field_default(const char *path)
+{
+    return !strcmp(path, "spec.hostNetwork") ? "false" : "";
+}
+
+static void add_gated_condition(cJSON *status)
+{
+    cJSON *condition = cJSON_CreateObject();
+    json_map_set_str(condition, "type", "PodScheduled");
+    json_map_set_str(condition, "status", "False");
+    json_map_set_str(condition, "reason", "SchedulingGated");
+    json_map_set_str(condition, "message",
+                     "Scheduling is blocked due to non-empty scheduling gates");
+    cJSON_AddItemToArray(json_ensure_array(status, "conditions"), condition);
+}
+
+/* The pod's own values of the labels that a term names join its selector. */
+static void join_selector(cJSON *term, const cJSON *labels)
+{
+    cJSON *selector = json_get(term, "labelSelector");
+    if (!cJSON_IsObject(selector))
+        return;
+    label_selector_join_keys(selector, json_get(term, "matchLabelKeys"), labels, "In");
+    label_selector_join_keys(selector, json_get(term, "mismatchLabelKeys"), labels, "NotIn");
+}
+
+static void join_selectors(cJSON *pod)
+{
+    static const char *const kinds[] = {"podAffinity", "podAntiAffinity"};
+    const cJSON *labels = json_path(pod, "metadata.labels");
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        const cJSON *affinity = json_get(json_path(pod, "spec.affinity"), kinds[i]);
+        cJSON *required = json_get(affinity, "requiredDuringSchedulingIgnoredDuringExecution"),
+              *preferred = json_get(affinity, "preferredDuringSchedulingIgnoredDuringExecution"),
+              *t;
+        cJSON_ArrayForEach (t, required)
+            join_selector(t, labels);
+        cJSON_ArrayForEach (t, preferred)
+            join_selector(json_get(t, "podAffinityTerm"), labels);
+    }
+}
+
+static bool pod_prepare(cJSON *pod, const cJSON *old, const struct subresource *sub,
+                        struct error **err)
+{
+    (void)err;
+    if (old) {
+        if (subresource_is_status(sub) && !json_path(pod, "status.qosClass") &&
+            json_path(old, "status.qosClass"))
+            json_set_str(pod, "status.qosClass", json_str(old, "status.qosClass"));
+        return true;
+    }
+    cJSON *status = cJSON_CreateObject();
+    json_map_set_str(status, "phase", "Pending");
+    json_map_set_str(status, "qosClass", pod_qos_class(pod));
+    if (cJSON_GetArraySize(json_path(pod, "spec.schedulingGates")))
+        add_gated_condition(status);
+    json_map_set(pod, "status", status);
+    join_selectors(pod);
+    return true;
+}
+
+/* A template may leave it to others what image it is. */
+static void check_image_volumes(const cJSON *volumes, struct field_errors *e)
+{
+    const struct field_path list = {PATH_ROOT("spec"), "volumes", NULL, 0};
+    int i = 0;
+    EACH (v, volumes) {
+        const struct field_path at = {&list, NULL, NULL, i++}, image = {&at, "image", NULL, 0};
+        if (json_get(v, "image") && !*json_str_or(v, "image.reference", ""))
+            field_required(e, PATH_CHILD(&image, "reference"), "");
+    }
+}
+
+static void check_deadline(const cJSON *now, const cJSON *old, const struct field_path *p,
+                           struct field_errors *e)
+{
+    const cJSON *n = json_get(now, "activeDeadlineSeconds"),
+                *o = json_get(old, "activeDeadlineSeconds");
+    const struct field_path at = {p, "activeDeadlineSeconds", NULL, 0};
+    if (n && (n->valuedouble < 0 || n->valuedouble > INT32_MAX))
+        field_invalid_int(e, &at, json_number_int(n),
+                          "must be between 0 and 2147483647, inclusive");
+    else if (n && o && o->valuedouble < n->valuedouble)
+        field_invalid_int(e, &at, json_number_int(n),
+                          "must be less than or equal to previous value");
+    else if (o && !n)
+        field_invalid(e, &at, NULL, "must not update from a positive integer to nil value");
+}
+
+static char *toleration_key(const cJSON *t)
+{
+    return mem_printf("%s\x1f%s\x1f%s\x1f%s", text_of(t, "key"), text_of(t, "operator"),
+                      text_of(t, "value"), text_of(t, "effect"));
+}
+
+/* Tolerations may be added; of those that are there only tolerationSeconds may change. */
+static void check_added_tolerations(const cJSON *now, const cJSON *old, const struct field_path *p,
+                                    struct field_errors *e)
+{
+    cleanup_strmap struct strmap present = {0};
+    EACH (n, now) {
+        cleanup_free char *key = toleration_key(n);
+        strmap_add(&present, key);
+    }
+    EACH (o, old) {
+        cleanup_free char *key = toleration_key(o);
+        if (!strmap_has(&present, key)) {
+            field_forbidden(e, p,
+                            "existing toleration can not be modified except its tolerationSeconds");
+            return;
+        }
+    }
+}
+
+static void check_gates(const cJSON *now, const cJSON *old, const struct field_path *p,
+                        struct field_errors *e)
+{
+    cleanup_strmap struct strmap before = {0};
+    EACH (o, old) {
+        strmap_add(&before, text_of(o, "name"));
+    }
+    EACH (n, now) {
+        if (!strmap_has(&before, text_of(n, "name")))
+            field_forbidden(e, p, "only deletion is allowed, but found new scheduling gate '%s'",
+                            text_of(n, "name"));
+    }
+}
+
+/* Makes the fields of `to` that may change equal to those of `from`. */
+static void restore_images(cJSON *to, const cJSON *from)
+{
+    const cJSON *f = from ? from->child : NULL;
+    for (cJSON *t = to ? to->child : NULL; t && f; t = t->next, f = f->next)
+        json_set(t, "image",
+                 json_get(f, "image") ? json_dup(json_get(f, "image")) : cJSON_CreateString(""));
+}
+
+static void check_added_selectors(cJSON *now, const cJSON *old, const struct field_path *p,
+                                  struct field_errors *e)
+{
+    cleanup_members struct members by_name = members_of(now);
+    EACH (label, old) {
+        if (!json_equal(label, members_get(&by_name, label->string))) {
+            field_invalid(
+                e, p, now,
+                "only additions to spec.nodeSelector are allowed (no mutations or deletions)");
+            return;
+        }
+    }
+}
+
+static void check_pod_update(const cJSON *spec, const cJSON *old, struct field_errors *e)
+{
+    const struct field_path *p = PATH_ROOT("spec");
+    static const char *const lists[] = {"containers", "initContainers"};
+    for (int i = 0; i < 2; i++) {
+        if (cJSON_GetArraySize(json_get(spec, lists[i])) !=
+            cJSON_GetArraySize(json_get(old, lists[i]))) {
+            field_forbidden(e, PATH_CHILD(p, lists[i]),
+                            "pod updates may not add or remove containers");
+            return;
+        }
+    }
+    check_deadline(spec, old, p, e);
+    const cJSON *tolerations = json_get(spec, "tolerations"),
+                *old_tolerations = json_get(old, "tolerations");
+    if (!json_equal(tolerations, old_tolerations))
+        check_added_tolerations(tolerations, old_tolerations, PATH_CHILD(p, "tolerations"), e);
+    check_gates(json_get(spec, "schedulingGates"), json_get(old, "schedulingGates"),
+                PATH_CHILD(p, "schedulingGates"), e);
+    cleanup_json cJSON *munged = json_dup(spec);
+    for (int i = 0; i < 2; i++)
+        restore_images(json_get(munged, lists[i]), json_get(old, lists[i]));
+    copy_field(munged, old, "activeDeadlineSeconds");
+    copy_field(munged, old, "tolerations");
+    copy_field(munged, old, "schedulingGates");
+    const cJSON *grace = json_get(old, "terminationGracePeriodSeconds");
+    if (cJSON_IsNumber(grace) && grace->valuedouble < 0 &&
+        json_int(spec, "terminationGracePeriodSeconds", 0) == 1)
+        copy_field(munged, old, "terminationGracePeriodSeconds");
+    const cJSON *gates = json_get(old, "schedulingGates");
+    if (gates && gates->child) { /* a gated pod may still be steered */
+        check_added_selectors(json_get(spec, "nodeSelector"), json_get(old, "nodeSelector"),
+                              PATH_CHILD(p, "nodeSelector"), e);
+        copy_field(munged, old, "nodeSelector");
+        copy_field(munged, old, "affinity");
+    }
+    if (!json_equal(munged, old))
+        field_forbidden(e, p,
+                        "pod updates may not change fields other than "
+                        "`spec.containers[*].image`,`spec.initContainers[*].image`,"
+                        "`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to "
+                        "existing tolerations),"
+                        "`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was "
+                        "previously negative)");
+}
+
+static void validate_pod(const cJSON *object, const cJSON *old, const struct subresource *sub,
+                         struct field_errors *e)
+{
+    if (sub)
+        return; /* the status is the kubelet's word */
+    const cJSON *spec = json_get(object, "spec");
+    if (old && json_equal(spec, json_get(old, "spec")))
+        return;
+    check_image_volumes(json_get(spec, "volumes"), e);
+    if (old)
+        check_pod_update(spec, json_get(old, "spec"), e);
+    else if (cJSON_GetArraySize(json_get(spec, "ephemeralContainers")))
+        field_forbidden(e, PATH_CHILD(PATH_ROOT("spec"), "ephemeralContainers"),
+                        "cannot be set on create");
+}
+
+static const char *row_conditions_pod(const cJSON *pod)
+{
+    const char *phase = json_str_or(pod, "status.phase", "");
+    if (!strcmp(phase, "Succeeded"))
+        return "[{\"type\":\"Completed\",\"status\":\"True\",\"reason\":\"Succeeded\","
+               "\"message\":\"The pod has completed successfully.\"}]";
+    if (!strcmp(phase, "Failed"))
+        return "[{\"type\":\"Completed\",\"status\":\"True\",\"reason\":\"Failed\","
+               "\"message\":\"The pod failed.\"}]";
+    return NULL;
+}
+
+static struct resource resource_pods = {
+    .group = "",
+    .version = "v1",
+    .kind = "Pod",
+    .fixed_fields = NAMES("*"),
+    .plural = "pods",
+    .singular = "pod",
+    .short_names = NAMES("po"),
+    .categories = NAMES("all"),
+    .namespaced = true,
+    .verbs = VERBS_ALL,
+    .subresources = subs_pod,
+    .storage_prefix = "pods",
+    .columns = columns_pod,
+    .row = row_pod,
+    .row_conditions = row_conditions_pod,
+    .field_selectors = NAMES("spec.nodeName", "spec.restartPolicy", "spec.schedulerName",
+                             "spec.serviceAccountName", "spec.hostNetwork", "status.phase",
+                             "status.podIP", "status.nominatedNodeName"),
+    .field_default = pod_field_default,
+    .has_status = true,
+    .graceful_delete = true,
+    .generation = true,
+    .prepare = pod_prepare,
+    .set_defaults = default_pod,
+    .validate = validate_pod,
+    .validates_status = true,
+    .pod_template = "",
+    .status_keeps = "metadata.ownerReferences",
+};
+
+struct resource *const kinds_core_pod[] = {&resource_bindings, &resource_pods, NULL};

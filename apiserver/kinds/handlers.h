@@ -1,0 +1,13 @@
+/* Handlers that descriptors name, but that need authorization, admission or the write path. They
+ * stand in subresources/ and are the only names of a higher floor that kinds know. A handler that
+ * needs none of these stands with its kind. */
+#pragma once
+#include "apiserver/request/request.h"
+
+typedef void write_handler(struct write *w);
+
+write_handler scale_handle, proxy_handle, answer_review, give_token;
+write_handler pod_bind, pod_evict, pod_log, pod_exec, pod_attach, pod_port_forward;
+/* auth/: Fills a Secret of type kubernetes.io/service-account-token that is written, if its account
+ * exists. Worker thread. */
+void token_fill_secret(const struct api_request *req, cJSON *secret);

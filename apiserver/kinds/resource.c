@@ -1,0 +1,367 @@
+/* The kinds of Dynamic Resource Allocation (resource.k8s.io): DeviceClasses, ResourceClaims,
+ * ResourceClaimTemplates and ResourceSlices. Most of their validation is in the checks that the
+ * schema names. CEL selectors are only compiled and their cost estimated; the scheduler runs
+ * them. */
+#include <string.h>
+#include "apiserver/kinds/kind.h"
+#include "apiserver/object/metadata.h"
+#include "cel/device.h"
+#include "common/timefmt.h"
+
+/* --- checks that the schema names --- */
+
+void check_device_selector(const cJSON *expression, const struct field_path *p,
+                           struct field_errors *e)
+{
+    enum { EXPRESSION_MAX = 10240 }; /* the schema refuses longer ones */
+    if (!cJSON_IsString(expression) || strlen(expression->valuestring) > EXPRESSION_MAX)
+        return;
+    cleanup_error struct error *why = NULL;
+    struct cel_program *program = cel_device_selector(expression->valuestring, &why);
+    if (!program)
+        field_invalid(e, p, expression, "%s", error_message(why));
+    else if (cel_estimate(program, NULL).max > CEL_COST_PER_CALL)
+        field_forbidden(e, p, "too complex, exceeds cost limit");
+    cel_program_free(program);
+}
+
+void check_device_request(const cJSON *r, const struct field_path *p, struct field_errors *e)
+{
+    static const char one[] = "exactly one of `exactly` or `firstAvailable` is required";
+    bool exactly = json_get(r, "exactly") != NULL,
+         first = cJSON_GetArraySize(json_get(r, "firstAvailable")) > 0;
+    if (!exactly && !first)
+        field_required(e, p, one);
+    else if (exactly && first)
+        field_invalid(e, p, NULL, "%s, but multiple fields are set", one);
+}
+
+void check_device_count(const cJSON *r, const struct field_path *p, struct field_errors *e)
+{
+    const char *mode = text_of(r, "allocationMode");
+    int64_t count = json_int(r, "count", 0);
+    if (!strcmp(mode, "All") && count)
+        field_invalid_int(e, PATH_CHILD(p, "count"), count,
+                          "must not be specified when allocationMode is 'All'");
+    else if (!strcmp(mode, "ExactCount") && count <= 0)
+        field_invalid_int(e, PATH_CHILD(p, "count"), count, "must be greater than zero");
+}
+
+/* "request" or "request/subrequest" */
+static bool is_requested(const cJSON *claim, const char *name)
+{
+    const char *slash = strchr(name, '/');
+    size_t n = slash ? (size_t)(slash - name) : strlen(name);
+    EACH (r, json_get(claim, "requests")) {
+        const char *request = text_of(r, "name");
+        if (strlen(request) != n || strncmp(request, name, n) != 0)
+            continue;
+        if (!slash)
+            return true;
+        EACH (s, json_get(r, "firstAvailable")) {
+            if (!strcmp(text_of(s, "name"), slash + 1))
+                return true;
+        }
+    }
+    return false;
+}
+
+void check_device_claim(const cJSON *claim, const struct field_path *p, struct field_errors *e)
+{
+    static const char *const lists[] = {"constraints", "config"};
+    for (size_t l = 0; l < ARRAY_LEN(lists); l++) {
+        const struct field_path list = {p, lists[l], NULL, 0};
+        int i = 0;
+        EACH (item, json_get(claim, lists[l])) {
+            const struct field_path at = {&list, NULL, NULL, i++},
+                                    requests = {&at, "requests", NULL, 0};
+            int k = 0;
+            EACH (r, json_get(item, "requests")) {
+                const char *name = cJSON_IsString(r) ? r->valuestring : "";
+                if (!is_requested(claim, name))
+                    field_invalid_str(e, PATH_INDEX(&requests, k), name,
+                                      "must be the name of a request in the claim or the name of a "
+                                      "request and a subrequest "
+                                      "separated by '/'");
+                k++;
+            }
+        }
+    }
+}
+
+void check_device_constraint(const cJSON *c, const struct field_path *p, struct field_errors *e)
+{
+    if (!*text_of(c, "matchAttribute") && !*text_of(c, "distinctAttribute"))
+        field_required(e, p,
+                       "exactly one of \"matchAttribute\" or \"distinctAttribute\" is required, "
+                       "but multiple fields are set");
+    EACH (name, c) {
+        if (cJSON_IsString(name) && !strchr(name->valuestring, '/'))
+            field_invalid(e, PATH_CHILD(p, name->string), name, "must include a domain");
+    }
+}
+
+void check_device_attribute(const cJSON *attribute, const struct field_path *p,
+                            struct field_errors *e)
+{
+    int n = cJSON_GetArraySize(attribute);
+    if (n == 0)
+        field_required(e, p, "exactly one value must be specified");
+    else if (n > 1)
+        field_invalid(e, p, attribute, "exactly one value must be specified");
+    const char *version = json_map_str(attribute, "version");
+    if (version && !cel_device_version_is_valid(version))
+        field_invalid_str(e, PATH_CHILD(p, "version"), version,
+                          "must be a string compatible with semver.org spec 2.0.0");
+}
+
+void check_device_nodes(const cJSON *selector, const struct field_path *p, struct field_errors *e)
+{
+    const cJSON *terms = json_get(selector, "nodeSelectorTerms");
+    check_node_selector(selector, p, e);
+    if (cJSON_GetArraySize(terms) != 1)
+        field_invalid(e, PATH_CHILD(p, "nodeSelectorTerms"), terms,
+                      "must have exactly one node selector term");
+}
+
+/* Where its devices are said to be, one of the ways. */
+static int count_places(const cJSON *o, const char *const *ways, struct buf *names,
+                        const struct field_path *p, struct field_errors *e)
+{
+    int n = 0;
+    for (; *ways; ways++) {
+        const cJSON *v = json_get(o, *ways);
+        const struct field_path *at = PATH_CHILD(p, *ways);
+        if (!v)
+            continue;
+        if (cJSON_IsString(v) && !*v->valuestring)
+            field_invalid_str(e, at, "", "must be either unset or set to a non-empty string");
+        else if (cJSON_IsFalse(v))
+            field_invalid(e, at, v, "must be either unset or set to true");
+        else
+            buf_printf(names, "%s`%s`", n++ ? ", " : "{", *ways);
+    }
+    if (n)
+        buf_addc(names, '}');
+    return n;
+}
+
+void check_slice(const cJSON *spec, const struct field_path *p, struct field_errors *e)
+{
+#define ONE_PLACE                                                                                  \
+    "exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required"
+    static const char *const ways[] = {"nodeName", "nodeSelector", "allNodes",
+                                       "perDeviceNodeSelection", NULL};
+    cleanup_buf struct buf names = {0};
+    int places = count_places(spec, ways, &names, p, e);
+    if (places == 0)
+        field_required(e, p, ONE_PLACE);
+    else if (places > 1)
+        field_invalid_str(e, p, buf_str(&names), ONE_PLACE ", but multiple fields are set");
+    if (json_get(spec, "sharedCounters") && json_get(spec, "devices"))
+        field_invalid_str(e, p, "", "only one of `sharedCounters` or `devices` is allowed");
+    bool each = json_bool(spec, "perDeviceNodeSelection", false);
+    const struct field_path list = {p, "devices", NULL, 0};
+    int i = 0;
+    EACH (device, json_get(spec, "devices")) {
+        const struct field_path at = {&list, NULL, NULL, i++};
+        cleanup_buf struct buf own = {0};
+        int n = count_places(device,
+                             (const char *const[]){"nodeName", "nodeSelector", "allNodes", NULL},
+                             &own, &at, e);
+        if (!each && n)
+            field_invalid(e, &at, NULL,
+                          "`nodeName`, `nodeSelector` and `allNodes` can only be set if "
+                          "`perDeviceNodeSelection` is set to true in the "
+                          "ResourceSlice spec");
+        else if (each && n != 1)
+            field_required(e, &at,
+                           "exactly one of `nodeName`, `nodeSelector`, or `allNodes` is required "
+                           "when `perDeviceNodeSelection` is set to "
+                           "true in the ResourceSlice spec");
+    }
+}
+
+/* --- DeviceClass --- */
+
+static const struct resource_column columns_plain[] = {
+    COL_NAME,
+    COL_AGE,
+    COL_END,
+};
+
+static void row_plain(const cJSON *o, cJSON *cells)
+{
+    cell_name(cells, o);
+    cell_created(cells, o);
+}
+
+static struct resource resource_deviceclasses = {
+    .group = "resource.k8s.io",
+    .version = "v1",
+    .kind = "DeviceClass",
+    .plural = "deviceclasses",
+    .singular = "deviceclass",
+    .verbs = VERBS_ALL,
+    .storage_prefix = "deviceclasses",
+    .columns = columns_plain,
+    .row = row_plain,
+    .generation = true,
+};
+
+/* --- ResourceClaim --- */
+
+static const struct resource_column columns_resourceclaim[] = {
+    COL_NAME,
+    COL("State", "Whether the claim has its devices, and whether they are in use."),
+    COL_AGE,
+    COL_END,
+};
+
+static void row_resourceclaim(const cJSON *o, cJSON *cells)
+{
+    cleanup_buf struct buf state = {0};
+    bool going = json_path(o, "metadata.deletionTimestamp") != NULL,
+         allocated = json_path(o, "status.allocation") != NULL;
+    if (going)
+        buf_adds(&state, "deleted");
+    if (allocated)
+        buf_printf(&state, "%sallocated", going ? "," : "");
+    else if (!going)
+        buf_adds(&state, "pending");
+    if (allocated && cJSON_GetArraySize(json_path(o, "status.reservedFor")))
+        buf_adds(&state, ",reserved");
+    cell_name(cells, o);
+    cell_str(cells, buf_str(&state));
+    cell_created(cells, o);
+}
+
+static void default_device_request(cJSON *r)
+{
+    if (!cJSON_IsObject(r))
+        return;
+    default_string(r, "allocationMode", "ExactCount");
+    if (!strcmp(default_text(r, "allocationMode"), "ExactCount"))
+        default_int(r, "count", 1);
+    EACH (t, json_get(r, "tolerations")) {
+        default_string(t, "operator", "Equal");
+    }
+}
+
+static void default_device_requests(const cJSON *claim_spec)
+{
+    EACH (r, json_path(claim_spec, "devices.requests")) {
+        default_device_request(json_get(r, "exactly"));
+        EACH (s, json_get(r, "firstAvailable")) {
+            default_device_request(s);
+        }
+    }
+}
+
+static void default_resourceclaim(cJSON *o)
+{
+    default_device_requests(json_get(o, "spec"));
+}
+
+/* Devices may be given and taken back, but not exchanged under the pods that use them. */
+static void validate_resourceclaim(const cJSON *object, const cJSON *old,
+                                   const struct subresource *sub, struct field_errors *e)
+{
+    const cJSON *status = json_get(object, "status"), *allocation = json_get(status, "allocation");
+    if (!subresource_is_status(sub))
+        return;
+    if (allocation && json_path(old, "status.allocation"))
+        check_immutable(status, json_get(old, "status"), "allocation", PATH_ROOT("status"), e);
+    if (!allocation && cJSON_GetArraySize(json_get(status, "reservedFor")))
+        field_forbidden(e, PATH_CHILD(PATH_ROOT("status"), "reservedFor"),
+                        "may not be specified when `allocated` is not set");
+}
+
+static struct resource resource_resourceclaims = {
+    .group = "resource.k8s.io",
+    .version = "v1",
+    .kind = "ResourceClaim",
+    .plural = "resourceclaims",
+    .singular = "resourceclaim",
+    .namespaced = true,
+    .verbs = VERBS_ALL,
+    .subresources = SUBRESOURCES(SUB_STATUS),
+    .storage_prefix = "resourceclaims",
+    .columns = columns_resourceclaim,
+    .row = row_resourceclaim,
+    .has_status = true,
+    .prepare = workload_prepare,
+    .set_defaults = default_resourceclaim,
+    .validate = validate_resourceclaim,
+    .validates_status = true,
+};
+
+/* --- ResourceClaimTemplate --- */
+
+static void default_resourceclaimtemplate(cJSON *o)
+{
+    default_device_requests(json_path(o, "spec.spec"));
+}
+
+static struct resource resource_resourceclaimtemplates = {
+    .group = "resource.k8s.io",
+    .version = "v1",
+    .kind = "ResourceClaimTemplate",
+    .plural = "resourceclaimtemplates",
+    .singular = "resourceclaimtemplate",
+    .namespaced = true,
+    .verbs = VERBS_ALL,
+    .storage_prefix = "resourceclaimtemplates",
+    .columns = columns_plain,
+    .row = row_plain,
+    .set_defaults = default_resourceclaimtemplate,
+};
+
+/* --- ResourceSlice --- */
+
+static const struct resource_column columns_resourceslice[] = {
+    COL_NAME,
+    COL("Node", "Node that the devices are on."),
+    COL("Driver", "Driver of the devices."),
+    COL("Pool", "Pool that the slice is a part of."),
+    COL_AGE,
+    COL_END,
+};
+
+static void row_resourceslice(const cJSON *o, cJSON *cells)
+{
+    cell_name(cells, o);
+    cell_path(cells, o, "spec.nodeName", "<unset>");
+    cell_path(cells, o, "spec.driver", "");
+    cell_path(cells, o, "spec.pool.name", "");
+    cell_created(cells, o);
+}
+
+static void default_resourceslice(cJSON *slice)
+{
+    schema_default(schema_find("resource.k8s.io", "v1", "ResourceSlice"), slice);
+    char now[TIME_TEXT_MAX];
+    meta_now(now);
+    EACH (device, json_path(slice, "spec.devices"))
+        EACH (taint, json_get(device, "taints"))
+            default_string(taint, "timeAdded", now);
+}
+
+static struct resource resource_resourceslices = {
+    .group = "resource.k8s.io",
+    .version = "v1",
+    .kind = "ResourceSlice",
+    .plural = "resourceslices",
+    .singular = "resourceslice",
+    .verbs = VERBS_ALL,
+    .storage_prefix = "resourceslices",
+    .columns = columns_resourceslice,
+    .row = row_resourceslice,
+    .set_defaults = default_resourceslice,
+    .generation = true,
+    .field_selectors = NAMES("spec.driver", "spec.nodeName"),
+};
+
+struct resource *const kinds_resource[] = {&resource_deviceclasses, &resource_resourceclaims,
+                                           &resource_resourceclaimtemplates,
+                                           &resource_resourceslices, NULL};

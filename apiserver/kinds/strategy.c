@@ -1,0 +1,74 @@
+/* What the strategies of several kinds with a controller share. */
+#include <stdio.h>
+#include <string.h>
+#include "apiserver/kinds/strategy.h"
+#include "apiserver/schema/schema.h"
+#include "common/json.h"
+#include "common/mem.h"
+
+/* An empty status with the numbers that are always written. */
+static cJSON *new_status(const cJSON *object)
+{
+    cJSON *status = cJSON_CreateObject();
+    const struct schema_type *t = schema_find_api_version(json_str_or(object, "apiVersion", ""),
+                                                          json_str_or(object, "kind", ""));
+    const struct schema_field *f = schema_field(t, "status");
+    for (uint16_t i = 0; f && f->type && i < f->type->field_count; i++) {
+        const struct schema_field *n = &f->type->fields[i];
+        if ((n->value == SCHEMA_INT32 || n->value == SCHEMA_INT64) && n->shape == SCHEMA_ONE &&
+            (n->flags & SCHEMA_REQUIRED))
+            json_set_int(status, n->name, 0);
+    }
+    return status;
+}
+
+/* Their controllers alone fill the status in. */
+bool workload_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
+                      struct error **err)
+{
+    (void)sub;
+    (void)err;
+    if (!old)
+        json_map_set(object, "status", new_status(object));
+    return true;
+}
+
+const char *replicaset_field_default(const char *path)
+{
+    return !strcmp(path, "status.replicas") ? "0" : "";
+}
+
+void copy_field(cJSON *object, const cJSON *from, const char *path)
+{
+    const cJSON *value = json_path(from, path);
+    if (value)
+        json_set(object, path, json_dup(value));
+    else
+        json_remove(object, path);
+}
+
+static cJSON *confine_to_path(const struct resource *r, cJSON *asked, const cJSON *old,
+                              const char *path)
+{
+    cJSON *merged = cJSON_CreateObject();
+    EACH (member, old) /* metadata, which is half of an object, is moved instead of copied */
+        cJSON_AddItemToArray(merged,
+                             same_text(member->string, "metadata")
+                                 ? cJSON_DetachItemFromObjectCaseSensitive(asked, "metadata")
+                                 : json_dup(member));
+    copy_field(merged, asked, path);
+    if (r->status_keeps)
+        copy_field(merged, old, r->status_keeps);
+    cJSON_Delete(asked);
+    return merged;
+}
+
+cJSON *confine_to_status(const struct resource *r, cJSON *asked, const cJSON *old)
+{
+    return confine_to_path(r, asked, old, "status");
+}
+
+cJSON *confine_to_conditions(const struct resource *r, cJSON *asked, const cJSON *old)
+{
+    return confine_to_path(r, asked, old, "status.conditions");
+}

@@ -1,0 +1,27 @@
+/* Hooks of descriptors (Kubernetes' "strategies") that several kinds share, or that fill a file of
+ * their own. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include "apiserver/object/resource.h"
+#include "common/error.h"
+
+const char *replicaset_field_default(const char *path);
+
+/* What makes pods, and all else whose controller alone fills the status in. */
+bool workload_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
+                      struct error **err);
+/* autoscaling/v2 HorizontalPodAutoscalers and their v1 form (autoscaling/versions.c). */
+bool autoscaler_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
+                        struct error **err);
+cJSON *autoscaler_v1_from_v2(const struct resource *r, const cJSON *stored);
+cJSON *autoscaler_v2_from_v1(const struct resource *r, const cJSON *object);
+/* ValidatingAdmissionPolicies: status.typeChecking. */
+bool validating_policy_prepare(cJSON *policy, const cJSON *old, const struct subresource *sub,
+                               struct error **err);
+
+/* subresource.confine of status, and of its conditions alone. Metadata may change with both. */
+cJSON *confine_to_status(const struct resource *r, cJSON *asked, const cJSON *old);
+cJSON *confine_to_conditions(const struct resource *r, cJSON *asked, const cJSON *old);
+/* What `from` has at the path, or lacks there. */
+void copy_field(cJSON *object, const cJSON *from, const char *path);

@@ -1,0 +1,50 @@
+#include "apiserver/outbound/libcurl.h"
+#include <dlfcn.h>
+#include <pthread.h>
+#include <stddef.h>
+#include <string.h>
+#include "common/mem.h"
+
+#define FUNCTION(name)                                                                                                 \
+    {                                                                                                                  \
+        "curl_" #name, offsetof(struct libcurl, name)                                                                  \
+    }
+static const struct {
+    const char *name;
+    size_t at;
+} functions[] = {
+    FUNCTION(easy_init),        FUNCTION(easy_setopt),         FUNCTION(easy_getinfo),  FUNCTION(easy_strerror),
+    FUNCTION(easy_cleanup),     FUNCTION(slist_append),        FUNCTION(slist_free_all), FUNCTION(multi_init),
+    FUNCTION(multi_setopt),     FUNCTION(multi_add_handle),    FUNCTION(multi_remove_handle),
+    FUNCTION(multi_perform),    FUNCTION(multi_poll),          FUNCTION(multi_wakeup),  FUNCTION(multi_info_read),
+    FUNCTION(multi_cleanup),    FUNCTION(easy_perform),
+};
+
+static struct libcurl library;
+static bool loaded;
+
+static void load(void)
+{
+    void *handle = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
+    CURLcode (*init)(long) = NULL;
+    if (!handle)
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(functions); i++) {
+        void *found = dlsym(handle, functions[i].name);
+        if (!found)
+            return;
+        memcpy((char *)&library + functions[i].at, &found, sizeof found);
+    }
+    void *found = dlsym(handle, "curl_global_init");
+    memcpy(&init, &found, sizeof found);
+    loaded = init && init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
+}
+
+const struct libcurl *libcurl_load(struct error **err)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, load);
+    if (!loaded)
+        error_setf(err, "libcurl.so.4 is not to be had on this machine (Debian's package libcurl4)");
+    return loaded ? &library : NULL;
+}

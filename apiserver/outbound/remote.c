@@ -1,0 +1,93 @@
+#include "apiserver/outbound/remote.h"
+#include <string.h>
+#include <time.h>
+#include "apiserver/outbound/outbound.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/timefmt.h"
+
+enum { ANSWER_MAX = 1 << 20, ATTEMPTS = 5, FIRST_PAUSE_MS = 500 };
+
+bool remote_load(struct remote *r, const char *kubeconfig, struct error **err)
+{
+    if (!kube_client_config_load(kubeconfig, &r->config, err))
+        return false;
+    if (!r->config.ca_file)
+        return true;
+    cleanup_buf struct buf authority = {0};
+    if (!buf_read_file(&authority, r->config.ca_file, err))
+        return false;
+    r->config.ca_data = buf_take(&authority);
+    return true;
+}
+
+bool remote_post(const struct remote *r, const struct buf *body, int64_t timeout_ms,
+                 struct buf *answer, struct error **err)
+{
+    const struct kube_client_config *c = &r->config;
+    cleanup_buf struct buf token = {0};
+    if (c->token_file && !buf_read_file(&token, c->token_file, err))
+        return false;
+    struct outbound_call call = {.method = "POST",
+                                 .url = c->server,
+                                 .authority = c->ca_data,
+                                 .insecure = c->insecure,
+                                 .cert_file = c->cert_file,
+                                 .key_file = c->key_file,
+                                 .cert_pem = c->cert_data,
+                                 .key_pem = c->key_data,
+                                 .body = body->data,
+                                 .body_len = body->len,
+                                 .timeout_ms = timeout_ms,
+                                 .answer_max = ANSWER_MAX};
+    if (!strncmp(c->server, "https:", 6)) /* never in the clear */
+        call.token = c->token ? c->token : token.data;
+    outbound_exchange(&call, 1);
+    bool ok = (!answer && call.status / 100 == 2) || outbound_succeeded(&call, err);
+    if (ok && answer)
+        buf_add(answer, call.answer.data, call.answer.len);
+    if (!ok && err)
+        (*err)->code = call.status;
+    outbound_call_clear(&call);
+    return ok;
+}
+
+static bool post_with_retries(const struct remote *r, const struct buf *body, struct buf *answer,
+                              struct error **err)
+{
+    int64_t deadline = time_monotonic_ms() + r->timeout_ms, pause = FIRST_PAUSE_MS;
+    for (int attempt = 1;; attempt++, pause += pause / 2) {
+        cleanup_error struct error *why = NULL;
+        if (remote_post(r, body, deadline - time_monotonic_ms(), answer, &why))
+            return true;
+        bool busy = why->code == 429 || why->code == 500 || why->code == 504;
+        if (!busy || attempt == ATTEMPTS || time_monotonic_ms() + pause >= deadline) {
+            error_setf(err, "%s", why->message);
+            return false;
+        }
+        nanosleep(&(struct timespec){pause / 1000, pause % 1000 * 1000000}, NULL);
+    }
+}
+
+cJSON *remote_review(const struct remote *r, const char *api_version, const char *kind,
+                     const cJSON *spec, struct error **err)
+{
+    cleanup_buf struct buf body = {0}, answer = {0};
+    buf_printf(&body, "{\"kind\":\"%s\",\"apiVersion\":\"%s\",\"metadata\":{},\"spec\":", kind,
+               api_version);
+    json_print(spec, &body);
+    buf_addc(&body, '}');
+    if (!outbound_wait_begin(err))
+        return NULL;
+    bool answered = post_with_retries(r, &body, &answer, err);
+    outbound_wait_end();
+    if (!answered)
+        return NULL;
+    cleanup_json cJSON *review = json_parse(answer.data, answer.len, NULL);
+    const cJSON *status = json_get(review, "status");
+    if (cJSON_IsObject(review) && !strcmp(json_str_or(review, "kind", kind), kind) &&
+        (!status || cJSON_IsObject(status)))
+        return status ? json_dup(status) : cJSON_CreateObject();
+    error_setf(err, "the webhook's answer is no %s", kind);
+    return NULL;
+}

@@ -1,0 +1,7 @@
+/* Values as Go's fmt prints them: some of Kubernetes' messages have them. Members come in order of their names. */
+#pragma once
+#include <cjson/cJSON.h>
+#include "common/buf.h"
+
+void go_print_value(const cJSON *v, struct buf *b);  /* %v: map[a:1 b:[x y]] */
+void go_print_syntax(const cJSON *v, struct buf *b); /* %#v: map[string]interface {}{"a":1} */

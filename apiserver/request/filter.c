@@ -1,0 +1,125 @@
+/* Which objects a list or a watch is about. */
+#include <string.h>
+
+#include "apiserver/object/status.h"
+#include "apiserver/request/filter.h"
+#include "common/json.h"
+#include "common/json_skim.h"
+#include "common/mem.h"
+#include "common/selector.h"
+
+/* Custom resources: their definitions change, so the cache knows nothing of their fields. */
+static bool field_is(const struct stored *s, const char *path, const char *wanted)
+{
+    struct json_slice object = {s->json, s->json + s->len}, name, value = {0};
+    for (const char *p = path;; p++) {
+        size_t n = strcspn(p, ".");
+        bool found = false;
+        while (!found && json_next_member(&object, &name, &value))
+            found = (size_t)(name.end - name.at) == n && !memcmp(name.at, p, n);
+        if (!found)
+            return !*wanted;
+        p += n;
+        if (!*p)
+            break;
+        object = value;
+    }
+    if (json_slice_is(&value, "null"))
+        return !*wanted;
+    size_t len = (size_t)(value.end - value.at);
+    if (len && *value.at != '"')
+        return json_slice_is(&value, wanted);
+    cleanup_json cJSON *text = json_parse(value.at, len, NULL);
+    return text && !strcmp(text->valuestring, wanted);
+}
+
+static bool find_field(const struct resource *r, const char *name, int *at)
+{
+    for (const char *const *a = r->field_aliases; a && *a; a += 2)
+        if (!strcmp(a[0], name))
+            name = a[1];
+    if (!strcmp(name, "metadata.name")) {
+        *at = FILTER_NAME;
+        return true;
+    }
+    if (!strcmp(name, "metadata.namespace")) {
+        *at = FILTER_NAMESPACE;
+        return r->namespaced;
+    }
+    const char *const *fields = (r->origin ? r : resource_stored(r))->field_selectors;
+    for (int i = 0; fields && fields[i]; i++) {
+        if (!strcmp(fields[i], name)) {
+            *at = r->origin ? FILTER_PATH : i;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool filter_parse(const struct resource *r, const char *ns, const char *labels, const char *fields,
+                  struct object_filter *out, struct error **err)
+{
+    *out = (struct object_filter){.ns = ns};
+    if (labels && *labels) {
+        out->labels = label_selector_parse(labels, err);
+        if (!out->labels)
+            return false;
+        out->selects = !label_selector_empty(out->labels);
+    }
+    if (!fields || !*fields)
+        return true;
+    if (!field_selector_parse(fields, &out->fields, err)) {
+        filter_clear(out);
+        return false;
+    }
+    out->field_at = mem_alloc(((size_t)out->fields.count + 1) * sizeof *out->field_at);
+    for (int i = 0; i < out->fields.count; i++) {
+        const char *name = out->fields.terms[i].field;
+        if (find_field(r, name, &out->field_at[i])) {
+            out->later |= r->conversion && out->field_at[i] == FILTER_PATH;
+            continue;
+        }
+        if (r->origin || (r->field_selectors && r->field_selectors[0]))
+            api_error_bad_request(err, "field label not supported: %s", name);
+        else
+            api_error_bad_request(err,
+                                  "\"%s\" is not a known field selector: only \"metadata.name\"%s",
+                                  name, r->namespaced ? ", \"metadata.namespace\"" : "");
+        filter_clear(out);
+        return false;
+    }
+    out->selects |= out->fields.count > 0;
+    return true;
+}
+
+bool filter_matches(const struct object_filter *f, const struct stored *s)
+{
+    if (*f->ns && strcmp(f->ns, s->ns) != 0)
+        return false;
+    if (!f->selects)
+        return true;
+    for (int i = 0; i < f->fields.count; i++) {
+        int at = f->field_at[i];
+        if (at == FILTER_PATH && f->later)
+            continue;
+        if (at == FILTER_PATH) {
+            if (field_is(s, f->fields.terms[i].field, f->fields.terms[i].value) != f->fields.terms[i].equals)
+                return false;
+            continue;
+        }
+        const char *value = at == FILTER_NAME        ? s->name
+                            : at == FILTER_NAMESPACE ? s->ns
+                                                     : s->fields[at];
+        if (!strcmp(value, f->fields.terms[i].value) != f->fields.terms[i].equals)
+            return false;
+    }
+    return !f->labels || label_selector_matches_flat(f->labels, s->labels);
+}
+
+void filter_clear(struct object_filter *f)
+{
+    label_selector_free(f->labels);
+    field_selector_clear(&f->fields);
+    free(f->field_at);
+    *f = (struct object_filter){.ns = ""};
+}

@@ -1,0 +1,22 @@
+/* Which objects a request selects. */
+#pragma once
+#include "apiserver/request/request.h"
+#include "common/selector.h"
+
+struct object_filter {
+    const char *ns; /* "" for all; borrowed */
+    struct label_selector *labels;
+    struct field_selector fields;
+    int *field_at; /* per term: index into stored->fields, or one of the two below */
+    bool selects;  /* there is a label or field selector */
+    bool later;    /* FILTER_PATH does not count yet: a webhook is to convert the objects first */
+};
+enum {
+    FILTER_NAME = -1,
+    FILTER_NAMESPACE = -2,
+    FILTER_PATH = -3
+}; /* FILTER_PATH: looked up in the object */
+bool filter_parse(const struct resource *r, const char *ns, const char *labels, const char *fields,
+                  struct object_filter *out, struct error **err);
+bool filter_matches(const struct object_filter *f, const struct stored *s);
+void filter_clear(struct object_filter *f);

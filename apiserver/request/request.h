@@ -1,0 +1,173 @@
+/* One request to the API on its way through the floors (README.md).
+ *
+ * It gets exactly one answer, by one of the api_reply_* functions or a stream of common/httpd.h. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include "apiserver/object/resource.h"
+#include "apiserver/object/status.h"
+#include "apiserver/schema/decode.h"
+#include "apiserver/storage/storage.h"
+#include "common/buf.h"
+#include "common/error.h"
+#include "common/httpd.h"
+
+/* What path and method say (Kubernetes' RequestInfo). No member is ever NULL: "" when absent. The
+ * strings belong to the request_info and live as long as the api_request. */
+struct request_info {
+    bool is_resource; /* below /api/v1/... or /apis/<group>/<version>/... with a resource */
+    const char *path; /* decoded, without the query */
+    const char *verb; /* get list watch create update patch delete deletecollection; else the method
+                         in lower case */
+    const char *prefix; /* "api" or "apis" */
+    const char *group, *version;
+    const char *ns, *resource, *subresource, *name;
+    const char *rest; /* what follows the subresource ("proxy" paths), without the leading slash */
+    char *memory;
+};
+
+struct api_user {
+    char *name, *uid;
+    char **groups; /* NULL-terminated; NULL when none */
+    cJSON *extra;  /* map of arrays of strings; NULL when none */
+    bool impersonated;
+    const char *warning; /* about how he has proved who he is; a literal, NULL when none */
+};
+
+/* How the client wants objects of this answer. */
+enum api_form { FORM_OBJECT, FORM_TABLE, FORM_PARTIAL_METADATA };
+struct api_accept {
+    enum api_form form;
+    bool yaml;                /* application/yaml */
+    bool protobuf;            /* application/vnd.kubernetes.protobuf */
+    bool pretty;              /* ?pretty=true */
+    const char *meta_version; /* "v1" or "v1beta1": of the Table or PartialObjectMetadata */
+};
+
+/* How extension servers know this server, and the user for whom it asks. Lists are joined by commas;
+ * NULL: not given. */
+struct front_proxy {
+    char *cert_file, *key_file, *ca_file, *allowed_names;
+    char *username_headers, *uid_headers, *group_headers, *extra_prefixes;
+};
+
+/* The flags that more than one room needs. Constant after start. */
+struct api_config {
+    char *advertise_address; /* of this apiserver, as other hosts reach it */
+    int64_t secure_port;
+    char *service_cluster_ip_range; /* "10.96.0.0/16" */
+    char *service_node_port_range;  /* "30000-32767" */
+    char *kubelet_client_certificate, *kubelet_client_key,
+        *kubelet_certificate_authority; /* NULL when not given */
+    char *client_ca_file;
+    struct front_proxy front_proxy;
+    char *service_account_key_file, *service_account_signing_key_file; /* NULL when not given */
+    char *service_account_issuer, *service_account_jwks_uri, *api_audiences; /* likewise */
+};
+
+struct api_request {
+    struct httpd_request *http; /* NULL once answered: take what you need before */
+    struct storage *storage;
+    const struct api_config *config;
+    struct request_info info;
+    const struct resource *resource; /* of info.group/version/resource, held; NULL for other paths */
+    const struct subresource *subresource; /* NULL when none */
+    struct api_user user; /* set by auth_authenticate (strings malloc'd; freed by the core) */
+    struct api_accept accept;
+    struct cJSON *warnings; /* array of strings, or NULL */
+    struct cJSON *annotations; /* for the audit log: a map of strings, or NULL */
+    char audit_id[72];
+    int64_t started_us; /* monotonic */
+    bool gzip;          /* the client takes it */
+    /* The server's, each may be NULL: called as the answer begins, and before that with its JSON
+     * text. */
+    void (*on_answer)(struct api_request *req);
+    void (*on_body)(struct api_request *req, const char *text, size_t len);
+    bool shows_body;    /* on_body needs all answers, also those that are sent from shared bytes */
+    int status;         /* of the answer, for metrics */
+};
+
+/* A request for a resource, as handlers get it. */
+struct delete_options;
+struct write {
+    struct api_request *req;
+    const struct resource *r;      /* as the client named it */
+    const struct resource *stored; /* whose form the storage knows: r, or r->stored_as */
+    const char *ns, *name, *sub;   /* "" when absent */
+    bool dry_run;
+    bool applied; /* server-side apply: the object brings its managedFields */
+    enum field_validation field_validation;
+    const struct delete_options *deletion; /* while something is deleted */
+};
+
+static inline bool api_is_opaque(const struct api_request *req)
+{
+    return req->subresource && req->subresource->opaque;
+}
+static inline bool api_is_long_running(const struct api_request *req)
+{
+    return req->subresource && req->subresource->long_running;
+}
+
+/* --- answers (any thread; each consumes req->http, the api_request itself stays) --- */
+/* object is borrowed. An object with kind "Status" is sent as it is; others in the form that the
+ * client asked for. */
+void api_reply_json(struct api_request *req, int status, const cJSON *object);
+/* Sends the stored bytes (or their Table / PartialObjectMetadata form); s is borrowed. */
+void api_reply_stored(struct api_request *req, int status, struct stored *s);
+/* As metav1.Status; err is borrowed. An error with code 0 becomes 500 InternalError. */
+void api_reply_error(struct api_request *req, const struct error *err);
+/* Status "Success" with details {name, group, kind, uid}, as DELETE answers; uid may be NULL. */
+void api_reply_success(struct api_request *req, const char *name, const char *uid);
+/* Adds a "Warning: 299 - text" header to the answer (at most once per text). */
+void api_warn(struct api_request *req, const char *text);
+void api_warn_fn(void *req,
+                 const char *text); /* the same, in the shape of resource->warnings' callback */
+/* Adds to what the audit log tells of the request. */
+void api_annotate(struct api_request *req, const char *key, const char *value);
+
+/* For who answers through common/httpd.h directly (discovery, log streams): adds the common headers
+ * (Audit-Id, Cache-Control, Warning), notes the status for metrics, and gives req->http up to the
+ * caller, who answers it before the request is done. */
+struct httpd_request *api_answered(struct api_request *req, int status);
+
+/* --- answers that are text already --- */
+/* Bytes of this media type (taken), gzipped if the client takes that. */
+void reply_encoded(struct api_request *req, int status, const char *type, char *text, size_t len);
+/* JSON text (taken) as the client wants it (pretty, YAML, protobuf, gzip). */
+void reply_text(struct api_request *req, int status, char *text, size_t len);
+/* Does the client want compact JSON of this length as it is? */
+bool reply_is_plain(const struct api_request *req, size_t len);
+/* Shared bytes, compact JSON. */
+void reply_bytes(struct api_request *req, int status, const char *text, size_t len,
+                 void (*release)(void *), void *owner);
+/* Adds Go's MarshalIndent form of compact JSON. */
+void json_indent(const char *text, size_t len, struct buf *out);
+
+/* --- request_info.c --- */
+/* verb for GET of a collection depends on ?watch=; field_selector may name one object. Free with
+ * request_info_clear. */
+void request_info_parse(const char *method, const char *path, const char *watch,
+                        const char *field_selector, struct request_info *out);
+void request_info_clear(struct request_info *i);
+enum resource_verb request_verb(const char *verb);    /* 0 for others */
+bool request_is_stream(const struct request_info *i); /* log, exec, attach, portforward, proxy */
+
+/* --- accept.c --- */
+/* The best of the media ranges in which r can be shown (NULL: no resource). False with 406. */
+bool accept_parse(const char *header, const struct resource *r, bool watch, struct api_accept *out,
+                  struct error **err);
+
+/* --- user.c --- */
+#define EXTRA_CREDENTIAL_ID "authentication.kubernetes.io/credential-id"
+void api_user_set(struct api_user *u, const char *name, const char *const *groups);
+void api_user_clear(struct api_user *u);
+/* To and from authentication.k8s.io's UserInfo. Values that are no strings are passed over. */
+cJSON *api_user_to_json(const struct api_user *u);
+void api_user_from_json(struct api_user *u, const cJSON *info);
+/* Notes in the user's extra by which client certificate he came, for those who show or store it. */
+void api_note_credential(struct api_request *req);
+/* Is the user in this group? */
+bool api_user_in_group(const struct api_user *u, const char *group);

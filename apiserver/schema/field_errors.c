@@ -1,0 +1,297 @@
+/* Collecting and printing field errors, as k8s.io/apimachinery's field package prints them. Path
+ * and value become text when an error is added, so neither has to outlive the call. Errors added to
+ * a list that already has 1000 are dropped. */
+#include "apiserver/schema/field_errors.h"
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/buf.h"
+#include "common/json.h"
+#include "common/mem.h"
+
+enum { ERRORS_MAX = 1000 };
+
+static const struct {
+    const char *text, *reason;
+} types[] = {
+    [FIELD_INVALID] = {"Invalid value", "FieldValueInvalid"},
+    [FIELD_REQUIRED] = {"Required value", "FieldValueRequired"},
+    [FIELD_NOT_SUPPORTED] = {"Unsupported value", "FieldValueNotSupported"},
+    [FIELD_FORBIDDEN] = {"Forbidden", "FieldValueForbidden"},
+    [FIELD_DUPLICATE] = {"Duplicate value", "FieldValueDuplicate"},
+    [FIELD_TOO_LONG] = {"Too long", "FieldValueTooLong"},
+    [FIELD_TOO_MANY] = {"Too many", "FieldValueTooMany"},
+    [FIELD_NOT_FOUND] = {"Not found", "FieldValueNotFound"},
+    [FIELD_INTERNAL] = {"Internal error", "InternalError"},
+    [FIELD_TYPE_INVALID] = {"Invalid value", "FieldValueTypeInvalid"},
+};
+
+void field_errors_clear(struct field_errors *e)
+{
+    for (size_t i = 0; i < e->count; i++) {
+        free(e->items[i].field);
+        free(e->items[i].body);
+    }
+    for (size_t i = 0; i < e->warning_count; i++)
+        free(e->warnings[i]);
+    free(e->items);
+    free(e->warnings);
+    *e = (struct field_errors){0};
+}
+
+void field_errors_move(struct field_errors *from, struct field_errors *to)
+{
+    for (size_t i = 0; i < from->count; i++) {
+        ARRAY_GROW(to->items, to->count);
+        to->items[to->count++] = from->items[i];
+    }
+    from->count = 0;
+}
+
+void field_errors_warn(struct field_errors *from, struct field_errors *to)
+{
+    to->warnings = mem_realloc(to->warnings, sizeof *to->warnings * (to->warning_count + from->count + 1));
+    for (size_t i = 0; i < from->count; i++)
+        to->warnings[to->warning_count++] = mem_printf("%s: %s", from->items[i].field, from->items[i].body);
+    field_errors_clear(from);
+}
+
+static void add_path(const struct field_path *p, struct buf *b)
+{
+    if (!p)
+        return;
+    add_path(p->parent, b);
+    if (p->name) {
+        if (b->len && *p->name)
+            buf_addc(b, '.');
+        buf_adds(b, p->name);
+    } else if (p->key) {
+        buf_printf(b, "[%s]", p->key);
+    } else {
+        buf_printf(b, "[%d]", p->index);
+    }
+}
+
+char *field_path_text(const struct field_path *p)
+{
+    struct buf b = {0};
+    add_path(p, &b);
+    return buf_take(&b);
+}
+
+/* Takes bad (the shown value, or NULL when the type shows none) and detail. */
+static void add_field_error(struct field_errors *e, enum field_error_type type,
+                            const struct field_path *p, char *bad, char *detail)
+{
+    cleanup_free char *b = bad, *d = detail;
+    if (e->count >= ERRORS_MAX)
+        return;
+    ARRAY_GROW(e->items, e->count);
+    struct buf body = {0};
+    buf_adds(&body, types[type].text);
+    if (b)
+        buf_printf(&body, ": %s", b);
+    if (d && *d)
+        buf_printf(&body, ": %s", d);
+    e->items[e->count++] = (struct field_error){type, field_path_text(p), buf_take(&body)};
+}
+
+static char *quote(const char *s)
+{
+    struct buf b = {0};
+    if (!s)
+        s = "";
+    json_print_string(s, strlen(s), &b);
+    return buf_take(&b);
+}
+
+/* As Go's encoding/json writes it, fit for a page of HTML. */
+static char *show(const cJSON *v)
+{
+    cleanup_free char *text = json_text(v);
+    struct buf b = {0};
+    for (const char *c = text; *c; c++) {
+        if (*c == '<' || *c == '>' || *c == '&')
+            buf_printf(&b, "\\u%04x", *c);
+        else
+            buf_addc(&b, *c);
+    }
+    return buf_take(&b);
+}
+
+static char *format(const char *fmt, va_list ap)
+{
+    char *text = NULL;
+    if (vasprintf(&text, fmt, ap) < 0)
+        abort();
+    return text;
+}
+
+#define DETAIL(out)                                                                                          \
+    va_list ap;                                                                                              \
+    va_start(ap, fmt);                                                                                       \
+    char *out = format(fmt, ap);                                                                             \
+    va_end(ap)
+
+void field_invalid(struct field_errors *e, const struct field_path *p, const cJSON *bad, const char *fmt, ...)
+{
+    DETAIL(detail);
+    add_field_error(e, FIELD_INVALID, p, show(bad), detail);
+}
+
+void field_invalid_str(struct field_errors *e, const struct field_path *p, const char *bad, const char *fmt,
+                       ...)
+{
+    DETAIL(detail);
+    add_field_error(e, FIELD_INVALID, p, quote(bad), detail);
+}
+
+void field_type_invalid(struct field_errors *e, const struct field_path *p, const char *bad, const char *fmt, ...)
+{
+    DETAIL(detail);
+    add_field_error(e, FIELD_TYPE_INVALID, p, quote(bad), detail);
+}
+
+void field_invalid_int(struct field_errors *e, const struct field_path *p, int64_t bad, const char *fmt, ...)
+{
+    DETAIL(detail);
+    add_field_error(e, FIELD_INVALID, p, mem_printf("%lld", (long long)bad), detail);
+}
+
+void field_invalid_bare(struct field_errors *e, const struct field_path *p, const char *bad, const char *detail)
+{
+    add_field_error(e, FIELD_INVALID, p, mem_strdup(bad), mem_strdup(detail));
+}
+
+void field_required(struct field_errors *e, const struct field_path *p, const char *detail)
+{
+    add_field_error(e, FIELD_REQUIRED, p, NULL, mem_strdup(detail));
+}
+
+/* supported: as text. */
+static char *supported_values(const char *supported)
+{
+    struct buf detail = {0};
+    buf_adds(&detail, "supported values: ");
+    for (const char *s = supported; *s;) {
+        size_t n = strcspn(s, ",");
+        buf_printf(&detail, "%s\"%.*s\"", s == supported ? "" : ", ", (int)n, s);
+        s += n + (s[n] == ',');
+    }
+    return buf_take(&detail);
+}
+
+void field_not_supported(struct field_errors *e, const struct field_path *p, const char *bad, const char *supported)
+{
+    add_field_error(e, FIELD_NOT_SUPPORTED, p, quote(bad), supported_values(supported));
+}
+
+void field_not_supported_value(struct field_errors *e, const struct field_path *p, const cJSON *bad, const char *supported)
+{
+    add_field_error(e, FIELD_NOT_SUPPORTED, p, show(bad), supported_values(supported));
+}
+
+void field_not_one_of(struct field_errors *e, const struct field_path *p, const cJSON *bad, const cJSON *supported)
+{
+    struct buf detail = {0};
+    buf_adds(&detail, "supported values: ");
+    for (const cJSON *s = supported->child; s; s = s->next) {
+        cleanup_free char *text = cJSON_IsString(s) ? NULL : json_text(s), *quoted = quote(text ? text : s->valuestring);
+        buf_printf(&detail, "%s%s", s == supported->child ? "" : ", ", quoted);
+    }
+    add_field_error(e, FIELD_NOT_SUPPORTED, p, show(bad), buf_take(&detail));
+}
+
+void field_forbidden(struct field_errors *e, const struct field_path *p, const char *fmt, ...)
+{
+    DETAIL(detail);
+    add_field_error(e, FIELD_FORBIDDEN, p, NULL, detail);
+}
+
+void field_duplicate(struct field_errors *e, const struct field_path *p, const cJSON *bad)
+{
+    add_field_error(e, FIELD_DUPLICATE, p, show(bad), NULL);
+}
+
+void field_duplicate_str(struct field_errors *e, const struct field_path *p, const char *bad)
+{
+    add_field_error(e, FIELD_DUPLICATE, p, quote(bad), NULL);
+}
+
+void field_too_long(struct field_errors *e, const struct field_path *p, int max_bytes)
+{
+    add_field_error(
+        e, FIELD_TOO_LONG, p, NULL,
+        mem_printf("may not be more than %d byte%s", max_bytes, max_bytes == 1 ? "" : "s"));
+}
+
+void field_too_many(struct field_errors *e, const struct field_path *p, int actual, int max)
+{
+    add_field_error(e, FIELD_TOO_MANY, p, mem_printf("%d", actual),
+                    mem_printf("must have at most %d item%s", max, max == 1 ? "" : "s"));
+}
+
+void field_internal(struct field_errors *e, const struct field_path *p, const char *detail)
+{
+    add_field_error(e, FIELD_INTERNAL, p, NULL, mem_strdup(detail));
+}
+
+void field_error_for_reason(struct field_errors *e, const struct field_path *p, const char *reason, const cJSON *bad, const char *detail)
+{
+    enum field_error_type type = FIELD_INVALID;
+    for (size_t i = 0; i < ARRAY_LEN(types); i++)
+        if (!strcmp(types[i].reason, reason))
+            type = (enum field_error_type)i;
+    bool hides = type == FIELD_REQUIRED || type == FIELD_FORBIDDEN;
+    add_field_error(e, type, p, hides || !bad ? NULL : show(bad),
+                    type == FIELD_DUPLICATE ? NULL : mem_strdup(detail));
+}
+
+void field_not_found(struct field_errors *e, const struct field_path *p, const char *bad)
+{
+    add_field_error(e, FIELD_NOT_FOUND, p, quote(bad), NULL);
+}
+
+static bool printed_before(const struct field_errors *e, size_t i)
+{
+    for (size_t k = 0; k < i && i < 200; k++)
+        if (!strcmp(e->items[k].field, e->items[i].field) && !strcmp(e->items[k].body, e->items[i].body))
+            return true;
+    return false;
+}
+
+bool field_errors_check(const struct field_errors *e, const char *group, const char *kind, const char *name,
+                        struct error **err)
+{
+    if (!e->count)
+        return true;
+    cleanup_buf struct buf list = {0};
+    cleanup_json cJSON *details = cJSON_CreateObject();
+    cJSON *causes = cJSON_CreateArray();
+    size_t shown = 0;
+    for (size_t i = 0; i < e->count; i++) {
+        const struct field_error *f = &e->items[i];
+        cJSON *cause = cJSON_CreateObject();
+        cJSON_AddStringToObject(cause, "reason", types[f->type].reason);
+        cJSON_AddStringToObject(cause, "message", f->body);
+        cJSON_AddStringToObject(cause, "field", f->field);
+        cJSON_AddItemToArray(causes, cause);
+        if (printed_before(e, i))
+            continue;
+        buf_printf(&list, "%s%s: %s", shown++ ? ", " : "", f->field, f->body);
+    }
+    if (*name)
+        cJSON_AddStringToObject(details, "name", name);
+    if (*group)
+        cJSON_AddStringToObject(details, "group", group);
+    if (*kind)
+        cJSON_AddStringToObject(details, "kind", kind);
+    cJSON_AddItemToObject(details, "causes", causes);
+    error_set(err, 422, "Invalid", "%s%s%s \"%s\" is invalid: %s%s%s", kind, *group ? "." : "", group, name,
+              shown > 1 ? "[" : "", buf_str(&list), shown > 1 ? "]" : "");
+    if (err && *err) {
+        free((*err)->details);
+        (*err)->details = json_text(details);
+    }
+    return false;
+}

@@ -1,0 +1,74 @@
+/* What the files of watches share: watch.c (their life), watch_events.c (what is written), watch_converted.c (objects that a webhook must
+ * convert). */
+#pragma once
+#include <pthread.h>
+#include <semaphore.h>
+#include "apiserver/object/table.h"
+#include "apiserver/server/server.h"
+
+#define QUEUE_BYTES ((size_t)8 * 1024 * 1024) /* what a client may lag behind */
+#define BOOKMARK_MS 60000
+
+struct watch {
+    struct cache_watcher base;
+    struct watch *next, **link; /* in watches->list */
+    struct watches *watches;
+    struct cache *cache;
+    const struct resource *resource; /* held */
+    struct httpd_stream *stream;
+    struct audit_record *audit; /* of its request; may be NULL */
+    char *ns;
+    struct object_filter filter;
+    struct api_accept accept;
+    enum table_include include;
+    bool table_started; /* the first Table of a watch has the columns */
+    bool bookmarks, starting;
+    bool over; /* nothing more is to be sent; under the watchers' lock */
+    struct cache_event **pending;
+    size_t pending_count, pending_cap;
+    int64_t deadline_ms, bookmark_ms;
+    bool last_bookmark_sent;
+    atomic_bool gone;  /* the client left, or the watch must end */
+    /* Of a watch whose events a webhook must convert: it stays `starting`, and its thread takes them from `pending`. */
+    bool converts;
+    sem_t wake;
+    atomic_bool ended; /* that thread touches the watch no more */
+    atomic_bool ready; /* set up; the keeper may touch it */
+};
+
+struct watches {
+    struct storage *storage;
+    pthread_mutex_t mutex;
+    pthread_cond_t wake;
+    struct watch *list;
+    bool stopping;
+    pthread_t keeper;
+};
+
+/* --- watch_events.c: under the watchers' lock, or by who alone writes --- */
+/* Does this watch get the bytes that all others get? */
+bool watch_shares_bytes(const struct watch *w);
+void watch_send(struct watch *w, struct cache_event *e);
+/* An object that was there before the watch. */
+void watch_send_initial(struct watch *w, struct stored *s);
+/* object: the stored form, parsed; taken. */
+void watch_write(struct watch *w, const char *type, cJSON *object);
+void watch_write_error(struct watch *w, const struct error *err);
+void watch_write_bookmark(struct watch *w, uint64_t revision, bool initial_end);
+
+/* --- watch.c --- */
+/* What is known until the stream starts. */
+struct watch_request {
+    struct watch *w; /* not registered anywhere yet */
+    struct list_options options;
+};
+/* From here on the keeper owns the watch (once it is ready) and no longer the request. False, with
+ * the answer given and q consumed, when the server stops. */
+bool watch_enlist(struct server_request *q);
+/* Answers with the stream; consumes q. queue: what it may hold at once. */
+void watch_start_stream(struct server_request *q, struct watch *w, size_t queue);
+void watch_wake_keeper(struct watches *all);
+
+/* --- watch_converted.c --- */
+/* A thread of its own writes what this watch gets; consumes q. from_now: it begins with what there is, or as its options say. */
+void watch_converted(struct server_request *q, bool from_now);

@@ -1,0 +1,155 @@
+/* What the parts of the storage share: stored.c (one object), cacher.c (caches and events), sync.c
+ * (the thread that follows the store, and waiting for it), storage.c (writes), upkeep.c (the
+ * leader, compaction, keys with a time to live). */
+#pragma once
+#include <pthread.h>
+#include <stdatomic.h>
+#include <string.h>
+#include "apiserver/object/resource.h"
+#include "apiserver/storage/cacher.h"
+#include "apiserver/storage/etcd_client.h"
+
+#define REGISTRY "/registry/"
+
+/* --- storage.c --- */
+/* The object of a kv in the store's answer; *object stays NULL when it is none. False when it cannot be
+ * decrypted. */
+bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, struct stored **object,
+                     struct error **err);
+/* 503. Why is for the log: clients need not know where the store is. */
+void storage_unavailable(struct error **err, const struct error *why);
+
+/* --- cacher.c --- */
+struct event_ring {
+    struct cache_event **items;
+    size_t cap, first, count, bytes;
+    uint64_t floor; /* all events after this revision are here */
+};
+struct remembered {
+    struct tree_root *root;
+    uint64_t revision;
+    int64_t time_ms;
+};
+#define REMEMBER_MAX 16
+
+struct cache {
+    const struct resource *resource; /* of a custom one only what all have in common */
+    struct storage *storage;
+    char *name;   /* "pods", "deployments.apps" */
+    char *prefix; /* "/registry/pods/" */
+    size_t prefix_len;
+    /* Lock order: watchers_mutex, then tree_mutex. */
+    pthread_mutex_t watchers_mutex;
+    struct cache_watcher *watchers;
+    struct event_ring ring;
+    pthread_mutex_t tree_mutex;
+    struct tree tree;
+    uint64_t revision; /* of the last change of this resource */
+    struct remembered remembered[REMEMBER_MAX];
+    bool custom;
+    /* Only then (added.c); guarded by storage->custom_mutex. */
+    int holders;
+    struct cache *next;
+    /* Also only then; guarded by loading_mutex, which is taken before the others. */
+    pthread_mutex_t loading_mutex;
+    bool loading;
+    uint64_t loaded; /* what the load has shown: later changes are applied */
+    struct change_waiting *waiting, **waiting_end;
+};
+struct cache *cache_new(struct storage *s, const struct resource *r);
+static inline bool cache_has_key(const struct cache *c, const char *key)
+{
+    return !strncmp(key, c->prefix, c->prefix_len);
+}
+void cache_free(struct cache *c);
+/* Forgets events and snapshots that are too old to be asked for. */
+void cache_tidy(struct cache *c);
+/* Replaces everything: tree (taken) as of revision. */
+void cache_load(struct cache *c, struct tree *tree, uint64_t revision);
+/* object: taken; NULL: the key was deleted. */
+void cache_apply(struct cache *c, const char *key, struct stored *object, uint64_t revision);
+
+/* --- sync.c --- */
+#define READERS 2
+struct waiter {
+    struct waiter *next;
+    uint64_t revision;
+    int64_t deadline_ms;
+    bool named; /* the client named the revision */
+    storage_fn *fn;
+    void *userdata;
+};
+#define WRITTEN_MAX 64
+struct storage {
+    struct etcd_client *etcd;
+    struct etcd_watch *watch;
+    struct cache **caches; /* of the built-in resources: they stay as they are */
+    size_t cache_count;
+    pthread_mutex_t custom_mutex;
+    struct cache *custom; /* of the custom ones; added by the thread that follows the store */
+    atomic_bool stopping, reload;
+    atomic_uint_fast64_t revision;
+    atomic_uint_fast64_t compacted; /* lists of earlier revisions are the store's to refuse */
+    pthread_t sync_thread, timer_thread, readers[READERS], upkeep_thread;
+    int64_t compaction_interval_ms;
+    int timeout_ms; /* of a request's question to the store */
+
+    pthread_mutex_t mutex;  /* all below */
+    pthread_cond_t changed; /* ready, stopping */
+    pthread_cond_t asked;   /* asking is not empty, stopping */
+    bool ready;
+    struct waiter *asking, *asking_end; /* want a question to be put to the store */
+    struct waiter *waiting;             /* for a revision */
+    unsigned questions;                 /* on their way */
+    int64_t asked_us;                   /* when the last was put; monotonic */
+    int64_t gap_us;                     /* from then to the next one */
+
+    /* What we wrote ourselves, by revision: the store's watch brings it back to us, and need not be read. */
+    pthread_mutex_t written_mutex;
+    struct stored *written[WRITTEN_MAX];
+
+    pthread_mutex_t unreadable_mutex;
+    struct unreadable *unreadable;
+    atomic_bool any_unreadable;
+
+    pthread_mutex_t lease_mutex; /* shared leases, by ttl */
+    struct {
+        int64_t ttl, made_ms;
+        uint64_t id;
+    } leases[4];
+};
+bool sync_start(struct storage *s, struct error **err);
+void sync_stop(struct storage *s);
+/* Keeps a reference for when the store's watch tells of it. */
+void sync_note_written(struct storage *s, struct stored *object);
+
+/* --- added.c --- */
+/* A change that the store tells of, and a new load of everything; on the thread that follows the store. object and tree are taken. */
+void cache_change(struct cache *c, const char *key, struct stored *object, uint64_t revision);
+void cache_replace(struct cache *c, struct tree *tree, uint64_t revision);
+/* The cache that a key belongs to, or NULL; held. */
+struct cache *storage_find_cache(struct storage *s, const char *key);
+void cache_cleanup(struct cache **c);
+#define cleanup_cache __attribute__((cleanup(cache_cleanup)))
+/* All caches, each held; give them back with caches_release. */
+struct caches {
+    size_t count;
+    struct cache **items;
+};
+struct caches storage_all_caches(struct storage *s);
+void caches_release(struct caches *all);
+#define cleanup_caches __attribute__((cleanup(caches_release)))
+
+/* --- unreadable.c --- */
+void unreadable_note(const struct cache *c, const char *key, const struct buf *value,
+                     const struct error *why);
+void unreadable_forget(struct storage *s, const char *key); /* NULL: all */
+/* Has everything loaded anew when all of them can be decrypted by now. */
+void unreadable_retry(struct storage *s);
+
+/* --- upkeep.c --- */
+bool upkeep_start(struct storage *s, struct error **err);
+void upkeep_stop(struct storage *s);
+/* A lease that lives for at least ttl seconds more; many keys share one. 0 with an error. */
+uint64_t upkeep_lease(struct storage *s, int64_t ttl, struct error **err);
+void upkeep_forget_lease(struct storage *s, uint64_t id);

@@ -1,0 +1,38 @@
+/* An object as the watch cache holds it. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include "common/buf.h"
+
+/* One object as served: immutable, reference-counted. */
+struct stored {
+    int refs;          /* atomic */
+    bool stale;        /* was read from the store, where it is not encrypted as it would be today */
+    uint64_t revision; /* etcd mod revision = metadata.resourceVersion */
+    char *key;         /* etcd key */
+    const char *ns, *name, *uid;
+    char *json; /* with metadata.resourceVersion, apiVersion and kind */
+    size_t len;
+    const char **labels;              /* key, value, key, value, ..., NULL */
+    const char **fields;              /* values of resource->field_selectors, in their order */
+    size_t revision_at, revision_len; /* where in json the digits of metadata.resourceVersion are */
+};
+struct stored *stored_ref(struct stored *s);
+void stored_unref(struct stored *s);
+void stored_cleanup(struct stored **s);
+bool stored_has_label(const struct stored *s, const char *key, const char *value);
+/* The same object at the same revision with another text: as another version shows it. NULL when it
+ * is no object. */
+struct stored *stored_with(const struct stored *s, const cJSON *object);
+/* The same object with another resourceVersion (what a DELETED event shows). */
+struct stored *stored_at_revision(const struct stored *s, uint64_t revision);
+#define cleanup_stored __attribute__((cleanup(stored_cleanup)))
+
+struct resource;
+/* value: JSON as the store has it. dom: what stored_print made it of, or NULL. NULL when it is no
+ * object. */
+struct stored *stored_new(const struct resource *r, const char *key, uint64_t revision,
+                          const char *value, size_t len, const cJSON *dom);
+/* The form that is written: kind, apiVersion, metadata first; no resourceVersion. */
+void stored_print(const cJSON *object, struct buf *out);

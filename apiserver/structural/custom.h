@@ -1,0 +1,41 @@
+/* The types of custom resources, made at run time from a CustomResourceDefinition. */
+#pragma once
+#include <cjson/cJSON.h>
+#include "apiserver/schema/decode.h"
+#include "apiserver/schema/field_errors.h"
+#include "common/arena.h"
+
+struct custom_type {
+    struct schema_type type;       /* first: a schema_type with SCHEMA_IS_CUSTOM is one of these */
+    const cJSON *schema;           /* openAPIV3Schema, within the definition */
+    const cJSON *columns;          /* additionalPrinterColumns, or NULL */
+    const cJSON *scale;            /* subresources.scale, or NULL */
+    const char *const *selectable; /* "spec.color", ..., NULL; or NULL for none */
+    bool has_status;
+    struct rules *rules;     /* NULL: there are none */
+    struct schema_type list; /* of its objects */
+};
+
+static inline const struct custom_type *custom_of(const struct schema_type *t)
+{
+    return (const struct custom_type *)(const void *)t;
+}
+
+/* Lives in the arena and speaks of the definition's strings. The caller frees its rules. */
+struct custom_type *custom_type_new(struct arena *owner, const cJSON *definition,
+                                    const cJSON *version);
+
+/* --- objects of such a type --- */
+/* Drops what the definition does not know, noting it in strict (may be NULL). False on metadata
+ * that is none. */
+bool custom_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
+                   struct error **err);
+/* Nulls of fields that are not nullable count as absent: in what is created, updated and patched,
+ * not in what is applied. */
+void custom_drop_nulls(const struct schema_type *t, cJSON *object);
+void custom_default(const struct schema_type *t, cJSON *object);
+void custom_validate(const struct schema_type *t, const cJSON *object, const cJSON *old,
+                     bool status_only, struct field_errors *errors);
+/* The object as t's version shows it (conversion None): with its apiVersion, without what the
+ * definition does not know (any more), with the defaults that it has (by now). A new object. */
+cJSON *custom_as(const struct schema_type *t, const cJSON *object);

@@ -1,0 +1,115 @@
+/* Decoding, defaults and validation of whole custom objects. */
+#include <math.h>
+#include "apiserver/structural/custom.h"
+#include "apiserver/structural/rules.h"
+#include "apiserver/structural/structural.h"
+#include "common/mem.h"
+
+/* All but metadata, kind and apiVersion, which are Kubernetes' own. */
+static void prune(const struct custom_type *c, cJSON *object, struct strict_errors *strict)
+{
+    const cJSON *properties = json_get(c->schema, "properties");
+    for (cJSON *v = object->child, *next; v; v = next) {
+        next = v->next;
+        if (is_kinds_own(v->string))
+            continue;
+        const cJSON *own = json_get(properties, v->string);
+        if (own) {
+            structural_prune(own, v, v->string, strict);
+        } else if (!keeps_unknown(c->schema)) {
+            strict_note(strict, "unknown", v->string);
+            cJSON_Delete(cJSON_DetachItemViaPointer(object, v));
+        }
+    }
+}
+
+bool custom_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
+                   struct error **err)
+{
+    const struct custom_type *c = custom_of(t);
+    strict_drop_duplicates(object, strict);
+    /* Metadata is Kubernetes' own; the rest stays for pruning. */
+    const struct schema_field metadata = {.name = "metadata",
+                                          .type =
+                                              schema_find_type("meta.k8s.io", "v1", "ObjectMeta"),
+                                          .value = SCHEMA_MESSAGE,
+                                          .flags = SCHEMA_VALUE};
+    const struct schema_type meta_only = {.group = t->group,
+                                          .version = t->version,
+                                          .package = t->package,
+                                          .name = t->name,
+                                          .fields = &metadata,
+                                          .field_count = 1,
+                                          .flags = SCHEMA_IS_KIND | SCHEMA_PRESERVE_UNKNOWN};
+    if (!schema_decode(&meta_only, object, strict, err))
+        return false;
+    prune(c, object, strict);
+    return structural_decode_embedded(c->schema, object, err);
+}
+
+void custom_drop_nulls(const struct schema_type *t, cJSON *object)
+{
+    structural_drop_nulls(custom_of(t)->schema, object);
+}
+
+void custom_default(const struct schema_type *t, cJSON *object)
+{
+    structural_default(custom_of(t)->schema, object);
+}
+
+/* What the scale subresource shows is a number of replicas. */
+static void check_replicas(const struct custom_type *c, const cJSON *object, const char *member,
+                           struct field_errors *e)
+{
+    const char *path = json_map_str(c->scale, member);
+    const cJSON *v = path && *path == '.' ? json_path(object, path + 1) : NULL;
+    if (!cJSON_IsNumber(v) || v->valuedouble != floor(v->valuedouble))
+        return;
+    if (v->valuedouble < 0)
+        field_invalid(e, PATH_ROOT(path), v, "should be a non-negative integer");
+    else if (v->valuedouble > INT32_MAX)
+        field_invalid(e, PATH_ROOT(path), v, "should be less than or equal to %d", INT32_MAX);
+}
+
+/* Errors with which rules (x-kubernetes-validations) cannot be evaluated. */
+static bool hides_rules(enum field_error_type type)
+{
+    return type == FIELD_NOT_SUPPORTED || type == FIELD_REQUIRED || type == FIELD_TOO_LONG ||
+           type == FIELD_TOO_MANY || type == FIELD_TYPE_INVALID;
+}
+
+void custom_validate(const struct schema_type *t, const cJSON *object, const cJSON *old,
+                     bool status_only, struct field_errors *errors)
+{
+    const struct custom_type *c = custom_of(t);
+    size_t before = errors->count;
+    if (!status_only) {
+        structural_validate(c->schema, object, old, NULL, errors);
+        check_replicas(c, object, "specReplicasPath", errors);
+    } else if (json_get(object, "status")) {
+        structural_validate(json_path(c->schema, "properties.status"), json_get(object, "status"),
+                            json_get(old, "status"), PATH_ROOT("status"), errors);
+    }
+    check_replicas(c, object, "statusReplicasPath", errors);
+    for (size_t i = before; c->rules && i < errors->count; i++)
+        if (hides_rules(errors->items[i].type)) {
+            field_invalid(errors, PATH_ROOT("<nil>"), NULL,
+                          "some validation rules were not checked because the object was invalid; "
+                          "correct the existing errors to "
+                          "complete validation");
+            return;
+        }
+    if (c->rules)
+        rules_validate(c->rules, object, old, errors);
+}
+
+cJSON *custom_as(const struct schema_type *t, const cJSON *object)
+{
+    cJSON *o = json_dup(object);
+    cleanup_free char *version = mem_printf("%s/%s", t->group, t->version);
+    json_map_set_str(o, "apiVersion", version);
+    prune(custom_of(t), o, NULL);
+    structural_drop_nulls(custom_of(t)->schema, o);
+    structural_default(custom_of(t)->schema, o);
+    return o;
+}

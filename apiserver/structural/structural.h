@@ -1,0 +1,79 @@
+/* What the files about structural schemas share. A schema is the JSON of openAPIV3Schema or of a part of it. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include <string.h>
+#include "apiserver/schema/decode.h"
+#include "apiserver/schema/field_errors.h"
+#include "common/json.h"
+#include "common/strmap.h"
+
+#define PRESERVE      "x-kubernetes-preserve-unknown-fields"
+#define INT_OR_STRING "x-kubernetes-int-or-string"
+#define EMBEDDED      "x-kubernetes-embedded-resource"
+
+static inline bool structural_flag(const cJSON *schema, const char *name)
+{
+    return cJSON_IsTrue(json_get(schema, name));
+}
+
+static inline bool keeps_unknown(const cJSON *schema)
+{
+    return cJSON_IsTrue(json_get(schema, "x-kubernetes-preserve-unknown-fields"));
+}
+
+static inline bool is_kinds_own(const char *name)
+{
+    return !strcmp(name, "metadata") || !strcmp(name, "kind") || !strcmp(name, "apiVersion");
+}
+
+/* --- structural.c, structural_validate.c: one structural schema --- */
+void structural_prune(const cJSON *schema, cJSON *value, const char *path,
+                      struct strict_errors *strict);
+/* Nulls of fields that are not nullable and have no default count as absent. */
+void structural_drop_nulls(const cJSON *schema, cJSON *value);
+void structural_default(const cJSON *schema, cJSON *value);
+/* old: the value that this one replaces, or NULL. What was wrong before may stay wrong. p: NULL at
+ * the root. */
+void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *old,
+                         const struct field_path *p, struct field_errors *errors);
+
+/* --- patterns.c, formats.c --- */
+#define PATTERN_ERROR_MAX 300
+bool pattern_compiles(const char *pattern, char why[PATTERN_ERROR_MAX]);
+/* True also when the pattern is none. Patterns are RE2's, in Go's variant. */
+bool pattern_matches(const char *pattern, const char *text);
+bool format_is_known(const char *format);
+/* True also when the format is unknown. */
+bool format_matches(const char *format, const char *text);
+
+/* --- jsonpath.c: the simple paths of printer columns and of scale: .a.b, ['a'], [0], [*],
+ * [?(@.a=="b")] --- */
+/* The first value; NULL when there is none. */
+const cJSON *jsonpath_find(const cJSON *object, const char *path);
+
+/* Are there rules in CEL (x-kubernetes-validations) in it? */
+bool structural_has_rules(const cJSON *schema);
+
+/* --- structural_lists.c: lists that are sets or maps --- */
+/* Equal items in sets, equal keys in maps, in the whole value. */
+void structural_check_lists(const cJSON *schema, const cJSON *value, const struct field_path *p,
+                            struct field_errors *e);
+/* The items of a list by their keys (x-kubernetes-list-map-keys); empty for other lists. */
+struct list_index {
+    struct strmap items; /* the item's address, by its keys */
+    const cJSON *keys;
+};
+struct list_index list_index_of(const cJSON *schema, const cJSON *list);
+/* The item with the same keys, or NULL. */
+const cJSON *list_index_find(const struct list_index *x, const cJSON *item);
+void list_index_clear(struct list_index *x);
+#define cleanup_list_index __attribute__((cleanup(list_index_clear)))
+
+/* --- structural_embedded.c: objects within objects, with Kubernetes' own metadata --- */
+/* Brings their metadata into its form; false with an error where it has none. */
+bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct error **err);
+void structural_check_embedded(const cJSON *schema, const cJSON *value, const struct field_path *p,
+                               struct field_errors *e);
+/* The reason of structural_decode_embedded()'s error when only an apiVersion or a kind is wrong, which validation refuses too. */
+#define EMBEDDED_KIND_MISTAKE "EmbeddedKind"

@@ -1,0 +1,168 @@
+/* pods/exec, pods/attach, pods/portforward: after authorization and admission the client's
+ * connection becomes a tunnel to the kubelet of the pod's node, with the options renamed to the
+ * kubelet's query parameters. Each request runs on a thread of its own until the tunnel ends. */
+#include <string.h>
+#include <strings.h>
+#include "apiserver/auth/auth.h"
+#include "apiserver/backend/backend.h"
+#include "apiserver/request/query.h"
+#include "apiserver/subresources/connect.h"
+#include "apiserver/subresources/pod_log.h"
+#include "apiserver/write/write.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/tunnel.h"
+
+enum { COMMAND_MAX = 4096, PORTS_MAX = 64 };
+enum stream { EXEC, ATTACH, PORT_FORWARD };
+
+/* WebSocket clients ask by GET; to run something in a pod takes the right to create all the same.
+ */
+static bool may_create(struct write *w, struct error **err)
+{
+    struct request_info *info = &w->req->info;
+    const char *verb = info->verb;
+    if (!strcmp(verb, "create"))
+        return true;
+    info->verb = "create";
+    bool ok = auth_authorize(w->req, err);
+    info->verb = verb;
+    return ok;
+}
+
+/* What kubelet and runtime speak. A client that asks only for another is refused, and may come again with SPDY. */
+static bool protocol_is_known(const struct httpd_request *http, bool forward, struct error **err)
+{
+    static const char *const channels[] = {"v5.channel.k8s.io", "v4.channel.k8s.io", "v4.base64.channel.k8s.io",
+                                           "channel.k8s.io", "base64.channel.k8s.io"};
+    /* The first is for kubectl, the others are older than that. */
+    static const char *const ports[] = {"SPDY/3.1+portforward.k8s.io", "v4.channel.k8s.io", "v4.base64.channel.k8s.io",
+                                        "channel.k8s.io", "base64.channel.k8s.io"};
+    const char *const *known = forward ? ports : channels;
+    if (strcasecmp(httpd_header(http, "Upgrade"), "websocket") != 0)
+        return true;
+    if (httpd_header_first_of(http, "Sec-WebSocket-Protocol", known, ARRAY_LEN(channels)))
+        return true;
+    cleanup_buf struct buf asked = {0};
+    tunnel_protocols(http, " ", &asked);
+    if (!asked.len)
+        return true;
+    cleanup_buf struct buf supported = {0};
+    for (size_t k = 0; k < ARRAY_LEN(channels); k++)
+        buf_printf(&supported, "%s%s", k ? " " : "", known[k]);
+    api_error_bad_request(err, "unable to upgrade: requested protocol(s) are not supported: [%s]; supports [%s] and SPDY/3.1",
+                          buf_str(&asked), buf_str(&supported));
+    return false;
+}
+
+static void add_query_parameter(struct buf *b, const char *name, const char *value)
+{
+    buf_printf(b, "%c%s=", strchr(buf_str(b), '?') ? '&' : '?', name);
+    buf_add_urlencoded(b, value);
+}
+
+static void add_all(struct buf *b, const struct httpd_request *http, const char *from,
+                    const char *to, size_t max)
+{
+    cleanup_free const char **values = mem_alloc(max * sizeof *values);
+    size_t n = httpd_query_all(http, from, values, max);
+    for (size_t i = 0; i < n && i < max; i++)
+        add_query_parameter(b, to, values[i]);
+}
+
+static void add_flag(struct buf *b, const struct httpd_request *http, const char *from, const char *to)
+{
+    if (query_bool(http, from))
+        add_query_parameter(b, to, "1");
+}
+
+static void add_options(struct write *w, enum stream stream, struct buf *path)
+{
+    const struct httpd_request *http = w->req->http;
+    if (stream == PORT_FORWARD) {
+        add_all(path, http, "ports", "port", PORTS_MAX);
+        return;
+    }
+    add_flag(path, http, "stdin", "input");
+    add_flag(path, http, "stdout", "output");
+    add_flag(path, http, "stderr", "error");
+    add_flag(path, http, "tty", "tty");
+    if (stream == EXEC)
+        add_all(path, http, "command", "command", COMMAND_MAX);
+}
+
+/* The kubelet's address, and the path there. */
+static char *find_kubelet(struct write *w, enum stream stream, struct buf *path, struct error **err)
+{
+    cleanup_stored struct stored *s = storage_get(w->req->storage, w->stored, w->ns, w->name, err);
+    cleanup_json cJSON *pod = s ? json_parse(s->json, s->len, err) : NULL;
+    if (!pod)
+        return NULL;
+    bool forward = stream == PORT_FORWARD;
+    const char *container =
+        forward ? "" : pod_choose_container(pod, httpd_query(w->req->http, "container"), err);
+    if (!container)
+        return NULL;
+    const char *node = json_str_or(pod, "spec.nodeName", "");
+    if (!*node) {
+        api_error_bad_request(err, "pod %s does not have a host assigned", w->name);
+        return NULL;
+    }
+    buf_printf(path, "/%s/%s/%s", forward ? "portForward" : w->sub, w->ns, w->name);
+    if (!forward) {
+        buf_addc(path, '/');
+        buf_add_urlencoded(path, container);
+    }
+    add_options(w, stream, path);
+    return backend_kubelet_url(w->req->storage, node, err);
+}
+
+static struct tunnel *open_stream(struct write *w, enum stream stream, struct error **err)
+{
+    cleanup_buf struct buf path = {0};
+    if (!may_create(w, err) || !admit_connection(w, NULL, err))
+        return NULL;
+    cleanup_free char *server = find_kubelet(w, stream, &path, err);
+    if (!server)
+        return NULL;
+    if (!tunnel_wanted(w->req->http)) {
+        api_error_bad_request(err, "Upgrade request required");
+        return NULL;
+    }
+    if (!protocol_is_known(w->req->http, stream == PORT_FORWARD, err))
+        return NULL;
+    struct tunnel_target target = {
+        .server = server, .path = buf_str(&path), .tls = backend_kubelets(w->req->config)->tls};
+    struct error *failure = NULL;
+    struct tunnel *t = tunnel_open(w->req->http, &target, &failure);
+    if (!t) {
+        error_set(err, 500, "", "error dialing backend: %s", error_message(failure));
+        error_free(failure);
+    }
+    return t;
+}
+
+static void serve_stream(struct write *w, enum stream stream)
+{
+    cleanup_error struct error *err = NULL;
+    struct tunnel *t = open_stream(w, stream, &err);
+    if (t)
+        tunnel_run(t, api_answered(w->req, tunnel_status(t)));
+    else
+        api_reply_error(w->req, err);
+}
+
+void pod_exec(struct write *w)
+{
+    serve_stream(w, EXEC);
+}
+
+void pod_attach(struct write *w)
+{
+    serve_stream(w, ATTACH);
+}
+
+void pod_port_forward(struct write *w)
+{
+    serve_stream(w, PORT_FORWARD);
+}

@@ -1,0 +1,248 @@
+/* The apiserver's reverse proxy: the client's request is sent on, and the answer is passed back as
+ * it comes; an upgrade becomes a tunnel. Authorization, impersonation and hop-by-hop headers are
+ * left out, and redirects and links in HTML are rewritten to lead through the proxy again. Where a
+ * pod, service or node is reached is decided in proxy_target.c. */
+#include "apiserver/backend/backend.h"
+#include "apiserver/subresources/proxy.h"
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include "apiserver/subresources/connect.h"
+#include "apiserver/subresources/html_links.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/tunnel.h"
+
+/* RFC 9110 section 7.6.1: between two neighbours only. */
+static bool hop_by_hop(const char *name)
+{
+    static const char *const names[] = {"Connection",       "Keep-Alive", "Proxy-Authenticate",
+                                        "Proxy-Connection", "TE",         "Proxy-Authorization",
+                                        "Trailer",          "Upgrade",    "Transfer-Encoding"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        if (!strcasecmp(name, names[i]))
+            return true;
+    return false;
+}
+
+struct transfer {
+    struct passage passage;
+    const struct proxy_route *route;
+    struct buf headers; /* of the request */
+    bool no_body;
+    bool is_page; /* its links are rewritten */
+    struct html_links links;
+};
+
+/* --- the request --- */
+
+/* Credentials and impersonation are for the apiserver, not for the backend. */
+static bool is_for_us(const char *name)
+{
+    return !strcasecmp(name, "Authorization") || !strncasecmp(name, "Impersonate-", 12);
+}
+
+static void pass_header(void *ctx, const char *name, const char *value)
+{
+    struct transfer *t = ctx;
+    if (hop_by_hop(name) || is_for_us(name) || !strcasecmp(name, "Host") ||
+        !strcasecmp(name, "Content-Length") || !strcasecmp(name, "Expect") ||
+        !strncasecmp(name, "X-Forwarded-", 12) ||
+        (t->route->withholds && t->route->withholds(t->passage.req, name)))
+        return;
+    http_add_header(&t->headers, name, value);
+}
+
+static void prepare_headers(struct transfer *t)
+{
+    struct httpd_request *http = t->passage.req->http;
+    httpd_headers_prefixed(http, "", pass_header, t);
+    if (t->route->headers)
+        buf_adds(&t->headers, t->route->headers);
+    const char *host = httpd_header(http, "Host"), *before = httpd_header(http, "X-Forwarded-For");
+    cleanup_free char *from = mem_strdup(httpd_client_address(http));
+    char *port = from ? strrchr(from, ':') : NULL;
+    if (port)
+        *port = 0;
+    cleanup_free char *chain =
+        mem_printf("%s%s%s", before ? before : "", before ? ", " : "", from ? from : "");
+    http_add_header(&t->headers, "X-Forwarded-For", chain);
+    http_add_header(&t->headers, "X-Forwarded-Uri", httpd_raw_path(http));
+    http_add_header(&t->headers, "X-Forwarded-Proto", "https");
+    if (host)
+        http_add_header(&t->headers, "X-Forwarded-Host", host);
+}
+
+/* --- the answer --- */
+
+/* A redirection within the server leads through us again. */
+static void add_location(struct transfer *t, const char *value)
+{
+    struct httpd_request *http = t->passage.req->http;
+    const char *path = value;
+    size_t n = strlen(t->route->server);
+    if (!strncmp(value, t->route->server, n) && (!value[n] || value[n] == '/'))
+        path = value + n;
+    bool inside = path != value || (*value == '/' && value[1] != '/');
+    cleanup_free char *rewritten =
+        inside ? mem_printf("%s%s", t->links.prefix, *path ? path : "/") : mem_strdup(value);
+    httpd_add_header(http, "Location", rewritten);
+}
+
+static bool start_answer(void *userdata, const struct http_response *r)
+{
+    struct transfer *t = userdata;
+    struct httpd_request *http = t->passage.req->http;
+    if (t->route->refuses_redirects && r->status / 100 == 3 && http_header(r, "Location")) {
+        static const char why[] =
+            "the backend attempted to redirect this request, which is not permitted";
+        httpd_reply(api_answered(t->passage.req, 502), 502, "text/plain", why, sizeof why - 1);
+        return false;
+    }
+    const char *type = NULL;
+    bool encoded = false;
+    for (const char *line = NULL; (line = http_next_header(r, line));) {
+        const char *value = strstr(line, ": ");
+        cleanup_free char *name = mem_strndup(line, (size_t)(value - line));
+        value += 2;
+        if (hop_by_hop(name) || !strcasecmp(name, "Content-Length"))
+            continue;
+        encoded |= !strcasecmp(name, "Content-Encoding");
+        if (!strcasecmp(name, "Content-Type"))
+            type = value;
+        else if (!strcasecmp(name, "Location"))
+            add_location(t, value);
+        else
+            httpd_add_header(http, name, value);
+    }
+    t->is_page = type && !encoded && *t->links.prefix && !strncasecmp(type, "text/html", 9);
+    http = api_answered(t->passage.req, r->status);
+    if (t->no_body || r->status == 204 || r->status == 304)
+        httpd_reply(http, r->status, type, "", 0);
+    else
+        passage_start(&t->passage, http, r->status, type);
+    return true;
+}
+
+static bool pass_body(void *userdata, const char *bytes, size_t len)
+{
+    struct transfer *t = userdata;
+    if (!t->is_page)
+        return passage_write(&t->passage, bytes, len);
+    cleanup_buf struct buf out = {0};
+    html_links_feed(&t->links, bytes, len, &out);
+    return passage_write(&t->passage, buf_str(&out), out.len);
+}
+
+/* What a page that ended within a tag still owes. */
+static void end_body(struct passage *p)
+{
+    struct transfer *t = (struct transfer *)p;
+    cleanup_buf struct buf left = {0};
+    html_links_end(&t->links, &left);
+    if (left.len)
+        passage_write(p, left.data, left.len);
+}
+
+static void reply_unreachable(struct api_request *req, const char *why)
+{
+    cleanup_error struct error *err = NULL;
+    error_set(&err, 503, "ServiceUnavailable", "error trying to reach service: %s", why);
+    err->details = mem_strdup("{}");
+    api_reply_error(req, err);
+}
+
+static void pass_request(struct api_request *req, const struct proxy_route *route, const char *path)
+{
+    struct httpd_request *http = req->http;
+    struct transfer t = {
+        .passage = {.req = req, .end = end_body},
+        .route = route,
+        .links = {.prefix = route->prefix ? route->prefix : "", .server = route->server}};
+    cleanup_free char *url = mem_printf("%s%s", route->server, path), *body = NULL;
+    cleanup_free char *method = mem_strdup(httpd_method(http)); /* these outlive the request */
+    t.no_body = !strcmp(method, "HEAD");
+    prepare_headers(&t);
+    size_t len = 0;
+    const char *sent = httpd_body(http, &len);
+    if (len || !strcmp(method, "POST") || !strcmp(method, "PUT") || !strcmp(method, "PATCH"))
+        body = mem_dup(len ? sent : "", len + 1);
+    struct http_request q = {.method = method,
+                             .url = url,
+                             .headers = buf_str(&t.headers),
+                             .body = body,
+                             .body_len = len,
+                             .timeout_ms = route->timeout_ms,
+                             .on_head = start_answer,
+                             .on_body = pass_body,
+                             .userdata = &t};
+    cleanup_http_response struct http_response r = {0};
+    cleanup_error struct error *err = NULL;
+    passage_exchange(&t.passage, route->backend, &q, &r, &err);
+    if (req->http)
+        reply_unreachable(req, error_message(err));
+    buf_free(&t.headers);
+}
+
+static void pass_upgrade(struct api_request *req, const struct proxy_route *route, const char *path)
+{
+    cleanup_error struct error *failure = NULL;
+    struct tunnel_target to = {.server = route->server,
+                               .path = path,
+                               .tls = route->backend->tls,
+                               .headers = route->headers};
+    struct tunnel *t = tunnel_open(req->http, &to, &failure);
+    if (t)
+        tunnel_run(t, api_answered(req, tunnel_status(t)));
+    else
+        reply_unreachable(req, error_message(failure));
+}
+
+void proxy_forward(struct api_request *req, const struct proxy_route *route)
+{
+    const char *query = httpd_query_string(req->http);
+    cleanup_free char *path = mem_printf("%s%s%s", route->path, *query ? "?" : "", query);
+    if (tunnel_wanted(req->http))
+        pass_upgrade(req, route, path);
+    else
+        pass_request(req, route, path);
+}
+
+/* Relative links in a page at "/" need the slash. */
+static void redirect_to_root(struct write *w)
+{
+    struct httpd_request *http = w->req->http;
+    const char *query = httpd_query_string(http);
+    cleanup_free char *to = mem_printf("%s/%s%s", httpd_raw_path(http), *query ? "?" : "", query);
+    httpd_add_header(http, "Location", to);
+    httpd_reply(api_answered(w->req, 301), 301, NULL, "", 0);
+}
+
+void proxy_handle(struct write *w)
+{
+    struct httpd_request *http = w->req->http;
+    const char *raw = httpd_raw_path(http), *rest = proxy_rest(raw), *method = httpd_method(http);
+    if (!*rest && !tunnel_wanted(http) && (!strcmp(method, "GET") || !strcmp(method, "HEAD"))) {
+        redirect_to_root(w);
+        return;
+    }
+    cleanup_error struct error *err = NULL;
+    struct proxy_target target;
+    if (!admit_connection(w, proxy_rest(httpd_path(w->req->http)), &err)) {
+        api_reply_error(w->req, err);
+        return;
+    }
+    if (!proxy_find(w, &target, &err)) {
+        api_reply_error(w->req, err);
+        proxy_target_clear(&target);
+        return;
+    }
+    cleanup_free char *prefix = *rest ? mem_strndup(raw, (size_t)(rest - raw)) : NULL;
+    const struct backend *b =
+        target.is_kubelet ? backend_kubelets(w->req->config) : backend_others();
+    proxy_forward(w->req, &(struct proxy_route){.server = target.server,
+                                                .path = *rest ? rest : "/",
+                                                .backend = b,
+                                                .prefix = prefix});
+    proxy_target_clear(&target);
+}

@@ -1,0 +1,36 @@
+/* Questions that are answered and never stored: reviews, and requests for tokens. */
+#include "apiserver/admission/plugins.h"
+#include "apiserver/auth/auth.h"
+#include "apiserver/auth/token.h"
+#include "apiserver/schema/protobuf.h"
+#include "apiserver/write/write.h"
+#include "common/json.h"
+
+void answer_review(struct write *w)
+{
+    cleanup_error struct error *err = NULL;
+    if (w->req->accept.form != FORM_OBJECT)
+        error_set(&err, 406, "NotAcceptable",
+                  "only the following media types are accepted: application/json, "
+                  "application/yaml, " PROTOBUF_MEDIA_TYPE);
+    cleanup_json cJSON *object = !err && w->r->type ? write_decode(w, w->r->type, &err) : NULL;
+    if (!object || !access_review(w->req, object, &err))
+        api_reply_error(w->req, err);
+    else
+        api_reply_json(w->req, 201, object);
+}
+
+/* serviceaccounts/token: answered, never stored. */
+void give_token(struct write *w)
+{
+    cleanup_error struct error *err = NULL;
+    const struct schema_type *type = schema_find("authentication.k8s.io", "v1", "TokenRequest");
+    cleanup_json cJSON *object = write_decode(w, type, &err);
+    if (!object || !write_admit(w, ADMISSION_CREATE, type, object, &err) ||
+        !token_request(w->req,
+                       admission_runs(NODE_RESTRICTION) ? auth_node_name(&w->req->user) : NULL,
+                       object, &err))
+        api_reply_error(w->req, err);
+    else
+        api_reply_json(w->req, 201, object);
+}

@@ -1,0 +1,175 @@
+/* Creates an object, for POST and for a PUT or apply that finds none. The order is: defaults,
+ * managedFields, mutating admission, generated name and the server's metadata, validation,
+ * validating admission, storage. Only the last step is retried: when a generated name is taken, or
+ * when the namespace has changed since admission saw it. */
+#include <string.h>
+#include "apiserver/admission/admission.h"
+#include "apiserver/apply/managed.h"
+#include "apiserver/auth/rbac.h"
+#include "apiserver/object/defaults.h"
+#include "apiserver/write/write.h"
+#include "common/json.h"
+#include "common/mem.h"
+
+/* Kubernetes gives up after that many generated names were taken. */
+enum { NAME_ATTEMPTS = 8, NAME_MAX_LENGTH = 63, NAMESPACE_ATTEMPTS = 5 };
+
+static void generate_name(cJSON *object, const char *base)
+{
+    char suffix[6];
+    meta_name_suffix(suffix);
+    cleanup_free char *name = mem_printf("%.*s%s", NAME_MAX_LENGTH - 5, base, suffix);
+    json_set_str(object, "metadata.name", name);
+}
+
+static struct stored *store(struct write *w, const cJSON *object, const struct stored *home, struct error **err)
+{
+    cleanup_json cJSON *converted = w->r->to_stored ? resource_to_stored(w->r, object, err) : NULL;
+    if (w->r->to_stored && !converted)
+        return NULL;
+    return storage_create(w->req->storage, w->stored, converted ? converted : object, home, NULL, 0,
+                          err);
+}
+
+/* Judges the namespace again each time that it changed meanwhile. */
+static struct stored *store_in_namespace(struct write *w, struct admission_request *a, struct error **err)
+{
+    const cJSON *object = a->object;
+    const struct allocator *allocator = w->r->allocator;
+    for (int attempt = 1;; attempt++) {
+        struct error *why = NULL;
+        struct stored *s = allocator ? allocator->create(w->req->storage, a->home, object, &why)
+                                     : store(w, object, a->home, &why);
+        if (!error_is(why, "WitnessChanged")) {
+            error_move(err, why);
+            return s;
+        }
+        error_free(why);
+        if (!namespace_lifecycle_recheck(a, err))
+            return NULL;
+        if (attempt == NAMESPACE_ATTEMPTS) { /* it changes all the time: without a witness then */
+            stored_unref(a->home);
+            a->home = NULL;
+        }
+    }
+}
+
+/* As the answer to a dry run: everything but the store's own part. */
+static void reply_dry_run(struct write *w, cJSON *object)
+{
+    cleanup_error struct error *err = NULL;
+    const char *name = json_str_or(object, "metadata.name", "");
+    cleanup_stored struct stored *existing =
+        storage_get(w->req->storage, w->stored, w->ns, name, NULL);
+    if (existing) {
+        api_error_already_exists(&err, w->r, name);
+        api_reply_error(w->req, err);
+        return;
+    }
+    if (w->r->allocator) {
+        struct claims claims = {0};
+        bool ok = w->r->allocator->allocate(w->req->storage, object, NULL, 1, &claims, &err);
+        claims_clear(&claims);
+        if (!ok) {
+            api_reply_error(w->req, err);
+            return;
+        }
+    }
+    api_reply_json(w->req, 201, object);
+}
+
+/* The client owns what it said, not what admission and the server add to it. */
+static bool note_manager(struct write *w, cJSON *object, struct error **err)
+{
+    char buffer[MANAGER_BUFFER];
+    struct field_manager who;
+    if (!write_manager(w, &who, buffer, err))
+        return false;
+    if (!w->applied)
+        managed_update(w->r->type, object, NULL, &who);
+    return true;
+}
+
+/* What the server adds to some kinds. */
+static bool complete(struct write *w, cJSON *object, struct error **err)
+{
+    if (w->r->complete)
+        w->r->complete(w->req, object);
+    return !w->r->prepare || w->r->prepare(object, NULL, NULL, err);
+}
+
+/* All but the store. generate: the beginning of the name that is to be made up, or NULL. */
+static bool prepare(struct write *w, struct admission_request *a, const char *generate, struct error **err)
+{
+    cJSON *object = a->object;
+    if (!meta_check_namespace(w, object, err))
+        return false;
+    default_whole_object(w->r, object);
+    if (!note_manager(w, object, err))
+        return false;
+    if (w->r->note_requestor)
+        w->r->note_requestor(w, object);
+    if (!admission_mutate(a, err) || (a->changed && !meta_check_namespace(w, object, err)))
+        return false;
+    if (generate && !*json_str_or(object, "metadata.name", ""))
+        generate_name(object, generate);
+    if (!meta_before_create(w, object, err) || !complete(w, object, err))
+        return false;
+    default_whole_object(w->r, object);
+    if (!write_validate(w->req, w->r, object, NULL, "", err) || !rbac_check_escalation(w->req, object, NULL, err))
+        return false;
+    write_warn(w, object, NULL);
+    return admission_validate(a, err);
+}
+
+static void create_object(struct write *w, cJSON *object)
+{
+    cleanup_error struct error *err = NULL;
+    cleanup_admission struct admission_request a;
+    write_admission(w, ADMISSION_CREATE, NULL, object, NULL, &a);
+    const char *base = json_str_or(object, "metadata.generateName", "");
+    cleanup_free char *generate = *base && !*json_str_or(object, "metadata.name", "") ? mem_strdup(base) : NULL;
+    if (!prepare(w, &a, generate, &err)) {
+        api_reply_error(w->req, err);
+        return;
+    }
+    if (w->dry_run) {
+        reply_dry_run(w, object);
+        return;
+    }
+    for (int attempt = 1;; attempt++) {
+        error_cleanup(&err);
+        err = NULL;
+        cleanup_stored struct stored *s = store_in_namespace(w, &a, &err);
+        if (s) {
+            write_reply_stored(w, 201, s);
+            return;
+        }
+        if (!generate || !error_is(err, "AlreadyExists") || attempt == NAME_ATTEMPTS)
+            break;
+        generate_name(object, generate);
+        default_whole_object(w->r, object); /* a label may carry the name */
+    }
+    if (w->r != w->stored && error_is(err, "AlreadyExists")) {
+        error_cleanup(&err);
+        err = NULL;
+        api_error_already_exists(&err, w->r, json_str_or(object, "metadata.name", ""));
+    }
+    api_reply_error(w->req, err);
+}
+
+void write_create_object(struct write *w, cJSON *object)
+{
+    create_object(w, object);
+    cJSON_Delete(object);
+}
+
+void write_create(struct write *w)
+{
+    cleanup_error struct error *err = NULL;
+    cJSON *object = write_decode(w, w->r->type, &err);
+    if (!object)
+        api_reply_error(w->req, err);
+    else
+        write_create_object(w, object);
+}

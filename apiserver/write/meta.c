@@ -1,0 +1,126 @@
+/* metadata: what the server alone decides. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "apiserver/kinds/strategy.h"
+#include "apiserver/schema/schema.h"
+#include "apiserver/write/write.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/text.h"
+#include "common/timefmt.h"
+
+bool meta_check_namespace(const struct write *w, cJSON *object, struct error **err)
+{
+    cJSON *meta = json_ensure_object(object, "metadata");
+    const char *ns = json_str_or(meta, "namespace", "");
+    if (!w->r->namespaced) {
+        json_remove(meta, "namespace");
+        return true;
+    }
+    if (*ns && strcmp(ns, w->ns) != 0) {
+        api_error_bad_request(err, "the namespace of the provided object does not match the "
+                                   "namespace sent on the request");
+        return false;
+    }
+    json_map_set_str(meta, "namespace", w->ns);
+    return true;
+}
+
+bool meta_check_name(const struct write *w, const cJSON *object, struct error **err)
+{
+    const char *name = json_str_or(object, "metadata.name", "");
+    if (!*name)
+        api_error_bad_request(
+            err,
+            "the name of the object (%s based on URL) was undeterminable: name must be provided",
+            w->name);
+    else if (strcmp(name, w->name) != 0)
+        api_error_bad_request(err,
+                              "the name of the object (%s) does not match the name on the URL (%s)",
+                              name, w->name);
+    else
+        return true;
+    return false;
+}
+
+bool meta_before_create(const struct write *w, cJSON *object, struct error **err)
+{
+    cJSON *meta = json_ensure_object(object, "metadata");
+    if (*json_str_or(meta, "resourceVersion", "")) {
+        error_set(err, 500, "", "resourceVersion should not be set on objects to be created");
+        return false;
+    }
+    static const char *const server_only[] = {"resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds",
+                                              "selfLink", "generation"};
+    for (size_t i = 0; i < ARRAY_LEN(server_only); i++)
+        json_remove(meta, server_only[i]);
+    char uid[37], now[TIME_TEXT_MAX];
+    meta_uuid(uid);
+    meta_now(now);
+    json_map_set_str(meta, "uid", uid);
+    json_map_set_str(meta, "creationTimestamp", now);
+    if (w->r->generation)
+        json_set_int(meta, "generation", 1);
+    return true;
+}
+
+bool meta_before_update(const struct write *w, cJSON *object, const cJSON *old, struct error **err)
+{
+    cJSON *meta = json_ensure_object(object, "metadata");
+    const cJSON *old_meta = json_get(old, "metadata");
+    const char *uid = json_str_or(meta, "uid", ""), *old_uid = json_str_or(old_meta, "uid", "");
+    if (*uid && strcmp(uid, old_uid) != 0) {
+        cleanup_free char *why = mem_printf(
+            "Precondition failed: UID in precondition: %s, UID in object meta: %s", uid, old_uid);
+        api_error_conflict(err, w->r, w->name, why);
+        return false;
+    }
+    const char *version = json_str_or(meta, "resourceVersion", "");
+    if ((!*version || !strcmp(version, "0")) && w->r->needs_resource_version) {
+        cleanup_field_errors struct field_errors errors = {0};
+        field_invalid_bare(&errors, PATH_CHILD(PATH_ROOT("metadata"), "resourceVersion"), "0x0",
+                           "must be specified for an update");
+        field_errors_check(&errors, w->r->group, w->r->kind, w->name, err);
+        return false;
+    }
+    if (*version && strcmp(version, "0") != 0 &&
+        strcmp(version, json_str_or(old_meta, "resourceVersion", "")) != 0) {
+        api_error_conflict(err, w->r, w->name, API_OBJECT_MODIFIED);
+        return false;
+    }
+    /* A changed creation time is refused by validation; one left out is meant to stay. */
+    if (!json_get(meta, "creationTimestamp"))
+        copy_field(meta, old_meta, "creationTimestamp");
+    json_remove(meta, "selfLink");
+    copy_field(meta, old_meta, "uid");
+    copy_field(meta, old_meta, "resourceVersion");
+    copy_field(meta, old_meta, "generation");
+    copy_field(meta, old_meta, "deletionTimestamp");
+    copy_field(meta, old_meta, "deletionGracePeriodSeconds");
+    return true;
+}
+
+/* Equal but for metadata and status? */
+static bool same_spec(const cJSON *a, const cJSON *b)
+{
+    const cJSON *m;
+    cJSON_ArrayForEach(m, a) if (strcmp(m->string, "metadata") != 0 &&
+                                 strcmp(m->string, "status") != 0 &&
+                                 !json_equal(m, json_get(b, m->string))) return false;
+    cJSON_ArrayForEach(m, b) if (strcmp(m->string, "metadata") != 0 &&
+                                 strcmp(m->string, "status") != 0 &&
+                                 !json_get(a, m->string)) return false;
+    return true;
+}
+
+void meta_bump_generation(const struct resource *r, cJSON *object, const cJSON *old)
+{
+    if (!r->generation)
+        return;
+    bool same = same_spec(object, old);
+    if (same && r->generation_counts_annotations)
+        same = json_equal_at(object, old, "metadata.annotations");
+    if (!same)
+        json_set_int(object, "metadata.generation", json_int(old, "metadata.generation", 0) + 1);
+}

@@ -1,0 +1,399 @@
+/* PUT and PATCH: one path for both, for apply, and for every subresource that changes an object.
+ * Making the new object, admission and validation all happen in storage_update's callback, so they
+ * run again after a conflict. An update that takes the last finalizer from an object due for
+ * deletion deletes it. */
+#include <string.h>
+#include "apiserver/admission/admission.h"
+#include "apiserver/apply/managed.h"
+#include "apiserver/auth/rbac.h"
+#include "apiserver/kinds/strategy.h"
+#include "apiserver/object/defaults.h"
+#include "apiserver/patch/patch.h"
+#include "apiserver/schema/schema.h"
+#include "apiserver/structural/custom.h"
+#include "apiserver/write/write.h"
+#include "common/json.h"
+#include "common/mem.h"
+
+enum { CLAIM_ATTEMPTS = 32 };
+
+/* One run of storage_update's callback, with what it leaves behind. */
+struct run {
+    struct update *u;
+    int attempt;
+    cJSON *asked; /* a Service before allocation */
+    cJSON *old;   /* the Service that it replaces */
+    struct claims claims;
+};
+
+/* Takes back what this write may not change. Gives the object to go on with (owned). */
+static cJSON *confine_update(const struct update *u, cJSON *object, const cJSON *old)
+{
+    const struct resource *r = u->w->r;
+    const struct subresource *sub = resource_subresource(r, u->sub);
+    if (sub && sub->confine)
+        return sub->confine(r, object, old);
+    if (r->has_status)
+        copy_field(object, old, "status");
+    return object;
+}
+
+static bool set_managers(struct update *u, cJSON *object, const cJSON *old, cJSON **applied,
+                         struct error **err)
+{
+    if (*applied) {
+        json_set(object, "metadata.managedFields", *applied);
+        *applied = NULL;
+        return true;
+    }
+    char buffer[MANAGER_BUFFER];
+    struct field_manager who;
+    if (!write_manager(u->w, &who, buffer, err))
+        return false;
+    managed_update(u->w->r->type, object, old, &who);
+    return true;
+}
+
+static bool check_meta(const struct write *w, cJSON *object, const cJSON *old, struct error **err)
+{
+    return meta_check_namespace(w, object, err) && meta_check_name(w, object, err) &&
+           meta_before_update(w, object, old, err);
+}
+
+/* Admission sees what the client sees: of a scale that alone. */
+static bool mutate(struct update *u, struct admission_request *a, cJSON **object, const cJSON *old, struct error **err)
+{
+    if (!admission_mutate(a, err))
+        return false;
+    if (!a->changed)
+        return true;
+    if (u->view)
+        u->view->take(u->w->r, *object, a->object);
+    /* Nobody may change more than the client. */
+    *object = confine_update(u, *object, old);
+    if (!u->view)
+        a->object = *object;
+    return check_meta(u->w, *object, old, err);
+}
+
+/* applied: the managed fields that an apply has made, or NULL; taken. The client owns what it said, not what admission and the server add. */
+static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, cJSON **applied,
+                               struct error **err)
+{
+    struct write *w = u->w;
+    const struct resource *r = w->r;
+    cJSON *object = *at;
+    if (!check_meta(w, object, old, err))
+        return false;
+    default_whole_object(r, object);
+    if (!set_managers(u, object, old, applied, err))
+        return false;
+    cleanup_json cJSON *view = u->view ? u->view->show(r, object) : NULL,
+                       *old_view = u->view ? u->view->show(r, old) : NULL;
+    cleanup_admission struct admission_request a;
+    write_admission(w, ADMISSION_UPDATE, write_body_type(w), view ? view : object,
+                    old_view ? old_view : old, &a);
+    if (!mutate(u, &a, at, old, err))
+        return false;
+    object = *at;
+    if (r->complete)
+        r->complete(w->req, object);
+    const struct subresource *sub = resource_subresource(r, u->sub);
+    if (r->prepare && !r->prepare(object, old, sub, err))
+        return false;
+    if (!subresource_is_status(sub))
+        meta_bump_generation(r, object, old);
+    if (!write_validate(w->req, r, object, old, u->sub, err) || !rbac_check_escalation(w->req, object, old, err))
+        return false;
+    write_warn(w, object, old);
+    return admission_validate(&a, err);
+}
+
+/* Who writes an object again as it is has it stored in the version that is stored by now: so are custom resources migrated. */
+static bool is_in_storage_version(const struct write *w, const cJSON *current)
+{
+    const char *version = json_str_or(current, "apiVersion", ""), *slash = strrchr(version, '/');
+    return !schema_is_custom(w->r->type) || !strcmp(slash ? slash + 1 : version, w->stored->version);
+}
+
+/* The new object, or NULL: with an error, or without one when nothing changes. */
+static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored *stored,
+                             struct error **err)
+{
+    (void)stored;
+    struct run *run = userdata;
+    struct update *u = run->u;
+    struct write *w = u->w;
+    const struct resource *r = w->r;
+    claims_clear(&run->claims);
+    u->u.claims = NULL;
+    u->u.claim_count = 0;
+    u->u.delete_instead = false;
+
+    cleanup_json cJSON *made = NULL;
+    const cJSON *old = resource_shown(r, current, &made, err);
+    if (!old)
+        return NULL;
+    cleanup_json cJSON *object = u->make(u, old, err);
+    if (!object)
+        return NULL;
+    object = confine_update(u, object, old);
+    cleanup_json cJSON *managed =
+        u->applies ? json_dup(json_path(object, "metadata.managedFields")) : NULL;
+    if (!admit_and_validate(u, &object, old, &managed, err))
+        return NULL;
+
+    if (meta_should_delete(object) &&
+        (!r->is_namespace || cJSON_GetArraySize(json_path(object, "spec.finalizers")) == 0)) {
+        u->u.delete_instead = true;
+        if (r->allocator)
+            r->allocator->release(old, &run->claims);
+    } else if (r->allocator && !*u->sub) {
+        json_cleanup(&run->asked);
+        json_cleanup(&run->old);
+        run->asked = json_dup(object);
+        run->old = json_dup(old);
+        if (!r->allocator->allocate(w->req->storage, object, old, run->attempt, &run->claims, err))
+            return NULL;
+    }
+    u->u.claims = run->claims.items;
+    u->u.claim_count = run->claims.count;
+    json_cleanup(&u->result);
+    u->result = w->dry_run ? json_dup(object) : NULL;
+    if (u->u.delete_instead) {
+        json_cleanup(&u->last);
+        u->last = json_dup(object);
+    } else if (json_equal(object, old) && is_in_storage_version(w, current)) {
+        return NULL;
+    }
+    cJSON *out = r->to_stored ? resource_to_stored(r, object, err) : object;
+    if (out == object)
+        object = NULL;
+    return out;
+}
+
+static bool run_dry(struct run *run, struct error **err)
+{
+    struct write *w = run->u->w;
+    cleanup_stored struct stored *s = storage_get(w->req->storage, w->stored, w->ns, w->name, err);
+    if (!s)
+        return false;
+    cleanup_json cJSON *current = json_parse(s->json, s->len, err);
+    if (!current)
+        return false;
+    struct error *why = NULL;
+    cJSON_Delete(
+        attempt_update(run, current, s, &why)); /* what it would have written is in u->result */
+    if (why) {
+        error_move(err, why);
+        return false;
+    }
+    if (!run->u->result)
+        run->u->result = write_view(w, s, err);
+    return run->u->result != NULL;
+}
+
+static void run_clear(struct run *run)
+{
+    claims_clear(&run->claims);
+    json_cleanup(&run->asked);
+    json_cleanup(&run->old);
+}
+
+/* Not-found and conflict errors name the resource as the client does. */
+static void in_clients_words(const struct write *w, struct error **err)
+{
+    if (w->r == w->stored || !err || !*err || !error_is(*err, "NotFound"))
+        return;
+    error_cleanup(err);
+    *err = NULL;
+    api_error_not_found(err, w->r, w->name);
+}
+
+struct stored *update_run(struct update *u, struct error **err)
+{
+    struct write *w = u->w;
+    struct run run = {.u = u};
+    if (w->dry_run) {
+        run.attempt = 1; /* choose among what is free: nothing will be claimed */
+        run_dry(&run, err);
+        in_clients_words(w, err);
+        run_clear(&run);
+        return NULL;
+    }
+    struct stored *s = NULL;
+    for (;; run.attempt++) {
+        u->u.change = attempt_update;
+        u->u.userdata = &run;
+        struct error *why = NULL;
+        s = storage_update(w->req->storage, w->stored, w->ns, w->name, &u->u, &why);
+        if (!why) /* stored, unchanged or deleted */
+            break;
+        if (error_is(why, "ClaimTaken") && run.attempt < CLAIM_ATTEMPTS && run.asked) {
+            struct error *explained = NULL;
+            if (w->r->allocator->explain_taken(w->req->storage, run.asked, run.old, &explained)) {
+                error_free(why);
+                continue;
+            }
+            error_free(why);
+            why = explained;
+        }
+        error_move(err, why);
+        in_clients_words(w, err);
+        break;
+    }
+    u->deleted = s && u->u.delete_instead;
+    run_clear(&run);
+    u->u.claims = NULL;
+    u->u.claim_count = 0;
+    return s;
+}
+
+void update_clear(struct update *u)
+{
+    json_cleanup(&u->result);
+    json_cleanup(&u->last);
+}
+
+/* --- PUT --- */
+
+static cJSON *make_put(struct update *u, const cJSON *current, struct error **err)
+{
+    (void)current;
+    (void)err;
+    return json_dup(u->userdata);
+}
+
+static void reply_view(struct update *u, const struct stored *s)
+{
+    cleanup_error struct error *err = NULL;
+    cleanup_json cJSON *object = s ? write_view(u->w, s, &err) : NULL;
+    cleanup_json cJSON *view = err ? NULL : u->view->show(u->w->r, object ? object : u->result);
+    if (view)
+        api_reply_json(u->w->req, 200, view);
+    else
+        api_reply_error(u->w->req, err);
+}
+
+void update_reply(struct update *u, struct stored *s, const struct error *err)
+{
+    struct write *w = u->w;
+    if (err)
+        api_reply_error(w->req, err);
+    else if (u->view)
+        reply_view(u, s);
+    else if (!s || u->deleted)
+        api_reply_json(w->req, 200, u->last ? u->last : u->result);
+    else
+        write_reply_stored(w, 200, s);
+}
+
+bool write_may_create(struct write *w, struct error **err)
+{
+    struct auth_attributes a;
+    auth_attributes_of(w->req, &a);
+    a.verb = "create";
+    cleanup_buf struct buf reason = {0};
+    if (auth_allowed(&a, &reason))
+        return true;
+    auth_forbidden(err, &a, buf_str(&reason));
+    return false;
+}
+
+void write_update(struct write *w)
+{
+    cleanup_error struct error *err = NULL;
+    cleanup_json cJSON *object = write_decode(w, w->r->type, &err);
+    if (!object || !meta_check_name(w, object, &err)) {
+        api_reply_error(w->req, err);
+        return;
+    }
+    struct update u = {.w = w, .make = make_put, .userdata = object, .sub = w->sub};
+    cleanup_stored struct stored *s = update_run(&u, &err);
+    if (err && error_is(err, "NotFound") && w->r->create_on_update && !*w->sub &&
+        !*json_str_or(object, "metadata.resourceVersion", "")) {
+        error_cleanup(&err);
+        err = NULL;
+        if (write_may_create(w, &err)) {
+            json_remove(object, "metadata.uid");
+            cJSON *create = object;
+            object = NULL;
+            write_create_object(w, create);
+        } else {
+            api_reply_error(w->req, err);
+        }
+    } else {
+        update_reply(&u, s, err);
+    }
+    update_clear(&u);
+}
+
+/* --- PATCH --- */
+
+/* Decodes a patched document in place. What is wrong with it, for the caller to free; or NULL. */
+static char *decode_patched(struct write *w, const struct schema_type *type, cJSON *object)
+{
+    cleanup_strict_errors struct strict_errors strict = {0};
+    cleanup_error struct error *why = NULL;
+    size_t len = 0;
+    const char *patch = httpd_body(w->req->http, &len);
+    cleanup_json cJSON *said =
+        w->field_validation == FIELD_VALIDATION_IGNORE ? NULL : json_parse(patch, len, NULL);
+    if (said)
+        strict_drop_duplicates(said, &strict);
+    if (!schema_decode(type, object, &strict, &why))
+        return mem_strdup(error_message(why));
+    if (schema_is_custom(type))
+        custom_drop_nulls(type, object);
+    for (size_t i = 0; w->field_validation == FIELD_VALIDATION_WARN && i < strict.count; i++)
+        api_warn(w->req, strict.items[i]);
+    return strict.count && w->field_validation == FIELD_VALIDATION_STRICT
+               ? strict_errors_text(&strict)
+               : NULL;
+}
+
+cJSON *update_patched(struct write *w, const struct schema_type *type, const cJSON *target,
+                      struct error **err)
+{
+    const char *content_type = httpd_header(w->req->http, "Content-Type");
+    enum patch_kind kind;
+    if (!patch_kind_parse(content_type ? content_type : "", &kind, err))
+        return NULL;
+    if (kind == PATCH_STRATEGIC && (type->flags & SCHEMA_IS_CUSTOM)) {
+        error_set(err, 415, "UnsupportedMediaType",
+                  "the body of the request was in an unknown format - accepted media types include: "
+                  "application/json-patch+json, application/merge-patch+json, "
+                  "application/apply-patch+yaml");
+        return NULL;
+    }
+    size_t len = 0;
+    const char *body = httpd_body(w->req->http, &len);
+    cJSON *patched = patch_apply_text(kind, type, target, body, len, err);
+    cleanup_free char *wrong = patched ? decode_patched(w, type, patched) : NULL;
+    if (!wrong)
+        return patched;
+    cJSON_Delete(patched);
+    /* The answer shows the document as it was before decoding. */
+    cleanup_json cJSON *as_patched = patch_apply_text(kind, type, target, body, len, NULL);
+    cleanup_free char *shown = patch_shown(kind, as_patched, body, len);
+    patch_error_invalid(err, shown, wrong);
+    return NULL;
+}
+
+static cJSON *make_patched(struct update *u, const cJSON *current, struct error **err)
+{
+    return update_patched(u->w, u->w->r->type, current, err);
+}
+
+void write_patch(struct write *w)
+{
+    if (write_is_apply(w)) {
+        write_apply(w, NULL);
+        return;
+    }
+    cleanup_error struct error *err = NULL;
+    struct update u = {.w = w, .make = make_patched, .sub = w->sub};
+    cleanup_stored struct stored *s = update_run(&u, &err);
+    update_reply(&u, s, err);
+    update_clear(&u);
+}

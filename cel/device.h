@@ -1,0 +1,13 @@
+/* Selectors of devices in dynamic resource allocation: device.attributes['gpu.example.com'].model
+ * == 'a100'. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
+ */
+#pragma once
+#include "cel/cel.h"
+
+/* NULL with what is wrong, in Kubernetes' words. */
+struct cel_program *cel_device_selector(const char *expression, struct error **err);
+/* device: one of a ResourceSlice of that driver. False with an error when it cannot be told. */
+bool cel_device_matches(const struct cel_program *selector, const char *driver, const cJSON *device,
+                        struct error **err);
+/* Can selectors read this value of an attribute as a version? */
+bool cel_device_version_is_valid(const char *text);

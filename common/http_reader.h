@@ -1,0 +1,32 @@
+/* Reads HTTP/1.1 messages: by llhttp where Debian has it (13 and later), else by its predecessor
+ * http_parser. Callbacks and the members that they read are named alike in both. Neither limits
+ * what callbacks collect. */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef HAVE_LLHTTP
+#include <llhttp.h>
+typedef llhttp_t http_reader;
+typedef llhttp_settings_t http_callbacks;
+#else
+#include <http_parser.h>
+typedef http_parser http_reader;
+typedef http_parser_settings http_callbacks;
+#endif
+
+/* type: HTTP_REQUEST or HTTP_RESPONSE. Callbacks find data in r->data. */
+void http_reader_start(http_reader *r, int type, void *data);
+/* How many of the bytes were used. len 0: the connection has ended. */
+size_t http_reader_feed(http_reader *r, const http_callbacks *callbacks, const char *bytes,
+                        size_t len);
+/* Why it has stopped; NULL while it takes more. */
+const char *http_reader_error(const http_reader *r);
+
+/* --- for callbacks --- */
+/* What on_message_complete returns so that the bytes behind the message stay unused. */
+int http_reader_pause(http_reader *r);
+bool http_reader_keeps_alive(const http_reader *r);
+bool http_reader_knows_length(const http_reader *r); /* then it is r->content_length */
+const char *http_reader_method(const http_reader *r);

@@ -1,0 +1,36 @@
+/* An object of the API as informers hold it: immutable and reference-counted. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+struct kube_object {
+    int refs;         /* atomic */
+    char *key;        /* "namespace/name", or "name" for cluster-scoped objects */
+    const char *ns;   /* metadata.namespace; "" if none */
+    const char *name; /* metadata.name */
+    const char *uid;  /* metadata.uid */
+    const char *resource_version;
+    cJSON *json; /* the object, with apiVersion and kind */
+};
+struct kube_object *kube_object_new(cJSON *json_taken);
+struct kube_object *kube_object_ref(struct kube_object *o); /* NULL for NULL */
+void kube_object_unref(struct kube_object *o);
+void kube_object_cleanup(struct kube_object **o);
+#define cleanup_object __attribute__((cleanup(kube_object_cleanup)))
+
+/* Is what an update brings older than what it replaces (either may be NULL)? Then the API's store
+ * was restored from a backup, and nothing holds that was remembered by its version. */
+bool kube_object_went_back(const struct kube_object *old, const struct kube_object *new_object);
+
+/* A list of references, freed with kube_object_list_clear (or cleanup_objects). */
+struct kube_object_list {
+    struct kube_object **items;
+    size_t count;
+};
+void kube_object_list_clear(struct kube_object_list *l);
+#define cleanup_objects __attribute__((cleanup(kube_object_list_clear)))
+
+/* Index values of an object: calls add(ctx, value) for each. */
+typedef void informer_index_fn(const cJSON *object, void (*add)(void *ctx, const char *value),
+                               void *ctx);

@@ -1,0 +1,144 @@
+/* Tokens that earlier releases made for every ServiceAccount are good for ever. Those that nobody
+ * has used for a year are marked as invalid first, and removed when nobody has missed them for
+ * another one. The API server notes when a token is used, and since when it does so.
+ * https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#legacy-serviceaccount-token-cleaner
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/json.h"
+#include "common/log.h"
+#include "common/mem.h"
+#include "common/timefmt.h"
+#include "controller-manager/controller.h"
+#include "controller-manager/objects.h"
+#include "controller-manager/requests.h"
+
+#define TRACKING_PATH                                                                              \
+    "/api/v1/namespaces/kube-system/configmaps/"                                                   \
+    "kube-apiserver-legacy-service-account-token-tracking"
+#define TOKENS_PATH   "/api/v1/secrets?fieldSelector=type%3Dkubernetes.io/service-account-token"
+#define LAST_USED     "kubernetes.io/legacy-token-last-used"
+#define INVALID_SINCE "kubernetes.io/legacy-token-invalid-since"
+
+enum { DAY_S = 86400, LOOK_MS = DAY_S * 1000, DATE_LENGTH = 10 };
+
+/* "2026-12-22"; -1 for what is no date. */
+static int64_t date_seconds(const char *text)
+{
+    int64_t us;
+    if (!text || strlen(text) != DATE_LENGTH)
+        return -1;
+    cleanup_free char *whole = mem_printf("%sT00:00:00Z", text);
+    return time_parse(whole, &us) ? us / 1000000 : -1;
+}
+
+static char *date_text(int64_t seconds, char out[TIME_TEXT_MAX])
+{
+    time_format(seconds, out)[DATE_LENGTH] = '\0';
+    return out;
+}
+
+/* Was it made by the cluster itself? Then the account names it. */
+static bool is_of_account(struct controller *c, const cJSON *secret)
+{
+    const char *name = meta_annotation(secret, "kubernetes.io/service-account.name"),
+               *uid = meta_annotation(secret, "kubernetes.io/service-account.uid");
+    if (!name)
+        return false;
+    cleanup_free char *path = kube_path_new("v1", "serviceaccounts", meta_ns(secret), name, NULL);
+    cleanup_json cJSON *account = kube_get(c->client, path, NULL);
+    const cJSON *ref;
+    if (!account || (uid && strcmp(uid, meta_uid(account)) != 0))
+        return false;
+    cJSON_ArrayForEach(ref, json_get(account, "secrets"))
+    {
+        if (!strcmp(json_str_or(ref, "name", ""), meta_name(secret)))
+            return true;
+    }
+    return false;
+}
+
+/* Is the name a member of the pod's spec anywhere, as secretName or as a reference to a Secret? */
+static bool names_secret(const cJSON *v, const char *name)
+{
+    for (const cJSON *m = v ? v->child : NULL; m; m = m->next) {
+        bool named = m->string && (!strcmp(m->string, "secretName") || !strcmp(m->string, "name"));
+        if ((named && cJSON_IsString(m) && !strcmp(m->valuestring, name)) || names_secret(m, name))
+            return true;
+    }
+    return false;
+}
+
+static bool is_in_use(struct informer *pods, const cJSON *secret)
+{
+    cleanup_objects struct kube_object_list all = {0};
+    informer_by_index(pods, "namespace", meta_ns(secret), &all);
+    for (size_t i = 0; i < all.count; i++)
+        if (names_secret(json_get(all.items[i]->json, "spec"), meta_name(secret)))
+            return true;
+    return false;
+}
+
+/* Marks or removes one that nobody has used since `limit`. */
+static bool clean(struct controller *c, const cJSON *secret, int64_t limit, struct error **err)
+{
+    const char *used = json_map_str(meta_labels(secret), LAST_USED);
+    int64_t invalid = date_seconds(json_map_str(meta_labels(secret), INVALID_SINCE));
+    if (invalid >= limit || meta_created(secret) >= limit || meta_deleting(secret) ||
+        (used && (date_seconds(used) < 0 || date_seconds(used) >= limit)) ||
+        !is_of_account(c, secret) || is_in_use(c->state, secret))
+        return true;
+    cleanup_free char *path =
+        kube_path_new("v1", "secrets", meta_ns(secret), meta_name(secret), NULL);
+    cleanup_error struct error *e = NULL;
+    if (invalid >= 0) {
+        log_info("Removing an unused token of a service account", "namespace", meta_ns(secret),
+                 "secret", meta_name(secret));
+        bool done = kube_delete(c->client, path, meta_uid(secret), -1, NULL, &e);
+        return write_settled(done || kube_error_is(e, "Conflict"), &e, "NotFound", err);
+    }
+    char today[TIME_TEXT_MAX];
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    json_set_str(patch, "metadata.uid", meta_uid(secret));
+    json_map_set_str(json_ensure_object(patch, "metadata.labels"), INVALID_SINCE,
+                     date_text(time_now_seconds(), today));
+    cleanup_json cJSON *answer = kube_merge_patch(c->client, path, patch, &e);
+    return write_settled(answer != NULL, &e, "NotFound", err);
+}
+
+static bool clean_legacy_tokens(struct controller *c, const char *key, struct error **err)
+{
+    int64_t unused_s = manager_config(c->manager)->legacy_token_clean_up_ms / 1000,
+            now = time_now_seconds();
+    workqueue_add_after(c->queue, key, LOOK_MS);
+    cleanup_error struct error *e = NULL;
+    cleanup_json cJSON *tracking = kube_get(c->client, TRACKING_PATH, &e);
+    int64_t since = date_seconds(json_str(tracking, "data.since"));
+    if (since < 0 || since + DAY_S + unused_s > now) /* not long enough to know */
+        return write_settled(tracking != NULL, &e, "NotFound", err);
+    cleanup_json cJSON *tokens = kube_get(c->client, TOKENS_PATH, err);
+    const cJSON *secret;
+    bool ok = tokens;
+    cJSON_ArrayForEach(secret, json_get(tokens, "items")) ok =
+        ok && clean(c, secret, now - unused_s, err);
+    return ok;
+}
+
+static void setup(struct controller *c)
+{
+    c->state = manager_informer(c->manager, "v1", "pods");
+}
+
+static void start(struct controller *c)
+{
+    workqueue_add(c->queue, "tokens");
+}
+
+const struct controller_type legacy_token_cleaner_controller = {
+    .name = "legacy-serviceaccount-token-cleaner-controller",
+    .queue = "legacy_serviceaccount_token_cleaner",
+    .workers = 1,
+    .setup = setup,
+    .start = start,
+    .reconcile = clean_legacy_tokens};

@@ -1,0 +1,133 @@
+# shellcheck shell=bash
+# Images' names, and what their roots are put together from: programs of this machine, with the libraries that they need. Sourced, never run.
+
+# full_image_name NAME: as containerd and the kubelet write it: `web` is docker.io/library/web:latest. An image under a short name would be
+# found by nobody, and hide the one that is meant.
+full_image_name() {
+    local name=$1 path first
+    path=${name%:*}
+    [[ ${name##*/} == *:* ]] || path=$name
+    first=${path%%/*}
+    if [[ $path != */* ]]; then
+        path=docker.io/library/$path
+    elif [[ $first != *[.:]* && $first != localhost ]]; then
+        path=docker.io/$path
+    fi
+    [[ ${name##*/} == *:* ]] && name=$path:${name##*:} || name=$path:latest
+    if [[ ! $name =~ ^[A-Za-z0-9.-]+(:[0-9]+)?(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)+:[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$ ]]; then
+        echo "\"$1\" is no name of an image: small letters, digits and single . _ - / between them, then a colon and a tag, as in web:1" >&2
+        return 1
+    fi
+    echo "$name"
+}
+
+# fresh_rootfs FOLDER: an empty root with what nearly every program expects; $rootfs names it from now on.
+fresh_rootfs() {
+    rootfs=$1
+    rm -rf "$rootfs"
+    mkdir -p "$rootfs"/{etc,tmp,dev,proc,sys}
+    chmod 1777 "$rootfs/tmp"
+    printf 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\nnode:x:1000:1000:node:/app:/bin/false\n' >"$rootfs/etc/passwd"
+    printf 'root:x:0:\nnogroup:x:65534:\nnode:x:1000:\n' >"$rootfs/etc/group"
+}
+
+# copy_program ROOTFS PROGRAM TARGET: a program and the shared libraries that it needs.
+copy_program() {
+    install -D -m 755 "$2" "$1/$3"
+    copy_libraries_of "$1" "$2"
+}
+
+# copy_busybox ROOTFS: a shell and the usual tools.
+copy_busybox() {
+    local busybox applet
+    busybox=$(command -v busybox)
+    install -D -m 755 "$busybox" "$1/bin/busybox"
+    mkdir -p "$1"/{root,usr/bin,usr/sbin,sbin,var,run}
+    for applet in $("$busybox" --list); do
+        [[ $applet == busybox ]] || ln -s busybox "$1/bin/$applet"
+    done
+}
+
+# copy_node ROOTFS PROGRAM: Debian's Node.js reads some of its own modules from files, whose paths are in the program or its library.
+copy_node() {
+    local module
+    copy_program "$1" "$2" usr/bin/node
+    { grep -aohE '/usr/share/nodejs/[[:alnum:]_./-]+\.js' "$2" "$1"/lib/*/libnode.so.* 2>/dev/null || true; } | sort -u | while read -r module; do
+        [[ ! -e $module ]] || install -D -m 644 "$module" "$1$module"
+    done
+}
+
+# copy_python ROOTFS PROGRAM: Python with its standard library, where this machine has them.
+copy_python() {
+    local library path
+    path=$("$2" -c 'import sys; print(sys.executable)')
+    path=$(readlink -f "$path")
+    library=$("$2" -c 'import sysconfig; print(sysconfig.get_path("stdlib"))')
+    copy_program "$1" "$path" "$path"
+    mkdir -p "$1$library" "$1/usr/bin"
+    [[ $path == /usr/bin/python3 ]] || ln -sfn "$path" "$1/usr/bin/python3"
+    tar -C "$library" --exclude=__pycache__ --exclude=./test --exclude=./idlelib --exclude=./tkinter --exclude=./site-packages --exclude='./config-*' \
+        -cf - . | tar -C "$1$library" -xf -
+    copy_libraries_of "$1" "$library"/lib-dynload/*.so
+}
+
+# copy_libraries_of ROOTFS FILE...: the shared libraries that these programs need.
+copy_libraries_of() {
+    local file library
+    for file in "${@:2}"; do
+        { ldd "$file" 2>/dev/null || true; } | { grep -oE '/[^ ]+' || true; }
+    done | sort -u | while read -r library; do
+        [[ -e $1$library ]] || install -D -m 755 "$library" "$1$library"
+    done
+}
+
+# unpack_packages ROOTFS PACKAGE...: Debian packages with what they depend on, less what only their installation and other packages need:
+# interpreters of scripts, compilers, accounts. Into a fresh root, before anything else: the C library is theirs. Nothing is installed here.
+unpack_packages() {
+    local folder=$1.packages packages package
+    rm -rf "$folder" && mkdir -m 755 "$folder"
+    packages=$(packages_with_libraries "${@:2}")
+    # The package lists may be absent or old.
+    if [[ -z $packages ]] || ! (cd "$folder" && xargs apt-get download -qq <<<"$packages" 2>/dev/null); then
+        apt-get update -qq >/dev/null
+        packages=$(packages_with_libraries "${@:2}")
+        if [[ -z $packages ]]; then
+            echo "Debian has no package of such a name: ${*:2}" >&2
+            return 1
+        fi
+        (cd "$folder" && xargs apt-get download -qq <<<"$packages")
+    fi
+    for package in "$folder"/*.deb; do
+        dpkg -x "$package" "$1"
+    done
+    rm -rf "$folder" "$1"/usr/share/{doc,info,lintian,locale,man} "$1"/etc/{init.d,systemd} "$1"/{,usr/}lib/systemd
+}
+
+# The names, or nothing when one is unknown. Followed are libraries, time zones, and parts of what was asked for: postgresql-15 of postgresql; of
+# alternatives the first.
+packages_with_libraries() {
+    apt-cache depends --recurse --important "$@" 2>/dev/null | awk -v wanted="$*" '
+        function stem(name) { sub(/-.*/, "", name); return name }
+        function follow(name) {
+            return name !~ /^<|^lib(llvm|perl)|-perl$/ && (name ~ /lib/ || name == "tzdata" || stem(name) in stems)
+        }
+        /^[^ ]/ { package = $1; known[package] }
+        /Depends:/ { if (!other) needs[package] = needs[package] " " $2; other = /^ \|/ }
+        END {
+            count = split(wanted, queue, " ")
+            for (i = 1; i <= count; i++) {
+                if (!(queue[i] in known)) exit
+                stems[stem(queue[i])]
+                seen[queue[i]]
+            }
+            for (i = 1; i <= count; i++) {
+                n = split(needs[queue[i]], list, " ")
+                for (k = 1; k <= n; k++)
+                    if (!(list[k] in seen) && follow(list[k])) {
+                        seen[list[k]]
+                        queue[++count] = list[k]
+                    }
+            }
+            for (i = 1; i <= count; i++) print queue[i]
+        }'
+}

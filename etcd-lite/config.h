@@ -1,0 +1,26 @@
+/* What a member is told: flags, and in their absence etcd's environment variables (--data-dir:
+ * ETCD_DATA_DIR). */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+#include "common/error.h"
+#include "etcd-lite/gateway.h"
+#include "etcd-lite/transport.h"
+
+struct config {
+    char *name, *data_dir, *listen_client_urls, *advertise_client_urls, *listen_peer_urls,
+        *initial_advertise_peer_urls;
+    char *initial_cluster, *initial_cluster_state, *initial_cluster_token;
+    char *cert_file, *key_file, *trusted_ca_file, *client_crl_file, *client_allowed_hostname;
+    char *peer_cert_file, *peer_key_file, *peer_trusted_ca_file, *peer_crl_file, *peer_allowed_cn,
+        *peer_allowed_hostname;
+    bool client_cert_auth, peer_client_cert_auth;
+    struct client_tls client; /* made of these */
+    struct member_tls peer;
+    bool mark_compacted, skip_hash_check, initial_check, compact_check;
+    int64_t bump_revision, heartbeat_ms, election_ms, max_request_bytes, quota_bytes,
+        snapshot_count, corrupt_check_ms, compact_check_ms;
+};
+/* False with *err NULL: help or the version was asked for. To be cleared in either case. */
+bool config_parse(int argc, char **argv, struct config *c, struct error **err);
+void config_clear(struct config *c);

@@ -1,0 +1,329 @@
+/* One reader for each kind of value that an annotation or a key of the ConfigMap may have. The text
+ * comes from whoever may write an Ingress, so it is taken whole or not at all: one bad item spoils
+ * a list. Which setting has which kind stands in annotations.c and global_settings.c. */
+#include "ingress-controller/annotation_values.h"
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/address.h"
+#include "common/buf.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/text.h"
+#include "ingress-controller/names.h"
+
+#define TIMEOUT_MAX_S 2000000 /* what nginx can wait: 23 days */
+#define LIST_MAX      4096
+
+bool ingress_path_valid(const char *path)
+{
+    size_t n = strlen(path);
+    if (path[0] != '/' || n > INGRESS_PATH_MAX)
+        return false;
+    for (size_t i = 0; i < n; i++)
+        if (path[i] <= ' ' || path[i] > '~' || strchr("\"'\\`{}<>;", path[i]))
+            return false;
+    return true;
+}
+
+bool ingress_text_valid(const char *text)
+{
+    size_t n = strlen(text);
+    for (size_t i = 0; i < n; i++)
+        if (text[i] < ' ' || text[i] > '~')
+            return false;
+    return n <= INGRESS_PATH_MAX;
+}
+
+static cJSON *read_flag(const char *text)
+{
+    if (one_of(text, "1,t,T,true,TRUE,True,on"))
+        return cJSON_CreateTrue();
+    return one_of(text, "0,f,F,false,FALSE,False,off") ? cJSON_CreateFalse() : NULL;
+}
+
+/* Digits, then one of the units (each of one letter or more, joined by commas, the nth worth
+ * factors[n]). */
+static bool read_amount(const char *text, const char *units, const int64_t *factors, int64_t most,
+                        int64_t *out)
+{
+    char *end;
+    if (*text < '0' || *text > '9' || strlen(text) > 18)
+        return false;
+    long long n = strtoll(text, &end, 10);
+    int64_t factor = 1;
+    if (*end) {
+        const char *u = units;
+        size_t index = 0, length = strlen(end);
+        for (;; index++, u++) {
+            size_t unit = strcspn(u, ",");
+            if (unit == length && !strncasecmp(u, end, length))
+                break;
+            u += unit;
+            if (!*u)
+                return false;
+        }
+        factor = factors[index];
+    }
+    if (n > most / factor)
+        return false;
+    *out = n * factor;
+    return true;
+}
+
+/* Charts that want no limit write numbers of any size. */
+static cJSON *read_seconds(const char *text)
+{
+    static const int64_t factors[] = {1, 60, 3600};
+    int64_t seconds;
+    if (!read_amount(text, "s,m,h", factors, INT64_MAX / 3600, &seconds) || seconds < 1)
+        return NULL;
+    return cJSON_CreateNumber((double)(seconds < TIMEOUT_MAX_S ? seconds : TIMEOUT_MAX_S) * 1000);
+}
+
+static cJSON *read_size(const char *text)
+{
+    enum { K = 1 << 10, M = 1 << 20, G = 1 << 30 };
+    static const int64_t factors[] = {1, K, K, K, M, M, M, G, G, G};
+    int64_t bytes;
+    if (!read_amount(text, "b,k,kb,ki,m,mb,mi,g,gb,gi", factors, (int64_t)1 << 50, &bytes))
+        return NULL;
+    return cJSON_CreateNumber((double)bytes);
+}
+
+static cJSON *read_number(const struct value_form *form, const char *text)
+{
+    int64_t n;
+    if (!read_amount(text, "", NULL, form->most, &n) || n < form->least)
+        return NULL;
+    return cJSON_CreateNumber((double)n);
+}
+
+static cJSON *read_choice(const char *choices, const char *text)
+{
+    size_t length = strlen(text);
+    for (const char *c = choices; length; c++) {
+        size_t n = strcspn(c, ",");
+        if (n == length && !strncasecmp(c, text, n)) {
+            cleanup_free char *name = mem_strndup(c, n);
+            return cJSON_CreateString(name);
+        }
+        c += n;
+        if (!*c)
+            break;
+    }
+    return NULL;
+}
+
+static bool name_valid(const char *text)
+{
+    size_t n = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
+    return n > 0 && n < 256 && !text[n];
+}
+
+/* Calls read for each part of a list that is joined by commas; blanks around a part and empty parts
+ * don't count. */
+static cJSON *read_list(const char *text, cJSON *(*read)(const char *part))
+{
+    cJSON *list = cJSON_CreateArray();
+    size_t count = 0;
+    while (*text) {
+        text += strspn(text, ", \t\r\n");
+        size_t n = strcspn(text, ","), all = n;
+        while (n && strchr(" \t\r\n", text[n - 1]))
+            n--;
+        if (!n)
+            continue;
+        cleanup_free char *part = mem_strndup(text, n);
+        cJSON *value = ++count <= LIST_MAX ? read(part) : NULL;
+        if (!value) {
+            cJSON_Delete(list);
+            return NULL;
+        }
+        cJSON_AddItemToArray(list, value);
+        text += all;
+    }
+    return list;
+}
+
+static cJSON *read_name(const char *text)
+{
+    return name_valid(text) ? cJSON_CreateString(text) : NULL;
+}
+
+static cJSON *read_range(const char *text)
+{
+    cleanup_free char *whole = strchr(text, '/')
+                                   ? mem_strdup(text)
+                                   : mem_printf("%s/%d", text, strchr(text, ':') ? 128 : 32);
+    struct address first;
+    uint8_t bits;
+    char hex[33];
+    if (!address_parse_cidr(whole, &first, &bits))
+        return NULL;
+    for (size_t i = 0; i < address_size(&first); i++)
+        snprintf(hex + 2 * i, 3, "%02x", first.bytes[i]);
+    cJSON *range = cJSON_CreateArray();
+    cJSON_AddItemToArray(range, cJSON_CreateString(hex));
+    cJSON_AddItemToArray(range, cJSON_CreateNumber(bits));
+    return range;
+}
+
+static cJSON *read_code(const char *text)
+{
+    return read_number(&(struct value_form){.least = 400, .most = 599}, text);
+}
+
+/* Many write a slash behind it, which no client does. */
+static cJSON *read_origin(const char *text)
+{
+    size_t n = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.:/*");
+    if (text[n])
+        return NULL;
+    cleanup_free char *origin = mem_strndup(text, text[n - 1] == '/' ? n - 1 : n);
+    return cJSON_CreateString(origin);
+}
+
+static cJSON *read_url(const char *text)
+{
+    const char *host = !strncmp(text, "http://", 7)    ? text + 7
+                       : !strncmp(text, "https://", 8) ? text + 8
+                                                       : NULL;
+    if (!host || !*host || *host == '/' || !ingress_text_valid(text) || strpbrk(text, " \"'\\`<>;"))
+        return NULL;
+    return cJSON_CreateString(text);
+}
+
+static cJSON *read_target(const char *text)
+{
+    if (text[0] == '/' && text[1] != '/' && ingress_path_valid(text))
+        return cJSON_CreateString(text);
+    return read_url(text);
+}
+
+static cJSON *read_pattern(const char *text)
+{
+    if (!ingress_text_valid(text))
+        return NULL;
+    const char *expression = !strncmp(text, "~*", 2) ? text + 2 : *text == '~' ? text + 1 : NULL;
+    return !expression || ingress_regex_valid(expression, NULL) ? cJSON_CreateString(text) : NULL;
+}
+
+/* The next word as nginx' configuration has them: quotes keep blanks in it. NULL: there is none, or
+ * a quote that never ends. */
+static char *next_word(const char **text)
+{
+    const char *p = *text + strspn(*text, " ");
+    struct buf word = {0};
+    char quote = *p == '"' || *p == '\'' ? *p++ : 0;
+    while (*p && (quote ? *p != quote : !strchr(" ;", *p))) {
+        if (*p == '\\' && quote && (p[1] == quote || p[1] == '\\'))
+            p++;
+        buf_addc(&word, *p++);
+    }
+    if ((quote && *p++ != quote) || !word.len) {
+        buf_free(&word);
+        return NULL;
+    }
+    *text = p;
+    return buf_take(&word);
+}
+
+static cJSON *read_replacement(const char *text)
+{
+    if (!strcmp(text, "off"))
+        return cJSON_CreateFalse();
+    cleanup_free char *pattern = next_word(&text), *by = pattern ? next_word(&text) : NULL;
+    cJSON *checked =
+        by && !text[strspn(text, " ;")] && ingress_text_valid(by) ? read_pattern(pattern) : NULL;
+    if (!checked)
+        return NULL;
+    cJSON *pair = cJSON_CreateArray();
+    cJSON_AddItemToArray(pair, checked);
+    cJSON_AddItemToArray(pair, cJSON_CreateString(by));
+    return pair;
+}
+
+static cJSON *read_reference(const char *text)
+{
+    const char *slash = strchr(text, '/');
+    cleanup_free char *ns = mem_strndup(text, slash ? (size_t)(slash - text) : 0);
+    return (!slash || ingress_name_valid(ns)) && ingress_name_valid(slash ? slash + 1 : text)
+               ? cJSON_CreateString(text)
+               : NULL;
+}
+
+cJSON *annotation_value(const struct value_form *form, const char *text)
+{
+    switch (form->kind) {
+    case VALUE_FLAG:
+        return read_flag(text);
+    case VALUE_SECONDS:
+        return read_seconds(text);
+    case VALUE_SIZE:
+        return read_size(text);
+    case VALUE_NUMBER:
+        return read_number(form, text);
+    case VALUE_CHOICE:
+        return read_choice(form->choices, text);
+    case VALUE_TEXT:
+        return ingress_text_valid(text) ? cJSON_CreateString(text) : NULL;
+    case VALUE_NAME:
+        return read_name(text);
+    case VALUE_NAMES:
+        return read_list(text, read_name);
+    case VALUE_RANGES:
+        return read_list(text, read_range);
+    case VALUE_CODES:
+        return read_list(text, read_code);
+    case VALUE_ORIGINS:
+        return read_list(text, read_origin);
+    case VALUE_URL:
+        return read_url(text);
+    case VALUE_TARGET:
+        return read_target(text);
+    case VALUE_REGEX:
+        return ingress_text_valid(text) && ingress_regex_valid(text, NULL)
+                   ? cJSON_CreateString(text)
+                   : NULL;
+    case VALUE_PATH:
+        return ingress_path_valid(text) ? cJSON_CreateString(text) : NULL;
+    case VALUE_PATTERN:
+        return read_pattern(text);
+    case VALUE_REPLACEMENT:
+        return read_replacement(text);
+    case VALUE_REFERENCE:
+        return read_reference(text);
+    }
+    return NULL;
+}
+
+const char *value_form_text(const struct value_form *form, char *out, size_t size)
+{
+    static const char *const texts[] = {
+        [VALUE_FLAG] = "true or false",
+        [VALUE_SECONDS] = "a number of seconds",
+        [VALUE_SIZE] = "a size such as 8m",
+        [VALUE_TEXT] = "text for a header",
+        [VALUE_NAME] = "a name",
+        [VALUE_NAMES] = "a list of names",
+        [VALUE_RANGES] = "a list of addresses and ranges such as 10.0.0.0/8",
+        [VALUE_CODES] = "a list of status codes from 400 to 599",
+        [VALUE_ORIGINS] = "a list of origins such as https://example.com",
+        [VALUE_URL] = "a URL",
+        [VALUE_TARGET] = "a URL or a path",
+        [VALUE_REGEX] = "a regular expression",
+        [VALUE_PATH] = "a path",
+        [VALUE_PATTERN] = "text, or ~ and a regular expression",
+        [VALUE_REPLACEMENT] = "text or an expression, and what takes its place",
+        [VALUE_REFERENCE] = "the name of an object, or namespace/name",
+    };
+    if (form->kind == VALUE_NUMBER)
+        snprintf(out, size, "a number from %lld to %lld", (long long)form->least,
+                 (long long)form->most);
+    else if (form->kind == VALUE_CHOICE)
+        snprintf(out, size, "one of %s", form->choices);
+    else
+        snprintf(out, size, "%s", texts[form->kind]);
+    return out;
+}

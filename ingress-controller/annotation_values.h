@@ -1,0 +1,48 @@
+/* Values of annotations, read as ingress-nginx' users write them. Each reader makes of the text
+ * what nginx' Lua gets, or returns NULL: it is not such a value. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#define INGRESS_PATH_MAX 2048
+
+/* A path as a client may send it: begins with '/', printable ASCII without blanks, quotes,
+ * backslashes or braces. */
+bool ingress_path_valid(const char *path);
+/* Text that may stand in a header: printable ASCII. */
+bool ingress_text_valid(const char *text);
+
+enum value_kind {
+    VALUE_FLAG,    /* true, false, in the spellings of Go's ParseBool; on and off */
+    VALUE_SECONDS, /* "60", "60s", "1m": milliseconds */
+    VALUE_SIZE,    /* "8m", "10MB", "0": bytes */
+    VALUE_NUMBER,  /* from least to most */
+    VALUE_CHOICE,  /* one of the names in `choices`, whatever its case: the name as it is there */
+    VALUE_TEXT,    /* ingress_text_valid() */
+    VALUE_NAME,    /* of a header, a cookie or a query's parameter */
+    VALUE_NAMES,   /* several, joined by commas: a list */
+    VALUE_RANGES,  /* addresses and ranges, joined by commas: [[first address in hexadecimal, bits],
+                      ...] */
+    VALUE_CODES,   /* status codes of errors, joined by commas: [404, ...] */
+    VALUE_ORIGINS, /* origins such as https://example.com, joined by commas: a list */
+    VALUE_URL, /* http:// or https://, a host, anything; may name variables: "https://$host/check"
+                */
+    VALUE_TARGET, /* VALUE_URL, or a path */
+    VALUE_REGEX,
+    VALUE_PATH, /* ingress_path_valid() */
+    /* What nginx compares with an application's text: a text that may name variables; or "~" or
+       "~*" and an expression. */
+    VALUE_PATTERN,
+    VALUE_REPLACEMENT, /* VALUE_PATTERN, a blank, and what takes its place: [pattern, text]; "off":
+                          false */
+    VALUE_REFERENCE,   /* the name of an object, or its namespace, a slash and its name */
+};
+struct value_form {
+    enum value_kind kind;
+    int64_t least, most;
+    const char *choices; /* joined by commas */
+};
+cJSON *annotation_value(const struct value_form *form, const char *text);
+/* What a value of this form looks like, for "... is not ...". Returns out. */
+const char *value_form_text(const struct value_form *form, char *out, size_t size);

@@ -1,0 +1,118 @@
+-- Who may enter: address lists, client certificates, limits. What is judged by nginx itself (passwords) or another server (auth.lua)
+-- is prepared here.
+local access = {}
+local byte, sub = string.byte, string.sub
+local band = require("bit").band
+
+-- {"0a000000", 8} as the bytes that must be the same, and the byte after them under a mask.
+local function compile(range)
+    local address = string.gsub(range[1], "%x%x", function(hex) return string.char(tonumber(hex, 16)) end)
+    local whole, rest = math.floor(range[2] / 8), range[2] % 8
+    local mask = rest > 0 and 256 - 2 ^ (8 - rest) or 0
+    return {size = #address, whole = whole, start = sub(address, 1, whole), mask = mask, last = mask > 0 and byte(address, whole + 1)}
+end
+
+function access.compile_ranges(ranges)
+    local list = {}
+    for i, range in ipairs(ranges or {}) do
+        list[i] = compile(range)
+    end
+    return #list > 0 and list
+end
+
+local function within(address, list)
+    for i = 1, #list do
+        local range = list[i]
+        if #address == range.size and sub(address, 1, range.whole) == range.start and
+            (range.mask == 0 or band(byte(address, range.whole + 1), range.mask) == range.last) then
+            return true
+        end
+    end
+    return false
+end
+
+-- False: this client's address is shut out.
+function access.address_allowed(settings)
+    local address = ngx.var.binary_remote_addr
+    if settings.deny and within(address, settings.deny) then
+        return false
+    end
+    return not settings.allow or within(address, settings.allow)
+end
+
+-- Does this host's Ingress let nobody in without a certificate?
+function access.needs_certificate(settings)
+    return settings and (settings["auth-tls-verify-client"] or "on") == "on"
+end
+
+-- Does the client show the certificate that this host's Ingress asks for? Returns nil, or the status and what to say.
+function access.client_refused(settings, host)
+    local var = ngx.var
+    local mode = settings["auth-tls-verify-client"] or "on"
+    local result = var.ssl_client_verify or "NONE"
+    -- The handshake was for the name that the client asked for then: another host's certificate does not count here.
+    if string.lower(var.ssl_server_name or "") ~= host then
+        return 421, "421 Misdirected Request"
+    end
+    if result == "NONE" then
+        if mode == "on" then
+            return 400, "400 No required SSL certificate was sent"
+        end
+    elseif result ~= "SUCCESS" and mode ~= "optional_no_ca" then
+        return 400, "400 The SSL certificate error"
+    end
+    local name = settings["auth-tls-match-cn"]
+    if name and not ngx.re.find(var.ssl_client_s_dn or "", name, "jo") then
+        return 403, "403 client certificate unauthorized"
+    end
+end
+
+-- Tells the application of the client's certificate; what the client itself has written there goes.
+function access.tell_of_client(settings)
+    local var, set = ngx.var, ngx.req.set_header
+    set("ssl-client-verify", var.ssl_client_verify or "NONE")
+    set("ssl-client-subject-dn", var.ssl_client_s_dn)
+    set("ssl-client-issuer-dn", var.ssl_client_i_dn)
+    set("ssl-client-cert", settings["auth-tls-pass-certificate-to-upstream"] and var.ssl_client_escaped_cert or nil)
+end
+
+-- One more request of a client that may have `rate` a second and `burst` at once; false: too many. nginx' limit_req counts the same way.
+local function within_rate(key, rate, burst)
+    local dict, now = ngx.shared.ingress_limits, ngx.now()
+    local excess, before = string.match(dict:get(key) or "", "^(%S+) (%S+)$")
+    local next_excess = excess and math.max(excess - rate * (now - before), 0) + 1 or 0
+    if next_excess > burst then
+        return false
+    end
+    dict:set(key, next_excess .. " " .. now, burst / rate + 1)
+    return true
+end
+
+-- False, with the status: too many requests or connections of this client.
+function access.within_limits(settings, global, request)
+    local rps, rpm, connections = settings["limit-rps"], settings["limit-rpm"], settings["limit-connections"]
+    if not (rps or rpm or connections) then
+        return true
+    end
+    local address = ngx.var.binary_remote_addr
+    if settings.unlimited and within(address, settings.unlimited) then
+        return true
+    end
+    local key = settings.ingress .. " " .. address
+    local burst = settings["limit-burst-multiplier"] or 5
+    if connections and connections > 0 then
+        local dict = ngx.shared.ingress_limits
+        local open = dict:incr("c " .. key, 1, 0)
+        request.finish = function() dict:incr("c " .. key, -1) end
+        if open and open > connections then
+            return false, global["limit-conn-status-code"]
+        end
+    end
+    if (rps and rps > 0 and not within_rate("s " .. key, rps, rps * burst)) or
+        (rpm and rpm > 0 and not within_rate("m " .. key, rpm / 60, rpm * burst)) then
+        return false, global["limit-req-status-code"]
+    end
+    return true
+end
+
+return access

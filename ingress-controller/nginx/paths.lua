@@ -1,0 +1,128 @@
+-- Paths of requests and the texts that annotations make of them.
+local requests = require "requests"
+local paths = {}
+local gsub, find, sub = string.gsub, string.find, string.sub
+
+-- What stands for a slash that the client has written as %2F: no path that nginx takes has a zero.
+local SLASH = "\0"
+
+local function decode(code)
+    return code:lower() == "2f" and SLASH or string.char(tonumber(code, 16))
+end
+
+-- The path as nginx' own $uri (decoded, without . and .. and doubled slashes), but %2F is no slash.
+function paths.of_request()
+    local var = ngx.var
+    local raw = var.request_uri
+    if not find(raw, "%%2[Ff]") then
+        return var.uri
+    end
+    raw = gsub(gsub(raw, "%?.*$", ""), "%%(%x%x)", decode)
+    local parts = {}
+    for part in string.gmatch(raw, "[^/]+") do
+        if part == ".." then
+            parts[#parts] = nil
+        elseif part ~= "." then
+            parts[#parts + 1] = part
+        end
+    end
+    local path = "/" .. table.concat(parts, "/")
+    return #path > 1 and sub(raw, -1) == "/" and path .. "/" or path
+end
+
+function paths.escape(path)
+    return (gsub(ngx.escape_uri(path, 0), "%%00", "%%2F"))
+end
+
+-- The next server is asked for this path instead of the client's; query nil: the client's.
+function paths.ask_for(path, query)
+    query = query or ngx.var.args
+    ngx.var.ingress_uri = paths.escape(path) .. (query and query ~= "" and "?" .. query or "")
+end
+
+-- A rewrite's target with the captures of the path's expression. A query in it comes before the client's.
+function paths.rewrite(target, captures)
+    local path, query = string.match(target, "^([^?]*)%??(.*)$")
+    local function fill(text, escape)
+        return (gsub(text, "%$(%d)", function(digit)
+            local value = captures and captures[tonumber(digit)]
+            return value and (escape and ngx.escape_uri((gsub(value, "%z", "/")), 2) or value) or ""
+        end))
+    end
+    local own = ngx.var.args
+    query = fill(query, true)
+    if query ~= "" and own and own ~= "" then
+        query = query .. "&" .. own
+    end
+    paths.ask_for(fill(path), query ~= "" and query or nil)
+end
+
+-- The variables that annotations may name: nginx' own, and those that ingress-nginx has beside them.
+local variables = {}
+for name in string.gmatch("host http_host scheme request_uri uri document_uri args is_args query_string remote_addr binary_remote_addr " ..
+                          "remote_port remote_user request_method request_length server_name server_protocol content_type content_length " ..
+                          "request_id msec time_iso8601 ssl_protocol ssl_cipher ssl_server_name proxy_add_x_forwarded_for", "%S+") do
+    variables[name] = true
+end
+local others = {req_id = "ingress_request_id", pass_access_scheme = "ingress_proto", best_http_host = "http_host",
+                server_port = "ingress_client_port", pass_port = "ingress_client_port", pass_server_port = "ingress_client_port"}
+
+-- Those that tell of the Ingress and of where the request goes.
+local function of_ingress(name)
+    local request = requests.get()
+    local location = request and request.location
+    if not location then
+        return
+    end
+    local backend = ngx.var.ingress_backend ~= "" and ngx.var.ingress_backend or location.backend
+    local ns, service, port = string.match(backend, "^([^/]*)/([^/]*)/(.*)$")
+    if name == "namespace" then
+        return ns
+    elseif name == "service_name" then
+        return service
+    elseif name == "service_port" then
+        return port
+    elseif name == "ingress_name" then
+        return string.match(location.settings.ingress, "/(.*)$")
+    elseif name == "location_path" then
+        return location.path
+    elseif name == "proxy_upstream_name" then
+        return ns .. "-" .. service .. "-" .. port
+    end
+end
+
+local function variable(name)
+    if name == "escaped_request_uri" then
+        return ngx.escape_uri(ngx.var.request_uri)
+    elseif variables[name] or find(name, "^http_") or find(name, "^arg_") or find(name, "^cookie_") or find(name, "^ssl_client_") then
+        return ngx.var[name] or ""
+    end
+    return others[name] and ngx.var[others[name]] or of_ingress(name) or ""
+end
+
+local function hexadecimal(character)
+    return string.format("%%%02X", string.byte(character))
+end
+
+-- The same in a text that may have blanks, such as a header: only what variables stand for is one word. captures: for $1 to $9.
+function paths.fill(text, captures)
+    if not find(text, "$", 1, true) then
+        return text
+    end
+    local function value(name)
+        local digit = captures and string.match(name, "^%d$")
+        return (gsub(digit and captures[tonumber(digit)] or variable(name), "[%c%s\127-\255]", hexadecimal))
+    end
+    return (gsub(gsub(text, "%${([%w_]+)}", value), "%$([%w_]+)", value))
+end
+
+-- Whatever a client has written, the result is one word of one line.
+function paths.expand(text)
+    if not find(text, "$", 1, true) then
+        return text
+    end
+    text = gsub(gsub(text, "%${([%w_]+)}", variable), "%$([%w_]+)", variable)
+    return (gsub(text, "[%c%s\127-\255]", hexadecimal))
+end
+
+return paths

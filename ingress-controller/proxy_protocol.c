@@ -1,0 +1,57 @@
+#include "ingress-controller/proxy_protocol.h"
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <string.h>
+#include <sys/socket.h>
+
+enum { TEXT_MAX = 107 };
+
+/* An IPv4 address that an IPv6 socket has is one again. Returns its port. */
+static int describe(const struct sockaddr_storage *a, char ip[INET6_ADDRSTRLEN], bool *v6)
+{
+    if (a->ss_family == AF_INET) {
+        const struct sockaddr_in *in = (const void *)a;
+        inet_ntop(AF_INET, &in->sin_addr, ip, INET6_ADDRSTRLEN);
+        return ntohs(in->sin_port);
+    }
+    const struct sockaddr_in6 *in6 = (const void *)a;
+    *v6 = !IN6_IS_ADDR_V4MAPPED(&in6->sin6_addr);
+    inet_ntop(*v6 ? AF_INET6 : AF_INET, in6->sin6_addr.s6_addr + (*v6 ? 0 : 12), ip,
+              INET6_ADDRSTRLEN);
+    return ntohs(in6->sin6_port);
+}
+
+void proxy_protocol_write(int fd, int port, struct buf *out)
+{
+    struct sockaddr_storage from = {0}, to = {0};
+    char client[INET6_ADDRSTRLEN], own[INET6_ADDRSTRLEN];
+    bool v6 = false;
+    if (getpeername(fd, (struct sockaddr *)&from, &(socklen_t){sizeof from}) != 0 ||
+        getsockname(fd, (struct sockaddr *)&to, &(socklen_t){sizeof to}) != 0) {
+        buf_adds(out, "PROXY UNKNOWN\r\n"); /* the client is gone already */
+        return;
+    }
+    int client_port = describe(&from, client, &v6);
+    describe(&to, own, &v6);
+    buf_printf(out, "PROXY TCP%d %s %s %d %d\r\n", v6 ? 6 : 4, client, own, client_port, port);
+}
+
+bool proxy_protocol_length(const char *bytes, size_t count, size_t *length)
+{
+    static const char text[] = "PROXY ", binary[] = "\r\n\r\n\0\r\nQUIT\n";
+    enum { BINARY = sizeof binary - 1, TEXT = sizeof text - 1 };
+    *length = 0;
+    if (!memcmp(bytes, binary, count < BINARY ? count : BINARY)) {
+        if (count >= BINARY + 4)
+            *length =
+                BINARY + 4 + ((size_t)(uint8_t)bytes[BINARY + 2] << 8 | (uint8_t)bytes[BINARY + 3]);
+        if (*length > count)
+            *length = 0;
+        return true;
+    }
+    if (memcmp(bytes, text, count < TEXT ? count : TEXT) != 0)
+        return false;
+    const char *end = memchr(bytes, '\n', count < TEXT_MAX ? count : TEXT_MAX);
+    *length = end ? (size_t)(end + 1 - bytes) : 0;
+    return end || count < TEXT_MAX;
+}

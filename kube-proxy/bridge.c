@@ -1,0 +1,33 @@
+#include "kube-proxy/bridge.h"
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "common/buf.h"
+#include "common/log.h"
+
+#define SETTING "/proc/sys/net/bridge/bridge-nf-call-iptables"
+
+static void load_module(void)
+{
+    char *argv[] = {"modprobe", "-q", "br_netfilter", NULL};
+    pid_t pid;
+    int status;
+    if (posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ) == 0)
+        waitpid(pid, &status, 0);
+}
+
+void bridge_see_to_netfilter(void)
+{
+    cleanup_buf struct buf value = {0};
+    if (access(SETTING, F_OK) != 0)
+        load_module();
+    if (!buf_read_file(&value, SETTING, NULL))
+        log_warn("The kernel module br_netfilter is not loaded and could not be: a Service does "
+                 "not answer the pods of a node on which it has a "
+                 "pod itself. Load it with `modprobe br_netfilter`");
+    else if (*buf_str(&value) == '0')
+        log_warn("net.bridge.bridge-nf-call-iptables is 0: a Service does not answer the pods of a "
+                 "node on which it has a pod itself, unless their "
+                 "bridge has a setting of its own, as skiff's network plugin gives it");
+}

@@ -1,0 +1,18 @@
+/* /healthz and /livez as load balancers and people know them of kube-proxy: 200 or 503, and in JSON
+ * since when. Nothing else is served there, as the port is open to everybody. */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include "common/error.h"
+
+struct proxy_health {
+    bool healthy;            /* the rules are in the kernel, and no change waits for too long */
+    bool node_eligible;      /* may load balancers send to this node? Only /healthz asks this */
+    int64_t updated_micros;  /* when the rules were last brought to the kernel; 0: never */
+    const char *families[2]; /* "IPv4", "IPv6" */
+    size_t family_count;
+};
+/* address: "0.0.0.0:10256". check is called on the server's thread. */
+bool healthz_serve(const char *address, void (*check)(void *userdata, struct proxy_health *out),
+                   void *userdata, struct error **err);

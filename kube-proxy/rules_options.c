@@ -1,0 +1,39 @@
+#include "kube-proxy/rules_options.h"
+#include <stdlib.h>
+#include <string.h>
+#include "common/mem.h"
+
+static bool same(const char *a, const char *b)
+{
+    return a && b ? strcmp(a, b) == 0 : a == b;
+}
+
+bool rules_options_equal(const struct rules_options *a, const struct rules_options *b)
+{
+    return a->family == b->family && same(a->service_cidrs, b->service_cidrs) &&
+           same(a->pods_by, b->pods_by) && same(a->pods, b->pods) &&
+           same(a->node_port_addresses, b->node_port_addresses) &&
+           same(a->non_masquerade_cidrs, b->non_masquerade_cidrs) &&
+           a->masquerade_mark == b->masquerade_mark && a->masquerade_all == b->masquerade_all;
+}
+
+struct rules_options rules_options_copy(const struct rules_options *o)
+{
+    struct rules_options copy = *o;
+    copy.service_cidrs = mem_strdup(o->service_cidrs);
+    copy.pods_by = mem_strdup(o->pods_by);
+    copy.pods = mem_strdup(o->pods);
+    copy.node_port_addresses = mem_strdup(o->node_port_addresses);
+    copy.non_masquerade_cidrs = mem_strdup(o->non_masquerade_cidrs);
+    return copy;
+}
+
+void rules_options_clear(struct rules_options *o)
+{
+    free((char *)o->service_cidrs);
+    free((char *)o->pods_by);
+    free((char *)o->pods);
+    free((char *)o->node_port_addresses);
+    free((char *)o->non_masquerade_cidrs);
+    *o = (struct rules_options){0};
+}

@@ -1,0 +1,42 @@
+#include "kube-proxy/rules_udp.h"
+#include <netinet/in.h>
+#include <string.h>
+#include "common/mem.h"
+
+static void add_endpoints(struct rules_udp *u, const struct proxy_group *g)
+{
+    if (g->count == 0)
+        return;
+    u->endpoints = mem_realloc(u->endpoints, (u->count + g->count) * sizeof *u->endpoints);
+    memcpy(u->endpoints + u->count, g->endpoints, g->count * sizeof *g->endpoints);
+    u->count += g->count;
+}
+
+void rules_udp_add(struct rules_udp_list *l, const struct proxy_service *frontends,
+                   const struct proxy_service *now)
+{
+    for (size_t i = 0; frontends && i < frontends->frontend_count; i++) {
+        const struct proxy_frontend *f = &frontends->frontends[i], *current = NULL;
+        if (frontends->groups[f->group].protocol != IPPROTO_UDP)
+            continue;
+        for (size_t j = 0; now && j < now->frontend_count && !current; j++)
+            if (address_equal(&now->frontends[j].ip, &f->ip) && now->frontends[j].port == f->port &&
+                now->groups[now->frontends[j].group].protocol == IPPROTO_UDP)
+                current = &now->frontends[j];
+        l->items = mem_realloc(l->items, (l->count + 1) * sizeof *l->items);
+        struct rules_udp *u = &l->items[l->count++];
+        *u = (struct rules_udp){.ip = f->ip, .port = f->port};
+        if (current)
+            add_endpoints(u, &now->groups[current->group]);
+        if (current && current->has_inside)
+            add_endpoints(u, &now->groups[current->inside_group]);
+    }
+}
+
+void rules_udp_clear(struct rules_udp_list *l)
+{
+    for (size_t i = 0; i < l->count; i++)
+        free(l->items[i].endpoints);
+    free(l->items);
+    *l = (struct rules_udp_list){0};
+}

@@ -1,0 +1,36 @@
+/* What the flags ask of the node, and what it comes to in each IP family. Pure. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include "common/address.h"
+#include "common/error.h"
+#include "kube-proxy/rules_options.h"
+#include "kube-proxy/service_ranges.h"
+
+/* Lists are joined by commas; "" is none. */
+struct settings {
+    const char *cluster_cidr;        /* pods; at most one range of each IP family */
+    const char *service_cidr;        /* Services; likewise. More come from ServiceCIDRs */
+    const char *detect_local_mode;   /* by what packets of pods are known, as Kubernetes names it */
+    const char *bridge_interface;    /* for BridgeInterface */
+    const char *interface_prefix;    /* for InterfaceNamePrefix */
+    const char *node_port_addresses; /* ranges, or "primary"; "": all addresses of the node */
+    const char *bind_address;        /* the node's primary address where its Node tells another */
+    int64_t masquerade_bit;
+    bool masquerade_all;
+    bool configure_routes; /* connecting the nodes' pods is this program's task */
+};
+bool settings_check(const struct settings *s, struct error **err);
+/* Which IP families there are Services or pods in: AF_INET, AF_INET6. Returns how many. */
+size_t settings_families(const struct settings *s, int families[2]);
+/* The list's range of the family; its prefix is 0 when there is none. */
+struct cidr_range settings_range(const char *list, int family);
+/* Does the address have node ports? node: this node's object; NULL while there is none. */
+bool settings_has_node_ports(const struct settings *s, const cJSON *node, const struct address *ip);
+/* For the family's table; the caller clears it. */
+struct rules_options settings_table_options(const struct settings *s, int family, const cJSON *node,
+                                            const struct service_ranges *services);
+/* A node's address of the family and type, such as "InternalIP". */
+bool node_address(const cJSON *node, const char *type, int family, struct address *out);

@@ -1,0 +1,81 @@
+#include "kube-proxy/table_query.h"
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <string.h>
+#include <sys/socket.h>
+#include "common/netlink.h"
+
+struct query {
+    uint16_t type;            /* NFT_MSG_GET... */
+    uint16_t table_attribute; /* these two have the same meaning in questions and answers */
+    uint16_t name_attribute;
+    const char *table, *name;   /* name: NULL for all */
+    struct element_list *names; /* may be NULL */
+    size_t count;
+};
+
+static int on_answer(const struct nlmsghdr *h, void *data)
+{
+    struct query *q = data;
+    const char *table = NULL, *name = NULL;
+    const struct nlattr *a;
+    mnl_attr_for_each(a, h, sizeof(struct nfgenmsg))
+    {
+        if (mnl_attr_get_type(a) == q->table_attribute)
+            table = mnl_attr_get_str(a);
+        else if (mnl_attr_get_type(a) == q->name_attribute)
+            name = mnl_attr_get_str(a);
+    }
+    if (!table || !name || strcmp(table, q->table) != 0 || (q->name && strcmp(name, q->name) != 0))
+        return MNL_CB_OK;
+    q->count++;
+    if (q->names)
+        element_list_append(q->names, name);
+    return MNL_CB_OK;
+}
+
+static bool dump_table_objects(int family, struct query *q)
+{
+    char buffer[1024];
+    cleanup_netlink struct netlink n = {0};
+    if (!netlink_open(&n, NETLINK_NETFILTER, NULL))
+        return false;
+    memset(buffer, 0, sizeof buffer);
+    struct nlmsghdr *h = mnl_nlmsg_put_header(buffer);
+    h->nlmsg_type = (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | q->type);
+    h->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+    struct nfgenmsg *m = mnl_nlmsg_put_extra_header(h, sizeof *m);
+    m->nfgen_family = family == AF_INET ? NFPROTO_IPV4 : NFPROTO_IPV6;
+    m->version = NFNETLINK_V0;
+    mnl_attr_put_strz(h, q->table_attribute, q->table);
+    if (q->name)
+        mnl_attr_put_strz(h, q->name_attribute, q->name);
+    return netlink_exchange(&n, h, on_answer, q);
+}
+
+bool table_has_rules(int family, const char *table, const char *chain)
+{
+    struct query q = {.type = NFT_MSG_GETRULE,
+                      .table_attribute = NFTA_RULE_TABLE,
+                      .name_attribute = NFTA_RULE_CHAIN,
+                      .table = table,
+                      .name = chain};
+    return !dump_table_objects(family, &q) || q.count > 0;
+}
+
+bool table_names(int family, const char *table, struct element_list *chains,
+                 struct element_list *sets)
+{
+    struct query of_chains = {.type = NFT_MSG_GETCHAIN,
+                              .table_attribute = NFTA_CHAIN_TABLE,
+                              .name_attribute = NFTA_CHAIN_NAME,
+                              .table = table,
+                              .names = chains},
+                 of_sets = {.type = NFT_MSG_GETSET,
+                            .table_attribute = NFTA_SET_TABLE,
+                            .name_attribute = NFTA_SET_NAME,
+                            .table = table,
+                            .names = sets};
+    return dump_table_objects(family, &of_chains) && dump_table_objects(family, &of_sets);
+}

@@ -1,0 +1,27 @@
+#include "kubelet/cri/rpc_message.h"
+#include "common/mem.h"
+
+void *rpc_message_call(struct rpc_client *client, const char *method,
+                       const ProtobufCMessage *request,
+                       const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms,
+                       struct error **err)
+{
+    size_t len = protobuf_c_message_get_packed_size(request);
+    cleanup_free uint8_t *bytes = mem_alloc(len + 1);
+    protobuf_c_message_pack(request, bytes);
+    cleanup_buf struct buf reply = {0};
+    if (!rpc_unary(client, method, bytes, len, timeout_ms, &reply, err))
+        return NULL;
+    ProtobufCMessage *answer =
+        protobuf_c_message_unpack(answer_type, NULL, reply.len, (const uint8_t *)buf_str(&reply));
+    if (!answer)
+        error_setf(err, "the driver's answer to %s is malformed", method);
+    return answer;
+}
+
+void rpc_message_cleanup(void *pointer_to_message)
+{
+    ProtobufCMessage *m = *(ProtobufCMessage **)pointer_to_message;
+    if (m)
+        protobuf_c_message_free_unpacked(m, NULL);
+}

@@ -1,0 +1,18 @@
+/* The ResourceClaims of the pods on this node: their drivers prepare them before the first pod
+ * starts and unprepare them after the last has ended. Thread-safe; calls block.
+ * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
+#pragma once
+#include "kubelet/dra/drivers.h"
+
+struct dra_claims;
+/* The arguments must outlive it. */
+struct dra_claims *dra_claims_new(const char *root_dir, const struct kubelet_api *api,
+                                  struct dra_drivers *drivers);
+/* Prepares those of a pod's claims that are not prepared; without claims, `all` is not looked at.
+ */
+bool dra_prepare_pod(struct dra_claims *all, const cJSON *pod, struct error **err);
+/* The same, and appends the names of a container's CDI devices to an array. */
+bool dra_prepare_container(struct dra_claims *all, const cJSON *pod, const cJSON *container,
+                           cJSON *cdi_devices, struct error **err);
+/* When nothing of the pod runs any more, before its directory goes. all may be NULL. */
+bool dra_unprepare_pod(struct dra_claims *all, const char *pod_uid, struct error **err);

@@ -1,0 +1,25 @@
+/* The DRA drivers that have registered on this node, and the calls to them. Thread-safe. */
+#pragma once
+#include "kubelet/api.h"
+#include "kubelet/csi/registration.pb-c.h"
+
+struct dra_drivers;
+/* api and node_name must outlive it. on_registered is called for each driver that comes. */
+struct dra_drivers *dra_drivers_new(const struct kubelet_api *api, const char *node_name,
+                                    void (*on_registered)(void *userdata), void *userdata);
+
+/* --- for the one thread that follows plugins_registry --- */
+bool dra_drivers_register(struct dra_drivers *all, const Pluginregistration__PluginInfo *info,
+                          const char *socket, struct error **err);
+bool dra_drivers_have_socket(struct dra_drivers *all, const char *socket);
+/* Notes whose sockets are gone, and deletes the ResourceSlices of drivers that stay away. True when
+ * it must be called again soon. */
+bool dra_drivers_expire(struct dra_drivers *all);
+
+/* --- calls; they block. claim: {namespace, name, uid} --- */
+bool dra_driver_is_registered(struct dra_drivers *all, const char *driver, struct error **err);
+/* Appends {requests: [...], cdi: [...]} to devices for each one that the driver has prepared. */
+bool dra_driver_prepare(struct dra_drivers *all, const char *driver, const cJSON *claim,
+                        cJSON *devices, struct error **err);
+bool dra_driver_unprepare(struct dra_drivers *all, const char *driver, const cJSON *claim,
+                          struct error **err);

@@ -1,0 +1,81 @@
+#include "kubelet/files/mounts.h"
+#include <errno.h>
+#include <ftw.h>
+#include <mntent.h>
+#include <string.h>
+#include <sys/stat.h>
+#include "common/json.h"
+#include "common/mem.h"
+
+/* As the kernel names it: the root directory may lie behind a symbolic link. dir itself is not
+ * touched, as what is mounted there may not answer. */
+char *mount_point_name(const char *dir)
+{
+    const char *slash = strrchr(dir, '/');
+    cleanup_free char *parent =
+        slash ? mem_strndup(dir, (size_t)(slash - dir) + 1) : mem_strdup(".");
+    cleanup_free char *resolved = realpath(parent, NULL);
+    return resolved ? mem_printf("%s/%s", strcmp(resolved, "/") == 0 ? "" : resolved,
+                                 slash ? slash + 1 : dir)
+                    : mem_strdup(dir);
+}
+
+bool mounted_at(const char *dir)
+{
+    cleanup_free char *name = mount_point_name(dir);
+    FILE *f = setmntent("/proc/self/mounts", "r");
+    struct mntent e;
+    char line[8192];
+    bool found = false;
+    while (f && !found && getmntent_r(f, &e, line, sizeof(line)))
+        found = strcmp(e.mnt_dir, name) == 0;
+    if (f)
+        endmntent(f);
+    return found;
+}
+
+/* --- fsGroup: the volume belongs to the group, new files in it too --- */
+
+static _Thread_local gid_t
+    owner_group; /* for nftw, which passes nothing on; set by the calling thread */
+static int give_to_group(const char *path, const struct stat *st, int type, struct FTW *ftw)
+{
+    (void)ftw;
+    if (lchown(path, (uid_t)-1, owner_group) != 0)
+        return -1;
+    if (type == FTW_SL || S_ISLNK(st->st_mode))
+        return 0;
+    mode_t mode = (st->st_mode & 07777) | 0660;
+    if (S_ISDIR(st->st_mode))
+        mode |= S_ISGID | 0110;
+    return chmod(path, mode);
+}
+
+bool apply_fs_group(const char *dir, int64_t gid, struct error **err)
+{
+    owner_group = (gid_t)gid;
+    if (nftw(dir, give_to_group, 16, FTW_PHYS | FTW_MOUNT) != 0) {
+        error_set_errno(err, errno, "set group of %s", dir);
+        return false;
+    }
+    return true;
+}
+
+/* fsGroupChangePolicy OnRootMismatch: a volume whose root is right is taken to be right. */
+bool volume_give_to_group(const char *dir, const cJSON *pod, int64_t gid, struct error **err)
+{
+    struct stat st;
+    if (strcmp(json_str_or(pod, "spec.securityContext.fsGroupChangePolicy", "Always"),
+               "OnRootMismatch") == 0 &&
+        stat(dir, &st) == 0 && st.st_gid == (gid_t)gid &&
+        (st.st_mode & (S_ISGID | 0770)) == (S_ISGID | 0770))
+        return true;
+    return apply_fs_group(dir, gid, err);
+}
+
+bool is_mount_point(const char *dir)
+{
+    cleanup_free char *parent = mem_printf("%s/..", dir);
+    struct stat a, b;
+    return stat(dir, &a) == 0 && stat(parent, &b) == 0 && a.st_dev != b.st_dev;
+}

@@ -1,0 +1,15 @@
+/* Directories that volumes are mounted at. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include "common/error.h"
+
+/* Its name in the table of mounts; caller frees. */
+char *mount_point_name(const char *dir);
+bool is_mount_point(const char *dir); /* of another file system than its parent's */
+bool mounted_at(const char *dir);
+/* fsGroup, as the pod's fsGroupChangePolicy says. */
+bool volume_give_to_group(const char *dir, const cJSON *pod, int64_t gid, struct error **err);
+/* The same whatever the policy. */
+bool apply_fs_group(const char *dir, int64_t gid, struct error **err);

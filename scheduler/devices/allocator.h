@@ -1,0 +1,67 @@
+/* Finds devices on a node for all claims of a pod that have none yet. */
+#pragma once
+#include "scheduler/devices/inventory.h"
+
+enum {
+    CLAIM_DEVICES_MAX = 32,
+    POD_DEVICES_MAX = 256, /* bounds the depth of the search */
+    SUBREQUESTS_MAX = 8,
+};
+#define ALLOCATOR_TIMED_OUT "timed out trying to allocate devices"
+
+/* A device that suits a request. */
+struct device_candidate {
+    struct device *device;
+    cJSON *consumed; /* as device_take() wants it */
+};
+
+/* One way to satisfy a request: its `exactly`, or one of its `firstAvailable`. */
+struct device_request {
+    const struct kube_object *claim;
+    const cJSON *json;
+    const char *parent; /* the request's name */
+    char *name;         /* that, or "request/subrequest" */
+    size_t rank, ways;  /* which of how many; they follow each other */
+    bool all, admin_access;
+    struct kube_object *class;
+    struct cel_program **selectors; /* of the class and of the request */
+    size_t selector_count;
+    struct device_candidate *candidates; /* on the node that is being searched */
+    size_t candidate_count;
+};
+
+struct device_pick {
+    const struct device_request *request;
+    const struct device_candidate *candidate;
+};
+
+/* Starts zeroed but for the inventory and the deadline. */
+struct allocator {
+    struct inventory inventory;
+    int64_t deadline_ms; /* monotonic: no node is searched after it */
+    struct device_request *requests;
+    size_t request_count;
+    struct device_pick picks[POD_DEVICES_MAX]; /* of the last search */
+    size_t pick_count;
+    long steps_left;
+};
+
+/* --- requests.c --- */
+/* The claim is borrowed. False when a class is missing or a selector is broken. */
+bool allocator_add_claim(struct allocator *a, const struct kube_object *claim,
+                         const struct kube_object_list *classes, struct error **err);
+void allocator_clear(struct allocator *a);
+bool request_find_candidates(const struct allocator *a, struct device_request *r,
+                             const struct node_info *n, struct error **err);
+/* Is a constraint or a configuration of the claim about this request? */
+bool request_is_named(const struct device_request *r, const cJSON *item);
+
+/* --- search.c --- */
+/* True with a->picks. False without an error: the node has not enough. The inventory stays as it
+ * is. */
+bool allocator_search(struct allocator *a, const struct node_info *n, struct error **err);
+
+/* --- result.c --- */
+/* The claim's AllocationResult after a search of that node; the caller's. */
+cJSON *allocator_result(const struct allocator *a, const struct kube_object *claim,
+                        const struct node_info *n);

@@ -1,0 +1,198 @@
+/* What the requests of claims ask for, and which devices of a node suit each of them: those that
+ * pass the selectors of the DeviceClass and of the request, have the capacity, and no taint that
+ * the request does not tolerate. Which of them go together is for the search to see. */
+#include <string.h>
+#include "cel/device.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/quantity.h"
+#include "common/taints.h"
+#include "common/timefmt.h"
+#include "scheduler/devices/allocator.h"
+
+static bool compile_selectors(struct device_request *r, const cJSON *selectors, struct error **err)
+{
+    const cJSON *s;
+    cJSON_ArrayForEach(s, selectors)
+    {
+        struct cel_program *p = cel_device_selector(json_str_or(s, "cel.expression", ""), err);
+        if (!p) {
+            error_wrap(err, "request %s: CEL compile error", r->name);
+            return false;
+        }
+        r->selectors =
+            mem_realloc(r->selectors, (r->selector_count + 1) * sizeof(struct cel_program *));
+        r->selectors[r->selector_count++] = p;
+    }
+    return true;
+}
+
+static bool add_request(struct allocator *a, const struct device_request *request,
+                        const struct kube_object_list *classes, struct error **err)
+{
+    a->requests = mem_realloc(a->requests, (a->request_count + 1) * sizeof *a->requests);
+    struct device_request *r = &a->requests[a->request_count++];
+    *r = *request;
+    const char *class = json_str_or(r->json, "deviceClassName", ""),
+               *sub = json_str(r->json, "name");
+    r->name = sub ? mem_printf("%s/%s", r->parent, sub) : mem_strdup(r->parent);
+    r->all = !strcmp(json_str_or(r->json, "allocationMode", ""), "All");
+    r->admin_access = json_bool(r->json, "adminAccess", false);
+    for (size_t i = 0; i < classes->count && !r->class; i++)
+        if (!strcmp(classes->items[i]->name, class))
+            r->class = kube_object_ref(classes->items[i]);
+    if (!r->class) {
+        error_setf(err, "request %s: device class %s does not exist", r->name, class);
+        return false;
+    }
+    return compile_selectors(r, json_path(r->class->json, "spec.selectors"), err) &&
+           compile_selectors(r, json_get(r->json, "selectors"), err);
+}
+
+bool allocator_add_claim(struct allocator *a, const struct kube_object *claim,
+                         const struct kube_object_list *classes, struct error **err)
+{
+    const cJSON *request;
+    cJSON_ArrayForEach(request, json_path(claim->json, "spec.devices.requests"))
+    {
+        const cJSON *subrequests = json_get(request, "firstAvailable");
+        size_t count = (size_t)cJSON_GetArraySize(subrequests);
+        struct device_request r = {
+            .claim = claim, .parent = json_str_or(request, "name", ""), .ways = count ? count : 1};
+        for (; r.rank < r.ways; r.rank++) {
+            r.json =
+                count ? cJSON_GetArrayItem(subrequests, (int)r.rank) : json_get(request, "exactly");
+            if (!add_request(a, &r, classes, err))
+                return false;
+        }
+    }
+    return true;
+}
+
+static void drop_candidates(struct device_request *r)
+{
+    while (r->candidate_count)
+        cJSON_Delete(r->candidates[--r->candidate_count].consumed);
+}
+
+void allocator_clear(struct allocator *a)
+{
+    for (size_t i = 0; i < a->request_count; i++) {
+        struct device_request *r = &a->requests[i];
+        drop_candidates(r);
+        while (r->selector_count)
+            cel_program_free(r->selectors[--r->selector_count]);
+        kube_object_unref(r->class);
+        free(r->candidates);
+        free(r->selectors);
+        free(r->name);
+    }
+    free(a->requests);
+    inventory_clear(&a->inventory);
+}
+
+bool request_is_named(const struct device_request *r, const cJSON *item)
+{
+    const cJSON *names = json_get(item, "requests");
+    return !names || !names->child || json_has_str(names, r->parent) ||
+           json_has_str(names, r->name);
+}
+
+/* --- capacity --- */
+
+static struct quantity quantity_of(const cJSON *text)
+{
+    struct quantity q;
+    return cJSON_IsString(text) && quantity_parse(text->valuestring, &q) ? q : (struct quantity){0};
+}
+
+/* Rounds up to what a capacity's requestPolicy allows; false when it allows nothing so large. */
+static bool round_up(const cJSON *policy, struct quantity *q)
+{
+    const cJSON *values = json_get(policy, "validValues"), *v,
+                *max = json_path(policy, "validRange.max");
+    cJSON_ArrayForEach(v, values)
+    {
+        if (quantity_of(v).nano >= q->nano) {
+            *q = quantity_of(v);
+            return true;
+        }
+    }
+    __int128 min = quantity_of(json_path(policy, "validRange.min")).nano;
+    __int128 step = quantity_of(json_path(policy, "validRange.step")).nano;
+    if (q->nano < min)
+        q->nano = min;
+    else if (step > 0)
+        q->nano = min + (q->nano - min + step - 1) / step * step;
+    return !cJSON_GetArraySize(values) && (!max || q->nano <= quantity_of(max).nano);
+}
+
+/* Of a shareable device a request consumes what it asks for, else the default, else all. */
+static bool has_capacity(const struct device_request *r, const struct device *d, cJSON *consumed)
+{
+    const cJSON *capacity, *asked;
+    char text[QUANTITY_TEXT_MAX];
+    cJSON_ArrayForEach(capacity, (consumed ? json_get(d->json, "capacity") : NULL))
+    {
+        json_map_set_str(
+            consumed, capacity->string,
+            json_str_or(capacity, "requestPolicy.default", json_str_or(capacity, "value", "0")));
+    }
+    cJSON_ArrayForEach(asked, json_path(r->json, "capacity.requests"))
+    {
+        struct quantity q = quantity_of(asked);
+        capacity = device_member(d, "capacity", asked->string);
+        if (!capacity || !round_up(json_get(capacity, "requestPolicy"), &q) ||
+            q.nano > quantity_of(json_get(capacity, "value")).nano)
+            return false;
+        if (consumed)
+            json_map_set_str(consumed, capacity->string, quantity_print(q, text));
+    }
+    return true;
+}
+
+/* --- candidates --- */
+
+static bool is_selected(const struct allocator *a, const struct device_request *r,
+                        const struct device *d, struct error **err)
+{
+    for (size_t i = 0; i < r->selector_count; i++) {
+        if (time_monotonic_ms() > a->deadline_ms) {
+            error_setf(err, ALLOCATOR_TIMED_OUT);
+            return false;
+        }
+        if (!cel_device_matches(r->selectors[i], d->driver, d->json, err)) {
+            error_wrap(err, "claim %s: request %s: CEL runtime error", r->claim->key, r->name);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool request_find_candidates(const struct allocator *a, struct device_request *r,
+                             const struct node_info *n, struct error **err)
+{
+    struct error *why = NULL;
+    bool some_unusable = false;
+    drop_candidates(r);
+    for (struct device *d = NULL; !why && (d = inventory_next(&a->inventory, n, d));) {
+        cleanup_json cJSON *consumed = d->shareable ? cJSON_CreateObject() : NULL;
+        if (!is_selected(a, r, d, &why) || !has_capacity(r, d, consumed))
+            continue;
+        if (!device_pool_is_complete(d) || (d->exclusive_users && !r->admin_access) ||
+            untolerated_taint(json_get(d->json, "taints"), json_get(r->json, "tolerations"),
+                              false)) {
+            some_unusable = true;
+            continue;
+        }
+        r->candidates =
+            mem_realloc(r->candidates, (r->candidate_count + 1) * sizeof *r->candidates);
+        r->candidates[r->candidate_count++] = (struct device_candidate){d, json_dup(consumed)};
+    }
+    if (r->all && some_unusable)
+        drop_candidates(r);
+    if (!why)
+        return true;
+    error_move(err, why);
+    return false;
+}

@@ -1,0 +1,93 @@
+#!/usr/bin/env bash
+# Containers that end at any moment beside probes, hooks and `kubectl exec`: their neighbours live on, their last words are kept. And what
+# containers without root may do in their network.
+. "$(dirname "$0")/../tools/cluster.sh"
+test_namespace e2e-ends
+field() { kn get pod "$1" -o jsonpath="$2"; }
+
+# --- ends beside execs: each pod has a container that ends again and again, a tenth of a second later in every next pod, and one that lives.
+PODS=10
+manifests() {
+    local i
+    for i in $(seq 0 $((PODS - 1))); do
+        cat <<YAML
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: end-$i, labels: {app: ends}}
+spec:
+  terminationGracePeriodSeconds: 1
+  restartPolicy: OnFailure
+  containers:
+  - name: short
+    image: $BUSYBOX
+    command: [sh, -c, 'sleep 0.$i; exit \$((\$(date +%s) >= $END ? 0 : 1))']
+    lifecycle: {postStart: {exec: {command: [sh, -c, 'sleep 0.1']}}}
+    livenessProbe: {exec: {command: ["true"]}, periodSeconds: 1}
+    readinessProbe: {exec: {command: [sleep, "0.2"]}, periodSeconds: 1}
+  - name: steady
+    image: $BUSYBOX
+    command: [sleep, "100000"]
+    readinessProbe: {exec: {command: ["true"]}, periodSeconds: 1}
+YAML
+    done
+}
+END=$(($(date +%s) + 12))
+manifests | kn apply -f - >/dev/null
+ask_meanwhile() { # whatever they answer
+    while (($(date +%s) < END)); do
+        kn exec "end-$1" -c short -- sleep 0.1 >/dev/null 2>&1
+    done
+}
+for i in 1 4 7; do
+    ask_meanwhile "$i" &
+done
+all_over() { [ "$(pods_path app=ends '{.items[*].status.containerStatuses[?(@.name=="short")].state.terminated.exitCode}' | tr ' ' '\n' | grep -c '^0$')" = $PODS ]; }
+check "$PODS containers end at other moments each, beside probes, hooks and exec" eventually 60 all_over
+wait
+check_equal "those beside them were never disturbed" 0 \
+    "$(pods_path app=ends '{.items[*].status.containerStatuses[?(@.name=="steady")].restartCount}' | tr ' ' '\n' | sort -n | tail -n 1)"
+running() { pods_path app=ends '{range .items[*]}{.status.containerStatuses[?(@.name=="steady")].state}{"\n"}{end}' | grep -c running; }
+comes_to "and run" "^$PODS\$" running
+check_output "they can be asked" '^alive$' kn exec end-3 -c steady -- echo alive
+check_equal "no sandbox was made anew" 0 "$(kn get events --field-selector reason=SandboxChanged -o name | wc -l)"
+kn delete pod -l app=ends --wait=false >/dev/null
+
+# --- the last words
+for i in 1 2 3 4 5 6; do
+    kn apply -f - >/dev/null <<YAML
+apiVersion: v1
+kind: Pod
+metadata: {name: words-$i, labels: {app: words}}
+spec:
+  restartPolicy: Never
+  containers:
+  - {name: c, image: $BUSYBOX, command: [sh, -c, 'seq 1 30000; echo THE REASON; exit 1'], terminationMessagePolicy: FallbackToLogsOnError}
+YAML
+done
+all_failed() { [ "$(kn get pods -l app=words -o jsonpath='{.items[*].status.phase}' | tr ' ' '\n' | grep -c Failed)" = 6 ]; }
+check "six containers write much and fail at once" eventually 40 all_failed
+for i in 1 2 3 4 5 6; do
+    check_equal "log $i is whole" "30001 THE REASON" "$(kn logs "words-$i" | awk '{last = $0} END {print NR, last}')"
+done
+check_equal "the reason is in each status" 6 \
+    "$(kn get pods -l app=words -o json | jq '[.items[].status.containerStatuses[0].state.terminated.message | select(endswith("THE REASON\n"))] | length')"
+
+# --- without root
+kn apply -f - >/dev/null <<YAML
+apiVersion: v1
+kind: Pod
+metadata: {name: user}
+spec:
+  terminationGracePeriodSeconds: 1
+  securityContext: {runAsUser: 1000, runAsNonRoot: true}
+  containers:
+  - name: c
+    image: $BUSYBOX
+    command: [httpd, -f, -p, "80", -h, /etc]
+    readinessProbe: {httpGet: {path: /passwd, port: 80}, periodSeconds: 1}
+    securityContext: {capabilities: {drop: [ALL]}, allowPrivilegeEscalation: false}
+YAML
+check "a container without root listens on port 80" kn wait pod/user --for=condition=Ready --timeout=30s
+check_output "and may ping, as any group" '^0[[:space:]]+2147483647$' kn exec user -- cat /proc/sys/net/ipv4/ping_group_range
+finish

@@ -1,0 +1,14 @@
+# shellcheck shell=bash
+# Sourced when the ingress controllers are ready. Each hears of a change in its own time, and their Service leads to any of them.
+CONTROLLERS=$(k -n ingress-nginx get pods -l app.kubernetes.io/component=controller --field-selector status.phase=Running -o json |
+    jq -r '.items[] | select(.metadata.deletionTimestamp == null) | .status.podIP')
+# await_each REGEX COMMAND...: until each controller answers so at its POD_PORT. COMMAND connects to $AT where that is set.
+await_each() {
+    local pod
+    for pod in $CONTROLLERS; do AT=$pod:${POD_PORT:-8080} eventually_output 10 "$@" >/dev/null; done
+}
+# by_each REGEX COMMAND...: the same, then prints the answer through the Service.
+by_each() {
+    await_each "$@"
+    eventually_output 10 "$@"
+}

@@ -1,0 +1,68 @@
+"""For tests in Python: a client of one apiserver, and checks that print as those of tests/lib.sh do."""
+import collections, http.client, json, os, ssl, time
+
+Answer = collections.namedtuple("Answer", "status body warnings")
+MERGE = "application/merge-patch+json"
+counts = collections.Counter()
+
+
+class Api:
+    """pki holds ca.crt and the user's certificate and key."""
+
+    def __init__(self, url, pki, user="admin"):
+        tls = ssl.create_default_context(cafile=f"{pki}/ca.crt")
+        tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        tls.load_cert_chain(f"{pki}/{user}.crt", f"{pki}/{user}.key")
+        self.http = http.client.HTTPSConnection(url.split("//")[1], context=tls, timeout=120)
+        self.used = time.monotonic()
+
+    def ask(self, method, path, body=None, user=None):
+        headers = {"Content-Type": MERGE if method == "PATCH" else "application/json", "User-Agent": "test"}
+        if user:
+            headers["Impersonate-User"] = user
+        if time.monotonic() - self.used > 10:  # the server may have closed it
+            self.http.close()
+        self.http.request(method, path, None if body is None else json.dumps(body).encode(), headers)
+        answer = self.http.getresponse()
+        text = answer.read().decode()
+        self.used = time.monotonic()
+        return Answer(answer.status, json.loads(text) if text.startswith("{") else {"message": text}, answer.headers.get_all("Warning", []))
+
+    def must(self, method, path, body=None):
+        answer = self.ask(method, path, body)
+        if answer.status >= 300:
+            raise SystemExit(f"{method} {path}: {answer.body}")
+        return answer.body
+
+
+def named(name, labels=None, **members):
+    return {"metadata": {"name": name, **({"labels": labels} if labels else {})}, **members}
+
+
+def eventually(condition):
+    """The first true value of condition(), or the last false one."""
+    end = time.monotonic() + 30 * int(os.environ.get("PATIENCE", 4))
+    while not (value := condition()) and time.monotonic() < end:
+        time.sleep(0.05)
+    return value
+
+
+def check(what, good, detail="", quiet=False):
+    counts[bool(good)] += 1
+    if not good:
+        print(f"  FAIL  {what}\n        {detail}", flush=True)
+    elif not quiet:
+        print(f"  ok    {what}", flush=True)
+
+
+def check_equal(what, wanted, got):
+    check(what, wanted == got, f"wanted: {wanted}\n        got:    {got}")
+
+
+def check_becomes(what, wanted, get):
+    check_equal(what, wanted, wanted if eventually(lambda: get() == wanted) else get())
+
+
+def finish():
+    print(f"{counts[True]} passed, {counts[False]} failed")
+    raise SystemExit(counts[False] > 0)

@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+"""tests/lint/structure.py floors|circles|unused|headers: prints what is wrong with how the product's sources hang together.
+
+floors    includes and calls that go upwards in floors.txt
+circles   files that include each other; a source, its header and its _internal.h do not count
+unused    exported functions that nothing names, not even a test
+headers   long sources that do not begin with what they are for
+Calls are read from the objects in build/obj."""
+import collections
+import graphlib
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+os.chdir(Path(__file__).resolve().parents[2])
+# What kinds name of higher floors; the file says why.
+HANDLERS = Path("apiserver/kinds/handlers.h")
+LONG_SOURCE = 150
+
+texts = {str(path): path.read_text() for top in Path().glob("[a-z]*/") if top.name != "build"
+         for pattern in ("*.[ch]", "*.schema") for path in sorted(top.rglob(pattern))}
+product = [name for name in texts if not name.startswith(("tests/", "deploy/")) and name.endswith((".c", ".h"))]
+
+
+def includes():
+    for name in product:
+        for header in re.findall(r'^#include "(.*)"', texts[name], re.M):
+            if header in texts:
+                yield name, header
+
+
+def symbols():
+    """(source, nm's letter, symbol) of all objects."""
+    objects = {f"build/obj/{name[:-1]}o": name for name in product if name.endswith(".c") and "/tools/" not in name}
+    for line in subprocess.check_output(["nm", "-APg", *objects], text=True).splitlines():
+        path, symbol, letter = line.split()[:3]
+        yield objects[path[:-1]], letter, symbol
+
+
+def read_floors():
+    floors = collections.defaultdict(dict)
+    for line in Path("tests/lint/floors.txt").read_text().splitlines():
+        if not line.startswith("#"):
+            folder, *groups = line.split()
+            for group in groups:
+                floors[folder].update(dict.fromkeys(group.split(","), len(floors[folder])))
+    return floors
+
+
+def goes_upwards(floors, user, used):
+    folder = os.path.commonpath([user, used]) or "."
+    if folder not in floors:
+        return False
+    rooms = [Path(Path(name).relative_to(folder).parts[0]).stem for name in (user, used)]
+    if rooms[0] == rooms[1]:
+        return False
+    if folder != "." and "*" in floors[folder] and not any(room in floors[folder] for room in rooms):
+        return False
+    own, other = (floors[folder].get(room, floors[folder].get("*")) for room in rooms)
+    return own is None or other is None or other >= own
+
+
+def check_floors():
+    floors = read_floors()
+    for name, header in includes():
+        if goes_upwards(floors, name, header):
+            yield f"{name} includes {header}, which is not below it"
+    allowed = set(re.findall(r"\w+", HANDLERS.read_text()))
+    found = list(symbols())
+    homes = {(Path(name).parts[0], symbol): name for name, letter, symbol in found if letter != "U"}
+    for name, letter, symbol in found:
+        home = homes.get((Path(name).parts[0], symbol))
+        if letter == "U" and home and symbol not in allowed and goes_upwards(floors, name, home):
+            yield f"{name} uses {symbol} of {home}, which is not below it"
+
+
+def check_circles():
+    order = graphlib.TopologicalSorter()
+    for name, header in includes():
+        if name[:-2].removesuffix("_internal") != header[:-2].removesuffix("_internal"):
+            order.add(name[:-2], header[:-2])
+    try:
+        order.prepare()
+    except graphlib.CycleError as circle:
+        yield " includes ".join(reversed(circle.args[1]))
+
+
+def check_unused():
+    named = collections.Counter()
+    for name, text in texts.items():
+        # Declarations begin in the first column, and so do definitions.
+        code = re.sub(r"^[a-z][^\n=(]*\(|/\*.*?\*/", "", text, flags=re.M | re.S)
+        named.update(re.findall(r"\w+", code))
+    for generated in Path("build/gen").rglob("schema_table.c"):
+        named.update(re.findall(r"\w+", generated.read_text()))
+    for name, letter, symbol in symbols():
+        if letter == "T" and symbol != "main" and not named[symbol]:
+            yield f"{name}: nothing calls {symbol}"
+
+
+def check_headers():
+    for name in product:
+        comment = re.match(r"/\*.*?\*/", texts[name], re.S)
+        lines = comment.group().count("\n") + 1 if comment else 0
+        if name.endswith(".c") and texts[name].count("\n") > LONG_SOURCE and not 3 <= lines <= 6:
+            yield f"{name} does not begin with three to six lines that say what it is for"
+
+
+checks = {"floors": check_floors, "circles": check_circles, "unused": check_unused, "headers": check_headers}
+if len(sys.argv) != 2 or sys.argv[1] not in checks:
+    print(__doc__)
+    sys.exit(0 if sys.argv[1:] == ["--help"] else 2)
+findings = list(checks[sys.argv[1]]())
+print(*findings, sep="\n")
+sys.exit(bool(findings))

@@ -1,0 +1,302 @@
+/* Connections through the relay, with sockets of this test in the places of nginx and of
+ * applications. Each test has a network of its own. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+#include "common/httpd.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/timefmt.h"
+#include "ingress-controller/relay.h"
+#include "tests/unit/ingress-controller/tls_client.h"
+#include "tests/unit/suite.h"
+
+static char folder[] = "/tmp/relay-XXXXXX";
+static struct relay *relay;
+
+static void setup(void)
+{
+    cleanup_error struct error *err = NULL;
+    ck_assert_msg(unshare(CLONE_NEWNET) == 0, "unshare: %s", strerror(errno));
+    ck_assert_int_eq(system("ip link set lo up"), 0);
+    ck_assert_ptr_nonnull(mkdtemp(folder));
+    relay = relay_start(folder, &err);
+    ck_assert_msg(relay != NULL, "%s", error_message(err));
+}
+
+static void teardown(void)
+{
+    relay_stop(relay, time_monotonic_ms() + 1000);
+    cleanup_free char *command = mem_printf("rm -r '%s'", folder);
+    ck_assert_int_eq(system(command), 0);
+}
+
+static void configure(const char *text)
+{
+    cleanup_json cJSON *document = json_parse(text, strlen(text), NULL);
+    cleanup_error struct error *err = NULL;
+    ck_assert(document != NULL);
+    ck_assert_msg(relay_configure(relay, document, &err), "%s", error_message(err));
+}
+
+/* nginx' socket, or an application's. */
+static int server(const char *address)
+{
+    int port;
+    cleanup_error struct error *err = NULL;
+    cleanup_free char *text =
+        strchr(address, ':') ? mem_strdup(address) : mem_printf("unix://%s/%s", folder, address);
+    int fd = httpd_listen(text, &port, &err);
+    ck_assert_msg(fd >= 0, "%s", error_message(err));
+    return fd;
+}
+
+static int client(int port)
+{
+    struct sockaddr_in a = {.sin_family = AF_INET,
+                            .sin_port = htons((uint16_t)port),
+                            .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_msg(connect(fd, (struct sockaddr *)&a, sizeof a) == 0, "port %d: %s", port,
+                  strerror(errno));
+    return fd;
+}
+
+static int accepted(int listener)
+{
+    struct pollfd p = {.fd = listener, .events = POLLIN};
+    ck_assert_int_eq(poll(&p, 1, 20000), 1);
+    return accept(listener, NULL, NULL);
+}
+
+static void say(int fd, const char *data, size_t n)
+{
+    ck_assert_int_eq(send(fd, data, n, MSG_NOSIGNAL), (ssize_t)n);
+}
+
+/* n bytes, or all that comes until the other side ends (n 0). */
+static void hear(int fd, size_t n, struct buf *out)
+{
+    char bytes[65536];
+    buf_clear(out);
+    while (!n || out->len < n) {
+        struct pollfd p = {.fd = fd, .events = POLLIN};
+        ck_assert_msg(poll(&p, 1, 20000) == 1, "after %zu bytes", out->len);
+        ssize_t got =
+            recv(fd, bytes, n && n - out->len < sizeof bytes ? n - out->len : sizeof bytes, 0);
+        ck_assert_msg(got >= 0, "%s", strerror(errno));
+        if (got == 0)
+            break;
+        buf_add(out, bytes, (size_t)got);
+    }
+}
+
+static void heard(int fd, const char *text)
+{
+    cleanup_buf struct buf b = {0};
+    hear(fd, strlen(text), &b);
+    ck_assert_str_eq(buf_str(&b), text);
+}
+
+static int port_of(int fd)
+{
+    struct sockaddr_in a;
+    getsockname(fd, (struct sockaddr *)&a, &(socklen_t){sizeof a});
+    return ntohs(a.sin_port);
+}
+
+START_TEST(a_gateways_port)
+{
+    int http = server("http.sock"), http2 = server("http2.sock"), tls = server("127.0.0.1:21001");
+    configure("{\"ports\":{\"20000\":\"http\",\"20001\":\"https\"}}");
+    int c = client(20000);
+    say(c, "G", 1);
+    say(c, "ET", 2);
+    int s = accepted(http);
+    cleanup_free char *want =
+        mem_printf("PROXY TCP4 127.0.0.1 127.0.0.1 %d 20000\r\nGET", port_of(c));
+    heard(s, want);
+    say(s, "hello", 5);
+    heard(c, "hello");
+    /* One side ends, the other one goes on. */
+    shutdown(c, SHUT_WR);
+    cleanup_buf struct buf rest = {0};
+    hear(s, 0, &rest);
+    ck_assert_uint_eq(rest.len, 0);
+    say(s, "bye", 3);
+    close(s);
+    hear(c, 0, &rest);
+    ck_assert_str_eq(buf_str(&rest), "bye");
+    close(c);
+
+    c = client(20000);
+    say(c, "PRI * HTTP/2.0", 14);
+    s = accepted(http2);
+    hear(s, 10, &rest);
+    ck_assert_str_eq(buf_str(&rest), "PROXY TCP4");
+    close(s);
+    close(c);
+    c = client(20001);
+    say(c, "\x16", 1);
+    s = accepted(tls);
+    hear(s, 10, &rest);
+    ck_assert_str_eq(buf_str(&rest), "PROXY TCP4");
+
+    /* A port that is gone takes no one; who is there stays. */
+    configure("{\"ports\":{\"20000\":\"http\"}}");
+    struct sockaddr_in a = {
+        .sin_family = AF_INET, .sin_port = htons(20001), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int late = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_int_eq(connect(late, (struct sockaddr *)&a, sizeof a), -1);
+    say(s, "still", 5);
+    heard(c, "still");
+    close(s);
+    close(c);
+    close(late);
+}
+END_TEST
+
+#define APPLICATION                                                                                \
+    "{\"passthrough\":{\"*.app.test\":[[\"127.0.0.1\",9],[\"127.0.0.1\",9443]],\"v6.test\":[[\"[:" \
+    ":1]\",9443]],\"none.test\":[]}}"
+
+/* Which server gets the client's TLS, and that it is as the client has sent it. */
+static void goes_to(const char *name, int listener, bool untouched, int port)
+{
+    cleanup_buf struct buf hello = {0}, got = {0};
+    int c = client(port);
+    tls_client_hello(name, &hello);
+    say(c, hello.data, 50);
+    say(c, hello.data + 50, hello.len - 50);
+    int s = accepted(listener);
+    if (!untouched) {
+        cleanup_free char *want =
+            mem_printf("PROXY TCP4 127.0.0.1 127.0.0.1 %d 443\r\n", port_of(c));
+        heard(s, want);
+    }
+    hear(s, hello.len, &got);
+    ck_assert(!memcmp(got.data, hello.data, hello.len));
+    close(s);
+    close(c);
+}
+
+START_TEST(tls_of_applications)
+{
+    int port, public = httpd_listen("127.0.0.1:0", &port, NULL), https = server("https.sock"),
+              application = server("[::]:9443");
+    configure(APPLICATION);
+    relay_take_tls(relay, public, false);
+    for (int i = 0; i < 4; i++)
+        goes_to("a.app.test", application, true, port); /* its first endpoint is dead */
+    goes_to("v6.test", application, true, port);
+    goes_to("app.test", https, false, port);
+    goes_to("b.a.app.test", https, false, port);
+    goes_to(NULL, https, false, port);
+    /* What is no TLS at all is nginx' to refuse. */
+    int c = client(port);
+    say(c, "GET / HTTP/1.1\r\n\r\n", 18);
+    cleanup_buf struct buf got = {0};
+    hear(accepted(https), 10, &got);
+    ck_assert_str_eq(buf_str(&got), "PROXY TCP4");
+    close(c);
+    /* Nobody is there: the connection ends. */
+    cleanup_buf struct buf hello = {0};
+    c = client(port);
+    tls_client_hello("none.test", &hello);
+    say(c, hello.data, hello.len);
+    hear(c, 0, &got);
+    ck_assert_uint_eq(got.len, 0);
+    close(c);
+}
+END_TEST
+
+START_TEST(behind_a_load_balancer)
+{
+    static const char header[] = "PROXY TCP4 192.0.2.7 192.0.2.8 1234 443\r\n";
+    int port, public = httpd_listen("127.0.0.1:0", &port, NULL), https = server("https.sock"),
+              application = server("127.0.0.1:9443");
+    cleanup_buf struct buf hello = {0}, got = {0}, other = {0};
+    configure(APPLICATION);
+    relay_take_tls(relay, public, true);
+    int c = client(port);
+    tls_client_hello("a.app.test", &hello);
+    say(c, header, sizeof header - 1);
+    say(c, hello.data, hello.len);
+    hear(accepted(application), hello.len, &got);
+    ck_assert(!memcmp(got.data, hello.data, hello.len));
+    close(c);
+    c = client(port);
+    tls_client_hello("other.test", &other);
+    say(c, header, sizeof header - 1);
+    say(c, other.data, other.len);
+    heard(accepted(https), header); /* nginx learns who the client is */
+    close(c);
+    c = client(port);
+    say(c, "\x16\3\1", 3);
+    hear(c, 0, &got);
+    ck_assert_uint_eq(got.len, 0);
+    close(c);
+}
+END_TEST
+
+static void *send_much(void *arg)
+{
+    static const char block[100000];
+    for (int i = 0; i < 200; i++)
+        if (send(*(int *)arg, block, sizeof block, MSG_NOSIGNAL) < 0)
+            break;
+    shutdown(*(int *)arg, SHUT_WR);
+    return NULL;
+}
+
+/* Who reads slowly holds up who writes; nothing is lost, both ways at a time. */
+START_TEST(much_at_a_time)
+{
+    int http = server("http.sock");
+    configure("{\"ports\":{\"20000\":\"http\"}}");
+    int c = client(20000);
+    say(c, "GET", 3);
+    int s = accepted(http);
+    cleanup_buf struct buf greeting = {0}, got = {0};
+    cleanup_free char *want =
+        mem_printf("PROXY TCP4 127.0.0.1 127.0.0.1 %d 20000\r\nGET", port_of(c));
+    hear(s, strlen(want), &greeting);
+    pthread_t up, down;
+    pthread_create(&up, NULL, send_much, &c);
+    pthread_create(&down, NULL, send_much, &s);
+    usleep(200000);
+    hear(s, 0, &got);
+    ck_assert_uint_eq(got.len, 20000000);
+    hear(c, 0, &got);
+    ck_assert_uint_eq(got.len, 20000000);
+    pthread_join(up, NULL);
+    pthread_join(down, NULL);
+    close(s);
+    close(c);
+}
+END_TEST
+
+int main(void)
+{
+    if (geteuid() != 0) {
+        printf("0%%: Checks: 0, Failures: 0, Errors: 0 (needs root)\n");
+        return 0;
+    }
+    Suite *s = suite_create("relay");
+    TCase *t = tcase_create("relay");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_set_timeout(t, 60);
+    tcase_add_test(t, a_gateways_port);
+    tcase_add_test(t, tls_of_applications);
+    tcase_add_test(t, behind_a_load_balancer);
+    tcase_add_test(t, much_at_a_time);
+    suite_add_tcase(s, t);
+    return suite_run(s);
+}

@@ -1,0 +1,139 @@
+/* Claimed devices: who may use a claim, which runtimes know CDI, and what is done for the others.
+ */
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/yaml.h"
+#include "kubelet/dra/cdi.h"
+#include "kubelet/dra/claims.h"
+#include "tests/unit/suite.h"
+
+static cJSON *parsed(const char *text)
+{
+    cJSON *o = yaml_to_json(text, strlen(text), NULL);
+    ck_assert_msg(o != NULL, "%s", text);
+    return o;
+}
+
+static cJSON *answer_claim(void *status, const char *method, const char *path, const char *type,
+                           const cJSON *body, struct error **err)
+{
+    (void)method, (void)path, (void)type, (void)body, (void)err;
+    cleanup_free char *text =
+        mem_printf("{metadata: {name: c, uid: c1}, status: %s}", (char *)status);
+    return parsed(text);
+}
+
+#define ALLOCATED "allocation: {devices: {results: [{driver: d}]}}"
+/* The pod's claim, the claim's status, the refusal. */
+static const char *const unusable[][3] = {
+    {"{name: a, resourceClaimName: c}", "{}", "not allowed to use"},
+    {"{name: a, resourceClaimName: c}", "{" ALLOCATED ", reservedFor: [{uid: p2}]}",
+     "not allowed to use"},
+    {"{name: a, resourceClaimName: c}", "{" ALLOCATED ", reservedFor: [{uid: p1}]}",
+     "d is not registered"},
+    {"{name: a, resourceClaimTemplateName: t}", "{}", "not created yet"},
+    {"{name: made, resourceClaimTemplateName: t}", "{}", "pod is not owner"},
+};
+
+START_TEST(no_pod_starts_without_its_devices)
+{
+    static struct dra_claims
+        *volatile claims[ARRAY_LEN(unusable)]; /* they live as long as the process */
+    const struct kubelet_api api = {.request = answer_claim, .userdata = (void *)unusable[_i][1]};
+    claims[_i] = dra_claims_new("/nonexistent", &api, dra_drivers_new(&api, "n", NULL, NULL));
+    cleanup_free char *text =
+        mem_printf("{metadata: {uid: p1}, spec: {resourceClaims: [%s]}, status: "
+                   "{resourceClaimStatuses: [{name: made, resourceClaimName: c}]}}",
+                   unusable[_i][0]);
+    cleanup_json cJSON *pod = parsed(text);
+    cleanup_error struct error *err = NULL;
+    ck_assert(!dra_prepare_pod(claims[_i], pod, &err));
+    ck_assert_msg(strstr(error_message(err), unusable[_i][2]), "%s", error_message(err));
+    ck_assert(dra_unprepare_pod(claims[_i], "p1", NULL));
+}
+END_TEST
+
+static struct runtime {
+    char *name, *version, *config;
+    bool cdi;
+} runtimes[] = {
+    {"containerd", "1.6.20~ds1", "{}", false},
+    {"containerd", "1.7.24~ds1", "{\"enableCDI\":false}", false},
+    {"containerd", "v1.7.10", "{\"enableCDI\":true}", true},
+    {"containerd", "v2.2.0", "{}", true},
+    {"cri-o", "1.33.0", "", true},
+};
+
+static bool answer_as_runtime(void *runtime, const char *method, const ProtobufCMessage *request,
+                              const ProtobufCMessageDescriptor *type, int64_t timeout_ms,
+                              ProtobufCMessage **answer, struct error **err)
+{
+    (void)request, (void)timeout_ms, (void)err;
+    const struct runtime *r = runtime;
+    Runtime__V1__VersionResponse version = RUNTIME__V1__VERSION_RESPONSE__INIT;
+    version.runtime_name = r->name;
+    version.runtime_version = r->version;
+    Runtime__V1__StatusResponse status = RUNTIME__V1__STATUS_RESPONSE__INIT;
+    Runtime__V1__StatusResponse__InfoEntry config = RUNTIME__V1__STATUS_RESPONSE__INFO_ENTRY__INIT,
+                                           *info = &config;
+    config.key = "config";
+    config.value = r->config;
+    status.n_info = 1;
+    status.info = &info;
+    uint8_t bytes[200];
+    size_t len =
+        protobuf_c_message_pack(strstr(method, "Version") ? &version.base : &status.base, bytes);
+    *answer = protobuf_c_message_unpack(type, NULL, len, bytes);
+    return true;
+}
+
+START_TEST(runtimes_that_know_cdi)
+{
+    bool supported = !runtimes[_i].cdi;
+    ck_assert(cri_supports_cdi(&(struct cri){answer_as_runtime, &runtimes[_i]}, &supported, NULL));
+    ck_assert(supported == runtimes[_i].cdi);
+}
+END_TEST
+
+START_TEST(they_are_told_the_names)
+{
+    cleanup_arena struct arena a = {0};
+    cleanup_json cJSON *names = parsed("[a.io/b=c]");
+    cri_container_config config = RUNTIME__V1__CONTAINER_CONFIG__INIT;
+    translate_cdi_devices(&a, names, &config);
+    ck_assert_uint_eq(config.n_cdi_devices, 1);
+    ck_assert_str_eq(config.cdi_devices[0]->name, "a.io/b=c");
+}
+END_TEST
+
+START_TEST(others_get_the_edits_or_no_container)
+{
+    cleanup_json cJSON *specs = parsed(
+        "[{kind: a.io/b, containerEdits: {env: [A=spec], deviceNodes: [{path: /dev/ctl}]}, "
+        "devices: ["
+        "{name: one, containerEdits: {env: [A=one]}},"
+        "{name: two, containerEdits: {mounts: [{hostPath: /h, containerPath: /c, options: [ro]}]}},"
+        "{name: hooked, containerEdits: {hooks: [{path: /bin/true}]}}]}]");
+    cleanup_json cJSON *lists =
+        parsed("[[a.io/b=one, a.io/b=two], [a.io/b=hooked], [a.io/b=none]]");
+    cleanup_env struct env_list env = {0};
+    cleanup_mounts struct translate_mounts mounts = {0};
+    ck_assert(cdi_inject(specs, lists->child, &env, &mounts, NULL));
+    ck_assert_str_eq(env_get(&env, "A"), "one");
+    ck_assert(mounts.count == 2 && mounts.items[0].device && mounts.items[1].readonly);
+    for (const cJSON *names = lists->child->next; names; names = names->next)
+        ck_assert(!cdi_inject(specs, names, &env, &mounts, NULL));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("dra");
+    TCase *t = tcase_create("dra");
+    tcase_add_loop_test(t, no_pod_starts_without_its_devices, 0, ARRAY_LEN(unusable));
+    tcase_add_loop_test(t, runtimes_that_know_cdi, 0, ARRAY_LEN(runtimes));
+    tcase_add_test(t, they_are_told_the_names);
+    tcase_add_test(t, others_get_the_edits_or_no_container);
+    suite_add_tcase(s, t);
+    return suite_run(s);
+}
