@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # The second part of `make test-vm`: three virtual machines, each control plane and worker, and no other host. They serve, one of them loses its
 # power, the others go on, it comes back. The cluster stands beside any other. Emulated, all this takes a quarter of an hour.
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
     # What may have to be fetched: where the cluster stands there is no way out.
-    { deploy/install packages-vm.txt && make -s all && deploy/tools && deploy/images/build && deploy/vm/image; } >&2 || exit 1
+    { deploy/install deploy/packages-vm.txt && make -s all && deploy/tools && deploy/images/build && deploy/vm/image; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart
 fi
 . tests/tools/cluster.sh
@@ -35,12 +36,12 @@ leader_ip() { # the machines' network is not this one's
 }
 ip=$(eventually_output 60 . leader_ip)
 victim=vm-${ip##*.1}
-others=("${VMS[@]/$victim/}")
+read -ra others <<<"${VMS[*]/$victim/}"
 echo "-- $victim, which leads the store, loses its power"
 deploy/host-stop --power-off "$victim"
 written() { kn create configmap after --from-literal=a=b || kn get configmap after; }
 check "writes go on" eventually 120 written
-for host in ${others[*]}; do
+for host in "${others[@]}"; do
     check "$host is ready" eventually 60 is_ready "$host"
 done
 check "it is seen that $victim is gone" eventually 600 not_ready "$victim"

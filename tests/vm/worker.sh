@@ -2,10 +2,11 @@
 # `make test-vm`: a cluster whose worker-2 is a virtual machine, beside hosts that are namespaces: its containers, under control groups of
 # version 2, and the network. Not a part of `make test`: where KVM does not run, the machine is emulated and all this takes minutes; the deadlines are made for that. The cluster stands
 # beside any other.
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
     # What may have to be fetched: where the cluster stands there is no way out.
-    { deploy/install packages-vm.txt && make -s all && deploy/tools && deploy/images/build && deploy/vm/image; } >&2 || exit 1
+    { deploy/install deploy/packages-vm.txt && make -s all && deploy/tools && deploy/images/build && deploy/vm/image; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart
 fi
 . tests/tools/cluster.sh
