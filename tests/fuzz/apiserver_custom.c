@@ -5,8 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/crd/custom.h"
-#include "apiserver/validation/validation.h"
+#include "apiserver/object/resource.h"
+#include "apiserver/object/validate.h"
+#include "apiserver/schema/schema.h"
+#include "apiserver/structural/structural.h"
 #include "common/json.h"
+#include "tests/unit/apiserver/kinds.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -29,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!object)
         return 0;
     cleanup_field_errors struct field_errors bad = {0};
-    validation_for("apiextensions.k8s.io", "v1", "CustomResourceDefinition")(crd, NULL, "", &bad);
+    validate_object(resource_find_kind("apiextensions.k8s.io", "v1", "CustomResourceDefinition"), crd, NULL, "", &bad);
     cleanup_json cJSON *before = json_dup(object);
     cleanup_strict_errors struct strict_errors strict = {0};
     structural_prune(schema, object, "", &strict);

@@ -3,10 +3,12 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include "apiserver/object/resource.h"
+#include "apiserver/object/validate.h"
 #include "apiserver/schema/decode.h"
 #include "apiserver/schema/defaults.h"
-#include "apiserver/validation/validation.h"
 #include "common/json.h"
+#include "tests/unit/apiserver/kinds.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -39,20 +41,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             abort();
         return 0;
     }
-    defaults_fn *fn = schema_defaults_for(t->group, t->version, t->name);
+    const struct resource *r = resource_find_kind(t->group, t->version, t->name);
+    void (*fn)(cJSON *) = r ? r->set_defaults : NULL;
     if (fn)
         fn(o);
     schema_default(t, o);
-    validate_fn *validate = validation_for(t->group, t->version, t->name);
     const char *const subs[] = {"", "status"};
     for (int i = 0; i < 4; i++) {
         cleanup_field_errors struct field_errors errors = {0};
         cleanup_error struct error *invalid = NULL;
         cleanup_json cJSON *old = i & 1 ? json_dup(o) : NULL;
-        if (validate)
-            validate(o, old, subs[i >> 1], &errors);
-        else
-            validate_generic(o, old, true, &errors);
+        validate_object(r ? r : &(struct resource){.type = t}, o, old, subs[i >> 1], &errors);
         field_errors_check(&errors, t->group, t->name, "x", &invalid);
     }
     return 0;

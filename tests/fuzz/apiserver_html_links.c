@@ -1,7 +1,8 @@
 /* Pages from proxied servers: nothing is lost but for prefixes. */
 #include <stdint.h>
 #include <stdlib.h>
-#include "apiserver/registry/html_links.h"
+#include "apiserver/subresources/html_links.h"
+#include "tests/unit/apiserver/kinds.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -2,9 +2,10 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include "apiserver/registry/proxy.h"
 #include "apiserver/server/server.h"
+#include "apiserver/subresources/proxy.h"
 #include "common/mem.h"
+#include "tests/unit/apiserver/kinds.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

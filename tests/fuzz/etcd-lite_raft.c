@@ -35,11 +35,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (payload != (body ? have : 0)) {
             raft_message_clear(&m); /* the connection ends before all of it is there */
         } else if (raft_decode_payload(&m, body, payload)) {
-            if (m.type == RAFT_IO_APPEND_ENTRIES)
+            if (m.type == RAFT_APPEND_ENTRIES)
                 for (unsigned i = 0; i < m.append_entries.n_entries; i++)
                     touch(m.append_entries.entries[i].buf.base,
                           m.append_entries.entries[i].buf.len);
-            if (m.type == RAFT_IO_INSTALL_SNAPSHOT) {
+            if (m.type == RAFT_INSTALL_SNAPSHOT) {
                 touch(m.install_snapshot.data.base, m.install_snapshot.data.len);
                 for (unsigned i = 0; i < m.install_snapshot.conf.n; i++)
                     touch(m.install_snapshot.conf.servers[i].address,

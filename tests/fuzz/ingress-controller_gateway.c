@@ -59,11 +59,7 @@ static void check_rule(const cJSON *rule)
         if (!ingress_host_valid(json_str_or(t, "host", "")))
             __builtin_trap();
     }
-    const char *response = json_str_or(rule, "response", "{}");
-    cleanup_json cJSON *modifier = json_parse(response, strlen(response), NULL);
-    const cJSON *all[] = {json_get(rule, "request"), modifier};
-    if (!modifier)
-        __builtin_trap();
+    const cJSON *all[] = {json_get(rule, "request"), json_get(rule, "response")};
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         check_pairs(json_get(all[i], "set"));
         check_pairs(json_get(all[i], "add"));

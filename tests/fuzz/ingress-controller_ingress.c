@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     cleanup_buf struct buf warnings = {0};
     cleanup_error struct error *err = NULL;
-    struct ingress *i = ingress_new(o, &warnings, &err);
+    struct ingress *i = ingress_new(o, NULL, &warnings, &err);
     if (!i)
         return 0;
     cleanup_json cJSON *routes = model_routes(&i, 1, NULL, NULL);
@@ -35,7 +35,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_json cJSON *again = json_parse(text, strlen(text), NULL);
     if (!again || !json_equal(routes, again))
         __builtin_trap();
-    const cJSON *server, *l;
+    /* What nginx' Lua puts into headers and URLs. */
+    const cJSON *server, *l, *setting;
+    cJSON_ArrayForEach(setting, cJSON_GetArrayItem(json_get(again, "ingresses"), 0))
+    {
+        if (!cJSON_IsString(setting) || !strcmp(setting->string, "closed"))
+            continue;
+        for (const char *c = setting->valuestring; *c; c++)
+            if (*c < ' ' || *c > '~')
+                __builtin_trap();
+    }
     cJSON_ArrayForEach(server, json_get(again, "servers"))
     {
         if (!ingress_host_valid(server->string))
@@ -44,7 +53,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         {
             check_text(json_str(l, "path"));
             check_text(json_str(l, "backend"));
-            check_text(json_str(l, "rewrite"));
             cJSON_Delete(model_endpoints(json_str(l, "backend"), o, &(struct kube_object_list){0}));
         }
     }

@@ -2,7 +2,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include "common/buf.h"
-#include "kubelet/server/logs.h"
+#include "kubelet/files/logs.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -3,9 +3,9 @@
 #include <stdint.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "kubelet/cgroup.h"
+#include "kubelet/cgroup/cgroup.h"
+#include "kubelet/cri/translate.h"
 #include "kubelet/pod/status.h"
-#include "kubelet/pod/translate.h"
 
 static cJSON *no_api(void *userdata, const char *method, const char *path, const char *type, const cJSON *body,
                      struct error **err)
