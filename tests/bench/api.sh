@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The API under load, on loopback: one apiserver on one store member and on three, beside kube-apiserver 1.20 on etcd 3.4 if
-# `tests/conformance/build apiserver` has built it; wrk over TLS with 16 connections. It has no client certificates, so these control
+# The API under load, on loopback: one apiserver on one store member and on three, beside kube-apiserver on etcd if
+# `tests/conformance/build servers` has installed it; wrk over TLS with 16 connections. It has no client certificates, so these control
 # planes take a token (--token-auth-file).
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
@@ -111,8 +111,12 @@ show() { # members
 }
 # The same on kube-apiserver and etcd.
 peer() { # members
-    [ -x build/conformance/kube-apiserver ] || return
-    CP_STORE=etcd CP_APISERVER_PROGRAM=build/conformance/kube-apiserver start "$1"
+    local program=build/conformance/kubernetes/bin/kube-apiserver
+    local CP_APISERVER_FLAGS=("${CP_APISERVER_FLAGS[@]}" --endpoint-reconciler-type=none)
+    [ -x $program ] || program=build/conformance/kube-apiserver # 1.20
+    [ -x $program ] || return
+    $program --version
+    CP_STORE=etcd CP_APISERVER_PROGRAM=$program start "$1"
     measure kubernetes
     echo "(kube-apiserver's resident memory after that: $(rss) MB)"
     stop

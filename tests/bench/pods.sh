@@ -29,11 +29,14 @@ with_times() {
 }
 # operation: count and seconds that both kubelets spent in it so far.
 spent() {
-    local host pki=$PWD/build/cluster/pki
+    local host pki
+    pki=$(mktemp -d) # a host does not see the cluster's
+    cp build/cluster/pki/{ca,admin}.* "$pki"
     for host in "${WORKERS[@]}"; do
         on "$host" curl -s --cacert "$pki/ca.crt" --cert "$pki/admin.crt" --key "$pki/admin.key" "https://$host:10250/metrics"
     done | awk -v o="operation_type=\"$1\"" 'index($1, "kubelet_runtime_operations_duration_seconds_") == 1 && index($1, o) {
         if ($1 ~ /_sum/) s += $2; if ($1 ~ /_count/) c += $2} END {print c + 0, s + 0}'
+    rm -r "$pki"
 }
 steps() { # replicas: where the time of one rollout goes
     local dir file began operation before after watcher pki=build/cluster/pki

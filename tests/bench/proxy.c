@@ -144,12 +144,18 @@ int main(int argc, char **argv)
     buf_adds(&gone, "delete table ip plain\n");
     run(nft, &gone);
 
-    struct rules *r = rules_new(AF_INET, "10.128.0.0/9", "10.96.0.0/16");
+    struct rules *r = rules_new(&(struct rules_options){.family = AF_INET,
+                                                        .service_cidrs = "10.96.0.0/16",
+                                                        .pods_by = "ip saddr",
+                                                        .pods = "10.128.0.0/9",
+                                                        .non_masquerade_cidrs = "10.128.0.0/9",
+                                                        .masquerade_mark = 0x4000});
     double began = now_ms();
     for (int i = 0; i < services; i++)
         set(r, i, endpoints, 0);
     rules_take_all(r, &all);
-    run(nft, &all);
+    if (!nft_run_parts(nft, buf_str(&all), NULL)) /* as at a node's start */
+        die("the whole table");
     double whole = now_ms() - began;
     for (int v = 0; v < CHANGES; v++) {
         double t = now_ms();

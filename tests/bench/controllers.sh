@@ -1,0 +1,83 @@
+#!/usr/bin/env bash
+# The controllers of workloads, on loopback with nodes that exist in the API alone: pods a second, requests a pod, memory; beside
+# kube-controller-manager if `tests/conformance/build servers` has installed it. Both work against the same API, without limits
+# to their requests. Pods run as soon as they are there (kubelets.c).
+cd "$(dirname "$0")/../.." || exit 1
+. tests/lib.sh
+. tests/bench/lib.sh
+. tests/tools/control-plane.sh
+PORT=${PORT:-31400}
+work=$(mktemp -d)
+CP_APISERVER_FLAGS=(--disable-admission-plugins=TaintNodesByCondition) # nobody would take that taint away
+make -s V=1 build/bin/tests/kubelets || exit 1
+
+template='"template":{"metadata":{"labels":{"app":"a"}},"spec":{"automountServiceAccountToken":false,"containers":[{"name":"c","image":"i"}]'
+selector='"selector":{"matchLabels":{"app":"a"}}'
+workload() { # kind, fields: an object of apps/v1
+    echo "{\"apiVersion\":\"apps/v1\",\"kind\":\"$1\",\"metadata\":{\"name\":\"a\"},\"spec\":{$2,$selector,$template}}}}" >"$work/$1"
+}
+workload StatefulSet '"replicas":100,"podManagementPolicy":"Parallel","serviceName":"a"'
+workload DaemonSet '"minReadySeconds":0'
+echo "{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"metadata\":{\"name\":\"a\"},\"spec\":{\"completions\":1000,\"parallelism\":50,$template,\"restartPolicy\":\"Never\"}}}}" >"$work/Job"
+ROWS=("StatefulSet apps/v1 statefulsets 100" "Job batch/v1 jobs 1000" "DaemonSet apps/v1 daemonsets 1000")
+
+requests() { "${CURL[@]}" "$API/metrics" | awk '/^apiserver_request_total/{n += $NF} END{printf "%d", n}'; }
+memory() { awk -v what="$1" '$1 == what":"{printf "%.1f", $2 / 1024}' "/proc/$manager/status"; }
+cpu_ms() { awk '{print ($14 + $15) * 10}' "/proc/$manager/stat"; }
+post() { "${CURL[@]}" -fo /dev/null -H 'Content-Type: application/json' -X POST -d "$2" "$API$1"; }
+nodes() {
+    seq 1000 | awk -v api="$API" -v pki="$CP_DIR/pki" '{
+        printf "%surl=%s/api/v1/nodes\noutput=/dev/null\nsilent\ncacert=%s/ca.crt\ncert=%s/admin.crt\nkey=%s/admin.key\nheader=\"Content-Type: application/json\"\n", (NR > 1 ? "next\n" : ""), api, pki, pki, pki
+        printf "data={\"metadata\":{\"name\":\"n%d\"},\"status\":{\"allocatable\":{\"cpu\":\"4\",\"memory\":\"8Gi\",\"pods\":\"110\"},\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}\n", $1}' >"$work/nodes.curl"
+    curl --parallel --parallel-max 16 -K "$work/nodes.curl" >/dev/null 2>&1
+}
+
+declare -A result
+measure() { # whose, command of a controller-manager...
+    local row kind version plural count ms before i=0
+    CP_SINGLE=1 CP_DIR=$work/cp CP_PORT=$PORT CP_STORE=lite API=https://127.0.0.1:$((PORT + 10))
+    mkdir -p "$CP_DIR" && control_plane_pki "$CP_DIR/pki"
+    CURL=(curl -sS --max-time 60 --cacert "$CP_DIR/pki/ca.crt" --cert "$CP_DIR/pki/admin.crt" --key "$CP_DIR/pki/admin.key")
+    control_plane_member 0
+    control_plane_apiserver 0
+    eventually 60 "${CURL[@]}" -fo /dev/null "$API/readyz" || exit 1
+    nodes
+    "${@:2}" --kubeconfig="$CP_DIR/pki/admin.kubeconfig" --leader-elect=false >"$work/$1.log" 2>&1 &
+    manager=$!
+    CP_PIDS+=("$manager")
+    sleep 10
+    result[$1-idle]=$(memory VmRSS)
+    result[$1-cpu]=$(cpu_ms)
+    for row in "${ROWS[@]}"; do
+        read -r kind version plural count <<<"$row"
+        post /api/v1/namespaces "{\"metadata\":{\"name\":\"$plural\"}}"
+        post "/api/v1/namespaces/$plural/serviceaccounts" '{"metadata":{"name":"default"}}' 2>/dev/null # unless a controller was faster
+        before=$(requests)
+        ms=$(build/bin/tests/kubelets "$CP_DIR/pki/admin.kubeconfig" "$plural" "/apis/$version/namespaces/$plural/$plural" "$work/$kind" "$count") || ms=
+        # One request of the kubelets for each pod is not the controllers'.
+        result[$1-$i]="${ms:+$((count * 1000 / (ms + 1)))} $(bc <<<"scale=1; ($(requests) - $before - $count) / $count")"
+        i=$((i + 1))
+    done
+    result[$1-cpu]=$(($(cpu_ms) - ${result[$1-cpu]}))
+    result[$1-most]=$(memory VmHWM)
+    control_plane_stop 2>/dev/null
+    rm -rf "$CP_DIR"
+}
+
+measure skiff build/bin/controller-manager --secure-port=0 --controllers='*,-nodelifecycle,-nodeipam'
+peer=build/conformance/kubernetes/bin/kube-controller-manager old_flags=()
+[ -x $peer ] || peer=build/conformance/kube-controller-manager old_flags=(--port=0) # 1.20
+[ ! -x $peer ] || measure kubernetes $peer "${old_flags[@]}" --secure-port=0 --controllers='*,-nodelifecycle,-nodeipam' --kube-api-qps=10000 --kube-api-burst=10000
+echo "Controllers: pods a second, and requests of the controllers for each (nodes exist in the API alone)"
+printf '%-46s %8s %9s %12s %9s %7s %5s\n' "" Skiff requests Kubernetes requests times goal
+labels=("parallel StatefulSet of 100 pods" "Job of 1,000 completions, 50 at once" "DaemonSet over 1,000 nodes")
+for i in 0 1 2; do
+    read -r ours our_requests <<<"${result[skiff-$i]}"
+    read -r theirs their_requests <<<"${result[kubernetes-$i]:-- -}"
+    printf '%-46s %8s %9s %12s %9s %7s %5s\n' "${labels[i]}" "$ours" "$our_requests" "$theirs" "$their_requests" \
+        "$([ "$theirs" = - ] || bc <<<"scale=1; $ours / ($theirs + 0.01)")" 5
+done
+printf '%-46s %8s %9s %12s\n' "resident memory, idle with 1,000 nodes (MB)" "${result[skiff-idle]}" "" "${result[kubernetes-idle]:--}" \
+    "the most that it was (MB)" "${result[skiff-most]}" "" "${result[kubernetes-most]:--}" \
+    "its own processor time for all three (ms)" "${result[skiff-cpu]}" "" "${result[kubernetes-cpu]:--}"
+rm -rf "$work"
