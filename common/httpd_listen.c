@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -73,7 +74,10 @@ int httpd_listen(const char *address, int *port, struct error **err)
     bool ipv6 = info->ai_family == AF_INET6;
     int fd = socket(info->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     int on = 1, off = 0;
+    /* Connections inherit TCP_NODELAY. Without it an event or a frame waits up to 40 ms for the
+     * acknowledgement of the one before. */
     bool ok = fd >= 0 && !setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) &&
+              !setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) &&
               (!ipv6 || !setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off)) &&
               !bind(fd, info->ai_addr, info->ai_addrlen) && !listen(fd, 1024);
     int saved = errno;

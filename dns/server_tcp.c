@@ -2,6 +2,8 @@
  * client likes (RFC 7766). Forwarded queries may be answered out of order. Each holds a reference
  * to its connection, whose memory therefore outlives the socket until the last one is done. */
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -200,7 +202,9 @@ bool tcp_open(struct server *s, struct error **err)
     s->tcp = (struct loop_source){server_socket(s, SOCK_STREAM, err), accept_connections};
     if (s->tcp.fd < 0)
         return false;
-    if (listen(s->tcp.fd, 512) < 0 || !loop_add(&s->loop, &s->tcp, EPOLLIN)) {
+    int on = 1; /* the answer to AAAA must not wait for the acknowledgement of that to A */
+    if (setsockopt(s->tcp.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) < 0 ||
+        listen(s->tcp.fd, 512) < 0 || !loop_add(&s->loop, &s->tcp, EPOLLIN)) {
         error_set_errno(err, errno, "listening for TCP");
         return false;
     }
