@@ -341,9 +341,12 @@ static bool advance(struct relay *r, struct flow *f, bool *over)
         const char *p = f->out.data + f->at;
         enum io io = up ? upstream_write(r->t, p, f->out.len - f->at, &n)
                         : client_write(r->client, p, f->out.len - f->at, &n);
+        /* A server that has closed takes no more input, but its last words are still to be read. */
+        if (up && io == IO_ENDED)
+            n = f->out.len - f->at;
         f->at += n;
         moved |= n > 0;
-        *over |= io == IO_ENDED || f->out.len - f->at > WAITING_MAX;
+        *over |= (!up && io == IO_ENDED) || f->out.len - f->at > WAITING_MAX;
     }
     if (f->at && !waits(f)) {
         buf_clear(&f->out);

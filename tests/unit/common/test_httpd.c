@@ -6,6 +6,7 @@
 #include <gnutls/gnutls.h>
 #include <gnutls/crypto.h>
 #include <gnutls/x509.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -202,17 +203,27 @@ static void start_thread(void *(*fn)(void *), void *arg)
     pthread_detach(t);
 }
 
-/* The other end of a tunnel: gives back what it gets; with ?say=n it says n bytes and ends. */
+static bool sends_at_once(int fd)
+{
+    int on = 0;
+    socklen_t len = sizeof on;
+    return getsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, &len) == 0 && on;
+}
+
+/* The other end of a tunnel: gives back what it gets; with ?say=n it says n bytes and ends,
+ * with &reset=1 as a server does that closes with input unread. */
 static void *serve_upgrade(void *arg)
 {
     struct httpd_request *r = arg;
     const char *say = httpd_query(r, "say");
+    bool reset = httpd_query(r, "reset") != NULL;
     size_t left = say ? strtoul(say, NULL, 10) : 0, len = 0, at = 0;
     char piece[20000];
     memset(piece, 'y', sizeof piece);
     httpd_add_header(r, "Upgrade", "echo");
     httpd_add_header(r, "X-Stream-Protocol-Version", httpd_header(r, "X-Stream-Protocol-Version"));
     struct httpd_upgrade *u = httpd_upgrade(r);
+    ck_assert(!u || sends_at_once(httpd_upgrade_fd(u)));
     while (u) {
         ssize_t n = 0;
         if (at == len && !say) {
@@ -234,6 +245,9 @@ static void *serve_upgrade(void *arg)
         if (n == HTTPD_UPGRADE_LATER)
             poll(&(struct pollfd){httpd_upgrade_fd(u), at == len ? POLLIN : POLLOUT, 0}, 1, -1);
     }
+    struct sockaddr nobody = {.sa_family = AF_UNSPEC};
+    if (u && reset)
+        ck_assert_int_eq(connect(httpd_upgrade_fd(u), &nobody, sizeof nobody), 0);
     if (u)
         httpd_upgrade_end(u);
     atomic_fetch_add(&released, 1);
@@ -251,6 +265,8 @@ static void *serve_tunnel(void *arg)
     struct tunnel_target to = {.server = base, .path = path, .tls = authority};
     cleanup_error struct error *err = NULL;
     struct tunnel *t = tunnel_wanted(r) ? tunnel_open(r, &to, &err) : NULL;
+    if (t && httpd_query(r, "reset"))
+        poll(NULL, 0, 100); /* so that the reset is there before any input is passed on */
     if (t)
         tunnel_run(t, r);
     else
@@ -875,6 +891,15 @@ static size_t wire_read(struct wire *w, char *p, size_t max)
     return rc == CURLE_OK ? n : 0;
 }
 
+static size_t wire_count_to_end(struct wire *w)
+{
+    size_t got = 0;
+    char piece[5000];
+    for (size_t n; (n = wire_read(w, piece, sizeof piece)) > 0;)
+        got += n;
+    return got;
+}
+
 static void read_head(struct wire *w, struct buf *head)
 {
     char c;
@@ -951,11 +976,7 @@ START_TEST(test_upgrade_loses_no_last_words)
         struct wire w = dial(requests[i % 3]);
         cleanup_buf struct buf head = {0};
         read_head(&w, &head);
-        size_t got = 0;
-        char piece[5000];
-        for (size_t n; (n = wire_read(&w, piece, sizeof piece)) > 0;)
-            got += n;
-        ck_assert_uint_eq(got, 777777);
+        ck_assert_uint_eq(wire_count_to_end(&w), 777777);
         curl_easy_cleanup(w.c);
     }
 }
@@ -988,6 +1009,17 @@ START_TEST(test_stop_ends_upgrades)
 END_TEST
 
 /* --- what only one of them has --- */
+
+/* As in `yes | kubectl exec -i POD -- head`: the runtime ends while the client still talks. */
+START_TEST(test_tunnel_keeps_output_when_input_is_refused)
+{
+    struct wire w = dial(UPGRADE("/tunnel/upgrade?say=10000&reset=1") "input");
+    cleanup_buf struct buf head = {0};
+    read_head(&w, &head);
+    ck_assert_uint_eq(wire_count_to_end(&w), 10000);
+    curl_easy_cleanup(w.c);
+}
+END_TEST
 
 START_TEST(test_client_certificates)
 {
@@ -1070,6 +1102,7 @@ int main(void)
     suite_add_tcase(s, t);
     tcase_add_test(t, test_unfinished_body_is_not_waited_for);
     tcase_add_test(t, test_slow_request_is_cut_off);
+    tcase_add_test(t, test_tunnel_keeps_output_when_input_is_refused);
     t = tcase_create("tls");
     tcase_add_checked_fixture(t, setup_tls, teardown);
     add_common(t);
