@@ -142,8 +142,9 @@ for version in 1.27 1.33 1.35; do
     kn exec one -- rm /tmp/data
     rm -f "$WORK/back"
     check_output "attach" '^tick$' up_to 15 '^tick$' "$KUBECTL" -n "$NS" attach one
+    # containerd passes input on a moment before it joins the output.
     check_output "run --rm -i" '^from run: typed$' \
-        sh -c "echo typed | timeout $((60 * PATIENCE)) $KUBECTL -n $NS run once-$port --pod-running-timeout=$((30 * PATIENCE))s --rm -i --restart=Never --image=$BUSYBOX --command -- sh -c 'read x; echo from run: \$x'"
+        sh -c "echo typed | timeout $((60 * PATIENCE)) $KUBECTL -n $NS run once-$port --pod-running-timeout=$((30 * PATIENCE))s --rm -i --restart=Never --image=$BUSYBOX --command -- sh -c 'read x; sleep 1; echo from run: \$x'"
     check_fails "and the pod is gone" kn get pod once-$port
     if command -v script >/dev/null; then
         check_output "a terminal, with its size" '^24 80' in_terminal
