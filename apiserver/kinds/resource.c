@@ -207,6 +207,7 @@ static struct resource resource_deviceclasses = {
     .columns = columns_plain,
     .row = row_plain,
     .generation = true,
+    .returns_deleted = true,
 };
 
 /* --- ResourceClaim --- */
@@ -294,6 +295,7 @@ static struct resource resource_resourceclaims = {
     .set_defaults = default_resourceclaim,
     .validate = validate_resourceclaim,
     .validates_status = true,
+    .returns_deleted = true,
 };
 
 /* --- ResourceClaimTemplate --- */
@@ -315,6 +317,7 @@ static struct resource resource_resourceclaimtemplates = {
     .columns = columns_plain,
     .row = row_plain,
     .set_defaults = default_resourceclaimtemplate,
+    .returns_deleted = true,
 };
 
 /* --- ResourceSlice --- */
@@ -360,6 +363,7 @@ static struct resource resource_resourceslices = {
     .set_defaults = default_resourceslice,
     .generation = true,
     .field_selectors = NAMES("spec.driver", "spec.nodeName"),
+    .returns_deleted = true,
 };
 
 struct resource *const kinds_resource[] = {&resource_deviceclasses, &resource_resourceclaims,

@@ -102,6 +102,7 @@ static struct resource resource_csidrivers = {
     .generation = true,
     .set_defaults = default_csidriver,
     .needs_resource_version = true,
+    .returns_deleted = true,
 };
 
 /* --- CSINode --- */
@@ -147,6 +148,7 @@ static struct resource resource_csinodes = {
     .row = row_csinode,
     .validate = validate_csinode,
     .needs_resource_version = true,
+    .returns_deleted = true,
 };
 
 /* --- CSIStorageCapacity --- */
@@ -229,6 +231,7 @@ static struct resource resource_storageclasses = {
     .columns = columns_storageclass,
     .row = row_storageclass,
     .set_defaults = default_storageclass,
+    .returns_deleted = true,
 };
 
 /* --- VolumeAttachment --- */
@@ -267,6 +270,7 @@ static struct resource resource_volumeattachments = {
     .has_status = true,
     .prepare = workload_prepare,
     .needs_resource_version = true,
+    .returns_deleted = true,
 };
 
 /* --- VolumeAttributesClass --- */
@@ -296,6 +300,7 @@ static struct resource resource_volumeattributesclasses = {
     .storage_prefix = "volumeattributesclasses",
     .columns = columns_volumeattributesclass,
     .row = row_volumeattributesclass,
+    .returns_deleted = true,
 };
 
 struct resource *const kinds_storage[] = {&resource_csidrivers,

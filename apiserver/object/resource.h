@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include "common/error.h"
 #include "common/buf.h"
 #include "common/text.h"
@@ -105,12 +106,12 @@ struct resource {
     /* Fields of spec that nobody may change once the server has filled them in, NULL-terminated ("*": all), or NULL. A client that is
      * noted as their owner, as an early release noted it, and does not apply them leaves them alone. */
     const char *const *fixed_fields;
-    bool graceful_delete;     /* pods */
+    bool returns_deleted;     /* a deletion is answered with the object, not with a Status */
+    bool orphans_by_default;  /* its dependents stay unless the client names a propagation policy */
     bool generation;          /* metadata.generation counts spec changes */
     bool generation_counts_annotations; /* too: its controller acts on them */
     bool needs_resource_version;        /* is never overwritten blindly */
-    bool is_namespace; /* its name is its namespace; spec.finalizers hold it too, in the phase
-                          Terminating */
+    bool is_namespace;                  /* its name is its namespace */
     bool validates_status;              /* else what a controller writes there is its own affair */
     const char *status_keeps;           /* a path that /status may not change, or NULL */
     const char *pod_template;           /* its path; "": the object is a pod; NULL: it has none */
@@ -123,6 +124,9 @@ struct resource {
     void (*note_requestor)(const struct write *w, cJSON *object); /* on create, before admission */
     void (*complete)(const struct api_request *req, cJSON *object); /* after admission that changes */
     void (*begin_deletion)(cJSON *object);
+    /* Seconds that a deleted object stays; asked: the client's wish, or NULL. */
+    int64_t (*grace_period)(const cJSON *object, const int64_t *asked);
+    bool (*is_held)(const cJSON *object); /* by finalizers of its own, beside those of its metadata */
     cJSON *(*as_judged)(const cJSON *object); /* a new document, which the schema's rules see in its place */
     bool (*prepare)(cJSON *object, const cJSON *old, const struct subresource *sub,
                     struct error **err);

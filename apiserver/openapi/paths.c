@@ -401,7 +401,7 @@ static void add_item(struct document *d, const struct resource *r, const struct 
     if (verbs & VERB_DELETE) {
         struct operation op = base;
         op.method = op.action = op.id_verb = "delete", op.body = BODY_DELETE_OPTIONS;
-        op.answer = r->graceful_delete ? ANSWER_OBJECT : ANSWER_STATUS;
+        op.answer = r->returns_deleted ? ANSWER_OBJECT : ANSWER_STATUS;
         op.more = delete_parameters, op.more_count = ARRAY_LEN(delete_parameters);
         add_operation(d, &op);
     }

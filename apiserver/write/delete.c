@@ -138,14 +138,11 @@ static bool options_of(struct write *w, struct delete_options *out, struct error
 
 static bool has_finalizer(const cJSON *object, const char *name)
 {
-    const cJSON *f;
-    cJSON_ArrayForEach(
-        f, json_path(object, "metadata.finalizers")) if (cJSON_IsString(f) &&
-                                                         !strcmp(f->valuestring, name)) return true;
-    return false;
+    return json_has_str(json_path(object, "metadata.finalizers"), name);
 }
 
-static bool wants_orphans(const cJSON *object, const struct delete_options *o)
+static bool wants_orphans(const struct resource *r, const cJSON *object,
+                          const struct delete_options *o)
 {
     if (o->orphan_dependents >= 0)
         return o->orphan_dependents;
@@ -153,12 +150,7 @@ static bool wants_orphans(const cJSON *object, const struct delete_options *o)
         return !strcmp(o->propagation, "Orphan");
     if (has_finalizer(object, FINALIZER_ORPHAN) || has_finalizer(object, FINALIZER_FOREGROUND))
         return has_finalizer(object, FINALIZER_ORPHAN);
-    /* Kinds that are older than the garbage collector leave their pods behind if nothing is said.
-     */
-    const char *kind = json_str_or(object, "kind", ""),
-               *version = json_str_or(object, "apiVersion", "");
-    return (!strcmp(kind, "ReplicationController") && !strcmp(version, "v1")) ||
-           (!strcmp(kind, "Job") && !strcmp(version, "batch/v1"));
+    return r->orphans_by_default;
 }
 
 static bool wants_foreground(const cJSON *object, const struct delete_options *o)
@@ -171,20 +163,17 @@ static bool wants_foreground(const cJSON *object, const struct delete_options *o
 }
 
 /* The garbage collector's finalizers follow the propagation policy. */
-static void set_gc_finalizers(cJSON *object, const struct delete_options *o)
+static void set_gc_finalizers(const struct resource *r, cJSON *object,
+                              const struct delete_options *o)
 {
-    bool orphan = wants_orphans(object, o), foreground = wants_foreground(object, o);
+    bool orphan = wants_orphans(r, object, o), foreground = wants_foreground(object, o);
     if (orphan == has_finalizer(object, FINALIZER_ORPHAN) &&
         foreground == has_finalizer(object, FINALIZER_FOREGROUND))
         return;
     cJSON *list = cJSON_CreateArray();
-    const cJSON *f;
-    cJSON_ArrayForEach(
-        f,
-        json_path(object, "metadata.finalizers")) if (cJSON_IsString(f) &&
-                                                      strcmp(f->valuestring, FINALIZER_ORPHAN) &&
-                                                      strcmp(f->valuestring, FINALIZER_FOREGROUND))
-        cJSON_AddItemToArray(list, cJSON_CreateString(f->valuestring));
+    EACH (f, json_path(object, "metadata.finalizers"))
+        if (cJSON_IsString(f) && !one_of(f->valuestring, FINALIZER_ORPHAN "," FINALIZER_FOREGROUND))
+            cJSON_AddItemToArray(list, cJSON_CreateString(f->valuestring));
     if (orphan)
         cJSON_AddItemToArray(list, cJSON_CreateString(FINALIZER_ORPHAN));
     if (foreground)
@@ -231,22 +220,11 @@ static void begin_deletion(cJSON *object, int64_t at, int64_t grace)
     set_deletion(object, at, grace);
 }
 
-static int64_t pod_grace(const cJSON *pod, const struct delete_options *o)
-{
-    int64_t grace =
-        o->has_grace ? o->grace : json_int(pod, "spec.terminationGracePeriodSeconds", 0);
-    const char *phase = json_str_or(pod, "status.phase", "");
-    if (!*json_str_or(pod, "spec.nodeName", "") || !strcmp(phase, "Failed") ||
-        !strcmp(phase, "Succeeded"))
-        grace = 0;
-    return grace < 0 ? 1 : grace;
-}
-
 /* The graceful part: false when it has no say (the kind has none, or nothing remains of it). */
 static bool decide_graceful(const struct resource *r, cJSON *object, const struct delete_options *o,
                             enum delete_outcome *outcome)
 {
-    if (!r->graceful_delete)
+    if (!r->grace_period)
         return false;
     if (meta_deleting(object)) {
         if (!json_path(object, "metadata.deletionGracePeriodSeconds"))
@@ -264,7 +242,7 @@ static bool decide_graceful(const struct resource *r, cJSON *object, const struc
         *outcome = grace > 0 ? DELETE_LATER : DELETE_NOW;
         return true;
     }
-    int64_t grace = pod_grace(object, o);
+    int64_t grace = r->grace_period(object, o->has_grace ? &o->grace : NULL);
     begin_deletion(object, time_now_seconds() + grace, grace);
     *outcome = grace > 0 ? DELETE_LATER : DELETE_NOW;
     return true;
@@ -275,11 +253,21 @@ enum delete_outcome delete_decide(const struct resource *r, cJSON *object,
 {
     if (!check_preconditions(r, object, o, err))
         return DELETE_FAILED;
+    if (r->begin_deletion && !meta_deleting(object))
+        r->begin_deletion(object);
+    if (r->is_held && r->is_held(object)) {
+        if (meta_deleting(object))
+            return DELETE_PENDING;
+        begin_deletion(object, time_now_seconds(), 0);
+        json_remove(object, "metadata.deletionGracePeriodSeconds");
+        set_gc_finalizers(r, object, o);
+        return DELETE_LATER;
+    }
     enum delete_outcome outcome = DELETE_NOW;
     bool graceful = decide_graceful(r, object, o, &outcome);
     if (outcome == DELETE_PENDING)
         return outcome;
-    set_gc_finalizers(object, o);
+    set_gc_finalizers(r, object, o);
     if (!meta_has_finalizers(object))
         return outcome;
     if (!graceful) {
@@ -293,29 +281,6 @@ enum delete_outcome delete_decide(const struct resource *r, cJSON *object,
             json_set_int(object, "metadata.deletionGracePeriodSeconds", 0);
     }
     return DELETE_LATER;
-}
-
-enum delete_outcome delete_decide_namespace(cJSON *ns, const struct delete_options *o,
-                                            struct error **err)
-{
-    static const struct resource plain = {
-        .group = "", .version = "v1", .kind = "Namespace", .plural = "namespaces"};
-    if (!check_preconditions(&plain, ns, o, err))
-        return DELETE_FAILED;
-    if (!meta_deleting(ns)) {
-        begin_deletion(ns, time_now_seconds(), 0);
-        json_remove(ns, "metadata.deletionGracePeriodSeconds");
-        json_set_str(ns, "status.phase", "Terminating");
-        set_gc_finalizers(ns, o);
-        /* Its content goes first: the namespace controller takes the finalizer "kubernetes" away
-         * when all is gone. */
-        if (cJSON_GetArraySize(json_path(ns, "spec.finalizers")) || meta_has_finalizers(ns))
-            return DELETE_LATER;
-        return DELETE_NOW;
-    }
-    if (cJSON_GetArraySize(json_path(ns, "spec.finalizers")))
-        return DELETE_PENDING;
-    return delete_decide(&plain, ns, o, err);
 }
 
 /* --- one object --- */
@@ -355,10 +320,7 @@ static cJSON *attempt_deletion(void *userdata, cJSON *current, const struct stor
     d->u.delete_instead = false;
     json_cleanup(&d->object);
     cleanup_json cJSON *object = json_dup(current);
-    if (r->begin_deletion && !meta_deleting(object))
-        r->begin_deletion(object);
-    d->outcome = r->is_namespace ? delete_decide_namespace(object, d->options, err)
-                                 : delete_decide(r, object, d->options, err);
+    d->outcome = delete_decide(r, object, d->options, err);
     if (d->outcome == DELETE_FAILED || (d->outcome != DELETE_PENDING && !admit(d, current, err)))
         return NULL;
     d->object = json_dup(object);
@@ -415,24 +377,6 @@ bool delete_object(struct write *w, const struct delete_options *o, enum delete_
     return true;
 }
 
-/* Kinds whose deletion is answered with the object itself. */
-static bool answers_with_object(const struct resource *r)
-{
-    static const char *const kinds[] = {"Pod",
-                                        "Service",
-                                        "ServiceAccount",
-                                        "PersistentVolume",
-                                        "PersistentVolumeClaim",
-                                        "PodTemplate",
-                                        "ResourceQuota"};
-    if (*r->group)
-        return false;
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-        if (!strcmp(r->kind, kinds[i]))
-            return true;
-    return false;
-}
-
 void write_delete(struct write *w)
 {
     cleanup_error struct error *err = NULL;
@@ -450,7 +394,7 @@ void write_delete(struct write *w)
         api_reply_error(w->req, err);
         return;
     }
-    if (outcome == DELETE_NOW && !answers_with_object(w->r)) {
+    if (outcome == DELETE_NOW && !w->r->returns_deleted) {
         api_reply_success(w->req, w->name, json_str(last, "metadata.uid"));
         return;
     }

@@ -21,8 +21,8 @@ enum { CLAIM_ATTEMPTS = 32 };
 struct run {
     struct update *u;
     int attempt;
-    cJSON *asked; /* a Service before allocation */
-    cJSON *old;   /* the Service that it replaces */
+    cJSON *asked; /* the object before allocation */
+    cJSON *old;   /* the one that it replaces */
     struct claims claims;
 };
 
@@ -143,8 +143,7 @@ static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored
     if (!admit_and_validate(u, &object, old, &managed, err))
         return NULL;
 
-    if (meta_should_delete(object) &&
-        (!r->is_namespace || cJSON_GetArraySize(json_path(object, "spec.finalizers")) == 0)) {
+    if (meta_should_delete(object) && !(r->is_held && r->is_held(object))) {
         u->u.delete_instead = true;
         if (r->allocator)
             r->allocator->release(old, &run->claims);

@@ -133,8 +133,6 @@ enum delete_outcome { DELETE_NOW, DELETE_LATER, DELETE_PENDING, DELETE_FAILED };
  * DELETE_PENDING: it is being deleted already and nothing changes. */
 enum delete_outcome delete_decide(const struct resource *r, cJSON *object,
                                   const struct delete_options *o, struct error **err);
-enum delete_outcome delete_decide_namespace(cJSON *ns, const struct delete_options *o,
-                                            struct error **err);
 
 /* Deletes w->name. Its last state is given in *last (stored form, caller frees), also in a dry run.
  */

@@ -298,6 +298,7 @@ static struct resource resource_jobs = {
     .validate = validate_job,
     .validates_status = true,
     .pod_template = "spec.template",
+    .orphans_by_default = true,
 };
 
 struct resource *const kinds_batch[] = {&resource_cronjobs, &resource_jobs, NULL};

@@ -219,6 +219,7 @@ static struct resource resource_serviceaccounts = {
     .storage_prefix = "serviceaccounts",
     .columns = columns_serviceaccount,
     .row = row_serviceaccount,
+    .returns_deleted = true,
 };
 
 struct resource *const kinds_core_config[] = {&resource_configmaps, &resource_secrets,

@@ -96,6 +96,17 @@ static void validate_namespace(const cJSON *object, const cJSON *old, const stru
                                    : "may only be 'Active' if `deletionTimestamp` is empty");
 }
 
+static void namespace_begin_deletion(cJSON *ns)
+{
+    json_set_str(ns, "status.phase", "Terminating");
+}
+
+/* The namespace controller takes the finalizer "kubernetes" away when the content is gone. */
+static bool namespace_is_held(const cJSON *ns)
+{
+    return cJSON_GetArraySize(json_path(ns, "spec.finalizers")) > 0;
+}
+
 static struct resource resource_namespaces = {
     .group = "",
     .version = "v1",
@@ -115,6 +126,8 @@ static struct resource resource_namespaces = {
     .validate = validate_namespace,
     .validates_status = true,
     .is_namespace = true,
+    .begin_deletion = namespace_begin_deletion,
+    .is_held = namespace_is_held,
 };
 
 struct resource *const kinds_core_namespace[] = {&resource_namespaces, NULL};

@@ -494,6 +494,16 @@ static const char *row_conditions_pod(const cJSON *pod)
     return NULL;
 }
 
+/* A pod that runs nowhere goes at once. */
+static int64_t pod_grace_period(const cJSON *pod, const int64_t *asked)
+{
+    int64_t grace = asked ? *asked : json_int(pod, "spec.terminationGracePeriodSeconds", 0);
+    if (!*json_str_or(pod, "spec.nodeName", "") ||
+        one_of(json_str_or(pod, "status.phase", ""), "Failed,Succeeded"))
+        return 0;
+    return grace < 0 ? 1 : grace;
+}
+
 static struct resource resource_pods = {
     .group = "",
     .version = "v1",
@@ -515,7 +525,7 @@ static struct resource resource_pods = {
                              "status.podIP", "status.nominatedNodeName"),
     .field_default = pod_field_default,
     .has_status = true,
-    .graceful_delete = true,
+    .grace_period = pod_grace_period,
     .generation = true,
     .prepare = pod_prepare,
     .set_defaults = default_pod,
@@ -523,6 +533,7 @@ static struct resource resource_pods = {
     .validates_status = true,
     .pod_template = "",
     .status_keeps = "metadata.ownerReferences",
+    .returns_deleted = true,
 };
 
 struct resource *const kinds_core_pod[] = {&resource_bindings, &resource_pods, NULL};

@@ -316,6 +316,7 @@ static struct resource resource_resourcequotas = {
     .row = row_resourcequota,
     .has_status = true,
     .validate = validate_resourcequota,
+    .returns_deleted = true,
 };
 
 struct resource *const kinds_core_quota[] = {&resource_limitranges, &resource_resourcequotas, NULL};

@@ -75,6 +75,7 @@ static struct resource resource_replicationcontrollers = {
     .set_defaults = default_replicationcontroller,
     .validate = validate_replicationcontroller,
     .pod_template = "spec.template",
+    .orphans_by_default = true,
 };
 
 /* --- PodTemplate --- */
@@ -108,6 +109,7 @@ static struct resource resource_podtemplates = {
     .generation = true,
     .set_defaults = default_pod_template_object,
     .pod_template = "template",
+    .returns_deleted = true,
 };
 
 struct resource *const kinds_core_replication[] = {&resource_replicationcontrollers,

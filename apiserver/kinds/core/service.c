@@ -312,6 +312,7 @@ static struct resource resource_services = {
     .set_defaults = default_service,
     .validate = validate_service,
     .allocator = &service_allocator,
+    .returns_deleted = true,
 };
 
 struct resource *const kinds_core_service[] = {&resource_services, NULL};

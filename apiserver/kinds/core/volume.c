@@ -119,6 +119,7 @@ static struct resource resource_persistentvolumeclaims = {
     .prepare = claim_prepare,
     .set_defaults = default_persistentvolumeclaim,
     .validate = validate_persistentvolumeclaim,
+    .returns_deleted = true,
 };
 
 /* --- PersistentVolume --- */
@@ -184,6 +185,7 @@ static struct resource resource_persistentvolumes = {
     .prepare = workload_prepare,
     .set_defaults = default_persistentvolume,
     .validate = validate_persistentvolume,
+    .returns_deleted = true,
 };
 
 struct resource *const kinds_core_volume[] = {&resource_persistentvolumeclaims,

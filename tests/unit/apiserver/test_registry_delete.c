@@ -78,9 +78,7 @@ static enum delete_outcome decide(const char *plural, cJSON *object, const char 
     struct error *err = NULL;
     ck_assert_msg(options(body, "{}", &o, &err), "%s", error_message(err));
     const struct resource *r = resource_find("", "v1", plural);
-    enum delete_outcome outcome = !strcmp(plural, "namespaces")
-                                      ? delete_decide_namespace(object, &o, &err)
-                                      : delete_decide(r, object, &o, &err);
+    enum delete_outcome outcome = delete_decide(r, object, &o, &err);
     if (outcome == DELETE_FAILED) {
         ck_assert_int_eq(err->code, 409);
         error_free(err);
