@@ -117,7 +117,7 @@ static bool known_version(const char *version)
     return false;
 }
 
-static bool parse(struct cni_config *c, struct error **err)
+static bool parse_config(struct cni_config *c, struct error **err)
 {
     c->version =
         json_str_or(c->json, "cniVersion", "0.1.0"); /* as the specification has it when absent */
@@ -153,7 +153,7 @@ bool cni_config_parse(const char *text, size_t size, struct cni_config *out, str
             (*err)->code = CNI_DECODING_FAILURE;
         return false;
     }
-    if (parse(out, err))
+    if (parse_config(out, err))
         return true;
     cni_config_free(out);
     return false;

@@ -140,7 +140,7 @@ static void read_rules(const char *dir, struct buf *out)
         cleanup_free char *path = mem_printf("%s/%s", dir, e->d_name);
         if (strchr(e->d_name, '.') || stat(path, &st) != 0 || !buf_read_file(&text, path, NULL))
             continue; /* a name with a dot is a file being written */
-        files = mem_realloc(files, (count + 1) * sizeof *files);
+        ARRAY_GROW(files, count);
         files[count++] = (struct rules_file){st.st_mtim, buf_take(&text)};
     }
     if (d)

@@ -371,8 +371,8 @@ static void put_pointer(void *ctx, const struct zone_service *s, const struct zo
         dns_writer_add(r->w, DNS_ANSWER, r->owner, LDNS_RR_TYPE_PTR, r->c->ttl, name, len);
 }
 
-enum answer_result answer(const struct answer_config *c, const struct dns_query *q,
-                          struct dns_writer *w, uint8_t next[DNS_NAME_MAX], int *rcode)
+enum answer_result answer_query(const struct answer_config *c, const struct dns_query *q,
+                                struct dns_writer *w, uint8_t next[DNS_NAME_MAX], int *rcode)
 {
     struct reply r = {.c = c, .w = w, .owner = DNS_QUESTION_NAME, .type = q->type};
     *rcode = LDNS_RCODE_REFUSED;

@@ -147,7 +147,7 @@ size_t server_handle(struct server *s, const uint8_t *wire, size_t len, uint8_t 
     return 0;
 }
 
-static void tick(void *userdata)
+static void on_timer(void *userdata)
 {
     struct server *s = userdata;
     if (s->dirty)
@@ -229,7 +229,7 @@ struct server *server_start(const struct server_options *o, struct error **err)
     bool ok = loop_init(&s->loop);
     if (!ok)
         error_set_errno(err, errno, "making an event loop");
-    s->loop.tick = tick;
+    s->loop.tick = on_timer;
     s->loop.tick_wanted = tick_wanted;
     s->loop.userdata = s;
     if (o->upstream->count)

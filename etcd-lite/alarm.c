@@ -4,7 +4,7 @@
 #include "common/mem.h"
 #include "etcd-lite/state.h"
 
-static size_t find(const struct state *s, int64_t member, int64_t alarm)
+static size_t alarm_index(const struct state *s, int64_t member, int64_t alarm)
 {
     size_t i = 0;
     while (i < s->n_alarms &&
@@ -15,7 +15,7 @@ static size_t find(const struct state *s, int64_t member, int64_t alarm)
 
 void state_add_alarm(struct state *s, int64_t member, int64_t alarm)
 {
-    if (find(s, member, alarm) < s->n_alarms)
+    if (alarm_index(s, member, alarm) < s->n_alarms)
         return;
     s->alarms = mem_realloc(s->alarms, (s->n_alarms + 1) * sizeof(*s->alarms));
     s->alarms[s->n_alarms++] = (struct alarm_member){member, alarm};
@@ -40,7 +40,7 @@ void state_list_alarms(const struct state *s, int64_t alarm, struct arena *a, st
 void state_apply_alarm(struct state *s, const struct alarm_request *r, struct arena *a,
                        struct alarm_response *out)
 {
-    size_t i = find(s, r->member_id, r->alarm);
+    size_t i = alarm_index(s, r->member_id, r->alarm);
     bool was = i < s->n_alarms;
     if (r->action == ALARM_ACTIVATE && r->alarm != ALARM_NONE)
         state_add_alarm(s, r->member_id, r->alarm);

@@ -60,7 +60,7 @@ static uint64_t find_root(struct database *d)
     return root;
 }
 
-static bool walk(struct database *d, uint64_t page, unsigned depth);
+static bool walk_page(struct database *d, uint64_t page, unsigned depth);
 
 static bool walk_elements(struct database *d, const uint8_t *p, size_t room, unsigned depth)
 {
@@ -71,7 +71,7 @@ static bool walk_elements(struct database *d, const uint8_t *p, size_t room, uns
         size_t at = HEADER + i * ELEMENT, left = room - at;
         const uint8_t *e = p + at;
         if (flags == PAGE_BRANCH) {
-            if (!walk(d, get_little_endian(e + 8, 8), depth + 1))
+            if (!walk_page(d, get_little_endian(e + 8, 8), depth + 1))
                 return false;
             continue;
         }
@@ -86,7 +86,7 @@ static bool walk_elements(struct database *d, const uint8_t *p, size_t room, uns
     return true;
 }
 
-static bool walk(struct database *d, uint64_t page, unsigned depth)
+static bool walk_page(struct database *d, uint64_t page, unsigned depth)
 {
     uint64_t pages = d->len / d->page_size;
     if (page < 2 || page >= pages || depth > DEPTH_MAX || d->pages_left-- == 0)
@@ -136,7 +136,7 @@ bool bolt_read(const uint8_t *data, size_t len, const char *bucket,
         return false;
     }
     d.pages_left = len / d.page_size;
-    bool ok = walk(&d, root, 0);
+    bool ok = walk_page(&d, root, 0);
     if (ok && s.found.p) {
         const uint8_t *v = (const uint8_t *)s.found.p;
         d = (struct database){data, len, d.page_size, len / d.page_size, on_item, &items, false};
@@ -144,7 +144,7 @@ bool bolt_read(const uint8_t *data, size_t len, const char *bucket,
         if (s.found.n < 16)
             ok = false;
         else if (get_little_endian(v, 8))
-            ok = walk(&d, get_little_endian(v, 8), 0);
+            ok = walk_page(&d, get_little_endian(v, 8), 0);
         else
             ok = s.found.n >= 16 + HEADER && walk_elements(&d, v + 16, s.found.n - 16, DEPTH_MAX);
         ok = ok && !d.stopped;

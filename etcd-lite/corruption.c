@@ -124,7 +124,7 @@ void server_hash(struct server *s, int64_t revision, int64_t compact_revision, h
 }
 
 /* --- what other members ask: id, revision, compact revision --- */
-static void answer(struct server *s, void *data, const struct store_hash *h)
+static void send_hash(struct server *s, void *data, const struct store_hash *h)
 {
     struct question *q = data;
     uint64_t frame[5] = {q->id, h->status, h->hash, (uint64_t)h->revision,
@@ -144,7 +144,7 @@ static void look_at_questions(struct corruption *c, int64_t now)
             continue;
         }
         *p = q->next;
-        server_hash(c->server, q->revision, q->compact_revision, answer, q);
+        server_hash(c->server, q->revision, q->compact_revision, send_hash, q);
     }
 }
 

@@ -18,7 +18,7 @@ struct data_ids {
     size_t n;
 };
 
-static struct known *find(const struct data_ids *d, uint64_t member)
+static struct known *find_known_member(const struct data_ids *d, uint64_t member)
 {
     for (size_t i = 0; i < d->n; i++)
         if (d->members[i].member == member)
@@ -28,7 +28,7 @@ static struct known *find(const struct data_ids *d, uint64_t member)
 
 static struct known *find_or_add(struct data_ids *d, uint64_t member)
 {
-    struct known *k = find(d, member);
+    struct known *k = find_known_member(d, member);
     if (k)
         return k;
     d->members = mem_realloc(d->members, (d->n + 1) * sizeof(*d->members));
@@ -52,7 +52,7 @@ static bool save(const struct data_ids *d, struct error **err)
     return buf_write_file_atomic(d->path, text.data, text.len, 0600, err);
 }
 
-static bool load(struct data_ids *d, struct error **err)
+static bool load_data_ids(struct data_ids *d, struct error **err)
 {
     cleanup_buf struct buf text = {0};
     if (!buf_read_file(&text, d->path, err))
@@ -80,7 +80,7 @@ struct data_ids *data_ids_open(const char *data_dir, struct error **err)
     d->path = mem_printf("%s/member/data.json", data_dir);
     bool ok;
     if (access(d->path, F_OK) == 0) {
-        ok = load(d, err);
+        ok = load_data_ids(d, err);
     } else {
         while (d->own == 0)
             if (gnutls_rnd(GNUTLS_RND_NONCE, &d->own, sizeof(d->own)) < 0)
@@ -100,7 +100,7 @@ uint64_t data_ids_own(const struct data_ids *d)
 
 uint64_t data_ids_of(const struct data_ids *d, uint64_t member)
 {
-    const struct known *k = find(d, member);
+    const struct known *k = find_known_member(d, member);
     return k ? k->kept : 0;
 }
 
@@ -111,7 +111,7 @@ void data_ids_heard(struct data_ids *d, uint64_t member, uint64_t id)
 
 void data_ids_keep(struct data_ids *d, uint64_t member)
 {
-    struct known *k = find(d, member);
+    struct known *k = find_known_member(d, member);
     if (!k || !k->heard || k->kept)
         return;
     k->kept = k->heard;

@@ -74,7 +74,8 @@ bool entry_open(struct entry_reader *r, const void *data, size_t len)
     return true;
 }
 
-static bool next(struct entry_reader *r, uint64_t *seq, const uint8_t **body, size_t *len)
+static bool read_next_request(struct entry_reader *r, uint64_t *seq, const uint8_t **body,
+                              size_t *len)
 {
     struct item item;
     if (r->left == 0 || (size_t)(r->end - r->p) < sizeof(item))
@@ -95,12 +96,12 @@ bool entry_next(struct entry_reader *r, uint64_t *seq, struct command *c, struct
     const uint8_t *body;
     size_t len;
     memset(c, 0, sizeof(*c));
-    return next(r, seq, &body, &len) && msg_decode(&command_type, body, len, c, a);
+    return read_next_request(r, seq, &body, &len) && msg_decode(&command_type, body, len, c, a);
 }
 
 bool entry_next_seq(struct entry_reader *r, uint64_t *seq)
 {
     const uint8_t *body;
     size_t len;
-    return next(r, seq, &body, &len);
+    return read_next_request(r, seq, &body, &len);
 }

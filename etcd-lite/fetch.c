@@ -51,7 +51,7 @@ static void free_message(const struct raft_install_snapshot *a)
     raft_configuration_close((struct raft_configuration *)&a->conf);
 }
 
-static void forget(struct fetch *f)
+static void reset_fetch(struct fetch *f)
 {
     f->active = f->ready = false;
     free((char *)f->msg.server_address);
@@ -69,7 +69,7 @@ static void abandon(struct fetch *f, const char *why)
     snapshot_out_abandon(f->out);
     f->out = NULL;
     free_message(&f->msg.install_snapshot);
-    forget(f);
+    reset_fetch(f);
 }
 
 static void request_piece(struct fetch *f, int64_t now)
@@ -151,7 +151,7 @@ void fetch_deliver(struct fetch *f)
         abort();
     memcpy(data->base, b.data, b.len);
     f->msg.server_address = NULL;
-    forget(f);
+    reset_fetch(f);
     f->server->raft_recv(&f->server->io, &msg);
     free((char *)msg.server_address);
 }
@@ -271,7 +271,7 @@ static void on_piece_read(uv_work_t *work, int status)
     free(v);
 }
 
-static void serve(struct fetch *f, uint64_t connection, const uint8_t *p, size_t len)
+static void serve_snapshot(struct fetch *f, uint64_t connection, const uint8_t *p, size_t len)
 {
     if (len <= 8 || len - 8 >= SNAPSHOT_NAME_MAX || f->stopped)
         return;
@@ -301,7 +301,7 @@ void fetch_on_frame(struct fetch *f, uint64_t from, uint64_t connection, uint8_t
                     const uint8_t *p, size_t len)
 {
     if (type == FRAME_FILE)
-        serve(f, connection, p, len);
+        serve_snapshot(f, connection, p, len);
     else if (type == FRAME_FILE_ANSWER)
         on_answer(f, from, p, len);
 }

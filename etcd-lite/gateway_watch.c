@@ -270,7 +270,7 @@ static void create_watcher(struct server *s, struct watch_stream *w,
     }
     write_response(w, mvcc_revision(kv), &(struct watch_response){.watch_id = id, .created = true},
                    NULL, 0);
-    w->watchers = mem_realloc(w->watchers, (w->n_watchers + 1) * sizeof(struct watcher *));
+    ARRAY_GROW(w->watchers, w->n_watchers);
     w->watchers[w->n_watchers++] = watch_add(server_watches(s), kv, &o);
 }
 

@@ -19,7 +19,7 @@ struct places {
     size_t n, cap;
 };
 
-static void add(struct places *p, const struct kv_version *v)
+static void add_place(struct places *p, const struct kv_version *v)
 {
     ARRAY_RESERVE(p->items, p->n, p->cap);
     p->items[p->n++] = (struct place){v->mod, v->sub, v};
@@ -73,9 +73,9 @@ static void choose(struct chosen *c, const struct store_hash *h, const struct kv
         c->anything |= there;
         newest = false;
         if (v->mod > h->compact_revision || there)
-            add(&c->all, v);
+            add_place(&c->all, v);
         else if (!c->anything && !kv_is_delete(v))
-            add(&c->instead, v);
+            add_place(&c->instead, v);
         if (v->mod <= h->compact_revision)
             return;
     }
@@ -96,7 +96,7 @@ static void choose_all(struct chosen *c, const struct store_hash *h, const atomi
     pthread_rwlock_unlock(&h->state->lock);
     if (!c->anything)
         for (size_t i = 0; i < c->instead.n; i++)
-            add(&c->all, c->instead.items[i].version);
+            add_place(&c->all, c->instead.items[i].version);
     if (c->all.n)
         qsort(c->all.items, c->all.n, sizeof(*c->all.items), by_revision);
 }

@@ -39,7 +39,7 @@ void state_clear_members(struct state *s)
     s->members_known = false;
 }
 
-static struct member_info *find(const struct state *s, uint64_t id)
+static struct member_info *find_member(const struct state *s, uint64_t id)
 {
     for (size_t i = 0; i < s->n_members; i++)
         if (s->members[i].id == id)
@@ -49,7 +49,7 @@ static struct member_info *find(const struct state *s, uint64_t id)
 
 const struct member_info *state_member(const struct state *s, uint64_t id)
 {
-    return find(s, id);
+    return find_member(s, id);
 }
 
 bool state_member_removed(const struct state *s, uint64_t id)
@@ -61,7 +61,7 @@ bool state_member_removed(const struct state *s, uint64_t id)
 }
 
 /* --- changes --- */
-static struct member_info *add(struct state *s, uint64_t id)
+static struct member_info *append_member(struct state *s, uint64_t id)
 {
     s->members = mem_realloc(s->members, (s->n_members + 1) * sizeof(*s->members));
     struct member_info *m = &s->members[s->n_members++];
@@ -100,7 +100,7 @@ static size_t learners(const struct state *s)
 static enum kv_status apply_add(struct state *s, const struct member *r)
 {
     uint64_t id = (uint64_t)r->id;
-    if (id == 0 || find(s, id) || state_member_removed(s, id))
+    if (id == 0 || find_member(s, id) || state_member_removed(s, id))
         return KV_MEMBER_EXISTS;
     if (urls_taken(s, &r->peer_urls, 0))
         return KV_PEER_URL_EXISTS;
@@ -108,7 +108,7 @@ static enum kv_status apply_add(struct state *s, const struct member *r)
         return KV_TOO_MANY_LEARNERS;
     if (s->n_members >= MEMBERS_MAX)
         return KV_TOO_MANY_MEMBERS;
-    struct member_info *m = add(s, id);
+    struct member_info *m = append_member(s, id);
     m->learner = r->is_learner;
     replace(&m->peer_urls, &r->peer_urls);
     return KV_OK;
@@ -116,7 +116,7 @@ static enum kv_status apply_add(struct state *s, const struct member *r)
 
 static enum kv_status apply_remove(struct state *s, uint64_t id)
 {
-    struct member_info *m = find(s, id);
+    struct member_info *m = find_member(s, id);
     if (!m)
         return KV_MEMBER_NOT_FOUND;
     if (s->n_members == 1)
@@ -136,9 +136,9 @@ static void apply_init(struct state *s, const struct member_list_response *r)
     s->members_known = true;
     const struct member *m = r->members.items;
     for (size_t i = 0; i < r->members.n; i++) {
-        struct member_info *info = find(s, (uint64_t)m[i].id);
+        struct member_info *info = find_member(s, (uint64_t)m[i].id);
         if (!info)
-            info = add(s, (uint64_t)m[i].id);
+            info = append_member(s, (uint64_t)m[i].id);
         if (!*info->name) {
             free(info->name);
             info->name = mem_strndup(m[i].name.n ? m[i].name.p : "", m[i].name.n);
@@ -151,11 +151,11 @@ static void apply_init(struct state *s, const struct member_list_response *r)
 /* A member says what it is called and where clients reach it. */
 static enum kv_status apply_publish(struct state *s, const struct member *r)
 {
-    struct member_info *m = find(s, (uint64_t)r->id);
+    struct member_info *m = find_member(s, (uint64_t)r->id);
     if (!m && s->members_known) /* removed, and its word comes late */
         return KV_MEMBER_NOT_FOUND;
     if (!m)
-        m = add(s, (uint64_t)r->id);
+        m = append_member(s, (uint64_t)r->id);
     free(m->name);
     m->name = mem_strndup(r->name.n ? r->name.p : "", r->name.n);
     replace(&m->client_urls, &r->client_urls);
@@ -184,12 +184,12 @@ enum kv_status members_apply(struct state *s, const struct command *c)
     } else if (c->member_remove) {
         status = apply_remove(s, (uint64_t)c->member_remove->id);
     } else if (c->member_promote) {
-        struct member_info *m = find(s, (uint64_t)c->member_promote->id);
+        struct member_info *m = find_member(s, (uint64_t)c->member_promote->id);
         status = !m ? KV_MEMBER_NOT_FOUND : !m->learner ? KV_MEMBER_NOT_LEARNER : KV_OK;
         if (!status)
             m->learner = false;
     } else {
-        struct member_info *m = find(s, (uint64_t)c->member_update->id);
+        struct member_info *m = find_member(s, (uint64_t)c->member_update->id);
         status = !m                                                   ? KV_MEMBER_NOT_FOUND
                  : urls_taken(s, &c->member_update->peer_urls, m->id) ? KV_PEER_URL_EXISTS
                                                                       : KV_OK;

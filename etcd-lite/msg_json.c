@@ -124,7 +124,7 @@ struct parser {
     struct buf scratch; /* unescaped string */
 };
 
-static bool fail(struct parser *s, const char *what)
+static bool fail_parse(struct parser *s, const char *what)
 {
     if (s->p >= s->end)
         error_set(s->err, 400, "", "unexpected end of JSON input");
@@ -198,7 +198,7 @@ static void add_utf8(struct buf *b, unsigned c)
 static bool string(struct parser *s, struct bytes *out)
 {
     if (!eat(s, '"'))
-        return fail(s, "looking for a string");
+        return fail_parse(s, "looking for a string");
     const char *start = s->p;
     do
         s->p += json_plain_length(s->p, (size_t)(s->end - s->p));
@@ -212,7 +212,7 @@ static bool string(struct parser *s, struct bytes *out)
     buf_add(&s->scratch, start, (size_t)(s->p - start));
     for (;;) {
         if (s->p >= s->end || (unsigned char)*s->p < ' ')
-            return fail(s, "in string literal");
+            return fail_parse(s, "in string literal");
         char c = *s->p++;
         if (c == '"')
             break;
@@ -221,7 +221,7 @@ static bool string(struct parser *s, struct bytes *out)
             continue;
         }
         if (s->p >= s->end)
-            return fail(s, "in string escape code");
+            return fail_parse(s, "in string escape code");
         static const char from[] = "\"\\/bfnrt", to[] = "\"\\/\b\f\n\r\t";
         c = *s->p;
         const char *at = c ? strchr(from, c) : NULL;
@@ -232,7 +232,7 @@ static bool string(struct parser *s, struct bytes *out)
         }
         int u = c == 'u' ? hex4(s->p + 1, s->end) : -1;
         if (u < 0)
-            return fail(s, "in string escape code");
+            return fail_parse(s, "in string escape code");
         s->p += 5;
         if (u >= 0xd800 && u < 0xdc00 && s->end - s->p >= 6 && s->p[0] == '\\' && s->p[1] == 'u') {
             int low = hex4(s->p + 2, s->end);
@@ -256,7 +256,7 @@ static bool number(struct parser *s, struct bytes *out)
                              *s->p == '.' || (*s->p | 32) == 'e'))
         s->p++;
     if (s->p == start)
-        return fail(s, "looking for beginning of value");
+        return fail_parse(s, "looking for beginning of value");
     *out = (struct bytes){start, (size_t)(s->p - start)};
     return true;
 }
@@ -385,7 +385,7 @@ static bool field(struct parser *s, const struct msg_type *t, const struct msg_f
         if (!value(s, t, f, item, depth))
             return false;
     } while (eat(s, ','));
-    return eat(s, ']') || fail(s, "after array element");
+    return eat(s, ']') || fail_parse(s, "after array element");
 }
 
 static bool too_deep(struct parser *s, int depth)
@@ -412,12 +412,13 @@ static bool skip_value(struct parser *s, int depth)
     if (eat(s, close))
         return true;
     do {
-        if (object && (!string(s, &text) || (!eat(s, ':') && !fail(s, "after object key"))))
+        if (object && (!string(s, &text) || (!eat(s, ':') && !fail_parse(s, "after object key"))))
             return false;
         if (!skip_value(s, depth + 1))
             return false;
     } while (eat(s, ','));
-    return eat(s, close) || fail(s, object ? "after object key:value pair" : "after array element");
+    return eat(s, close) ||
+           fail_parse(s, object ? "after object key:value pair" : "after array element");
 }
 
 static bool message(struct parser *s, const struct msg_type *t, char *msg, int depth)
@@ -425,7 +426,7 @@ static bool message(struct parser *s, const struct msg_type *t, char *msg, int d
     if (too_deep(s, depth))
         return false;
     if (!eat(s, '{'))
-        return fail(s, "looking for beginning of value");
+        return fail_parse(s, "looking for beginning of value");
     if (eat(s, '}'))
         return true;
     do {
@@ -437,12 +438,12 @@ static bool message(struct parser *s, const struct msg_type *t, char *msg, int d
             if (name_is(t->fields[i].name, key))
                 f = &t->fields[i];
         if (!eat(s, ':'))
-            return fail(s, "after object key");
+            return fail_parse(s, "after object key");
         /* As in etcd, fields of a later version are passed over. */
         if (f ? !field(s, t, f, msg, depth) : !skip_value(s, depth + 1))
             return false;
     } while (eat(s, ','));
-    return eat(s, '}') || fail(s, "after object key:value pair");
+    return eat(s, '}') || fail_parse(s, "after object key:value pair");
 }
 
 bool msg_parse_json(const struct msg_type *t, const char *text, size_t len, size_t *used, void *msg,
@@ -455,7 +456,7 @@ bool msg_parse_json(const struct msg_type *t, const char *text, size_t len, size
         if (used)
             *used = (size_t)(s.p - text);
         else if (s.p < s.end)
-            ok = fail(&s, "after top-level value");
+            ok = fail_parse(&s, "after top-level value");
     }
     buf_free(&s.scratch);
     return ok;

@@ -53,7 +53,7 @@ int raft_guard_decode(const struct raft_buffer *buf, struct raft_configuration *
     return rc;
 }
 
-static void stop(struct raft_guard *g, struct raft_io *io, enum raft_guard_fault why)
+static void stop_on_fault(struct raft_guard *g, struct raft_io *io, enum raft_guard_fault why)
 {
     if (g->stopped)
         return;
@@ -111,7 +111,7 @@ static void on_append_entries(struct raft_guard *g, struct raft_io *io, struct r
         g->heard_of_leader = io->time(io);
         if (is_contradicted(r, a)) {
             drop_entries(a);
-            stop(g, io, GUARD_CONTRADICTED);
+            stop_on_fault(g, io, GUARD_CONTRADICTED);
             return;
         }
         trim(r, a);
@@ -189,7 +189,7 @@ static int guard_set_term(struct raft_io *io, raft_term term)
     struct raft_guard *g = raft_guard_of(io);
     int rc = g->io_set_term(io, term);
     if (rc != 0)
-        stop(g, io, GUARD_TERM_LOST);
+        stop_on_fault(g, io, GUARD_TERM_LOST);
     return rc;
 }
 
@@ -198,7 +198,7 @@ static int guard_set_vote(struct raft_io *io, raft_id id)
     struct raft_guard *g = raft_guard_of(io);
     int rc = g->io_set_vote(io, id);
     if (rc != 0)
-        stop(g, io, GUARD_TERM_LOST);
+        stop_on_fault(g, io, GUARD_TERM_LOST);
     return rc;
 }
 

@@ -134,7 +134,7 @@ static bool is_kept(const struct reading *r, size_t i)
     return is_last && !x->deletion;
 }
 
-static void load(struct reading *r)
+static void load_records(struct reading *r)
 {
     struct mvcc *kv = r->state->kv;
     struct kv_key *k = NULL;
@@ -170,7 +170,7 @@ bool restore_read(const uint8_t *data, size_t len, struct state *s, struct error
     if (r.compacted > r.revision)
         r.revision = r.compacted;
     if (ok)
-        load(&r);
+        load_records(&r);
     free(r.records);
     arena_free(&r.arena);
     return ok;

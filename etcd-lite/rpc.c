@@ -159,7 +159,7 @@ static struct outgoing *send_next(struct rpc *r)
     return dropped;
 }
 
-static void drop(struct rpc *r, struct outgoing *list)
+static void free_outgoing_list(struct rpc *r, struct outgoing *list)
 {
     while (list) {
         struct outgoing *next = list->next;
@@ -182,7 +182,7 @@ void rpc_send(struct rpc *r, char *data, size_t len, void (*release)(void *owner
     r->queue_tail = &m->next;
     struct outgoing *dropped = send_next(r);
     pthread_mutex_unlock(&r->lock);
-    drop(r, dropped);
+    free_outgoing_list(r, dropped);
 }
 
 bool rpc_is_gone(struct rpc *r)
@@ -201,7 +201,7 @@ void rpc_finish(struct rpc *r, int code, const char *message)
     r->status = code ? mem_strdup(message) : NULL;
     struct outgoing *dropped = send_next(r);
     pthread_mutex_unlock(&r->lock);
-    drop(r, dropped);
+    free_outgoing_list(r, dropped);
     unref(r);
 }
 
@@ -216,7 +216,7 @@ static void on_sent(struct rpc *r, bool ok)
     pthread_mutex_unlock(&r->lock);
     if (m)
         free_outgoing(r, m);
-    drop(r, dropped);
+    free_outgoing_list(r, dropped);
 }
 
 /* --- receiving --- */

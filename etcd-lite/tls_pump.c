@@ -59,7 +59,7 @@ static void on_handle_closed(uv_handle_t *h)
     pump_free(p);
 }
 
-static void stop(struct pump *p)
+static void stop_pump(struct pump *p)
 {
     if (p->closing)
         return;
@@ -190,7 +190,7 @@ static bool write_network(struct pump *p)
 static void on_event(uv_poll_t *h, int status, int events);
 
 /* libuv asks the kernel anew at each start, also for what is watched already. */
-static void watch(uv_poll_t *h, int *watched, int events)
+static void poll_for_events(uv_poll_t *h, int *watched, int events)
 {
     if (*watched == events)
         return;
@@ -231,13 +231,13 @@ static void advance_pump(struct pump *p)
     if (!p->handshaken) {
         int rc = gnutls_handshake(p->session);
         if (rc < 0 && !gnutls_error_is_fatal(rc)) {
-            watch(&p->network, &p->network_events,
-                  gnutls_record_get_direction(p->session) ? UV_WRITABLE : UV_READABLE);
+            poll_for_events(&p->network, &p->network_events,
+                            gnutls_record_get_direction(p->session) ? UV_WRITABLE : UV_READABLE);
             return;
         }
         if (rc < 0 || !is_allowed(p)) {
             tell_failure(p, rc);
-            stop(p);
+            stop_pump(p);
             return;
         }
         p->handshaken = true;
@@ -254,13 +254,13 @@ static void advance_pump(struct pump *p)
             break;
     }
     if ((p->in.ended && !p->in.len) || (p->out.ended && !p->out.len)) {
-        stop(p);
+        stop_pump(p);
         return;
     }
-    watch(&p->network, &p->network_events,
-          (p->in.len ? 0 : UV_READABLE) | (p->network_blocked ? UV_WRITABLE : 0));
-    watch(&p->plain, &p->plain_events,
-          (p->out.len ? 0 : UV_READABLE) | (p->in.len ? UV_WRITABLE : 0));
+    poll_for_events(&p->network, &p->network_events,
+                    (p->in.len ? 0 : UV_READABLE) | (p->network_blocked ? UV_WRITABLE : 0));
+    poll_for_events(&p->plain, &p->plain_events,
+                    (p->out.len ? 0 : UV_READABLE) | (p->in.len ? UV_WRITABLE : 0));
 }
 
 static void on_event(uv_poll_t *h, int status, int events)
@@ -272,7 +272,7 @@ static void on_event(uv_poll_t *h, int status, int events)
         p->plain_drained = false;
     /* Before the handshake is done, the plain end is only watched for being given up. */
     if (status < 0 || (!p->handshaken && h == &p->plain))
-        stop(p);
+        stop_pump(p);
     else
         advance_pump(p);
 }
@@ -340,7 +340,7 @@ int tls_pump_start(uv_loop_t *loop, const struct tls_end *end, int fd, const cha
     p->network.data = p->plain.data = p;
     p->open_handles = 2;
     /* Whoever gives up during the handshake closes the plain end: that must be seen. */
-    watch(&p->plain, &p->plain_events, UV_DISCONNECT);
+    poll_for_events(&p->plain, &p->plain_events, UV_DISCONNECT);
     advance_pump(p);
     return pair[1];
 }

@@ -167,7 +167,7 @@ static int compare_names(const void *name, const void *annotation)
     return strcmp(name, ((const struct annotation *)annotation)->name);
 }
 
-static const struct annotation *find(const char *name)
+static const struct annotation *find_annotation(const char *name)
 {
     return bsearch(name, annotations, ARRAY_LEN(annotations), sizeof(*annotations), compare_names);
 }
@@ -240,7 +240,7 @@ static bool guards(const cJSON *all, const char *name)
 static bool read_setting(struct ingress_settings *s, const char *name, const char *raw,
                          const cJSON *all, struct buf *warnings, struct error **err)
 {
-    const struct annotation *a = find(name);
+    const struct annotation *a = find_annotation(name);
     cleanup_free char *text = trimmed(raw);
     if (!a)
         return take_unknown(s, name, warnings, err);
@@ -350,7 +350,7 @@ static const char *own_name(const char *name)
 
 bool ingress_setting_known(const char *name)
 {
-    return find(own_name(name)) != NULL;
+    return find_annotation(own_name(name)) != NULL;
 }
 
 void ingress_settings_read_global(const cJSON *data, struct ingress_settings *out,

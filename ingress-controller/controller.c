@@ -56,8 +56,8 @@ static void index_by_service(const cJSON *slice, void (*add)(void *, const char 
     add(ctx, key);
 }
 
-static struct informer *watch(struct controller *c, const char *api_version, const char *resource,
-                              const char *field_selector)
+static struct informer *start_informer(struct controller *c, const char *api_version,
+                                       const char *resource, const char *field_selector)
 {
     struct informer *i =
         informer_new(&(struct informer_options){.client = c->options.client,
@@ -490,13 +490,13 @@ struct controller *controller_start(const struct controller_options *o, struct e
     if (!(c->relay = relay_start(o->run_dir, err)))
         return NULL;
     c->recorder = recorder_new(o->client, "nginx-ingress-controller", NULL);
-    c->ingresses = watch(c, "networking.k8s.io/v1", "ingresses", NULL);
-    c->classes = watch(c, "networking.k8s.io/v1", "ingressclasses", NULL);
-    c->services = watch(c, "v1", "services", NULL);
-    c->slices = watch(c, "discovery.k8s.io/v1", "endpointslices", NULL);
+    c->ingresses = start_informer(c, "networking.k8s.io/v1", "ingresses", NULL);
+    c->classes = start_informer(c, "networking.k8s.io/v1", "ingressclasses", NULL);
+    c->services = start_informer(c, "v1", "services", NULL);
+    c->slices = start_informer(c, "discovery.k8s.io/v1", "endpointslices", NULL);
     informer_add_index(c->slices, "service", index_by_service);
     informer_add_index(c->services, GATEWAY_SERVICE_INDEX, gateway_services_index);
-    c->secrets = watch(c, "v1", "secrets", "type=kubernetes.io/tls");
+    c->secrets = start_informer(c, "v1", "secrets", "type=kubernetes.io/tls");
     c->config = watch_config(c);
     struct informer *all[] = {c->ingresses, c->classes, c->services,
                               c->slices,    c->secrets, c->config};

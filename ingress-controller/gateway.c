@@ -65,7 +65,7 @@ void add_condition(cJSON *conditions, const cJSON *object, const char *type, boo
 
 void add_status(struct gateway_outcome *o, const cJSON *object, const char *resource, cJSON *status)
 {
-    o->statuses = mem_realloc(o->statuses, (o->status_count + 1) * sizeof(*o->statuses));
+    ARRAY_GROW(o->statuses, o->status_count);
     o->statuses[o->status_count++] = (struct gateway_status){object, resource, status};
 }
 

@@ -163,7 +163,7 @@ cJSON *gateway_service_make(const char *gateway, const cJSON *wanted, const cJSO
 
 /* --- the API --- */
 
-static const cJSON *find(const struct kube_object_list *all, const char *gateway)
+static const cJSON *find_of_gateway(const struct kube_object_list *all, const char *gateway)
 {
     for (size_t i = 0; i < all->count; i++) {
         const char *of = gateway_of(all->items[i]->json);
@@ -204,7 +204,7 @@ static enum gateway_services write_one(struct kube_client *client, const char *n
                                        const cJSON *wanted, const struct kube_object_list *all,
                                        const cJSON *like)
 {
-    const cJSON *existing = find(all, wanted->string);
+    const cJSON *existing = find_of_gateway(all, wanted->string);
     cleanup_json cJSON *service = gateway_service_make(wanted->string, wanted, existing, all, like);
     cleanup_error struct error *err = NULL;
     if (!service)

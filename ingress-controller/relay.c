@@ -71,7 +71,7 @@ struct relay {
 
 /* --- the two sides of a stream --- */
 
-static void watch(struct relay *r, struct side *s, uint32_t events)
+static void poll_side(struct relay *r, struct side *s, uint32_t events)
 {
     struct epoll_event e = {.events = events, .data.ptr = s};
     if (s->events == (events | EPOLLHUP))
@@ -81,7 +81,7 @@ static void watch(struct relay *r, struct side *s, uint32_t events)
 }
 
 /* Takes a socket out of epoll: shut down both ways, it would report EPOLLHUP for ever. */
-static void forget(struct relay *r, struct side *s)
+static void forget_side(struct relay *r, struct side *s)
 {
     if (s->events)
         epoll_ctl(r->epoll, EPOLL_CTL_DEL, s->fd, NULL);
@@ -170,9 +170,9 @@ static void update_stream(struct relay *r, struct stream *s)
     }
     for (int i = 0; i < 2; i++) {
         if (sides[i]->ended && sides[i]->shut)
-            forget(r, sides[i]);
+            forget_side(r, sides[i]);
         else
-            watch(r, sides[i], wanted_events(sides[i], sides[1 - i]));
+            poll_side(r, sides[i], wanted_events(sides[i], sides[1 - i]));
     }
 }
 
@@ -255,8 +255,8 @@ static void connected(struct relay *r, struct stream *s, int fd)
     s->server.fd = fd;
     s->server.events = 0;
     set_deadline(r, s, CONNECT_MS);
-    watch(r, &s->client, 0);
-    watch(r, &s->server, EPOLLOUT);
+    poll_side(r, &s->client, 0);
+    poll_side(r, &s->server, EPOLLOUT);
 }
 
 /* The client has begun: is it enough to tell where it wants to go? Then the connection there is
@@ -316,7 +316,7 @@ static void accept_clients(struct relay *r, const struct listener *l)
             s->next->link = &s->next;
         r->streams = s;
         set_deadline(r, s, START_MS);
-        watch(r, &s->client, EPOLLIN);
+        poll_side(r, &s->client, EPOLLIN);
     }
 }
 

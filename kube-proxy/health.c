@@ -81,7 +81,7 @@ static bool listen_at(struct check *c, const char *host, struct error **err)
     struct health_page *server = health_page_start(address, report_endpoints, c, err);
     if (!server)
         return false;
-    c->servers = mem_realloc(c->servers, (c->server_count + 1) * sizeof *c->servers);
+    ARRAY_GROW(c->servers, c->server_count);
     c->servers[c->server_count++] = server;
     return true;
 }

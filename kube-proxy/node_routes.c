@@ -9,7 +9,7 @@
 
 static void add_route(struct route_list *l, struct route route)
 {
-    l->items = mem_realloc(l->items, (l->count + 1) * sizeof *l->items);
+    ARRAY_GROW(l->items, l->count);
     l->items[l->count++] = route;
 }
 

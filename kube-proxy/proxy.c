@@ -444,9 +444,9 @@ static void *sync_thread(void *arg)
 
 /* --- the outside --- */
 
-static struct informer *watch(const struct proxy_options *o, const char *api_version,
-                              const char *resource, const char *labels, informer_handler *handler,
-                              struct proxy *p)
+static struct informer *start_informer(const struct proxy_options *o, const char *api_version,
+                                       const char *resource, const char *labels,
+                                       informer_handler *handler, struct proxy *p)
 {
     struct informer *i = informer_new(&(struct informer_options){.client = o->client,
                                                                  .api_version = api_version,
@@ -503,14 +503,14 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     pthread_mutex_init(&p->lock, NULL);
     thread_cond_init(&p->changed);
 
-    p->services = watch(o, "v1", "services",
-                        "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name",
-                        on_service, p);
-    p->slices = watch(o, "discovery.k8s.io/v1", "endpointslices",
-                      "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name",
-                      on_slice, p);
-    p->nodes = watch(o, "v1", "nodes", NULL, on_node, p);
-    p->cidrs = watch(o, "networking.k8s.io/v1", "servicecidrs", NULL, on_service_cidr, p);
+    p->services = start_informer(
+        o, "v1", "services",
+        "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name", on_service, p);
+    p->slices = start_informer(
+        o, "discovery.k8s.io/v1", "endpointslices",
+        "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name", on_slice, p);
+    p->nodes = start_informer(o, "v1", "nodes", NULL, on_node, p);
+    p->cidrs = start_informer(o, "networking.k8s.io/v1", "servicecidrs", NULL, on_service_cidr, p);
     informer_add_index(p->slices, "service", index_service);
     informer_start(p->services);
     informer_start(p->slices);

@@ -12,7 +12,7 @@ static void append(struct ranges *r, range_number first, range_number last)
             before->last = last;
         return;
     }
-    r->items = mem_realloc(r->items, (r->count + 1) * sizeof *r->items);
+    ARRAY_GROW(r->items, r->count);
     r->items[r->count++] = (struct range){first, last};
 }
 

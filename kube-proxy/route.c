@@ -143,7 +143,7 @@ static int on_route(const struct nlmsghdr *h, void *data)
             break;
         }
     }
-    l->items = mem_realloc(l->items, (l->count + 1) * sizeof *l->items);
+    ARRAY_GROW(l->items, l->count);
     l->items[l->count++] = f;
     return MNL_CB_OK;
 }

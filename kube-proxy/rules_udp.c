@@ -23,7 +23,7 @@ void rules_udp_add(struct rules_udp_list *l, const struct proxy_service *fronten
             if (address_equal(&now->frontends[j].ip, &f->ip) && now->frontends[j].port == f->port &&
                 now->groups[now->frontends[j].group].protocol == IPPROTO_UDP)
                 current = &now->frontends[j];
-        l->items = mem_realloc(l->items, (l->count + 1) * sizeof *l->items);
+        ARRAY_GROW(l->items, l->count);
         struct rules_udp *u = &l->items[l->count++];
         *u = (struct rules_udp){.ip = f->ip, .port = f->port};
         if (current)

@@ -177,7 +177,7 @@ static size_t add_group(struct builder *b, const char *port_name, uint8_t protoc
                         const char *protocol_name, bool only_local)
 {
     struct proxy_service *s = b->out;
-    s->groups = mem_realloc(s->groups, (s->group_count + 1) * sizeof *s->groups);
+    ARRAY_GROW(s->groups, s->group_count);
     struct proxy_group *g = &s->groups[s->group_count];
     *g = (struct proxy_group){
         .name =

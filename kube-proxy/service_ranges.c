@@ -5,7 +5,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-static int compare(const void *a, const void *b)
+static int compare_ranges(const void *a, const void *b)
 {
     const struct cidr_range *x = a, *y = b;
     int order = memcmp(x->start.bytes, y->start.bytes, sizeof x->start.bytes);
@@ -15,7 +15,7 @@ static int compare(const void *a, const void *b)
 static bool equal(const struct service_ranges *a, const struct service_ranges *b)
 {
     for (size_t i = 0; a->count == b->count && i < a->count; i++)
-        if (compare(&a->items[i], &b->items[i]) != 0)
+        if (compare_ranges(&a->items[i], &b->items[i]) != 0)
             return false;
     return a->count == b->count;
 }
@@ -25,7 +25,7 @@ static void reduce(struct service_ranges *r)
 {
     size_t kept = 0;
     /* In order, so that one which has others comes just before them. */
-    qsort(r->items, r->count, sizeof *r->items, compare);
+    qsort(r->items, r->count, sizeof *r->items, compare_ranges);
     for (size_t i = 0; i < r->count; i++)
         if (kept == 0 || !address_within(&r->items[i].start, &r->items[kept - 1].start,
                                          r->items[kept - 1].prefix))

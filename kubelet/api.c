@@ -69,7 +69,7 @@ void object_cache_free(struct object_cache *c)
     free(c);
 }
 
-static struct cached *find(struct object_cache *c, const char *path)
+static struct cached *find_cached(struct object_cache *c, const char *path)
 {
     for (struct cached *e = c->entries; e; e = e->next)
         if (strcmp(e->path, path) == 0)
@@ -77,9 +77,10 @@ static struct cached *find(struct object_cache *c, const char *path)
     return NULL;
 }
 
-static void store(struct object_cache *c, const char *path, struct kube_object *object, int64_t asked_ms)
+static void put_cached(struct object_cache *c, const char *path, struct kube_object *object,
+                       int64_t asked_ms)
 {
-    struct cached *e = find(c, path);
+    struct cached *e = find_cached(c, path);
     if (!e) {
         e = mem_alloc(sizeof(*e));
         e->path = mem_strdup(path);
@@ -103,7 +104,7 @@ struct kube_object *object_cache_get(struct object_cache *c, const char *resourc
     const char *version = strcmp(resource, "csidrivers") == 0 ? "storage.k8s.io/v1" : "v1";
     cleanup_free char *path = kube_path_new(version, resource, ns, name, NULL);
     pthread_mutex_lock(&c->lock);
-    struct cached *e = find(c, path);
+    struct cached *e = find_cached(c, path);
     if (e && time_monotonic_ms() - e->fetched_ms < max_age_ms) {
         e->used_ms = time_monotonic_ms();
         struct kube_object *o = kube_object_ref(e->object);
@@ -121,8 +122,9 @@ struct kube_object *object_cache_get(struct object_cache *c, const char *resourc
     struct kube_object *o = json ? kube_object_new(json) : NULL;
     pthread_mutex_lock(&c->lock);
     if (o || (failure && failure->code == 404)) {
-        store(c, path, o, asked_ms);
-    } else if ((e = find(c, path)) && e->object && (!failure || failure->code == 0 || failure->code >= 500)) {
+        put_cached(c, path, o, asked_ms);
+    } else if ((e = find_cached(c, path)) && e->object &&
+               (!failure || failure->code == 0 || failure->code >= 500)) {
         o = kube_object_ref(e->object); /* an old copy is better than a pod that cannot start again */
         e->used_ms = time_monotonic_ms();
     }

@@ -349,7 +349,7 @@ static void renew_certificate(void *arg)
         pool_run_after(k->pool, DAY_MS, renew_certificate, k);
 }
 
-static bool serve(struct kubelet *k, struct error **err)
+static bool start_server(struct kubelet *k, struct error **err)
 {
     struct server_options o = {flags.address,  (int)flags.port,  flags.cert_file,
                                flags.key_file, flags.client_ca, flags.anonymous_auth};
@@ -444,7 +444,7 @@ static bool run_kubelet(struct error **err)
     if (!setup_node(&k, &node, &facts, err))
         return false;
     volume_stats_start(&k, flags.volume_stats_ms);
-    if (!serve(&k, err))
+    if (!start_server(&k, err))
         return false;
     k.rates = rates_new();
     struct node_agent *agent = node_agent_start(&k, &node, &facts);

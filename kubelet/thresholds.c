@@ -226,7 +226,7 @@ struct eviction_decision eviction_decide(struct eviction_state *s, const struct 
 
 /* --- ranking --- */
 
-static int compare(const struct candidate *x, const struct candidate *y, bool by_request)
+static int compare_candidates(const struct candidate *x, const struct candidate *y, bool by_request)
 {
     bool x_exceeds = x->usage > x->request, y_exceeds = y->usage > y->request;
     if (by_request && x_exceeds != y_exceeds)
@@ -240,12 +240,12 @@ static int compare(const struct candidate *x, const struct candidate *y, bool by
 
 static int by_request_order(const void *x, const void *y)
 {
-    return compare(x, y, true);
+    return compare_candidates(x, y, true);
 }
 
 static int by_usage_order(const void *x, const void *y)
 {
-    return compare(x, y, false);
+    return compare_candidates(x, y, false);
 }
 
 void eviction_rank(struct candidate *c, size_t count, bool by_request)

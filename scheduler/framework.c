@@ -28,7 +28,7 @@ void reasons_add(struct reasons *r, const char *fmt, ...)
             return;
         }
     }
-    r->items = mem_realloc(r->items, (r->count + 1) * sizeof(*r->items));
+    ARRAY_GROW(r->items, r->count);
     r->items[r->count++] = (struct reason){mem_strdup(text), 1};
 }
 

@@ -17,7 +17,7 @@ static void parse_ports(struct pod_info *p, const cJSON *containers)
             int host_port = (int)json_int(port, "hostPort", 0);
             if (host_port <= 0)
                 continue;
-            p->ports = mem_realloc(p->ports, (p->port_count + 1) * sizeof(*p->ports));
+            ARRAY_GROW(p->ports, p->port_count);
             const char *ip = json_str_or(port, "hostIP", "");
             p->ports[p->port_count++] = (struct host_port){.ip = *ip ? ip : "0.0.0.0",
                                                            .protocol = json_str_or(port, "protocol", "TCP"),
@@ -36,7 +36,7 @@ static struct label_selector *selector_from(const cJSON *json)
 
 static void add_term(struct pod_terms *terms, const cJSON *json, int weight)
 {
-    terms->items = mem_realloc(terms->items, (terms->count + 1) * sizeof(*terms->items));
+    ARRAY_GROW(terms->items, terms->count);
     const cJSON *ns_selector = json_get(json, "namespaceSelector");
     const cJSON *namespaces = json_get(json, "namespaces");
     terms->items[terms->count++] = (struct pod_term){
@@ -85,7 +85,7 @@ static void parse_spread(struct pod_info *p)
     cJSON_ArrayForEach(c, json_get(p->spec, "topologySpreadConstraints")) {
         bool hard = strcmp(json_str_or(c, "whenUnsatisfiable", "DoNotSchedule"), "ScheduleAnyway") != 0;
         struct spread_constraints *list = hard ? &p->spread_hard : &p->spread_soft;
-        list->items = mem_realloc(list->items, (list->count + 1) * sizeof(*list->items));
+        ARRAY_GROW(list->items, list->count);
         list->items[list->count++] = (struct spread_constraint){
             .topology_key = json_str_or(c, "topologyKey", ""),
             .selector = spread_selector(p, c),

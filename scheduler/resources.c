@@ -16,7 +16,7 @@ static int64_t *scalar_at(struct resources *r, const char *name)
     for (size_t i = 0; i < r->scalar_count; i++)
         if (!strcmp(r->scalars[i].name, name))
             return &r->scalars[i].value;
-    r->scalars = mem_realloc(r->scalars, (r->scalar_count + 1) * sizeof(*r->scalars));
+    ARRAY_GROW(r->scalars, r->scalar_count);
     r->scalars[r->scalar_count] = (struct scalar){mem_strdup(name), 0};
     return &r->scalars[r->scalar_count++].value;
 }

@@ -247,8 +247,9 @@ static void strip_to_selector(cJSON *object)
     }
 }
 
-static struct informer *watch(struct scheduler *s, const char *api_version, const char *resource,
-                              const char *field_selector, void (*strip)(cJSON *), informer_handler *handler)
+static struct informer *start_informer(struct scheduler *s, const char *api_version,
+                                       const char *resource, const char *field_selector,
+                                       void (*strip)(cJSON *), informer_handler *handler)
 {
     const struct informer_options o = {.client = s->client,
                                        .api_version = api_version,
@@ -258,7 +259,7 @@ static struct informer *watch(struct scheduler *s, const char *api_version, cons
     struct informer *i = informer_new(&o);
     if (handler)
         informer_add_handler(i, handler, s);
-    s->informers = mem_realloc(s->informers, (s->informer_count + 1) * sizeof(struct informer *));
+    ARRAY_GROW(s->informers, s->informer_count);
     s->informers[s->informer_count++] = i;
     return i;
 }
@@ -274,20 +275,27 @@ struct scheduler *scheduler_new(const struct scheduler_options *o)
     pthread_mutex_init(&s->binder_lock, NULL);
     s->queue = queue_new(&o->queue);
     s->recorder = recorder_new(o->client, s->name, NULL);
-    s->nodes = watch(s, "v1", "nodes", NULL, strip_node, on_node);
-    s->pods = watch(s, "v1", "pods", "status.phase!=Succeeded,status.phase!=Failed", pod_info_strip, on_pod);
-    s->namespaces = watch(s, "v1", "namespaces", NULL, strip_to_selector, on_namespace);
-    s->owners.services = watch(s, "v1", "services", NULL, strip_to_selector, NULL);
-    s->owners.replica_sets = watch(s, "apps/v1", "replicasets", NULL, strip_to_selector, NULL);
-    s->owners.claims = watch(s, "v1", "persistentvolumeclaims", NULL, NULL, on_volume);
-    s->owners.volumes = watch(s, "v1", "persistentvolumes", NULL, NULL, on_volume);
-    s->owners.classes = watch(s, "storage.k8s.io/v1", "storageclasses", NULL, NULL, on_volume);
-    s->owners.csi_nodes = watch(s, "storage.k8s.io/v1", "csinodes", NULL, NULL, on_volume);
-    s->owners.attachments = watch(s, "storage.k8s.io/v1", "volumeattachments", NULL, NULL, on_volume);
-    s->owners.budgets = watch(s, "policy/v1", "poddisruptionbudgets", NULL, NULL, NULL);
-    s->owners.resource_claims = watch(s, "resource.k8s.io/v1", "resourceclaims", NULL, NULL, on_device);
-    s->owners.resource_slices = watch(s, "resource.k8s.io/v1", "resourceslices", NULL, NULL, on_device);
-    s->owners.device_classes = watch(s, "resource.k8s.io/v1", "deviceclasses", NULL, NULL, on_device);
+    s->nodes = start_informer(s, "v1", "nodes", NULL, strip_node, on_node);
+    s->pods = start_informer(s, "v1", "pods", "status.phase!=Succeeded,status.phase!=Failed",
+                             pod_info_strip, on_pod);
+    s->namespaces = start_informer(s, "v1", "namespaces", NULL, strip_to_selector, on_namespace);
+    s->owners.services = start_informer(s, "v1", "services", NULL, strip_to_selector, NULL);
+    s->owners.replica_sets =
+        start_informer(s, "apps/v1", "replicasets", NULL, strip_to_selector, NULL);
+    s->owners.claims = start_informer(s, "v1", "persistentvolumeclaims", NULL, NULL, on_volume);
+    s->owners.volumes = start_informer(s, "v1", "persistentvolumes", NULL, NULL, on_volume);
+    s->owners.classes =
+        start_informer(s, "storage.k8s.io/v1", "storageclasses", NULL, NULL, on_volume);
+    s->owners.csi_nodes = start_informer(s, "storage.k8s.io/v1", "csinodes", NULL, NULL, on_volume);
+    s->owners.attachments =
+        start_informer(s, "storage.k8s.io/v1", "volumeattachments", NULL, NULL, on_volume);
+    s->owners.budgets = start_informer(s, "policy/v1", "poddisruptionbudgets", NULL, NULL, NULL);
+    s->owners.resource_claims =
+        start_informer(s, "resource.k8s.io/v1", "resourceclaims", NULL, NULL, on_device);
+    s->owners.resource_slices =
+        start_informer(s, "resource.k8s.io/v1", "resourceslices", NULL, NULL, on_device);
+    s->owners.device_classes =
+        start_informer(s, "resource.k8s.io/v1", "deviceclasses", NULL, NULL, on_device);
     for (size_t i = 0; i < s->informer_count; i++)
         informer_start(s->informers[i]);
     return s;

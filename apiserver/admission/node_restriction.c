@@ -22,7 +22,7 @@ static bool refuse(struct admission_request *a, const char *name, char *why_take
 }
 
 /* Equal, where an empty list or map is as good as none. */
-static bool same(const cJSON *a, const cJSON *b)
+static bool equal_or_both_empty(const cJSON *a, const cJSON *b)
 {
     bool none_a = !a || cJSON_IsNull(a) || (!a->child && !cJSON_IsString(a)),
          none_b = !b || cJSON_IsNull(b) || (!b->child && !cJSON_IsString(b));
@@ -31,7 +31,7 @@ static bool same(const cJSON *a, const cJSON *b)
 
 static bool same_at(const cJSON *a, const cJSON *b, const char *path)
 {
-    return same(json_path(a, path), json_path(b, path));
+    return equal_or_both_empty(json_path(a, path), json_path(b, path));
 }
 
 /* --- pods --- */
@@ -207,7 +207,7 @@ static bool admit_node(struct admission_request *a, const char *node, struct err
     if (!object)
         return true;
     const cJSON *source = json_path(object, "spec.configSource");
-    if (source && !same(source, json_path(old, "spec.configSource")))
+    if (source && !equal_or_both_empty(source, json_path(old, "spec.configSource")))
         return refuse(a, name, mem_printf("node \"%s\" is not allowed to set a configSource", node),
                       err);
     cleanup_buf struct buf labels = {0};

@@ -44,8 +44,8 @@ static bool select_hooks(struct webhook_list *hooks, struct admission_request *a
     return true;
 }
 
-static bool show(struct webhook_question *questions, size_t count, struct admission_request *a, struct views *views,
-                 struct error **err)
+static bool build_reviews(struct webhook_question *questions, size_t count,
+                          struct admission_request *a, struct views *views, struct error **err)
 {
     for (size_t i = 0; i < count; i++) {
         struct webhook_question *q = &questions[i];
@@ -82,7 +82,7 @@ static bool call_validating_webhooks(struct webhook_question *questions, size_t 
 static bool show_and_ask(struct webhook_question *questions, size_t count, struct admission_request *a, struct error **err)
 {
     struct views views = {.items = mem_alloc(sizeof *views.items * count)};
-    bool ok = show(questions, count, a, &views, err) &&
+    bool ok = build_reviews(questions, count, a, &views, err) &&
               call_validating_webhooks(questions, count, a, err);
     for (size_t i = 0; i < views.count; i++) {
         cJSON_Delete(views.items[i].object);

@@ -24,7 +24,7 @@ struct parts {
 static void add_part(struct parts *p, char *verb, char *group, char *resource, char *name,
                      char *url)
 {
-    p->items = mem_realloc(p->items, (p->count + 1) * sizeof *p->items);
+    ARRAY_GROW(p->items, p->count);
     struct part *part = &p->items[p->count++];
     *part = (struct part){0};
     part->lists[0][0] = verb;

@@ -84,7 +84,7 @@ static bool add_key(struct jwt_keys *k, gnutls_pubkey_t key, size_t *at, struct 
             *at = i;
             return true;
         }
-    k->items = mem_realloc(k->items, (k->count + 1) * sizeof *k->items);
+    ARRAY_GROW(k->items, k->count);
     k->items[k->count] = (struct key){key, ec ? GNUTLS_ECC_CURVE_SECP256R1 : 0, id};
     *at = k->count++;
     return true;
@@ -103,7 +103,7 @@ static gnutls_privkey_t private_key(const struct buf *pem)
     return NULL;
 }
 
-static bool load(struct jwt_keys *k, const char *file, bool sign, struct error **err)
+static bool load_key_file(struct jwt_keys *k, const char *file, bool sign, struct error **err)
 {
     cleanup_buf struct buf pem = {0};
     if (!buf_read_file(&pem, file, err))
@@ -139,9 +139,9 @@ struct jwt_keys *jwt_keys_load(const char *const *verify_files, const char *sign
                                struct error **err)
 {
     struct jwt_keys *k = mem_alloc(sizeof *k);
-    bool ok = !sign_file || load(k, sign_file, true, err);
+    bool ok = !sign_file || load_key_file(k, sign_file, true, err);
     for (; ok && verify_files && *verify_files; verify_files++)
-        ok = load(k, *verify_files, false, err);
+        ok = load_key_file(k, *verify_files, false, err);
     if (ok)
         return k;
     jwt_keys_free(k);

@@ -77,7 +77,7 @@ static bool refers_to_more_later(const struct stored *pod)
 }
 
 /* With the mutex held. */
-static void apply(struct strmap *set, const struct cache_event *e)
+static void count_event_references(struct strmap *set, const struct cache_event *e)
 {
     const struct stored *before = e->old, *after = e->type == EVENT_DELETED ? NULL : e->object;
     if (e->type == EVENT_DELETED && !before)
@@ -101,7 +101,7 @@ static void apply_or_queue_event(struct cache_watcher *w, struct cache_event *e)
         *graph.last = p;
         graph.last = &p->next;
     } else {
-        apply(&graph.set, e);
+        count_event_references(&graph.set, e);
     }
     pthread_mutex_unlock(&graph.mutex);
 }
@@ -123,7 +123,7 @@ static void take_pending(struct strmap *set)
     for (struct pending *p = graph.first, *next; p; p = next) {
         next = p->next;
         if (set)
-            apply(set, p->event);
+            count_event_references(set, p->event);
         cache_event_unref(p->event);
         free(p);
     }

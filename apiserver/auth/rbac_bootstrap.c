@@ -186,8 +186,8 @@ static bool add_missing_members(cJSON *object, const cJSON *wanted, const char *
 }
 
 /* NULL: as it is, it is good. */
-static cJSON *complete(void *userdata, cJSON *current, const struct stored *stored,
-                       struct error **err)
+static cJSON *add_missing_defaults(void *userdata, cJSON *current, const struct stored *stored,
+                                   struct error **err)
 {
     (void)stored;
     (void)err;
@@ -236,7 +236,7 @@ static bool ensure_policy_object(struct storage *storage, cJSON *object, struct 
     const struct resource *r = resource_find_kind(GROUP, "v1", json_str(object, "kind"));
     const char *ns = json_str_or(object, "metadata.namespace", ""),
                *name = json_str(object, "metadata.name");
-    struct storage_update u = {.change = complete, .userdata = object};
+    struct storage_update u = {.change = add_missing_defaults, .userdata = object};
     struct error *why = NULL;
     stored_unref(storage_update(storage, r, ns, name, &u, &why));
     if (!why)

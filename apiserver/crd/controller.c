@@ -162,13 +162,7 @@ static bool set_condition(cJSON *crd, const char *type, bool on, const char *rea
 
 static bool has_finalizer(const cJSON *crd)
 {
-    const cJSON *f;
-    cJSON_ArrayForEach(f, json_path(crd, "metadata.finalizers"))
-    {
-        if (cJSON_IsString(f) && !strcmp(f->valuestring, FINALIZER))
-            return true;
-    }
-    return false;
+    return json_has_str(json_path(crd, "metadata.finalizers"), FINALIZER);
 }
 
 /* Groups of Kubernetes' own say where they were agreed upon. */
@@ -318,7 +312,7 @@ static bool follow_up(struct served *s, const cJSON *crd, const struct names_ver
     return false;
 }
 
-static void forget(struct served *s)
+static void stop_serving_definition(struct served *s)
 {
     self.published = false;
     retire(s->earlier);
@@ -366,7 +360,7 @@ static void scan_definitions(void)
         while (*link && strcmp((*link)->name, o->name) < 0) {
             struct served *gone = *link;
             *link = gone->next;
-            forget(gone);
+            stop_serving_definition(gone);
         }
         if (!*link || strcmp((*link)->name, o->name) != 0) {
             struct served *new = mem_alloc(sizeof *new);
@@ -385,7 +379,7 @@ static void scan_definitions(void)
     while (*link) {
         struct served *gone = *link;
         *link = gone->next;
-        forget(gone);
+        stop_serving_definition(gone);
     }
     tree_root_unref(root);
 }

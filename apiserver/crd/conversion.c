@@ -198,7 +198,8 @@ static bool restore_metadata(const cJSON *in, cJSON *out, struct error **err)
 
 /* --- many objects --- */
 
-static bool fail(const cJSON *object, const char *what, struct error *why, struct error **err)
+static bool fail_conversion(const cJSON *object, const char *what, struct error *why,
+                            struct error **err)
 {
     const char *version = json_str_or(object, "apiVersion", ""), *kind = json_str_or(object, "kind", "");
     int code = why && why->code ? why->code : 500;
@@ -219,23 +220,23 @@ static bool convert_batch(const struct resource *to, const char *version, cJSON 
     meta_uuid(uid);
     if (!c->review_version) {
         error_setf(&why, "no supported conversion review versions");
-        return fail(first, "failed: ", why, err);
+        return fail_conversion(first, "failed: ", why, err);
     }
     cleanup_buf struct buf question = {0};
     print_review(c, uid, version, objects, which, count, &question);
     cleanup_json cJSON *review = call_conversion_webhook(c, &question, &why);
     cJSON *converted = review ? (cJSON *)(uintptr_t)read_review(c, uid, review, &why) : NULL;
     if (why)
-        return fail(first, "failed: ", why, err);
+        return fail_conversion(first, "failed: ", why, err);
     if (!converted || cJSON_GetArraySize(converted) != (int)count) {
         error_setf(&why, "%d objects, expected %zu", cJSON_GetArraySize(converted), count);
-        return fail(first, "returned ", why, err);
+        return fail_conversion(first, "returned ", why, err);
     }
     cJSON *out = converted->child;
     for (size_t i = 0; i < count; i++, out = out->next)
         if (!check_kept(objects[which[i]], out, version, &why) || !restore_metadata(objects[which[i]], out, &why)) {
             error_wrap(&why, "%zu", i);
-            return fail(first, "returned invalid converted object at index ", why, err);
+            return fail_conversion(first, "returned invalid converted object at index ", why, err);
         }
     for (size_t i = 0; i < count; i++) {
         cJSON_Delete(objects[which[i]]);

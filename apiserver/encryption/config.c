@@ -61,7 +61,7 @@ static bool read_list(struct reader *r, const cJSON *o, const char *field,
 static struct transformer *add_transformer(const struct reader *r, char *prefix)
 {
     struct encryption_config *c = r->config;
-    c->items = mem_realloc(c->items, (c->count + 1) * sizeof *c->items);
+    ARRAY_GROW(c->items, c->count);
     c->items[c->count] = (struct transformer){.resources = r->resources, .prefix = prefix};
     return &c->items[c->count++];
 }

@@ -105,8 +105,9 @@ void resource_set_custom(const struct resource *const *list, size_t count)
 
 /* --- finding --- */
 
-static const struct resource *find(const struct resource_list *l, size_t from, const char *group,
-                                   const char *version, const char *plural)
+static const struct resource *find_by_plural(const struct resource_list *l, size_t from,
+                                             const char *group, const char *version,
+                                             const char *plural)
 {
     for (size_t i = from; i < l->count; i++) {
         const struct resource *r = l->items[i];
@@ -119,7 +120,7 @@ static const struct resource *find(const struct resource_list *l, size_t from, c
 
 const struct resource *resource_find(const char *group, const char *version, const char *plural)
 {
-    return find(resource_builtin(), 0, group, version, plural);
+    return find_by_plural(resource_builtin(), 0, group, version, plural);
 }
 
 const struct resource *resource_find_served(const char *group, const char *version,
@@ -129,7 +130,7 @@ const struct resource *resource_find_served(const char *group, const char *versi
     if (r)
         return r;
     cleanup_resource_list const struct resource_list *all = resource_all();
-    return resource_hold(find(all, all->builtin, group, version, plural));
+    return resource_hold(find_by_plural(all, all->builtin, group, version, plural));
 }
 
 const struct resource *resource_find_kind(const char *group, const char *version, const char *kind)

@@ -23,7 +23,7 @@ static const struct {
 static struct libcurl library;
 static bool loaded;
 
-static void load(void)
+static void load_libcurl(void)
 {
     void *handle = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
     CURLcode (*init)(long) = NULL;
@@ -43,7 +43,7 @@ static void load(void)
 const struct libcurl *libcurl_load(struct error **err)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, load);
+    pthread_once(&once, load_libcurl);
     if (!loaded)
         error_setf(err, "libcurl.so.4 is not to be had on this machine (Debian's package libcurl4)");
     return loaded ? &library : NULL;

@@ -261,7 +261,7 @@ static void *drive_transfers(void *arg)
 }
 
 /* With the mutex held. */
-static bool start(const struct libcurl *curl, struct error **err)
+static bool start_transfer_thread(const struct libcurl *curl, struct error **err)
 {
     pthread_t thread;
     loop.multi = curl->multi_init();
@@ -282,7 +282,7 @@ static bool hand_over(struct outbound_call *calls, size_t count, struct batch *b
     if (!curl)
         return false;
     pthread_mutex_lock(&loop.mutex);
-    bool ok = loop.running || start(curl, err);
+    bool ok = loop.running || start_transfer_thread(curl, err);
     for (size_t i = 0; ok && i < count; i++) {
         struct transfer *t = mem_alloc(sizeof *t);
         t->call = &calls[i];

@@ -76,7 +76,7 @@ static cJSON *parent_of(cJSON *doc, const char *pointer, char **last)
     return at;
 }
 
-static cJSON *find(cJSON *doc, const char *pointer)
+static cJSON *find_by_pointer(cJSON *doc, const char *pointer)
 {
     if (!*pointer)
         return doc;
@@ -97,7 +97,7 @@ static void insert_before(cJSON *array, int i, cJSON *value)
 }
 
 /* Takes value, also on failure. */
-static bool add(cJSON **doc, const char *pointer, cJSON *value)
+static bool add_at_pointer(cJSON **doc, const char *pointer, cJSON *value)
 {
     if (!*pointer) {
         cJSON_Delete(*doc);
@@ -145,7 +145,7 @@ static bool json_patch_apply_one(cJSON **doc, const cJSON *op, size_t *copied)
     if (!name || !path)
         return false;
     if (!strcmp(name, "add"))
-        return value && add(doc, path, json_dup(value));
+        return value && add_at_pointer(doc, path, json_dup(value));
     if (!strcmp(name, "remove")) {
         cJSON *v = detach_at_pointer(*doc, path);
         cJSON_Delete(v);
@@ -155,18 +155,18 @@ static bool json_patch_apply_one(cJSON **doc, const cJSON *op, size_t *copied)
         if (!value)
             return false;
         if (!*path)
-            return add(doc, path, json_dup(value));
+            return add_at_pointer(doc, path, json_dup(value));
         cleanup_free char *last = NULL;
         cJSON *parent = parent_of(*doc, path, &last);
         cJSON *old = parent ? child_by_token(parent, last) : NULL;
         if (!old) /* against the RFC, Kubernetes adds a member that is missing */
-            return cJSON_IsObject(parent) && add(doc, path, json_dup(value));
+            return cJSON_IsObject(parent) && add_at_pointer(doc, path, json_dup(value));
         cJSON *fresh = json_dup(value);
         json_set_key(fresh, old->string);
         return cJSON_ReplaceItemViaPointer(parent, old, fresh);
     }
     if (!strcmp(name, "test")) {
-        const cJSON *v = find(*doc, path);
+        const cJSON *v = find_by_pointer(*doc, path);
         if (!v || cJSON_IsNull(v))
             return !value || cJSON_IsNull(value);
         return value && json_equal(v, value);
@@ -178,10 +178,10 @@ static bool json_patch_apply_one(cJSON **doc, const cJSON *op, size_t *copied)
         if (!strncmp(path, from, n) && path[n] == '/')
             return false; /* into itself */
         cJSON *v = detach_at_pointer(*doc, from);
-        return v && add(doc, path, v);
+        return v && add_at_pointer(doc, path, v);
     }
     if (!strcmp(name, "copy")) {
-        const cJSON *v = find(*doc, from);
+        const cJSON *v = find_by_pointer(*doc, from);
         if (!v)
             return false;
         cleanup_free char *text = json_text(v);
@@ -190,7 +190,7 @@ static bool json_patch_apply_one(cJSON **doc, const cJSON *op, size_t *copied)
             return false;
         cJSON *dup = json_dup(v);
         json_set_key(dup, NULL);
-        return add(doc, path, dup);
+        return add_at_pointer(doc, path, dup);
     }
     return false;
 }

@@ -62,7 +62,7 @@ static void drop_in_object(cJSON *o, const struct step *at, struct strict_errors
     }
 }
 
-static void drop(cJSON *v, const struct step *at, struct strict_errors *strict)
+static void drop_duplicate_members(cJSON *v, const struct step *at, struct strict_errors *strict)
 {
     if (cJSON_IsObject(v) && v->child && v->child->next)
         drop_in_object(v, at, strict);
@@ -70,11 +70,11 @@ static void drop(cJSON *v, const struct step *at, struct strict_errors *strict)
     for (cJSON *c = v->child; c; c = c->next) {
         const struct step s = {at, cJSON_IsArray(v) ? NULL : c->string, i++};
         if (c->child)
-            drop(c, &s, strict);
+            drop_duplicate_members(c, &s, strict);
     }
 }
 
 void strict_drop_duplicates(cJSON *value, struct strict_errors *strict)
 {
-    drop(value, NULL, strict);
+    drop_duplicate_members(value, NULL, strict);
 }

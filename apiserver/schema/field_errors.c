@@ -106,7 +106,7 @@ static char *quote(const char *s)
 }
 
 /* As Go's encoding/json writes it, fit for a page of HTML. */
-static char *show(const cJSON *v)
+static char *value_as_go_json(const cJSON *v)
 {
     cleanup_free char *text = json_text(v);
     struct buf b = {0};
@@ -119,7 +119,7 @@ static char *show(const cJSON *v)
     return buf_take(&b);
 }
 
-static char *format(const char *fmt, va_list ap)
+static char *format_detail(const char *fmt, va_list ap)
 {
     char *text = NULL;
     if (vasprintf(&text, fmt, ap) < 0)
@@ -127,16 +127,16 @@ static char *format(const char *fmt, va_list ap)
     return text;
 }
 
-#define DETAIL(out)                                                                                          \
-    va_list ap;                                                                                              \
-    va_start(ap, fmt);                                                                                       \
-    char *out = format(fmt, ap);                                                                             \
+#define DETAIL(out)                                                                                \
+    va_list ap;                                                                                    \
+    va_start(ap, fmt);                                                                             \
+    char *out = format_detail(fmt, ap);                                                            \
     va_end(ap)
 
 void field_invalid(struct field_errors *e, const struct field_path *p, const cJSON *bad, const char *fmt, ...)
 {
     DETAIL(detail);
-    add_field_error(e, FIELD_INVALID, p, show(bad), detail);
+    add_field_error(e, FIELD_INVALID, p, value_as_go_json(bad), detail);
 }
 
 void field_invalid_str(struct field_errors *e, const struct field_path *p, const char *bad, const char *fmt,
@@ -188,7 +188,7 @@ void field_not_supported(struct field_errors *e, const struct field_path *p, con
 
 void field_not_supported_value(struct field_errors *e, const struct field_path *p, const cJSON *bad, const char *supported)
 {
-    add_field_error(e, FIELD_NOT_SUPPORTED, p, show(bad), supported_values(supported));
+    add_field_error(e, FIELD_NOT_SUPPORTED, p, value_as_go_json(bad), supported_values(supported));
 }
 
 void field_not_one_of(struct field_errors *e, const struct field_path *p, const cJSON *bad, const cJSON *supported)
@@ -199,7 +199,7 @@ void field_not_one_of(struct field_errors *e, const struct field_path *p, const 
         cleanup_free char *text = cJSON_IsString(s) ? NULL : json_text(s), *quoted = quote(text ? text : s->valuestring);
         buf_printf(&detail, "%s%s", s == supported->child ? "" : ", ", quoted);
     }
-    add_field_error(e, FIELD_NOT_SUPPORTED, p, show(bad), buf_take(&detail));
+    add_field_error(e, FIELD_NOT_SUPPORTED, p, value_as_go_json(bad), buf_take(&detail));
 }
 
 void field_forbidden(struct field_errors *e, const struct field_path *p, const char *fmt, ...)
@@ -210,7 +210,7 @@ void field_forbidden(struct field_errors *e, const struct field_path *p, const c
 
 void field_duplicate(struct field_errors *e, const struct field_path *p, const cJSON *bad)
 {
-    add_field_error(e, FIELD_DUPLICATE, p, show(bad), NULL);
+    add_field_error(e, FIELD_DUPLICATE, p, value_as_go_json(bad), NULL);
 }
 
 void field_duplicate_str(struct field_errors *e, const struct field_path *p, const char *bad)
@@ -243,7 +243,7 @@ void field_error_for_reason(struct field_errors *e, const struct field_path *p, 
         if (!strcmp(types[i].reason, reason))
             type = (enum field_error_type)i;
     bool hides = type == FIELD_REQUIRED || type == FIELD_FORBIDDEN;
-    add_field_error(e, type, p, hides || !bad ? NULL : show(bad),
+    add_field_error(e, type, p, hides || !bad ? NULL : value_as_go_json(bad),
                     type == FIELD_DUPLICATE ? NULL : mem_strdup(detail));
 }
 

@@ -358,7 +358,7 @@ static void from_now_ready(void *userdata, const struct error *failed)
         request_to_worker(q, watch_from_now);
 }
 
-static bool prepare(struct server_request *q, struct watch_request *r, struct error **err)
+static bool prepare_watch(struct server_request *q, struct watch_request *r, struct error **err)
 {
     struct api_request *req = &q->pub;
     struct watch *w = r->w;
@@ -399,7 +399,7 @@ void serve_watch(struct server_request *q)
     q->state = r;
     q->state_free = watch_request_free;
     cleanup_error struct error *err = NULL;
-    if (!prepare(q, r, &err)) {
+    if (!prepare_watch(q, r, &err)) {
         reply_error_done(q, err);
         return;
     }

@@ -5,7 +5,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-static const cJSON *find(const cJSON *v, const char *p);
+static const cJSON *find_by_jsonpath(const cJSON *v, const char *p);
 
 /* [?(@.type=="Ready")]: goes on in each item whose member has the value. */
 static const cJSON *find_filtered(const cJSON *list, const char *p)
@@ -25,7 +25,7 @@ static const cJSON *find_filtered(const cJSON *list, const char *p)
     cJSON_ArrayForEach(item, list)
     {
         const char *is = json_str(item, text);
-        const cJSON *found = is && !strcmp(is, value) ? find(item, end + 2) : NULL;
+        const cJSON *found = is && !strcmp(is, value) ? find_by_jsonpath(item, end + 2) : NULL;
         if (found)
             return found;
     }
@@ -43,7 +43,7 @@ static const cJSON *find_in_brackets(const cJSON *v, const char *p)
         const cJSON *item;
         cJSON_ArrayForEach(item, v)
         {
-            const cJSON *found = find(item, end + 1);
+            const cJSON *found = find_by_jsonpath(item, end + 1);
             if (found)
                 return found;
         }
@@ -52,14 +52,14 @@ static const cJSON *find_in_brackets(const cJSON *v, const char *p)
     if (p[1] == '\'' || p[1] == '"') {
         cleanup_free char *name = mem_strndup(p + 2, (size_t)(end - p - 2));
         name[strcspn(name, "'\"")] = 0;
-        return find(json_get(v, name), end + 1);
+        return find_by_jsonpath(json_get(v, name), end + 1);
     }
     return isdigit((unsigned char)p[1])
-               ? find(cJSON_GetArrayItem(v, (int)strtol(p + 1, NULL, 10)), end + 1)
+               ? find_by_jsonpath(cJSON_GetArrayItem(v, (int)strtol(p + 1, NULL, 10)), end + 1)
                : NULL;
 }
 
-static const cJSON *find(const cJSON *v, const char *p)
+static const cJSON *find_by_jsonpath(const cJSON *v, const char *p)
 {
     if (!v || !*p)
         return v;
@@ -75,10 +75,10 @@ static const cJSON *find(const cJSON *v, const char *p)
         name[n++] = *p;
     }
     name[n] = 0;
-    return n ? find(json_get(v, name), p) : NULL;
+    return n ? find_by_jsonpath(json_get(v, name), p) : NULL;
 }
 
 const cJSON *jsonpath_find(const cJSON *object, const char *path)
 {
-    return find(object, path);
+    return find_by_jsonpath(object, path);
 }

@@ -171,8 +171,8 @@ static void check_enum(const cJSON *schema, const cJSON *v, const struct field_p
 
 /* --- lists and objects --- */
 
-static unsigned check(const cJSON *schema, const cJSON *v, const cJSON *old, const struct field_path *p,
-                      struct field_errors *e);
+static unsigned validate_value(const cJSON *schema, const cJSON *v, const cJSON *old,
+                               const struct field_path *p, struct field_errors *e);
 
 static unsigned check_array(const cJSON *schema, const cJSON *v, const cJSON *old, const struct field_path *p,
                             struct field_errors *e)
@@ -185,7 +185,7 @@ static unsigned check_array(const cJSON *schema, const cJSON *v, const cJSON *ol
     cJSON_ArrayForEach(c, v)
     {
         if (cJSON_IsObject(items))
-            made += check(items, c, list_index_find(&before, c), PATH_INDEX(p, n), e);
+            made += validate_value(items, c, list_index_find(&before, c), PATH_INDEX(p, n), e);
         n++;
     }
     if (min && n < min->valuedouble) {
@@ -215,7 +215,7 @@ static unsigned check_object(const cJSON *schema, const cJSON *v, const cJSON *o
         const cJSON *own = json_get(properties, m->string);
         const struct field_path at = {p, m->string, NULL, 0};
         if (own || cJSON_IsObject(more))
-            made += check(own ? own : more, m, json_get(old, m->string), &at, e);
+            made += validate_value(own ? own : more, m, json_get(old, m->string), &at, e);
     }
     cJSON_ArrayForEach(r, json_get(schema, "required"))
     {
@@ -244,7 +244,7 @@ static struct alternatives try_alternatives(const cJSON *list, bool first_is_eno
     cJSON_ArrayForEach(s, list)
     {
         struct field_errors errors = {0};
-        unsigned made = check(s, v, NULL, p, &errors);
+        unsigned made = validate_value(s, v, NULL, p, &errors);
         if (!errors.count) {
             a.good_made = a.good++ ? a.good_made : made;
             if (first_is_enough)
@@ -303,7 +303,7 @@ static unsigned check_all(const cJSON *all, const cJSON *v, const struct field_p
     cJSON_ArrayForEach(s, all)
     {
         size_t before = e->count;
-        made += check(s, v, NULL, p, e);
+        made += validate_value(s, v, NULL, p, e);
         good += e->count == before;
         count++;
     }
@@ -326,7 +326,7 @@ static unsigned check_combined(const cJSON *schema, const cJSON *v, const struct
     made += all ? check_all(all, v, p, path, e) : 0;
     if (no) {
         cleanup_field_errors struct field_errors errors = {0};
-        check(no, v, NULL, p, &errors);
+        validate_value(no, v, NULL, p, &errors);
         if (!errors.count)
             field_invalid_str(e, NO_FIELD, "", "\"%s\" must not validate the schema (not)", path);
     }
@@ -334,8 +334,8 @@ static unsigned check_combined(const cJSON *schema, const cJSON *v, const struct
 }
 
 /* The number of checks that were made. */
-static unsigned check(const cJSON *schema, const cJSON *v, const cJSON *old, const struct field_path *p,
-                      struct field_errors *e)
+static unsigned validate_value(const cJSON *schema, const cJSON *v, const cJSON *old,
+                               const struct field_path *p, struct field_errors *e)
 {
     if (old && json_equal(v, old))
         return 0; /* what was there before a schema became stricter may stay */
@@ -366,7 +366,7 @@ static void check_within(const cJSON *schema, const cJSON *value, const cJSON *o
 {
     cleanup_field_errors struct field_errors found = {0};
     cleanup_free char *path = field_path_text(p);
-    check(schema, value, old, NULL, &found);
+    validate_value(schema, value, old, NULL, &found);
     for (size_t i = 0; i < found.count; i++) {
         char *within = found.items[i].field;
         bool none = !*within || !strcmp(within, "<nil>");
@@ -384,7 +384,7 @@ void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *o
     if (p)
         check_within(schema, value, old, p, e);
     else
-        check(schema, value, old, NULL, e);
+        validate_value(schema, value, old, NULL, e);
     structural_check_embedded(schema, value, p, e);
     /* Lists that had equal items before may keep them. */
     cleanup_field_errors struct field_errors before = {0};

@@ -272,7 +272,7 @@ static void read_file(const char *file)
 }
 
 /* "Name" in the type's own group, "group/version.Name" in another; core is "/version.Name". */
-static int find(const struct type *from, const char *ref)
+static int find_type(const struct type *from, const char *ref)
 {
     char group[128], version[64];
     const char *slash = strchr(ref, '/'), *name = ref;
@@ -396,7 +396,7 @@ static void flatten(struct type *t)
         struct field outer = t->fields[i];
         if (!outer.inline_it)
             continue;
-        int inner = find(t, outer.ref);
+        int inner = find_type(t, outer.ref);
         if (inner < 0)
             die(t->file, outer.line, "no such type \"%s\"", outer.ref);
         flatten(&types[inner]);
@@ -444,7 +444,8 @@ static void find_judged(void)
             struct type *t = &types[i];
             bool judged = t->rules.check != NULL;
             for (int k = 0; k < t->count && !judged; k++)
-                judged = is_judged(&t->fields[k].rules) || (t->fields[k].ref && types[find(t, t->fields[k].ref)].judged);
+                judged = is_judged(&t->fields[k].rules) ||
+                         (t->fields[k].ref && types[find_type(t, t->fields[k].ref)].judged);
             more |= judged && !t->judged;
             t->judged |= judged;
         }
@@ -458,7 +459,8 @@ static int print_judged(FILE *out, const struct type *t)
     for (int position = 0; t->judged && position < t->count; position++)
         for (int k = 0; k < t->count; k++) {
             const struct field *f = &t->fields[k];
-            if (f->position == position && (is_judged(&f->rules) || (f->ref && types[find(t, f->ref)].judged)))
+            if (f->position == position &&
+                (is_judged(&f->rules) || (f->ref && types[find_type(t, f->ref)].judged)))
                 printed += fprintf(out, "%d, ", k + 1) > 0;
         }
     if (t->judged)
@@ -468,7 +470,7 @@ static int print_judged(FILE *out, const struct type *t)
 
 static void print_field(FILE *out, const struct type *t, const struct field *f)
 {
-    int ref = f->ref ? find(t, f->ref) : -1;
+    int ref = f->ref ? find_type(t, f->ref) : -1;
     if (f->ref && ref < 0)
         die(t->file, f->line, "no such type \"%s\"", f->ref);
     fputs("    {", out);

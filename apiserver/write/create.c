@@ -22,7 +22,8 @@ static void generate_name(cJSON *object, const char *base)
     json_set_str(object, "metadata.name", name);
 }
 
-static struct stored *store(struct write *w, const cJSON *object, const struct stored *home, struct error **err)
+static struct stored *store_new_object(struct write *w, const cJSON *object,
+                                       const struct stored *home, struct error **err)
 {
     cleanup_json cJSON *converted = w->r->to_stored ? resource_to_stored(w->r, object, err) : NULL;
     if (w->r->to_stored && !converted)
@@ -39,7 +40,7 @@ static struct stored *store_in_namespace(struct write *w, struct admission_reque
     for (int attempt = 1;; attempt++) {
         struct error *why = NULL;
         struct stored *s = allocator ? allocator->create(w->req->storage, a->home, object, &why)
-                                     : store(w, object, a->home, &why);
+                                     : store_new_object(w, object, a->home, &why);
         if (!error_is(why, "WitnessChanged")) {
             error_move(err, why);
             return s;
@@ -91,7 +92,7 @@ static bool note_manager(struct write *w, cJSON *object, struct error **err)
 }
 
 /* What the server adds to some kinds. */
-static bool complete(struct write *w, cJSON *object, struct error **err)
+static bool add_server_fields(struct write *w, cJSON *object, struct error **err)
 {
     if (w->r->complete)
         w->r->complete(w->req, object);
@@ -99,7 +100,8 @@ static bool complete(struct write *w, cJSON *object, struct error **err)
 }
 
 /* All but the store. generate: the beginning of the name that is to be made up, or NULL. */
-static bool prepare(struct write *w, struct admission_request *a, const char *generate, struct error **err)
+static bool admit_and_validate(struct write *w, struct admission_request *a, const char *generate,
+                               struct error **err)
 {
     cJSON *object = a->object;
     if (!meta_check_namespace(w, object, err))
@@ -113,7 +115,7 @@ static bool prepare(struct write *w, struct admission_request *a, const char *ge
         return false;
     if (generate && !*json_str_or(object, "metadata.name", ""))
         generate_name(object, generate);
-    if (!meta_before_create(w, object, err) || !complete(w, object, err))
+    if (!meta_before_create(w, object, err) || !add_server_fields(w, object, err))
         return false;
     default_whole_object(w->r, object);
     if (!write_validate(w->req, w->r, object, NULL, "", err) || !rbac_check_escalation(w->req, object, NULL, err))
@@ -129,7 +131,7 @@ static void create_object(struct write *w, cJSON *object)
     write_admission(w, ADMISSION_CREATE, NULL, object, NULL, &a);
     const char *base = json_str_or(object, "metadata.generateName", "");
     cleanup_free char *generate = *base && !*json_str_or(object, "metadata.name", "") ? mem_strdup(base) : NULL;
-    if (!prepare(w, &a, generate, &err)) {
+    if (!admit_and_validate(w, &a, generate, &err)) {
         api_reply_error(w->req, err);
         return;
     }

@@ -116,7 +116,7 @@ bool delete_options_from_query(const char *(*get)(void *ctx, const char *name), 
     return false;
 }
 
-static const char *query(void *ctx, const char *name)
+static const char *query_parameter(void *ctx, const char *name)
 {
     return httpd_query(ctx, name);
 }
@@ -126,7 +126,7 @@ static bool options_of(struct write *w, struct delete_options *out, struct error
     size_t len = 0;
     httpd_body(w->req->http, &len);
     if (len == 0)
-        return delete_options_from_query(query, w->req->http, out, err);
+        return delete_options_from_query(query_parameter, w->req->http, out, err);
     enum field_validation asked = w->field_validation;
     w->field_validation = FIELD_VALIDATION_IGNORE;
     cleanup_json cJSON *body = write_decode(w, schema_find("", "v1", "DeleteOptions"), err);
@@ -295,7 +295,7 @@ struct deletion {
 };
 
 /* A subresource that deletes (eviction) was judged as itself. */
-static bool admit(struct deletion *d, const cJSON *current, struct error **err)
+static bool admit_deletion(struct deletion *d, const cJSON *current, struct error **err)
 {
     if (*d->w->sub)
         return true;
@@ -321,7 +321,8 @@ static cJSON *attempt_deletion(void *userdata, cJSON *current, const struct stor
     json_cleanup(&d->object);
     cleanup_json cJSON *object = json_dup(current);
     d->outcome = delete_decide(r, object, d->options, err);
-    if (d->outcome == DELETE_FAILED || (d->outcome != DELETE_PENDING && !admit(d, current, err)))
+    if (d->outcome == DELETE_FAILED ||
+        (d->outcome != DELETE_PENDING && !admit_deletion(d, current, err)))
         return NULL;
     d->object = json_dup(object);
     if (d->outcome == DELETE_PENDING || (d->outcome == DELETE_LATER && json_equal(object, current)))

@@ -61,7 +61,8 @@ static bool check_meta(const struct write *w, cJSON *object, const cJSON *old, s
 }
 
 /* Admission sees what the client sees: of a scale that alone. */
-static bool mutate(struct update *u, struct admission_request *a, cJSON **object, const cJSON *old, struct error **err)
+static bool admit_mutating(struct update *u, struct admission_request *a, cJSON **object,
+                           const cJSON *old, struct error **err)
 {
     if (!admission_mutate(a, err))
         return false;
@@ -93,7 +94,7 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, c
     cleanup_admission struct admission_request a;
     write_admission(w, ADMISSION_UPDATE, write_body_type(w), view ? view : object,
                     old_view ? old_view : old, &a);
-    if (!mutate(u, &a, at, old, err))
+    if (!admit_mutating(u, &a, at, old, err))
         return false;
     object = *at;
     if (r->complete)

@@ -94,8 +94,8 @@ static void strip_metadata(cJSON *object)
     json_remove(object, "metadata.annotations");
 }
 
-static void watch(struct enforcer *e, enum kind kind, const char *api_version, const char *resource,
-                  informer_handler *handler, void (*strip)(cJSON *))
+static void start_informer(struct enforcer *e, enum kind kind, const char *api_version,
+                           const char *resource, informer_handler *handler, void (*strip)(cJSON *))
 {
     struct informer *i = informer_new(&(struct informer_options){
         .client = e->client, .api_version = api_version, .resource = resource, .strip = strip});
@@ -109,8 +109,8 @@ static void watch(struct enforcer *e, enum kind kind, const char *api_version, c
 /* False when stopping. */
 static bool watch_pods(struct enforcer *e)
 {
-    watch(e, NAMESPACE, "v1", "namespaces", on_namespace, strip_metadata);
-    watch(e, POD, "v1", "pods", on_pod, strip_pod);
+    start_informer(e, NAMESPACE, "v1", "namespaces", on_namespace, strip_metadata);
+    start_informer(e, POD, "v1", "pods", on_pod, strip_pod);
     return informer_wait_synced(e->informers[NAMESPACE]) && informer_wait_synced(e->informers[POD]);
 }
 
@@ -127,7 +127,7 @@ static void update_policy(struct enforcer *e, const char *key)
     policies_set_policy(e->state, key, policy);
 }
 
-static void update(struct enforcer *e, struct strmap changed[KINDS])
+static void apply_changed_objects(struct enforcer *e, struct strmap changed[KINDS])
 {
     STRMAP_EACH (h, &changed[POLICY])
         update_policy(e, h->key);
@@ -198,7 +198,7 @@ static void *enforce(void *arg)
         pthread_mutex_unlock(&e->lock);
         if (go_on) {
             int64_t began = time_now_micros();
-            update(e, changed);
+            apply_changed_objects(e, changed);
             everything |= table_was_removed(e);
             everything = !program(e, everything);
             metric_observe(e->duration, "", (double)(time_now_micros() - began) / 1e6);
@@ -236,7 +236,7 @@ struct enforcer *enforcer_start(struct kube_client *client, const char *node_nam
                              "Cumulative NetworkPolicy sync failures", "", NULL);
     pthread_mutex_init(&e->lock, NULL);
     thread_cond_init(&e->changed);
-    watch(e, POLICY, "networking.k8s.io/v1", "networkpolicies", on_policy, strip_metadata);
+    start_informer(e, POLICY, "networking.k8s.io/v1", "networkpolicies", on_policy, strip_metadata);
     pthread_create(&e->thread, NULL, enforce, e);
     return e;
 }

@@ -50,7 +50,7 @@ static bool parse_peer(struct policy_rule *rule, const cJSON *json, struct error
         error_setf(err, "a peer names nobody");
         return false;
     }
-    rule->peers = mem_realloc(rule->peers, (rule->peer_count + 1) * sizeof *rule->peers);
+    ARRAY_GROW(rule->peers, rule->peer_count);
     struct policy_peer *peer = &rule->peers[rule->peer_count++];
     *peer = (struct policy_peer){0};
     return parse_selector(pods, &peer->pods, err) &&
@@ -93,7 +93,7 @@ static bool parse_rules(struct policy_rules *out, const cJSON *list, const char 
     const cJSON *json, *item;
     cJSON_ArrayForEach(json, list)
     {
-        out->items = mem_realloc(out->items, (out->count + 1) * sizeof *out->items);
+        ARRAY_GROW(out->items, out->count);
         struct policy_rule *rule = &out->items[out->count++];
         const cJSON *peers = json_get(json, peers_name), *ports = json_get(json, "ports");
         *rule = (struct policy_rule){.any_peer = cJSON_GetArraySize(peers) == 0,
@@ -200,7 +200,7 @@ static void add_ports(struct policy_pod *p, const cJSON *containers, bool sideca
             if (!name || number < 1 || number > 65535 ||
                 !proxy_protocol_parse(json_str(port, "protocol"), &protocol))
                 continue;
-            p->ports = mem_realloc(p->ports, (p->port_count + 1) * sizeof *p->ports);
+            ARRAY_GROW(p->ports, p->port_count);
             p->ports[p->port_count++] = (struct policy_pod_port){
                 .name = mem_strdup(name), .protocol = protocol, .number = (uint16_t)number};
         }

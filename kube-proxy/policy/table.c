@@ -411,7 +411,7 @@ static void stale_combinations(struct policies *p, struct buf *out)
     STRMAP_EACH (h, &p->combinations)
         if (((struct combination *)h->value)->refs == 0) {
             /* Longer than element_list_add's texts, perhaps. */
-            stale.items = mem_realloc(stale.items, (stale.count + 1) * sizeof *stale.items);
+            ARRAY_GROW(stale.items, stale.count);
             stale.items[stale.count++] = mem_strdup(h->key);
         }
     for (size_t i = 0; i < stale.count; i++) {

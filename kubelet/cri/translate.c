@@ -13,7 +13,7 @@
 void translate_mounts_add(struct translate_mounts *m, const char *host_path, const char *container_path, bool readonly,
                           const char *propagation)
 {
-    m->items = mem_realloc(m->items, (m->count + 1) * sizeof(*m->items));
+    ARRAY_GROW(m->items, m->count);
     m->items[m->count++] = (struct translate_mount){.host_path = mem_strdup(host_path),
                                                     .container_path = mem_strdup(container_path),
                                                     .readonly = readonly,

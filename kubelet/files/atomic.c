@@ -41,7 +41,7 @@ bool payload_add(struct payload *p, const char *path, const void *data, size_t l
         if (strcmp(p->items[i].path, path) == 0)
             f = &p->items[i];
     if (!f) {
-        p->items = mem_realloc(p->items, (p->count + 1) * sizeof(*p->items));
+        ARRAY_GROW(p->items, p->count);
         f = &p->items[p->count++];
         *f = (struct payload_file){.path = mem_strdup(path)};
     }

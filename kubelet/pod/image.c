@@ -307,7 +307,7 @@ bool pod_volume_image(struct pod *p, const struct kube_object *o, const cJSON *v
     cleanup_free char *none = NULL;
     pthread_mutex_lock(&p->lock);
     if (!state_of(p, &u, &none)) {
-        p->image_volumes = mem_realloc(p->image_volumes, (p->image_volume_count + 1) * sizeof(*p->image_volumes));
+        ARRAY_GROW(p->image_volumes, p->image_volume_count);
         p->image_volumes[p->image_volume_count++] = (struct image_volume){.name = mem_strdup(u.volume)};
     }
     *state = state_of(p, &u, &none);

@@ -151,7 +151,7 @@ static void record_probe_event(struct session *x, const cJSON *pod, enum check_r
                   r == CHECK_FAILURE ? "failed" : "errored", message);
 }
 
-static void tick(void *arg)
+static void probe_once(void *arg)
 {
     struct session *x = arg;
     struct pod *p = x->pod;
@@ -201,7 +201,9 @@ static void tick(void *arg)
     if (wake)
         pod_wake(p);
     int64_t spent = time_monotonic_ms() - began;
-    pool_run_after(p->kubelet->pool, spent < x->settings.period_ms ? x->settings.period_ms - spent : 0, tick, x);
+    pool_run_after(p->kubelet->pool,
+                   spent < x->settings.period_ms ? x->settings.period_ms - spent : 0, probe_once,
+                   x);
 }
 
 static void start_session(struct pod *p, struct pod_container_state *s, const cJSON *probe, enum probe_kind kind,
@@ -215,7 +217,7 @@ static void start_session(struct pod *p, struct pod_container_state *s, const cJ
     probe_settings_from_json(probe, &x->settings);
     s->probing |= 1u << kind;
     int64_t delay = x->settings.initial_delay_ms - running_for_ms;
-    pool_run_after(p->kubelet->pool, delay > 0 ? delay : 0, tick, x);
+    pool_run_after(p->kubelet->pool, delay > 0 ? delay : 0, probe_once, x);
 }
 
 void pod_arm_probes(struct pod *p, const struct kube_object *o)

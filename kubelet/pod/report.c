@@ -19,7 +19,7 @@ static const char *const own_members[] = {
 };
 
 /* Equality that takes null for absent: the API may write either. */
-static bool same(const cJSON *a, const cJSON *b)
+static bool equal_but_for_nulls(const cJSON *a, const cJSON *b)
 {
     if (cJSON_IsNull(a))
         a = NULL;
@@ -31,7 +31,7 @@ static bool same(const cJSON *a, const cJSON *b)
         const cJSON *e;
         cJSON_ArrayForEach(e, a)
         {
-            if (!same(e, json_get(b, e->string)))
+            if (!equal_but_for_nulls(e, json_get(b, e->string)))
                 return false;
         }
         cJSON_ArrayForEach(e, b)
@@ -43,7 +43,7 @@ static bool same(const cJSON *a, const cJSON *b)
     }
     if (cJSON_IsArray(a) && cJSON_IsArray(b)) {
         const cJSON *x = a->child, *y = b->child;
-        while (x && y && same(x, y)) {
+        while (x && y && equal_but_for_nulls(x, y)) {
             x = x->next;
             y = y->next;
         }
@@ -75,7 +75,7 @@ static bool api_has(const cJSON *api_status, const cJSON *status)
     for (size_t i = 0; i < ARRAY_LEN(own_members); i++) {
         const cJSON *a = json_get(api_status, own_members[i]), *b = json_get(status, own_members[i]);
         if (strcmp(own_members[i], "conditions") != 0) {
-            if (!same(a, b))
+            if (!equal_but_for_nulls(a, b))
                 return false;
             continue;
         }
@@ -91,7 +91,7 @@ static bool api_has(const cJSON *api_status, const cJSON *status)
             const cJSON *d;
             cJSON_ArrayForEach(d, a)
             {
-                found = found || same(c, d);
+                found = found || equal_but_for_nulls(c, d);
             }
             if (!found)
                 return false;
@@ -145,7 +145,7 @@ static cJSON *patch_of(const char *uid, const cJSON *api_status, const cJSON *st
                 json_map_set(out, name, cJSON_CreateNull());
             continue;
         }
-        if (same(a, v))
+        if (equal_but_for_nulls(a, v))
             continue;
         cJSON *copy = json_dup(v);
         if (strcmp(name, "conditions") == 0)

@@ -191,7 +191,7 @@ static void read_all(struct static_pods *s, struct kube_object ***list, size_t *
     for (struct dirent *e; (e = readdir(d));) {
         if (e->d_name[0] == '.')
             continue;
-        names = mem_realloc(names, (n + 1) * sizeof(*names));
+        ARRAY_GROW(names, n);
         names[n++] = mem_printf("%s/%s", s->path, e->d_name);
     }
     closedir(d);

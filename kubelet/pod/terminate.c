@@ -101,8 +101,8 @@ static struct stop *stop_new(struct pod *p, const struct pod_container_state *s,
 }
 
 /* The event and the hook of a container that is stopped later. With the lock held. */
-static void prepare(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
-                    const char *message)
+static void begin_pre_stop(struct pod *p, struct pod_container_state *s, const char *id,
+                           int64_t grace_seconds, const char *message)
 {
     struct stop *j = stop_new(p, s, id, grace_seconds);
     j->message = mem_strdup(message);
@@ -145,7 +145,7 @@ static void stop_one(struct pod *p, struct pod_container_state *s, const struct 
     bool prepared = s->prepared && strcmp(s->prepared, c->id) == 0;
     if (remaining_ms > 0 && (waits || (prepared && s->preparing))) {
         if (!prepared)
-            prepare(p, s, c->id, grace, message);
+            begin_pre_stop(p, s, c->id, grace, message);
         return;
     }
     pod_kill_container(p, s, c->id, grace, message);

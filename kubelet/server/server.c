@@ -365,7 +365,7 @@ static void review_and_dispatch(void *arg)
     free(j);
 }
 
-static void handle(struct httpd_request *r, void *userdata)
+static void route_request(struct httpd_request *r, void *userdata)
 {
     struct kubelet *k = userdata;
     cleanup_free char *who = NULL;
@@ -419,7 +419,7 @@ struct httpd *server_start(struct kubelet *k, const struct server_options *o, st
         .max_body = 64 * 1024,
         .idle_timeout_seconds = 60,
         .wants_body = wants_body,
-        .handler = handle,
+        .handler = route_request,
         .userdata = k,
     };
     return listen_on(&options, o, err);

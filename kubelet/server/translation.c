@@ -31,7 +31,7 @@ struct translation {
     struct buf *to_server, *to_client; /* of the call that is under way */
 };
 
-static struct translation *of(struct tunnel_codec *codec)
+static struct translation *translation_of(struct tunnel_codec *codec)
 {
     return (struct translation *)codec;
 }
@@ -47,7 +47,7 @@ static struct translation *new_translation(const char *told, const char *asked)
 void translation_free(struct tunnel_codec *codec)
 {
     if (codec)
-        buf_free(&of(codec)->status);
+        buf_free(&translation_of(codec)->status);
     free(codec);
 }
 
@@ -63,7 +63,8 @@ static void add_unwrapped(void *ctx, const void *p, size_t n, bool begins)
 static bool unwrap(struct tunnel_codec *codec, const void *p, size_t n, struct buf *to_server,
                    struct buf *to_client)
 {
-    return websocket_feed(&of(codec)->socket, p, n, add_unwrapped, to_server, to_client);
+    return websocket_feed(&translation_of(codec)->socket, p, n, add_unwrapped, to_server,
+                          to_client);
 }
 
 static bool wrap(struct tunnel_codec *codec, const void *p, size_t n, struct buf *to_server,
@@ -76,7 +77,7 @@ static bool wrap(struct tunnel_codec *codec, const void *p, size_t n, struct buf
 
 static void end_wrapped(struct tunnel_codec *codec, struct buf *to_client)
 {
-    if (!of(codec)->socket.closed)
+    if (!translation_of(codec)->socket.closed)
         websocket_close_frame(to_client, CLOSE_NORMAL);
 }
 
@@ -94,7 +95,7 @@ struct tunnel_codec *translation_new_port_forward(void)
 static void open_spdy_streams(struct tunnel_codec *codec, struct buf *to_server)
 {
     static const char *const types[] = {"stdin", "stdout", "stderr", "error", "resize"};
-    struct translation *t = of(codec);
+    struct translation *t = translation_of(codec);
     const char *values[CHANNELS];
     for (size_t i = 0; i < t->count; i++)
         values[i] = types[t->channel_of[i]];
@@ -113,7 +114,7 @@ static void send_ready_message(const struct translation *t)
 /* Runtimes forget what comes before they have taken a stream. */
 static bool is_ready(struct tunnel_codec *codec)
 {
-    return of(codec)->replies >= of(codec)->count;
+    return translation_of(codec)->replies >= translation_of(codec)->count;
 }
 
 static void close_channel(struct translation *t, unsigned channel)
@@ -151,7 +152,7 @@ static void take_message(void *ctx, const void *bytes, size_t n, bool begins)
 static bool from_client(struct tunnel_codec *codec, const void *p, size_t n, struct buf *to_server,
                         struct buf *to_client)
 {
-    struct translation *t = of(codec);
+    struct translation *t = translation_of(codec);
     t->to_server = to_server;
     return websocket_feed(&t->socket, p, n, take_message, t, to_client);
 }
@@ -211,7 +212,7 @@ static void send_status_and_close(struct translation *t, struct buf *to_client, 
 static bool from_server(struct tunnel_codec *codec, const void *p, size_t n, struct buf *to_server,
                         struct buf *to_client)
 {
-    struct translation *t = of(codec);
+    struct translation *t = translation_of(codec);
     t->to_client = to_client;
     bool goes_on = spdy_feed(&t->spdy, p, n, take_event, t, to_server);
     if (!t->ended[STATUS] || !t->ended[STDOUT] || !t->ended[STDERR])
@@ -222,7 +223,7 @@ static bool from_server(struct tunnel_codec *codec, const void *p, size_t n, str
 
 static void server_ended(struct tunnel_codec *codec, struct buf *to_client)
 {
-    send_status_and_close(of(codec), to_client, !of(codec)->ended[STATUS]);
+    send_status_and_close(translation_of(codec), to_client, !translation_of(codec)->ended[STATUS]);
 }
 
 struct tunnel_codec *translation_new_channels(const struct cri_stream *streams)

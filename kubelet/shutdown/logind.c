@@ -113,7 +113,7 @@ static int prepare_for_shutdown(void *message, void *userdata, void *error)
     return 0;
 }
 
-static bool watch(struct session *s, struct error **err)
+static bool listen_to_logind(struct session *s, struct error **err)
 {
     const struct logind_options *o = s->options;
     for (;;) {
@@ -154,7 +154,7 @@ bool logind_run(const struct logind_options *o, struct error **err)
          take_lock(&s, err);
     if (ok) {
         log_info("Shutdowns of this machine wait for its pods", "delay_ms", log_int(o->delay_ms));
-        watch(&s, err);
+        listen_to_logind(&s, err);
     }
     release(&s);
     s.library.close(s.bus);

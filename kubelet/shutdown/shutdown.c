@@ -33,7 +33,7 @@ static int by_priority(const void *a, const void *b)
 
 static void add_group(struct shutdown_options *o, int64_t priority, int64_t grace_ms)
 {
-    o->groups = mem_realloc(o->groups, (o->group_count + 1) * sizeof(*o->groups));
+    ARRAY_GROW(o->groups, o->group_count);
     o->groups[o->group_count++] = (struct shutdown_group){priority, grace_ms};
 }
 

@@ -27,7 +27,7 @@ struct driver_stats {
     struct said *latest; /* of the last round; guarded by lock */
 };
 
-static void forget(struct said *list)
+static void free_said_list(struct said *list)
 {
     while (list) {
         struct said *next = list->next;
@@ -107,7 +107,7 @@ static void ask_round(void *arg)
     struct said *old = d->latest;
     d->latest = list;
     pthread_mutex_unlock(&d->lock);
-    forget(old);
+    free_said_list(old);
     if (!atomic_load(&k->stopping))
         pool_run_after(k->pool, d->period_ms, ask_round, k);
 }

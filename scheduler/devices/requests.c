@@ -20,8 +20,7 @@ static bool compile_selectors(struct device_request *r, const cJSON *selectors, 
             error_wrap(err, "request %s: CEL compile error", r->name);
             return false;
         }
-        r->selectors =
-            mem_realloc(r->selectors, (r->selector_count + 1) * sizeof(struct cel_program *));
+        ARRAY_GROW(r->selectors, r->selector_count);
         r->selectors[r->selector_count++] = p;
     }
     return true;

@@ -83,7 +83,7 @@ static bool add_claim(struct cycle *c, const cJSON *pod_claim, struct error **er
     for (size_t i = 0; i < list->count; i++)
         if (!strcmp(list->items[i]->name, name))
             return true;
-    list->items = mem_realloc(list->items, (list->count + 1) * sizeof(struct kube_object *));
+    ARRAY_GROW(list->items, list->count);
     list->items[list->count++] = kube_object_ref(claim);
     return true;
 }

@@ -3,8 +3,8 @@
 #include <string.h>
 #include "scheduler/framework.h"
 
-static enum verdict check(struct cycle *c, const char *name, int64_t asked, int64_t allocatable,
-                          int64_t requested)
+static enum verdict check_resource_fits(struct cycle *c, const char *name, int64_t asked,
+                                        int64_t allocatable, int64_t requested)
 {
     if (asked <= 0 || asked <= allocatable - requested)
         return VERDICT_FITS;
@@ -25,14 +25,15 @@ static enum verdict filter(struct cycle *c, const struct node_info *n)
         reasons_add(c->reasons, "Too many pods");
         v = VERDICT_UNSCHEDULABLE;
     }
-    v = worse(v, check(c, "cpu", asked->cpu, all->cpu, used->cpu));
-    v = worse(v, check(c, "memory", asked->memory, all->memory, used->memory));
-    v = worse(v, check(c, "ephemeral-storage", asked->ephemeral_storage, all->ephemeral_storage,
-                       used->ephemeral_storage));
+    v = worse(v, check_resource_fits(c, "cpu", asked->cpu, all->cpu, used->cpu));
+    v = worse(v, check_resource_fits(c, "memory", asked->memory, all->memory, used->memory));
+    v = worse(v, check_resource_fits(c, "ephemeral-storage", asked->ephemeral_storage,
+                                     all->ephemeral_storage, used->ephemeral_storage));
     for (size_t i = 0; i < asked->scalar_count; i++) {
         const char *name = asked->scalars[i].name;
-        v = worse(v, check(c, name, asked->scalars[i].value, resources_scalar(all, name),
-                           resources_scalar(used, name)));
+        v = worse(v,
+                  check_resource_fits(c, name, asked->scalars[i].value, resources_scalar(all, name),
+                                      resources_scalar(used, name)));
     }
     return v;
 }

@@ -57,7 +57,7 @@ static bool look_up(const struct pod_info *p, const struct owners *o, const char
                          : mem_printf("persistentvolumeclaim \"%s\" not found", name);
         return false;
     }
-    s->items = mem_realloc(s->items, (s->count + 1) * sizeof(*s->items));
+    ARRAY_GROW(s->items, s->count);
     struct wanted *w = &s->items[s->count++];
     *w = (struct wanted){.claim = claim, .once_per_pod = has_once_per_pod(claim->json)};
     if (ephemeral && !claim_is_of_pod(claim->json, p->object->json)) {
@@ -268,7 +268,7 @@ struct volume_plan *volume_plan_new(const struct pod_info *p, struct cache *cach
                 continue;
             if (!plan)
                 plan = mem_alloc(sizeof(*plan));
-            plan->steps = mem_realloc(plan->steps, (plan->count + 1) * sizeof(*plan->steps));
+            ARRAY_GROW(plan->steps, plan->count);
             plan->steps[plan->count++] =
                 (struct volume_step){.claim = mem_strdup(s->items[i].claim->key),
                                      .volume = chosen[i] ? mem_strdup(chosen[i]->name) : NULL};

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/kinds/batch/job_indexes.h"
 #include "apiserver/validation/common.h"
+#include "common/conditions.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -17,10 +18,8 @@ struct change {
 
 static bool has_condition_status(const cJSON *status, const char *type, const char *value)
 {
-    EACH (c, json_get(status, "conditions"))
-        if (!strcmp(text_of(c, "type"), type))
-            return !strcmp(text_of(c, "status"), value);
-    return false;
+    return same_text(text_of(condition_find(json_get(status, "conditions"), type), "status"),
+                     value);
 }
 
 static bool is_true(const cJSON *status, const char *type)
@@ -38,7 +37,7 @@ static bool condition_flipped(const struct change *c, const char *type)
     return is_true(c->status, type) != is_true(c->old_status, type);
 }
 
-static bool changed(const struct change *c, const char *field)
+static bool status_field_changed(const struct change *c, const char *field)
 {
     const cJSON *a = json_get(c->status, field), *b = json_get(c->old_status, field);
     return a != b && !json_equal(a, b);
@@ -73,7 +72,9 @@ static void check_conditions(const struct change *c)
             (condition_flipped(c, "Complete") || condition_flipped(c, "FailureTarget")),
         "cannot set Complete=True and FailureTarget=true conditions");
     refuse_conditions(
-        c, failed && !target && (condition_flipped(c, "Failed") || changed(c, "failedIndexes")),
+        c,
+        failed && !target &&
+            (condition_flipped(c, "Failed") || status_field_changed(c, "failedIndexes")),
         "cannot set Failed=True condition without the FailureTarget=true condition");
     refuse_conditions(
         c,
@@ -97,9 +98,9 @@ static void check_conditions(const struct change *c)
 static void check_times(const struct change *c)
 {
     const char *start = json_str(c->status, "startTime"), *end = json_str(c->status, "completionTime");
-    bool complete = is_true(c->status, "Complete"), started = changed(c, "startTime"),
-         ended = changed(c, "completionTime"), suspended = json_bool(c->job, "spec.suspend", false),
-         finished = is_finished(c->status),
+    bool complete = is_true(c->status, "Complete"), started = status_field_changed(c, "startTime"),
+         ended = status_field_changed(c, "completionTime"),
+         suspended = json_bool(c->job, "spec.suspend", false), finished = is_finished(c->status),
          resumes = is_true(c->old_status, "Suspended") &&
                    has_condition_status(c->status, "Suspended", "False");
     if (condition_flipped(c, "Complete") || ended) {
@@ -126,12 +127,17 @@ static void check_counts(const struct change *c)
     int64_t active = json_int(s, "active", 0);
     bool scales = !strcmp(json_str_or(c->job, "spec.completionMode", ""), "Indexed") &&
                   json_equal(json_path(c->job, "spec.completions"), json_path(c->job, "spec.parallelism"));
-    refuse(c, finished && active > 0 && (ends || changed(c, "active")), "active", "active>0 is invalid for finished job");
+    refuse(c, finished && active > 0 && (ends || status_field_changed(c, "active")), "active",
+           "active>0 is invalid for finished job");
     bool waiting = cJSON_GetArraySize(json_get(uncounted, "succeeded")) + cJSON_GetArraySize(json_get(uncounted, "failed")) > 0;
-    refuse(c, finished && waiting && (ends || changed(c, "uncountedTerminatedPods")), "uncountedTerminatedPods", "must be empty for finished job");
-    refuse(c, finished && json_int(s, "terminating", 0) > 0 && (ends || changed(c, "terminating")), "terminating",
-           "terminating>0 is invalid for finished job");
-    refuse(c, json_int(s, "ready", 0) > active && changed(c, "ready"), "ready", "cannot set more ready pods than active");
+    refuse(c, finished && waiting && (ends || status_field_changed(c, "uncountedTerminatedPods")),
+           "uncountedTerminatedPods", "must be empty for finished job");
+    refuse(c,
+           finished && json_int(s, "terminating", 0) > 0 &&
+               (ends || status_field_changed(c, "terminating")),
+           "terminating", "terminating>0 is invalid for finished job");
+    refuse(c, json_int(s, "ready", 0) > active && status_field_changed(c, "ready"), "ready",
+           "cannot set more ready pods than active");
     refuse(c, json_int(s, "failed", 0) < json_int(c->old_status, "failed", 0), "failed", "cannot decrease the failed counter");
     refuse(c, !scales && json_int(s, "succeeded", 0) < json_int(c->old_status, "succeeded", 0), "succeeded",
            "cannot decrease the succeeded counter");
@@ -142,7 +148,7 @@ static void check_uncounted(const struct change *c)
     static const char *const lists[] = {"succeeded", "failed"};
     const struct field_path uncounted = {STATUS, "uncountedTerminatedPods", NULL, 0};
     const cJSON *pods = json_get(c->status, uncounted.name);
-    for (size_t l = 0; l < ARRAY_LEN(lists) && changed(c, uncounted.name); l++) {
+    for (size_t l = 0; l < ARRAY_LEN(lists) && status_field_changed(c, uncounted.name); l++) {
         const struct field_path list = {&uncounted, lists[l], NULL, 0};
         int i = 0;
         EACH (uid, json_get(pods, lists[l])) {
@@ -168,8 +174,9 @@ static void check_index_list(const struct change *c, const char *field)
 static void check_indexes(const struct change *c)
 {
     const char *completed = json_str_or(c->status, "completedIndexes", ""), *failed = json_str(c->status, "failedIndexes");
-    bool limited = json_path(c->job, "spec.backoffLimitPerIndex") != NULL, new_completed = changed(c, "completedIndexes"),
-         new_failed = changed(c, "failedIndexes");
+    bool limited = json_path(c->job, "spec.backoffLimitPerIndex") != NULL,
+         new_completed = status_field_changed(c, "completedIndexes"),
+         new_failed = status_field_changed(c, "failedIndexes");
     if (new_completed) {
         check_index_list(c, "completedIndexes");
         refuse(c, *completed && strcmp(json_str_or(c->job, "spec.completionMode", ""), "Indexed") != 0, "completedIndexes",

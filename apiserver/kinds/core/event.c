@@ -33,7 +33,7 @@ static const struct {
     {"count", "deprecatedCount"},
 };
 
-static cJSON *convert(const cJSON *event, const char *api_version, bool to_core)
+static cJSON *rename_event_fields(const cJSON *event, const char *api_version, bool to_core)
 {
     cJSON *out = cJSON_CreateObject();
     const cJSON *member;
@@ -58,7 +58,7 @@ static cJSON *convert(const cJSON *event, const char *api_version, bool to_core)
 static cJSON *event_to_stored(const struct resource *r, const cJSON *event)
 {
     (void)r;
-    return convert(event, "v1", true);
+    return rename_event_fields(event, "v1", true);
 }
 
 static const char *first_of(const char *a, const char *b)
@@ -193,7 +193,7 @@ static const char *const aliases_event[] = {
 static cJSON *event_from_stored(const struct resource *r, const cJSON *core_event)
 {
     (void)r;
-    return convert(core_event, "events.k8s.io/v1", false);
+    return rename_event_fields(core_event, "events.k8s.io/v1", false);
 }
 
 static void check_event_text(const cJSON *o, const char *name, size_t max, struct field_errors *e)

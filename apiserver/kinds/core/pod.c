@@ -275,13 +275,8 @@ static const char *pod_field_default(const char *path)
 
 static void add_gated_condition(cJSON *status)
 {
-    cJSON *condition = cJSON_CreateObject();
-    json_map_set_str(condition, "type", "PodScheduled");
-    json_map_set_str(condition, "status", "False");
-    json_map_set_str(condition, "reason", "SchedulingGated");
-    json_map_set_str(condition, "message",
-                     "Scheduling is blocked due to non-empty scheduling gates");
-    cJSON_AddItemToArray(json_ensure_array(status, "conditions"), condition);
+    condition_set(json_ensure_array(status, "conditions"), "PodScheduled", "False",
+                  "SchedulingGated", "Scheduling is blocked due to non-empty scheduling gates");
 }
 
 /* The pod's own values of the labels that a term names join its selector. */

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "common/quantity.h"
+#include "common/quota.h"
 #include "common/text.h"
 
 /* --- checks that the schema names --- */
@@ -66,12 +67,6 @@ static void check_limited_names(const cJSON *item, const char *type, const struc
     }
 }
 
-static bool amount(const cJSON *map, const char *name, struct quantity *q)
-{
-    const char *text = json_map_str(map, name);
-    return text && quantity_parse(text, q);
-}
-
 static void check_order(const cJSON *item, const char *low, const char *low_word, const char *high,
                         const char *high_word, const char *about, const struct field_path *p,
                         struct field_errors *e)
@@ -80,7 +75,8 @@ static void check_order(const cJSON *item, const char *low, const char *low_word
     EACH (m, lows) {
         struct quantity a, b;
         char x[QUANTITY_TEXT_MAX], y[QUANTITY_TEXT_MAX];
-        if (!amount(lows, m->string, &a) || !amount(highs, m->string, &b) || a.nano <= b.nano)
+        if (!quota_amount(lows, m->string, &a) || !quota_amount(highs, m->string, &b) ||
+            a.nano <= b.nano)
             continue;
         quantity_print(a, x);
         quantity_print(b, y);
@@ -115,12 +111,12 @@ void check_limits(const cJSON *item, const struct field_path *p, struct field_er
         struct quantity ratio, low, high;
         char x[QUANTITY_TEXT_MAX];
         const struct field_path *at = PATH_KEY(PATH_CHILD(p, "maxLimitRequestRatio"), m->string);
-        if (!amount(ratios, m->string, &ratio))
+        if (!quota_amount(ratios, m->string, &ratio))
             continue;
         if (ratio.nano < 1000000000)
             field_invalid_str(e, at, quantity_print(ratio, x), "ratio %s is less than 1", x);
-        if (amount(json_get(item, "min"), m->string, &low) &&
-            amount(json_get(item, "max"), m->string, &high) && low.nano != 0 &&
+        if (quota_amount(json_get(item, "min"), m->string, &low) &&
+            quota_amount(json_get(item, "max"), m->string, &high) && low.nano != 0 &&
             (double)ratio.nano / 1e9 > (double)high.nano / (double)low.nano)
             field_invalid_str(e, at, quantity_print(ratio, x),
                               "ratio %s is greater than max/min = %f", x,
