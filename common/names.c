@@ -59,7 +59,9 @@ const char *name_dns_label(const char *s)
     size_t n = strlen(s);
     if (n > 63)
         return "must be no more than 63 bytes";
-    return is_label(s, n) ? NULL : LABEL_WRONG;
+    if (is_label(s, n))
+        return NULL;
+    return name_dns_subdomain(s) ? LABEL_WRONG : "must not contain dots";
 }
 
 const char *name_dns_label_if_any(const char *s)
@@ -339,21 +341,34 @@ const char *name_sysctl(const char *s)
     }
 }
 
+/* KEP-4858: no form that programs read in different ways. */
 const char *name_ip(const char *s)
 {
+    struct in6_addr a;
+    if (inet_pton(AF_INET6, s, &a) == 1 && IN6_IS_ADDR_V4MAPPED(&a))
+        return "must not be an IPv4-mapped IPv6 address";
     return is_ip(s, 0) ? NULL : "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
 }
 
 const char *name_cidr(const char *s)
 {
-    return is_cidr(s) ? NULL : "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
+    char address[64];
+    unsigned char bytes[16] = {0};
+    if (!is_cidr(s))
+        return "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
+    snprintf(address, sizeof address, "%.*s", (int)strcspn(s, "/"), s);
+    inet_pton(strchr(s, ':') ? AF_INET6 : AF_INET, address, bytes);
+    for (long bit = strtol(strchr(s, '/') + 1, NULL, 10); bit < 128; bit++)
+        if (bytes[bit / 8] & 0x80u >> bit % 8)
+            return "must not have bits set beyond the prefix length";
+    return name_ip(address);
 }
 
 const char *name_padded_cidr(const char *s)
 {
     char bare[64];
-    size_t n = strlen(s += strspn(s, " \t"));
-    while (n && strchr(" \t", s[n - 1]))
+    size_t n = strlen(s += strspn(s, " \t\n"));
+    while (n && strchr(" \t\n", s[n - 1]))
         n--;
     snprintf(bare, sizeof bare, "%.*s", (int)n, s);
     return name_cidr(n < sizeof bare ? bare : "");

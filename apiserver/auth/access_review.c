@@ -5,6 +5,7 @@
 #include <string.h>
 #include "apiserver/auth/auth.h"
 #include "apiserver/auth/rbac.h"
+#include "apiserver/validation/common.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/selector.h"
@@ -139,6 +140,23 @@ static bool check_selector(const cJSON *review, const char *kind, const char *me
     return invalid(err, kind, where, why);
 }
 
+static bool check_metadata_and_labels(const cJSON *review, const char *kind, struct error **err)
+{
+    cleanup_field_errors struct field_errors errors = {0};
+    const cJSON *meta = json_get(review, "metadata");
+    bool local = !strcmp(kind, "LocalSubjectAccessReview");
+    EACH (member, meta)
+        if (!errors.count && !cJSON_IsNull(member) &&
+            !one_of(member->string, "managedFields,namespace,uid,selfLink,creationTimestamp,"
+                                    "deletionTimestamp,deletionGracePeriodSeconds"))
+            field_invalid(&errors, PATH_ROOT("metadata"), meta, "must be empty%s",
+                          local ? " except for namespace" : "");
+    check_label_requirements(
+        json_path(review, "spec.resourceAttributes.labelSelector.requirements"), true,
+        PATH_ROOT("spec.resourceAttributes.labelSelector.requirements"), &errors);
+    return field_errors_check(&errors, "authorization.k8s.io", kind, "", err);
+}
+
 static bool check_attributes(const cJSON *review, const char *kind, struct error **err)
 {
     bool resource = json_path(review, "spec.resourceAttributes"),
@@ -152,7 +170,8 @@ static bool check_attributes(const cJSON *review, const char *kind, struct error
                        "Invalid value: null: exactly one of nonResourceAttributes or "
                        "resourceAttributes must be specified");
     return check_selector(review, kind, "fieldSelector", err) &&
-           check_selector(review, kind, "labelSelector", err);
+           check_selector(review, kind, "labelSelector", err) &&
+           check_metadata_and_labels(review, kind, err);
 }
 
 /* Reviews about somebody else name the user in their spec. */

@@ -43,9 +43,7 @@ static void validate_apiservice(const cJSON *object, const cJSON *old,
     if (!*group && strcmp(version, "v1") != 0)
         field_required(e, PATH_CHILD(spec_path, "group"),
                        "only v1 may have an empty group and it better be legacy kube");
-    const char *why = name_dns1035_label(version);
-    if (why)
-        field_invalid_str(e, PATH_CHILD(spec_path, "version"), version, "%s", why);
+    check_format(version, name_dns1035_label, PATH_CHILD(spec_path, "version"), e);
     bool trusted = *text_of(spec, "caBundle"), local = !json_get(spec, "service");
     if (local && trusted)
         field_invalid_str(e, PATH_CHILD(spec_path, "caBundle"), "",
@@ -73,6 +71,7 @@ static struct resource resource_apiservices = {
     .prepare = workload_prepare,
     .validate = validate_apiservice,
     .needs_resource_version = true,
+    .any_finalizers = true,
 };
 
 struct resource *const kinds_apiregistration[] = {&resource_apiservices, NULL};

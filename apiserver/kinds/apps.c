@@ -34,7 +34,7 @@ void check_deployment_strategy(const cJSON *strategy, const struct field_path *p
             field_invalid(e, PATH_CHILD(&at, "maxUnavailable"), unavailable,
                           "may not be 0 when `maxSurge` is 0");
     } else {
-        field_not_supported(e, PATH_CHILD(p, "type"), type, "Recreate,RollingUpdate");
+        field_not_supported_value(e, p, strategy, "Recreate,RollingUpdate");
     }
 }
 
@@ -66,22 +66,6 @@ static void row_deployment(const cJSON *deployment, cJSON *cells)
     cell_selector(cells, json_path(deployment, "spec.selector"));
 }
 
-/* Their controllers alone fill the status in. */
-static bool empty_status(cJSON *object, const cJSON *old)
-{
-    if (!old)
-        json_map_set(object, "status", cJSON_CreateObject());
-    return true;
-}
-
-static bool deployment_prepare(cJSON *deployment, const cJSON *old, const struct subresource *sub,
-                               struct error **err)
-{
-    (void)sub;
-    (void)err;
-    return empty_status(deployment, old);
-}
-
 /* The spec, with its template's defaults set. */
 static cJSON *spec_with_template(cJSON *object)
 {
@@ -107,46 +91,52 @@ static void default_deployment(cJSON *object)
     default_int(spec, "progressDeadlineSeconds", 600);
 }
 
-static void check_status_numbers(const cJSON *object, struct field_errors *e)
+void check_replica_counts(const cJSON *status, const struct field_path *p, struct field_errors *e)
 {
-    static const char *const numbers[] = {"observedGeneration",   "replicas",
-                                          "updatedReplicas",      "readyReplicas",
-                                          "availableReplicas",    "unavailableReplicas",
-                                          "fullyLabeledReplicas", "collisionCount"};
-    const struct field_path *p = PATH_ROOT("status");
-    const cJSON *status = json_get(object, "status");
-    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
-        check_non_negative(status, numbers[i], p, e);
     int64_t replicas = json_int(status, "replicas", 0);
-    static const char *const parts[] = {"updatedReplicas", "readyReplicas", "availableReplicas",
-                                        "fullyLabeledReplicas"};
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-        if (json_int(status, parts[i], 0) > replicas)
-            field_invalid_int(e, PATH_CHILD(p, parts[i]), json_int(status, parts[i], 0),
-                              "cannot be greater than status.replicas");
+    EACH (count, status)
+        if (one_of(count->string, "updatedReplicas,currentReplicas,readyReplicas,availableReplicas,"
+                                  "fullyLabeledReplicas") &&
+            json_number_int(count) > replicas)
+            field_invalid(e, PATH_CHILD(p, count->string), count,
+                          "cannot be greater than status.replicas");
+    if (json_int(status, "availableReplicas", 0) > json_int(status, "readyReplicas", 0))
+        field_invalid_int(e, PATH_CHILD(p, "availableReplicas"),
+                          json_int(status, "availableReplicas", 0),
+                          "cannot be greater than readyReplicas");
 }
 
-static void check_selector_and_template(const cJSON *spec, struct field_errors *e)
+/* The validation of a status. */
+static void check_collision_count(const cJSON *object, const cJSON *old, struct field_errors *e)
+{
+    int64_t count = json_int(object, "status.collisionCount", 0);
+    if (count < json_int(old, "status.collisionCount", 0))
+        field_invalid_int(e, PATH_ROOT("status.collisionCount"), count, "cannot be decremented");
+}
+
+#define SUB_REVISED_STATUS                                                                         \
+    {                                                                                              \
+        "status", .verbs = VERBS_PART, .confine = confine_to_status,                               \
+                  .validate = check_collision_count, .is_status = true                             \
+    }
+
+static void check_selected_template(const cJSON *spec, const char *kind, struct field_errors *e)
 {
     const cJSON *selector = json_get(spec, "selector");
     const struct field_path *p = PATH_ROOT("spec");
     if (selector && !selector->child)
-        field_invalid(e, PATH_CHILD(p, "selector"), selector,
-                      "empty selector is invalid for deployment");
+        field_invalid(e, PATH_CHILD(p, "selector"), selector, "empty selector is invalid for %s",
+                      kind);
     check_lasting_pods(json_get(spec, "template"), selector, PATH_CHILD(p, "template"), e);
 }
 
 static void validate_deployment(const cJSON *object, const cJSON *old,
                                 const struct subresource *sub, struct field_errors *e)
 {
-    (void)old;
+    (void)old, (void)sub;
     const cJSON *spec = json_get(object, "spec"),
                 *deadline = json_get(spec, "progressDeadlineSeconds");
-    if (subresource_is_status(sub)) {
-        check_status_numbers(object, e);
-        return;
-    }
-    check_selector_and_template(spec, e);
+    check_selected_template(spec, "deployment", e);
     if (cJSON_IsNumber(deadline) &&
         deadline->valuedouble <= (double)json_int(spec, "minReadySeconds", 0))
         field_invalid_int(e, PATH_CHILD(PATH_ROOT("spec"), "progressDeadlineSeconds"),
@@ -163,16 +153,15 @@ static struct resource resource_deployments = {
     .categories = NAMES("all"),
     .namespaced = true,
     .verbs = VERBS_ALL,
-    .subresources = SUBRESOURCES(SUB_SCALE, SUB_STATUS),
+    .subresources = SUBRESOURCES(SUB_SCALE, SUB_REVISED_STATUS),
     .storage_prefix = "deployments",
     .columns = columns_deployment,
     .row = row_deployment,
     .has_status = true,
     .generation = true,
-    .prepare = deployment_prepare,
+    .prepare = workload_prepare,
     .set_defaults = default_deployment,
     .validate = validate_deployment,
-    .validates_status = true,
     .pod_template = "spec.template",
     .status_keeps = "metadata.labels",
     .generation_counts_annotations = true,
@@ -203,18 +192,6 @@ static void row_replicaset(const cJSON *replicaset, cJSON *cells)
     cell_selector(cells, json_path(replicaset, "spec.selector"));
 }
 
-static bool replicaset_prepare(cJSON *replicaset, const cJSON *old, const struct subresource *sub,
-                               struct error **err)
-{
-    (void)sub;
-    (void)err;
-    if (!old) {
-        empty_status(replicaset, old);
-        json_set_int(replicaset, "status.replicas", 0);
-    }
-    return true;
-}
-
 static void default_replicaset(cJSON *object)
 {
     default_int(spec_with_template(object), "replicas", 1);
@@ -223,11 +200,8 @@ static void default_replicaset(cJSON *object)
 static void validate_replicaset(const cJSON *object, const cJSON *old,
                                 const struct subresource *sub, struct field_errors *e)
 {
-    (void)old;
-    if (subresource_is_status(sub))
-        check_status_numbers(object, e);
-    else
-        check_selector_and_template(json_get(object, "spec"), e);
+    (void)old, (void)sub;
+    check_selected_template(json_get(object, "spec"), "deployment", e);
 }
 
 static struct resource resource_replicasets = {
@@ -248,10 +222,9 @@ static struct resource resource_replicasets = {
     .field_default = replicaset_field_default,
     .has_status = true,
     .generation = true,
-    .prepare = replicaset_prepare,
+    .prepare = workload_prepare,
     .set_defaults = default_replicaset,
     .validate = validate_replicaset,
-    .validates_status = true,
     .pod_template = "spec.template",
 };
 
@@ -357,59 +330,34 @@ static void default_daemonset(cJSON *o)
     default_int(spec, "revisionHistoryLimit", 10);
 }
 
-static void check_selected_template(const cJSON *spec, const char *kind, struct field_errors *e)
-{
-    const cJSON *selector = json_get(spec, "selector"), *template = json_get(spec, "template");
-    if (!selector)
-        field_required(e, PATH_CHILD(SPEC, "selector"), "");
-    else if (!selector->child)
-        field_invalid(e, PATH_CHILD(SPEC, "selector"), selector, "empty selector is invalid for %s",
-                      kind);
-    if (!template)
-        field_required(e, PATH_CHILD(SPEC, "template"), "");
-    else
-        check_lasting_pods(template, selector, PATH_CHILD(SPEC, "template"), e);
-}
-
-static int64_t number_of(const cJSON *v)
-{
-    return cJSON_IsNumber(v)   ? json_number_int(v)
-           : cJSON_IsString(v) ? strtoll(v->valuestring, NULL, 10)
-                               : 0;
-}
-
 static void validate_daemonset(const cJSON *object, const cJSON *old, const struct subresource *sub,
                                struct field_errors *e)
 {
-    (void)sub;
+    (void)old, (void)sub;
     const cJSON *spec = json_get(object, "spec"), *strategy = json_get(spec, "updateStrategy"),
                 *rolling = json_get(strategy, "rollingUpdate");
     check_selected_template(spec, "daemonset", e);
-    check_non_negative(spec, "minReadySeconds", SPEC, e);
-    check_non_negative(spec, "revisionHistoryLimit", SPEC, e);
     const struct field_path at = {SPEC, "updateStrategy", NULL, 0},
                             roll = {&at, "rollingUpdate", NULL, 0};
     const char *type = text_of(strategy, "type");
     if (!one_of(type, "OnDelete,RollingUpdate")) {
-        field_not_supported(e, &at, type, "OnDelete,RollingUpdate");
+        field_not_supported_value(e, &at, strategy, "RollingUpdate,OnDelete");
     } else if (!strcmp(type, "RollingUpdate")) {
         if (!rolling) {
             field_required(e, &roll, "");
         } else {
             const cJSON *unavailable = json_get(rolling, "maxUnavailable"),
                         *surge = json_get(rolling, "maxSurge");
-            check_int_or_percent(unavailable, PATH_CHILD(&roll, "maxUnavailable"), e);
-            check_int_or_percent(surge, PATH_CHILD(&roll, "maxSurge"), e);
-            if (!number_of(unavailable) && !number_of(surge))
+            check_share(unavailable, PATH_CHILD(&roll, "maxUnavailable"), e);
+            check_share(surge, PATH_CHILD(&roll, "maxSurge"), e);
+            if (is_zero(unavailable) && is_zero(surge))
                 field_required(e, PATH_CHILD(&roll, "maxUnavailable"),
                                "cannot be 0 when maxSurge is 0");
-            else if (number_of(unavailable) && number_of(surge))
+            else if (!is_zero(unavailable) && !is_zero(surge))
                 field_invalid(e, PATH_CHILD(&roll, "maxSurge"), surge,
                               "may not be set when maxUnavailable is non-zero");
         }
     }
-    if (old)
-        check_immutable(spec, json_get(old, "spec"), "selector", SPEC, e);
 }
 
 static struct resource resource_daemonsets = {
@@ -422,7 +370,7 @@ static struct resource resource_daemonsets = {
     .categories = NAMES("all"),
     .namespaced = true,
     .verbs = VERBS_ALL,
-    .subresources = SUBRESOURCES(SUB_STATUS),
+    .subresources = SUBRESOURCES(SUB_REVISED_STATUS),
     .storage_prefix = "daemonsets",
     .columns = columns_daemonset,
     .row = row_daemonset,
@@ -473,8 +421,8 @@ static void default_statefulset(cJSON *o)
         if (!cJSON_IsObject(claim))
             continue;
         default_persistentvolumeclaim(claim);
-        default_string(claim, "apiVersion", "v1");
-        default_string(claim, "kind", "PersistentVolumeClaim");
+        json_map_set_str(claim, "apiVersion", "v1");
+        json_map_set_str(claim, "kind", "PersistentVolumeClaim");
     }
 }
 
@@ -483,14 +431,8 @@ static void validate_statefulset(const cJSON *object, const cJSON *old,
 {
     (void)sub;
     const cJSON *spec = json_get(object, "spec");
-    check_non_negative(spec, "replicas", SPEC, e);
-    check_non_negative(spec, "minReadySeconds", SPEC, e);
     check_selected_template(spec, "statefulset", e);
-    const char *policy = text_of(spec, "podManagementPolicy"),
-               *type = text_of(json_get(spec, "updateStrategy"), "type");
-    if (!one_of(policy, "OrderedReady,Parallel"))
-        field_invalid_str(e, PATH_CHILD(SPEC, "podManagementPolicy"), policy,
-                          "must be 'OrderedReady' or 'Parallel'");
+    const char *type = text_of(json_get(spec, "updateStrategy"), "type");
     const struct field_path at = {SPEC, "updateStrategy", NULL, 0},
                             roll = {&at, "rollingUpdate", NULL, 0};
     if (!one_of(type, "RollingUpdate,OnDelete"))
@@ -499,19 +441,9 @@ static void validate_statefulset(const cJSON *object, const cJSON *old,
     else if (!strcmp(type, "OnDelete") && json_path(spec, "updateStrategy.rollingUpdate"))
         field_invalid(e, &roll, json_path(spec, "updateStrategy.rollingUpdate"),
                       "only allowed for updateStrategy 'RollingUpdate'");
-    check_non_negative(json_path(spec, "updateStrategy.rollingUpdate"), "partition", &roll, e);
     const cJSON *unavailable = json_path(spec, "updateStrategy.rollingUpdate.maxUnavailable");
-    check_int_or_percent(unavailable, PATH_CHILD(&roll, "maxUnavailable"), e);
-    if (unavailable && !number_of(unavailable))
+    if (unavailable && is_zero(unavailable))
         field_invalid(e, PATH_CHILD(&roll, "maxUnavailable"), unavailable, "cannot be 0");
-    check_non_negative(json_get(spec, "ordinals"), "start", PATH_CHILD(SPEC, "ordinals"), e);
-    static const char *const retained[] = {"whenDeleted", "whenScaled"};
-    const struct field_path keep = {SPEC, "persistentVolumeClaimRetentionPolicy", NULL, 0};
-    for (size_t i = 0; i < ARRAY_LEN(retained); i++) {
-        const char *value = text_of(json_get(spec, keep.name), retained[i]);
-        if (*value && !one_of(value, "Delete,Retain"))
-            field_not_supported(e, PATH_CHILD(&keep, retained[i]), value, "Delete,Retain");
-    }
     if (!old)
         return;
     static const char *const mutable[] = {"replicas",
@@ -567,7 +499,7 @@ static struct resource resource_statefulsets = {
     .categories = NAMES("all"),
     .namespaced = true,
     .verbs = VERBS_ALL,
-    .subresources = SUBRESOURCES(SUB_SCALE, SUB_STATUS),
+    .subresources = SUBRESOURCES(SUB_SCALE, SUB_REVISED_STATUS),
     .storage_prefix = "statefulsets",
     .columns = columns_statefulset,
     .row = row_statefulset,

@@ -28,6 +28,7 @@ static struct resource resource_leases = {
     .row = row_lease,
     .create_on_update = true,
     .needs_resource_version = true,
+    .any_finalizers = true,
 };
 
 struct resource *const kinds_coordination[] = {&resource_leases, NULL};

@@ -66,11 +66,15 @@ static void validate_endpointslice(const cJSON *object, const cJSON *old,
                        *why = !strcmp(type, "FQDN") ? name_dns_subdomain(s) : NULL;
             if (why)
                 field_invalid_str(e, &one, s, "%s", why);
+            else if (!strcmp(type, "FQDN") && !strchr(s, '.'))
+                field_invalid_str(
+                    e, &one, s, "should be a domain with at least two segments separated by dots");
             if (!one_of(type, "IPv4,IPv6"))
                 continue;
             if (is_ip(s, 0) && !is_ip(s, !strcmp(type, "IPv4") ? AF_INET : AF_INET6))
                 field_invalid_str(e, &list, s, "must be an %s address", type);
             check_endpoint_ip(a, &one, e);
+            check_canonical_ip(s, &one, e);
         }
     }
 }

@@ -1,11 +1,9 @@
 /* IngressClasses, Ingresses, IPAddresses, NetworkPolicies and ServiceCIDRs. First come the checks
  * that the schema names for nested fields, then each kind with its descriptor. The IPAddresses of
  * Services are written together with their Service, by kinds/core/service_alloc.c. */
-#include <arpa/inet.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include "apiserver/kinds/kind.h"
+#include "common/address.h"
 
 /* --- checks that the schema names --- */
 
@@ -23,9 +21,14 @@ const char *name_wildcard_subdomain(const char *s)
                  "'\\*\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
 }
 
+const char *name_host(const char *s)
+{
+    return is_ip(s, 0) ? "must be a DNS name, not an IP address" : name_dns_subdomain(s);
+}
+
 const char *name_ingress_host(const char *s)
 {
-    return is_ip(s, 0) ? "must be a DNS name, not an IP address" : name_wildcard_subdomain(s);
+    return strchr(s, '*') ? name_wildcard_subdomain(s) : name_host(s);
 }
 
 void check_domain_path(const cJSON *v, const struct field_path *p, struct field_errors *e)
@@ -36,9 +39,7 @@ void check_domain_path(const cJSON *v, const struct field_path *p, struct field_
         return;
     }
     cleanup_free char *domain = mem_strndup(text, (size_t)(slash - text));
-    const char *why = name_dns_subdomain(domain);
-    if (why)
-        field_invalid_str(e, p, domain, "%s", why);
+    check_format(domain, name_dns_subdomain, p, e);
 }
 
 void check_typed_reference(const cJSON *ref, const struct field_path *p, struct field_errors *e)
@@ -101,21 +102,11 @@ void check_class_reference(const cJSON *ref, const struct field_path *p, struct 
 /* Is a a part of b, and smaller? */
 static bool cidr_within(const char *a, const char *b)
 {
-    unsigned char x[16], y[16];
-    char text[64];
-    int family = strchr(b, ':') ? AF_INET6 : AF_INET;
-    int bits_a = atoi(strchr(a, '/') + 1), bits_b = atoi(strchr(b, '/') + 1);
-    if (!strchr(a, ':') != !strchr(b, ':') || bits_a <= bits_b || strlen(a) >= sizeof text ||
-        strlen(b) >= sizeof text)
-        return false;
-    snprintf(text, sizeof text, "%.*s", (int)strcspn(a, "/"), a);
-    if (inet_pton(family, text, x) != 1)
-        return false;
-    snprintf(text, sizeof text, "%.*s", (int)strcspn(b, "/"), b);
-    if (inet_pton(family, text, y) != 1 || memcmp(x, y, (size_t)bits_b / 8) != 0)
-        return false;
-    unsigned mask = 0xff00u >> (bits_b % 8) & 0xff;
-    return bits_b % 8 == 0 || (x[bits_b / 8] & mask) == (y[bits_b / 8] & mask);
+    struct address part, whole;
+    uint8_t part_bits, whole_bits;
+    return address_parse_cidr(a, &part, &part_bits) && address_parse_cidr(b, &whole, &whole_bits) &&
+           part.family == whole.family && part_bits > whole_bits &&
+           address_within(&part, &whole, whole_bits);
 }
 
 void check_ip_block(const cJSON *block, const struct field_path *p, struct field_errors *e)
@@ -303,26 +294,12 @@ static void row_ipaddress(const cJSON *o, cJSON *cells)
     cell_created(cells, o);
 }
 
-/* Its text as RFC 5952 has it; false when it is no address. */
-static bool canonical(const char *ip, unsigned char bytes[16], char out[INET6_ADDRSTRLEN])
-{
-    int family = strchr(ip, ':') ? AF_INET6 : AF_INET;
-    return inet_pton(family, ip, bytes) == 1 && inet_ntop(family, bytes, out, INET6_ADDRSTRLEN);
-}
-
 static void validate_ipaddress(const cJSON *object, const cJSON *old, const struct subresource *sub,
                                struct field_errors *e)
 {
     (void)old, (void)sub;
-    const char *name = json_str_or(object, "metadata.name", "");
-    unsigned char bytes[16];
-    char text[INET6_ADDRSTRLEN];
-    if (!canonical(name, bytes, text))
-        field_invalid_str(e, PATH_CHILD(PATH_ROOT("metadata"), "name"), name,
-                          "ParseAddr(\"%s\"): unable to parse IP", name);
-    else if (strcmp(text, name) != 0)
-        field_invalid_str(e, PATH_CHILD(PATH_ROOT("metadata"), "name"), name,
-                          "must be a canonical format IP address");
+    check_canonical_ip(json_str_or(object, "metadata.name", ""),
+                       PATH_CHILD(PATH_ROOT("metadata"), "name"), e);
 }
 
 static struct resource resource_ipaddresses = {
@@ -429,39 +406,6 @@ static const char *cidr_at(const cJSON *cidrs, int i)
     return cJSON_IsString(c) ? c->valuestring : "";
 }
 
-static void check_cidr(const char *cidr, const struct field_path *p, struct field_errors *e)
-{
-    char address[INET6_ADDRSTRLEN] = "", text[INET6_ADDRSTRLEN], whole[INET6_ADDRSTRLEN + 8];
-    unsigned char bytes[16] = {0};
-    const char *slash = strchr(cidr, '/');
-    if (!slash) {
-        field_invalid_str(e, p, cidr, "netip.ParsePrefix(\"%s\"): no '/'", cidr);
-        return;
-    }
-    if ((size_t)(slash - cidr) < sizeof address)
-        snprintf(address, sizeof address, "%.*s", (int)(slash - cidr), cidr);
-    if (!canonical(address, bytes, text)) {
-        field_invalid_str(e, p, cidr,
-                          "netip.ParsePrefix(\"%s\"): ParseAddr(\"%.*s\"): unable to parse IP",
-                          cidr, (int)(slash - cidr), cidr);
-        return;
-    }
-    if (!is_cidr(cidr)) {
-        field_invalid_str(e, p, cidr, "netip.ParsePrefix(\"%s\"): bad bits after slash: \"%s\"",
-                          cidr, slash + 1);
-        return;
-    }
-    int prefix = atoi(slash + 1);
-    for (int bit = prefix; bit < (strchr(cidr, ':') ? 128 : 32); bit++)
-        if (bytes[bit / 8] & 0x80u >> bit % 8) {
-            field_invalid_str(e, p, cidr, "wrong CIDR format, IP doesn't match network IP address");
-            break;
-        }
-    snprintf(whole, sizeof whole, "%s/%d", text, prefix);
-    if (strcmp(whole, cidr) != 0)
-        field_invalid_str(e, p, cidr, "CIDR not in RFC 5952 canonical format");
-}
-
 static void check_cidrs(const cJSON *spec, struct field_errors *e)
 {
     const struct field_path *p = PATH_CHILD(SPEC, "cidrs");
@@ -471,13 +415,13 @@ static void check_cidrs(const cJSON *spec, struct field_errors *e)
         field_required(e, p, "at least one CIDR required");
     else if (count > 2)
         field_invalid(e, p, cidrs, "may only hold up to 2 values");
-    else if (count == 2 && !strchr(cidr_at(cidrs, 0), ':') == !strchr(cidr_at(cidrs, 1), ':'))
+    else if (!is_one_per_family(cidrs))
         field_invalid(e, p, cidrs,
                       "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and "
                       "2001:db8::/64");
     else
         for (int i = 0; i < count; i++)
-            check_cidr(cidr_at(cidrs, i), PATH_INDEX(p, i), e);
+            check_canonical_ip(cidr_at(cidrs, i), PATH_INDEX(p, i), e);
 }
 
 static void validate_servicecidr(const cJSON *object, const cJSON *old,

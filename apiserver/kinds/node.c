@@ -26,6 +26,7 @@ static struct resource resource_runtimeclasses = {
     .columns = columns_runtimeclass,
     .row = row_runtimeclass,
     .needs_resource_version = true,
+    .any_finalizers = true,
 };
 
 struct resource *const kinds_node[] = {&resource_runtimeclasses, NULL};

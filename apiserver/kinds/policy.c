@@ -46,6 +46,7 @@ static struct resource resource_poddisruptionbudgets = {
     .has_status = true,
     .prepare = workload_prepare,
     .needs_resource_version = true,
+    .any_finalizers = true,
 };
 
 struct resource *const kinds_policy[] = {&resource_poddisruptionbudgets, NULL};

@@ -6,6 +6,8 @@
 #include "apiserver/kinds/kind.h"
 #include "apiserver/object/metadata.h"
 #include "cel/device.h"
+#include "common/quantity.h"
+#include "common/quota.h"
 #include "common/timefmt.h"
 
 /* --- checks that the schema names --- */
@@ -66,27 +68,53 @@ static bool is_requested(const cJSON *claim, const char *name)
     return false;
 }
 
+static void check_requested(const cJSON *claim, const char *name, const struct field_path *p,
+                            struct field_errors *e)
+{
+    if (!is_requested(claim, name))
+        field_invalid_str(e, p, name,
+                          "must be the name of a request in the claim or the name of a request and "
+                          "a subrequest separated by '/'");
+}
+
 void check_device_claim(const cJSON *claim, const struct field_path *p, struct field_errors *e)
 {
     static const char *const lists[] = {"constraints", "config"};
     for (size_t l = 0; l < ARRAY_LEN(lists); l++) {
-        const struct field_path list = {p, lists[l], NULL, 0};
         int i = 0;
         EACH (item, json_get(claim, lists[l])) {
-            const struct field_path at = {&list, NULL, NULL, i++},
-                                    requests = {&at, "requests", NULL, 0};
+            const struct field_path at = {PATH_CHILD(p, lists[l]), NULL, NULL, i++};
             int k = 0;
-            EACH (r, json_get(item, "requests")) {
-                const char *name = cJSON_IsString(r) ? r->valuestring : "";
-                if (!is_requested(claim, name))
-                    field_invalid_str(e, PATH_INDEX(&requests, k), name,
-                                      "must be the name of a request in the claim or the name of a "
-                                      "request and a subrequest "
-                                      "separated by '/'");
-                k++;
-            }
+            EACH (r, json_get(item, "requests"))
+                check_requested(claim, cJSON_IsString(r) ? r->valuestring : "",
+                                PATH_INDEX(PATH_CHILD(&at, "requests"), k++), e);
         }
     }
+}
+
+const char *name_uuid(const char *s)
+{
+    static const char form[] = "00000000-0000-0000-0000-000000000000";
+    for (size_t i = 0; i < sizeof form; i++)
+        if (form[i] == '0' ? !s[i] || !strchr("0123456789abcdef", s[i]) : s[i] != form[i])
+            return "must be a lowercase UUID in 8-4-4-4-12 format";
+    return NULL;
+}
+
+const char *name_interface_address(const char *s)
+{
+    return is_cidr(s)
+               ? NULL
+               : "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)";
+}
+
+void check_device_toleration(const cJSON *t, const struct field_path *p, struct field_errors *e)
+{
+    const char *value = text_of(t, "value");
+    if (strcmp(text_of(t, "operator"), "Exists") != 0)
+        check_format(value, name_label_value, PATH_CHILD(p, "value"), e);
+    else if (*value)
+        field_invalid_str(e, PATH_CHILD(p, "value"), value, "must be empty for operator `Exists`");
 }
 
 void check_device_constraint(const cJSON *c, const struct field_path *p, struct field_errors *e)
@@ -96,7 +124,7 @@ void check_device_constraint(const cJSON *c, const struct field_path *p, struct 
                        "exactly one of \"matchAttribute\" or \"distinctAttribute\" is required, "
                        "but multiple fields are set");
     EACH (name, c) {
-        if (cJSON_IsString(name) && !strchr(name->valuestring, '/'))
+        if (cJSON_IsString(name) && *name->valuestring && !strchr(name->valuestring, '/'))
             field_invalid(e, PATH_CHILD(p, name->string), name, "must include a domain");
     }
 }
@@ -113,6 +141,93 @@ void check_device_attribute(const cJSON *attribute, const struct field_path *p,
     if (version && !cel_device_version_is_valid(version))
         field_invalid_str(e, PATH_CHILD(p, "version"), version,
                           "must be a string compatible with semver.org spec 2.0.0");
+}
+
+/* Of a device's capacity a request may ask for one of some amounts, or for one of a range. */
+static void check_valid_values(const cJSON *policy, struct quantity all, const struct field_path *p,
+                               struct field_errors *e)
+{
+    struct quantity q, last = {0};
+    int i = 0;
+    EACH (v, json_get(policy, "validValues")) {
+        if (!cJSON_IsString(v) || !quantity_parse(v->valuestring, &q))
+            continue;
+        if (q.nano > all.nano)
+            field_invalid(e, PATH_INDEX(p, i), v, "option is larger than capacity value");
+        if (i && q.nano < last.nano)
+            field_invalid(e, PATH_INDEX(p, i), v, "values must be sorted in ascending order");
+        last = q;
+        i++;
+    }
+    if (!json_has_str(json_get(policy, "validValues"), text_of(policy, "default")))
+        field_invalid(e, p, json_get(policy, "default"),
+                      "default value is not valid according to the requestPolicy");
+}
+
+static void check_valid_range(const cJSON *policy, struct quantity all, const struct field_path *p,
+                              struct field_errors *e)
+{
+    const cJSON *range = json_get(policy, "validRange");
+    struct quantity usual, min, max, step;
+    if (!quota_amount(range, "min", &min) || !quota_amount(policy, "default", &usual))
+        return;
+    bool bounded = quota_amount(range, "max", &max),
+         stepped = quota_amount(range, "step", &step) && step.nano > 0;
+    const struct {
+        bool wrong;
+        const char *field, *why;
+    } faults[] = {
+        {min.nano > all.nano, "min", "min is larger than capacity value"},
+        {usual.nano < min.nano, "min", "default is less than min"},
+        {bounded && max.nano > all.nano, "max", "max is larger than capacity value"},
+        {bounded && usual.nano > max.nano, "max", "default is more than max"},
+        {stepped && min.nano + step.nano > all.nano, "step",
+         "one step is larger than capacity value"},
+        {stepped && ((usual.nano - min.nano) % step.nano ||
+                     (bounded && (max.nano - min.nano) % step.nano)),
+         "step", "value is not a multiple of a given step"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(faults); i++)
+        if (faults[i].wrong)
+            field_invalid_str(e, PATH_CHILD(p, faults[i].field), text_of(range, faults[i].field),
+                              "%s", faults[i].why);
+}
+
+static void check_request_policy(const cJSON *capacity, const struct field_path *p,
+                                 struct field_errors *e)
+{
+    const cJSON *policy = json_get(capacity, "requestPolicy"),
+                *values = json_get(policy, "validValues"), *range = json_get(policy, "validRange");
+    struct quantity all = {0};
+    quota_amount(capacity, "value", &all);
+    if (values && range)
+        field_forbidden(e, p,
+                        "exactly one policy can be specified, cannot specify \"validValues\" and "
+                        "\"validRange\" at the same time");
+    else if ((values || range) && !json_get(policy, "default"))
+        field_required(e, PATH_CHILD(p, "default"),
+                       values ? "required when validValues is defined"
+                              : "required when validRange is defined");
+    else if (values)
+        check_valid_values(policy, all, PATH_CHILD(p, "validValues"), e);
+    else
+        check_valid_range(policy, all, PATH_CHILD(p, "validRange"), e);
+}
+
+void check_device(const cJSON *device, const struct field_path *p, struct field_errors *e)
+{
+    static const char *const lists[] = {"bindingConditions", "bindingFailureConditions"};
+    for (int i = 0; i < 2; i++)
+        if (!json_get(device, lists[i]) && json_get(device, lists[!i]))
+            field_invalid(e, PATH_CHILD(p, lists[i]), NULL, "%s are required to use %s", lists[i],
+                          lists[!i]);
+    EACH (capacity, json_get(device, "capacity")) {
+        const struct field_path *at = PATH_KEY(PATH_CHILD(p, "capacity"), capacity->string);
+        if (json_bool(device, "allowMultipleAllocations", false))
+            check_request_policy(capacity, PATH_CHILD(at, "requestPolicy"), e);
+        else
+            check_unset(capacity, "requestPolicy", "allowMultipleAllocations must be true", at, e);
+    }
 }
 
 void check_device_nodes(const cJSON *selector, const struct field_path *p, struct field_errors *e)
@@ -264,6 +379,15 @@ static void default_resourceclaim(cJSON *o)
     default_device_requests(json_get(o, "spec"));
 }
 
+static bool is_allocated(const cJSON *results, const cJSON *device)
+{
+    EACH (r, results)
+        if (json_equal_at(r, device, "driver") && json_equal_at(r, device, "pool") &&
+            json_equal_at(r, device, "device") && json_equal_at(r, device, "shareID"))
+            return true;
+    return false;
+}
+
 /* Devices may be given and taken back, but not exchanged under the pods that use them. */
 static void validate_resourceclaim(const cJSON *object, const cJSON *old,
                                    const struct subresource *sub, struct field_errors *e)
@@ -276,6 +400,20 @@ static void validate_resourceclaim(const cJSON *object, const cJSON *old,
     if (!allocation && cJSON_GetArraySize(json_get(status, "reservedFor")))
         field_forbidden(e, PATH_CHILD(PATH_ROOT("status"), "reservedFor"),
                         "may not be specified when `allocated` is not set");
+    const cJSON *results = json_path(allocation, "devices.results");
+    int i = 0;
+    EACH (result, results)
+        check_requested(
+            json_path(object, "spec.devices"), text_of(result, "request"),
+            PATH_CHILD(PATH_INDEX(PATH_ROOT("status.allocation.devices.results"), i++), "request"),
+            e);
+    i = 0;
+    EACH (device, allocation ? json_get(status, "devices") : NULL) {
+        if (!is_allocated(results, device))
+            field_invalid(e, PATH_INDEX(PATH_ROOT("status.devices"), i), device,
+                          "must be an allocated device in the claim");
+        i++;
+    }
 }
 
 static struct resource resource_resourceclaims = {

@@ -36,6 +36,17 @@ void check_attachment_source(const cJSON *source, const struct field_path *p,
         field_required(e, p, one);
     else if (spec && name)
         field_forbidden(e, p, "%s", one);
+    const struct field_path *at = PATH_CHILD(p, "inlineVolumeSpec");
+    check_unset(spec, "capacity,claimRef,nodeAffinity,storageClassName",
+                "may not be specified in the context of inline volumes", at, e);
+    if (!strcmp(text_of(spec, "volumeMode"), "Block"))
+        check_unset(
+            spec, "volumeMode",
+            "may not specify volumeMode other than Filesystem in the context of inline volumes", at,
+            e);
+    if (spec && !json_get(spec, "csi"))
+        field_required(e, PATH_CHILD(at, "csi"),
+                       "has to be specified in the context of inline volumes");
 }
 
 /* --- CSIDriver --- */

@@ -107,6 +107,7 @@ struct resource {
      * noted as their owner, as an early release noted it, and does not apply them leaves them alone. */
     const char *const *fixed_fields;
     bool returns_deleted;     /* a deletion is answered with the object, not with a Status */
+    bool any_finalizers;      /* their names need no domain */
     bool orphans_by_default;  /* its dependents stay unless the client names a propagation policy */
     bool generation;          /* metadata.generation counts spec changes */
     bool generation_counts_annotations; /* too: its controller acts on them */

@@ -7,20 +7,43 @@
 #include "common/mem.h"
 #include "common/text.h"
 
-void validate_object(const struct resource *r, const cJSON *object, const cJSON *old, const char *sub,
-                     struct field_errors *errors)
+static void validate_fields(const struct resource *r, const cJSON *object, const cJSON *old,
+                            struct field_errors *errors)
 {
     validate_object_meta(r->type, object, old, r->namespaced, errors);
+    if (!r->any_finalizers && !schema_is_custom(r->type))
+        check_finalizer_names(json_path(object, "metadata.finalizers"),
+                              PATH_CHILD(PATH_ROOT("metadata"), "finalizers"), errors);
     bool other_form =
         r->as_judged && !(old && json_equal(json_get(object, "spec"), json_get(old, "spec")));
     cleanup_json cJSON *now = other_form ? r->as_judged(object) : NULL;
     cleanup_json cJSON *before = now && old ? r->as_judged(old) : NULL;
     validate_by_schema(r->type, now ? now : object, now ? before : old, errors);
-    const struct subresource *entry = resource_subresource(r, sub);
-    if (entry && entry->validate)
-        entry->validate(object, old, errors);
+}
+
+static void validate_as_kind(const struct resource *r, const cJSON *object, const cJSON *old,
+                             const struct subresource *sub, struct field_errors *errors)
+{
+    if (sub && sub->validate)
+        sub->validate(object, old, errors);
     else if (schema_is_custom(r->type))
-        custom_validate(r->type, object, old, subresource_is_status(entry), errors);
-    else if (r->validate && (r->validates_status || !subresource_is_status(entry)))
-        r->validate(object, old, entry, errors);
+        custom_validate(r->type, object, old, subresource_is_status(sub), errors);
+    else if (r->validate && (r->validates_status || !subresource_is_status(sub)))
+        r->validate(object, old, sub, errors);
+}
+
+void validate_object(const struct resource *r, const cJSON *object, const cJSON *old,
+                     const char *sub, struct field_errors *errors)
+{
+    const struct subresource *entry = resource_subresource(r, sub);
+    validate_fields(r, object, old, errors);
+    validate_as_kind(r, object, old, entry, errors);
+    if (!errors->count || !old || schema_is_custom(r->type))
+        return;
+    /* What an earlier release stored must stay updatable: faults that the old object has may stay.
+     */
+    cleanup_field_errors struct field_errors known = {0};
+    validate_fields(r, old, NULL, &known);
+    validate_as_kind(r, old, old, entry, &known);
+    field_errors_subtract(errors, &known);
 }

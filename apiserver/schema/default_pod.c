@@ -110,9 +110,9 @@ static void default_volume(cJSON *v)
     default_string(rbd, "pool", "rbd");
     default_string(rbd, "user", "admin");
     default_string(rbd, "keyring", "/etc/ceph/keyring");
-    default_string(azure, "cachingMode", "ReadWrite");
-    default_string(azure, "kind", "Shared");
-    default_string(azure, "fsType", "ext4");
+    default_missing(azure, "cachingMode", "ReadWrite");
+    default_missing(azure, "kind", "Shared");
+    default_missing(azure, "fsType", "ext4");
     default_bool(azure, "readOnly", false);
     default_string(scale, "storageMode", "ThinProvisioned");
     default_string(scale, "fsType", "xfs");

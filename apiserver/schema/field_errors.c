@@ -48,6 +48,27 @@ void field_errors_move(struct field_errors *from, struct field_errors *to)
     from->count = 0;
 }
 
+void field_errors_subtract(struct field_errors *e, const struct field_errors *known)
+{
+    size_t kept = 0;
+    if (e->count >= ERRORS_MAX) /* others may have been left out */
+        return;
+    for (size_t i = 0; i < e->count; i++) {
+        struct field_error error = e->items[i];
+        size_t k = 0;
+        while (k < known->count && (strcmp(known->items[k].field, error.field) != 0 ||
+                                    strcmp(known->items[k].body, error.body) != 0))
+            k++;
+        if (k == known->count) {
+            e->items[kept++] = error;
+            continue;
+        }
+        free(error.field);
+        free(error.body);
+    }
+    e->count = kept;
+}
+
 void field_errors_warn(struct field_errors *from, struct field_errors *to)
 {
     to->warnings = mem_realloc(to->warnings, sizeof *to->warnings * (to->warning_count + from->count + 1));

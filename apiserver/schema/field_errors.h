@@ -33,6 +33,8 @@ struct field_errors {
 /* All of `from`, which is empty then: as errors, or as warnings. */
 void field_errors_move(struct field_errors *from, struct field_errors *to);
 void field_errors_warn(struct field_errors *from, struct field_errors *to);
+/* Removes the errors that `known` has too. */
+void field_errors_subtract(struct field_errors *e, const struct field_errors *known);
 void field_errors_clear(struct field_errors *e);
 #define cleanup_field_errors __attribute__((cleanup(field_errors_clear)))
 

@@ -20,6 +20,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/names.h"
 #include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
@@ -126,7 +127,7 @@ static bool ensure_service(struct error **err)
     json_set_str(service, "spec.type", "ClusterIP");
     json_set_str(service, "spec.sessionAffinity", "None");
     cJSON_AddItemToArray(json_ensure_array(service, "spec.ipFamilies"),
-                         cJSON_CreateString(range.family == AF_INET6 ? "IPv6" : "IPv4"));
+                         cJSON_CreateString(range.base.family == AF_INET6 ? "IPv6" : "IPv4"));
     json_set_str(service, "spec.ipFamilyPolicy", "SingleStack");
     json_set_str(service, "spec.internalTrafficPolicy", "Cluster");
     json_ensure_object(service, "status.loadBalancer");
@@ -148,7 +149,7 @@ static char **living_addresses(size_t *n, struct error **err)
     char **list = storage_keys(self.storage, LEASES, err);
     *n = 0;
     for (char **a = list; a && *a; a++) {
-        if (address_parse(*a, NULL))
+        if (is_ip(*a, 0))
             list[(*n)++] = *a;
         else
             free(*a);
@@ -327,7 +328,7 @@ bool bootstrap_start(const struct api_config *config, struct storage *storage, s
     self.config = config;
     self.storage = storage;
     const char *address = config->advertise_address;
-    self.reachable = address && address_parse(address, NULL) && strcmp(address, "0.0.0.0") &&
+    self.reachable = address && is_ip(address, 0) && strcmp(address, "0.0.0.0") &&
                      strcmp(address, "::") && strncmp(address, "127.", 4);
     /* Whoever finds this apiserver ready finds the namespaces too. */
     if (!insist(ensure_objects) || !insist(ensure_roles))

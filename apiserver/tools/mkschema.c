@@ -18,7 +18,7 @@ struct field {
     char *name, *ref, *description, *list_keys, *merge_key, *default_value, *go_type;
     const char *value, *shape, *list_type;
     int number, inlined[2];
-    bool required, keep_zero, by_value, inline_it;
+    bool required, keep_zero, by_value, inline_it, unjudged;
     int patch;
     int line, position;
     struct rules rules;
@@ -176,6 +176,8 @@ static void parse_attribute(struct field *f, char *word, const char *file, int l
         f->keep_zero = true;
     else if (!strcmp(word, "value"))
         f->by_value = true;
+    else if (!strcmp(word, "unjudged"))
+        f->unjudged = true;
     else if (!strcmp(word, "inline"))
         f->inline_it = true;
     else if (!strncmp(word, "list=", 5) || !strncmp(word, "map=", 4))
@@ -459,7 +461,7 @@ static int print_judged(FILE *out, const struct type *t)
     for (int position = 0; t->judged && position < t->count; position++)
         for (int k = 0; k < t->count; k++) {
             const struct field *f = &t->fields[k];
-            if (f->position == position &&
+            if (f->position == position && !f->unjudged &&
                 (is_judged(&f->rules) || (f->ref && types[find_type(t, f->ref)].judged)))
                 printed += fprintf(out, "%d, ", k + 1) > 0;
         }

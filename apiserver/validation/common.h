@@ -28,9 +28,23 @@ void validate_by_schema(const struct schema_type *kind, const cJSON *object, con
 void check_labels(const cJSON *labels, const struct field_path *p, struct field_errors *e);
 void check_annotations(const cJSON *annotations, const struct field_path *p,
                        struct field_errors *e);
+void check_label_requirements(const cJSON *list, bool any_operator, const struct field_path *p,
+                              struct field_errors *e);
 /* A metav1.LabelSelector. */
 void check_label_selector(const cJSON *selector, const struct field_path *p,
                           struct field_errors *e);
+/* An IPv6 address, with or without a prefix length, is written as RFC 5952 has it. */
+void check_canonical_ip(const char *text, const struct field_path *p, struct field_errors *e);
+void check_finalizer_names(const cJSON *finalizers, const struct field_path *p,
+                           struct field_errors *e);
+/* format: one of names.h. */
+void check_format(const char *text, const char *(*format)(const char *), const struct field_path *p,
+                  struct field_errors *e);
+/* A quantity of the resource that is its key: not negative, and whole if the resource is counted. */
+void check_amount(const cJSON *amount, const struct field_path *p, struct field_errors *e);
+/* The object has none of these members, which are joined by commas. */
+void check_unset(const cJSON *o, const char *members, const char *why, const struct field_path *p,
+                 struct field_errors *e);
 /* A required name that follows `check`. */
 void check_name(const char *name, const char *(*check)(const char *), const struct field_path *p,
                 struct field_errors *e);
@@ -55,7 +69,13 @@ void check_review_versions(const cJSON *list, const char *when_empty, const stru
 /* Resources of the pod as a whole. */
 void check_pod_resources(const cJSON *spec, const struct field_path *p, struct field_errors *e);
 void check_containers(const cJSON *spec, const struct field_path *p, struct field_errors *e);
-struct strmap;
+void check_pod_on_host(const cJSON *spec, const struct field_path *p, struct field_errors *e);
+void check_container_on_host(const cJSON *container, const cJSON *spec, const struct field_path *p,
+                             struct field_errors *e);
+/* Of a pod or a template; p: the path of its annotations. */
+void check_pod_annotations(const cJSON *pod, const struct field_path *p, struct field_errors *e);
+/* A list of addresses or ranges, or of objects with an `ip`, has at most one of each family. */
+bool is_one_per_family(const cJSON *list);
 /* of_pod: the names in the pod's resourceClaims. */
 void check_container_claims(const cJSON *container, const struct strmap *of_pod,
                             const struct field_path *p, struct field_errors *e);
@@ -71,6 +91,8 @@ void check_int_or_percent(const cJSON *v, const struct field_path *p, struct fie
 void check_share(const cJSON *v, const struct field_path *p, struct field_errors *e);
 /* One that containers may ask for without a domain in its name: "cpu", "hugepages-2Mi". */
 bool is_standard_resource(const char *name);
+/* Of huge pages and of extended resources a container gets exactly its limit. */
+bool may_overcommit(const char *name);
 void validate_job_status(const cJSON *job, const cJSON *old, struct field_errors *e);
 void check_ephemeral_containers(const cJSON *spec, const struct field_path *p,
                                 struct field_errors *e);
@@ -82,23 +104,8 @@ void validate_pod_resize(const cJSON *pod, const cJSON *old, struct field_errors
 void check_wildcard(const cJSON *rule, const char *name, const char *called,
                     const struct field_path *p, struct field_errors *e);
 
-/* Named by the schema files: what is wrong with a value or an object of a type. */
-schema_check_fn check_admission_rule, check_affinity, check_apparmor, check_attachment_source,
-    check_azure_disk, check_budget, check_claim, check_class_parameters, check_class_reference,
-    check_deployment_strategy, check_device_attribute, check_device_claim, check_device_constraint,
-    check_device_count, check_device_request, check_domain_path, check_downward_file,
-    check_endpoint_ip, check_endpoint_subset, check_env_field, check_env_from, check_env_resource,
-    check_env_var, check_fibre_channel, check_file_field, check_file_resource, check_flocker,
-    check_flow_rules, check_flow_subject, check_ingress_backend, check_ingress_path, check_ip_block,
-    check_iscsi, check_limit_response, check_limits, check_overhead, check_param_kind,
-    check_param_ref, check_path_rule, check_pod_spec, check_policy_binding, check_policy_peer,
-    check_policy_port, check_projected, check_queuing, check_quota, check_resource_rule,
-    check_resources, check_scope_requirement, check_seccomp, check_secret_name,
-    check_secret_reference, check_security_context, check_size_limit, check_slice, check_spread,
-    check_template, check_token_expiration, check_toleration, check_typed_reference;
-schema_check_fn check_device_nodes, check_dns_option, check_node_selector, check_pod_claim;
-schema_check_fn check_device_selector, check_match_condition, check_migration,
-    check_mutating_binding, check_mutating_policy, check_validating_policy;
+/* Those of the checks that the schema files name which other code calls too. */
+schema_check_fn check_endpoint_ip, check_node_selector, check_not_empty;
 
 validate_fn validate_job, validate_persistentvolume, validate_persistentvolumeclaim,
     validate_customresourcedefinition, validate_validatingadmissionpolicy;

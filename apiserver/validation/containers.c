@@ -150,23 +150,36 @@ bool is_standard_resource(const char *name)
 
 static void check_quantities(const cJSON *list, const struct field_path *p, struct field_errors *e)
 {
-    EACH(q, list)
-    {
-        const struct field_path at = {p, NULL, q->string, 0};
-        const char *why = name_qualified(q->string);
-        struct quantity v;
-        if (why)
-            field_invalid_str(e, &at, q->string, "%s", why);
-        else if (!strchr(q->string, '/') && !is_standard_resource(q->string))
-            field_invalid_str(e, &at, q->string,
+    EACH (q, list) {
+        const struct field_path *at = PATH_KEY(p, q->string);
+        struct quantity amount, page;
+        check_format(q->string, name_container_resource, at, e);
+        if (!strchr(q->string, '/') && !is_standard_resource(q->string) &&
+            !name_qualified(q->string))
+            field_invalid_str(e, at, q->string,
                               "must be a standard resource type or fully qualified");
-        if (cJSON_IsString(q) && quantity_parse(q->valuestring, &v) && v.nano < 0)
-            field_invalid_str(e, &at, q->valuestring, NEGATIVE);
+        check_amount(q, at, e);
+        if (!strncmp(q->string, "hugepages-", 10) && cJSON_IsString(q) &&
+            quantity_parse(q->valuestring, &amount) &&
+            (!quantity_parse(q->string + 10, &page) || page.nano <= 0 || amount.nano % page.nano))
+            field_invalid(e, at, q, "%s is not positive integer multiple of %s", q->valuestring,
+                          q->string);
     }
 }
 
-/* Of huge pages and of extended resources a container gets exactly its limit. */
-static bool may_overcommit(const char *name)
+static bool has_only_huge_pages(const cJSON *resources)
+{
+    bool huge = false;
+    EACH (list, resources)
+        EACH (q, cJSON_IsObject(list) ? list : NULL) {
+            if (one_of(q->string, "cpu,memory"))
+                return false;
+            huge |= !strncmp(q->string, "hugepages-", 10);
+        }
+    return huge;
+}
+
+bool may_overcommit(const char *name)
 {
     return strchr(name, '/') ? strstr(name, "kubernetes.io/") != NULL : strncmp(name, "hugepages-", 10) != 0;
 }
@@ -177,6 +190,8 @@ void check_resources(const cJSON *resources, const struct field_path *p, struct 
     const struct field_path requests_path = {p, "requests", NULL, 0};
     check_quantities(limits, PATH_CHILD(p, "limits"), e);
     check_quantities(json_get(resources, "requests"), &requests_path, e);
+    if (has_only_huge_pages(resources))
+        field_forbidden(e, p, "HugePages require cpu or memory");
     cleanup_members struct members limits_by_name = members_of((cJSON *)limits);
     EACH(request, json_get(resources, "requests"))
     {
@@ -193,7 +208,7 @@ void check_resources(const cJSON *resources, const struct field_path *p, struct 
     }
 }
 
-/* A RuntimeClass' own, judged as a container's limits. */
+/* Of a pod or a RuntimeClass: judged as a container's limits. */
 void check_overhead(const cJSON *amounts, const struct field_path *p, struct field_errors *e)
 {
     cleanup_json cJSON *resources = cJSON_CreateObject();
@@ -219,6 +234,11 @@ void check_security_context(const cJSON *context, const struct field_path *p,
     if (privileged && !json_bool(context, "allowPrivilegeEscalation", true))
         field_invalid(e, p, context,
                       "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
+    if (json_has_str(json_path(context, "capabilities.add"), "CAP_SYS_ADMIN") &&
+        !json_bool(context, "allowPrivilegeEscalation", true))
+        field_invalid(
+            e, p, context,
+            "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN");
 }
 
 /* A profile of the node's own is named, others are not. */
@@ -232,7 +252,7 @@ static void check_profile(const cJSON *profile, const char *kind, const struct f
         cleanup_free char *words = mem_printf("must be set when %s type is Localhost", kind);
         field_required(e, at, words);
     } else if (!local && name) {
-        field_invalid(e, at, name, "can only be set when %s type is Localhost", kind);
+        field_invalid(e, at, profile, "can only be set when %s type is Localhost", kind);
     }
 }
 
@@ -247,7 +267,13 @@ void check_seccomp(const cJSON *profile, const struct field_path *p, struct fiel
 
 void check_apparmor(const cJSON *profile, const struct field_path *p, struct field_errors *e)
 {
+    const struct field_path *at = PATH_CHILD(p, "localhostProfile");
+    const char *name = json_str(profile, "localhostProfile");
     check_profile(profile, "AppArmor", p, e);
+    if (name && !*name)
+        field_required(e, at, "must be set when AppArmor type is Localhost");
+    else if (name && name_unpadded(name))
+        field_invalid_str(e, at, name, "must not be padded with whitespace");
 }
 
 /* --- containers and their pod --- */
@@ -265,7 +291,7 @@ static void check_mounts(const cJSON *c, const struct strmap *volumes, const str
         const char *name = text_of(m, "name"), *path = text_of(m, "mountPath");
         if (!*name)
             field_required(e, PATH_CHILD(&at, "name"), "");
-        else if (!strmap_has(volumes, name))
+        if (!strmap_has(volumes, name))
             field_not_found(e, PATH_CHILD(&at, "name"), name);
         if (!*path)
             field_required(e, PATH_CHILD(&at, "mountPath"), "");
@@ -276,12 +302,20 @@ static void check_mounts(const cJSON *c, const struct strmap *volumes, const str
             field_forbidden(
                 e, PATH_CHILD(&list, "mountPropagation"),
                 "Bidirectional mount propagation is available only to privileged containers");
-        if (one_of(text_of(m, "recursiveReadOnly"), "Enabled,IfPossible") && !json_bool(m, "readOnly", false))
+        if (*text_of(m, "subPath") && *text_of(m, "subPathExpr"))
+            field_invalid_str(e, PATH_CHILD(&at, "subPathExpr"), text_of(m, "subPathExpr"),
+                              "subPathExpr and subPath are mutually exclusive");
+        if (!one_of(text_of(m, "recursiveReadOnly"), "Enabled,IfPossible"))
+            continue;
+        if (!json_bool(m, "readOnly", false))
             field_forbidden(e, PATH_CHILD(&list, "recursiveReadOnly"), "may only be specified when readOnly is true");
+        if (strcmp(json_str_or(m, "mountPropagation", "None"), "None") != 0)
+            field_forbidden(e, PATH_CHILD(&list, "recursiveReadOnly"),
+                            "may only be specified when mountPropagation is None or not specified");
     }
 }
 
-enum { ANY_VOLUME = 1, CLAIMED_VOLUME };
+enum { ANY_VOLUME = 1, CLAIMED_VOLUME, EMPTY_DIR };
 
 static void check_unique_text(const cJSON *item, const char *member, struct strmap *seen,
                               const struct field_path *p, struct field_errors *e)
@@ -297,8 +331,12 @@ static void check_unique_text(const cJSON *item, const char *member, struct strm
 static void check_volume_devices(const cJSON *c, const struct strmap *volumes,
                                  const struct field_path *p, struct field_errors *e)
 {
-    cleanup_strmap struct strmap names = {0}, paths = {0};
+    cleanup_strmap struct strmap names = {0}, paths = {0}, mounted = {0}, mount_paths = {0};
     int i = 0;
+    EACH (m, json_get(c, "volumeDevices") ? json_get(c, "volumeMounts") : NULL) {
+        strmap_add(&mounted, text_of(m, "name"));
+        strmap_add(&mount_paths, text_of(m, "mountPath"));
+    }
     EACH(d, json_get(c, "volumeDevices"))
     {
         const struct field_path at = {PATH_CHILD(p, "volumeDevices"), NULL, NULL, i++};
@@ -310,9 +348,43 @@ static void check_volume_devices(const cJSON *c, const struct strmap *volumes,
             field_invalid_str(e, PATH_CHILD(&at, "name"), name,
                               "can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode");
         check_unique_text(d, "devicePath", &paths, &at, e);
+        if (strmap_has(&mounted, name))
+            field_invalid_str(e, PATH_CHILD(&at, "name"), name,
+                              "must not already exist in volumeMounts");
+        if (strmap_has(&mount_paths, path))
+            field_invalid_str(e, PATH_CHILD(&at, "devicePath"), path,
+                              "must not already exist as a path in volumeMounts");
         if (name_path_without_backsteps(path))
             field_invalid_str(e, PATH_CHILD(&at, "devicePath"), path, "can not contain backsteps ('..')");
     }
+}
+
+static void check_env_files(const cJSON *c, const struct strmap *volumes,
+                            const struct field_path *p, struct field_errors *e)
+{
+    int i = 0;
+    EACH (env, json_get(c, "env")) {
+        const struct field_path item = {PATH_CHILD(p, "env"), NULL, NULL, i++},
+                                at = {&item, "valueFrom.fileKeyRef.volumeName", NULL, 0};
+        const char *volume = json_str(env, "valueFrom.fileKeyRef.volumeName");
+        if (volume && !strmap_has(volumes, volume))
+            field_not_found(e, &at, volume);
+        else if (volume && strmap_number(volumes, volume, 0) != EMPTY_DIR)
+            field_invalid_str(e, &at, volume, "referenced volume must be of type emptyDir");
+    }
+}
+
+static void check_restarts(const cJSON *c, const cJSON *spec, bool regular,
+                           const struct field_path *p, struct field_errors *e)
+{
+    if (regular && json_get(c, "restartPolicyRules") && !json_get(c, "restartPolicy"))
+        field_required(e, PATH_CHILD(p, "restartPolicy"),
+                       "must specify restartPolicy when restart rules are used");
+    EACH (policy, json_get(c, "resizePolicy"))
+        if (!strcmp(text_of(spec, "restartPolicy"), "Never") &&
+            !strcmp(text_of(policy, "restartPolicy"), "RestartContainer"))
+            field_invalid_str(e, PATH_CHILD(p, "resizePolicy"), "RestartContainer",
+                              "must be 'NotRequired' when `restartPolicy` is 'Never'");
 }
 
 static void check_sleeps(const cJSON *c, const cJSON *spec, const struct field_path *p, struct field_errors *e)
@@ -326,7 +398,7 @@ static void check_sleeps(const cJSON *c, const cJSON *spec, const struct field_p
     }
 }
 
-static void check_thresholds(const cJSON *c, const struct field_path *p, struct field_errors *e)
+static void check_probes(const cJSON *c, const struct field_path *p, struct field_errors *e)
 {
     static const char *const probes[] = {"livenessProbe", "startupProbe"};
     for (size_t i = 0; i < ARRAY_LEN(probes); i++) {
@@ -335,21 +407,24 @@ static void check_thresholds(const cJSON *c, const struct field_path *p, struct 
             field_invalid_int(e, PATH_CHILD(PATH_CHILD(p, probes[i]), "successThreshold"),
                               successes, "must be 1");
     }
+    const cJSON *grace = json_path(c, "readinessProbe.terminationGracePeriodSeconds");
+    if (grace)
+        field_invalid(e, PATH_CHILD(p, "readinessProbe.terminationGracePeriodSeconds"), grace,
+                      "must not be set for readinessProbes");
 }
 
 static void check_init(const cJSON *c, const struct field_path *p, struct field_errors *e)
 {
-    static const char *const not_for_init[] = {"lifecycle", "livenessProbe", "readinessProbe",
-                                               "startupProbe"};
-    const char *restart = text_of(c, "restartPolicy");
-    if (!strcmp(restart, "Always"))
+    if (strcmp(text_of(c, "restartPolicy"), "Always") != 0) {
+        check_unset(c, "lifecycle,livenessProbe,readinessProbe,startupProbe",
+                    "may not be set for init containers without restartPolicy=Always", p, e);
         return;
-    if (*restart)
-        field_not_supported(e, PATH_CHILD(p, "restartPolicy"), restart, "Always");
-    for (size_t i = 0; i < ARRAY_LEN(not_for_init); i++)
-        if (json_get(c, not_for_init[i]))
-            field_forbidden(e, PATH_CHILD(p, not_for_init[i]),
-                            "may not be set for init containers without restartPolicy=Always");
+    }
+    EACH (rule, json_get(c, "restartPolicyRules"))
+        if (!strcmp(text_of(rule, "action"), "Restart"))
+            field_forbidden(e, PATH_CHILD(p, "restartPolicyRules"),
+                            "restartPolicyRules are not allowed for init containers with restart "
+                            "policy Always");
 }
 
 /* A host port may be used once in a pod; in the host's network it is the container's own. */
@@ -366,10 +441,8 @@ static void check_host_ports(const cJSON *c, bool host_network, struct strmap *u
         if (!host)
             continue;
         if (host_network && host != container)
-            field_invalid_int(e, PATH_CHILD(&at, "containerPort"), container,
-                              "must match `hostPort` when `hostNetwork` is true");
-        if (!used)
-            continue;
+            field_invalid_int(e, PATH_CHILD(&at, "hostPort"), host,
+                              "must match `containerPort` when `hostNetwork` is true");
         cleanup_free char *key = mem_printf("%s/%s/%lld", text_of(port, "protocol"),
                                             text_of(port, "hostIP"), (long long)host);
         if (!strmap_add(used, key))
@@ -385,7 +458,9 @@ void check_containers(const cJSON *spec, const struct field_path *p, struct fiel
     EACH(v, json_get(spec, "volumes"))
     {
         bool claimed = json_get(v, "persistentVolumeClaim") || json_get(v, "ephemeral");
-        strmap_at(&volumes, text_of(v, "name"))->number = claimed ? CLAIMED_VOLUME : ANY_VOLUME;
+        strmap_at(&volumes, text_of(v, "name"))->number = claimed                   ? CLAIMED_VOLUME
+                                                          : json_get(v, "emptyDir") ? EMPTY_DIR
+                                                                                    : ANY_VOLUME;
     }
     EACH(claim, json_get(spec, "resourceClaims"))
     {
@@ -404,12 +479,17 @@ void check_containers(const cJSON *spec, const struct field_path *p, struct fiel
             check_mounts(c, &volumes, &at, e);
             check_volume_devices(c, &volumes, &at, e);
             check_container_claims(c, &claims, &at, e);
+            check_env_files(c, &volumes, &at, e);
+            check_restarts(c, spec, l == 0, &at, e);
+            check_container_on_host(c, spec, &at, e);
             check_sleeps(c, spec, &at, e);
             if (l == 1)
                 check_init(c, &at, e);
             if (l < 2) {
-                check_thresholds(c, &at, e);
-                check_host_ports(c, host_network, l == 0 ? &host_ports : NULL, &at, e);
+                check_probes(c, &at, e);
+                cleanup_strmap struct strmap own_ports = {0}; /* init containers run one by one */
+                check_host_ports(c, host_network && l == 0, l == 0 ? &host_ports : &own_ports, &at,
+                                 e);
             }
         }
     }

@@ -17,16 +17,23 @@ const char *text_of(const cJSON *o, const char *name)
     return s ? s : "";
 }
 
+void check_format(const char *text, const char *(*format)(const char *), const struct field_path *p,
+                  struct field_errors *e)
+{
+    const char *why = format(text);
+    if (why)
+        field_invalid_str(e, p, text, "%s", why);
+    if (why && !*text && (format == name_qualified || format == name_caseless_qualified))
+        field_invalid_str(e, p, text, "%s", name_qualified("-")); /* Kubernetes names both faults */
+}
+
 void check_name(const char *name, const char *(*check)(const char *), const struct field_path *p,
                 struct field_errors *e)
 {
-    if (!*name) {
+    if (*name)
+        check_format(name, check, p, e);
+    else
         field_required(e, p, "");
-        return;
-    }
-    const char *why = check(name);
-    if (why)
-        field_invalid_str(e, p, name, "%s", why);
 }
 
 void check_non_negative(const cJSON *o, const char *name, const struct field_path *p, struct field_errors *e)
@@ -39,9 +46,7 @@ void check_non_negative(const cJSON *o, const char *name, const struct field_pat
 void check_int_or_port_name(const cJSON *v, const struct field_path *p, struct field_errors *e)
 {
     if (cJSON_IsString(v)) {
-        const char *why = name_port(v->valuestring);
-        if (why)
-            field_invalid_str(e, p, v->valuestring, "%s", why);
+        check_format(v->valuestring, name_port, p, e);
         return;
     }
     int64_t n = cJSON_IsNumber(v) ? json_number_int(v) : 0;
@@ -60,12 +65,8 @@ void check_immutable(const cJSON *now, const cJSON *old, const char *name, const
 void check_labels(const cJSON *labels, const struct field_path *p, struct field_errors *e)
 {
     EACH (l, labels) {
-        const char *why = name_qualified(l->string);
-        if (why)
-            field_invalid_str(e, p, l->string, "%s", why);
-        why = cJSON_IsString(l) ? name_label_value(l->valuestring) : NULL;
-        if (why)
-            field_invalid_str(e, p, l->valuestring, "%s", why);
+        check_format(l->string, name_qualified, p, e);
+        check_format(cJSON_IsString(l) ? l->valuestring : "", name_label_value, p, e);
     }
 }
 
@@ -73,21 +74,19 @@ void check_annotations(const cJSON *annotations, const struct field_path *p, str
 {
     size_t total = 0;
     EACH (a, annotations) {
-        const char *why = name_caseless_qualified(a->string);
-        if (why)
-            field_invalid_str(e, p, a->string, "%s", why);
+        check_format(a->string, name_caseless_qualified, p, e);
         total += strlen(a->string) + (cJSON_IsString(a) ? strlen(a->valuestring) : 0);
     }
     if (total > ANNOTATIONS_MAX)
         field_too_long(e, p, ANNOTATIONS_MAX);
 }
 
-void check_label_selector(const cJSON *selector, const struct field_path *p, struct field_errors *e)
+void check_label_requirements(const cJSON *list, bool any_operator, const struct field_path *p,
+                              struct field_errors *e)
 {
-    check_labels(json_get(selector, "matchLabels"), PATH_CHILD(p, "matchLabels"), e);
     int i = 0;
-    EACH (x, json_get(selector, "matchExpressions")) {
-        const struct field_path list = {p, "matchExpressions", NULL, 0}, at = {&list, NULL, NULL, i++};
+    EACH (x, list) {
+        const struct field_path at = {p, NULL, NULL, i++};
         const char *op = text_of(x, "operator"), *key = text_of(x, "key");
         const cJSON *values = json_get(x, "values");
         bool has_values = values && values->child;
@@ -99,7 +98,7 @@ void check_label_selector(const cJSON *selector, const struct field_path *p, str
             if (has_values)
                 field_forbidden(e, PATH_CHILD(&at, "values"),
                                 "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
-        } else {
+        } else if (!any_operator) {
             field_invalid_str(e, PATH_CHILD(&at, "operator"), op, "not a valid selector operator");
         }
         const char *why = name_qualified(key);
@@ -114,6 +113,13 @@ void check_label_selector(const cJSON *selector, const struct field_path *p, str
             k++;
         }
     }
+}
+
+void check_label_selector(const cJSON *selector, const struct field_path *p, struct field_errors *e)
+{
+    check_labels(json_get(selector, "matchLabels"), PATH_CHILD(p, "matchLabels"), e);
+    check_label_requirements(json_get(selector, "matchExpressions"), false,
+                             PATH_CHILD(p, "matchExpressions"), e);
 }
 
 /* Of GROUP/VERSION or VERSION; "" when it is neither. */
@@ -149,23 +155,26 @@ static void check_owners(const cJSON *owners, const struct field_path *p, struct
     }
 }
 
-static void check_finalizers(const cJSON *finalizers, bool any, const struct field_path *p, struct field_errors *e)
+void check_finalizer_names(const cJSON *finalizers, const struct field_path *p,
+                           struct field_errors *e)
 {
-    bool orphan = false, foreground = false;
     int i = 0;
     EACH (f, finalizers) {
         const char *s = cJSON_IsString(f) ? f->valuestring : "";
-        const char *why = name_qualified(s);
-        if (why)
-            field_invalid_str(e, p, s, "%s", why);
-        else if (!any && !strchr(s, '/') && !one_of(s, "kubernetes,orphan,foregroundDeletion"))
-            field_invalid_str(e, PATH_INDEX(p, i), s,
-                              "name is neither a standard finalizer name nor is it fully qualified");
-        orphan |= !strcmp(s, "orphan");
-        foreground |= !strcmp(s, "foregroundDeletion");
+        if (!strchr(s, '/') && !one_of(s, "kubernetes,orphan,foregroundDeletion"))
+            field_invalid_str(
+                e, PATH_INDEX(p, i), s,
+                "name is neither a standard finalizer name nor is it fully qualified");
         i++;
     }
-    if (orphan && foreground)
+}
+
+static void check_finalizers(const cJSON *finalizers, const struct field_path *p,
+                             struct field_errors *e)
+{
+    EACH (f, finalizers)
+        check_format(cJSON_IsString(f) ? f->valuestring : "", name_qualified, p, e);
+    if (json_has_str(finalizers, "orphan") && json_has_str(finalizers, "foregroundDeletion"))
         field_invalid(e, p, finalizers, "finalizer orphan and foregroundDeletion cannot be both set");
 }
 
@@ -198,13 +207,6 @@ static void check_meta_update(const cJSON *now, const cJSON *old, const struct f
                         buf_str(&added));
 }
 
-/* As in Kubernetes, whose servers of these groups are made without the rule. */
-static bool has_any_finalizer(const struct schema_type *t)
-{
-    return schema_is_custom(t) ||
-           one_of(t->group, "admissionregistration.k8s.io,apiextensions.k8s.io,apiregistration.k8s.io");
-}
-
 void validate_object_meta(const struct schema_type *t, const cJSON *object, const cJSON *old, bool namespaced,
                           struct field_errors *e)
 {
@@ -230,7 +232,7 @@ void validate_object_meta(const struct schema_type *t, const cJSON *object, cons
     check_labels(json_get(meta, "labels"), PATH_CHILD(p, "labels"), e);
     check_annotations(json_get(meta, "annotations"), PATH_CHILD(p, "annotations"), e);
     check_owners(json_get(meta, "ownerReferences"), PATH_CHILD(p, "ownerReferences"), e);
-    check_finalizers(json_get(meta, "finalizers"), has_any_finalizer(t), PATH_CHILD(p, "finalizers"), e);
+    check_finalizers(json_get(meta, "finalizers"), PATH_CHILD(p, "finalizers"), e);
     if (old)
         check_meta_update(meta, json_get(old, "metadata"), p, e);
 }
@@ -243,4 +245,16 @@ void check_kind_name(const char *kind, const struct field_path *p, struct field_
     const char *why = name_dns1035_label(lower);
     if (why)
         field_invalid_str(e, p, kind, "may have mixed case, but should otherwise match: %s", why);
+}
+
+/* Objects that are made from a template get only its labels and annotations. */
+void check_template_metadata(const cJSON *meta, const struct field_path *p, struct field_errors *e)
+{
+    check_labels(json_get(meta, "labels"), PATH_CHILD(p, "labels"), e);
+    check_annotations(json_get(meta, "annotations"), PATH_CHILD(p, "annotations"), e);
+    check_unset(
+        meta,
+        "name,generateName,namespace,selfLink,uid,resourceVersion,generation,creationTimestamp,"
+        "deletionTimestamp,deletionGracePeriodSeconds,ownerReferences,finalizers,managedFields",
+        "cannot be set", p, e);
 }

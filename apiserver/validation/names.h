@@ -5,6 +5,8 @@
 /* Resources that quotas count; what a limit is about. */
 const char *name_quota_resource(const char *s);
 const char *name_limit_type(const char *s);
+const char *name_container_resource(const char *s);
+const char *name_extended_resource(const char *s); /* "example.com/gpu" */
 /* A search domain of a pod's resolver. */
 const char *name_dns_search(const char *s);
 

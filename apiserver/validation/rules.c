@@ -36,7 +36,9 @@ static void judge_number(const struct schema_rules *r, const cJSON *v, const str
                          struct field_errors *e)
 {
     int64_t n = v ? json_number_int(v) : 0;
-    if (n < r->min || n > r->max || (n == r->min && r->flags & SCHEMA_ABOVE_MIN))
+    if (n > r->max && r->flags & SCHEMA_ABOVE_MIN)
+        field_invalid_int(e, p, n, "must be less than or equal to %lld", (long long)r->max);
+    else if (n < r->min || n > r->max || (n == r->min && r->flags & SCHEMA_ABOVE_MIN))
         wrong_number(r, NULL, n, p, e);
 }
 
@@ -70,9 +72,10 @@ static void judge_text(const struct schema_rules *r, const char *text, const str
     if (r->max_length && strlen(text) > r->max_length)
         r->says ? field_invalid_str(e, p, text, "%s", r->says)
                 : field_too_long(e, p, (int)r->max_length);
-    const char *why = r->format ? r->format(text) : NULL;
-    if (why)
-        field_invalid_str(e, p, text, "%s", r->says ? r->says : why);
+    if (r->format && !r->says)
+        check_format(text, r->format, p, e);
+    else if (r->format && r->format(text))
+        field_invalid_str(e, p, text, "%s", r->says);
 }
 
 static void judge_object(const struct schema_type *t, const cJSON *v, const cJSON *old,
@@ -91,7 +94,7 @@ static void judge_value(const struct schema_field *f, const cJSON *v, const cJSO
         judge_number(r, v, said_of, e);
     else if (f->value == SCHEMA_QUANTITY)
         judge_quantity(r, v, said_of, e);
-    else if (f->value == SCHEMA_MESSAGE && cJSON_IsObject(v))
+    else if (f->value == SCHEMA_MESSAGE)
         judge_object(f->type, v, old, p, e);
 }
 
@@ -196,9 +199,8 @@ static void judge_map(const struct schema_field *f, const cJSON *v, const struct
     EACH(m, v)
     {
         const struct field_path at = {p, NULL, m->string, 0};
-        const char *why = r->key_format ? r->key_format(m->string) : NULL;
-        if (why)
-            field_invalid_str(e, &at, m->string, "%s", why);
+        if (r->key_format)
+            check_format(m->string, r->key_format, &at, e);
         judge_value(f, m, NULL, &at, e);
     }
     if (r->max_items && cJSON_GetArraySize(v) > (int)r->max_items)

@@ -1,9 +1,12 @@
 /* Checks that kinds of several groups have in common. */
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/validation/common.h"
 #include "common/json.h"
+#include "common/mem.h"
+#include "common/quantity.h"
 #include "common/strmap.h"
 
 void check_wildcard(const cJSON *rule, const char *name, const char *called,
@@ -41,10 +44,8 @@ void check_endpoint_ip(const cJSON *v, const struct field_path *p, struct field_
         return;
     }
     bool four = inet_pton(AF_INET, ip, &v4) == 1;
-    if (!four && inet_pton(AF_INET6, ip, &a) == 1 && IN6_IS_ADDR_V4MAPPED(&a)) {
-        memcpy(&v4, &a.s6_addr[12], sizeof v4);
-        four = true;
-    }
+    if (!four)
+        inet_pton(AF_INET6, ip, &a);
     uint32_t n = four ? ntohl(v4.s_addr) : 0;
     if (four ? n == 0 : IN6_IS_ADDR_UNSPECIFIED(&a))
         field_invalid_str(e, p, ip, "may not be unspecified (%s)", ip);
@@ -101,4 +102,108 @@ const cJSON *find_named(const cJSON *list, const char *name)
             return element;
     }
     return NULL;
+}
+
+void check_unset(const cJSON *o, const char *members, const char *why, const struct field_path *p,
+                 struct field_errors *e)
+{
+    EACH (member, o) {
+        bool empty = cJSON_IsNull(member) || (cJSON_IsArray(member) && !member->child);
+        if (!empty && one_of(member->string, members))
+            field_forbidden(e, PATH_CHILD(p, member->string), "%s", why);
+    }
+}
+
+const char *name_extended_resource(const char *s)
+{
+    return strchr(s, '/') && !strstr(s, "kubernetes.io/") && strncmp(s, "requests.", 9) != 0 &&
+                   !name_qualified(s)
+               ? NULL
+               : "must be a valid extended resource name";
+}
+
+const char *name_container_resource(const char *s)
+{
+    const char *why = name_qualified(s);
+    if (why || is_standard_resource(s) || strstr(s, "kubernetes.io/"))
+        return why;
+    if (!strchr(s, '/'))
+        return "must be a standard resource for containers";
+    return name_extended_resource(s) ? "doesn't follow extended resource name standard" : NULL;
+}
+
+void check_amount(const cJSON *amount, const struct field_path *p, struct field_errors *e)
+{
+    static const char counted[] =
+        "pods,resourcequotas,services,replicationcontrollers,secrets,configmaps,"
+        "persistentvolumeclaims,services.nodeports,services.loadbalancers";
+    struct quantity q;
+    if (!cJSON_IsString(amount) || !quantity_parse(amount->valuestring, &q))
+        return;
+    if (q.nano < 0)
+        field_invalid(e, p, amount, NEGATIVE);
+    if (q.nano % 1000000000 &&
+        (one_of(amount->string, counted) || !name_extended_resource(amount->string)))
+        field_invalid(e, p, amount, "must be an integer");
+}
+
+void check_amounts(const cJSON *amounts, const struct field_path *p, struct field_errors *e)
+{
+    EACH (amount, amounts)
+        check_amount(amount, PATH_KEY(p, amount->string), e);
+}
+
+/* The reason of a metav1.Condition. */
+const char *name_condition_reason(const char *s)
+{
+    size_t n = 0;
+    while (isalnum((unsigned char)s[n]) || (s[n] && strchr("_,:", s[n])))
+        n++;
+    return isalpha((unsigned char)*s) && !s[n] && !strchr(",:", s[n - 1])
+               ? NULL
+               : "a condition reason must start with alphabetic character, optionally followed by "
+                 "a string of alphanumeric characters or '_,:', and must end with an alphanumeric "
+                 "character or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName',  or "
+                 "'ReasonA,ReasonB',  or 'ReasonA:ReasonB', regex used for validation is "
+                 "'[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?')";
+}
+
+/* A metav1.Condition, of the kinds that look at theirs. */
+void check_status_condition(const cJSON *c, const struct field_path *p, struct field_errors *e)
+{
+    check_format(text_of(c, "type"), name_qualified, PATH_CHILD(p, "type"), e);
+    if (!one_of(text_of(c, "status"), "False,True,Unknown"))
+        field_not_supported(e, PATH_CHILD(p, "status"), text_of(c, "status"), "False,True,Unknown");
+    check_non_negative(c, "observedGeneration", p, e);
+    if (!*text_of(c, "lastTransitionTime"))
+        field_required(e, PATH_CHILD(p, "lastTransitionTime"), "");
+    check_name(text_of(c, "reason"), name_condition_reason, PATH_CHILD(p, "reason"), e);
+}
+
+void check_canonical_ip(const char *text, const struct field_path *p, struct field_errors *e)
+{
+    unsigned char bytes[16];
+    char canonical[INET6_ADDRSTRLEN];
+    int n = (int)strcspn(text, "/");
+    cleanup_free char *ip = mem_strndup(text, (size_t)n);
+    if (inet_pton(AF_INET6, ip, bytes) == 1 &&
+        inet_ntop(AF_INET6, bytes, canonical, sizeof canonical) && strcmp(canonical, ip) != 0)
+        field_invalid_str(e, p, text, "must be in canonical form (\"%s%s\")", canonical, text + n);
+}
+
+void check_not_empty(const cJSON *text, const struct field_path *p, struct field_errors *e)
+{
+    if (!cJSON_IsString(text) || !*text->valuestring)
+        field_required(e, p, "");
+}
+
+static bool is_ipv6(const cJSON *item)
+{
+    return strchr(cJSON_IsString(item) ? item->valuestring : text_of(item, "ip"), ':') != NULL;
+}
+
+bool is_one_per_family(const cJSON *list)
+{
+    const cJSON *second = cJSON_GetArrayItem(list, 1);
+    return !second || (!second->next && is_ipv6(list->child) != is_ipv6(second));
 }

@@ -58,6 +58,35 @@ void check_iscsi(const cJSON *iscsi, const struct field_path *p, struct field_er
         field_required(e, PATH_CHILD(p, "secretRef"), "");
 }
 
+void check_volume(const cJSON *volume, const struct field_path *p, struct field_errors *e)
+{
+    const char *name = text_of(volume, "name");
+    if (json_path(volume, "iscsi.initiatorName") &&
+        strlen(name) + 1 + strlen(json_str_or(volume, "iscsi.targetPortal", "")) > 64)
+        field_invalid_str(e, PATH_CHILD(p, "name"), name,
+                          "Total length of <volume name>:<iscsi.targetPortal> must be under 64 "
+                          "characters if iscsi.initiatorName is specified.");
+}
+
+const char *name_flex_option(const char *s)
+{
+    cleanup_free char *domain = mem_strndup(s, strcspn(s, "/"));
+    return name_is_or_below(domain, "kubernetes.io") || name_is_or_below(domain, "k8s.io")
+               ? "kubernetes.io and k8s.io namespaces are reserved"
+               : NULL;
+}
+
+const char *name_registries(const char *s)
+{
+    for (size_t n;; s += n + 1) {
+        n = strcspn(s, ",");
+        if (!memchr(s, ':', n))
+            return "must be a host:port pair or multiple pairs separated by commas";
+        if (!s[n])
+            return NULL;
+    }
+}
+
 void check_azure_disk(const cJSON *disk, const struct field_path *p, struct field_errors *e)
 {
     const char *kind = text_of(disk, "kind"), *uri = text_of(disk, "diskURI");
@@ -119,6 +148,17 @@ static void check_reference(const cJSON *ref, bool has_namespace, const struct f
     check_name(text_of(ref, "name"), name_dns_subdomain, PATH_CHILD(p, "name"), e);
     if (has_namespace)
         check_name(text_of(ref, "namespace"), name_dns_label, PATH_CHILD(p, "namespace"), e);
+}
+
+void check_named(const cJSON *ref, const struct field_path *p, struct field_errors *e)
+{
+    check_not_empty(json_get(ref, "name"), PATH_CHILD(p, "name"), e);
+}
+
+void check_named_in_namespace(const cJSON *ref, const struct field_path *p, struct field_errors *e)
+{
+    check_named(ref, p, e);
+    check_not_empty(json_get(ref, "namespace"), PATH_CHILD(p, "namespace"), e);
 }
 
 void check_secret_reference(const cJSON *ref, const struct field_path *p, struct field_errors *e)
@@ -198,6 +238,14 @@ void validate_persistentvolume(const cJSON *object, const cJSON *old, const stru
 
 /* --- claims --- */
 
+const char *name_claim_resource(const char *s)
+{
+    const char *why = name_qualified(s);
+    return why || !strcmp(s, "storage") || !name_extended_resource(s)
+               ? why
+               : "must be \"storage\" or have a domain";
+}
+
 static void check_data_source(const cJSON *source, const struct field_path *p,
                               struct field_errors *e)
 {
@@ -241,11 +289,11 @@ void check_claim(const cJSON *spec, const struct field_path *p, struct field_err
         field_invalid_str(e, p, "dataSource",
                           "may not be specified when dataSourceRef.namespace is specified");
     else if (!json_equal(source, ref))
-        field_invalid_str(e, p, "dataSource", "must match dataSourceRef");
+        field_invalid(e, p, source, "must match dataSourceRef");
 }
 
-/* The volume's name may be filled in, a bound claim may grow, the class of attributes may change.
- */
+/* The volume's name and a missing class may be filled in. A bound claim may get another size, above
+ * what it has already, and another class of attributes. */
 void validate_persistentvolumeclaim(const cJSON *object, const cJSON *old,
                                     const struct subresource *sub, struct field_errors *e)
 {
@@ -254,27 +302,30 @@ void validate_persistentvolumeclaim(const cJSON *object, const cJSON *old,
         return;
     const cJSON *spec = json_get(object, "spec");
     cleanup_json cJSON *now = json_dup(spec), *before = json_dup(json_get(old, "spec"));
-    if (!*text_of(before, "volumeName")) {
+    if (!*text_of(before, "volumeName"))
         json_remove(now, "volumeName");
-        if (!json_get(before, "storageClassName")) /* the default class came later */
-            json_remove(now, "storageClassName");
-    }
+    if (!json_get(before, "storageClassName"))
+        json_remove(now, "storageClassName");
     bool bound = !strcmp(json_str_or(old, "status.phase", ""), "Bound");
     cJSON *const both[] = {now, before};
-    for (int i = 0; i < 2; i++) {
-        if (bound)
-            json_remove(both[i], "resources");
-        if (bound)
-            json_remove(both[i], "volumeAttributesClassName");
+    for (int i = 0; bound && i < 2; i++) {
+        json_remove(both[i], "resources.requests.storage");
+        json_remove(both[i], "volumeAttributesClassName");
     }
     if (!json_equal(now, before))
         field_forbidden(e, SPEC,
                         "spec is immutable after creation except resources.requests and "
                         "volumeAttributesClassName for bound claims");
-    if (bound &&
-        quantity_text_value(json_str(spec, "resources.requests.storage")) <
-            quantity_text_value(json_str(json_get(old, "spec"), "resources.requests.storage")))
+    int64_t size = quantity_text_value(json_str(spec, "resources.requests.storage"));
+    if (size < quantity_text_value(json_str(old, "spec.resources.requests.storage")) &&
+        size <= quantity_text_value(json_str(old, "status.capacity.storage")))
+        field_forbidden(e, PATH_CHILD(SPEC, "resources.requests.storage"),
+                        "field can not be less than status.capacity");
+    if (json_path(old, "status.currentVolumeAttributesClassName") &&
+        *json_str_or(old, "spec.volumeAttributesClassName", "") &&
+        !*text_of(spec, "volumeAttributesClassName"))
         field_forbidden(
-            e, PATH_CHILD(PATH_CHILD(PATH_CHILD(SPEC, "resources"), "requests"), "storage"),
-            "field can not be less than status.capacity");
+            e, PATH_CHILD(SPEC, "volumeAttributesClassName"),
+            "update to %s is forbidden when status.currentVolumeAttributesClassName is not nil",
+            json_get(spec, "volumeAttributesClassName") ? "empty string" : "nil");
 }

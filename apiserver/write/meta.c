@@ -51,10 +51,12 @@ bool meta_before_create(const struct write *w, cJSON *object, struct error **err
         error_set(err, 500, "", "resourceVersion should not be set on objects to be created");
         return false;
     }
-    static const char *const server_only[] = {"resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds",
-                                              "selfLink", "generation"};
+    static const char *const server_only[] = {"resourceVersion", "deletionTimestamp",
+                                              "deletionGracePeriodSeconds", "selfLink"};
     for (size_t i = 0; i < ARRAY_LEN(server_only); i++)
         json_remove(meta, server_only[i]);
+    if (json_int(meta, "generation", 0) >= 0) /* a negative one is refused */
+        json_remove(meta, "generation");
     char uid[37], now[TIME_TEXT_MAX];
     meta_uuid(uid);
     meta_now(now);
@@ -89,15 +91,15 @@ bool meta_before_update(const struct write *w, cJSON *object, const cJSON *old, 
         api_error_conflict(err, w->r, w->name, API_OBJECT_MODIFIED);
         return false;
     }
-    /* A changed creation time is refused by validation; one left out is meant to stay. */
-    if (!json_get(meta, "creationTimestamp"))
-        copy_field(meta, old_meta, "creationTimestamp");
+    copy_field(meta, old_meta, "creationTimestamp");
     json_remove(meta, "selfLink");
     copy_field(meta, old_meta, "uid");
     copy_field(meta, old_meta, "resourceVersion");
     copy_field(meta, old_meta, "generation");
-    copy_field(meta, old_meta, "deletionTimestamp");
-    copy_field(meta, old_meta, "deletionGracePeriodSeconds");
+    if (meta_deleting(old)) { /* else validation refuses them: only DELETE begins a deletion */
+        copy_field(meta, old_meta, "deletionTimestamp");
+        copy_field(meta, old_meta, "deletionGracePeriodSeconds");
+    }
     return true;
 }
 

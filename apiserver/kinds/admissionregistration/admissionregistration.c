@@ -100,6 +100,7 @@ static struct resource resource_mutatingadmissionpolicybindings = {
     .row = row_policybinding,
     .generation = true,
     .set_defaults = default_policy_binding,
+    .any_finalizers = true,
 };
 
 /* --- MutatingAdmissionPolicy --- */
@@ -149,6 +150,7 @@ static struct resource resource_mutatingadmissionpolicies = {
     .row = row_mutatingpolicy,
     .generation = true,
     .set_defaults = default_admission_policy,
+    .any_finalizers = true,
 };
 
 /* --- MutatingWebhookConfiguration --- */
@@ -248,6 +250,7 @@ static struct resource resource_mutatingwebhookconfigurations = {
     .set_defaults = default_mutatingwebhooks,
     .validate = validate_mutatingwebhookconfiguration,
     .needs_resource_version = true,
+    .any_finalizers = true,
 };
 
 /* --- ValidatingAdmissionPolicy --- */
@@ -282,6 +285,7 @@ static struct resource resource_validatingadmissionpolicies = {
     .prepare = validating_policy_prepare,
     .set_defaults = default_admission_policy,
     .validate = validate_validatingadmissionpolicy,
+    .any_finalizers = true,
 };
 
 /* --- ValidatingAdmissionPolicyBinding --- */
@@ -299,6 +303,7 @@ static struct resource resource_validatingadmissionpolicybindings = {
     .row = row_policybinding,
     .generation = true,
     .set_defaults = default_policy_binding,
+    .any_finalizers = true,
 };
 
 /* --- ValidatingWebhookConfiguration --- */
@@ -331,6 +336,7 @@ static struct resource resource_validatingwebhookconfigurations = {
     .set_defaults = default_validatingwebhooks,
     .validate = validate_validatingwebhookconfiguration,
     .needs_resource_version = true,
+    .any_finalizers = true,
 };
 
 struct resource *const kinds_admissionregistration[] = {&resource_mutatingadmissionpolicybindings,

@@ -52,8 +52,9 @@ static void default_customresourcedefinition(cJSON *o)
         default_string(names, "singular", singular);
         default_string(names, "listKind", list);
     }
-    cJSON *conversion = default_object(spec, "conversion");
-    default_string(conversion, "strategy", "None");
+    if (!json_get(spec, "conversion"))
+        default_string(default_object(spec, "conversion"), "strategy", "None");
+    cJSON *conversion = json_get(spec, "conversion");
     default_int(json_path(conversion, "webhook.clientConfig.service"), "port", 443);
 }
 
@@ -98,6 +99,7 @@ static struct resource resource_customresourcedefinitions = {
     .validates_status = true,
     .needs_resource_version = true,
     .begin_deletion = definition_begin_deletion,
+    .any_finalizers = true,
 };
 
 struct resource *const kinds_apiextensions[] = {&resource_customresourcedefinitions, NULL};

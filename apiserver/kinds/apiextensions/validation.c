@@ -7,6 +7,7 @@
 #include "apiserver/object/group_names.h"
 #include "apiserver/object/resource.h"
 #include "apiserver/validation/common.h"
+#include "common/conditions.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/strmap.h"
@@ -136,6 +137,9 @@ static void check_version(const cJSON *v, const cJSON *old, bool one_schema, con
     if (*text_of(v, "deprecationWarning") && !json_bool(v, "deprecated", false))
         field_invalid_str(e, PATH_CHILD(p, "deprecationWarning"), text_of(v, "deprecationWarning"),
                           "can only be set for deprecated versions");
+    if (json_get(v, "deprecationWarning") && !*text_of(v, "deprecationWarning"))
+        field_invalid_str(e, PATH_CHILD(p, "deprecationWarning"), "",
+                          "must not be an empty string");
     if (!scale)
         return;
     const struct field_path at = {&sub, "scale", NULL, 0};
@@ -203,13 +207,8 @@ static void check_names(const cJSON *names, struct field_errors *e)
     if (!*kind) {
         field_required(e, PATH_CHILD(&at, "kind"), "");
     } else {
-        cleanup_free char *lower = mem_strdup(kind);
-        for (char *c = lower; *c; c++)
-            *c = *c >= 'A' && *c <= 'Z' ? (char)(*c - 'A' + 'a') : *c;
-        const char *why = name_dns1035_label(lower);
-        if (why)
-            field_invalid_str(e, PATH_CHILD(&at, "kind"), kind,
-                              "may have mixed case, but should otherwise match: %s", why);
+        check_kind_name(kind, PATH_CHILD(&at, "kind"), e);
+        check_kind_name(list, PATH_CHILD(&at, "listKind"), e);
         if (!strcmp(kind, list))
             field_invalid_str(e, PATH_CHILD(&at, "listKind"), list,
                               "kind and listKind may not be the same");
@@ -242,18 +241,18 @@ static void check_approval(const cJSON *object, const char *group, struct field_
 }
 
 /* The paths are those of the first version of this API, as Kubernetes tells them. */
-static void check_conversion(const cJSON *conversion, struct field_errors *e)
+static void check_conversion(const cJSON *conversion, bool established, struct field_errors *e)
 {
     const struct field_path at = {SPEC, "conversion", NULL, 0}, client = {&at, "webhookClientConfig", NULL, 0},
                             versions = {&at, "conversionReviewVersions", NULL, 0};
     const char *strategy = text_of(conversion, "strategy");
-    const cJSON *webhook = json_get(conversion, "webhook"), *config = json_get(webhook, "clientConfig");
-    if (*strategy && !one_of(strategy, "None,Webhook"))
-        field_not_supported(e, PATH_CHILD(&at, "strategy"), strategy, "None,Webhook");
+    const cJSON *webhook = json_get(conversion, "webhook"),
+                *config = json_get(webhook, "clientConfig");
     if (!strcmp(strategy, "Webhook")) {
         if (config) {
             check_client_config(config, &client, e);
-            check_ca_bundle(text_of(config, "caBundle"), PATH_CHILD(&client, "caBundle"), e);
+            if (established) /* until then a placeholder may stand there */
+                check_ca_bundle(text_of(config, "caBundle"), PATH_CHILD(&client, "caBundle"), e);
         } else {
             field_required(e, &client, "required when strategy is set to Webhook");
         }
@@ -265,14 +264,6 @@ static void check_conversion(const cJSON *conversion, struct field_errors *e)
         field_forbidden(e, &client, "%s", why);
     if (cJSON_GetArraySize(json_get(webhook, "conversionReviewVersions")))
         field_forbidden(e, &versions, "%s", why);
-}
-
-static bool is_established(const cJSON *object)
-{
-    EACH(c, json_path(object, "status.conditions"))
-    if (!strcmp(text_of(c, "type"), "Established"))
-        return !strcmp(text_of(c, "status"), "True");
-    return false;
 }
 
 void validate_customresourcedefinition(const cJSON *object, const cJSON *old,
@@ -307,8 +298,8 @@ void validate_customresourcedefinition(const cJSON *object, const cJSON *old,
                       json_get(spec, "preserveUnknownFields"),
                       "must be false in order to use defaults in the schema");
     check_names(names, e);
-    check_conversion(json_get(spec, "conversion"), e);
-    if (!old || !is_established(old))
+    check_conversion(json_get(spec, "conversion"), condition_is(old, "Established", "True"), e);
+    if (!old || !condition_is(old, "Established", "True"))
         return;
     const cJSON *before = json_get(old, "spec");
     const struct field_path at = {SPEC, "names", NULL, 0};

@@ -187,9 +187,8 @@ static void check_container_resource(const cJSON *source, const struct field_pat
                                      struct field_errors *e)
 {
     const char *name = text_of(source, "name"), *container = text_of(source, "container");
-    if (*name && !strchr(name, '/') && !is_standard_resource(name))
-        field_invalid_str(e, PATH_CHILD(p, "name"), name,
-                          "must be a standard resource for containers");
+    if (*name)
+        check_format(name, name_container_resource, PATH_CHILD(p, "name"), e);
     if (!*container)
         field_required(e, PATH_CHILD(p, "container"), "must specify a container");
     else
@@ -212,7 +211,7 @@ static void check_target(const cJSON *target, bool utilization, const struct fie
     const char *type = text_of(target, "type");
     if (!*type)
         field_required(e, PATH_CHILD(p, "type"), "must specify a metric target type");
-    else if (!one_of(type, types))
+    if (!one_of(type, types))
         field_invalid_str(e, PATH_CHILD(p, "type"), type,
                           "must be either Utilization, Value, or AverageValue");
     static const char *const values[] = {"value", "averageValue"};
@@ -291,43 +290,6 @@ static void check_metric(const cJSON *m, enum reference_rule rule, const struct 
     }
 }
 
-enum { WINDOW_MAX_S = 3600, PERIOD_MAX_S = 1800 };
-
-static void check_rules(const cJSON *rules, const struct field_path *p, struct field_errors *e)
-{
-    const char *select = text_of(rules, "selectPolicy");
-    const cJSON *window = json_get(rules, "stabilizationWindowSeconds"),
-                *policies = json_get(rules, "policies");
-    int64_t seconds = json_int(rules, "stabilizationWindowSeconds", 0);
-    if (window && seconds < 0)
-        field_invalid_int(e, PATH_CHILD(p, "stabilizationWindowSeconds"), seconds,
-                          "must be greater than or equal to zero");
-    if (window && seconds > WINDOW_MAX_S)
-        field_invalid_int(e, PATH_CHILD(p, "stabilizationWindowSeconds"), seconds,
-                          "must be less than or equal to 3600");
-    if (json_get(rules, "selectPolicy") && !one_of(select, "Disabled,Max,Min"))
-        field_not_supported(e, PATH_CHILD(p, "selectPolicy"), select, "Disabled,Max,Min");
-    const struct field_path list = {p, "policies", NULL, 0};
-    int i = 0;
-    if (rules && !cJSON_GetArraySize(policies))
-        field_required(e, &list, "must specify at least one Policy");
-    EACH (policy, policies) {
-        const struct field_path at = {&list, NULL, NULL, i++};
-        const char *type = text_of(policy, "type");
-        int64_t value = json_int(policy, "value", 0), period = json_int(policy, "periodSeconds", 0);
-        if (!one_of(type, "Percent,Pods"))
-            field_not_supported(e, PATH_CHILD(&at, "type"), type, "Percent,Pods");
-        if (value <= 0)
-            field_invalid_int(e, PATH_CHILD(&at, "value"), value, "must be greater than zero");
-        if (period <= 0)
-            field_invalid_int(e, PATH_CHILD(&at, "periodSeconds"), period,
-                              "must be greater than zero");
-        if (period > PERIOD_MAX_S)
-            field_invalid_int(e, PATH_CHILD(&at, "periodSeconds"), period,
-                              "must be less than or equal to 1800");
-    }
-}
-
 static void validate_horizontalpodautoscaler(const cJSON *object, const cJSON *old,
                                              const struct subresource *sub, struct field_errors *e)
 {
@@ -352,9 +314,6 @@ static void validate_horizontalpodautoscaler(const cJSON *object, const cJSON *o
     int i = 0;
     EACH (m, json_get(spec, "metrics"))
         check_metric(m, described, PATH_INDEX(&metrics, i++), e);
-    const struct field_path behavior = {SPEC, "behavior", NULL, 0};
-    check_rules(json_path(spec, "behavior.scaleUp"), PATH_CHILD(&behavior, "scaleUp"), e);
-    check_rules(json_path(spec, "behavior.scaleDown"), PATH_CHILD(&behavior, "scaleDown"), e);
 }
 
 static struct resource resource_horizontalpodautoscalers = {

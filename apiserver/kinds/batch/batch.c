@@ -258,7 +258,7 @@ static void default_job_spec(cJSON *spec)
         default_int(spec, "completions", 1);
     default_int(spec, "parallelism", 1);
     default_int(spec, "backoffLimit", json_get(spec, "backoffLimitPerIndex") ? INT32_MAX : 6);
-    default_string(spec, "completionMode", "NonIndexed");
+    default_missing(spec, "completionMode", "NonIndexed");
     default_bool(spec, "suspend", false);
     default_missing(spec, "podReplacementPolicy",
                     json_get(spec, "podFailurePolicy") ? "Failed" : "TerminatingOrFailed");

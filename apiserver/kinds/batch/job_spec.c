@@ -277,8 +277,9 @@ static void check_open_template(const cJSON *now, const cJSON *before, struct fi
         json_set(allowed, "affinity.nodeAffinity", json_dup(node_affinity));
     else
         json_remove(allowed, "affinity.nodeAffinity");
-    const cJSON *affinity = json_get(allowed, "affinity");
-    if (affinity && !affinity->child && !json_get(now, "affinity"))
+    if (json_get(now, "affinity"))
+        json_ensure_object(allowed, "affinity");
+    else if (!cJSON_GetArraySize(json_get(allowed, "affinity")))
         json_remove(allowed, "affinity");
     take_resources(allowed, now, "containers");
     take_resources(allowed, now, "initContainers");
@@ -294,7 +295,10 @@ static void check_changes(const cJSON *job, const cJSON *old, struct field_error
         check_immutable(spec, before, "completions", SPEC, e);
     else if (completions && !json_equal(completions, json_get(before, "completions")) && !json_equal(completions, json_get(spec, "parallelism")))
         field_invalid(e, PATH_CHILD(SPEC, "completions"), completions, "can only be modified in tandem with spec.parallelism");
-    if (template_is_open(old))
+    cleanup_json cJSON *meta = json_dup(json_path(spec, "template.metadata"));
+    copy_field(meta, json_path(before, "template.metadata"), "labels");
+    copy_field(meta, json_path(before, "template.metadata"), "annotations");
+    if (template_is_open(old) && json_equal(meta, json_path(before, "template.metadata")))
         check_open_template(json_path(spec, "template.spec"), json_path(before, "template.spec"), e);
     else
         check_immutable(spec, before, "template", SPEC, e);

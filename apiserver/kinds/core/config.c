@@ -28,9 +28,7 @@ static size_t check_data(const cJSON *data, bool encoded, const struct field_pat
 {
     size_t total = 0;
     EACH (v, data) {
-        const char *why = name_config_key(v->string);
-        if (why)
-            field_invalid_str(e, PATH_KEY(p, v->string), v->string, "%s", why);
+        check_format(v->string, name_config_key, PATH_KEY(p, v->string), e);
         size_t n = cJSON_IsString(v) ? strlen(v->valuestring) : 0;
         total += encoded ? n / 4 * 3 : n;
     }
@@ -132,6 +130,18 @@ static void require_key(const cJSON *data, const char *key, struct field_errors 
         field_required(e, PATH_KEY(PATH_ROOT("data"), key), "");
 }
 
+static void require_json(const cJSON *data, const char *key, struct field_errors *e)
+{
+    const char *encoded = text_of(data, key);
+    cleanup_buf struct buf text = {0};
+    buf_add_base64_decoded(&text, encoded, strlen(encoded));
+    cleanup_json cJSON *parsed = json_parse(buf_str(&text), text.len, NULL);
+    require_key(data, key, e);
+    if (json_get(data, key) && !cJSON_IsObject(parsed) && !cJSON_IsNull(parsed))
+        field_invalid_str(e, PATH_KEY(PATH_ROOT("data"), key), "<secret contents redacted>",
+                          "must be a JSON object");
+}
+
 static void validate_secret(const cJSON *object, const cJSON *old, const struct subresource *sub,
                             struct field_errors *e)
 {
@@ -148,9 +158,9 @@ static void validate_secret(const cJSON *object, const cJSON *old, const struct 
                                     "kubernetes.io/service-account.name"),
                            "");
     } else if (!strcmp(type, "kubernetes.io/dockercfg")) {
-        require_key(data, ".dockercfg", e);
+        require_json(data, ".dockercfg", e);
     } else if (!strcmp(type, "kubernetes.io/dockerconfigjson")) {
-        require_key(data, ".dockerconfigjson", e);
+        require_json(data, ".dockerconfigjson", e);
     } else if (!strcmp(type, "kubernetes.io/basic-auth")) {
         if (!json_get(data, "username") && !json_get(data, "password")) {
             field_required(e, PATH_KEY(PATH_ROOT("data"), "username"), "");

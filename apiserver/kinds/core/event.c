@@ -135,24 +135,36 @@ static const char *event_field_value(const cJSON *event, const char *path)
     return *component ? component : json_str_or(event, "reportingComponent", "");
 }
 
-static void check_event_namespace(const cJSON *object, const char *about, struct field_errors *e)
+static void check_event_text(const cJSON *o, const char *name, struct field_errors *e)
 {
-    const char *ns = json_str_or(object, "metadata.namespace", ""),
-               *involved = text_of(json_get(object, about), "namespace");
-    const struct field_path *p = PATH_CHILD(PATH_ROOT(about), "namespace");
-    if (!*involved) {
-        if (strcmp(ns, "default") != 0 && strcmp(ns, "kube-system") != 0)
-            field_invalid_str(e, p, involved, "does not match event.namespace");
-    } else if (strcmp(ns, involved) != 0) {
-        field_invalid_str(e, p, involved, "does not match event.namespace");
-    }
+    const char *s = text_of(o, name);
+    if (!*s)
+        field_required(e, PATH_ROOT(name), "");
+    else if (strlen(s) > 128)
+        field_invalid_str(e, PATH_ROOT(name), "", "can have at most 128 characters");
 }
 
-static void validate_event(const cJSON *object, const cJSON *old, const struct subresource *sub,
+/* An Event with an eventTime is of the newer form, and must say who reports it. */
+static void validate_event(const cJSON *event, const cJSON *old, const struct subresource *sub,
                            struct field_errors *e)
 {
     (void)old, (void)sub;
-    check_event_namespace(object, "involvedObject", e);
+    const char *ns = json_str_or(event, "metadata.namespace", ""),
+               *involved = json_str_or(event, "involvedObject.namespace", "");
+    bool newer = *text_of(event, "eventTime");
+    if (*involved ? !newer && strcmp(ns, involved) != 0
+                  : !one_of(ns, newer ? "default,kube-system" : "default"))
+        field_invalid_str(e, PATH_CHILD(PATH_ROOT("involvedObject"), "namespace"), involved,
+                          "does not match event.namespace");
+    if (!newer)
+        return;
+    check_name(text_of(event, "reportingComponent"), name_qualified,
+               PATH_ROOT("reportingComponent"), e);
+    check_event_text(event, "reportingInstance", e);
+    check_event_text(event, "action", e);
+    check_event_text(event, "reason", e);
+    if (strlen(text_of(event, "message")) > 1024)
+        field_invalid_str(e, PATH_ROOT("message"), "", "can have at most 1024 characters");
 }
 
 static struct resource resource_events = {
@@ -172,6 +184,7 @@ static struct resource resource_events = {
     .ttl_seconds = 3600,
     .create_on_update = true,
     .validate = validate_event,
+    .any_finalizers = true,
 };
 
 /* --- Event of events.k8s.io/v1 --- */
@@ -196,34 +209,27 @@ static cJSON *event_from_stored(const struct resource *r, const cJSON *core_even
     return rename_event_fields(core_event, "events.k8s.io/v1", false);
 }
 
-static void check_event_text(const cJSON *o, const char *name, size_t max, struct field_errors *e)
-{
-    const char *s = text_of(o, name);
-    if (!*s)
-        field_required(e, PATH_ROOT(name), "");
-    else if (strlen(s) > max)
-        field_invalid_str(e, PATH_ROOT(name), "", "can have at most %zu characters", max);
-}
-
 static void validate_event_v1(const cJSON *object, const cJSON *old, const struct subresource *sub,
                               struct field_errors *e)
 {
-    (void)sub;
-    check_event_namespace(object, "regarding", e);
-    if (old)
+    cleanup_json cJSON *event = event_to_stored(NULL, object);
+    validate_event(event, old, sub, e);
+    if (old) {
+        const cJSON *source = json_get(event, "source"),
+                    *before = json_get(old, "deprecatedSource");
+        if (!json_equal_at(source, before, "component") || !json_equal_at(source, before, "host"))
+            field_invalid(e, PATH_ROOT("source"), source, IMMUTABLE);
         return;
-    const char *controller = text_of(object, "reportingController"),
-               *type = text_of(object, "type");
-    if (!*text_of(object, "eventTime"))
+    }
+    if (!*text_of(event, "eventTime"))
         field_required(e, PATH_ROOT("eventTime"), "");
-    check_name(controller, name_qualified, PATH_ROOT("reportingController"), e);
-    check_event_text(object, "reportingInstance", 128, e);
-    check_event_text(object, "action", 128, e);
-    check_event_text(object, "reason", 128, e);
-    if (strlen(text_of(object, "note")) > 1024)
-        field_invalid_str(e, PATH_ROOT("note"), "", "can have at most 1024 characters");
-    if (!one_of(type, "Normal,Warning"))
-        field_invalid_str(e, PATH_ROOT("type"), type, "has to be either Warning or Normal");
+    if (!one_of(text_of(event, "type"), "Normal,Warning"))
+        field_invalid_str(e, PATH_ROOT("type"), "", "has invalid value: %s",
+                          text_of(event, "type"));
+    EACH (member, event)
+        if (one_of(member->string, "firstTimestamp,lastTimestamp,count,source") &&
+            !cJSON_IsNull(member) && (member->child || !cJSON_IsObject(member)))
+            field_invalid_str(e, PATH_ROOT(member->string), "", "needs to be unset");
 }
 
 static struct resource resource_events_v1 = {

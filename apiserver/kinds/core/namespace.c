@@ -43,11 +43,7 @@ static bool namespace_prepare(cJSON *ns, const cJSON *old, const struct subresou
         cJSON *status = cJSON_CreateObject();
         json_map_set_str(status, "phase", "Active");
         json_map_set(ns, "status", status);
-        const cJSON *f;
-        cJSON_ArrayForEach (f, json_path(ns, "spec.finalizers"))
-            if (cJSON_IsString(f) && !strcmp(f->valuestring, "kubernetes"))
-                break;
-        if (!f)
+        if (!json_has_str(json_path(ns, "spec.finalizers"), "kubernetes"))
             cJSON_AddItemToArray(json_ensure_array(ns, "spec.finalizers"),
                                  cJSON_CreateString("kubernetes"));
     } else if (!sub) {
@@ -61,6 +57,7 @@ static bool namespace_prepare(cJSON *ns, const cJSON *old, const struct subresou
 
 static void default_namespace(cJSON *object)
 {
+    default_string(default_object(object, "status"), "phase", "Active");
     cJSON *meta = default_object(object, "metadata");
     const char *name = default_text(meta, "name");
     if (!*name)
@@ -74,23 +71,12 @@ static void validate_namespace(const cJSON *object, const cJSON *old, const stru
                                struct field_errors *e)
 {
     (void)old;
-    int i = 0;
-    EACH (f, json_path(object, "spec.finalizers")) {
-        const struct field_path list = {PATH_ROOT("spec"), "finalizers", NULL, 0};
-        const char *s = cJSON_IsString(f) ? f->valuestring : "", *why = name_qualified(s);
-        if (why)
-            field_invalid_str(e, PATH_INDEX(&list, i), s, "%s", why);
-        else if (!strchr(s, '/') && !one_of(s, "kubernetes,orphan,foregroundDeletion"))
-            field_invalid_str(
-                e, PATH_INDEX(&list, i), s,
-                "name is neither a standard finalizer name nor is it fully qualified");
-        i++;
-    }
+    check_finalizer_names(json_path(object, "spec.finalizers"), PATH_CHILD(SPEC, "finalizers"), e);
     if (!subresource_is_status(sub))
         return;
     const char *phase = json_str_or(object, "status.phase", "");
     bool deleting = json_path(object, "metadata.deletionTimestamp") != NULL;
-    if (deleting ? strcmp(phase, "Terminating") != 0 : !strcmp(phase, "Terminating"))
+    if (strcmp(phase, deleting ? "Terminating" : "Active") != 0)
         field_invalid_str(e, PATH_CHILD(PATH_ROOT("status"), "Phase"), phase,
                           deleting ? "may only be 'Terminating' if `deletionTimestamp` is not empty"
                                    : "may only be 'Active' if `deletionTimestamp` is empty");

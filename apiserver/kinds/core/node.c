@@ -116,9 +116,10 @@ static cJSON *ranges_of(const cJSON *spec)
     return list;
 }
 
-static const char *text_item(const cJSON *v)
+void check_node_amounts(const cJSON *amounts, const struct field_path *p, struct field_errors *e)
 {
-    return cJSON_IsString(v) ? v->valuestring : "";
+    EACH (amount, amounts)
+        check_amount(amount, PATH_CHILD(p, amount->string), e);
 }
 
 static void validate_node(const cJSON *object, const cJSON *old, const struct subresource *sub,
@@ -129,9 +130,7 @@ static void validate_node(const cJSON *object, const cJSON *old, const struct su
                             *id = PATH_CHILD(PATH_ROOT("spec"), "providerID");
     const cJSON *spec = json_get(object, "spec"), *before = json_get(old, "spec");
     cleanup_json cJSON *now = ranges_of(spec), *had = ranges_of(before);
-    const cJSON *second = cJSON_GetArrayItem(now, 1);
-    if (second &&
-        (second->next || !strchr(text_item(now->child), ':') == !strchr(text_item(second), ':')))
+    if (!is_one_per_family(now))
         field_invalid(e, ranges, now, "may specify no more than one CIDR for each IP family");
     if (cJSON_GetArraySize(had) && !json_equal(now, had))
         field_forbidden(e, ranges, "node updates may not change podCIDR except from \"\" to valid");

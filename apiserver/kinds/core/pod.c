@@ -449,7 +449,13 @@ static void check_pod_update(const cJSON *spec, const cJSON *old, struct field_e
         check_added_selectors(json_get(spec, "nodeSelector"), json_get(old, "nodeSelector"),
                               PATH_CHILD(p, "nodeSelector"), e);
         copy_field(munged, old, "nodeSelector");
-        copy_field(munged, old, "affinity");
+        if (json_path(spec, "affinity.nodeAffinity") || json_path(old, "affinity.nodeAffinity")) {
+            copy_field(munged, old, "affinity.nodeAffinity");
+            if (!json_get(old, "affinity") && !cJSON_GetArraySize(json_get(munged, "affinity")))
+                json_remove(munged, "affinity");
+            else
+                json_ensure_object(munged, "affinity");
+        }
     }
     if (!json_equal(munged, old))
         field_forbidden(e, p,
@@ -461,20 +467,61 @@ static void check_pod_update(const cJSON *spec, const cJSON *old, struct field_e
                         "previously negative)");
 }
 
+static void check_pod_ips(const cJSON *status, const char *list, const struct field_path *p,
+                          struct field_errors *e)
+{
+    int i = 0;
+    EACH (item, json_get(status, list))
+        check_format(text_of(item, "ip"), name_ip, PATH_INDEX(PATH_CHILD(p, list), i++), e);
+    if (!is_one_per_family(json_get(status, list)))
+        field_invalid(e, PATH_CHILD(p, list), json_get(status, list),
+                      "may specify no more than one IP for each IP family");
+}
+
+static void check_pod_status(const cJSON *pod, const cJSON *old, struct field_errors *e)
+{
+    const struct field_path *p = PATH_ROOT("status");
+    const cJSON *status = json_get(pod, "status"),
+                *host = cJSON_GetArrayItem(json_get(status, "hostIPs"), 0);
+    const char *first = text_of(cJSON_GetArrayItem(json_get(status, "podIPs"), 0), "ip");
+    if (!strcmp(json_str_or(status, "podIP", first),
+                first)) /* else podIP counts, of an old client */
+        check_pod_ips(status, "podIPs", p, e);
+    check_pod_ips(status, "hostIPs", p, e);
+    if (host && strcmp(text_of(host, "ip"), text_of(status, "hostIP")) != 0)
+        field_invalid_str(e, PATH_CHILD(p, "hostIPs[0].ip"), text_of(host, "ip"),
+                          "must be equal to `hostIP`");
+    if (json_path(old, "status.qosClass"))
+        check_immutable(status, json_get(old, "status"), "qosClass", p, e);
+    int i = 0;
+    EACH (claim, json_get(status, "resourceClaimStatuses")) {
+        const struct field_path at = {PATH_CHILD(p, "resourceClaimStatuses"), NULL, NULL, i++};
+        if (!find_named(json_path(pod, "spec.resourceClaims"), text_of(claim, "name")))
+            field_invalid_str(e, PATH_CHILD(&at, "name"), text_of(claim, "name"),
+                              "must match the name of an entry in `spec.resourceClaims`");
+    }
+}
+
 static void validate_pod(const cJSON *object, const cJSON *old, const struct subresource *sub,
                          struct field_errors *e)
 {
-    if (sub)
-        return; /* the status is the kubelet's word */
     const cJSON *spec = json_get(object, "spec");
+    if (subresource_is_status(sub))
+        check_pod_status(object, old, e);
+    if (sub)
+        return;
+    check_pod_annotations(object, PATH_ROOT("metadata.annotations"), e);
     if (old && json_equal(spec, json_get(old, "spec")))
         return;
     check_image_volumes(json_get(spec, "volumes"), e);
-    if (old)
+    if (old) {
         check_pod_update(spec, json_get(old, "spec"), e);
-    else if (cJSON_GetArraySize(json_get(spec, "ephemeralContainers")))
-        field_forbidden(e, PATH_CHILD(PATH_ROOT("spec"), "ephemeralContainers"),
-                        "cannot be set on create");
+        return;
+    }
+    check_unset(spec, "ephemeralContainers", "cannot be set on create", SPEC, e);
+    if (json_get(spec, "schedulingGates"))
+        check_unset(spec, "nodeName", "cannot be set until all schedulingGates have been cleared",
+                    SPEC, e);
 }
 
 static const char *row_conditions_pod(const cJSON *pod)

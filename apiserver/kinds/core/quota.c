@@ -56,8 +56,7 @@ static void check_limited_names(const cJSON *item, const char *type, const struc
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         EACH (m, json_get(item, lists[i])) {
             const char *why =
-                pods ? standard_resource(m->string, CONTAINER_RESOURCES,
-                                         "must be a standard resource for containers")
+                pods ? name_container_resource(m->string)
                      : standard_resource(m->string, QUOTA_RESOURCES ",storage",
                                          "must be a standard resource type or fully qualified");
             if (why)
@@ -106,6 +105,14 @@ void check_limits(const cJSON *item, const struct field_path *p, struct field_er
                 "defaultRequest", p, e);
     check_order(item, "min", "min", "default", "default", "default", p, e);
     check_order(item, "default", "default", "max", "max", "default", p, e);
+    EACH (request, json_get(item, "defaultRequest")) {
+        const cJSON *limit = json_get(json_get(item, "default"), request->string);
+        if (!may_overcommit(request->string) && cJSON_IsString(limit) && cJSON_IsString(request) &&
+            !json_equal(limit, request))
+            field_invalid(e, PATH_KEY(PATH_CHILD(p, "defaultRequest"), request->string), request,
+                          "default value %s must equal to defaultRequest value %s in %s",
+                          limit->valuestring, request->valuestring, request->string);
+    }
     const cJSON *ratios = json_get(item, "maxLimitRequestRatio");
     EACH (m, ratios) {
         struct quantity ratio, low, high;
@@ -233,6 +240,16 @@ static void default_limitrange(cJSON *o)
     }
 }
 
+/* One without a name gets a UUID. */
+static bool limitrange_prepare(cJSON *range, const cJSON *old, const struct subresource *sub,
+                               struct error **err)
+{
+    (void)old, (void)sub, (void)err;
+    if (!*json_str_or(range, "metadata.name", ""))
+        json_set_str(range, "metadata.name", json_str_or(range, "metadata.uid", ""));
+    return true;
+}
+
 static struct resource resource_limitranges = {
     .group = "",
     .version = "v1",
@@ -244,6 +261,7 @@ static struct resource resource_limitranges = {
     .verbs = VERBS_ALL,
     .storage_prefix = "limitranges",
     .set_defaults = default_limitrange,
+    .prepare = limitrange_prepare,
 };
 
 /* --- ResourceQuota --- */

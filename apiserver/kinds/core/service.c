@@ -111,12 +111,12 @@ static void default_service(cJSON *object)
     if (node_port || balancer || (cluster && external && external->child))
         default_string(spec, "externalTrafficPolicy", "Cluster");
     if (node_port || balancer || cluster)
-        default_string(spec, "internalTrafficPolicy", "Cluster");
+        default_missing(spec, "internalTrafficPolicy", "Cluster");
     if (balancer)
         default_bool(spec, "allocateLoadBalancerNodePorts", true);
     EACH (ingress, json_path(object, "status.loadBalancer.ingress")) {
         if (balancer && *default_text(ingress, "ip"))
-            default_string(ingress, "ipMode", "VIP");
+            default_missing(ingress, "ipMode", "VIP");
     }
 }
 
@@ -243,6 +243,27 @@ static void check_external_policy(const cJSON *spec, const cJSON *old, struct fi
         field_forbidden(e, health, IMMUTABLE);
 }
 
+void check_balancer_ingress(const cJSON *ingress, const struct field_path *p,
+                            struct field_errors *e)
+{
+    if (!*text_of(ingress, "ip"))
+        check_unset(ingress, "ipMode", "may not be specified when `ip` is not set", p, e);
+}
+
+static void check_source_annotation(const cJSON *service, struct field_errors *e)
+{
+    static const char key[] = "service.beta.kubernetes.io/load-balancer-source-ranges";
+    const struct field_path *at = PATH_KEY(PATH_CHILD(PATH_ROOT("metadata"), "annotations"), key);
+    cleanup_free char *ranges =
+        mem_strdup(json_map_str(json_path(service, "metadata.annotations"), key));
+    if (!ranges || json_path(service, "spec.loadBalancerSourceRanges"))
+        return;
+    if (strcmp(json_str_or(service, "spec.type", ""), "LoadBalancer") != 0)
+        field_forbidden(e, at, "may only be used when `type` is 'LoadBalancer'");
+    for (char *rest = ranges[strspn(ranges, " \t\n")] ? ranges : NULL; rest;)
+        check_format(strsep(&rest, ","), name_padded_cidr, at, e);
+}
+
 static void check_balancer(const cJSON *spec, const cJSON *old, struct field_errors *e)
 {
     static const struct {
@@ -286,6 +307,7 @@ static void validate_service(const cJSON *object, const cJSON *old, const struct
         check_cluster_ips(spec, before, e);
     check_external_policy(spec, before, e);
     check_balancer(spec, before, e);
+    check_source_annotation(object, e);
 }
 
 static const struct allocator service_allocator = {service_allocate, service_explain_taken,

@@ -48,10 +48,16 @@ static void claim_add(struct claims *c, char *key_taken, cJSON *object_taken, bo
         (struct storage_claim){.key = key_taken, .release = release, .object = object_taken};
 }
 
+static bool canonical_ip(const char *ip, char out[ADDRESS_TEXT_MAX])
+{
+    struct address a;
+    return address_parse(ip, &a) && address_text(&a, out);
+}
+
 static void claim_ip(struct claims *c, const cJSON *service, const char *ip)
 {
     char name[ADDRESS_TEXT_MAX];
-    if (!address_parse(ip, name))
+    if (!canonical_ip(ip, name))
         return;
     cJSON *o = meta_new_object("networking.k8s.io/v1", "IPAddress", NULL, name);
     json_set_int(o, "metadata.generation", 1);
@@ -63,7 +69,7 @@ static void claim_ip(struct claims *c, const cJSON *service, const char *ip)
 static void release_ip(struct claims *c, const char *ip)
 {
     char name[ADDRESS_TEXT_MAX];
-    if (address_parse(ip, name))
+    if (canonical_ip(ip, name))
         claim_add(c, mem_printf("ipaddresses/%s", name), NULL, true);
 }
 

@@ -2,13 +2,13 @@
  * not need and keeps the allocated values that the client left out. Then, as on create, clusterIP
  * and clusterIPs are made to agree, and the IP families are completed and checked. Addresses and
  * ports are given out in service_alloc.c. */
-#include "apiserver/kinds/core/cidr.h"
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/kinds/strategy.h"
 #include <string.h>
 #include "apiserver/schema/field_errors.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/names.h"
 
 static const char *type_of(const cJSON *service)
 {
@@ -168,7 +168,7 @@ static void join_cluster_ips(cJSON *service, const cJSON *old)
     }
     if (*ip && !*first && old && !strcmp(ip, json_str_or(old, "spec.clusterIP", ""))) {
         copy_if_missing(service, old, "spec.clusterIPs"); /* the second one stays too */
-    } else if (*ip && !*first) {
+    } else if (*ip && !cJSON_GetArraySize(list)) {
         cJSON *new_list = cJSON_CreateArray();
         cJSON_AddItemToArray(new_list, cJSON_CreateString(ip));
         json_set(service, "spec.clusterIPs", new_list);
@@ -227,7 +227,7 @@ static void set_families(cJSON *service, const cJSON *old)
     /* Addresses that are asked for tell their families. */
     for (int i = cJSON_GetArraySize(families); i < 2 && i < cJSON_GetArraySize(ips); i++) {
         const char *ip = text_at(ips, i);
-        if (!address_parse(ip, NULL))
+        if (!is_ip(ip, 0))
             break;
         cJSON_AddItemToArray(families, cJSON_CreateString(strchr(ip, ':') ? "IPv6" : "IPv4"));
     }
@@ -278,7 +278,7 @@ static bool check_families(const cJSON *service, const cJSON *old, struct error 
         else if (i && !strcmp(family, text_at(families, 0)))
             field_duplicate_str(&errors, path, family);
         const char *ip = text_at(ips, i);
-        if (address_parse(ip, NULL) && (strchr(ip, ':') != NULL) != !strcmp(family, "IPv6"))
+        if (is_ip(ip, 0) && (strchr(ip, ':') != NULL) != !strcmp(family, "IPv6"))
             field_invalid_str(&errors, PATH_INDEX(PATH_CHILD(spec, "clusterIPs"), i), ip,
                               "expected an %s value as indicated by `ipFamilies[%d]`", family, i);
         i++;

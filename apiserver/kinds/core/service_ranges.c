@@ -36,8 +36,8 @@ static bool read_ranges(const char *text, struct error **err)
         }
         configured_count++;
     }
-    if (configured_count == 0 ||
-        (configured_count == 2 && configured[0].cidr.family == configured[1].cidr.family)) {
+    if (configured_count == 0 || (configured_count == 2 && configured[0].cidr.base.family ==
+                                                               configured[1].cidr.base.family)) {
         error_setf(
             err,
             "--service-cluster-ip-range: one range is needed, or two of different IP families");
@@ -71,7 +71,7 @@ const char *service_range_family(int index)
 {
     if (index >= configured_count)
         return NULL;
-    return configured[index].cidr.family == AF_INET6 ? "IPv6" : "IPv4";
+    return configured[index].cidr.base.family == AF_INET6 ? "IPv6" : "IPv4";
 }
 
 const char *service_range_text(int index)
@@ -273,7 +273,7 @@ bool service_pool_pick_ip(const struct service_pool *p, int family, char out[ADD
         const struct service_range *r = &p->ranges[i];
         const struct cidr *c = &r->cidr;
         uint64_t offset, upper = c->band && c->band < c->last ? c->band : c->first;
-        if (c->family == family &&
+        if (c->base.family == family &&
             (pick_offset(r, upper, c->last, &offset) ||
              (upper != c->first && pick_offset(r, c->first, upper - 1, &offset)))) {
             cidr_address(c, offset, out);

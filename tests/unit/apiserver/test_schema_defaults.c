@@ -112,7 +112,7 @@ static const struct {
     {"v1", "Service", "{\"spec\":{\"type\":\"ExternalName\",\"externalName\":\"a.b\"}}",
      "{\"spec\":{\"type\":\"ExternalName\",\"externalName\":\"a.b\",\"sessionAffinity\":\"None\"}}"},
     {"v1", "Namespace", "{\"metadata\":{\"name\":\"x\"}}",
-     "{\"metadata\":{\"name\":\"x\",\"labels\":{\"kubernetes.io/metadata.name\":\"x\"}}}"},
+     "{\"metadata\":{\"name\":\"x\",\"labels\":{\"kubernetes.io/metadata.name\":\"x\"}},\"status\":{\"phase\":\"Active\"}}"},
     {"v1", "Secret", "{}", "{\"type\":\"Opaque\"}"},
     {"v1", "Node", "{\"status\":{\"capacity\":{\"cpu\":\"1\"}}}",
      "{\"status\":{\"capacity\":{\"cpu\":\"1\"},\"allocatable\":{\"cpu\":\"1\"}}}"},

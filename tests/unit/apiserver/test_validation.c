@@ -216,7 +216,7 @@ static const struct {
      NULL, "",
      "Pod \"web\" is invalid: [spec.restartPolicy: Unsupported value: \"Maybe\": supported values: "
      "\"Always\", \"OnFailure\", \"Never\", "
-     "spec.dnsConfig: Required value: must provide at least one DNS nameserver when `dnsPolicy` is None]"},
+     "spec.dnsConfig: Required value: must provide `dnsConfig` when `dnsPolicy` is None]"},
     {"v1", "Pod",
      POD("{\"tolerations\":[{\"operator\":\"Equal\"}],\"containers\":[{\"name\":\"a\",\"image\":\"i\"}]}"),
      NULL, "",
@@ -272,21 +272,16 @@ static const struct {
      SERVICE("{\"ports\":[{\"port\":81}],\"externalIPs\":[\"127.0.0.1\"]}"), "", NULL},
     {"v1", "Endpoints",
      "{" META ",\"subsets\":[{\"addresses\":[{\"ip\":\"::ffff:127.0.0.1\"}],\"ports\":[{\"port\":1}]}]}", NULL, "",
-     "Endpoints \"web\" is invalid: subsets[0].addresses[0].ip: Invalid value: \"::ffff:127.0.0.1\": may not be in "
-     "the loopback range (127.0.0.0/8, ::1/128)"},
+     "Endpoints \"web\" is invalid: subsets[0].addresses[0].ip: Invalid value: \"::ffff:127.0.0.1\": must not be an IPv4-mapped IPv6 address"},
     {"discovery.k8s.io/v1", "EndpointSlice",
      "{" META ",\"addressType\":\"IPv6\",\"endpoints\":[{\"addresses\":[\"fe80::1\"]}]}", NULL, "",
      "EndpointSlice.discovery.k8s.io \"web\" is invalid: endpoints[0].addresses[0]: Invalid value: \"fe80::1\": may "
      "not be in the link-local range (169.254.0.0/16, fe80::/10)"},
     {"v1", "Service",
      "{\"metadata\":{\"name\":\"1web\",\"namespace\":\"a\"},\"spec\":{\"ports\":[{\"port\":80}]}}", NULL, "",
-     "Service \"1web\" is invalid: metadata.name: Invalid value: \"1web\": a DNS-1035 label must consist of "
-     "lower case alphanumeric characters "
-     "or '-', start with an alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  "
-     "or 'abc-123', regex used for "
-     "validation is '[a-z]([-a-z0-9]*[a-z0-9])?')"},
+     NULL},
     {"v1", "Namespace", "{\"metadata\":{\"name\":\"a.b\"}}", NULL, "",
-     "Namespace \"a.b\" is invalid: metadata.name: Invalid value: \"a.b\": " LABEL_RULE},
+     "Namespace \"a.b\" is invalid: metadata.name: Invalid value: \"a.b\": must not contain dots"},
     {"v1", "Node",
      "{\"metadata\":{\"name\":\"n\"},\"spec\":{\"taints\":[{\"key\":\"a\",\"effect\":\"Never\"}]}}", NULL, "",
      "Node \"n\" is invalid: metadata.taints[0].effect: Unsupported value: \"Never\": supported values: "
@@ -404,11 +399,11 @@ static const struct {
     {"networking.k8s.io/v1", "IPAddress",
      "{\"metadata\":{\"name\":\"FD00::1\"},\"spec\":{\"parentRef\":{\"resource\":\"a/b\"}}}",
      NULL, "",
-     "IPAddress.networking.k8s.io \"FD00::1\" is invalid: [metadata.name: Invalid value: \"FD00::1\": must be a canonical format IP address, spec.parentRef.resource: Invalid value: \"a/b\": may not contain '/', spec.parentRef.name: Required value]"},
+     "IPAddress.networking.k8s.io \"FD00::1\" is invalid: [spec.parentRef.resource: Invalid value: \"a/b\": may not contain '/', spec.parentRef.name: Required value, metadata.name: Invalid value: \"FD00::1\": must be in canonical form (\"fd00::1\")]"},
     {"networking.k8s.io/v1", "IPAddress",
      "{\"metadata\":{\"name\":\"web\"},\"spec\":{}}",
      NULL, "",
-     "IPAddress.networking.k8s.io \"web\" is invalid: [metadata.name: Invalid value: \"web\": ParseAddr(\"web\"): unable to parse IP, spec.parentRef: Required value]"},
+     "IPAddress.networking.k8s.io \"web\" is invalid: [metadata.name: Invalid value: \"web\": must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff), spec.parentRef: Required value]"},
     {"networking.k8s.io/v1", "ServiceCIDR",
      "{\"metadata\":{\"name\":\"more\"},\"spec\":{\"cidrs\":[\"10.1.0.0/16\",\"fd00:1::/112\"]}}",
      NULL, "",
@@ -420,7 +415,7 @@ static const struct {
     {"networking.k8s.io/v1", "ServiceCIDR",
      "{\"metadata\":{\"name\":\"more\"},\"spec\":{\"cidrs\":[\"10.1.0.5/16\",\"FD00::/112\"]}}",
      NULL, "",
-     "ServiceCIDR.networking.k8s.io \"more\" is invalid: [spec.cidrs[0]: Invalid value: \"10.1.0.5/16\": wrong CIDR format, IP doesn't match network IP address, spec.cidrs[1]: Invalid value: \"FD00::/112\": CIDR not in RFC 5952 canonical format]"},
+     "ServiceCIDR.networking.k8s.io \"more\" is invalid: [spec.cidrs[0]: Invalid value: \"10.1.0.5/16\": must not have bits set beyond the prefix length, spec.cidrs[1]: Invalid value: \"FD00::/112\": must be in canonical form (\"fd00::/112\")]"},
     {"networking.k8s.io/v1", "ServiceCIDR",
      "{\"metadata\":{\"name\":\"more\"},\"spec\":{\"cidrs\":[\"10.1.0.0/16\",\"fd00::/112\"]}}",
      "{\"metadata\":{\"name\":\"more\"},\"spec\":{\"cidrs\":[\"10.1.0.0/16\"]}}", "",

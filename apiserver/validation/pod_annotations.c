@@ -1,0 +1,62 @@
+/* The annotations of a pod or a pod template that mean something to Kubernetes. */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include "apiserver/validation/common.h"
+#include "common/json.h"
+
+static const char *after_prefix(const char *s, const char *prefix)
+{
+    return strncmp(s, prefix, strlen(prefix)) != 0 ? NULL : s + strlen(prefix);
+}
+
+static bool is_deletion_cost(const char *s)
+{
+    char *end;
+    long long n = strtoll(s, &end, 10);
+    bool plain = *s == '-' || (isdigit((unsigned char)*s) && (*s != '0' || !s[1]));
+    return plain && !*end && n >= INT32_MIN && n <= INT32_MAX;
+}
+
+static void check_apparmor_annotation(const cJSON *spec, const char *container, const char *profile,
+                                      const struct field_path *p, struct field_errors *e)
+{
+    if (!find_named(json_get(spec, "containers"), container) &&
+        !find_named(json_get(spec, "initContainers"), container) &&
+        !find_named(json_get(spec, "ephemeralContainers"), container))
+        field_invalid_str(e, p, container, "container not found");
+    if (*profile && !one_of(profile, "runtime/default,unconfined") &&
+        !after_prefix(profile, "localhost/"))
+        field_invalid_str(e, p, profile, "invalid AppArmor profile name: \"%s\"", profile);
+}
+
+static void check_seccomp_annotation(const char *profile, const struct field_path *p,
+                                     struct field_errors *e)
+{
+    const char *file = after_prefix(profile, "localhost/");
+    if (file)
+        check_format(file, name_descending_path, p, e);
+    else if (!one_of(profile, "runtime/default,docker/default,unconfined"))
+        field_invalid_str(e, p, profile, "must be a valid seccomp profile");
+}
+
+void check_pod_annotations(const cJSON *pod, const struct field_path *p, struct field_errors *e)
+{
+    const cJSON *spec = json_get(pod, "spec");
+    EACH (a, json_path(pod, "metadata.annotations")) {
+        const char *key = a->string, *value = cJSON_IsString(a) ? a->valuestring : "",
+                   *container =
+                       after_prefix(key, "container.apparmor.security.beta.kubernetes.io/");
+        if (container)
+            check_apparmor_annotation(spec, container, value, PATH_KEY(p, key), e);
+        else if (!strcmp(key, "seccomp.security.alpha.kubernetes.io/pod") ||
+                 after_prefix(key, "container.seccomp.security.alpha.kubernetes.io/"))
+            check_seccomp_annotation(value, PATH_CHILD(p, key), e);
+        else if (!strcmp(key, "kubernetes.io/config.mirror") && !*text_of(spec, "nodeName"))
+            field_invalid_str(e, PATH_KEY(p, key), value,
+                              "must set spec.nodeName if mirror pod annotation is set");
+        else if (!strcmp(key, "controller.kubernetes.io/pod-deletion-cost") &&
+                 !is_deletion_cost(value))
+            field_invalid_str(e, PATH_KEY(p, key), value, "must be a 32bit integer");
+    }
+}
