@@ -1,10 +1,12 @@
 # shellcheck shell=bash
 # Sourced, after lib.sh and control-plane.sh: our apiserver and the real kube-apiserver side by side on loopback, each on a store of its own.
 #   both_apiservers_start PORT     sets API and PEER_API (URLs), PEER_PID and WORK (a folder); all ends with the script
+# PEER_GATES names more feature gates of the peer, with commas between.
 PEER_PROGRAM=build/conformance/kubernetes/bin/kube-apiserver
 
 peer_apiserver_start() {
     local port=$1 pki=$CP_DIR/pki store=http://127.0.0.1:$(($1 + 1)) peers=http://127.0.0.1:$(($1 + 2))
+    local gates=MutatingAdmissionPolicy${PEER_GATES:+,$PEER_GATES}
     PEER_API=https://127.0.0.1:$port
     etcd --data-dir="$WORK/etcd" --listen-client-urls="$store" --advertise-client-urls="$store" --listen-peer-urls="$peers" \
         --initial-advertise-peer-urls="$peers" --initial-cluster="default=$peers" --log-level=error >"$WORK/etcd.log" 2>&1 &
@@ -14,7 +16,7 @@ peer_apiserver_start() {
         --tls-cert-file="$pki/server.crt" --tls-private-key-file="$pki/server.key" --client-ca-file="$pki/ca.crt" \
         --service-account-key-file="$pki/sa.pub" --service-account-signing-key-file="$pki/sa.key" \
         --service-account-issuer=https://kubernetes.default.svc.cluster.local \
-        --feature-gates=MutatingAdmissionPolicy=true --runtime-config=admissionregistration.k8s.io/v1beta1=true >"$WORK/peer.log" 2>&1 &
+        --feature-gates="${gates//,/=true,}=true" --runtime-config=admissionregistration.k8s.io/v1beta1=true >"$WORK/peer.log" 2>&1 &
     PEER_PID=$!
     CP_PIDS+=("$PEER_PID")
     eventually 60 "${CURL[@]}" -fo /dev/null "$PEER_API/readyz"

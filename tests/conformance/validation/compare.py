@@ -1,97 +1,135 @@
 """compare.py OURS THEIRS PKI [--words] [KIND...]. A comparison fails when one server takes what the other refuses, unless
-differences.txt has a pattern for it."""
-import collections, copy, json, pathlib, re, sys
+differences.txt has a pattern for it. Kubernetes' answers are kept in build/conformance, which makes later runs fast."""
+import collections, hashlib, json, pathlib, re, sys
 import yaml
 from api_checks import Api, check, finish
+from changes import Changes, changed, merged
 
 HERE = pathlib.Path(__file__).parent
+KEPT = pathlib.Path("build/conformance/validation-answers")
 KNOWN = [line for line in (HERE / "differences.txt").read_text().splitlines() if line and line[0] != "#"]
-servers = [Api(url, sys.argv[3]) for url in sys.argv[1:3]]
+servers = ours, theirs = [Api(url, sys.argv[3]) for url in sys.argv[1:3]]
 kinds = [word for word in sys.argv[4:] if word != "--words"]
 apart = collections.Counter()
 
 
-def other_values(v):
-    """None takes the field away."""
-    if isinstance(v, bool):
-        return [not v]
-    if isinstance(v, int):
-        return [None, -1, 0, v + 1, 70000]
-    if isinstance(v, str):
-        return [None, "-1", "0", "9Ti"] if re.fullmatch(r"\d+(m|[MG]i)?", v) else [None, "", "other", "Bad_/../x y", "x" * 300]
-    if isinstance(v, list):
-        return [None, v + v[:1]]
-    return [None, {}] + ([{**v, "bad key!": next(iter(v.values()))}] if {"app", "cpu", "storage"} & set(v) else [])
+def digest(value):
+    return hashlib.sha256(json.dumps(value).encode()).hexdigest()[:24]
 
 
-def changes(v, path=()):
-    for key in v if isinstance(v, dict) else range(len(v)) if isinstance(v, list) else ():
-        if path + (key,) not in (("apiVersion",), ("kind",), ("metadata", "name")):
-            yield from ((path + (key,), other) for other in other_values(v[key]) if other != v[key] and (path or key != "metadata"))
-            yield from changes(v[key], path + (key,))
-
-
-def changed(manifest, path, value):
-    holder = result = copy.deepcopy(manifest)
-    for key in path[:-1]:
-        holder = holder[key]
-    if value is None:
-        del holder[path[-1]]
-    else:
-        holder[path[-1]] = value
-    return result
-
-
-def refusal(server, *request):
+def refusal(server, method, url, body):
     try:
-        answer = server.ask(*request)
+        answer = server.ask(method, url + "?dryRun=All", body)
     except ConnectionError:
-        if server is servers[0]:
+        if server is ours:
             raise
-        return ["the connection is closed: kube-apiserver has a panic"]
+        return ["panic"]
     if answer.status < 300:
         return []
-    return sorted({f"{c.get('field')}: {c['message']}" for c in answer.body.get("details", {}).get("causes", [])}) or [answer.body["message"]]
+    if answer.status == 409 and method == "PUT":  # a controller of the server has written meanwhile
+        version = server.must("GET", url)["metadata"]["resourceVersion"]
+        if version != body["metadata"]["resourceVersion"]:
+            return refusal(server, method, url, changed(body, ("metadata", "resourceVersion"), version))
+    causes = answer.body.get("details", {}).get("causes", [])
+    return sorted({f"{c.get('field')}: {c.get('message')}" for c in causes}) or [answer.body["message"]]
 
 
-def compare(what, method, url, bodies):
-    """Whether both take it."""
-    ours, theirs = (refusal(s, method, url + "?dryRun=All", body) for s, body in zip(servers, bodies))
-    detail = f"ours:   {'; '.join(ours)[:400] or 'taken'}\n        theirs: {'; '.join(theirs)[:400] or 'taken'}"
-    if bool(ours) != bool(theirs) and any(re.match(pattern, what) for pattern in KNOWN):
-        apart["known"] += 1
-        return False
-    check(what, bool(ours) == bool(theirs), detail, quiet=True)
-    if ours and theirs:
-        apart["refused"] += 1
-        apart["words"] += ours != theirs
-        if ours != theirs and "--words" in sys.argv:
-            print(f"  words {what}\n        {detail}")
-    return not ours and not theirs
+def comparable(answers):
+    """Without what only Go can print (diffs, its structs), and with lengths in bytes as in 1.36."""
+    plain = (re.sub(r"value: ([{[].*[]}]|null)(:|$)", r"value: ...\2", answer.split("\n")[0]) for answer in answers)
+    return sorted({re.sub(r"(no more than \d+) characters", r"\1 bytes", answer) for answer in plain})
 
 
-def collection_of(manifest):
-    base = ("/apis/" if "/" in manifest["apiVersion"] else "/api/") + manifest["apiVersion"]
-    r = next(r for r in servers[0].must("GET", base)["resources"] if r["kind"] == manifest["kind"] and "/" not in r["name"])
-    return f"{base}{'/namespaces/default' if r['namespaced'] else ''}/{r['name']}"
+class Comparison:
+    """Of one manifest."""
+
+    def __init__(self, manifest):
+        self.cases = {verb: manifest.pop(verb, []) for verb in ("creates", "updates", "resize", "ephemeralcontainers", "approval", "finalize")}
+        self.only = manifest.pop("only", "")
+        self.manifest = manifest
+        self.file = KEPT / digest([manifest, theirs.must("GET", "/version"), (HERE / "run").read_text()])
+        self.kept = json.loads(self.file.read_text()) if self.file.exists() else {}
+        base = ("/apis/" if "/" in manifest["apiVersion"] else "/api/") + manifest["apiVersion"]
+        served = theirs.ask("GET", base).body.get("resources", [])
+        self.resource = next(r for r in served if r["kind"] == manifest["kind"] and "/" not in r["name"])
+        self.url = f"{base}{'/namespaces/default' if self.resource['namespaced'] else ''}/{self.resource['name']}"
+
+    def compare(self, verb, change, url, objects):
+        """Whether both take the change, which is a merge patch or a path with a value."""
+        if isinstance(change, dict):
+            what, bodies = json.dumps(change)[:300], [merged(o, change) for o in objects]
+        else:
+            what = f"{'.'.join(map(str, change[0]))}={json.dumps(change[1])[:100]}"
+            try:
+                bodies = [changed(o, *change) for o in objects]
+            except LookupError:  # a server has not stored that field
+                return False
+        what, key, method = f"{verb} {self.manifest['kind']} {what}", digest([verb, change]), "POST" if verb == "create" else "PUT"
+        if key not in self.kept:
+            self.kept[key] = refusal(theirs, method, url, bodies[1])
+        our, their = comparable(refusal(ours, method, url, bodies[0])), comparable(self.kept[key])
+        if bool(our) != bool(their) and (their == ["panic"] or any(re.match(pattern, what) for pattern in KNOWN)):
+            apart["known"] += 1
+            return False
+        only = lambda these, those: "; ".join(a[:400] for a in these if a not in those)[:900] or ("the rest" if these else "taken")
+        detail = f"ours:   {only(our, their)}\n        theirs: {only(their, our)}"
+        check(what, bool(our) == bool(their), detail, quiet=True)
+        if our and their:
+            apart["refused"] += 1
+            apart["words"] += our != their
+            apart["disjoint"] += not set(our) & set(their)
+            if our != their and "--words" in sys.argv:
+                print(f"  words {what}\n        {detail}")
+        return not our and not their
+
+    def compare_updates(self, every, taken):
+        stored = [s.must("POST", self.url, self.manifest) for s in servers]
+        url = f"{self.url}/{self.manifest['metadata']['name']}"
+        try:
+            if "status" in self.manifest:
+                stored = [s.must("PATCH", url + "/status", {"status": self.manifest["status"]}) for s in servers]
+            stored = [merged(o, {"metadata": {"managedFields": None}}) for o in stored]
+            for change in every:
+                if change[0][0] == "status" and "status" in self.manifest:
+                    self.compare("status", change, url + "/status", stored)
+            tried = collections.Counter()
+            for change in taken:
+                tried[change[0]] += 1
+                if tried[change[0]] <= 2 and change[0] != ("metadata", "name"):
+                    self.compare("update", change, url, stored)
+            for verb, patches in self.cases.items():
+                for patch in patches if verb != "creates" else ():
+                    part = "/" + verb if verb != "updates" else "/status" if "status" in patch else ""
+                    self.compare(part[1:] or "update", patch, url + part, stored)
+        finally:
+            for s in servers:
+                s.ask("DELETE", url, {"gracePeriodSeconds": 0})
+                s.ask("PATCH", url, {"metadata": {"finalizers": None}})
+
+    def run(self, changes):
+        for server in servers:
+            if why := refusal(server, "POST", self.url, self.manifest):
+                return check(f"{self.manifest['kind']} as it is", False, f"{'ours' if server is ours else 'theirs'}: {why}")
+        every = [c for c in changes.of(self.manifest) if re.search(self.only, ".".join(map(str, c[0])))]
+        taken = [c for c in every if c[0][0] != "status" and self.compare("create", c, self.url, [self.manifest] * 2)]
+        for patch in self.cases["creates"]:
+            self.compare("create", patch, self.url, [self.manifest] * 2)
+        try:
+            if "update" in self.resource["verbs"] and self.manifest["kind"] != "PodTemplate":
+                self.compare_updates(every, taken)
+        except SystemExit as refused:
+            check(f"{self.manifest['kind']} is stored", False, refused)
+        self.file.write_text(json.dumps(self.kept))
 
 
-def compare_changes(manifest):
-    url = collection_of(manifest)
-    label = lambda verb, path, value: f"{verb} {manifest['kind']} {'.'.join(map(str, path))}={json.dumps(value)[:40]}"
-    taken = [c for c in changes(manifest) if compare(label("create", *c), "POST", url, [changed(manifest, *c)] * 2)]
-    stored = [s.must("POST", url, manifest) for s in servers]
-    url += "/" + manifest["metadata"]["name"]
-    for c in taken:
-        compare(label("update", *c), "PUT", url, [changed(o, *c) for o in stored])
-    for s in servers:
-        s.must("DELETE", url)
-
-
+KEPT.mkdir(exist_ok=True)
 for server in servers:
     server.must("POST", "/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": "default"}, "automountServiceAccountToken": False})
-for document in yaml.safe_load((HERE / "manifests.yaml").read_text()):
+    server.must("PATCH", "/api/v1/namespaces/default", {"metadata": {"labels": {"resource.kubernetes.io/admin-access": "true"}}})
+documents = [{"metadata": {"name": "x"}, **d} for f in sorted(HERE.glob("manifests/*.yaml")) for d in yaml.safe_load(f.read_text())]
+changes = Changes(theirs.must("GET", "/openapi/v2")["definitions"], documents)
+for document in documents:
     if not kinds or document["kind"] in kinds:
-        compare_changes(json.loads(json.dumps({"metadata": {"name": "x"}, **document})))
-print(f"{apart['words']} of {apart['refused']} refusals differ in their words; {apart['known']} known differences")
+        Comparison(document).run(changes)
+print(f"{apart['words']} of {apart['refused']} refusals differ in their words, {apart['disjoint']} have no cause in common; {apart['known']} known differences")
 finish()
