@@ -20,5 +20,5 @@ enum answer_result {
     ANSWER_FORWARD, /* `next` is a name outside of the cluster: the question's, or what a CNAME in
                        the writer points to */
 };
-enum answer_result answer(const struct answer_config *c, const struct dns_query *q,
-                          struct dns_writer *w, uint8_t next[DNS_NAME_MAX], int *rcode);
+enum answer_result answer_query(const struct answer_config *c, const struct dns_query *q,
+                                struct dns_writer *w, uint8_t next[DNS_NAME_MAX], int *rcode);

@@ -88,7 +88,7 @@ static void forward_done(struct forward_waiter *waiter, struct cached *cached)
     dns_writer_start(&w, &r->query, s->scratch, limit);
     size_t len;
     /* Once more, for the CNAMEs that may stand before. The Service may have changed meanwhile. */
-    if (answer(s->options.answers, &r->query, &w, next, &rcode) == ANSWER_FORWARD)
+    if (answer_query(s->options.answers, &r->query, &w, next, &rcode) == ANSWER_FORWARD)
         len = write_cached(s, r, &w, limit, s->scratch, cached);
     else
         len = count_response(s, s->scratch, dns_writer_finish(&w, rcode, true));
@@ -123,7 +123,7 @@ size_t server_handle(struct server *s, const uint8_t *wire, size_t len, uint8_t 
     dns_writer_start(&w, &r.query, out, limit);
     if (!s->synced && !(s->synced = s->options.synced(s->options.userdata)))
         return count_response(s, out, dns_writer_finish(&w, LDNS_RCODE_SERVFAIL, forwards));
-    if (answer(s->options.answers, &r.query, &w, lookup.name, &rcode) == ANSWER_DONE)
+    if (answer_query(s->options.answers, &r.query, &w, lookup.name, &rcode) == ANSWER_DONE)
         return count_response(s, out, dns_writer_finish(&w, rcode, forwards));
     if (!r.query.recursion_desired && w.counts[DNS_ANSWER] == 0)
         return count_response(s, out, dns_writer_finish(&w, LDNS_RCODE_REFUSED, forwards));

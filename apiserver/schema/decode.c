@@ -203,8 +203,6 @@ static bool decode_quantity(struct decoder *d, cJSON *v)
             "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'");
         return false;
     }
-    if (!*text)
-        text = "0";
     struct quantity q;
     if (!quantity_parse(text, &q)) {
         const char *s = text + strspn(text, "+-");

@@ -53,7 +53,7 @@ void rules_check_form(const cJSON *schema, const struct field_path *p, struct fi
         const struct field_path at = {&list, NULL, NULL, i++}, path = {&at, "fieldPath", NULL, 0};
         const char *reason = text_of(rule, "reason"), *field = text_of(rule, "fieldPath");
         check_message(rule, &at, e);
-        if (*reason && !one_of(reason, reasons))
+        if (json_get(rule, "reason") && !one_of(reason, reasons))
             field_not_supported(e, PATH_CHILD(&at, "reason"), reason, reasons);
         if (*field && text_is_blank(field))
             field_invalid_str(e, &path, field, "must be non-empty if specified");

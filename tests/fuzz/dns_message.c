@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (dns_query_parse(&q, data, size, &rcode) == DNS_PARSED) {
         size_t limit = dns_answer_limit(&q, false);
         dns_writer_start(&w, &q, out, limit);
-        answer(&config, &q, &w, next, &rcode);
+        answer_query(&config, &q, &w, next, &rcode);
         if (dns_writer_finish(&w, rcode, true) > limit)
             __builtin_trap();
     }

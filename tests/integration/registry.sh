@@ -206,7 +206,7 @@ check_output "an event in its newer form" '"apiVersion":"events.k8s.io/v1".*"not
 check_output "selected by what it is about" '"name":"ev"' call GET "/apis/events.k8s.io/v1/namespaces/default/events?fieldSelector=regarding.name%3Dp"
 check_output "a newer event in its older form" ' 201$' call POST /apis/events.k8s.io/v1/namespaces/default/events '{"metadata":{"name":"new"},"regarding":{"kind":"Pod","name":"p","namespace":"default"},"reason":"R","note":"newer","type":"Normal","action":"A","eventTime":"2026-11-24T10:00:00.000000Z","reportingController":"c","reportingInstance":"c-1"}'
 check_output "... seen by core/v1" '"message":"newer"' call GET /api/v1/namespaces/default/events/new
-check_output "an event's newer form is patched" '"note":"changed"' call PATCH /apis/events.k8s.io/v1/namespaces/default/events/ev '{"note":"changed"}' $MERGE
+check_output "an event's newer form is patched" '"seen":"yes"' call PATCH /apis/events.k8s.io/v1/namespaces/default/events/ev '{"metadata":{"labels":{"seen":"yes"}}}' $MERGE
 check_output "an event's newer form is deleted" '"status":"Success","details":\{"name":"ev","group":"events.k8s.io","kind":"events"' call DELETE /apis/events.k8s.io/v1/namespaces/default/events/ev
 
 # --- server-side apply ------------------------------------------------------------------------------

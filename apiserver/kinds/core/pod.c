@@ -337,6 +337,25 @@ static void check_image_volumes(const cJSON *volumes, struct field_errors *e)
     }
 }
 
+/* Templates may have padded names of images, as they always could. */
+static void check_images(const cJSON *spec, const char *list, struct field_errors *e)
+{
+    int i = 0;
+    EACH (c, json_get(spec, list))
+        check_format(text_of(c, "image"), name_unpadded,
+                     PATH_CHILD(PATH_INDEX(PATH_CHILD(SPEC, list), i++), "image"), e);
+}
+
+static void check_apparmor_kept(const cJSON *pod, const cJSON *other, const char *why,
+                                struct field_errors *e)
+{
+    static const char prefix[] = "container.apparmor.security.beta.kubernetes.io/";
+    EACH (a, json_path(pod, "metadata.annotations"))
+        if (!strncmp(a->string, prefix, sizeof prefix - 1) &&
+            !json_equal(a, json_get(json_path(other, "metadata.annotations"), a->string)))
+            field_forbidden(e, PATH_KEY(PATH_ROOT("metadata.annotations"), a->string), "%s", why);
+}
+
 static void check_deadline(const cJSON *now, const cJSON *old, const struct field_path *p,
                            struct field_errors *e)
 {
@@ -415,6 +434,39 @@ static void check_added_selectors(cJSON *now, const cJSON *old, const struct fie
     }
 }
 
+static bool begins_with_items(const cJSON *list, const cJSON *beginning)
+{
+    const cJSON *item = list ? list->child : NULL;
+    EACH (wanted, beginning) {
+        if (!json_equal(item, wanted))
+            return false;
+        item = item->next;
+    }
+    return true;
+}
+
+/* The nodes that a gated pod requires may only become fewer. */
+static void check_narrowed_affinity(const cJSON *spec, const cJSON *old, struct field_errors *e)
+{
+    static const char path[] =
+        "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms";
+    const cJSON *terms = json_path(spec, path), *before = json_path(old, path),
+                *term = terms ? terms->child : NULL;
+    if (before && cJSON_GetArraySize(terms) != cJSON_GetArraySize(before)) {
+        field_invalid(e, PATH_CHILD(SPEC, path), terms,
+                      "no additions/deletions to non-empty NodeSelectorTerms list are allowed");
+        return;
+    }
+    int i = 0;
+    for (const cJSON *was = before ? before->child : NULL; was && term;
+         was = was->next, term = term->next, i++)
+        if (!begins_with_items(json_get(term, "matchExpressions"),
+                               json_get(was, "matchExpressions")) ||
+            !begins_with_items(json_get(term, "matchFields"), json_get(was, "matchFields")))
+            field_invalid(e, PATH_INDEX(PATH_CHILD(SPEC, path), i), term,
+                          "only additions are allowed (no mutations or deletions)");
+}
+
 static void check_pod_update(const cJSON *spec, const cJSON *old, struct field_errors *e)
 {
     const struct field_path *p = PATH_ROOT("spec");
@@ -448,6 +500,7 @@ static void check_pod_update(const cJSON *spec, const cJSON *old, struct field_e
     if (gates && gates->child) { /* a gated pod may still be steered */
         check_added_selectors(json_get(spec, "nodeSelector"), json_get(old, "nodeSelector"),
                               PATH_CHILD(p, "nodeSelector"), e);
+        check_narrowed_affinity(spec, old, e);
         copy_field(munged, old, "nodeSelector");
         if (json_path(spec, "affinity.nodeAffinity") || json_path(old, "affinity.nodeAffinity")) {
             copy_field(munged, old, "affinity.nodeAffinity");
@@ -511,8 +564,14 @@ static void validate_pod(const cJSON *object, const cJSON *old, const struct sub
     if (sub)
         return;
     check_pod_annotations(object, PATH_ROOT("metadata.annotations"), e);
+    if (old) {
+        check_apparmor_kept(old, object, "may not remove or update AppArmor annotations", e);
+        check_apparmor_kept(object, old, "may not add AppArmor annotations", e);
+    }
     if (old && json_equal(spec, json_get(old, "spec")))
         return;
+    check_images(spec, "containers", e);
+    check_images(spec, "initContainers", e);
     check_image_volumes(json_get(spec, "volumes"), e);
     if (old) {
         check_pod_update(spec, json_get(old, "spec"), e);

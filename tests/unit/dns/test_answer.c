@@ -65,7 +65,7 @@ static char *ask_limited(const char *name, ldns_rr_type type, uint16_t edns_size
     ck_assert_int_eq(dns_query_parse(&q, wire, question(wire, name, type, edns_size), &rcode),
                      DNS_PARSED);
     dns_writer_start(&w, &q, out, dns_answer_limit(&q, tcp));
-    if (answer(&config, &q, &w, next, &rcode) == ANSWER_FORWARD) {
+    if (answer_query(&config, &q, &w, next, &rcode) == ANSWER_FORWARD) {
         char text[DNS_NAME_MAX + 1];
         dns_name_to_text(text, next);
         return mem_printf("forward %s after %d", text, w.counts[DNS_ANSWER]);
@@ -152,7 +152,7 @@ START_TEST(headless)
         dns_query_parse(&q, wire, question(wire, "db.default.svc.cluster.local", LDNS_RR_TYPE_A, 0),
                         &rcode);
         dns_writer_start(&w, &q, out, 512);
-        answer(&config, &q, &w, next, &rcode);
+        answer_query(&config, &q, &w, next, &rcode);
         first[i] = out[12 + q.name_len + 4 + 2 + 10 + 3];
     }
     ck_assert_int_ne(first[0], first[1]);
@@ -330,7 +330,7 @@ START_TEST(bad_questions)
     uint8_t answer_wire[600], next[DNS_NAME_MAX];
     ck_assert_int_eq(dns_query_parse(&q, wire, len, &rcode), DNS_PARSED);
     dns_writer_start(&w, &q, answer_wire, 512);
-    answer(&config, &q, &w, next, &rcode);
+    answer_query(&config, &q, &w, next, &rcode);
     ck_assert_int_eq(rcode, LDNS_RCODE_NXDOMAIN);
 }
 END_TEST
