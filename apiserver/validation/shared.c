@@ -1,4 +1,6 @@
-/* Checks that kinds of several groups have in common. */
+/* Checks that kinds of several groups have in common: addresses, percentages, names and amounts of
+ * resources, conditions, and members that must be absent. Those with the signature of
+ * schema_check_fn are named by the schema files; common.h declares the others. */
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <stdlib.h>
