@@ -327,15 +327,19 @@ static void add_conditions(const struct status_input *in, cJSON *status, const s
 
 /* --- addresses --- */
 
+/* The API takes one address of each family. */
 static void add_ips(cJSON *status, const char *single, const char *plural, const char *ips)
 {
     cleanup_free char *list = mem_strdup(ips);
     char *save = NULL;
-    bool first = true;
+    bool has_family[2] = {false, false};
     for (char *ip = strtok_r(list, ",", &save); ip; ip = strtok_r(NULL, ",", &save)) {
-        if (first)
+        bool six = strchr(ip, ':') != NULL;
+        if (has_family[six])
+            continue;
+        if (!has_family[!six])
             json_set_str(status, single, ip);
-        first = false;
+        has_family[six] = true;
         cJSON *e = cJSON_CreateObject();
         json_set_str(e, "ip", ip);
         cJSON_AddItemToArray(json_ensure_array(status, plural), e);

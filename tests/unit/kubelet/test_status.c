@@ -95,7 +95,7 @@ START_TEST(status_of_a_running_pod)
     struct runtime_sandboxes sandboxes = {&sandbox, 1};
     struct runtime_containers containers = {&c, 1};
     struct status_input in = {.pod = pod, .sandboxes = &sandboxes, .containers = &containers, .states = &s, .state_count = 1,
-                              .pod_ips = "10.0.0.2", .host_ip = "10.9.0.1", .now = 1000};
+                              .pod_ips = "10.0.0.2,10.0.0.3,fd00::2", .host_ip = "10.9.0.1", .now = 1000};
     s.settling_until_ms = 1; /* it may be over in a moment */
     cleanup_json cJSON *settling = status_compute(&in);
     ck_assert_str_eq(json_str(settling, "phase"), "Pending");
@@ -108,6 +108,7 @@ START_TEST(status_of_a_running_pod)
     ck_assert_str_eq(json_str(condition(unready, "PodReadyToStartContainers"), "status"), "True");
     ck_assert_str_eq(json_str(condition(unready, "Initialized"), "status"), "True");
     ck_assert_str_eq(json_str(unready, "podIP"), "10.0.0.2");
+    ck_assert_int_eq(cJSON_GetArraySize(json_get(unready, "podIPs")), 2);
     ck_assert_str_eq(json_str(unready, "startTime"), "1970-01-01T00:16:40Z");
     ck_assert_str_eq(json_str(unready, "qosClass"), "Burstable");
     const cJSON *cs = json_get(unready, "containerStatuses")->child;
