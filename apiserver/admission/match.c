@@ -105,7 +105,7 @@ void match_clear(struct match *m)
 
 /* --- matching --- */
 
-static bool lists(const cJSON *names, const char *name)
+static bool has_name_or_wildcard(const cJSON *names, const char *name)
 {
     return json_has_str(names, "*") || json_has_str(names, name);
 }
@@ -132,7 +132,8 @@ static bool rule_matches(const struct match_rule *rule, const struct admission_r
 {
     return (rule->operations & a->operation) &&
            (rule->scope == SCOPE_ANY || (rule->scope == SCOPE_NAMESPACED) == (*a->ns != 0)) &&
-           lists(rule->groups, r->group) && lists(rule->versions, r->version) &&
+           has_name_or_wildcard(rule->groups, r->group) &&
+           has_name_or_wildcard(rule->versions, r->version) &&
            names_resource(rule->resources, r->plural, a->sub) &&
            (!rule->names || !rule->names->child || json_has_str(rule->names, a->name));
 }

@@ -74,24 +74,25 @@ static bool is_exempt(const struct admission_request *a, const char *runtime_cla
             (runtime_class && json_has_str(json_get(exemptions, "runtimeClasses"), runtime_class)));
 }
 
-static const char *label(const cJSON *labels, const char *mode, const char *suffix)
+static const char *mode_label(const cJSON *labels, const char *mode, const char *suffix)
 {
     cleanup_free char *name = mem_printf(LABEL "%s%s", mode, suffix);
     return json_map_str(labels, name);
 }
 
 /* What a label says, or the configuration where there is none. */
-static const char *setting(const cJSON *labels, const char *mode, const char *suffix)
+static const char *label_or_default(const cJSON *labels, const char *mode, const char *suffix)
 {
     cleanup_free char *name = mem_printf("%s%s", mode, suffix);
-    const char *text = label(labels, mode, suffix);
+    const char *text = mode_label(labels, mode, suffix);
     return text ? text : json_str(json_get(configuration, "defaults"), name);
 }
 
 /* What counts for a mode ("enforce", "audit", "warn"); without a word, everything is allowed. */
 static struct pod_security_policy policy_of(const cJSON *labels, const char *mode)
 {
-    const char *level = setting(labels, mode, ""), *version = setting(labels, mode, "-version");
+    const char *level = label_or_default(labels, mode, ""),
+               *version = label_or_default(labels, mode, "-version");
     struct pod_security_policy p = {PRIVILEGED, POD_SECURITY_LATEST};
     bool known = !level || parse_level(level, &p.level);
     if (version)
@@ -100,13 +101,14 @@ static struct pod_security_policy policy_of(const cJSON *labels, const char *mod
         return p;
     if (!known) /* no reason to warn of everything */
         p.level = PRIVILEGED;
-    if (!strcmp(mode, "audit") || label(labels, mode, "") || !label(labels, "enforce", ""))
+    if (!strcmp(mode, "audit") || mode_label(labels, mode, "") ||
+        !mode_label(labels, "enforce", ""))
         return p;
     /* Who says nothing else is warned of what is forbidden. */
     struct pod_security_policy enforced = policy_of(labels, "enforce");
     if (enforced.level > p.level)
         p = (struct pod_security_policy){
-            enforced.level, label(labels, mode, "-version") ? p.version : enforced.version};
+            enforced.level, mode_label(labels, mode, "-version") ? p.version : enforced.version};
     return p;
 }
 
@@ -128,16 +130,17 @@ static void check_labels(const cJSON *labels, const cJSON *old, struct field_err
     static const char *const modes[] = {"enforce", "audit", "warn"};
     const struct field_path *at = PATH_CHILD(PATH_ROOT("metadata"), "labels");
     for (size_t i = 0; i < ARRAY_LEN(modes); i++) {
-        const char *level = label(labels, modes[i], ""),
-                   *version = label(labels, modes[i], "-version");
+        const char *level = mode_label(labels, modes[i], ""),
+                   *version = mode_label(labels, modes[i], "-version");
         enum pod_security_level l;
         int v;
         cleanup_free char *name = mem_printf(LABEL "%s", modes[i]);
-        if (!is_as_before(level, label(old, modes[i], "")) && !parse_level(level, &l))
+        if (!is_as_before(level, mode_label(old, modes[i], "")) && !parse_level(level, &l))
             field_invalid_str(errors, PATH_KEY(at, name), level,
                               "must be one of privileged, baseline, restricted");
         cleanup_free char *version_name = mem_printf(LABEL "%s-version", modes[i]);
-        if (!is_as_before(version, label(old, modes[i], "-version")) && !parse_version(version, &v))
+        if (!is_as_before(version, mode_label(old, modes[i], "-version")) &&
+            !parse_version(version, &v))
             field_invalid_str(errors, PATH_KEY(at, version_name), version,
                               "must be \"latest\" or \"v1.x\"");
     }

@@ -19,7 +19,7 @@ static const struct {
      "Used for system critical pods that must not be moved from their current node.", 2000001000},
 };
 
-static const struct resource *classes(void)
+static const struct resource *priority_class_resource(void)
 {
     return resource_find(GROUP, "v1", "priorityclasses");
 }
@@ -29,7 +29,7 @@ bool priority_bootstrap(struct storage *storage, struct error **err)
     for (size_t i = 0; i < ARRAY_LEN(system_classes); i++) {
         struct error *why = NULL;
         cleanup_stored struct stored *have =
-            storage_get(storage, classes(), "", system_classes[i].name, &why);
+            storage_get(storage, priority_class_resource(), "", system_classes[i].name, &why);
         if (have)
             continue;
         if (why && why->code != 404) {
@@ -51,7 +51,8 @@ bool priority_bootstrap(struct storage *storage, struct error **err)
         json_set_int(o, "value", system_classes[i].value);
         json_map_set_str(o, "description", system_classes[i].description);
         json_map_set_str(o, "preemptionPolicy", "PreemptLowerPriority");
-        struct stored *s = storage_create(storage, classes(), o, NULL, NULL, 0, &why);
+        struct stored *s =
+            storage_create(storage, priority_class_resource(), o, NULL, NULL, 0, &why);
         stored_unref(s);
         if (!s && why && why->code != 409) {
             error_move(err, why);
@@ -86,7 +87,8 @@ bool priority_mutate(struct admission_request *a, struct error **err)
     const char *class_name = json_str_or(pod, "spec.priorityClassName", "");
     struct found f = {.name = *class_name ? class_name : NULL};
     if (f.name) {
-        cleanup_stored struct stored *s = storage_seen(a->storage, classes(), "", f.name, NULL);
+        cleanup_stored struct stored *s =
+            storage_seen(a->storage, priority_class_resource(), "", f.name, NULL);
         f.class = s ? json_parse(s->json, s->len, NULL) : NULL;
     } else {
         admission_each(a->storage, GROUP, "priorityclasses", "", consider_priority_class, &f);

@@ -108,7 +108,7 @@ static bool says_enough(struct asked *a, const cJSON *quota, struct error **err)
                   err);
 }
 
-static bool concerns(const struct asked *a, const cJSON *quota)
+static bool quota_applies(const struct asked *a, const cJSON *quota)
 {
     const cJSON *d;
     if (!quota_in_scope(quota, a->request->r->group, a->request->r->plural, a->object))
@@ -119,7 +119,7 @@ static bool concerns(const struct asked *a, const cJSON *quota)
     return false;
 }
 
-static void measure(struct asked *a)
+static void compute_usage(struct asked *a)
 {
     const struct resource *r = a->request->r;
     a->delta = cJSON_CreateObject();
@@ -136,11 +136,11 @@ static bool check_against_quota(void *ctx, const cJSON *quota)
 {
     struct asked *a = ctx;
     if (!a->delta)
-        measure(a);
+        compute_usage(a);
     if (resource_is_pod(a->request->r) && quota_in_scope(quota, "", "pods", a->object) &&
         !says_enough(a, quota, &a->error))
         return false;
-    if (!concerns(a, quota))
+    if (!quota_applies(a, quota))
         return true;
     cJSON_AddItemToArray(a->names, cJSON_CreateString(json_str_or(quota, "metadata.name", "")));
     return has_room(a, quota, &a->error);

@@ -41,7 +41,7 @@ struct references {
     int by;
 };
 
-static void refer(void *ctx, const char *resource, const char *name)
+static void count_reference(void *ctx, const char *resource, const char *name)
 {
     const struct references *r = ctx;
     if (!*name)
@@ -62,7 +62,7 @@ static void count_pod(struct strmap *set, const struct stored *pod, int by)
         return;
     cleanup_json cJSON *json = json_parse(pod->json, pod->len, NULL);
     struct references r = {.set = set, .node = node_of(pod), .ns = pod->ns, .by = by};
-    pod_visit_references(json, refer, &r);
+    pod_visit_references(json, count_reference, &r);
 }
 
 /* Most of what a pod refers to is fixed when it is made; these members may come later. */
@@ -106,7 +106,7 @@ static void apply_or_queue_event(struct cache_watcher *w, struct cache_event *e)
     pthread_mutex_unlock(&graph.mutex);
 }
 
-static void reset(struct cache_watcher *w)
+static void on_cache_reset(struct cache_watcher *w)
 {
     (void)w;
     pthread_mutex_lock(&graph.mutex);
@@ -131,7 +131,7 @@ static void take_pending(struct strmap *set)
     graph.last = &graph.first;
 }
 
-static void build(struct cache_watcher *watcher)
+static void build_graph(struct cache_watcher *watcher)
 {
     cache_unwatch(graph.cache, watcher);
     pthread_mutex_lock(&graph.mutex);
@@ -140,7 +140,7 @@ static void build(struct cache_watcher *watcher)
     graph.building = true;
     pthread_mutex_unlock(&graph.mutex);
 
-    *watcher = (struct cache_watcher){.deliver = apply_or_queue_event, .reset = reset};
+    *watcher = (struct cache_watcher){.deliver = apply_or_queue_event, .reset = on_cache_reset};
     uint64_t revision;
     struct tree_root *root = cache_watch_list(graph.cache, watcher, &revision);
     struct strmap fresh = {0};
@@ -165,7 +165,7 @@ static void *maintain_graph(void *arg)
     (void)arg;
     static struct cache_watcher watcher;
     for (;;) {
-        build(&watcher);
+        build_graph(&watcher);
         pthread_mutex_lock(&graph.mutex);
         while (!graph.behind)
             pthread_cond_wait(&graph.changed, &graph.mutex);

@@ -224,7 +224,7 @@ struct work {
     struct error *error; /* the first */
 };
 
-static void collect(void *ctx, cJSON *object_taken)
+static void collect_default_object(void *ctx, cJSON *object_taken)
 {
     struct work *w = ctx;
     w->objects = mem_realloc(w->objects, (w->count + 1) * sizeof(void *));
@@ -285,7 +285,7 @@ static void *store_policy_objects(void *arg)
 bool rbac_bootstrap(struct storage *storage, struct error **err)
 {
     struct work w = {.storage = storage, .mutex = PTHREAD_MUTEX_INITIALIZER};
-    rbac_policy_objects(collect, &w);
+    rbac_policy_objects(collect_default_object, &w);
     pthread_t threads[THREADS];
     int n = 0;
     while (n < THREADS && thread_start(&threads[n], store_policy_objects, &w))

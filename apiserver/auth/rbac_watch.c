@@ -43,7 +43,7 @@ static void queue_change(struct cache_watcher *w, struct cache_event *e)
     pthread_mutex_unlock(&feed.mutex);
 }
 
-static void reset(struct cache_watcher *w)
+static void on_cache_reset(struct cache_watcher *w)
 {
     (void)w;
     pthread_mutex_lock(&feed.mutex);
@@ -68,14 +68,14 @@ static void index_object(int kind, const struct stored *s)
 
 /* Reads all and registers for what comes. What comes meanwhile waits in the queue; reading an
  * object once more does no harm. */
-static void build(void)
+static void load_roles_and_bindings(void)
 {
     rbac_rebuild_begin();
     for (int i = 0; i < KINDS; i++) {
         if (!feed.caches[i])
             continue;
         cache_unwatch(feed.caches[i], &feed.watchers[i]);
-        feed.watchers[i] = (struct cache_watcher){.deliver = queue_change, .reset = reset};
+        feed.watchers[i] = (struct cache_watcher){.deliver = queue_change, .reset = on_cache_reset};
         uint64_t revision;
         struct tree_root *root = cache_watch_list(feed.caches[i], &feed.watchers[i], &revision);
         struct tree_cursor cursor;
@@ -88,7 +88,7 @@ static void build(void)
     rbac_rebuild_end();
 }
 
-static void refresh(struct changed *c)
+static void reload_changed(struct changed *c)
 {
     const struct stored *o = c->object;
     cleanup_stored struct stored *now = cache_get(feed.caches[c->kind], o->ns, o->name);
@@ -112,10 +112,10 @@ static void *follow_rbac_changes(void *arg)
         feed.behind = false;
         pthread_mutex_unlock(&feed.mutex);
         if (behind)
-            build();
+            load_roles_and_bindings();
         for (struct changed *c = list, *next; c; c = next) {
             next = c->next;
-            refresh(c);
+            reload_changed(c);
             stored_unref(c->object);
             free(c);
         }
@@ -130,6 +130,6 @@ bool rbac_watch_start(struct storage *storage, struct error **err)
         const struct resource *r = resource_find("rbac.authorization.k8s.io", "v1", plurals[i]);
         feed.caches[i] = r ? storage_cache(storage, r) : NULL;
     }
-    build(); /* before the first request is judged */
+    load_roles_and_bindings(); /* before the first request is judged */
     return thread_start_detached(follow_rbac_changes, NULL, err);
 }

@@ -102,7 +102,7 @@ bool token_is_of_secret(const cJSON *claims)
     return !strcmp(json_str_or(claims, "iss", ""), LEGACY_ISSUER);
 }
 
-static const char *claim(const cJSON *claims, const char *name)
+static const char *claim_text(const cJSON *claims, const char *name)
 {
     const char *text = json_map_str(claims, name);
     return text ? text : "";
@@ -138,10 +138,10 @@ static bool is_named_by(const struct stored *account, const char *secret)
 bool token_authenticate_secret(const char *token, const cJSON *claims, struct api_user *out,
                                struct error **err)
 {
-    const char *ns = claim(claims, CLAIM("namespace")),
-               *account = claim(claims, CLAIM("service-account.name")),
-               *uid = claim(claims, CLAIM("service-account.uid")),
-               *name = claim(claims, CLAIM("secret.name"));
+    const char *ns = claim_text(claims, CLAIM("namespace")),
+               *account = claim_text(claims, CLAIM("service-account.name")),
+               *uid = claim_text(claims, CLAIM("service-account.uid")),
+               *name = claim_text(claims, CLAIM("secret.name"));
     cleanup_free char *user = mem_printf(SA_USER_PREFIX "%s:%s", ns, account);
     cleanup_stored struct stored *s = token_cached("serviceaccounts", ns, account);
     bool known = *ns && *account && !strcmp(json_str_or(claims, "sub", ""), user) && s &&

@@ -52,8 +52,8 @@ static struct {
 
 /* --- what is served --- */
 
-/* Whoever holds it may go on; watches end. */
-static void retire(struct custom *custom)
+/* Requests that hold the resource go on; its watches end. */
+static void release_replaced(struct custom *custom)
 {
     if (custom)
         atomic_store(&custom->origin.replaced, true);
@@ -107,10 +107,10 @@ static bool serve_definition(struct served *s, const cJSON *crd, bool accepted)
     if (!same_uid)
         s->since_ms = time_monotonic_ms();
     self.published = false;
-    retire(s->earlier);
+    release_replaced(s->earlier);
     s->earlier = same_form ? s->custom : NULL;
     if (!same_form)
-        retire(s->custom);
+        release_replaced(s->custom);
     s->custom = custom;
     free(s->uid);
     s->uid = mem_strdup(uid);
@@ -131,7 +131,7 @@ static int in_order(const void *a, const void *b)
     return order ? order : strcmp(x->plural, y->plural);
 }
 
-static void publish(void)
+static void publish_served_resources(void)
 {
     if (self.published)
         return;
@@ -315,8 +315,8 @@ static bool follow_up(struct served *s, const cJSON *crd, const struct names_ver
 static void stop_serving_definition(struct served *s)
 {
     self.published = false;
-    retire(s->earlier);
-    retire(s->custom);
+    release_replaced(s->earlier);
+    release_replaced(s->custom);
     cJSON_Delete(cJSON_DetachItemViaPointer(self.summaries, s->summary));
     cJSON_Delete(s->crd);
     free(s->name);
@@ -398,7 +398,7 @@ static bool sync_definitions(bool write)
         s->settled = serve_definition(s, s->crd, !names.reason) && !names.reason;
         again |= !s->settled && !names.reason;
     }
-    publish();
+    publish_served_resources();
     for (struct served *s = self.served; s; s = s->next) {
         if (!s->crd)
             continue;

@@ -272,7 +272,8 @@ static struct shown *place_of(struct conversion *c, const struct resource *as, c
     return &c->remembered[(hash ^ hash >> 32) % REMEMBERED];
 }
 
-static struct stored *recall(struct conversion *c, const struct resource *as, const struct stored *s)
+static struct stored *find_converted(struct conversion *c, const struct resource *as,
+                                     const struct stored *s)
 {
     struct stored *found = NULL;
     pthread_mutex_lock(&c->mutex);
@@ -283,7 +284,7 @@ static struct stored *recall(struct conversion *c, const struct resource *as, co
     return found;
 }
 
-static void remember(struct conversion *c, const struct resource *as, struct stored *shown)
+static void cache_converted(struct conversion *c, const struct resource *as, struct stored *shown)
 {
     pthread_mutex_lock(&c->mutex);
     struct shown *p = place_of(c, as, shown);
@@ -303,7 +304,7 @@ bool conversion_show(const struct resource *to, struct stored **items, size_t co
     cleanup_free size_t *which = mem_alloc(sizeof *which * (count + 1));
     size_t n = 0;
     for (size_t i = 0; i < count; i++) {
-        struct stored *before = recall(c, to, items[i]);
+        struct stored *before = find_converted(c, to, items[i]);
         if (before) {
             stored_unref(items[i]);
             items[i] = before;
@@ -317,7 +318,7 @@ bool conversion_show(const struct resource *to, struct stored **items, size_t co
         struct stored *s = shown ? stored_with(items[which[k]], shown) : NULL;
         if (!s)
             continue;
-        remember(c, to, s);
+        cache_converted(c, to, s);
         stored_unref(items[which[k]]);
         items[which[k]] = s;
     }

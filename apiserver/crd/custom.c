@@ -37,7 +37,7 @@ void custom_release(struct custom *c)
 }
 
 /* --- descriptors --- */
-static const char *const *strings(struct custom *owner, const cJSON *list)
+static const char *const *copy_string_list(struct custom *owner, const cJSON *list)
 {
     int n = cJSON_GetArraySize(list), i = 0;
     if (!n)
@@ -139,8 +139,8 @@ static struct resource *describe_version(struct custom *owner, const cJSON *vers
         .list_kind = t->list.name,
         .plural = json_str(names, "plural"),
         .singular = json_str_or(names, "singular", ""),
-        .short_names = strings(owner, json_get(names, "shortNames")),
-        .categories = strings(owner, json_get(names, "categories")),
+        .short_names = copy_string_list(owner, json_get(names, "shortNames")),
+        .categories = copy_string_list(owner, json_get(names, "categories")),
         .namespaced = !strcmp(json_str_or(spec, "scope", ""), "Namespaced"),
         .verbs = deleting ? VERBS_ALL & ~(unsigned)VERB_CREATE : VERBS_ALL,
         .subresources = subresources(owner, version),

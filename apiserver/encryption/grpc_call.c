@@ -18,7 +18,7 @@ void message_cleanup(void *pointer_to_message)
     protobuf_c_message_free_unpacked(*(void **)pointer_to_message, NULL);
 }
 
-static size_t collect(const char *bytes, size_t size, size_t count, void *userdata)
+static size_t append_response(const char *bytes, size_t size, size_t count, void *userdata)
 {
     struct buf *to = userdata;
     if (to->len > ANSWER_BYTES_MAX)
@@ -49,9 +49,9 @@ static bool post_frame(const struct grpc_target *to, const char *method, const s
     curl->easy_setopt(easy, CURLOPT_HTTPHEADER, sent);
     curl->easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)frame->len);
     curl->easy_setopt(easy, CURLOPT_POSTFIELDS, frame->data);
-    curl->easy_setopt(easy, CURLOPT_HEADERFUNCTION, collect);
+    curl->easy_setopt(easy, CURLOPT_HEADERFUNCTION, append_response);
     curl->easy_setopt(easy, CURLOPT_HEADERDATA, headers);
-    curl->easy_setopt(easy, CURLOPT_WRITEFUNCTION, collect);
+    curl->easy_setopt(easy, CURLOPT_WRITEFUNCTION, append_response);
     curl->easy_setopt(easy, CURLOPT_WRITEDATA, body);
     CURLcode rc = curl->easy_perform(easy);
     curl->easy_cleanup(easy);

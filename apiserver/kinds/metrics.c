@@ -323,7 +323,7 @@ static void metrics_read(struct write *w)
 
 /* --- descriptors --- */
 
-static void sum(const cJSON *usage, __int128 *cpu, __int128 *memory)
+static void add_usage(const cJSON *usage, __int128 *cpu, __int128 *memory)
 {
     struct quantity q;
     const char *text = json_map_str(usage, "cpu");
@@ -338,8 +338,9 @@ static void row_metrics(const cJSON *object, cJSON *cells)
 {
     __int128 cpu = 0, memory = 0;
     const cJSON *c;
-    sum(json_get(object, "usage"), &cpu, &memory);
-    cJSON_ArrayForEach(c, json_get(object, "containers")) sum(json_get(c, "usage"), &cpu, &memory);
+    add_usage(json_get(object, "usage"), &cpu, &memory);
+    cJSON_ArrayForEach (c, json_get(object, "containers"))
+        add_usage(json_get(c, "usage"), &cpu, &memory);
     char text[QUANTITY_TEXT_MAX];
     cJSON_AddItemToArray(cells, cJSON_CreateString(json_str_or(object, "metadata.name", "")));
     cJSON_AddItemToArray(cells, cJSON_CreateString(quantity_print(

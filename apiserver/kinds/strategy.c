@@ -22,7 +22,7 @@ static cJSON *new_status(const cJSON *object)
     return status;
 }
 
-/* Their controllers alone fill the status in. */
+/* A create starts with an empty status, whatever the client sent. */
 bool workload_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
                       struct error **err)
 {

@@ -11,7 +11,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-static cJSON *strings(const char *const *list)
+static cJSON *string_array(const char *const *list)
 {
     cJSON *a = cJSON_CreateArray();
     for (; list && *list; list++)
@@ -104,9 +104,9 @@ static cJSON *resource_json(const struct resource *r)
     cJSON_AddStringToObject(o, "kind", r->kind);
     cJSON_AddItemToObject(o, "verbs", verbs_json(r->verbs));
     if (r->short_names)
-        cJSON_AddItemToObject(o, "shortNames", strings(r->short_names));
+        cJSON_AddItemToObject(o, "shortNames", string_array(r->short_names));
     if (r->categories)
-        cJSON_AddItemToObject(o, "categories", strings(r->categories));
+        cJSON_AddItemToObject(o, "categories", string_array(r->categories));
     if (r->storage_prefix)
         add_storage_hash(o, r);
     return o;
@@ -171,9 +171,9 @@ static cJSON *resource_aggregated(const struct resource *r)
     cJSON_AddStringToObject(o, "singularResource", r->singular);
     cJSON_AddItemToObject(o, "verbs", verbs_json(r->verbs));
     if (r->short_names)
-        cJSON_AddItemToObject(o, "shortNames", strings(r->short_names));
+        cJSON_AddItemToObject(o, "shortNames", string_array(r->short_names));
     if (r->categories)
-        cJSON_AddItemToObject(o, "categories", strings(r->categories));
+        cJSON_AddItemToObject(o, "categories", string_array(r->categories));
     cJSON *subs = NULL;
     for (const struct subresource *s = r->subresources; s && s->name; s++) {
         const char *group, *version, *kind;

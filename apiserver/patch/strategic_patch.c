@@ -35,7 +35,7 @@ static bool is_directive(const char *name)
 }
 
 /* The node below n. For maps whose values are messages, the values' own. */
-static struct node below(struct node n, const char *name)
+static struct node child_node(struct node n, const char *name)
 {
     const struct schema_field *f = NULL;
     if (n.type)
@@ -141,7 +141,7 @@ static void put_in_order(cJSON *merged, const struct strmap *order, const struct
 }
 
 /* A copy of what a patch adds where nothing was: without nulls and directives. */
-static cJSON *fresh(struct node n, const cJSON *patch, struct error **err)
+static cJSON *copy_without_directives(struct node n, const cJSON *patch, struct error **err)
 {
     if (cJSON_IsObject(patch)) {
         cJSON *o = cJSON_CreateObject();
@@ -266,7 +266,7 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
         cleanup_free char *key = json_get(p, merge_key) ? element_key(p, merge_key) : NULL;
         if (!key) {
             if (replace) {
-                cJSON *whole = fresh(element, p, err);
+                cJSON *whole = copy_without_directives(element, p, err);
                 if (!whole) {
                     cJSON_Delete(original);
                     return NULL;
@@ -279,7 +279,7 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
             return NULL;
         }
         intptr_t at = replace ? -1 : strmap_number(&now, key, -1);
-        cJSON *added = at >= 0 ? NULL : fresh(element, p, err);
+        cJSON *added = at >= 0 ? NULL : copy_without_directives(element, p, err);
         if (at >= 0 ? !merge_map(element, items[at], p, err) : !added) {
             cJSON_Delete(original);
             return NULL;
@@ -314,7 +314,7 @@ static cJSON *merge_list(struct node n, cJSON *original, const cJSON *patch, str
     for (const cJSON *p = patch->child; p; p = p->next) {
         if (cJSON_IsObject(p) && json_get(p, PATCH_DIRECTIVE) && cJSON_GetArraySize(p) == 1)
             continue; /* {"$patch": "replace"} alone is no element */
-        cJSON *c = fresh(element, p, err);
+        cJSON *c = copy_without_directives(element, p, err);
         if (!c) {
             cJSON_Delete(list);
             return NULL;
@@ -331,7 +331,7 @@ static bool apply_set_order(struct node n, struct members *original, const cJSON
     const char *name = directive->string + strlen(SET_ELEMENT_ORDER);
     const cJSON *patch_list = json_get(patch, name);
     cJSON *list = members_get(original, name);
-    struct node child = below(n, name);
+    struct node child = child_node(n, name);
     if (!cJSON_IsArray(directive) ||
         (patch_list && !cJSON_IsArray(patch_list) && !cJSON_IsNull(patch_list))) {
         error_set(err, 400, "BadRequest", "invalid patch format of setElementOrder list");
@@ -412,7 +412,7 @@ static void remove_all(cJSON *object)
 /* One member of the patch that is no directive. */
 static bool merge_member(struct node n, struct members *original, const cJSON *p, struct error **err)
 {
-    struct node child = below(n, p->string);
+    struct node child = child_node(n, p->string);
     if (cJSON_IsNull(p)) {
         members_remove(original, p->string);
         return true;
@@ -422,7 +422,7 @@ static bool merge_member(struct node n, struct members *original, const cJSON *p
         !(child.field && child.field->patch == SCHEMA_PATCH_REPLACE))
         return merge_map(child, old, p, err);
     cJSON *value = cJSON_IsArray(p) && cJSON_IsArray(old) ? merge_list(child, json_dup(old), p, err)
-                                                          : fresh(child, p, err);
+                                                          : copy_without_directives(child, p, err);
     if (!value)
         return false;
     json_set_key(value, NULL);

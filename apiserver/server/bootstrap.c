@@ -301,7 +301,7 @@ static void pause_ms(int ms)
 }
 
 /* Calls what until it succeeds (true) or the process stops; says once that it does not. */
-static bool insist(bool (*what)(struct error **err))
+static bool retry_until_done(bool (*what)(struct error **err))
 {
     for (bool said = false; !component_stopping(); said = true) {
         cleanup_error struct error *err = NULL;
@@ -318,7 +318,7 @@ static bool insist(bool (*what)(struct error **err))
 static void *keep_bootstrap_objects(void *arg)
 {
     (void)arg;
-    while (insist(sync_bootstrap_objects))
+    while (retry_until_done(sync_bootstrap_objects))
         pause_ms(RENEW_MS);
     return NULL;
 }
@@ -331,7 +331,7 @@ bool bootstrap_start(const struct api_config *config, struct storage *storage, s
     self.reachable = address && is_ip(address, 0) && strcmp(address, "0.0.0.0") &&
                      strcmp(address, "::") && strncmp(address, "127.", 4);
     /* Whoever finds this apiserver ready finds the namespaces too. */
-    if (!insist(ensure_objects) || !insist(ensure_roles))
+    if (!retry_until_done(ensure_objects) || !retry_until_done(ensure_roles))
         return true;
     return thread_start_detached(keep_bootstrap_objects, NULL, err);
 }

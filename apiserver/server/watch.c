@@ -86,8 +86,8 @@ static void watch_free(struct watch *w)
     free(w);
 }
 
-/* The keeper only; w is out of the list. */
-static void bury(struct watch *w)
+/* Called by the keeper thread only, after w was taken off the list. */
+static void free_ended_watch(struct watch *w)
 {
     cache_unwatch(w->cache, &w->base);
     if (w->audit)
@@ -165,7 +165,7 @@ static void *run_keeper(void *arg)
         bool buried = dead != NULL;
         while (dead) {
             struct watch *next = dead->next;
-            bury(dead);
+            free_ended_watch(dead);
             dead = next;
         }
         pthread_mutex_lock(&all->mutex);

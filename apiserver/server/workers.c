@@ -74,7 +74,7 @@ static bool start_thread(void *(*fn)(void *), void *arg)
 }
 
 /* With the mutex held. */
-static void rest(struct workers *w, struct worker *self)
+static void wait_for_work(struct workers *w, struct worker *self)
 {
     int64_t until = time_monotonic_ms() + IDLE_SECONDS * 1000;
     self->below = w->idle;
@@ -86,7 +86,7 @@ static void rest(struct workers *w, struct worker *self)
         pthread_mutex_lock(&w->mutex);
     }
     if (self->work)
-        return; /* who gave it has taken us out */
+        return; /* the thread that gave the work took this worker off the idle list */
     struct worker **link = &w->idle;
     while (*link != self)
         link = &(*link)->below;
@@ -98,7 +98,7 @@ static struct server_request *next_request(struct workers *w, struct worker *sel
     if (w->threads - w->outside > w->max) /* others have taken its place */
         return NULL;
     if (!w->queued)
-        rest(w, self);
+        wait_for_work(w, self);
     struct server_request *q = self->work;
     self->work = NULL;
     while (!q && w->queued) {

@@ -19,8 +19,8 @@ enum {
     DATE_TIME_MAX = 32,
 };
 
-static const struct cel_schema *declare(struct arena *a, const cJSON *schema, bool kind,
-                                        const char *name);
+static const struct cel_schema *declare_cel_schema(struct arena *a, const cJSON *schema, bool kind,
+                                                   const char *name);
 
 static struct cel_schema *new_cel_schema(struct arena *a, const struct cel_type *t,
                                          uint64_t min_bytes, uint64_t max_size)
@@ -86,7 +86,9 @@ static struct cel_schema *declare_array(struct arena *a, const cJSON *schema, co
     const cJSON *each = json_get(schema, "items");
     const char *kind = json_map_str(schema, "x-kubernetes-list-type");
     cleanup_free char *below = mem_printf("%s.@idx", name);
-    const struct cel_schema *items = cJSON_IsObject(each) ? declare(a, each, structural_flag(each, EMBEDDED), below) : NULL;
+    const struct cel_schema *items =
+        cJSON_IsObject(each) ? declare_cel_schema(a, each, structural_flag(each, EMBEDDED), below)
+                             : NULL;
     if (!items)
         return NULL;
     struct cel_schema *s =
@@ -106,7 +108,8 @@ static struct cel_schema *declare_map(struct arena *a, const cJSON *schema, cons
                                       const char *name)
 {
     cleanup_free char *below = mem_printf("%s.@elem", name);
-    const struct cel_schema *values = declare(a, each, structural_flag(each, EMBEDDED), below);
+    const struct cel_schema *values =
+        declare_cel_schema(a, each, structural_flag(each, EMBEDDED), below);
     if (!values)
         return NULL;
     struct cel_schema *s = new_cel_schema(
@@ -178,7 +181,7 @@ static struct cel_schema *declare_object(struct arena *a, const cJSON *schema, b
         if (kind && (!strcmp(p->string, "apiVersion") || !strcmp(p->string, "kind") || !strcmp(p->string, "metadata")))
             continue;
         cleanup_free char *below = mem_printf("%s.%s", name, p->string);
-        const struct cel_schema *s = declare(a, p, structural_flag(p, EMBEDDED), below);
+        const struct cel_schema *s = declare_cel_schema(a, p, structural_flag(p, EMBEDDED), below);
         if (!s)
             continue;
         add_field(a, &fields, p->string, s);
@@ -188,8 +191,8 @@ static struct cel_schema *declare_object(struct arena *a, const cJSON *schema, b
     return with_fields(a, fields, name, min_bytes);
 }
 
-static const struct cel_schema *declare(struct arena *a, const cJSON *schema, bool kind,
-                                        const char *name)
+static const struct cel_schema *declare_cel_schema(struct arena *a, const cJSON *schema, bool kind,
+                                                   const char *name)
 {
     const char *type = kind ? "object" : json_map_str(schema, "type");
     const cJSON *more = json_get(schema, "additionalProperties");
@@ -219,7 +222,7 @@ static const struct cel_schema *declare(struct arena *a, const cJSON *schema, bo
 
 const struct cel_schema *declared_schema(struct arena *a, const cJSON *schema, bool kind)
 {
-    return declare(a, schema, kind, "selfType");
+    return declare_cel_schema(a, schema, kind, "selfType");
 }
 
 uint64_t declared_times(const struct cel_schema *s)
@@ -243,7 +246,7 @@ static const struct cel_type *field_value_type(struct arena *a, const struct sch
 
 static const struct cel_type *declare_custom_kind(struct arena *a, const struct schema_type *kind)
 {
-    const struct cel_schema *s = declare(a, custom_of(kind)->schema, true, kind->name);
+    const struct cel_schema *s = declare_cel_schema(a, custom_of(kind)->schema, true, kind->name);
     const struct cel_field *metadata = cel_schema_field(s, "metadata");
     if (!metadata)
         return &cel_dyn_type;

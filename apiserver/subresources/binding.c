@@ -7,7 +7,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-static const struct resource *pods(void)
+static const struct resource *pod_resource(void)
 {
     return resource_find("", "v1", "pods");
 }
@@ -104,13 +104,14 @@ void pod_bind(struct write *w)
     }
     struct bind b = {.binding = binding, .name = name, .node = json_str(binding, "target.name")};
     if (w->dry_run) {
-        cleanup_stored struct stored *s = storage_get(w->req->storage, pods(), w->ns, name, &err);
+        cleanup_stored struct stored *s =
+            storage_get(w->req->storage, pod_resource(), w->ns, name, &err);
         cleanup_json cJSON *pod = s ? json_parse(s->json, s->len, &err) : NULL;
         if (pod)
             may_bind(&b, pod, &err);
     } else {
         struct storage_update u = {.change = bind_change, .userdata = &b};
-        stored_unref(storage_update(w->req->storage, pods(), w->ns, name, &u, &err));
+        stored_unref(storage_update(w->req->storage, pod_resource(), w->ns, name, &u, &err));
     }
     if (err)
         api_reply_error(w->req, err);

@@ -24,7 +24,7 @@ static const char *const url_attributes[][2] = {
 };
 static const char *const raw_elements[] = {"script", "style", "textarea", "title", "xmp"};
 
-static bool blank(char c)
+static bool is_html_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f';
 }
@@ -43,7 +43,7 @@ static bool holds_url(const char *element, size_t element_len, const char *attri
     return false;
 }
 
-static bool begins(const char *p, size_t n, const char *with)
+static bool starts_with(const char *p, size_t n, const char *with)
 {
     size_t len = strlen(with);
     return n >= len && !memcmp(p, with, len);
@@ -53,13 +53,13 @@ static void add_url(const struct html_links *h, const char *p, size_t n, struct 
 {
     const char *path = p;
     size_t len = n, server = strlen(h->server);
-    if (server && begins(p, n, h->server) && (n == server || p[server] == '/')) {
+    if (server && starts_with(p, n, h->server) && (n == server || p[server] == '/')) {
         path += server;
         len -= server;
     }
     bool inside = path != p || (n && *p == '/' && !(n > 1 && p[1] == '/'));
     size_t prefix = strlen(h->prefix);
-    bool has_it = begins(path, len, h->prefix) && (len == prefix || path[prefix] == '/');
+    bool has_it = starts_with(path, len, h->prefix) && (len == prefix || path[prefix] == '/');
     if (!inside || has_it) {
         buf_add(out, p, n);
         return;
@@ -75,17 +75,17 @@ static void add_url(const struct html_links *h, const char *p, size_t n, struct 
 static void add_tag(const struct html_links *h, struct buf *out)
 {
     const char *p = h->tag.data, *end = p + h->tag.len, *copied = p, *element = p + 1;
-    while (p < end && !blank(*p) && *p != '>' && (*p != '/' || p == element))
+    while (p < end && !is_html_space(*p) && *p != '>' && (*p != '/' || p == element))
         p++;
     size_t element_len = (size_t)(p - element);
     while (p < end) {
-        while (p < end && (blank(*p) || *p == '/'))
+        while (p < end && (is_html_space(*p) || *p == '/'))
             p++;
         const char *name = p;
-        while (p < end && !blank(*p) && *p != '=' && *p != '>' && *p != '/')
+        while (p < end && !is_html_space(*p) && *p != '=' && *p != '>' && *p != '/')
             p++;
         size_t name_len = (size_t)(p - name);
-        while (p < end && blank(*p))
+        while (p < end && is_html_space(*p))
             p++;
         if (p >= end || *p == '>')
             break;
@@ -94,11 +94,11 @@ static void add_tag(const struct html_links *h, struct buf *out)
                 p++;
             continue;
         }
-        for (p++; p < end && blank(*p); p++)
+        for (p++; p < end && is_html_space(*p); p++)
             ;
         char quote = p < end && (*p == '"' || *p == '\'') ? *p++ : 0;
         const char *value = p;
-        while (p < end && (quote ? *p != quote : !blank(*p) && *p != '>'))
+        while (p < end && (quote ? *p != quote : !is_html_space(*p) && *p != '>'))
             p++;
         if (holds_url(element, element_len, name, name_len)) {
             buf_add(out, copied, (size_t)(value - copied));
@@ -125,7 +125,7 @@ static void after_tag(struct html_links *h)
     for (size_t i = 0; i < ARRAY_LEN(raw_elements); i++) {
         size_t n = strlen(raw_elements[i]);
         if (h->tag.len > n + 1 && !strncasecmp(h->tag.data + 1, raw_elements[i], n) &&
-            (blank(h->tag.data[n + 1]) || h->tag.data[n + 1] == '>')) {
+            (is_html_space(h->tag.data[n + 1]) || h->tag.data[n + 1] == '>')) {
             h->state = HTML_RAW;
             strcpy(h->raw_end, raw_elements[i]);
         }
@@ -152,7 +152,7 @@ static void in_tag(struct html_links *h, char c, struct buf *out)
         after_tag(h);
         buf_clear(&h->tag);
     } else {
-        h->value = c == '=' || (h->value && blank(c));
+        h->value = c == '=' || (h->value && is_html_space(c));
     }
     if (h->tag.len > TAG_MAX) {
         flush(h, out);
@@ -184,7 +184,7 @@ static void in_raw(struct html_links *h, char c, struct buf *out)
     bool fits = at == 0   ? c == '<'
                 : at == 1 ? c == '/'
                           : (at < n + 2 ? (c | 32) == h->raw_end[at - 2]
-                                        : blank(c) || c == '/' || c == '>');
+                                        : is_html_space(c) || c == '/' || c == '>');
     if (!fits) {
         flush(h, out);
         if (c == '<')

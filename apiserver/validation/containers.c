@@ -241,7 +241,7 @@ void check_security_context(const cJSON *context, const struct field_path *p,
             "cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN");
 }
 
-/* A profile of the node's own is named, others are not. */
+/* localhostProfile is set exactly when the type is Localhost. */
 static void check_profile(const cJSON *profile, const char *kind, const struct field_path *p,
                           struct field_errors *e)
 {

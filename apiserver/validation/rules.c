@@ -142,7 +142,7 @@ static const cJSON *former_item(struct former_items *former, const char *keys, c
     return NULL;
 }
 
-/* What makes an item the only one of its kind, as text. */
+/* The values of its keys as one text, for finding duplicates. */
 static char *item_key(const char *keys, const cJSON *item)
 {
     if (!keys || !cJSON_IsObject(item))

@@ -35,7 +35,7 @@ void check_name_of_many(const cJSON *port, bool many, struct strmap *names,
         strmap_add(names, name);
 }
 
-/* Addresses that mean something else on each node are no place to send others' traffic to. */
+/* Endpoints may not be unspecified, loopback or link-local addresses. */
 void check_endpoint_ip(const cJSON *v, const struct field_path *p, struct field_errors *e)
 {
     const char *ip = cJSON_IsString(v) ? v->valuestring : "", *why = name_ip(ip);

@@ -48,7 +48,8 @@ static struct stored *store_in_namespace(struct write *w, struct admission_reque
         error_free(why);
         if (!namespace_lifecycle_recheck(a, err))
             return NULL;
-        if (attempt == NAMESPACE_ATTEMPTS) { /* it changes all the time: without a witness then */
+        if (attempt ==
+            NAMESPACE_ATTEMPTS) { /* it keeps changing: store without comparing its revision */
             stored_unref(a->home);
             a->home = NULL;
         }

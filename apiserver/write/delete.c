@@ -42,8 +42,7 @@ static bool check_options(const struct delete_options *o, struct error **err)
     if (o->propagation && o->orphan_dependents >= 0)
         field_invalid_str(&errors, PATH_ROOT("propagationPolicy"), o->propagation,
                           "orphanDependents and deletionPropagation cannot be both set");
-    if (o->propagation && strcmp(o->propagation, "Foreground") &&
-        strcmp(o->propagation, "Background") && strcmp(o->propagation, "Orphan"))
+    if (o->propagation && !one_of(o->propagation, "Foreground,Background,Orphan"))
         field_not_supported(&errors, PATH_ROOT("propagationPolicy"), o->propagation,
                             "Foreground,Background,Orphan,nil");
     return invalid_options(&errors, err);
@@ -211,7 +210,7 @@ static void set_deletion(cJSON *object, int64_t at, int64_t grace)
     json_set_int(object, "metadata.deletionGracePeriodSeconds", grace);
 }
 
-/* A deletion that begins counts as a change of what is wanted. */
+/* Starting a deletion increments the generation. */
 static void begin_deletion(cJSON *object, int64_t at, int64_t grace)
 {
     int64_t generation = json_int(object, "metadata.generation", 0);
@@ -220,7 +219,8 @@ static void begin_deletion(cJSON *object, int64_t at, int64_t grace)
     set_deletion(object, at, grace);
 }
 
-/* The graceful part: false when it has no say (the kind has none, or nothing remains of it). */
+/* False when no grace period applies: the kind has none, or the object is being deleted without
+ * one. */
 static bool decide_graceful(const struct resource *r, cJSON *object, const struct delete_options *o,
                             enum delete_outcome *outcome)
 {
@@ -459,7 +459,7 @@ static bool delete_matching(struct write *w, const struct delete_options *o, con
             struct error *why = NULL;
             if (delete_object(&one, o, &outcome, &last, &why)) {
                 cJSON *view = resource_from_stored(w->r, last, NULL); /* it is gone, whether it can be shown or not */
-                if (!schema_is_custom(w->r->type)) { /* the list says them */
+                if (!schema_is_custom(w->r->type)) { /* items of built-in lists have neither */
                     json_remove(view, "kind");
                     json_remove(view, "apiVersion");
                 }

@@ -60,7 +60,7 @@ static bool check_meta(const struct write *w, cJSON *object, const cJSON *old, s
            meta_before_update(w, object, old, err);
 }
 
-/* Admission sees what the client sees: of a scale that alone. */
+/* Admission sees what the client sees: for the scale subresource, the Scale. */
 static bool admit_mutating(struct update *u, struct admission_request *a, cJSON **object,
                            const cJSON *old, struct error **err)
 {
@@ -70,7 +70,7 @@ static bool admit_mutating(struct update *u, struct admission_request *a, cJSON 
         return true;
     if (u->view)
         u->view->take(u->w->r, *object, a->object);
-    /* Nobody may change more than the client. */
+    /* Admission may not change more than the client could. */
     *object = confine_update(u, *object, old);
     if (!u->view)
         a->object = *object;
@@ -110,7 +110,8 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, c
     return admission_validate(&a, err);
 }
 
-/* Who writes an object again as it is has it stored in the version that is stored by now: so are custom resources migrated. */
+/* An unchanged object is still written if it is stored in an older version: this migrates custom
+ * resources. */
 static bool is_in_storage_version(const struct write *w, const cJSON *current)
 {
     const char *version = json_str_or(current, "apiVersion", ""), *slash = strrchr(version, '/');

@@ -120,7 +120,7 @@ static void default_horizontalpodautoscaler(cJSON *o)
         cJSON_AddItemToArray(json_ensure_array(spec, "metrics"), m);
     }
     cJSON *behavior = json_get(spec, "behavior");
-    if (cJSON_IsObject(behavior)) { /* who says something of one direction gets rules for both */
+    if (cJSON_IsObject(behavior)) { /* both directions get defaults */
         default_scaling_rules(json_ensure_object(behavior, "scaleUp"), true);
         default_scaling_rules(json_ensure_object(behavior, "scaleDown"), false);
     }

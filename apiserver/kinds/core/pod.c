@@ -325,7 +325,7 @@ static bool pod_prepare(cJSON *pod, const cJSON *old, const struct subresource *
     return true;
 }
 
-/* A template may leave it to others what image it is. */
+/* The reference of an image volume is optional in templates and required in pods. */
 static void check_image_volumes(const cJSON *volumes, struct field_errors *e)
 {
     const struct field_path list = {PATH_ROOT("spec"), "volumes", NULL, 0};
@@ -497,7 +497,7 @@ static void check_pod_update(const cJSON *spec, const cJSON *old, struct field_e
         json_int(spec, "terminationGracePeriodSeconds", 0) == 1)
         copy_field(munged, old, "terminationGracePeriodSeconds");
     const cJSON *gates = json_get(old, "schedulingGates");
-    if (gates && gates->child) { /* a gated pod may still be steered */
+    if (gates && gates->child) { /* the nodes of a gated pod may still be narrowed */
         check_added_selectors(json_get(spec, "nodeSelector"), json_get(old, "nodeSelector"),
                               PATH_CHILD(p, "nodeSelector"), e);
         check_narrowed_affinity(spec, old, e);

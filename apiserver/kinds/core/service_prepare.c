@@ -196,7 +196,8 @@ static void keep_first_item(cJSON *service, const char *path)
         cJSON_DeleteItemFromArray(list, 1);
 }
 
-/* From two families to one: who only changes the policy, or the families, means the addresses too. */
+/* A change of the policy to SingleStack drops the second family and address, unless the client
+ * changed them. */
 static void drop_the_second_family(cJSON *service, const cJSON *old)
 {
     if (!old || cJSON_GetArraySize(json_path(old, "spec.ipFamilies")) < 2)
@@ -233,7 +234,7 @@ static void set_families(cJSON *service, const cJSON *old)
     }
     if (!cJSON_GetArraySize(families))
         cJSON_AddItemToArray(families, cJSON_CreateString(service_range_family(0)));
-    /* Without a selector the endpoints are somebody else's, of whatever family. */
+    /* A headless Service without a selector may have both families on any cluster. */
     if ((bare || dual) && cJSON_GetArraySize(families) < 2 &&
         strcmp(json_str_or(service, "spec.ipFamilyPolicy", ""), "SingleStack") != 0)
         cJSON_AddItemToArray(families,
