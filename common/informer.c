@@ -38,7 +38,7 @@ struct informer {
     char *kind; /* of the items, learned from the list */
     struct handler *handlers;
     pthread_t thread;
-    bool metadata_only;
+    bool metadata_only, shares_json;
     void (*strip)(cJSON *object);
     bool started;
     volatile bool stop;
@@ -73,6 +73,7 @@ struct informer *informer_new(const struct informer_options *o)
     store_init(&i->store);
     i->must_list = true;
     i->metadata_only = o->metadata_only;
+    i->shares_json = o->shares_json;
     i->strip = o->strip;
     i->list_consistent = o->consistent;
     i->seed = (unsigned)time_now_micros() ^ (unsigned)(uintptr_t)i;
@@ -153,7 +154,7 @@ static struct kube_object *object_from(struct informer *i, cJSON *json)
     }
     if (i->strip)
         i->strip(json);
-    return kube_object_new(json);
+    return i->shares_json ? kube_object_new_shared(json) : kube_object_new(json);
 }
 
 static void add_selectors(const struct informer *i, struct buf *path)

@@ -30,6 +30,8 @@ struct informer_options {
     /* The first list is the newest state of the store, not what the server's cache happens to have: for who
      * counts objects in order to create what is missing. */
     bool consistent;
+    /* Objects keep what is equal in them once (json_shared.h): for who holds all pods of a cluster. */
+    bool shares_json;
     /* Called on each object before it is stored, to drop what this process never reads. NULL: none. */
     void (*strip)(cJSON *object);
 };

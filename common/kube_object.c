@@ -1,21 +1,34 @@
 #include "common/kube_object.h"
 #include "common/json.h"
+#include "common/json_shared.h"
 #include "common/mem.h"
 
-struct kube_object *kube_object_new(cJSON *json)
+static struct kube_object *wrap_object(cJSON *json, bool shared)
 {
     struct kube_object *o = mem_alloc(sizeof(*o));
     o->refs = 1;
-    o->json = json;
-    cJSON *metadata = json_get(json, "metadata");
-    if (metadata)
-        cJSON_Delete(cJSON_DetachItemFromObjectCaseSensitive(metadata, "managedFields"));
+    o->shared = shared;
+    json_remove(json, "metadata.managedFields");
+    o->json = shared ? json_shared_new(json) : json;
+    if (shared)
+        cJSON_Delete(json);
+    const cJSON *metadata = json_get(o->json, "metadata");
     o->ns = json_str_or(metadata, "namespace", "");
     o->name = json_str_or(metadata, "name", "");
     o->uid = json_str_or(metadata, "uid", "");
     o->resource_version = json_str_or(metadata, "resourceVersion", "");
     o->key = *o->ns ? mem_printf("%s/%s", o->ns, o->name) : mem_strdup(o->name);
     return o;
+}
+
+struct kube_object *kube_object_new(cJSON *json)
+{
+    return wrap_object(json, false);
+}
+
+struct kube_object *kube_object_new_shared(cJSON *json)
+{
+    return wrap_object(json, true);
 }
 
 struct kube_object *kube_object_ref(struct kube_object *o)
@@ -29,7 +42,10 @@ void kube_object_unref(struct kube_object *o)
 {
     if (!o || __atomic_sub_fetch(&o->refs, 1, __ATOMIC_ACQ_REL) > 0)
         return;
-    cJSON_Delete(o->json);
+    if (o->shared)
+        json_shared_free(o->json);
+    else
+        cJSON_Delete(o->json);
     free(o->key);
     free(o);
 }

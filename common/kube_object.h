@@ -6,6 +6,7 @@
 
 struct kube_object {
     int refs;         /* atomic */
+    bool shared;      /* json is of json_shared.h */
     char *key;        /* "namespace/name", or "name" for cluster-scoped objects */
     const char *ns;   /* metadata.namespace; "" if none */
     const char *name; /* metadata.name */
@@ -14,6 +15,8 @@ struct kube_object {
     cJSON *json; /* the object, with apiVersion and kind */
 };
 struct kube_object *kube_object_new(cJSON *json_taken);
+/* The same in less memory, for who holds many: see json_shared.h. */
+struct kube_object *kube_object_new_shared(cJSON *json_taken);
 struct kube_object *kube_object_ref(struct kube_object *o); /* NULL for NULL */
 void kube_object_unref(struct kube_object *o);
 void kube_object_cleanup(struct kube_object **o);
