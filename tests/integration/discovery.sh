@@ -132,6 +132,8 @@ check_equal "pages tell how much is left" "70+80 70+10 10+none" "$(pages)"
 check_equal "of a selection nobody knows" "1+none" "$("${CURL[@]}" "$LIST?limit=1&labelSelector=!none" | jq -r '"\(.items|length)+\(.metadata.remainingItemCount // "none")"')"
 check_equal "the last page is full and the end" "150+none" "$("${CURL[@]}" "$LIST?limit=150" | jq -r '"\(.items|length)+\(.metadata.continue // "none")"')"
 
+check_equal "TLS takes one hello of the client's" 1 "$("${CURL[@]}" -v --curves X25519:P-256 "$API/livez" 2>&1 | grep -c 'Client hello')"
+
 # --- health and metrics ---
 for path in livez readyz healthz; do
     check_equal "/$path" ok "$("${CURL[@]}" "$API/$path")"
