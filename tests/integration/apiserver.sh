@@ -7,14 +7,13 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/control-plane.sh
 STORE=${STORE:-lite}
 work=$(mktemp -d)
-KUBECTL=$(tests/tools/kubectl)
+. tests/tools/kubectl.sh
 if ! control_plane_start "$work/cp" "${PORT:-24000}" "$STORE"; then
     fail "store and apiservers become ready" "$(tail -n 20 "$work"/cp/*.log)"
     finish
     exit
 fi
 pass "store ($STORE) and apiservers become ready"
-k() { "$KUBECTL" "$@"; }
 status() { # METHOD PATH [curl args]: the answer in one line (people's clients get it indented)
     local method=$1 path=$2
     shift 2

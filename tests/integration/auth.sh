@@ -5,13 +5,12 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
 work=$(mktemp -d)
-KUBECTL=$(tests/tools/kubectl)
+. tests/tools/kubectl.sh
 if ! control_plane_start "$work/cp" "${PORT:-24100}" "${STORE:-lite}"; then
     fail "store and apiservers become ready" "$(tail -n 20 "$work"/cp/*.log)"
     finish
     exit
 fi
-k() { "$KUBECTL" "$@"; }
 as() { # USER COMMAND...
     local user=$1
     shift

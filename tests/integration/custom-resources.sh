@@ -3,8 +3,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
-KUBECTL=$(tests/tools/kubectl)
-k() { patiently "$KUBECTL" "$@"; }
+. tests/tools/kubectl.sh
 k2() { "$KUBECTL" --server="$API2" "$@"; }
 control_plane_start "$(mktemp -d -t skiff-crd-XXXXXX)" "${SKIFF_TEST_PORT:-24400}" || {
     fail "the control plane starts"

@@ -3,8 +3,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
-KUBECTL=$(tests/tools/kubectl)
-k() { "$KUBECTL" "$@"; }
+. tests/tools/kubectl.sh
 control_plane_start "$(mktemp -d -t skiff-discovery-XXXXXX)" "${SKIFF_TEST_PORT:-24500}" || {
     fail "the control plane starts"
     finish

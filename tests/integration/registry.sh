@@ -5,7 +5,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/control-plane.sh
 work=$(mktemp -d)
-KUBECTL=$(tests/tools/kubectl)
+. tests/tools/kubectl.sh
 printf '%s\n' 'apiVersion: audit.k8s.io/v1' 'kind: Policy' 'rules: [{level: Metadata, namespaces: [audited]}]' >"$work/audit.yaml"
 CP_APISERVER_FLAGS=(--audit-policy-file="$work/audit.yaml" --audit-log-path="$work/audit.log")
 if ! control_plane_start "$work/cp" "${PORT:-24600}" "${STORE:-lite}"; then
@@ -13,7 +13,6 @@ if ! control_plane_start "$work/cp" "${PORT:-24600}" "${STORE:-lite}"; then
     finish
     exit
 fi
-k() { "$KUBECTL" "$@"; }
 # METHOD PATH [BODY [CONTENT-TYPE]]: the answer on one line, then the HTTP status.
 call_as() {
     local who=$1 method=$2 path=$3 type=${5:-application/json}

@@ -2,7 +2,7 @@
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 . tests/lib.sh
 export KUBECONFIG=$PWD/build/cluster/admin.kubeconfig
-KUBECTL=$(tests/tools/kubectl)
+. tests/tools/kubectl.sh
 BUSYBOX=skiff.local/busybox:1
 DEMO_IMAGE=skiff.local/my-nest-app:1
 CONTROL_PLANES=(cp-1 cp-2 cp-3)
@@ -10,8 +10,6 @@ WORKERS=(worker-1 worker-2)
 CONTROL_PLANE_COMPONENTS=(etcd-lite apiserver scheduler controller-manager)
 KUBECTL_VERSIONS=(1.27 1.31 1.33 1.35) # those that the suites about kubectl try
 
-# Most of what kubectl takes is its start: one thread without garbage collection needs a tenth less.
-k() { GOMAXPROCS=1 GOGC=1000 patiently "$KUBECTL" "$@"; }
 on() { # host, command...
     local pid program
     # As deploy/host, which takes ten times as long: suites do this thousands of times.
