@@ -365,9 +365,16 @@ void snapshots_tick(struct snapshots *sn, int64_t now_ms)
         sn->rested_ms = now_ms;
         server_offload(sn->server, rest, NULL);
     }
-    if (!sn->base_running && !sn->base_ready && !sn->server->stopping &&
-        atomic_exchange(&sn->base_wanted, false))
-        start_base(sn);
+    if (sn->base_running || sn->changes || sn->server->stopping ||
+        !atomic_exchange(&sn->base_wanted, false))
+        return;
+    /* A base waits for the next write to get into a list, which in an idle store may be never. */
+    if (sn->base_ready) {
+        cleanup_free char *unused = mem_printf("%s/%s", sn->dir, sn->base.name);
+        drop_base(sn);
+        unlink(unused);
+    }
+    start_base(sn);
 }
 
 void snapshots_want_base(struct snapshots *sn)

@@ -60,6 +60,12 @@ touch "$work/mark"
 new_base() { find "$work/m$1/member/snap" -name '*.base' -newer "$work/mark" | grep -q . && settled "$1"; }
 ask 1 maintenance/defragment '{}' >/dev/null
 check "defragment writes the data anew" eventually 20 new_base 1
+bases() { find "$work/m1/member/snap" -name '*.base' | wc -l; }
+before=$(bases)
+touch "$work/mark"
+ask 1 maintenance/defragment '{}' >/dev/null
+check "and again, though nothing was written since" eventually 20 new_base 1
+check_equal "in place of what it wrote before" "$before" "$(bases)"
 "$work/client" load $((PORT + 1)) 0 1000 $BYTES >/dev/null
 eventually 10 settled 1
 before=$(hash 1)
