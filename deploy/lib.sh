@@ -196,14 +196,14 @@ link_cni_plugins() {
 
 # [see=FILE] wait_for SECONDS WHAT COMMAND...: until the command succeeds; else says which log may tell why not. All takes longer on machines that are emulated.
 wait_for() {
-    local deadline=$((SECONDS + $1 * $(patience))) what=$2
+    local deadline=$((SECONDS + $1 * $(patience))) what=$2 tries=0
     shift 2
     until "$@" >/dev/null 2>&1; do
         if ((SECONDS >= deadline)); then
             echo "gave up waiting for $what${see:+; its log: $see}" >&2
             return 1
         fi
-        sleep 0.05
+        if ((tries++ < 10)); then sleep 0.05; else sleep 0.25; fi # on a slow machine, asking takes the time from what is waited for
     done
 }
 

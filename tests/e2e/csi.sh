@@ -135,8 +135,9 @@ check_equal "with as much as there is" 1Gi "$(capacity)"
 # What an external resizer does, by hand.
 k patch pv e2e-csi-grow --type=merge -p '{"spec":{"capacity":{"storage":"2Gi"}}}' >/dev/null
 kn patch pvc e2e-csi-grow --subresource=status --type=merge -p '{"status":{"conditions":[{"type":"FileSystemResizePending","status":"True"}]}}' >/dev/null
-kn annotate pod grow look=again >/dev/null # else it is looked at once a minute
-check_output "the claim has it when the driver has made the file system larger" '^2Gi$' eventually_output 75 2Gi capacity
+# A pod is looked at once a minute, or when it changes; the kubelet's copy of its claim may be a second old by then.
+grown() { kn annotate pod grow --overwrite "look=$SECONDS" >/dev/null && capacity; }
+check_output "the claim has it when the driver has made the file system larger" '^2Gi$' eventually_output 75 2Gi grown
 check_output "the driver was told how large" '^2147483648$' on worker-1 sh -c "jq -r 'select(.method==\"NodeExpandVolume\") | .capacityRange.requiredBytes' $LOG | tail -n 1"
 check_output "nothing is pending" '^$' kn get pvc e2e-csi-grow -o jsonpath='{.status.conditions[*].type}'
 check_output "and the pod has its event" FileSystemResizeSuccessful event pod grow FileSystemResizeSuccessful
