@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # The controllers of workloads, on loopback with nodes that exist in the API alone: pods a second, requests a pod, memory; beside
-# kube-controller-manager if `tests/conformance/build servers` has installed it. Both work against the same API, without limits
-# to their requests. Pods run as soon as they are there (kubelets.c).
+# kube-controller-manager if `tests/conformance/build servers` has installed it, which works once against Skiff's API and once against
+# kube-apiserver on etcd. Nobody's requests are limited. Pods run as soon as they are there (kubelets.c).
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/bench/lib.sh
 . tests/tools/control-plane.sh
+. tests/conformance/kubernetes.sh
 PORT=${PORT:-31400}
 work=$(mktemp -d)
 CP_APISERVER_FLAGS=(--disable-admission-plugins=TaintNodesByCondition) # nobody would take that taint away
@@ -33,16 +34,20 @@ nodes() {
 }
 
 declare -A result
-measure() { # whose, command of a controller-manager...
+measure() { # name, store (lite: Skiff's API; etcd: Kubernetes'), command of a controller-manager...
     local row kind version plural count ms before i=0
-    CP_SINGLE=1 CP_DIR=$work/cp CP_PORT=$PORT CP_STORE=lite API=https://127.0.0.1:$((PORT + 10))
+    CP_SINGLE=1 CP_DIR=$work/cp CP_PORT=$PORT CP_STORE=$2 API=https://127.0.0.1:$((PORT + 10))
     mkdir -p "$CP_DIR" && control_plane_pki "$CP_DIR/pki"
     CURL=(curl -sS --max-time 60 --cacert "$CP_DIR/pki/ca.crt" --cert "$CP_DIR/pki/admin.crt" --key "$CP_DIR/pki/admin.key")
     control_plane_member 0
-    control_plane_apiserver 0
+    if [ "$2" = lite ]; then
+        control_plane_apiserver 0
+    else
+        kube_apiserver_start $((PORT + 10)) "${CP_APISERVER_FLAGS[@]}"
+    fi
     eventually 60 "${CURL[@]}" -fo /dev/null "$API/readyz" || exit 1
     nodes
-    "${@:2}" --kubeconfig="$CP_DIR/pki/admin.kubeconfig" --leader-elect=false >"$work/$1.log" 2>&1 &
+    "${@:3}" --secure-port=0 --controllers='*,-nodelifecycle,-nodeipam' --kubeconfig="$CP_DIR/pki/admin.kubeconfig" --leader-elect=false >"$work/$1.log" 2>&1 &
     manager=$!
     CP_PIDS+=("$manager")
     sleep 10
@@ -55,7 +60,8 @@ measure() { # whose, command of a controller-manager...
         before=$(requests)
         ms=$(build/bin/tests/kubelets "$CP_DIR/pki/admin.kubeconfig" "$plural" "/apis/$version/namespaces/$plural/$plural" "$work/$kind" "$count") || ms=
         # One request of the kubelets for each pod is not the controllers'.
-        result[$1-$i]="${ms:+$((count * 1000 / (ms + 1)))} $(bc <<<"scale=1; ($(requests) - $before - $count) / $count")"
+        result[$1-rate$i]=${ms:+$((count * 1000 / (ms + 1)))}
+        result[$1-requests$i]=$(bc <<<"scale=1; ($(requests) - $before - $count) / $count")
         i=$((i + 1))
     done
     result[$1-cpu]=$(($(cpu_ms) - ${result[$1-cpu]}))
@@ -64,20 +70,26 @@ measure() { # whose, command of a controller-manager...
     rm -rf "$CP_DIR"
 }
 
-measure skiff build/bin/controller-manager --secure-port=0 --controllers='*,-nodelifecycle,-nodeipam'
-peer=build/conformance/kubernetes/bin/kube-controller-manager old_flags=()
-[ -x $peer ] || peer=build/conformance/kube-controller-manager old_flags=(--port=0) # 1.20
-[ ! -x $peer ] || measure kubernetes $peer "${old_flags[@]}" --secure-port=0 --controllers='*,-nodelifecycle,-nodeipam' --kube-api-qps=10000 --kube-api-burst=10000
-echo "Controllers: pods a second, and requests of the controllers for each (nodes exist in the API alone)"
-printf '%-46s %8s %9s %12s %9s %7s %5s\n' "" Skiff requests Kubernetes requests times goal
-labels=("parallel StatefulSet of 100 pods" "Job of 1,000 completions, 50 at once" "DaemonSet over 1,000 nodes")
+measure skiff lite build/bin/controller-manager
+unlimited=(--kube-api-qps=10000 --kube-api-burst=10000)
+if [ -x build/conformance/kubernetes/bin/kube-controller-manager ]; then
+    measure mixed lite build/conformance/kubernetes/bin/kube-controller-manager "${unlimited[@]}"
+    measure kubernetes etcd build/conformance/kubernetes/bin/kube-controller-manager "${unlimited[@]}"
+elif [ -x build/conformance/kube-controller-manager ]; then # 1.20
+    measure mixed lite build/conformance/kube-controller-manager --port=0 "${unlimited[@]}"
+fi
+
+row() { printf '%-46s %8s %16s %12s\n' "$@"; }
+figure() { row "$1" "${result[skiff-$2]:--}" "${result[mixed-$2]:--}" "${result[kubernetes-$2]:--}"; }
+echo "Controllers (nodes exist in the API alone)"
+row controller-manager Skiff Kubernetes Kubernetes
+row "API and store" Skiff Skiff Kubernetes
+labels=("parallel StatefulSet of 100" "Job of 1,000 completions, 50 at once" "DaemonSet over 1,000 nodes")
 for i in 0 1 2; do
-    read -r ours our_requests <<<"${result[skiff-$i]}"
-    read -r theirs their_requests <<<"${result[kubernetes-$i]:-- -}"
-    printf '%-46s %8s %9s %12s %9s %7s %5s\n' "${labels[i]}" "$ours" "$our_requests" "$theirs" "$their_requests" \
-        "$([ "$theirs" = - ] || bc <<<"scale=1; $ours / ($theirs + 0.01)")" 5
+    figure "${labels[i]}: pods/s" "rate$i"
+    figure "  requests a pod" "requests$i"
 done
-printf '%-46s %8s %9s %12s\n' "resident memory, idle with 1,000 nodes (MB)" "${result[skiff-idle]}" "" "${result[kubernetes-idle]:--}" \
-    "the most that it was (MB)" "${result[skiff-most]}" "" "${result[kubernetes-most]:--}" \
-    "its own processor time for all three (ms)" "${result[skiff-cpu]}" "" "${result[kubernetes-cpu]:--}"
+figure "resident memory, idle with 1,000 nodes (MB)" idle
+figure "the most that it was (MB)" most
+figure "its own processor time for all three (ms)" cpu
 rm -rf "$work"
