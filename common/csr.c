@@ -68,7 +68,7 @@ bool csr_parse(const char *pem, size_t len, struct csr *out, struct error **err)
     if (!out->common_name)
         out->common_name = mem_strdup("");
     for (unsigned n = 0; n <= NAMES_MAX; n++) {
-        out->organizations = mem_realloc(out->organizations, (n + 1) * sizeof *out->organizations);
+        ARRAY_GROW(out->organizations, n);
         out->organizations[n] =
             n < NAMES_MAX ? subject_part(out->request, GNUTLS_OID_X520_ORGANIZATION_NAME, n) : NULL;
         if (!out->organizations[n])

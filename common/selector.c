@@ -50,7 +50,7 @@ static void requirement_add_value(struct requirement *r, const char *value)
     for (size_t i = 0; i < r->count; i++)
         if (!strcmp(r->values[i], value))
             return;
-    r->values = mem_realloc(r->values, (r->count + 1) * sizeof(char *));
+    ARRAY_GROW(r->values, r->count);
     r->values[r->count++] = mem_strdup(value);
 }
 
@@ -73,7 +73,7 @@ static void selector_cleanup(struct label_selector **s)
 /* Takes the requirement. Kept sorted by key, as the canonical text is. */
 static void selector_add(struct label_selector *s, struct requirement *r)
 {
-    s->requirements = mem_realloc(s->requirements, (s->count + 1) * sizeof(*r));
+    ARRAY_GROW(s->requirements, s->count);
     size_t at = s->count++;
     while (at > 0 && strcmp(s->requirements[at - 1].key, r->key) > 0) {
         s->requirements[at] = s->requirements[at - 1];
@@ -621,7 +621,7 @@ static bool parse_term(const char *text, const char *term, size_t n, struct fiel
         char *value = unescape_value(term + i + op, n - i - op, err);
         if (!value)
             return false;
-        out->terms = mem_realloc(out->terms, (size_t)(out->count + 1) * sizeof(*out->terms));
+        ARRAY_GROW(out->terms, out->count);
         out->terms[out->count++] = (struct field_selector_term){
             .field = mem_strndup(term, i), .value = value, .equals = term[i] == '='};
         return true;

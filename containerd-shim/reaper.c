@@ -24,7 +24,7 @@ static struct {
 
 static void remember(const struct ended *e)
 {
-    reaper.early = mem_realloc(reaper.early, (reaper.count + 1) * sizeof(*e));
+    ARRAY_GROW(reaper.early, reaper.count);
     reaper.early[reaper.count++] = *e;
 }
 

@@ -243,7 +243,7 @@ static void add_pid(void *userdata, pid_t pid)
         info->info->value.len = b.len;
         info->info->value.data = (uint8_t *)buf_take(&b);
     }
-    r->processes = mem_realloc(r->processes, (r->n_processes + 1) * sizeof(*r->processes));
+    ARRAY_GROW(r->processes, r->n_processes);
     r->processes[r->n_processes++] = info;
 }
 

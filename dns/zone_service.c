@@ -14,7 +14,7 @@ static void add_address(struct zone_service *s, const char *text)
     for (size_t i = 0; i < s->address_count; i++)
         if (!memcmp(&s->addresses[i], &a, sizeof(a)))
             return;
-    s->addresses = mem_realloc(s->addresses, (s->address_count + 1) * sizeof(a));
+    ARRAY_GROW(s->addresses, s->address_count);
     s->addresses[s->address_count++] = a;
 }
 

@@ -17,7 +17,7 @@ void state_add_alarm(struct state *s, int64_t member, int64_t alarm)
 {
     if (alarm_index(s, member, alarm) < s->n_alarms)
         return;
-    s->alarms = mem_realloc(s->alarms, (s->n_alarms + 1) * sizeof(*s->alarms));
+    ARRAY_GROW(s->alarms, s->n_alarms);
     s->alarms[s->n_alarms++] = (struct alarm_member){member, alarm};
 }
 

@@ -31,7 +31,7 @@ static struct known *find_or_add(struct data_ids *d, uint64_t member)
     struct known *k = find_known_member(d, member);
     if (k)
         return k;
-    d->members = mem_realloc(d->members, (d->n + 1) * sizeof(*d->members));
+    ARRAY_GROW(d->members, d->n);
     d->members[d->n] = (struct known){.member = member};
     return &d->members[d->n++];
 }

@@ -63,7 +63,7 @@ bool state_member_removed(const struct state *s, uint64_t id)
 /* --- changes --- */
 static struct member_info *append_member(struct state *s, uint64_t id)
 {
-    s->members = mem_realloc(s->members, (s->n_members + 1) * sizeof(*s->members));
+    ARRAY_GROW(s->members, s->n_members);
     struct member_info *m = &s->members[s->n_members++];
     *m = (struct member_info){.id = id, .name = mem_strdup("")};
     m->client_urls = mem_alloc(sizeof(char *));

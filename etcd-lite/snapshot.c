@@ -389,7 +389,7 @@ static void read_members(struct reader *r, struct state *s)
 {
     uint64_t n = get_int(r);
     for (uint64_t i = 0; i < n && !r->bad; i++) {
-        s->members = mem_realloc(s->members, (s->n_members + 1) * sizeof(*s->members));
+        ARRAY_GROW(s->members, s->n_members);
         struct member_info *m = &s->members[s->n_members++];
         m->id = get_int(r);
         m->name = get_string(r);

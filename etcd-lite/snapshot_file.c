@@ -45,7 +45,7 @@ const struct snapshot_file *snapshot_list_find(const struct snapshot_list *l, co
 
 void snapshot_list_add(struct snapshot_list *l, const struct snapshot_file *f)
 {
-    l->files = mem_realloc(l->files, (l->n + 1) * sizeof(*f));
+    ARRAY_GROW(l->files, l->n);
     l->files[l->n++] = *f;
 }
 

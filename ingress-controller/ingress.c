@@ -102,7 +102,7 @@ static bool add_rule(struct ingress *i, const cJSON *rule, struct error **err)
 
 static void add_tls(struct ingress *i, const char *host, const char *secret)
 {
-    i->tls = mem_realloc(i->tls, (i->tls_count + 1) * sizeof(*i->tls));
+    ARRAY_GROW(i->tls, i->tls_count);
     cleanup_free char *ns = mem_strndup(i->key, strcspn(i->key, "/"));
     i->tls[i->tls_count++] = (struct ingress_tls){
         .host = mem_strdup(host), .secret = *secret ? mem_printf("%s/%s", ns, secret) : NULL};

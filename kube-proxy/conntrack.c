@@ -61,7 +61,7 @@ static int on_entry(enum nf_conntrack_msg_type type, struct nf_conntrack *ct, vo
     read_address(d, ct, ATTR_ORIG_IPV4_DST, ATTR_ORIG_IPV6_DST, &to);
     if (!is_stale(d, &to, ntohs(nfct_get_attr_u16(ct, ATTR_ORIG_PORT_DST)), &reached))
         return NFCT_CB_CONTINUE;
-    d->stale = mem_realloc(d->stale, (d->stale_count + 1) * sizeof *d->stale);
+    ARRAY_GROW(d->stale, d->stale_count);
     d->stale[d->stale_count++] = nfct_clone(ct);
     return NFCT_CB_CONTINUE;
 }

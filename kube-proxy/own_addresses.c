@@ -21,7 +21,7 @@ size_t own_addresses(struct address **out)
                                 ? (const void *)&((const struct sockaddr_in *)addr)->sin_addr
                                 : (const void *)&((const struct sockaddr_in6 *)addr)->sin6_addr;
         memcpy(own.bytes, bytes, address_size(&own));
-        *out = mem_realloc(*out, (count + 1) * sizeof **out);
+        ARRAY_GROW(*out, count);
         (*out)[count++] = own;
     }
     freeifaddrs(list);

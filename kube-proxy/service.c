@@ -197,7 +197,7 @@ static size_t add_group(struct builder *b, const char *port_name, uint8_t protoc
 static void add_frontend(struct builder *b, struct proxy_frontend f)
 {
     struct proxy_service *s = b->out;
-    s->frontends = mem_realloc(s->frontends, (s->frontend_count + 1) * sizeof *s->frontends);
+    ARRAY_GROW(s->frontends, s->frontend_count);
     s->frontends[s->frontend_count++] = f;
 }
 

@@ -58,7 +58,7 @@ static struct entry *managers_add(struct managers *m, const char *manager, const
     for (size_t i = 0; i < m->count; i++)
         if (entry_matches(&m->items[i], manager, operation, api_version, subresource))
             return &m->items[i];
-    m->items = mem_realloc(m->items, (m->count + 1) * sizeof *m->items);
+    ARRAY_GROW(m->items, m->count);
     m->items[m->count] = (struct entry){
         .manager = mem_strdup(manager),
         .operation = mem_strdup(operation),

@@ -83,7 +83,7 @@ static void subject_add(struct index *x, const char *who, struct binding *b)
         s = mem_alloc(sizeof *s);
         strmap_put(&x->subjects, who, s);
     }
-    s->bindings = mem_realloc(s->bindings, (s->count + 1) * sizeof(void *));
+    ARRAY_GROW(s->bindings, s->count);
     s->bindings[s->count++] = b;
 }
 

@@ -227,7 +227,7 @@ struct work {
 static void collect_default_object(void *ctx, cJSON *object_taken)
 {
     struct work *w = ctx;
-    w->objects = mem_realloc(w->objects, (w->count + 1) * sizeof(void *));
+    ARRAY_GROW(w->objects, w->count);
     w->objects[w->count++] = object_taken;
 }
 

@@ -73,7 +73,7 @@ static void note_strict_error(struct decoder *d, const char *what, const struct 
     cleanup_buf struct buf path = {0};
     add_path(at, true, &path);
     buf_printf(&b, "%s field \"%s\"", what, buf_str(&path));
-    s->items = mem_realloc(s->items, sizeof *s->items * (s->count + 1));
+    ARRAY_GROW(s->items, s->count);
     s->items[s->count++] = buf_take(&b);
 }
 
@@ -519,7 +519,7 @@ void strict_note(struct strict_errors *s, const char *what, const char *path)
 {
     if (!s || s->count >= STRICT_MAX)
         return;
-    s->items = mem_realloc(s->items, sizeof *s->items * (s->count + 1));
+    ARRAY_GROW(s->items, s->count);
     s->items[s->count++] = mem_printf("%s field \"%s\"", what, path);
 }
 

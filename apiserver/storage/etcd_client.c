@@ -47,7 +47,7 @@ struct etcd_client *etcd_client_new(const struct etcd_options *o, struct error *
     cleanup_free char *list = mem_strdup(o->servers);
     char *save = NULL;
     for (char *url = strtok_r(list, ", ", &save); url; url = strtok_r(NULL, ", ", &save)) {
-        c->servers = mem_realloc(c->servers, (c->server_count + 1) * sizeof *c->servers);
+        ARRAY_GROW(c->servers, c->server_count);
         c->servers[c->server_count++] = new_server(url, o->ca_file);
     }
     if (!c->server_count) {

@@ -66,7 +66,7 @@ static bool parse_port(struct policy_rule *rule, const cJSON *json, struct error
         return false;
     }
     if (cJSON_IsString(port)) {
-        rule->named = mem_realloc(rule->named, (rule->named_count + 1) * sizeof *rule->named);
+        ARRAY_GROW(rule->named, rule->named_count);
         rule->named[rule->named_count++] =
             (struct policy_named_port){.name = mem_strdup(port->valuestring), .protocol = protocol};
         return true;

@@ -276,7 +276,7 @@ static bool add_driver(struct csi *c, const Pluginregistration__PluginInfo *info
     if (at < c->count) {
         put_locked(c->drivers[at]);
     } else {
-        c->drivers = mem_realloc(c->drivers, (c->count + 1) * sizeof(*c->drivers));
+        ARRAY_GROW(c->drivers, c->count);
         c->count++;
     }
     c->drivers[at] = d;

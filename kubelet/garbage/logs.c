@@ -42,7 +42,7 @@ static char **rotated_files(const char *path, size_t *count)
             free(file);
             continue;
         }
-        files = mem_realloc(files, (*count + 1) * sizeof(*files));
+        ARRAY_GROW(files, *count);
         files[(*count)++] = file;
     }
     if (d)

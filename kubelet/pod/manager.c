@@ -131,7 +131,7 @@ void pods_add(struct kubelet *k, struct kube_object *o, bool is_static)
         other->mirror = NULL;
         pthread_mutex_unlock(&other->lock);
     }
-    k->pods = mem_realloc(k->pods, (k->pod_count + 1) * sizeof(*k->pods));
+    ARRAY_GROW(k->pods, k->pod_count);
     k->pods[k->pod_count++] = pod_ref(p);
     pthread_mutex_unlock(&k->lock);
     pods_weigh(k);

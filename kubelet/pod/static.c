@@ -175,7 +175,7 @@ static void add_file(struct static_pods *s, const char *file, struct kube_object
             return;
         }
     }
-    *list = mem_realloc(*list, (*count + 1) * sizeof(**list));
+    ARRAY_GROW(*list, *count);
     (*list)[(*count)++] = o;
 }
 

@@ -17,7 +17,7 @@ static void update_states(struct pod *p, const struct kube_object *o)
     for (size_t i = 0; i < all.count; i++) {
         if (pod_state(p, all.items[i].name))
             continue;
-        p->states = mem_realloc(p->states, (p->state_count + 1) * sizeof(*p->states));
+        ARRAY_GROW(p->states, p->state_count);
         p->states[p->state_count++] =
             (struct pod_container_state){.name = mem_strdup(all.items[i].name), .kind = all.items[i].kind};
     }

@@ -179,7 +179,7 @@ void volume_stats_collect(struct kubelet *k, unsigned what, struct pod_stats *p)
         }
         s.name = mem_strdup(json_str_or(v, "name", ""));
         s.claim = pod_volume_claim(pod, v, NULL);
-        p->volumes = mem_realloc(p->volumes, (p->volume_count + 1) * sizeof(*p->volumes));
+        ARRAY_GROW(p->volumes, p->volume_count);
         p->volumes[p->volume_count++] = s;
     }
 }

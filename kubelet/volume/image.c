@@ -54,7 +54,7 @@ static char *with_short_layers(const char *options, int **fds, size_t *count)
     while (*p && *p != ',') {
         size_t len = strcspn(p, ":,");
         cleanup_free char *layer = mem_strndup(p, len);
-        *fds = mem_realloc(*fds, (*count + 1) * sizeof(**fds));
+        ARRAY_GROW(*fds, *count);
         (*fds)[*count] = open(layer, O_PATH | O_DIRECTORY | O_CLOEXEC);
         buf_printf(&out, "/proc/self/fd/%d%.1s", (*fds)[(*count)++], p[len] == ':' ? ":" : "");
         p += len + (p[len] == ':');

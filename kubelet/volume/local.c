@@ -83,7 +83,7 @@ static size_t list_ours(const char *root, char ***names)
     for (struct dirent *e; d && (e = readdir(d));) {
         if (!is_ours(e->d_name))
             continue;
-        *names = mem_realloc(*names, (count + 1) * sizeof(**names));
+        ARRAY_GROW(*names, count);
         (*names)[count++] = mem_strdup(e->d_name);
     }
     if (d)

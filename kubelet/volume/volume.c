@@ -424,7 +424,7 @@ static void unmount_below(const char *path)
     char line[8192];
     while (getmntent_r(f, &e, line, sizeof(line))) {
         if (strncmp(e.mnt_dir, dir, len) == 0 && (e.mnt_dir[len] == '/' || !e.mnt_dir[len])) {
-            found = mem_realloc(found, (count + 1) * sizeof(*found));
+            ARRAY_GROW(found, count);
             found[count++] = mem_strdup(e.mnt_dir);
         }
     }

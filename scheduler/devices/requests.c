@@ -29,7 +29,7 @@ static bool compile_selectors(struct device_request *r, const cJSON *selectors, 
 static bool add_request(struct allocator *a, const struct device_request *request,
                         const struct kube_object_list *classes, struct error **err)
 {
-    a->requests = mem_realloc(a->requests, (a->request_count + 1) * sizeof *a->requests);
+    ARRAY_GROW(a->requests, a->request_count);
     struct device_request *r = &a->requests[a->request_count++];
     *r = *request;
     const char *class = json_str_or(r->json, "deviceClassName", ""),
@@ -184,8 +184,7 @@ bool request_find_candidates(const struct allocator *a, struct device_request *r
             some_unusable = true;
             continue;
         }
-        r->candidates =
-            mem_realloc(r->candidates, (r->candidate_count + 1) * sizeof *r->candidates);
+        ARRAY_GROW(r->candidates, r->candidate_count);
         r->candidates[r->candidate_count++] = (struct device_candidate){d, json_dup(consumed)};
     }
     if (r->all && some_unusable)

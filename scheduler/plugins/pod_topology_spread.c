@@ -184,7 +184,7 @@ static void build_defaults(struct cycle *c, struct spread_state *s)
         struct label_selector *selector = default_selector(c);
         if (!selector)
             return;
-        s->defaults.items = mem_realloc(s->defaults.items, (i + 1) * sizeof(*s->defaults.items));
+        ARRAY_GROW(s->defaults.items, i);
         s->defaults.items[s->defaults.count++] = (struct spread_constraint){.topology_key = defaults[i].key,
                                                                             .selector = selector,
                                                                             .max_skew = defaults[i].max_skew,

@@ -43,7 +43,7 @@ static void claim_add(struct claims *c, char *key_taken, cJSON *object_taken, bo
             cJSON_Delete(object_taken);
             return;
         }
-    c->items = mem_realloc(c->items, (size_t)(c->count + 1) * sizeof *c->items);
+    ARRAY_GROW(c->items, c->count);
     c->items[c->count++] =
         (struct storage_claim){.key = key_taken, .release = release, .object = object_taken};
 }

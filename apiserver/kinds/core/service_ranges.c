@@ -115,7 +115,7 @@ static void add_range(struct service_pool *p, const char *text, const struct cid
     for (int i = 0; i < p->count; i++)
         if (!strcmp(p->ranges[i].text, text))
             return;
-    p->ranges = mem_realloc(p->ranges, (size_t)(p->count + 1) * sizeof *p->ranges);
+    ARRAY_GROW(p->ranges, p->count);
     p->ranges[p->count++] = (struct service_range){.cidr = *cidr, .text = mem_strdup(text)};
 }
 
