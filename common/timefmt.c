@@ -2,6 +2,7 @@
  * parsed digit by digit, whatever the process's time zone is: output is always UTC, input may have
  * any offset, and fractions finer than a microsecond are cut off. */
 #include "common/timefmt.h"
+#include <errno.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -157,6 +158,13 @@ int64_t time_monotonic_us(void)
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
     return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
+}
+
+void time_sleep_ms(int64_t ms)
+{
+    struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
+    while (nanosleep(&left, &left) != 0 && errno == EINTR)
+        ;
 }
 
 int64_t time_monotonic_ms(void)

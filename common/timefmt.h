@@ -14,5 +14,6 @@ int64_t time_now_seconds(void); /* wall clock */
 int64_t time_now_micros(void);  /* wall clock */
 int64_t time_monotonic_ms(void);
 int64_t time_monotonic_us(void);
+void time_sleep_ms(int64_t ms); /* signals do not shorten it */
 /* Like kubectl's ages: "5s", "3m10s", "2d". */
 char *time_human_duration(int64_t seconds, char out[TIME_TEXT_MAX]);

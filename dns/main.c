@@ -7,6 +7,7 @@
 #include "common/component.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 #include "dns/server.h"
 #include "dns/watch.h"
 
@@ -143,9 +144,7 @@ static bool serve_dns(struct error **err)
                  "upstreamServers", log_int((long long)servers.count), "version", SKIFF_VERSION);
         component_wait();
         log_info("Shutting down after the lameduck time");
-        nanosleep(&(struct timespec){.tv_sec = lameduck_ms / 1000,
-                                     .tv_nsec = lameduck_ms % 1000 * 1000000},
-                  NULL);
+        time_sleep_ms(lameduck_ms);
     }
     for (size_t i = 0; i < ARRAY_LEN(running); i++)
         server_stop(running[i]);

@@ -221,7 +221,7 @@ static bool join(struct cluster *c, const struct cluster_options *o, struct erro
     bool found = false, asked = true;
     cleanup_error struct error *e = NULL;
     for (int64_t end = time_monotonic_ms() + JOIN_MS; !found && asked && time_monotonic_ms() < end;
-         usleep(found ? 0 : JOIN_RETRY_MS * 1000)) {
+         time_sleep_ms(found ? 0 : JOIN_RETRY_MS)) {
         found = join_ask(&o->tls, urls, JOIN_RETRY_MS * 4, on_join, &j, &e);
         asked = !e;
     }
@@ -342,7 +342,7 @@ static bool is_empty(const char *dir)
 static bool take_lock(int fd)
 {
     for (int64_t give_up = time_monotonic_ms() + LOCK_WAIT_MS; flock(fd, LOCK_EX | LOCK_NB) < 0;
-         usleep(5000))
+         time_sleep_ms(5))
         if (errno != EWOULDBLOCK || time_monotonic_ms() > give_up)
             return false;
     return true;

@@ -8,6 +8,7 @@
 #include "common/leader_election.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 #include "ingress-controller/controller.h"
 
 #define WORKERS_MAX 64
@@ -112,9 +113,7 @@ static bool run_controller(struct error **err)
     log_info("Running", "class", controller_class, "version", SKIFF_VERSION);
     component_wait();
     log_info("Shutting down", "after", "grace period");
-    nanosleep(&(struct timespec){.tv_sec = shutdown_grace_ms / 1000,
-                                 .tv_nsec = shutdown_grace_ms % 1000 * 1000000},
-              NULL);
+    time_sleep_ms(shutdown_grace_ms);
     controller_stop(c, drain_ms);
     kube_client_free(client);
     return true;

@@ -27,7 +27,7 @@ bool kubelet_api_ask(const struct kubelet_api *api, const char *method, const ch
             failure = NULL;
             return false;
         }
-        nanosleep(&(struct timespec){.tv_sec = pause_ms / 1000, .tv_nsec = pause_ms % 1000 * 1000000L}, NULL);
+        time_sleep_ms(pause_ms);
     }
 }
 

@@ -272,7 +272,7 @@ static char *runtime_version(struct kubelet *k)
         log_warn("The container runtime does not answer yet", "endpoint", flags.runtime, "err", error_message(failure));
         if (component_stopping())
             return NULL;
-        nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
+        time_sleep_ms(200);
     }
 }
 
@@ -322,7 +322,7 @@ static bool settle_node_ip(void)
                      flags.hostname);
         if (component_stopping())
             return false;
-        nanosleep(&(struct timespec){.tv_nsec = 500000000}, NULL);
+        time_sleep_ms(500);
     }
     free(flags.node_ip);
     flags.node_ip = found;

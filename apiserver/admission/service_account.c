@@ -7,6 +7,7 @@
 #include "apiserver/admission/builtin.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 
 #define MIRROR_POD_ANNOTATION "kubernetes.io/config.mirror"
 #define TOKEN_DIRECTORY       "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -93,7 +94,7 @@ static struct stored *find_account(struct admission_request *a, const char *name
             return s;
         }
         error_free(why);
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+        time_sleep_ms(PAUSE_MS);
     }
 }
 

@@ -12,7 +12,7 @@
 #include "common/thread.h"
 #include "common/timefmt.h"
 
-enum { REMOTES_MAX = 256, LOOK_EVERY_MS = 1000, RESYNC_MS = 60000, REST_US = 50000 };
+enum { REMOTES_MAX = 256, LOOK_EVERY_MS = 1000, RESYNC_MS = 60000, REST_MS = 50 };
 
 static struct {
     const struct api_config *config;
@@ -110,7 +110,7 @@ static void *follow_apiservices(void *arg)
             continue;
         synced = generation;
         due_ms = sync_apiservices() ? time_monotonic_ms() + RESYNC_MS : 0;
-        usleep(REST_US); /* a burst of changes is one round */
+        time_sleep_ms(REST_MS); /* a burst of changes is one round */
     }
     return arg;
 }

@@ -126,7 +126,7 @@ static void fetch_keys(struct issuer_keys *k)
 {
     int64_t early_us = k->ended_us + SPACING_US - time_monotonic_us();
     if (early_us > 0)
-        nanosleep(&(struct timespec){.tv_nsec = early_us * 1000}, NULL);
+        time_sleep_ms(early_us / 1000 + 1);
     bool failed_before = k->failure;
     error_free(k->failure);
     k->failure = NULL;

@@ -6,7 +6,7 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 
-enum { POLL_NS = 500000000, RETRY_POLLS = 120 };
+enum { POLL_MS = 500, RETRY_POLLS = 120 };
 
 struct compiled *config_hold(struct config_slot *slot)
 {
@@ -59,7 +59,7 @@ static void *poll_file(void *arg)
 {
     struct followed_file *f = arg;
     for (int polls_to_reload = 0;;) {
-        nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
+        time_sleep_ms(POLL_MS);
         cleanup_error struct error *err = NULL;
         char *text = config_read_text(f->path, &err);
         bool same = text && f->text ? !strcmp(text, f->text) : text == f->text;

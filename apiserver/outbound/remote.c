@@ -65,7 +65,7 @@ static bool post_with_retries(const struct remote *r, const struct buf *body, st
             error_setf(err, "%s", why->message);
             return false;
         }
-        nanosleep(&(struct timespec){pause / 1000, pause % 1000 * 1000000}, NULL);
+        time_sleep_ms(pause);
     }
 }
 

@@ -295,11 +295,6 @@ static bool ensure_roles(struct error **err)
     return publish_client_ca(err) && rbac_bootstrap(self.storage, err) && priority_bootstrap(self.storage, err);
 }
 
-static void pause_ms(int ms)
-{
-    nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, NULL);
-}
-
 /* Calls what until it succeeds (true) or the process stops; says once that it does not. */
 static bool retry_until_done(bool (*what)(struct error **err))
 {
@@ -310,7 +305,7 @@ static bool retry_until_done(bool (*what)(struct error **err))
         if (!said)
             log_warn("Cannot keep the Service kubernetes and the system namespaces; trying again",
                      "err", error_message(err));
-        pause_ms(RETRY_MS);
+        time_sleep_ms(RETRY_MS);
     }
     return false;
 }
@@ -319,7 +314,7 @@ static void *keep_bootstrap_objects(void *arg)
 {
     (void)arg;
     while (retry_until_done(sync_bootstrap_objects))
-        pause_ms(RENEW_MS);
+        time_sleep_ms(RENEW_MS);
     return NULL;
 }
 

@@ -87,11 +87,6 @@ static bool server_is_unwell(int status, const cJSON *answer)
     return status >= 500 || status == 408 || code == 14 || code == 4 || code == 8 || code == 13;
 }
 
-static void pause_ms(long ms)
-{
-    nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000}, NULL);
-}
-
 /* The revision of a transaction that succeeded; 0: the answer must be parsed to know. There is only
  * base64 and numbers in it, no text that could be taken for a member. */
 static uint64_t succeeded_at(const char *answer)
@@ -171,7 +166,7 @@ static enum etcd_outcome call_with_failover(struct etcd_client *c, const char *p
             break;
         }
         if (tries % c->server_count == 0) /* each had its turn */
-            pause_ms(tries < 20 ? 20 : 100);
+            time_sleep_ms(tries < 20 ? 20 : 100);
     }
     return outcome;
 }

@@ -519,11 +519,6 @@ static bool on_result(void *userdata, struct json_slice result)
     return !canceled && !atomic_load(&s->reload);
 }
 
-static void pause_ms(long ms)
-{
-    nanosleep(&(struct timespec){0, ms * 1000000}, NULL);
-}
-
 static void *run_sync(void *arg)
 {
     struct storage *s = arg;
@@ -537,7 +532,7 @@ static void *run_sync(void *arg)
             if (!loaded) {
                 if (failures++ % 50 == 0)
                     log_warn("The store cannot be read yet", "err", error_message(err));
-                pause_ms(failures < 100 ? 20 : 200);
+                time_sleep_ms(failures < 100 ? 20 : 200);
                 continue;
             }
             pthread_mutex_lock(&s->mutex);
@@ -551,7 +546,7 @@ static void *run_sync(void *arg)
             log_info("The store's watch ended, it is resumed", "why", error_message(err),
                      "revision", log_int((long long)storage_revision(s)));
         if (time_monotonic_ms() - began < 1000)
-            pause_ms(failures++ < 20 ? 20 : 200);
+            time_sleep_ms(failures++ < 20 ? 20 : 200);
         else
             failures = 0;
     }

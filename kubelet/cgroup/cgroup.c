@@ -406,7 +406,7 @@ static bool wait_for_group(const char *dir, struct error **err)
             error_setf(err, "systemd has not made %s", dir);
             return false;
         }
-        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+        time_sleep_ms(1);
     }
     return true;
 }

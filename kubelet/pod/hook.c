@@ -1,6 +1,7 @@
 /* Lifecycle handlers: exec, httpGet, tcpSocket (accepted as by Kubernetes, and as little done), sleep. */
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/probe/check.h"
 #include <string.h>
@@ -45,9 +46,7 @@ bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const
         int64_t ms = json_int(sleep_action, "seconds", 0) * 1000;
         if (timeout_ms > 0 && ms > timeout_ms)
             ms = timeout_ms;
-        struct timespec t = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-        while (nanosleep(&t, &t) != 0)
-            ;
+        time_sleep_ms(ms);
         return true;
     }
     (void)pod;

@@ -2,6 +2,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 #include "kubelet/files/logs.h"
 #include "kubelet/pod/pod.h"
 #include <errno.h>
@@ -73,7 +74,7 @@ static bool ask_status(const struct cri *cri, struct runtime_container *c)
             return true;
         if (c->state != CONTAINER_EXITED || failure->code == 404)
             return false; /* removed meanwhile, or the next sync asks again */
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+        time_sleep_ms(PAUSE_MS);
     }
     return false;
 }

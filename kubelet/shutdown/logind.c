@@ -12,6 +12,7 @@
 #include "common/buf.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 #include "kubelet/bus.h"
 
 #define SERVICE "org.freedesktop.login1"
@@ -63,7 +64,7 @@ static bool set_longest_delay(struct session *s, struct error **err)
             return false;
         if (now >= wanted)
             return true;
-        nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
+        time_sleep_ms(50);
     }
     error_setf(
         err,

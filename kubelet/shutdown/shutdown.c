@@ -139,7 +139,7 @@ static void end_group(struct kubelet *k, const struct shutdown_options *o, size_
     for (size_t i = 0; list[i]; i++)
         while (shutdown_group_of(o, priority_of(list[i])) == group && running(list[i]) &&
                time_monotonic_ms() < deadline)
-            nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000}, NULL);
+            time_sleep_ms(LOOK_MS);
     pods_free_list(list);
 }
 
@@ -214,7 +214,7 @@ static void *wait_for_logind(void *arg)
         log_debug(1, "No logind watches over shutdowns", "err", error_message(failure));
         if (time_monotonic_ms() - began > 60000)
             wait_s = 1;
-        nanosleep(&(struct timespec){.tv_sec = wait_s}, NULL);
+        time_sleep_ms(wait_s * 1000);
     }
     return NULL;
 }
