@@ -48,6 +48,8 @@ struct subresource {
     cJSON *(*confine)(const struct resource *r, cJSON *asked, const cJSON *old);
     /* Takes the place of the kind's own validation, unless NULL. */
     void (*validate)(const cJSON *object, const cJSON *old, struct field_errors *errors);
+    /* Of one that answers with text: the kind whose fields are its parameters. */
+    const char *options;
     bool is_status;
     bool long_running; /* has a thread of its own, and no deadline */
     bool opaque;       /* body, parameters and Accept are another server's to read */

@@ -43,17 +43,6 @@ static const struct parameter delete_parameters[] = {
     {"orphanDependents", "boolean", "Deprecated: use propagationPolicy."},
     {"propagationPolicy", "string", "Orphan, Background or Foreground."},
 };
-static const struct parameter log_parameters[] = {
-    {"container", "string", "Container whose log is read."},
-    {"follow", "boolean", "Go on with what is written later."},
-    {"insecureSkipTLSVerifyBackend", "boolean", "Do not verify the kubelet's certificate."},
-    {"limitBytes", "integer", "Most bytes."},
-    {"previous", "boolean", "Log of the container before its restart."},
-    {"sinceSeconds", "integer", "Only what is younger."},
-    {"stream", "string", "All, Stdout or Stderr."},
-    {"tailLines", "integer", "Lines from the end."},
-    {"timestamps", "boolean", "Put the time before each line."},
-};
 
 struct operation {
     const char *method, *action, *id_verb; /* "post", "post", "create" */
@@ -64,6 +53,7 @@ struct operation {
     enum answer answer;
     bool all_namespaces, collection, created;
     const struct parameter *const *parameters; /* ended by NULL, or NULL */
+    const struct schema_type *options;         /* whose fields are parameters, or NULL */
     const struct parameter *more;
     size_t more_count, extra_count; /* of `more`; list_parameters of deletecollection */
 };
@@ -92,6 +82,15 @@ static void add_parameter(struct document *d, const struct parameter *p, const c
         json_end(w, '}');
     }
     json_end(w, '}');
+}
+
+static void add_field_as_parameter(struct document *d, const struct schema_field *f)
+{
+    const char *type = f->value == SCHEMA_BOOL    ? "boolean"
+                       : f->value == SCHEMA_INT64 ? "integer"
+                                                  : "string";
+    add_parameter(d, &(struct parameter){f->name, type, f->description ? f->description : ""},
+                  "query");
 }
 
 /* "core" -> "Core", "rbac.authorization.k8s.io" -> "RbacAuthorization". */
@@ -255,7 +254,7 @@ static void add_operation(struct document *d, const struct operation *op)
         json_string(w, op->answer == ANSWER_TEXT ? "text/plain" : "application/json");
         json_end(w, ']');
     }
-    if (op->parameters || op->more_count || op->extra_count || (d->v2 && op->body)) {
+    if (op->parameters || op->options || op->more_count || op->extra_count || (d->v2 && op->body)) {
         json_key(w, "parameters");
         json_begin(w, '[');
         if (d->v2 && op->body) {
@@ -274,6 +273,8 @@ static void add_operation(struct document *d, const struct operation *op)
             add_parameter(d, *p, "query");
         for (size_t i = 0; i < op->more_count; i++)
             add_parameter(d, &op->more[i], "query");
+        for (size_t i = 0; op->options && i < op->options->field_count; i++)
+            add_field_as_parameter(d, &op->options->fields[i]);
         for (size_t i = 0; i < op->extra_count; i++)
             if (strcmp(list_parameters[i].name, "watch") != 0 &&
                 strcmp(list_parameters[i].name, "allowWatchBookmarks") != 0)
@@ -376,9 +377,9 @@ static void add_item(struct document *d, const struct resource *r, const struct 
         op.method = op.action = "get", op.id_verb = stream ? "connect" : "read";
         if (stream)
             op.answer = ANSWER_TEXT, op.action = "connect";
-        if (s && !strcmp(s->name, "log")) {
+        if (s && s->options) {
             op.answer = ANSWER_TEXT;
-            op.more = log_parameters, op.more_count = ARRAY_LEN(log_parameters);
+            op.options = schema_find(r->group, r->version, s->options);
         }
         add_operation(d, &op);
     }

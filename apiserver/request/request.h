@@ -153,7 +153,7 @@ void request_info_parse(const char *method, const char *path, const char *watch,
                         const char *field_selector, struct request_info *out);
 void request_info_clear(struct request_info *i);
 enum resource_verb request_verb(const char *verb);    /* 0 for others */
-bool request_is_stream(const struct request_info *i); /* log, exec, attach, portforward, proxy */
+bool request_is_stream(const struct request_info *i); /* of a subresource that is long-running */
 
 /* --- accept.c --- */
 /* The best of the media ranges in which r can be shown (NULL: no resource). False with 406. */

@@ -173,5 +173,10 @@ enum resource_verb request_verb(const char *verb)
 
 bool request_is_stream(const struct request_info *i)
 {
-    return *i->subresource && one_of(i->subresource, "log,exec,attach,portforward,proxy");
+    if (!*i->subresource)
+        return false;
+    const struct resource *r = resource_find(i->group, i->version, i->resource);
+    const struct subresource *sub = r ? resource_subresource(r, i->subresource) : NULL;
+    /* Of an aggregated API there is no descriptor: Kubernetes goes by these names. */
+    return sub ? sub->long_running : one_of(i->subresource, "log,exec,attach,portforward,proxy");
 }

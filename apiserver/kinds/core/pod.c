@@ -80,7 +80,7 @@ static const struct subresource subs_pod[] = {
      .validate = validate_pod_ephemeral},
     {"eviction", "policy", "v1", "Eviction", VERB_CREATE, .handle = pod_evict},
     {"exec", "", "v1", "PodExecOptions", VERB_CREATE | VERB_GET, pod_exec, .long_running = true},
-    {"log", .verbs = VERB_GET, .handle = pod_log, .long_running = true},
+    {"log", .verbs = VERB_GET, .handle = pod_log, .options = "PodLogOptions", .long_running = true},
     {"portforward", "", "v1", "PodPortForwardOptions", VERB_CREATE | VERB_GET, pod_port_forward,
      .long_running = true},
     SUB_PROXY("PodProxyOptions"),
