@@ -347,3 +347,32 @@ void rules_validate(const struct rules *r, const cJSON *object, const cJSON *old
     judge_value(&j, r->root, &root);
     cel_run_clear(&j.run);
 }
+
+/* --- the schema's own defaults are judged --- */
+
+static void judge_defaults(struct judge *j, const struct node *n, const struct field_path *p)
+{
+    static const struct place schema = {0};
+    const cJSON *value = json_get(n->schema, "default");
+    struct place at = {&schema, value, NULL, {p, "default", NULL, 0}};
+    size_t before = j->errors->count;
+    if (value)
+        judge_value(j, n, &at);
+    at.old = value; /* an object that keeps the default must pass the rules with oldSelf, too */
+    if (value && j->errors->count == before)
+        judge_value(j, n, &at);
+    if (n->items)
+        judge_defaults(j, n->items, PATH_CHILD(p, "items"));
+    for (const struct node *own = n->properties; own; own = own->next)
+        judge_defaults(j, own, PATH_KEY(PATH_CHILD(p, "properties"), own->name));
+}
+
+void rules_check_defaults(const cJSON *schema, const struct field_path *p, struct field_errors *e)
+{
+    struct rules *r = rules_compile(schema);
+    struct judge j = {.budget = CEL_COST_PER_REQUEST, .errors = e};
+    if (r)
+        judge_defaults(&j, r->root, p);
+    cel_run_clear(&j.run);
+    rules_free(r);
+}

@@ -14,6 +14,8 @@ void rules_validate(const struct rules *r, const cJSON *object, const cJSON *old
 void rules_check_form(const cJSON *schema, const struct field_path *p, struct field_errors *e);
 /* What is wrong with the expressions of all rules, or what they may cost. unchanged: the schema was accepted before. */
 void rules_check(const cJSON *schema, bool unchanged, const struct field_path *p, struct field_errors *e);
+/* Which defaults of a schema break its rules. */
+void rules_check_defaults(const cJSON *schema, const struct field_path *p, struct field_errors *e);
 
 /* --- between rules.c and rules_check.c --- */
 struct cel_program;

@@ -403,4 +403,6 @@ void validate_structural_schema(const cJSON *schema, bool status, bool unchanged
         check_defaults(schema, true, false, p, e);
     if (e->count == before)
         rules_check(schema, unchanged, p, e);
+    if (e->count == before && !unchanged)
+        rules_check_defaults(schema, p, e);
 }

@@ -136,8 +136,10 @@ static void check_counts(const struct change *c)
            finished && json_int(s, "terminating", 0) > 0 &&
                (ends || status_field_changed(c, "terminating")),
            "terminating", "terminating>0 is invalid for finished job");
-    refuse(c, json_int(s, "ready", 0) > active && status_field_changed(c, "ready"), "ready",
-           "cannot set more ready pods than active");
+    refuse(c,
+           json_int(s, "ready", 0) > active &&
+               (status_field_changed(c, "ready") || status_field_changed(c, "active")),
+           "ready", "cannot set more ready pods than active");
     refuse(c, json_int(s, "failed", 0) < json_int(c->old_status, "failed", 0), "failed", "cannot decrease the failed counter");
     refuse(c, !scales && json_int(s, "succeeded", 0) < json_int(c->old_status, "succeeded", 0), "succeeded",
            "cannot decrease the succeeded counter");

@@ -71,6 +71,28 @@ START_TEST(judged)
 }
 END_TEST
 
+START_TEST(defaults_keep_their_rules)
+{
+    static const char *const cases[][2] = {
+        {"self < 5", ""},
+        {"self > 5", "schema.properties[size].default: Invalid value: 4: failed rule: self > 5"},
+        {"self > oldSelf",
+         "schema.properties[size].default: Invalid value: 4: failed rule: self > oldSelf"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        cleanup_free char *json =
+            mem_printf("{\"type\":\"object\",\"properties\":{\"size\":{\"type\":\"integer\","
+                       "\"default\":4,\"x-kubernetes-validations\":[{\"rule\":\"%s\"}]}}}",
+                       cases[i][0]);
+        cleanup_json cJSON *schema = parse(json);
+        cleanup_field_errors struct field_errors errors = {0};
+        rules_check_defaults(schema, PATH_ROOT("schema"), &errors);
+        cleanup_free char *text = text_of_errors(&errors);
+        ck_assert_str_eq(text ? text : "", cases[i][1]);
+    }
+}
+END_TEST
+
 START_TEST(defined)
 {
 #define AT     "s.x-kubernetes-validations[0]."
@@ -121,6 +143,7 @@ int main(void)
     Suite *s = suite_create("rules of custom resources");
     TCase *t = tcase_create("rules");
     tcase_add_test(t, judged);
+    tcase_add_test(t, defaults_keep_their_rules);
     tcase_add_test(t, defined);
     tcase_add_test(t, field_paths);
     suite_add_tcase(s, t);
