@@ -332,8 +332,9 @@ static void decode_field(cJSON *object, const struct schema_field *f, struct rec
         return;
     }
     cJSON *v = decode_value(f, r, depth, bad);
-    /* Go's messages write zeros where its JSON leaves them out. */
-    if (v && is_zero(v) && !(f->flags & SCHEMA_KEEP_ZERO)) {
+    /* Go's messages write zeros where its JSON leaves them out; a required number stays there. */
+    bool stays = f->flags & SCHEMA_KEEP_ZERO || (f->flags & SCHEMA_REQUIRED && !cJSON_IsString(v));
+    if (v && is_zero(v) && !stays) {
         cJSON_Delete(v);
         v = NULL;
     }

@@ -134,6 +134,23 @@ START_TEST(test_deployment)
 }
 END_TEST
 
+START_TEST(test_zeros_of_a_status)
+{
+    cleanup_buf struct buf b = {0};
+    struct buf object = {0}, status = {0};
+    metadata(&object, "s");
+    number(&status, 2, 0);
+    number(&status, 3, 0);
+    number(&status, 11, 0);
+    message(&object, 3, &status);
+    envelope(&b, "apps/v1", "StatefulSet", &object);
+    cleanup_json cJSON *o = protobuf_decode(b.data, b.len, NULL);
+    ck_assert_int_eq(json_int(o, "status.replicas", -1), 0);
+    ck_assert_ptr_null(json_path(o, "status.readyReplicas"));
+    ck_assert_int_eq(json_int(o, "status.availableReplicas", -1), 0);
+}
+END_TEST
+
 START_TEST(test_secret)
 {
     cleanup_buf struct buf b = {0};
@@ -219,6 +236,7 @@ int main(void)
     TCase *t = tcase_create("protobuf");
     tcase_set_timeout(t, 60);
     tcase_add_test(t, test_deployment);
+    tcase_add_test(t, test_zeros_of_a_status);
     tcase_add_test(t, test_secret);
     tcase_add_test(t, test_refusals);
     tcase_add_test(t, test_depth_is_bounded);
