@@ -9,21 +9,27 @@
 #define GENERATION_LABEL      "pod-template-generation"
 #define REQUIRED_AFFINITY     "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"
 
-/* Daemons run where others are kept away or driven out: they may be what makes a node ready. */
+/* Daemons run where others are kept away or driven out: they may be what makes a node ready. The
+ * template's own toleration of the same taint loses its time limit, which would evict the pod. */
 static void tolerate(cJSON *spec, const char *key, const char *effect)
 {
-    cJSON *list = json_ensure_array(spec, "tolerations"), *toleration = cJSON_CreateObject();
+    cJSON *list = json_ensure_array(spec, "tolerations"), *toleration;
+    bool known = false;
+    cJSON_ArrayForEach(toleration, list)
+    {
+        if (strcmp(json_str_or(toleration, "key", ""), key) == 0 &&
+            strcmp(json_str_or(toleration, "operator", ""), "Exists") == 0 &&
+            strcmp(json_str_or(toleration, "effect", ""), effect) == 0) {
+            json_remove(toleration, "tolerationSeconds");
+            known = true;
+        }
+    }
+    if (known)
+        return;
+    toleration = cJSON_CreateObject();
     json_map_set_str(toleration, "key", key);
     json_map_set_str(toleration, "operator", "Exists");
     json_map_set_str(toleration, "effect", effect);
-    const cJSON *t;
-    cJSON_ArrayForEach(t, list)
-    {
-        if (json_equal(t, toleration)) {
-            cJSON_Delete(toleration);
-            return;
-        }
-    }
     cJSON_AddItemToArray(list, toleration);
 }
 

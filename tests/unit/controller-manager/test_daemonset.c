@@ -82,6 +82,19 @@ static struct counted pods_of(struct cluster *c, const char *node, const char *i
     return n;
 }
 
+START_TEST(daemons_stay_on_unreachable_nodes_for_ever)
+{
+    static const char text[] =
+        "{\"spec\":{\"template\":{\"spec\":{\"tolerations\":[{\"key\":\"node.kubernetes.io/"
+        "unreachable\",\"operator\":\"Exists\",\"effect\":\"NoExecute\",\"tolerationSeconds\":30}]}}}}";
+    cleanup_json cJSON *set = json_parse(text, strlen(text), NULL);
+    cleanup_json cJSON *spec = daemon_pod_spec(set);
+    const cJSON *tolerations = json_get(spec, "tolerations");
+    ck_assert_int_eq(cJSON_GetArraySize(tolerations), 6);
+    ck_assert_ptr_null(json_get(tolerations->child, "tolerationSeconds"));
+}
+END_TEST
+
 START_TEST(each_node_gets_one_pod)
 {
     struct cluster *c = begin_nodes(3);
@@ -308,6 +321,7 @@ int main(void)
 {
     log_verbosity = getenv("V") ? atoi(getenv("V")) : 0;
     Suite *s = suite_create("daemonset");
+    ADD(s, daemons_stay_on_unreachable_nodes_for_ever);
     ADD(s, each_node_gets_one_pod);
     ADD(s, only_nodes_that_fit);
     ADD(s, a_rollout_keeps_within_max_unavailable);
