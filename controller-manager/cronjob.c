@@ -203,7 +203,7 @@ static void follow_job(struct look *x, const cJSON *job)
         tell(x, "Warning", "UnexpectedJob", "Saw a job that the controller did not create or forgot: %s", meta_name(job));
     } else if (known && job_finished(job)) {
         drop_active(x, meta_uid(job));
-        tell(x, "Normal", "SawCompletedJob", "Saw completed job: %s, status: %s", meta_name(job),
+        tell(x, "Normal", "SawCompletedJob", "Saw completed job: %s, condition: %s", meta_name(job),
                        complete ? "Complete" : "Failed");
     }
     const char *ended = complete ? json_str(job, "status.completionTime") : NULL;

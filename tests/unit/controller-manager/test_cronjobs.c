@@ -113,7 +113,7 @@ START_TEST(a_job_when_it_is_time)
     fake_change(c->api, "batch/v1/jobs", "x", name,
                 "{\"status\":{\"completionTime\":\"2026-01-01T00:00:07Z\",\"conditions\":[{\"type\":\"Complete\",\"status\":\"True\"}]}}");
     fake_eventually(active_jobs(c) == 0 && status_is(c, "lastSuccessfulTime", "2026-01-01T00:00:07Z"));
-    cleanup_free char *completed = mem_printf("SawCompletedJob: Saw completed job: %s, status: Complete", name);
+    cleanup_free char *completed = mem_printf("SawCompletedJob: Saw completed job: %s, condition: Complete", name);
     fake_eventually(has_event(c, completed));
     settle(c);
     ck_assert_int_eq(cluster_count(c, "batch/v1/jobs", "x"), 1);
