@@ -55,6 +55,9 @@ const char *volume_mismatch(const cJSON *volume, const cJSON *claim)
         return "requested PV is too small";
     if (strcmp(volume_class(volume, NULL), volume_class(claim, NULL)) != 0)
         return "storageClassName does not match";
+    if (strcmp(json_str_or(volume, "spec.volumeAttributesClassName", ""),
+               json_str_or(claim, "spec.volumeAttributesClassName", "")) != 0)
+        return "volumeAttributesClassName does not match";
     if (strcmp(json_str_or(volume, "spec.volumeMode", "Filesystem"), json_str_or(claim, "spec.volumeMode", "Filesystem")) != 0)
         return "incompatible volumeMode";
     const cJSON *m;

@@ -144,6 +144,8 @@ bool local_volume_provision(struct kube_client *client, struct recorder *recorde
         refused = "claim.Spec.Selector is not supported";
     else if (json_path(*claim, "spec.dataSourceRef"))
         refused = "data sources are not supported";
+    else if (*json_str_or(*claim, "spec.volumeAttributesClassName", ""))
+        refused = "volume attributes classes are not supported";
     const char *selected = meta_annotation(*claim, CLAIM_SELECTED_NODE);
     cleanup_object struct kube_object *node =
         selected ? informer_get(nodes, selected) : any_node(nodes, volumes, class);

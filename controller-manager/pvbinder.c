@@ -61,7 +61,12 @@ static bool set_claim_status(struct controller *c, cJSON **claim, const char *ph
          * tells then. */
         if (strcmp(claim_phase(*claim), phase) != 0 || !json_path(volume, "spec.csi"))
             json_set(changed, "status.capacity", json_dup(json_path(volume, "spec.capacity")));
+        /* From then on the driver's resizer tells which class the volume has. */
+        if (strcmp(claim_phase(*claim), phase) != 0)
+            json_set_str(changed, "status.currentVolumeAttributesClassName",
+                         json_str(volume, "spec.volumeAttributesClassName"));
     } else {
+        json_remove(changed, "status.currentVolumeAttributesClassName");
         json_remove(changed, "status.accessModes");
         json_remove(changed, "status.capacity");
     }

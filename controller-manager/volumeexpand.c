@@ -26,9 +26,10 @@ static __int128 amount(const cJSON *o, const char *path)
     return text && quantity_parse(text, &q) ? q.nano : 0;
 }
 
+/* A claim gets its capacity with its phase, one write after it is bound. */
 static bool wants_more(const cJSON *claim)
 {
-    return claim_is_bound(claim) &&
+    return claim_is_bound(claim) && !strcmp(json_str_or(claim, "status.phase", ""), "Bound") &&
            amount(claim, REQUEST) > amount(claim, "status.capacity.storage");
 }
 

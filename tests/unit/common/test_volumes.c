@@ -66,6 +66,7 @@ START_TEST(test_mismatch)
     static const char *const cases[][2] = {
         {CLAIM("2Gi", ""), "requested PV is too small"},
         {CLAIM("1Gi", ",\"volumeMode\":\"Block\""), "incompatible volumeMode"},
+        {CLAIM("1Gi", ",\"volumeAttributesClassName\":\"a\""), "volumeAttributesClassName does not match"},
         {"{\"spec\":{\"storageClassName\":\"d\"}}", "storageClassName does not match"},
         {"{\"spec\":{\"storageClassName\":\"c\",\"accessModes\":[\"ReadWriteMany\"]}}", "incompatible accessMode"},
     };

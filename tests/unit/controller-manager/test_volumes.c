@@ -65,6 +65,9 @@ START_TEST(claims_grow)
     add_bound(c, "fixed", LOCAL_PROVISIONER);
     fake_change(c->api, "storage.k8s.io/v1/storageclasses", "", "fixed",
                 "{\"allowVolumeExpansion\":false}");
+    add_bound(c, "half-bound", "d.example");
+    fake_change(c->api, "v1/persistentvolumeclaims", "x", "half-bound",
+                "{\"status\":{\"phase\":\"Pending\",\"capacity\":null}}");
     cluster_start(c, "persistentvolume-expander", NULL);
     ask_for(c, "fixed", "3Gi");
     ask_for(c, "local", "2Gi");
@@ -74,6 +77,32 @@ START_TEST(claims_grow)
     ask_for(c, "driver", "2Gi");
     fake_eventually(has_event(c, "ExternalExpanding"));
     ck_assert(size_is(c, "driver", "1Gi") && size_is(c, "fixed", "1Gi"));
+    cluster_free(c);
+}
+END_TEST
+
+static bool claim_has(struct cluster *c, const char *path, const char *want)
+{
+    cleanup_free char *have = fake_field(c->api, "v1/persistentvolumeclaims", "x", "c", path);
+    return !strcmp(have, want);
+}
+
+START_TEST(claims_are_bound_within_their_class_of_attributes)
+{
+    struct cluster *c = cluster_new();
+    cluster_add(c, "v1/persistentvolumes",
+                "{\"metadata\":{\"name\":\"a\"},\"spec\":{},\"status\":{\"phase\":\"Available\"}}");
+    cluster_add(c, "v1/persistentvolumes",
+                "{\"metadata\":{\"name\":\"b\"},\"spec\":{\"volumeAttributesClassName\":\"fast\","
+                "\"accessModes\":[\"ReadWriteOnce\"],\"capacity\":{\"storage\":\"1Gi\"}},"
+                "\"status\":{\"phase\":\"Available\"}}");
+    cluster_add(c, "v1/persistentvolumeclaims",
+                "{\"metadata\":{\"name\":\"c\",\"namespace\":\"x\"},"
+                "\"spec\":{\"volumeAttributesClassName\":\"fast\"}}");
+    cluster_start(c, "persistentvolume-binder", NULL);
+    fake_eventually(claim_has(c, "status.phase", "Bound"));
+    ck_assert(claim_has(c, "spec.volumeName", "b"));
+    ck_assert(claim_has(c, "status.currentVolumeAttributesClassName", "fast"));
     cluster_free(c);
 }
 END_TEST
@@ -149,6 +178,7 @@ int main(void)
     TCase *t = tcase_create("volumes");
     tcase_set_timeout(t, 60);
     tcase_add_test(t, claims_grow);
+    tcase_add_test(t, claims_are_bound_within_their_class_of_attributes);
     tcase_add_test(t, classes_in_use_stay);
     tcase_add_test(t, nodes_remember_longer_in_large_clusters);
     suite_add_tcase(s, t);
