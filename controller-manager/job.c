@@ -184,6 +184,28 @@ static bool dismiss_one(void *ctx, int i, struct error **err)
     return (!meta_has_finalizer(pod, JOB_TRACKING) || remove_tracking(l->x, pod, err)) && pod_control_delete(&l->x->control, pod, err);
 }
 
+/* A pod that stays must be counted. It lacks the finalizer if its dismissal was cut short, or if it
+ * was let go as an orphan just when it was adopted. */
+static bool track_active_pods(struct look *x, struct error **err)
+{
+    for (const struct job_pod *p = x->state.pods; p < x->state.pods + x->state.count; p++) {
+        if (!p->active || p->tracked)
+            continue;
+        cleanup_json cJSON *patch = cJSON_CreateObject();
+        json_set_str(patch, "metadata.resourceVersion",
+                     json_str(p->json, "metadata.resourceVersion"));
+        cJSON_AddItemToArray(json_ensure_array(patch, "metadata.finalizers"),
+                             cJSON_CreateString(JOB_TRACKING));
+        cleanup_free char *path = kube_path_new("v1", "pods", x->job->ns, meta_name(p->json), NULL);
+        cleanup_json cJSON *answer = kube_request(
+            x->c->client, "PATCH", path, "application/strategic-merge-patch+json", patch, err);
+        if (!answer)
+            return false;
+        expectations_wrote(x->jobs->pod_writes, x->job->key, meta_version(answer));
+    }
+    return true;
+}
+
 struct creation {
     struct look *x;
     const int64_t *indexes; /* NULL: pods have none */
@@ -259,7 +281,8 @@ static bool adjust_pods(struct look *x, struct failures f, struct error **err)
     size_t count = job_surplus_pods(s, s->active - wanted, x->now, surplus);
     if (!count) {
         int64_t missing = wanted - s->active - (s->only_failed ? s->terminating : 0);
-        return s->suspended || missing <= 0 || create_missing(x, missing, f, err);
+        return (s->suspended || missing <= 0 || create_missing(x, missing, f, err)) &&
+               track_active_pods(x, err);
     }
     count = count < BURST ? count : BURST;
     struct pod_list l = {.x = x, .pods = surplus};

@@ -227,6 +227,21 @@ START_TEST(a_job_rests_and_goes_on)
 }
 END_TEST
 
+/* As when a controller died while it dismissed the pod, and the Job wants it again. */
+START_TEST(a_pod_that_lost_its_finalizer_is_counted)
+{
+    struct cluster *c =
+        begin("job-controller", "\"parallelism\":1,\"completions\":1,\"backoffLimit\":0");
+    with_fate(c, run_only, status_is(c, "j", "active 1 ready 1"));
+    cleanup_json cJSON *pod = cluster_find(c, "v1/pods", NULL, NULL);
+    fake_change(c->api, "v1/pods", "x", meta_name(pod), "{\"metadata\":{\"finalizers\":null}}");
+    fake_eventually(running_pods(c, true) == 1);
+    with_fate(c, run_and_succeed, conditions_are(c, "j", COMPLETE));
+    ck_assert_int_eq(cluster_count(c, "v1/pods", "x"), 1);
+    cluster_free(c);
+}
+END_TEST
+
 /* --- how Jobs fail --- */
 
 static enum fate fail_first_index(const cJSON *pod)
@@ -425,6 +440,7 @@ int main(void)
     tcase_add_test(t, a_job_comes_to_its_end);
     tcase_add_test(t, each_index_has_its_pod);
     tcase_add_test(t, a_job_rests_and_goes_on);
+    tcase_add_test(t, a_pod_that_lost_its_finalizer_is_counted);
     tcase_add_loop_test(t, how_jobs_end, 0, ARRAY_LEN(ends));
     tcase_add_test(t, pods_are_replaced_when_they_have_ended);
     tcase_add_test(t, pods_without_an_owner);
