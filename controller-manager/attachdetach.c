@@ -487,7 +487,7 @@ static void on_driver(void *userdata, enum informer_event event, const struct ku
         workqueue_add(c->queue, nodes.items[i]->key);
 }
 
-static void setup(struct controller *c)
+static void setup_attach_detach(struct controller *c)
 {
     struct attach *a = mem_alloc(sizeof(*a));
     c->state = a;
@@ -511,7 +511,7 @@ static void setup(struct controller *c)
     informer_add_handler(a->attachments, on_attachment, c);
 }
 
-static void free_state(struct controller *c)
+static void free_attach_detach(struct controller *c)
 {
     struct attach *a = c->state;
     strmap_clear(&a->unwanted, free);
@@ -525,6 +525,6 @@ const struct controller_type attach_detach_controller = {
     .name = "persistentvolume-attach-detach-controller",
     .queue = "attachdetach",
     .workers = WORKERS,
-    .setup = setup,
+    .setup = setup_attach_detach,
     .reconcile = sync_node_attachments,
-    .free_state = free_state};
+    .free_state = free_attach_detach};

@@ -200,7 +200,7 @@ static void setup_signer(struct controller *c)
 }
 
 /* What was there before is looked at once, whatever its name is. */
-static void start(struct controller *c)
+static void start_token_checks(struct controller *c)
 {
     workqueue_add(c->queue, "tokens");
 }
@@ -209,11 +209,11 @@ const struct controller_type bootstrap_signer_controller = {.name = "bootstrap-s
                                                             .queue = "bootstrap_signer_queue",
                                                             .workers = 1,
                                                             .setup = setup_signer,
-                                                            .start = start,
+                                                            .start = start_token_checks,
                                                             .reconcile = sign_info};
 const struct controller_type token_cleaner_controller = {.name = "token-cleaner-controller",
                                                          .queue = "token_cleaner",
                                                          .workers = 1,
                                                          .setup = setup_cleaner,
-                                                         .start = start,
+                                                         .start = start_token_checks,
                                                          .reconcile = clean_tokens};

@@ -226,7 +226,7 @@ static bool clean(struct controller *c, const char *key, struct error **err)
 
 /* --- the frame --- */
 
-static void setup(struct controller *c)
+static void setup_signing_requests(struct controller *c)
 {
     struct requests *r = mem_alloc(sizeof *r);
     c->state = r;
@@ -250,14 +250,14 @@ const struct controller_type csr_signing_controller = {
     .name = "certificatesigningrequest-signing-controller",
     .queue = "csrsigning",
     .workers = 1,
-    .setup = setup,
+    .setup = setup_signing_requests,
     .reconcile = sign,
     .free_state = controller_free_state};
 const struct controller_type csr_approving_controller = {
     .name = "certificatesigningrequest-approving-controller",
     .queue = "csrapproving",
     .workers = 1,
-    .setup = setup,
+    .setup = setup_signing_requests,
     .reconcile = approve,
     .free_state = controller_free_state};
 const struct controller_type csr_cleaner_controller = {

@@ -30,7 +30,7 @@ static bool among(const cJSON *rule, const cJSON *rules)
 
 /* The rules of all roles that one of the selectors finds, in the order of their names; each once.
  */
-static cJSON *gather(struct aggregation *s, const cJSON *role)
+static cJSON *gather_rules(struct aggregation *s, const cJSON *role)
 {
     cleanup_objects struct kube_object_list all = {0};
     informer_list(s->roles, &all);
@@ -59,7 +59,7 @@ static bool sync_cluster_role(struct controller *c, const char *key, struct erro
     cleanup_object struct kube_object *role = informer_get(s->roles, key);
     if (!role || !json_get(role->json, "aggregationRule"))
         return true;
-    cleanup_json cJSON *rules = gather(s, role->json);
+    cleanup_json cJSON *rules = gather_rules(s, role->json);
     const cJSON *have = json_get(role->json, "rules");
     if (json_equal(rules, have) || (!cJSON_GetArraySize(rules) && !cJSON_GetArraySize(have)))
         return true;
@@ -87,7 +87,7 @@ static void on_role(void *userdata, enum informer_event event, const struct kube
             workqueue_add(c->queue, all.items[i]->key);
 }
 
-static void setup(struct controller *c)
+static void setup_role_aggregation(struct controller *c)
 {
     struct aggregation *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -99,6 +99,6 @@ const struct controller_type clusterrole_aggregation_controller = {
     .name = "clusterrole-aggregation-controller",
     .queue = "ClusterRoleAggregator",
     .workers = 1,
-    .setup = setup,
+    .setup = setup_role_aggregation,
     .reconcile = sync_cluster_role,
     .free_state = controller_free_state};

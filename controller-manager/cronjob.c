@@ -394,7 +394,7 @@ static bool write_status(struct look *x, struct error **err)
     return write_settled(answer != NULL, &e, "NotFound", err);
 }
 
-static bool look_at(struct look *x, struct error **err)
+static bool sync_jobs_and_status(struct look *x, struct error **err)
 {
     keep_history(x, "Complete", "successfulJobsHistoryLimit");
     keep_history(x, "Failed", "failedJobsHistoryLimit");
@@ -425,12 +425,12 @@ static bool sync_cronjob(struct controller *c, const char *key, struct error **e
     struct look x = {.c = c, .s = s, .cronjob = cronjob, .spec = json_get(cronjob->json, "spec"), .status = new_status,
                      .now = time_now_seconds()};
     informer_by_index(s->jobs, "controller", cronjob->uid, &x.jobs);
-    bool done = look_at(&x, err);
+    bool done = sync_jobs_and_status(&x, err);
     kube_object_list_clear(&x.jobs);
     return done;
 }
 
-static void setup(struct controller *c)
+static void setup_cronjobs(struct controller *c)
 {
     struct cronjobs *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -444,7 +444,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->jobs, on_job, c);
 }
 
-static void free_state(struct controller *c)
+static void free_cronjobs(struct controller *c)
 {
     struct cronjobs *s = c->state;
     expectations_free(s->cronjob_writes);
@@ -455,6 +455,6 @@ static void free_state(struct controller *c)
 const struct controller_type cronjob_controller = {.name = "cronjob-controller",
                                                    .queue = "cronjob",
                                                    .workers = 2,
-                                                   .setup = setup,
+                                                   .setup = setup_cronjobs,
                                                    .reconcile = sync_cronjob,
-                                                   .free_state = free_state};
+                                                   .free_state = free_cronjobs};

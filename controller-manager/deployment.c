@@ -687,7 +687,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         workqueue_add(c->queue, d->key);
 }
 
-static void setup(struct controller *c)
+static void setup_deployments(struct controller *c)
 {
     struct deployments *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -705,6 +705,6 @@ static void setup(struct controller *c)
 const struct controller_type deployment_controller = {.name = "deployment-controller",
                                                       .queue = "deployment",
                                                       .workers = 2,
-                                                      .setup = setup,
+                                                      .setup = setup_deployments,
                                                       .reconcile = sync_deployment,
                                                       .free_state = controller_free_state};

@@ -134,7 +134,7 @@ static void index_claim_pools(const cJSON *claim, void (*add)(void *, const char
     }
 }
 
-static void setup(struct controller *c)
+static void setup_device_taint_eviction(struct controller *c)
 {
     struct device_taints *s = c->state = mem_alloc(sizeof *s);
     s->recorder = manager_recorder(c->manager, "device-taint-eviction-controller");
@@ -151,7 +151,7 @@ const struct controller_type device_taint_eviction_controller = {
     .name = "device-taint-eviction-controller",
     .queue = "device-taint-eviction",
     .workers = 1,
-    .setup = setup,
+    .setup = setup_device_taint_eviction,
     .reconcile = sync_claim_eviction,
     .free_state = controller_free_state,
 };

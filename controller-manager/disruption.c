@@ -335,7 +335,7 @@ static void on_scaled(void *userdata, enum informer_event event, const struct ku
         workqueue_add(c->queue, budgets.items[i]->key);
 }
 
-static void setup(struct controller *c)
+static void setup_disruption_budgets(struct controller *c)
 {
     struct disruption *d = mem_alloc(sizeof *d);
     c->state = d;
@@ -349,7 +349,7 @@ static void setup(struct controller *c)
     informer_add_handler(d->deployments, on_scaled, c);
 }
 
-static void free_state(struct controller *c)
+static void free_disruption_budgets(struct controller *c)
 {
     struct disruption *d = c->state;
     api_resources_clear(&d->kinds.resources);
@@ -359,9 +359,9 @@ static void free_state(struct controller *c)
 const struct controller_type disruption_controller = {.name = "disruption-controller",
                                                       .queue = "disruption",
                                                       .workers = 1,
-                                                      .setup = setup,
+                                                      .setup = setup_disruption_budgets,
                                                       .reconcile = sync_budget,
-                                                      .free_state = free_state};
+                                                      .free_state = free_disruption_budgets};
 
 /* --- pods that were to be disrupted, and were not --- */
 
@@ -415,4 +415,4 @@ const struct controller_type stale_disruption_controller = {.name = "disruption-
                                                             .workers = 1,
                                                             .setup = setup_stale,
                                                             .reconcile = reconcile_stale,
-                                                            .free_state = free_state};
+                                                            .free_state = free_disruption_budgets};

@@ -256,7 +256,7 @@ static void on_endpoints(void *userdata, enum informer_event event, const struct
         workqueue_add(c->queue, o->key);
 }
 
-static void setup(struct controller *c)
+static void setup_endpoints(struct controller *c)
 {
     struct endpoints *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -271,7 +271,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->endpoints, on_endpoints, c);
 }
 
-static void free_state(struct controller *c)
+static void free_endpoints(struct controller *c)
 {
     struct endpoints *s = c->state;
     trigger_times_clear(&s->triggers);
@@ -283,6 +283,6 @@ static void free_state(struct controller *c)
 const struct controller_type endpoints_controller = {.name = "endpoints-controller",
                                                      .queue = "endpoint",
                                                      .workers = 2,
-                                                     .setup = setup,
+                                                     .setup = setup_endpoints,
                                                      .reconcile = sync_endpoints,
-                                                     .free_state = free_state};
+                                                     .free_state = free_endpoints};

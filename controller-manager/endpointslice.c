@@ -325,7 +325,7 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
             workqueue_add(c->queue, services.items[i]->key);
 }
 
-static void setup(struct controller *c)
+static void setup_endpoint_slices(struct controller *c)
 {
     struct endpointslices *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -343,7 +343,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->slices, on_slice, c);
 }
 
-static void free_state(struct controller *c)
+static void free_endpoint_slices(struct controller *c)
 {
     struct endpointslices *s = c->state;
     trigger_times_clear(&s->triggers);
@@ -356,6 +356,6 @@ static void free_state(struct controller *c)
 const struct controller_type endpointslice_controller = {.name = "endpointslice-controller",
                                                          .queue = "endpoint_slice",
                                                          .workers = 2,
-                                                         .setup = setup,
+                                                         .setup = setup_endpoint_slices,
                                                          .reconcile = sync_service_slices,
-                                                         .free_state = free_state};
+                                                         .free_state = free_endpoint_slices};

@@ -200,7 +200,7 @@ static void on_slice(void *userdata, enum informer_event event, const struct kub
         index_mirrored(new_object->json, enqueue_key, userdata);
 }
 
-static void setup(struct controller *c)
+static void setup_slice_mirroring(struct controller *c)
 {
     struct mirroring *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -215,7 +215,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->slices, on_slice, c);
 }
 
-static void free_state(struct controller *c)
+static void free_slice_mirroring(struct controller *c)
 {
     struct mirroring *s = c->state;
     expectations_free(s->expectations);
@@ -226,6 +226,6 @@ const struct controller_type endpointslice_mirroring_controller = {
     .name = "endpointslice-mirroring-controller",
     .queue = "endpoint_slice_mirroring",
     .workers = 1,
-    .setup = setup,
+    .setup = setup_slice_mirroring,
     .reconcile = sync_mirrored_slices,
-    .free_state = free_state};
+    .free_state = free_slice_mirroring};

@@ -595,7 +595,7 @@ static bool reconcile_discovery(struct controller *c, const char *key, struct er
 
 /* --- setup --- */
 
-static void setup(struct controller *c)
+static void setup_garbage_collector(struct controller *c)
 {
     struct gc *gc = mem_alloc(sizeof(*gc));
     c->state = gc;
@@ -633,7 +633,7 @@ static void start_discovery(struct controller *c)
         workqueue_add(c->queue, RESYNC);
 }
 
-static void stop(struct controller *c)
+static void stop_garbage_collector(struct controller *c)
 {
     struct gc *gc = c->state;
     pthread_mutex_lock(&gc->lock);
@@ -644,7 +644,7 @@ static void stop(struct controller *c)
     pthread_mutex_unlock(&gc->lock);
 }
 
-static void free_state(struct controller *c)
+static void free_garbage_collector(struct controller *c)
 {
     struct gc *gc = c->state;
     for (size_t i = 0; i < gc->monitor_count; i++)
@@ -660,10 +660,10 @@ static void free_state(struct controller *c)
 const struct controller_type garbage_collector = {.name = "garbage-collector-controller",
                                                   .queue = "garbage_collector_attempt_to_delete",
                                                   .workers = 4,
-                                                  .setup = setup,
+                                                  .setup = setup_garbage_collector,
                                                   .reconcile = reconcile_deletion,
-                                                  .stop = stop,
-                                                  .free_state = free_state};
+                                                  .stop = stop_garbage_collector,
+                                                  .free_state = free_garbage_collector};
 const struct controller_type garbage_collector_orphan = {.name = "garbage-collector-orphan",
                                                          .part_of = "garbage-collector-controller",
                                                          .queue =

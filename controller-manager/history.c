@@ -143,8 +143,9 @@ static int by_number(const void *pa, const void *pb)
     return ta != tb ? (ta < tb ? -1 : 1) : strcmp(meta_name(a), meta_name(b));
 }
 
-static bool gather(const struct history *h, const struct kube_object *owner, const struct label_selector *selector,
-                   struct revisions *out, struct error **err)
+static bool claim_revisions(const struct history *h, const struct kube_object *owner,
+                            const struct label_selector *selector, struct revisions *out,
+                            struct error **err)
 {
     const struct claim claim = {.client = h->controller->client,
                                 .owner = owner->json,
@@ -179,8 +180,8 @@ static bool move_up(const struct history *h, const char *owner_key, struct revis
     return true;
 }
 
-static bool create(const struct history *h, const struct kube_object *owner, const cJSON *patch, struct revisions *r,
-                   struct error **err)
+static bool create_revision(const struct history *h, const struct kube_object *owner,
+                            const cJSON *patch, struct revisions *r, struct error **err)
 {
     cleanup_free char *collection = kube_path_new(API_VERSION, RESOURCE, owner->ns, NULL, NULL);
     int64_t number = r->count ? json_int(r->items[r->count - 1], "revision", 0) + 1 : 1;
@@ -220,14 +221,15 @@ bool history_sync(const struct history *h, const struct kube_object *owner, cons
                   struct revisions *out, struct error **err)
 {
     out->collision_count = json_int(owner->json, "status.collisionCount", 0);
-    if (!gather(h, owner, selector, out, err))
+    if (!claim_revisions(h, owner, selector, out, err))
         return false;
     cleanup_json cJSON *patch = patch_of(owner->json);
     size_t i = out->count;
     while (i > 0 && !has_patch(out->items[i - 1], patch))
         i--;
     bool known = i > 0, newest = known && i == out->count;
-    if (!newest && !(known ? move_up(h, owner->key, out, i - 1, err) : create(h, owner, patch, out, err)))
+    if (!newest && !(known ? move_up(h, owner->key, out, i - 1, err)
+                           : create_revision(h, owner, patch, out, err)))
         return false;
     out->newest = out->items[out->count - 1];
     return true;

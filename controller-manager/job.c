@@ -92,7 +92,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         enqueue_matching(c, new_object->json);
 }
 
-static void forget(struct jobs *s, const char *key, const char *uid)
+static void forget_job(struct jobs *s, const char *key, const char *uid)
 {
     expectations_forget(s->pod_writes, key);
     expectations_forget(s->job_writes, key);
@@ -106,7 +106,7 @@ static void on_job(void *userdata, enum informer_event event, const struct kube_
 {
     struct controller *c = userdata;
     if (event == INFORMER_DELETED)
-        forget(c->state, old->key, old->uid);
+        forget_job(c->state, old->key, old->uid);
     else
         workqueue_add(c->queue, new_object->key);
 }
@@ -402,7 +402,7 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
     if (!job || job_other_manager(job->json))
         return true;
     if (job_finished(job->json)) {
-        forget(s, key, job->uid);
+        forget_job(s, key, job->uid);
         return true;
     }
     if (!fresh) {
@@ -440,7 +440,7 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
     return done;
 }
 
-static void setup(struct controller *c)
+static void setup_jobs(struct controller *c)
 {
     struct jobs *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -455,7 +455,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->pods, on_pod, c);
 }
 
-static void free_state(struct controller *c)
+static void free_jobs(struct controller *c)
 {
     struct jobs *s = c->state;
     expectations_free(s->pod_writes);
@@ -468,6 +468,6 @@ static void free_state(struct controller *c)
 const struct controller_type job_controller = {.name = "job-controller",
                                                .queue = "job",
                                                .workers = 4,
-                                               .setup = setup,
+                                               .setup = setup_jobs,
                                                .reconcile = sync_job,
-                                               .free_state = free_state};
+                                               .free_state = free_jobs};

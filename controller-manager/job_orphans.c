@@ -60,7 +60,7 @@ static bool sync_orphan_pod(struct controller *c, const char *key, struct error 
     return !pod || !is_orphan(s, pod->json) || remove_finalizer(c->client, "v1", "pods", pod->json, JOB_TRACKING, &version, err);
 }
 
-static void setup(struct controller *c)
+static void setup_orphan_pods(struct controller *c)
 {
     struct orphans *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -75,6 +75,6 @@ const struct controller_type job_orphan_controller = {.name = "job-controller-or
                                                       .part_of = "job-controller",
                                                       .queue = "job_orphan_pod",
                                                       .workers = 1,
-                                                      .setup = setup,
+                                                      .setup = setup_orphan_pods,
                                                       .reconcile = sync_orphan_pod,
                                                       .free_state = controller_free_state};

@@ -46,7 +46,7 @@ int64_t pod_index_count(const cJSON *pod, const char *annotation)
 
 /* --- reading --- */
 
-static void remember(struct strmap *records, const cJSON *uids, enum pod_record record)
+static void note_recorded_uids(struct strmap *records, const cJSON *uids, enum pod_record record)
 {
     const cJSON *uid;
     cJSON_ArrayForEach(uid, uids)
@@ -160,8 +160,8 @@ void job_state_read(struct job_state *s, const cJSON *job, const struct kube_obj
         .failed = json_int(status, "failed", 0) + cJSON_GetArraySize(failed),
     };
     struct strmap records = {0};
-    remember(&records, succeeded, RECORDED_SUCCEEDED);
-    remember(&records, failed, RECORDED_FAILED);
+    note_recorded_uids(&records, succeeded, RECORDED_SUCCEEDED);
+    note_recorded_uids(&records, failed, RECORDED_FAILED);
     s->pods = mem_alloc((pods->count + 1) * sizeof(*s->pods));
     for (size_t i = 0; i < pods->count; i++)
         read_pod(s, &s->pods[i], pods->items[i]->json, &records);

@@ -51,7 +51,7 @@ int64_t job_deadline_in(const struct job_state *s, int64_t now)
     return left > 0 ? left : 0;
 }
 
-static void fail(struct job_end *end, const char *reason, const char *message)
+static void set_failure_target(struct job_end *end, const char *reason, const char *message)
 {
     *end = (struct job_end){"FailureTarget", reason, message, NULL};
 }
@@ -65,15 +65,18 @@ void job_end_find(const struct job_state *s, int64_t now, struct job_end *end)
     const cJSON *most_bad = json_get(s->spec, "maxFailedIndexes");
     char *message = NULL;
     if (s->failure_message)
-        fail(end, "PodFailurePolicy", s->failure_message);
+        set_failure_target(end, "PodFailurePolicy", s->failure_message);
     else if (s->failed > limit || restarted_too_often(s, limit))
-        fail(end, "BackoffLimitExceeded", "Job has reached the specified backoff limit");
+        set_failure_target(end, "BackoffLimitExceeded",
+                           "Job has reached the specified backoff limit");
     else if (job_deadline_in(s, now) == 0)
-        fail(end, "DeadlineExceeded", "Job was active longer than specified deadline");
+        set_failure_target(end, "DeadlineExceeded",
+                           "Job was active longer than specified deadline");
     else if (s->per_index && most_bad && bad > json_number_int(most_bad))
-        fail(end, "MaxFailedIndexesExceeded", "Job has exceeded the specified maximal number of failed indexes");
+        set_failure_target(end, "MaxFailedIndexesExceeded",
+                           "Job has exceeded the specified maximal number of failed indexes");
     else if (s->per_index && bad > 0 && bad + s->succeeded >= s->completions)
-        fail(end, "FailedIndexes", "Job has failed indexes");
+        set_failure_target(end, "FailedIndexes", "Job has failed indexes");
     else if (s->indexed && success_policy_met(json_get(s->spec, "successPolicy"), s->completions, &s->completed, &message))
         *end = (struct job_end){"SuccessCriteriaMet", "SuccessPolicy", message, message};
 }
@@ -142,7 +145,7 @@ struct recording {
     int entries;
 };
 
-static void record(struct recording *r, const struct job_pod *p, bool success)
+static void record_pod_uid(struct recording *r, const struct job_pod *p, bool success)
 {
     cJSON_AddItemToArray(success ? r->succeeded : r->failed, cJSON_CreateString(meta_uid(p->json)));
     r->entries++;
@@ -164,7 +167,7 @@ static bool record_ended_pod(struct recording *r, const struct job_pod *p)
         return true;
     if (r->entries >= UNCOUNTED_MAX)
         return false; /* the next time */
-    record(r, p, p->succeeded);
+    record_pod_uid(r, p, p->succeeded);
     return true;
 }
 
@@ -176,7 +179,7 @@ static size_t count_ended(const struct job_state *s, const struct job_end *end, 
     size_t tracked = 0;
     for (size_t i = 0; i < s->count; i++)
         if (s->pods[i].record != NOT_RECORDED)
-            record(&r, &s->pods[i], s->pods[i].record == RECORDED_SUCCEEDED);
+            record_pod_uid(&r, &s->pods[i], s->pods[i].record == RECORDED_SUCCEEDED);
     int64_t good = cJSON_GetArraySize(json_get(before, "succeeded")) - cJSON_GetArraySize(r.succeeded),
             bad = cJSON_GetArraySize(json_get(before, "failed")) - cJSON_GetArraySize(r.failed);
     for (size_t i = 0; i < s->count; i++) {

@@ -81,7 +81,8 @@ static bool is_in_use(struct informer *pods, const cJSON *secret)
 }
 
 /* Marks or removes one that nobody has used since `limit`. */
-static bool clean(struct controller *c, const cJSON *secret, int64_t limit, struct error **err)
+static bool clean_unused_token(struct controller *c, const cJSON *secret, int64_t limit,
+                               struct error **err)
 {
     const char *used = json_map_str(meta_labels(secret), LAST_USED);
     int64_t invalid = date_seconds(json_map_str(meta_labels(secret), INVALID_SINCE));
@@ -120,17 +121,17 @@ static bool clean_legacy_tokens(struct controller *c, const char *key, struct er
     cleanup_json cJSON *tokens = kube_get(c->client, TOKENS_PATH, err);
     const cJSON *secret;
     bool ok = tokens;
-    cJSON_ArrayForEach(secret, json_get(tokens, "items")) ok =
-        ok && clean(c, secret, now - unused_s, err);
+    cJSON_ArrayForEach(secret, json_get(tokens, "items"))
+        ok = ok && clean_unused_token(c, secret, now - unused_s, err);
     return ok;
 }
 
-static void setup(struct controller *c)
+static void setup_legacy_token_cleaner(struct controller *c)
 {
     c->state = manager_informer(c->manager, "v1", "pods");
 }
 
-static void start(struct controller *c)
+static void start_legacy_token_cleaner(struct controller *c)
 {
     workqueue_add(c->queue, "tokens");
 }
@@ -139,6 +140,6 @@ const struct controller_type legacy_token_cleaner_controller = {
     .name = "legacy-serviceaccount-token-cleaner-controller",
     .queue = "legacy_serviceaccount_token_cleaner",
     .workers = 1,
-    .setup = setup,
-    .start = start,
+    .setup = setup_legacy_token_cleaner,
+    .start = start_legacy_token_cleaner,
     .reconcile = clean_legacy_tokens};

@@ -68,7 +68,7 @@ static bool is_text(const char *text, const char *word, size_t n)
 }
 
 /* The place in the table of a name, new or old; ARRAY_LEN(names): there is none. */
-static size_t find(const char *word, size_t n)
+static size_t index_of_name(const char *word, size_t n)
 {
     size_t i = 0;
     while (i < ARRAY_LEN(names) && !is_text(names[i].name, word, n) &&
@@ -79,13 +79,13 @@ static size_t find(const char *word, size_t n)
 
 bool controller_is_chosen(const char *list, const char *name)
 {
-    size_t own = find(name, strlen(name));
+    size_t own = index_of_name(name, strlen(name));
     bool star = !list || !*list;
     for (const char *p = list ? list : ""; *p;) {
         size_t n = strcspn(p, ",");
         bool out = *p == '-';
         if (is_text(name, p + out, n - out) ||
-            (own < ARRAY_LEN(names) && find(p + out, n - out) == own))
+            (own < ARRAY_LEN(names) && index_of_name(p + out, n - out) == own))
             return !out;
         star = star || (n == 1 && *p == '*');
         p += n;
@@ -99,7 +99,7 @@ bool controller_names_are_known(const char *list, struct error **err)
     for (const char *p = list ? list : ""; *p;) {
         size_t n = strcspn(p, ",");
         bool out = *p == '-';
-        if (n && !(n == 1 && *p == '*') && find(p + out, n - out) == ARRAY_LEN(names)) {
+        if (n && !(n == 1 && *p == '*') && index_of_name(p + out, n - out) == ARRAY_LEN(names)) {
             error_setf(err, "\"%.*s\" is not in the list of known controllers", (int)(n - out),
                        p + out);
             return false;

@@ -356,7 +356,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         workqueue_add(c->queue, ns->key);
 }
 
-static void setup(struct controller *c)
+static void setup_namespaces(struct controller *c)
 {
     struct namespaces *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -367,7 +367,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->pods, on_pod, c);
 }
 
-static void free_state(struct controller *c)
+static void free_namespaces(struct controller *c)
 {
     struct namespaces *s = c->state;
     strmap_clear(&s->first_seen, NULL);
@@ -378,6 +378,6 @@ static void free_state(struct controller *c)
 const struct controller_type namespace_controller = {.name = "namespace-controller",
                                                      .queue = "namespace",
                                                      .workers = 2,
-                                                     .setup = setup,
+                                                     .setup = setup_namespaces,
                                                      .reconcile = sync_namespace,
-                                                     .free_state = free_state};
+                                                     .free_state = free_namespaces};

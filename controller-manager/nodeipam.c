@@ -186,7 +186,7 @@ static bool add_range(struct node_ipam *s, const struct manager_options *o, cons
     return true;
 }
 
-static void setup(struct controller *c)
+static void setup_node_ipam(struct controller *c)
 {
     struct node_ipam *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -211,7 +211,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->nodes, on_node, c);
 }
 
-static void free_state(struct controller *c)
+static void free_node_ipam(struct controller *c)
 {
     struct node_ipam *s = c->state;
     for (int i = 0; i < MAX_RANGES; i++)
@@ -224,6 +224,6 @@ static void free_state(struct controller *c)
 const struct controller_type node_ipam_controller = {.name = "node-ipam-controller",
                                                      .queue = "cidrallocator_node",
                                                      .workers = 1,
-                                                     .setup = setup,
+                                                     .setup = setup_node_ipam,
                                                      .reconcile = sync_node_cidrs,
-                                                     .free_state = free_state};
+                                                     .free_state = free_node_ipam};

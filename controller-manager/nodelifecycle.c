@@ -492,7 +492,7 @@ static void setup_pods(struct controller *c)
     informer_add_handler(s->pods, on_pod, c);
 }
 
-static void free_state(struct controller *c)
+static void free_node_lifecycle(struct controller *c)
 {
     struct node_lifecycle *s = c->state;
     strmap_clear(&s->health, health_free);
@@ -505,7 +505,7 @@ const struct controller_type node_lifecycle_controller = {.name = "node-lifecycl
                                                           .workers = 1,
                                                           .setup = setup_nodes,
                                                           .reconcile = reconcile_node,
-                                                          .free_state = free_state};
+                                                          .free_state = free_node_lifecycle};
 const struct controller_type node_monitor_controller = {.name = "node-lifecycle-monitor",
                                                         .part_of = "node-lifecycle-controller",
                                                         .queue =
@@ -514,11 +514,11 @@ const struct controller_type node_monitor_controller = {.name = "node-lifecycle-
                                                         .setup = setup_monitor,
                                                         .start = start_monitor,
                                                         .reconcile = reconcile_monitor,
-                                                        .free_state = free_state};
+                                                        .free_state = free_node_lifecycle};
 const struct controller_type node_pods_controller = {.name = "node-lifecycle-pods",
                                                      .part_of = "node-lifecycle-controller",
                                                      .queue = "node_lifecycle_controller_pods",
                                                      .workers = 1,
                                                      .setup = setup_pods,
                                                      .reconcile = reconcile_pod,
-                                                     .free_state = free_state};
+                                                     .free_state = free_node_lifecycle};

@@ -67,7 +67,7 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
         workqueue_add(c->queue, all.items[i]->key);
 }
 
-static void setup(struct controller *c)
+static void setup_node_ttl(struct controller *c)
 {
     struct node_ttl *s = mem_alloc(sizeof *s);
     c->state = s;
@@ -78,6 +78,6 @@ static void setup(struct controller *c)
 const struct controller_type node_ttl_controller = {.name = "ttl-controller",
                                                     .queue = "ttlcontroller",
                                                     .workers = 1,
-                                                    .setup = setup,
+                                                    .setup = setup_node_ttl,
                                                     .reconcile = sync_node_ttl,
                                                     .free_state = controller_free_state};

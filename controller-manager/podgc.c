@@ -133,12 +133,12 @@ static bool collect_pods(struct controller *c, const char *key, struct error **e
     return true;
 }
 
-static void start(struct controller *c)
+static void start_pod_collector(struct controller *c)
 {
     workqueue_add(c->queue, TICK);
 }
 
-static void setup(struct controller *c)
+static void setup_pod_collector(struct controller *c)
 {
     struct pod_gc *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -146,7 +146,7 @@ static void setup(struct controller *c)
     s->pods = manager_informer(c->manager, "v1", "pods");
 }
 
-static void free_state(struct controller *c)
+static void free_pod_collector(struct controller *c)
 {
     struct pod_gc *s = c->state;
     strmap_clear(&s->missing_nodes, NULL);
@@ -156,7 +156,7 @@ static void free_state(struct controller *c)
 const struct controller_type pod_gc_controller = {.name = "pod-garbage-collector-controller",
                                                   .queue = "pod_garbage_collector",
                                                   .workers = 1,
-                                                  .setup = setup,
-                                                  .start = start,
+                                                  .setup = setup_pod_collector,
+                                                  .start = start_pod_collector,
                                                   .reconcile = collect_pods,
-                                                  .free_state = free_state};
+                                                  .free_state = free_pod_collector};

@@ -35,7 +35,7 @@ static void compare_key(void *ctx, const char *key)
 }
 
 /* Only pods that have a node: to others no kubelet gives a claim that is going. */
-static bool keeps(const cJSON *pod)
+static bool pod_holds_claims(const cJSON *pod)
 {
     bool shut_down =
         meta_deleting(pod) && json_int(pod, "metadata.deletionGracePeriodSeconds", 0) == 0;
@@ -52,7 +52,7 @@ static bool used_for_sure(struct controller *c, const struct kube_object *claim,
     struct asked asked = {.key = claim->key};
     cJSON_ArrayForEach(pod, json_get(list, "items"))
     {
-        if (keeps(pod))
+        if (pod_holds_claims(pod))
             index_pod_claims(pod, compare_key, &asked);
     }
     *used = asked.found;
@@ -75,7 +75,7 @@ static bool reconcile_claim(struct controller *c, const char *key, struct error 
     informer_by_index(p->pods, CLAIM_INDEX, key, &users);
     bool used = false;
     for (size_t i = 0; i < users.count && !used; i++)
-        used = keeps(users.items[i]->json);
+        used = pod_holds_claims(users.items[i]->json);
     if (!used && !used_for_sure(c, claim, &used, err))
         return false;
     if (used) {
@@ -86,7 +86,7 @@ static bool reconcile_claim(struct controller *c, const char *key, struct error 
                          false, err);
 }
 
-static void enqueue(void *ctx, const char *key)
+static void enqueue_claim(void *ctx, const char *key)
 {
     struct controller *c = ctx;
     workqueue_add(c->queue, key);
@@ -96,7 +96,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
                    const struct kube_object *new_object)
 {
     if (event == INFORMER_DELETED || (new_object && meta_deleting(new_object->json)))
-        index_pod_claims((new_object ? new_object : old)->json, enqueue, userdata);
+        index_pod_claims((new_object ? new_object : old)->json, enqueue_claim, userdata);
 }
 
 static void setup_claims(struct controller *c)

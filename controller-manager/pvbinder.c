@@ -27,14 +27,14 @@ struct binder {
 #define CLAIM_KEY  "claim/"
 #define VOLUME_KEY "volume/"
 
-static void enqueue(struct controller *c, const char *kind, const char *key)
+static void enqueue_with_kind(struct controller *c, const char *kind, const char *key)
 {
     cleanup_free char *text = mem_printf("%s%s", kind, key);
     workqueue_add(c->queue, text);
 }
 
 /* Replaces an object by what the API made of it. */
-static bool store(cJSON **object, cJSON *answer)
+static bool replace_by_answer(cJSON **object, cJSON *answer)
 {
     if (!answer)
         return false;
@@ -71,7 +71,8 @@ static bool set_claim_status(struct controller *c, cJSON **claim, const char *ph
         json_remove(changed, "status.capacity");
     }
     return json_equal(changed, *claim) ||
-           store(claim, update_status(c->client, "v1", "persistentvolumeclaims", changed, err));
+           replace_by_answer(
+               claim, update_status(c->client, "v1", "persistentvolumeclaims", changed, err));
 }
 
 static bool set_volume_phase(struct controller *c, cJSON **volume, const char *phase,
@@ -87,7 +88,8 @@ static bool set_volume_phase(struct controller *c, cJSON **volume, const char *p
     }
     json_set_str(changed, "status.phase", phase);
     json_set_str(changed, "status.message", *message ? message : NULL);
-    return store(volume, update_status(c->client, "v1", "persistentvolumes", changed, err));
+    return replace_by_answer(volume,
+                             update_status(c->client, "v1", "persistentvolumes", changed, err));
 }
 
 /* --- binding: the volume names the claim first, so that a crash half-way is found and finished ---
@@ -108,7 +110,8 @@ static bool name_claim(struct controller *c, cJSON **volume, const cJSON *claim,
     json_set_str(ref, "apiVersion", "v1");
     json_set_str(ref, "resourceVersion", json_str(claim, "metadata.resourceVersion"));
     json_set(changed, "spec.claimRef", ref);
-    return store(volume, update_object(c->client, "v1", "persistentvolumes", changed, err));
+    return replace_by_answer(volume,
+                             update_object(c->client, "v1", "persistentvolumes", changed, err));
 }
 
 static bool name_volume(struct controller *c, cJSON **claim, const cJSON *volume,
@@ -123,10 +126,12 @@ static bool name_volume(struct controller *c, cJSON **claim, const cJSON *volume
         meta_set_annotation(changed, BOUND_BY_CONTROLLER, "yes");
     }
     meta_set_annotation(changed, CLAIM_BIND_COMPLETED, "yes");
-    return store(claim, update_object(c->client, "v1", "persistentvolumeclaims", changed, err));
+    return replace_by_answer(
+        claim, update_object(c->client, "v1", "persistentvolumeclaims", changed, err));
 }
 
-static bool bind(struct controller *c, cJSON **volume, cJSON **claim, struct error **err)
+static bool bind_claim_to_volume(struct controller *c, cJSON **volume, cJSON **claim,
+                                 struct error **err)
 {
     return name_claim(c, volume, *claim, err) && set_volume_phase(c, volume, "Bound", "", err) &&
            name_volume(c, claim, *volume, err) && set_claim_status(c, claim, "Bound", *volume, err);
@@ -166,7 +171,8 @@ static bool give_default_class(struct controller *c, cJSON **claim, struct error
         return true;
     cleanup_json cJSON *changed = json_dup(*claim);
     json_set_str(changed, "spec.storageClassName", best->name);
-    return store(claim, update_object(c->client, "v1", "persistentvolumeclaims", changed, err));
+    return replace_by_answer(
+        claim, update_object(c->client, "v1", "persistentvolumeclaims", changed, err));
 }
 
 /* A pod that uses the claim and is not scheduled yet: its name, caller frees. */
@@ -181,8 +187,8 @@ static char *waiting_pod(struct binder *s, const cJSON *claim)
     return NULL;
 }
 
-static bool provision(struct controller *c, cJSON **claim, const cJSON *class,
-                      const char *class_name, struct error **err)
+static bool provision_volume(struct controller *c, cJSON **claim, const cJSON *class,
+                             const char *class_name, struct error **err)
 {
     struct binder *s = c->state;
     if (!class) {
@@ -201,7 +207,8 @@ static bool provision(struct controller *c, cJSON **claim, const cJSON *class,
         cleanup_json cJSON *changed = json_dup(*claim);
         meta_set_annotation(changed, CLAIM_PROVISIONER, provisioner);
         meta_set_annotation(changed, "volume.beta.kubernetes.io/storage-provisioner", provisioner);
-        if (!store(claim, update_object(c->client, "v1", "persistentvolumeclaims", changed, err)))
+        if (!replace_by_answer(
+                claim, update_object(c->client, "v1", "persistentvolumeclaims", changed, err)))
             return false;
     }
     if (strcmp(provisioner, LOCAL_PROVISIONER) != 0) {
@@ -233,7 +240,7 @@ static bool sync_unbound(struct controller *c, cJSON **claim, struct error **err
     struct kube_object *best = volume_best(&volumes, *claim, delayed, NULL, NULL);
     if (best) {
         cleanup_json cJSON *volume = json_dup(best->json);
-        return bind(c, &volume, claim, err);
+        return bind_claim_to_volume(c, &volume, claim, err);
     }
     if (delayed && !meta_annotation(*claim, CLAIM_SELECTED_NODE)) {
         cleanup_free char *pod = waiting_pod(s, *claim);
@@ -244,7 +251,7 @@ static bool sync_unbound(struct controller *c, cJSON **claim, struct error **err
             recorder_event(s->recorder, *claim, "Normal", "WaitForFirstConsumer",
                            "waiting for first consumer to be created before binding");
     } else if (*class_name) {
-        if (!provision(c, claim, class ? class->json : NULL, class_name, err))
+        if (!provision_volume(c, claim, class ? class->json : NULL, class_name, err))
             return false;
     } else {
         recorder_event(
@@ -266,11 +273,11 @@ static bool sync_named(struct controller *c, cJSON **claim, struct error **err)
     if (!json_path(volume, "spec.claimRef")) {
         const char *why = volume_mismatch(volume, *claim);
         if (!why)
-            return bind(c, &volume, claim, err);
+            return bind_claim_to_volume(c, &volume, claim, err);
         recorder_event(s->recorder, *claim, "Warning", "VolumeMismatch",
                        "Cannot bind to requested volume \"%s\": %s", name, why);
     } else if (volume_names_claim(volume, *claim)) {
-        return bind(c, &volume, claim, err);
+        return bind_claim_to_volume(c, &volume, claim, err);
     } else {
         recorder_event(s->recorder, *claim, "Warning", "FailedBinding",
                        "volume \"%s\" already bound to a different claim.", name);
@@ -280,8 +287,8 @@ static bool sync_named(struct controller *c, cJSON **claim, struct error **err)
 
 /* --- bound claims --- */
 
-static bool lose(struct controller *c, cJSON **claim, const char *reason, const char *message,
-                 struct error **err)
+static bool mark_claim_lost(struct controller *c, cJSON **claim, const char *reason,
+                            const char *message, struct error **err)
 {
     struct binder *s = c->state;
     if (strcmp(claim_phase(*claim), "Lost") != 0)
@@ -294,18 +301,20 @@ static bool sync_bound(struct controller *c, cJSON **claim, struct error **err)
     struct binder *s = c->state;
     const char *name = json_str_or(*claim, "spec.volumeName", "");
     if (!*name)
-        return lose(
+        return mark_claim_lost(
             c, claim, "ClaimLost",
             "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!", err);
     cleanup_object struct kube_object *cached = informer_get(s->volumes, name);
     if (!cached)
-        return lose(c, claim, "ClaimLost",
-                    "Bound claim has lost its PersistentVolume. Data on the volume is lost!", err);
+        return mark_claim_lost(
+            c, claim, "ClaimLost",
+            "Bound claim has lost its PersistentVolume. Data on the volume is lost!", err);
     cleanup_json cJSON *volume = json_dup(cached->json);
     if (json_path(volume, "spec.claimRef") && !volume_names_claim(volume, *claim))
-        return lose(c, claim, "ClaimMisbound",
-                    "Two claims are bound to the same volume, this one is bound incorrectly", err);
-    return bind(c, &volume, claim, err);
+        return mark_claim_lost(
+            c, claim, "ClaimMisbound",
+            "Two claims are bound to the same volume, this one is bound incorrectly", err);
+    return bind_claim_to_volume(c, &volume, claim, err);
 }
 
 static bool sync_claim(struct controller *c, const char *key, struct error **err)
@@ -330,7 +339,7 @@ static bool sync_claim(struct controller *c, const char *key, struct error **err
 
 /* --- volumes --- */
 
-static bool reclaim(struct controller *c, cJSON **volume, struct error **err)
+static bool reclaim_volume(struct controller *c, cJSON **volume, struct error **err)
 {
     struct binder *s = c->state;
     if (strcmp(json_str_or(*volume, "spec.persistentVolumeReclaimPolicy", "Retain"), "Delete") !=
@@ -406,11 +415,11 @@ static bool sync_volume(struct controller *c, const char *name, struct error **e
         if (strcmp(phase, "Released") != 0 && strcmp(phase, "Failed") != 0 &&
             !set_volume_phase(c, &volume, "Released", "", err))
             return false;
-        return reclaim(c, &volume, err);
+        return reclaim_volume(c, &volume, err);
     }
     const char *wanted = json_str_or(claim, "spec.volumeName", "");
     if (!*wanted) { /* half-way: the claim's side is missing */
-        enqueue(c, CLAIM_KEY, key);
+        enqueue_with_kind(c, CLAIM_KEY, key);
         return true;
     }
     if (strcmp(wanted, name) == 0)
@@ -420,7 +429,7 @@ static bool sync_volume(struct controller *c, const char *name, struct error **e
     const char *provisioner = meta_annotation(volume, VOLUME_PROVISIONED_BY);
     if (provisioner &&
         strcmp(json_str_or(volume, "spec.persistentVolumeReclaimPolicy", ""), "Delete") == 0)
-        return set_volume_phase(c, &volume, "Released", "", err) && reclaim(c, &volume, err);
+        return set_volume_phase(c, &volume, "Released", "", err) && reclaim_volume(c, &volume, err);
     cleanup_json cJSON *changed = json_dup(volume);
     if (meta_annotation(volume, BOUND_BY_CONTROLLER)) {
         json_remove(changed, "spec.claimRef");
@@ -428,7 +437,8 @@ static bool sync_volume(struct controller *c, const char *name, struct error **e
     } else {
         json_remove(changed, "spec.claimRef.uid");
     }
-    return store(&volume, update_object(c->client, "v1", "persistentvolumes", changed, err)) &&
+    return replace_by_answer(&volume,
+                             update_object(c->client, "v1", "persistentvolumes", changed, err)) &&
            set_volume_phase(c, &volume, "Available", "", err);
 }
 
@@ -448,7 +458,7 @@ static void look_at_pending(struct controller *c)
     informer_list(s->claims, &claims);
     for (size_t i = 0; i < claims.count; i++)
         if (!claim_is_bound(claims.items[i]->json))
-            enqueue(c, CLAIM_KEY, claims.items[i]->key);
+            enqueue_with_kind(c, CLAIM_KEY, claims.items[i]->key);
 }
 
 static void on_claim(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -457,9 +467,9 @@ static void on_claim(void *userdata, enum informer_event event, const struct kub
     struct controller *c = userdata;
     const struct kube_object *o = new_object ? new_object : old;
     const char *volume = json_str_or(o->json, "spec.volumeName", "");
-    enqueue(c, CLAIM_KEY, o->key);
+    enqueue_with_kind(c, CLAIM_KEY, o->key);
     if (*volume && event != INFORMER_ADDED)
-        enqueue(c, VOLUME_KEY, volume);
+        enqueue_with_kind(c, VOLUME_KEY, volume);
 }
 
 static void on_volume(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -467,12 +477,12 @@ static void on_volume(void *userdata, enum informer_event event, const struct ku
 {
     struct controller *c = userdata;
     const struct kube_object *o = new_object ? new_object : old;
-    enqueue(c, VOLUME_KEY, o->key);
+    enqueue_with_kind(c, VOLUME_KEY, o->key);
     const cJSON *ref = json_path(o->json, "spec.claimRef");
     if (ref && *json_str_or(ref, "name", "")) {
         cleanup_free char *key =
             mem_printf("%s/%s", json_str_or(ref, "namespace", ""), json_str_or(ref, "name", ""));
-        enqueue(c, CLAIM_KEY, key);
+        enqueue_with_kind(c, CLAIM_KEY, key);
     } else if (event != INFORMER_DELETED && strcmp(claim_phase(o->json), "Available") == 0) {
         look_at_pending(c);
     }
@@ -500,10 +510,10 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     informer_list(s->volumes, &volumes);
     for (size_t i = 0; i < volumes.count; i++)
         if (strcmp(claim_phase(volumes.items[i]->json), "Released") == 0)
-            enqueue(c, VOLUME_KEY, volumes.items[i]->key);
+            enqueue_with_kind(c, VOLUME_KEY, volumes.items[i]->key);
 }
 
-static void setup(struct controller *c)
+static void setup_volume_binder(struct controller *c)
 {
     struct binder *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -524,6 +534,6 @@ const struct controller_type persistent_volume_binder = {.name =
                                                              "persistentvolume-binder-controller",
                                                          .queue = "volumes",
                                                          .workers = 1,
-                                                         .setup = setup,
+                                                         .setup = setup_volume_binder,
                                                          .reconcile = sync_claim_or_volume,
                                                          .free_state = controller_free_state};

@@ -297,7 +297,7 @@ static void setup_replication(struct controller *c)
     setup_kind(c, &replication_kind);
 }
 
-static void free_state(struct controller *c)
+static void free_replica_sets(struct controller *c)
 {
     struct replicas *r = c->state;
     expectations_free(r->expectations);
@@ -309,10 +309,10 @@ const struct controller_type replicaset_controller = {.name = "replicaset-contro
                                                       .workers = 4,
                                                       .setup = setup_replicasets,
                                                       .reconcile = sync_replicaset,
-                                                      .free_state = free_state};
+                                                      .free_state = free_replica_sets};
 const struct controller_type replication_controller = {.name = "replicationcontroller-controller",
                                                        .queue = "replicationmanager",
                                                        .workers = 2,
                                                        .setup = setup_replication,
                                                        .reconcile = sync_replicaset,
-                                                       .free_state = free_state};
+                                                       .free_state = free_replica_sets};

@@ -411,7 +411,7 @@ static void on_template(void *userdata, enum informer_event event, const struct 
             enqueue(c, POD_KEY, pods.items[i]->ns, pods.items[i]->name);
 }
 
-static void setup(struct controller *c)
+static void setup_resource_claims(struct controller *c)
 {
     struct resource_claims *s = mem_alloc(sizeof *s);
     c->state = s;
@@ -427,6 +427,6 @@ static void setup(struct controller *c)
 const struct controller_type resource_claim_controller = {.name = "resourceclaim-controller",
                                                           .queue = "resource_claim",
                                                           .workers = 2,
-                                                          .setup = setup,
+                                                          .setup = setup_resource_claims,
                                                           .reconcile = sync_pod_or_claim,
                                                           .free_state = controller_free_state};

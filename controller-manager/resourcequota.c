@@ -181,7 +181,7 @@ static void on_counted(void *userdata, enum informer_event event, const struct k
         count_namespace(userdata, old->ns);
 }
 
-static void setup(struct controller *c)
+static void setup_resource_quotas(struct controller *c)
 {
     static const char *const counted[][2] = {{"v1", "configmaps"},
                                              {"v1", "secrets"},
@@ -202,7 +202,7 @@ static void setup(struct controller *c)
                              on_counted, c);
 }
 
-static void free_state(struct controller *c)
+static void free_resource_quotas(struct controller *c)
 {
     struct quotas *s = c->state;
     api_resources_clear(&s->kinds.resources);
@@ -212,6 +212,6 @@ static void free_state(struct controller *c)
 const struct controller_type resource_quota_controller = {.name = "resourcequota-controller",
                                                           .queue = "resourcequota_primary",
                                                           .workers = 1,
-                                                          .setup = setup,
+                                                          .setup = setup_resource_quotas,
                                                           .reconcile = sync_quota,
-                                                          .free_state = free_state};
+                                                          .free_state = free_resource_quotas};

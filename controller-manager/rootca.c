@@ -80,7 +80,7 @@ static void on_configmap(void *userdata, enum informer_event event, const struct
         workqueue_add(c->queue, o->ns);
 }
 
-static void setup(struct controller *c)
+static void setup_root_ca_publisher(struct controller *c)
 {
     struct root_ca *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -100,7 +100,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->configmaps, on_configmap, c);
 }
 
-static void free_state(struct controller *c)
+static void free_root_ca_publisher(struct controller *c)
 {
     struct root_ca *s = c->state;
     free(s->pem);
@@ -111,6 +111,6 @@ const struct controller_type root_ca_publisher = {.name =
                                                       "root-ca-certificate-publisher-controller",
                                                   .queue = "root_ca_cert_publisher",
                                                   .workers = 1,
-                                                  .setup = setup,
+                                                  .setup = setup_root_ca_publisher,
                                                   .reconcile = sync_root_ca,
-                                                  .free_state = free_state};
+                                                  .free_state = free_root_ca_publisher};

@@ -48,7 +48,7 @@ static void on_account(void *userdata, enum informer_event event, const struct k
         workqueue_add(c->queue, old->ns);
 }
 
-static void setup(struct controller *c)
+static void setup_default_accounts(struct controller *c)
 {
     struct serviceaccounts *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -61,6 +61,6 @@ static void setup(struct controller *c)
 const struct controller_type serviceaccount_controller = {.name = "serviceaccount-controller",
                                                           .queue = "serviceaccount",
                                                           .workers = 1,
-                                                          .setup = setup,
+                                                          .setup = setup_default_accounts,
                                                           .reconcile = ensure_default_account,
                                                           .free_state = controller_free_state};

@@ -275,7 +275,7 @@ static bool add_pool(struct service_lb *s, const char *cidr, struct error **err)
     return true;
 }
 
-static void setup(struct controller *c)
+static void setup_load_balancers(struct controller *c)
 {
     struct service_lb *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -297,7 +297,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->services, on_service, c);
 }
 
-static void free_state(struct controller *c)
+static void free_load_balancers(struct controller *c)
 {
     struct service_lb *s = c->state;
     for (int i = 0; i < MAX_RANGES; i++)
@@ -310,6 +310,6 @@ static void free_state(struct controller *c)
 const struct controller_type service_lb_controller = {.name = "service-lb-controller",
                                                       .queue = "service",
                                                       .workers = 1,
-                                                      .setup = setup,
+                                                      .setup = setup_load_balancers,
                                                       .reconcile = sync_load_balancer,
-                                                      .free_state = free_state};
+                                                      .free_state = free_load_balancers};

@@ -182,19 +182,19 @@ static bool sync_migration(struct controller *c, const char *key, struct error *
 
 /* Its state is an informer of its own: where this API is not served, the others must not wait for
  * it. */
-static void setup(struct controller *c)
+static void setup_migrations(struct controller *c)
 {
     c->state = informer_new(&(struct informer_options){
         .client = c->client, .api_version = API, .resource = MIGRATIONS, .metadata_only = true});
     informer_add_handler(c->state, controller_enqueue_object, c);
 }
 
-static void start(struct controller *c)
+static void start_migrations(struct controller *c)
 {
     informer_start(c->state);
 }
 
-static void free_state(struct controller *c)
+static void free_migrations(struct controller *c)
 {
     informer_free(c->state);
 }
@@ -203,8 +203,8 @@ const struct controller_type storage_version_migrator = {
     .name = "storage-version-migrator-controller",
     .queue = "storage_version_migrator",
     .workers = 1,
-    .setup = setup,
-    .start = start,
+    .setup = setup_migrations,
+    .start = start_migrations,
     .reconcile = sync_migration,
-    .free_state = free_state,
+    .free_state = free_migrations,
 };

@@ -130,7 +130,7 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
 }
 
 /* Handlers of one informer may have run before the other had synced. */
-static void start(struct controller *c)
+static void start_taint_eviction(struct controller *c)
 {
     struct taint_eviction *s = c->state;
     cleanup_objects struct kube_object_list nodes = {0};
@@ -145,7 +145,7 @@ static void start(struct controller *c)
     }
 }
 
-static void setup(struct controller *c)
+static void setup_taint_eviction(struct controller *c)
 {
     struct taint_eviction *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -158,7 +158,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->pods, on_pod, c);
 }
 
-static void free_state(struct controller *c)
+static void free_taint_eviction(struct controller *c)
 {
     struct taint_eviction *s = c->state;
     strmap_clear(&s->scheduled, NULL);
@@ -169,7 +169,7 @@ static void free_state(struct controller *c)
 const struct controller_type taint_eviction_controller = {.name = "taint-eviction-controller",
                                                           .queue = "noexec_taint_pod",
                                                           .workers = 2,
-                                                          .setup = setup,
-                                                          .start = start,
+                                                          .setup = setup_taint_eviction,
+                                                          .start = start_taint_eviction,
                                                           .reconcile = sync_pod_eviction,
-                                                          .free_state = free_state};
+                                                          .free_state = free_taint_eviction};

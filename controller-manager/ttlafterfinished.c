@@ -44,7 +44,7 @@ static bool delete_job_if_expired(struct controller *c, const char *key, struct 
     return write_settled(gone, &e, "NotFound", err);
 }
 
-static void setup(struct controller *c)
+static void setup_finished_jobs(struct controller *c)
 {
     struct informer *jobs = manager_informer(c->manager, "batch/v1", "jobs");
     c->state = jobs;
@@ -55,5 +55,5 @@ const struct controller_type ttl_after_finished_controller = {.name =
                                                                   "ttl-after-finished-controller",
                                                               .queue = "ttl_jobs_to_delete",
                                                               .workers = 1,
-                                                              .setup = setup,
+                                                              .setup = setup_finished_jobs,
                                                               .reconcile = delete_job_if_expired};

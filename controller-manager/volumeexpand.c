@@ -71,7 +71,7 @@ static void on_claim(void *userdata, enum informer_event event, const struct kub
     workqueue_add(c->queue, new_object->key);
 }
 
-static void setup(struct controller *c)
+static void setup_volume_expander(struct controller *c)
 {
     struct expander *s = mem_alloc(sizeof *s);
     c->state = s;
@@ -86,6 +86,6 @@ const struct controller_type volume_expand_controller = {.name =
                                                              "persistentvolume-expander-controller",
                                                          .queue = "volume_expand",
                                                          .workers = 1,
-                                                         .setup = setup,
+                                                         .setup = setup_volume_expander,
                                                          .reconcile = sync_claim_expansion,
                                                          .free_state = controller_free_state};

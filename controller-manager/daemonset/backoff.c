@@ -32,7 +32,7 @@ void daemon_backoff_free(struct daemon_backoff *b)
 }
 
 /* With the lock held: drops what is forgotten, now and then. */
-static void sweep(struct daemon_backoff *b, int64_t now_ms)
+static void drop_old_failures(struct daemon_backoff *b, int64_t now_ms)
 {
     if (now_ms - b->swept_ms < FORGOTTEN_AFTER_MS)
         return;
@@ -50,7 +50,7 @@ static void sweep(struct daemon_backoff *b, int64_t now_ms)
 int64_t daemon_backoff_left(struct daemon_backoff *b, const char *key, int64_t now_ms)
 {
     pthread_mutex_lock(&b->lock);
-    sweep(b, now_ms);
+    drop_old_failures(b, now_ms);
     struct failures *f = strmap_get(&b->by_key, key);
     int64_t left = f ? f->since_ms + f->wait_ms - now_ms : 0;
     if (left <= 0) {

@@ -132,7 +132,8 @@ static bool in_use(void *ctx, const cJSON *revision)
 }
 
 /* Whatever stops the changes, the status tells how far they came. */
-static bool look_at(struct look *x, const struct revisions *revisions, struct kube_object_list *pods, struct error **err)
+static bool sync_pods_and_status(struct look *x, const struct revisions *revisions,
+                                 struct kube_object_list *pods, struct error **err)
 {
     struct daemon_sets *s = x->c->state;
     cleanup_objects struct kube_object_list nodes = {0};
@@ -168,7 +169,7 @@ static bool sync_pods_and_history(struct controller *c, const struct kube_object
                                     .hash = revision_hash(&s->history, revisions.newest),
                                     .min_ready = json_int(set->json, "spec.minReadySeconds", 0),
                                     .now = time_now_seconds()};
-    return look_at(&x, &revisions, &pods, err);
+    return sync_pods_and_status(&x, &revisions, &pods, err);
 }
 
 static struct label_selector *selector_of(const cJSON *set)
@@ -233,7 +234,7 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
         workqueue_add(c->queue, sets.items[i]->key);
 }
 
-static void setup(struct controller *c)
+static void setup_daemonsets(struct controller *c)
 {
     struct daemon_sets *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -251,7 +252,7 @@ static void setup(struct controller *c)
     history_init(&s->history, c, "DaemonSet", "daemonsets", DAEMON_HASH_LABEL);
 }
 
-static void free_state(struct controller *c)
+static void free_daemonsets(struct controller *c)
 {
     struct daemon_sets *s = c->state;
     expectations_free(s->written_pods);
@@ -264,6 +265,6 @@ static void free_state(struct controller *c)
 const struct controller_type daemonset_controller = {.name = "daemonset-controller",
                                                      .queue = "daemonset",
                                                      .workers = 2,
-                                                     .setup = setup,
+                                                     .setup = setup_daemonsets,
                                                      .reconcile = sync_daemonset,
-                                                     .free_state = free_state};
+                                                     .free_state = free_daemonsets};

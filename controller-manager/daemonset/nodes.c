@@ -129,7 +129,7 @@ void daemon_changes_create(struct daemon_changes *c, const char *node)
 /* --- limits of a rollout --- */
 
 /* Of so many nodes; 0 without a rolling update. Both limits round up. */
-static int64_t limit(const struct daemon_nodes *n, const char *which, int64_t total)
+static int64_t rollout_limit(const struct daemon_nodes *n, const char *which, int64_t total)
 {
     const cJSON *strategy = json_path(n->set, "spec.updateStrategy");
     int64_t count;
@@ -141,7 +141,7 @@ static int64_t limit(const struct daemon_nodes *n, const char *which, int64_t to
 
 static bool surges(const struct daemon_nodes *n)
 {
-    return limit(n, "maxSurge", 1) > 0;
+    return rollout_limit(n, "maxSurge", 1) > 0;
 }
 
 /* --- tending --- */
@@ -276,7 +276,8 @@ void daemon_nodes_roll(const struct daemon_nodes *n, struct daemon_changes *out)
 {
     if (strcmp(json_str_or(n->set, "spec.updateStrategy.type", ""), "RollingUpdate") != 0)
         return;
-    int64_t surge = limit(n, "maxSurge", n->desired), unavailable = limit(n, "maxUnavailable", n->desired);
+    int64_t surge = rollout_limit(n, "maxSurge", n->desired),
+            unavailable = rollout_limit(n, "maxUnavailable", n->desired);
     if (surge)
         roll_by_surge(n, surge, out);
     else

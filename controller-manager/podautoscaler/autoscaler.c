@@ -68,7 +68,7 @@ static void set_condition(struct look *x, const char *type, bool status, const c
                   reason, message);
 }
 
-static void warn(struct look *x, const char *reason, const char *message)
+static void record_warning(struct look *x, const char *reason, const char *message)
 {
     recorder_event(x->s->recorder, x->hpa, "Warning", reason, "%s", message);
 }
@@ -108,7 +108,7 @@ static char *rivals_for_pods(struct look *x)
 static bool refuse_selector(struct look *x, const char *reason, const char *message,
                             struct error **err)
 {
-    warn(x, reason, message);
+    record_warning(x, reason, message);
     set_condition(x, "ScalingActive", false, reason, message);
     error_setf(err, "%s", message);
     return false;
@@ -118,7 +118,7 @@ static bool find_pods(struct look *x, struct error **err)
 {
     const char *text = x->target.selector;
     if (!*text) {
-        warn(x, "SelectorRequired", "selector is required");
+        record_warning(x, "SelectorRequired", "selector is required");
         set_condition(x, "ScalingActive", false, "InvalidSelector",
                       "the HPA target's scale is missing a selector");
         error_setf(err, "selector is required");
@@ -184,7 +184,7 @@ static void refusal_clear(struct refusal *r)
 static void note_failure(struct look *x, struct refusal *r, const char *reason,
                          const struct error *e)
 {
-    warn(x, reason, error_message(e));
+    record_warning(x, reason, error_message(e));
     if (!r->reason)
         *r = (struct refusal){
             reason,
@@ -259,7 +259,7 @@ static bool write_status(struct look *x, const cJSON *before, struct error **err
         cJSON *newest = again ? kube_get(x->c->client, path, NULL) : NULL;
         if (!newest || strcmp(meta_uid(newest), meta_uid(x->hpa)) != 0) {
             cJSON_Delete(newest);
-            warn(x, "FailedUpdateStatus", error_message(e));
+            record_warning(x, "FailedUpdateStatus", error_message(e));
             error_move(err, e);
             e = NULL;
             return false;
@@ -317,7 +317,7 @@ static bool size_by_metrics(struct look *x, int64_t min, int64_t max, cJSON *sta
     return true;
 }
 
-static bool resize(struct look *x, const struct decision *d, struct error **err)
+static bool resize_target(struct look *x, const struct decision *d, struct error **err)
 {
     char now[TIME_TEXT_MAX];
     int64_t before = x->target.replicas;
@@ -359,7 +359,7 @@ static bool find_target(struct look *x, struct error **err)
         scaling_history_begin(&x->memory->history, x->target.replicas, time_monotonic_ms());
         return true;
     }
-    warn(x, "FailedGetScale", error_message(e));
+    record_warning(x, "FailedGetScale", error_message(e));
     cleanup_free char *message = mem_printf(
         "the HPA controller was unable to get the target's current scale: %s", error_message(e));
     set_condition(x, "AbleToScale", false, "FailedGetScale", message);
@@ -401,16 +401,16 @@ static void autoscale(struct look *x, struct error **err)
     cleanup_json cJSON *statuses = cJSON_CreateArray();
     struct decision d = {0};
     if (!decide_replicas(x, statuses, &d, err)) {
-        warn(x, "FailedComputeMetricsReplicas", error_message(*err));
+        record_warning(x, "FailedComputeMetricsReplicas", error_message(*err));
         set_sizes(x, before, statuses);
         return;
     }
-    bool done = d.replicas == x->target.replicas || resize(x, &d, *err ? NULL : err);
+    bool done = d.replicas == x->target.replicas || resize_target(x, &d, *err ? NULL : err);
     set_sizes(x, done ? d.replicas : before, statuses);
     free(d.why);
 }
 
-static struct memory *recall(struct autoscalers *s, const char *key)
+static struct memory *memory_of(struct autoscalers *s, const char *key)
 {
     pthread_mutex_lock(&s->lock);
     struct memory *m = strmap_get(&s->memories, key);
@@ -432,7 +432,7 @@ static void memory_free(void *memory)
     free(m);
 }
 
-static void forget(struct autoscalers *s, const char *key)
+static void forget_autoscaler(struct autoscalers *s, const char *key)
 {
     pthread_mutex_lock(&s->lock);
     memory_free(strmap_remove(&s->memories, key));
@@ -446,14 +446,14 @@ static bool sync_autoscaler(struct controller *c, const char *key, struct error 
         err; /* a failure is seen in the conditions, and tried again when all is looked at again */
     cleanup_object struct kube_object *hpa = informer_get(s->autoscalers, key);
     if (!hpa || meta_deleting(hpa->json)) {
-        forget(s, key);
+        forget_autoscaler(s, key);
         return true;
     }
     cleanup_look struct look x = {.c = c,
                                   .s = s,
                                   .key = key,
                                   .ns = hpa->ns,
-                                  .memory = recall(s, key),
+                                  .memory = memory_of(s, key),
                                   .hpa = json_dup(hpa->json)};
     cleanup_error struct error *failed = NULL;
     cleanup_error struct error *unwritten = NULL;
@@ -480,7 +480,7 @@ static void on_autoscaler(void *userdata, enum informer_event event, const struc
     workqueue_add(c->queue, new_object ? new_object->key : old->key);
 }
 
-static void setup(struct controller *c)
+static void setup_autoscalers(struct controller *c)
 {
     struct autoscalers *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -493,7 +493,7 @@ static void setup(struct controller *c)
     informer_add_handler(s->autoscalers, on_autoscaler, c);
 }
 
-static void free_state(struct controller *c)
+static void free_autoscalers(struct controller *c)
 {
     struct autoscalers *s = c->state;
     strmap_clear(&s->memories, memory_free);
@@ -507,6 +507,6 @@ const struct controller_type horizontal_pod_autoscaler = {
     .name = "horizontal-pod-autoscaler-controller",
     .queue = "horizontalpodautoscaler",
     .workers = 5,
-    .setup = setup,
+    .setup = setup_autoscalers,
     .reconcile = sync_autoscaler,
-    .free_state = free_state};
+    .free_state = free_autoscalers};

@@ -155,7 +155,8 @@ static int64_t stabilize(const struct scaling_history *h, const struct scaling_b
     return b->current < least ? least : b->current > most ? most : b->current;
 }
 
-static void limit(struct scaling_verdict *v, int64_t to, const char *reason, const char *message)
+static void limit_verdict(struct scaling_verdict *v, int64_t to, const char *reason,
+                          const char *message)
 {
     v->replicas = to;
     v->limited = true;
@@ -166,21 +167,21 @@ static void limit(struct scaling_verdict *v, int64_t to, const char *reason, con
 static void limit_growth(struct scaling_verdict *v, int64_t rate, int64_t max)
 {
     if (v->replicas > rate && rate < max)
-        limit(v, rate, "ScaleUpLimit",
-              "the desired replica count is increasing faster than the maximum scale rate");
+        limit_verdict(v, rate, "ScaleUpLimit",
+                      "the desired replica count is increasing faster than the maximum scale rate");
     else if (v->replicas > max)
-        limit(v, max, "TooManyReplicas",
-              "the desired replica count is more than the maximum replica count");
+        limit_verdict(v, max, "TooManyReplicas",
+                      "the desired replica count is more than the maximum replica count");
 }
 
 static void limit_shrinking(struct scaling_verdict *v, int64_t rate, int64_t min)
 {
     if (v->replicas < rate && rate > min)
-        limit(v, rate, "ScaleDownLimit",
-              "the desired replica count is decreasing faster than the maximum scale rate");
+        limit_verdict(v, rate, "ScaleDownLimit",
+                      "the desired replica count is decreasing faster than the maximum scale rate");
     else if (v->replicas < min)
-        limit(v, min, "TooFewReplicas",
-              "the desired replica count is less than the minimum replica count");
+        limit_verdict(v, min, "TooFewReplicas",
+                      "the desired replica count is less than the minimum replica count");
 }
 
 struct scaling_verdict scaling_judge(struct scaling_history *h, const struct scaling_bounds *b,

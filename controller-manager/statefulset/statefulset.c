@@ -262,7 +262,7 @@ static bool roll_one(struct look *x, int64_t partition, struct error **err)
     return true;
 }
 
-static bool roll(struct look *x, struct error **err)
+static bool roll_to_update_revision(struct look *x, struct error **err)
 {
     const cJSON *strategy = json_path(x->set, "spec.updateStrategy.rollingUpdate");
     const cJSON *max_unavailable = json_get(strategy, "maxUnavailable");
@@ -422,11 +422,12 @@ static bool take_steps(struct look *x, const struct history *history, const stru
            go_through(x, x->replicas, x->replica_count, due_for_replica, err) &&
            own_claims(x, x->condemned, x->condemned_count, err) &&
            go_through(x, x->condemned, x->condemned_count, due_for_condemned, err) &&
-           (!x->rolling || roll(x, err));
+           (!x->rolling || roll_to_update_revision(x, err));
 }
 
 /* Whatever stops the steps, the status tells how far they came. */
-static bool look_at(struct controller *c, struct look *x, const struct label_selector *selector, struct error **err)
+static bool sync_pods_and_status(struct controller *c, struct look *x,
+                                 const struct label_selector *selector, struct error **err)
 {
     struct stateful_sets *s = c->state;
     cleanup_objects struct kube_object_list pods = {0};
@@ -477,7 +478,7 @@ static bool sync_statefulset(struct controller *c, const char *key, struct error
         .rolling =
             strcmp(json_str_or(set->json, "spec.updateStrategy.type", ""), "RollingUpdate") == 0,
     };
-    bool done = look_at(c, &x, selector, err);
+    bool done = sync_pods_and_status(c, &x, selector, err);
     label_selector_free(selector);
     return done;
 }
@@ -527,7 +528,7 @@ static void on_claim(void *userdata, enum informer_event event, const struct kub
             workqueue_add(c->queue, sets.items[i]->key);
 }
 
-static void setup(struct controller *c)
+static void setup_statefulsets(struct controller *c)
 {
     struct stateful_sets *s = mem_alloc(sizeof(*s));
     c->state = s;
@@ -545,7 +546,7 @@ static void setup(struct controller *c)
     history_init(&s->history, c, "StatefulSet", "statefulsets", "controller.kubernetes.io/hash");
 }
 
-static void free_state(struct controller *c)
+static void free_statefulsets(struct controller *c)
 {
     struct stateful_sets *s = c->state;
     expectations_free(s->written_pods);
@@ -558,6 +559,6 @@ static void free_state(struct controller *c)
 const struct controller_type statefulset_controller = {.name = "statefulset-controller",
                                                        .queue = "statefulset",
                                                        .workers = 5,
-                                                       .setup = setup,
+                                                       .setup = setup_statefulsets,
                                                        .reconcile = sync_statefulset,
-                                                       .free_state = free_state};
+                                                       .free_state = free_statefulsets};
