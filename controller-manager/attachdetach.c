@@ -240,11 +240,8 @@ static bool detach(struct controller *c, const char *key, const struct kube_obje
     cleanup_free char *node_path = kube_path_new("v1", "nodes", NULL, key, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *node = kube_get(c->client, node_path, &e);
-    if (!node && !kube_error_is(e, "NotFound")) {
-        error_move(err, e);
-        e = NULL;
-        return false;
-    }
+    if (!node && !kube_error_is(e, "NotFound"))
+        return write_settled(false, &e, NULL, err);
     if (!may_detach(c, node, key, va, unique))
         return true;
     cleanup_free char *path =

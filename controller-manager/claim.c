@@ -104,9 +104,7 @@ static bool release(const struct claim *c, const struct kube_object *child, stru
     if (write_owner_references(c, child, references, false, &e) || kube_error_is(e, "NotFound") ||
         kube_error_is(e, "Invalid"))
         return true; /* gone, or replaced by another of the same name */
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(false, &e, NULL, err);
 }
 
 static bool matches(const struct claim *c, const cJSON *child)

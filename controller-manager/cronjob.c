@@ -327,11 +327,7 @@ static bool start_job(struct look *x, int64_t start, struct error **err)
         expectations_wrote(x->s->job_writes, x->cronjob->key, meta_version(job));
         add_active(x, job, start);
     }
-    if (!e || refused_by_namespace_end(e))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(!e || refused_by_namespace_end(e), &e, NULL, err);
 }
 
 /* Starts what is due. */
@@ -402,11 +398,7 @@ static bool sync_jobs_and_status(struct look *x, struct error **err)
     bool done = follow_jobs(x, &e) && (meta_deleting(x->cronjob->json) || follow_schedule(x, &e));
     if (!write_status(x, err))
         return false;
-    if (done)
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(done, &e, NULL, err);
 }
 
 static bool sync_cronjob(struct controller *c, const char *key, struct error **err)

@@ -260,9 +260,7 @@ static bool create_new_set(struct sync *x, int64_t revision, struct error **err)
             if (has_progress_deadline(x->d))
                 set_condition(x, "False", "ReplicaSetCreateError", message, NULL);
         }
-        error_move(err, e);
-        e = NULL;
-        return false;
+        return write_settled(false, &e, NULL, err);
     }
     add_set(x, created);
     if (!existed && size > 0)
@@ -443,11 +441,8 @@ static bool clean_up(struct sync *x, struct error **err)
             kube_path_new("apps/v1", "replicasets", meta_ns(set), meta_name(set), NULL);
         cleanup_error struct error *e = NULL;
         if (!kube_delete(x->c->client, path, meta_uid(set), -1, "Background", &e) &&
-            !kube_error_is(e, "NotFound")) {
-            error_move(err, e);
-            e = NULL;
-            return false;
-        }
+            !kube_error_is(e, "NotFound"))
+            return write_settled(false, &e, NULL, err);
     }
     return true;
 }

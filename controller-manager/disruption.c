@@ -282,9 +282,7 @@ static bool sync_budget(struct controller *c, const char *key, struct error **er
                        "Failed to calculate the number of expected pods: %s", error_message(e));
         if (!fail_safe(c, budget, error_message(e), err))
             return false;
-        error_move(err, e);
-        e = NULL;
-        return false;
+        return write_settled(false, &e, NULL, err);
     }
     int64_t now = time_now_seconds(), again;
     cJSON *disrupted = still_disrupted(d, budget, &pods, now, &again);

@@ -150,12 +150,8 @@ static bool delete_endpoints(struct controller *c, const char *key, struct error
         return true;
     cleanup_free char *path = kube_path_new("v1", "endpoints", cached->ns, cached->name, NULL);
     cleanup_error struct error *e = NULL;
-    if (kube_delete(c->client, path, cached->uid, -1, NULL, &e) || kube_error_is(e, "NotFound") ||
-        kube_error_is(e, "Conflict"))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    bool gone = kube_delete(c->client, path, cached->uid, -1, NULL, &e);
+    return write_settled(gone || kube_error_is(e, "Conflict"), &e, "NotFound", err);
 }
 
 static bool sync_endpoints(struct controller *c, const char *key, struct error **err)
@@ -227,9 +223,7 @@ static bool sync_endpoints(struct controller *c, const char *key, struct error *
                        current ? "FailedToUpdateEndpoint" : "FailedToCreateEndpoint",
                        "Failed to %s endpoint %s: %s", current ? "update" : "create for service",
                        key, error_message(e));
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(false, &e, NULL, err);
 }
 
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,

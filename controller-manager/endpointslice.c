@@ -270,9 +270,7 @@ static bool sync_service_slices(struct controller *c, const char *key, struct er
             recorder_event(s->recorder, service->json, "Warning", "FailedToUpdateEndpointSlices",
                            "Error updating Endpoint Slices for Service %s: %s", key,
                            error_message(e));
-        error_move(err, e);
-        e = NULL;
-        return false;
+        return write_settled(false, &e, NULL, err);
     }
     if (nodes_missing) {
         error_setf(err, "skipping Pods for Service %s: Node not found", key);

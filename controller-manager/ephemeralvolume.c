@@ -58,9 +58,7 @@ static bool reconcile_pod(struct controller *c, const char *key, struct error **
             recorder_event(s->recorder, pod->json, "Warning", "FailedToCreatePVC",
                            "ephemeral volume %s: create PVC %s: %s", json_str_or(v, "name", ""),
                            name, error_message(e));
-            error_move(err, e);
-            e = NULL;
-            return false;
+            return write_settled(false, &e, NULL, err);
         }
         if (!claim_is_of_pod(claim->json, pod->json)) {
             error_setf(err, "PVC \"%s\" was not created for pod \"%s\" (pod is not owner)",

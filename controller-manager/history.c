@@ -194,11 +194,8 @@ static bool create_revision(const struct history *h, const struct kube_object *o
             expectations_wrote(h->written, owner->key, meta_version(created));
             return true;
         }
-        if (!kube_error_is(e, "AlreadyExists")) {
-            error_move(err, e);
-            e = NULL;
-            return false;
-        }
+        if (!kube_error_is(e, "AlreadyExists"))
+            return write_settled(false, &e, NULL, err);
         /* Our own, whose creation nobody told us of; or what a deleted owner of this name leaves behind: as good until it goes. */
         cleanup_free char *path = kube_path_new(API_VERSION, RESOURCE, owner->ns, meta_name(wanted), NULL);
         cJSON *existing = kube_get(h->controller->client, path, err);

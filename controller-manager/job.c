@@ -266,11 +266,7 @@ static bool create_missing(struct look *x, int64_t missing, struct failures f, s
     cleanup_error struct error *e = NULL;
     log_debug(2, "Too few pods", "job", x->job->key, "creating", log_int((long long)count));
     s->active += run_slow_start((int)count, create_one, &n, &e);
-    if (!e || refused_by_namespace_end(e))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(!e || refused_by_namespace_end(e), &e, NULL, err);
 }
 
 static bool adjust_pods(struct look *x, struct failures f, struct error **err)
@@ -386,11 +382,7 @@ static bool look_at_pods(struct look *x, struct error **err)
     keep_failures(x, f);
     if (!release_pods(x, end.condition != NULL, settled, err))
         return false;
-    if (adjusted)
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(adjusted, &e, NULL, err);
 }
 
 static bool sync_job(struct controller *c, const char *key, struct error **err)

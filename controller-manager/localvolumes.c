@@ -172,9 +172,7 @@ bool local_volume_provision(struct kube_client *client, struct recorder *recorde
     recorder_event(recorder, *claim, "Warning", "ProvisioningFailed",
                    "failed to provision volume with StorageClass \"%s\": %s", meta_name(class),
                    error_message(e));
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(false, &e, NULL, err);
 }
 
 bool local_volume_is_ours(const cJSON *volume)

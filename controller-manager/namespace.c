@@ -240,13 +240,8 @@ static bool write_conditions(struct controller *c, struct pass *p, cJSON **live,
         return true;
     cleanup_error struct error *e = NULL;
     cJSON *answer = update_status(c->client, "v1", "namespaces", changed, &e);
-    if (!answer) {
-        if (kube_error_is(e, "NotFound"))
-            return true;
-        error_move(err, e);
-        e = NULL;
-        return false;
-    }
+    if (!answer)
+        return write_settled(false, &e, "NotFound", err);
     cJSON_Delete(*live);
     *live = answer;
     return true;
@@ -292,13 +287,8 @@ static bool sync_namespace(struct controller *c, const char *key, struct error *
     cleanup_free char *path = kube_path_new("v1", "namespaces", NULL, key, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *live = kube_get(c->client, path, &e);
-    if (!live) {
-        if (kube_error_is(e, "NotFound"))
-            return true;
-        error_move(err, e);
-        e = NULL;
-        return false;
-    }
+    if (!live)
+        return write_settled(false, &e, "NotFound", err);
     const cJSON *finalizers = json_path(live, "spec.finalizers");
     if (!meta_deleting(live) || !finalizers || !finalizers->child)
         return true;

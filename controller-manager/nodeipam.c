@@ -11,6 +11,7 @@
 #include "controller-manager/cidr_set.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
+#include "controller-manager/requests.h"
 
 enum { MAX_RANGES = 2 };
 
@@ -91,13 +92,8 @@ static bool sync_node_cidrs(struct controller *c, const char *key, struct error 
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, key, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *live = kube_get(c->client, path, &e);
-    if (!live) {
-        if (kube_error_is(e, "NotFound"))
-            return true;
-        error_move(err, e);
-        e = NULL;
-        return false;
-    }
+    if (!live)
+        return write_settled(false, &e, "NotFound", err);
     if (*json_str_or(live, "spec.podCIDR", "")) {
         each_cidr(s, live, cidr_set_occupy);
         return true;

@@ -353,12 +353,8 @@ static bool reclaim_volume(struct controller *c, cJSON **volume, struct error **
         cleanup_free char *path =
             kube_path_new("v1", "persistentvolumes", NULL, meta_name(*volume), NULL);
         cleanup_error struct error *e = NULL;
-        if (kube_delete(c->client, path, meta_uid(*volume), -1, NULL, &e) ||
-            kube_error_is(e, "NotFound"))
-            return true;
-        error_move(err, e);
-        e = NULL;
-        return false;
+        return write_settled(kube_delete(c->client, path, meta_uid(*volume), -1, NULL, &e), &e,
+                             "NotFound", err);
     }
     if (meta_annotation(*volume, VOLUME_PROVISIONED_BY))
         return true; /* its own provisioner does that */

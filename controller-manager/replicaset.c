@@ -136,11 +136,7 @@ static bool manage_replicas(struct controller *c, const struct kube_object *set,
         cleanup_error struct error *e = NULL;
         log_debug(2, "Too few replicas", "set", set->key, "creating", log_int(missing));
         run_slow_start((int)missing, create_one, &x, &e);
-        if (!e || refused_by_namespace_end(e))
-            return true;
-        error_move(err, e);
-        e = NULL;
-        return false;
+        return write_settled(!e || refused_by_namespace_end(e), &e, NULL, err);
     }
     int64_t surplus = diff < BURST ? diff : BURST;
     cleanup_free struct ranked_pod *ranked = mem_alloc((active->count + 1) * sizeof(*ranked));

@@ -186,9 +186,7 @@ static bool make_claims(struct controller *c, const cJSON *pod, struct error **e
             error_wrap(&e, "PodResourceClaim %s", name);
             recorder_event(s->recorder, pod, "Warning", "FailedResourceClaimCreation", "%s",
                            error_message(e));
-            error_move(err, e);
-            e = NULL;
-            return false;
+            return write_settled(false, &e, NULL, err);
         }
         set_status(statuses, name, made);
     }

@@ -121,11 +121,8 @@ static bool sync_quota(struct controller *c, const char *key, struct error **err
         if (!same)
             answer = kube_update(c->client, status_path, quota, &e);
     }
-    if (e && !kube_error_is(e, "NotFound")) {
-        error_move(err, e);
-        e = NULL;
-        return false;
-    }
+    if (e && !kube_error_is(e, "NotFound"))
+        return write_settled(false, &e, NULL, err);
     workqueue_add_after(c->queue, key, asked ? ASK_AGAIN_MS : COUNT_AGAIN_MS);
     return true;
 }

@@ -62,12 +62,9 @@ static bool sync_root_ca(struct controller *c, const char *key, struct error **e
         cleanup_free char *path = kube_path_new("v1", "configmaps", key, NULL, NULL);
         answer = kube_create(c->client, path, cm, &e);
     }
-    if (answer || kube_error_is(e, "AlreadyExists") || kube_error_is(e, "NotFound") ||
-        refused_by_namespace_end(e))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(answer || kube_error_is(e, "AlreadyExists") ||
+                             kube_error_is(e, "NotFound") || refused_by_namespace_end(e),
+                         &e, NULL, err);
 }
 
 static void on_configmap(void *userdata, enum informer_event event, const struct kube_object *old,

@@ -31,12 +31,9 @@ static bool ensure_default_account(struct controller *c, const char *key, struct
     cleanup_free char *path = kube_path_new("v1", "serviceaccounts", key, NULL, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = kube_create(c->client, path, account, &e);
-    if (answer || kube_error_is(e, "AlreadyExists") || kube_error_is(e, "NotFound") ||
-        refused_by_namespace_end(e))
-        return true;
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(answer || kube_error_is(e, "AlreadyExists") ||
+                             kube_error_is(e, "NotFound") || refused_by_namespace_end(e),
+                         &e, NULL, err);
 }
 
 static void on_account(void *userdata, enum informer_event event, const struct kube_object *old,

@@ -219,9 +219,7 @@ static bool sync_load_balancer(struct controller *c, const char *key, struct err
         recorder_event(s->recorder, service->json, "Warning", "SyncLoadBalancerFailed",
                        "Error syncing load balancer: failed to ensure load balancer: %s",
                        error_message(e));
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(false, &e, NULL, err);
 }
 
 /* --- what feeds the queue --- */

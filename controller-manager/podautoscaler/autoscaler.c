@@ -260,9 +260,7 @@ static bool write_status(struct look *x, const cJSON *before, struct error **err
         if (!newest || strcmp(meta_uid(newest), meta_uid(x->hpa)) != 0) {
             cJSON_Delete(newest);
             record_warning(x, "FailedUpdateStatus", error_message(e));
-            error_move(err, e);
-            e = NULL;
-            return false;
+            return write_settled(false, &e, NULL, err);
         }
         json_map_set(newest, "status", json_dup(json_get(x->hpa, "status")));
         cJSON_Delete(object);
@@ -332,9 +330,7 @@ static bool resize_target(struct look *x, const struct decision *d, struct error
             "the HPA controller was unable to update the target scale: %s", error_message(e));
         set_condition(x, "AbleToScale", false, "FailedUpdateScale", message);
         error_wrap(&e, "failed to rescale");
-        error_move(err, e);
-        e = NULL;
-        return false;
+        return write_settled(false, &e, NULL, err);
     }
     cleanup_free char *message = mem_printf(
         "the HPA controller was able to update the target scale to %lld", (long long)d->replicas);
@@ -364,9 +360,7 @@ static bool find_target(struct look *x, struct error **err)
         "the HPA controller was unable to get the target's current scale: %s", error_message(e));
     set_condition(x, "AbleToScale", false, "FailedGetScale", message);
     error_wrap(&e, "failed to query scale subresource");
-    error_move(err, e);
-    e = NULL;
-    return false;
+    return write_settled(false, &e, NULL, err);
 }
 
 /* Measures and decides; false when nothing can be said. *err may tell of metrics that failed even
