@@ -132,9 +132,13 @@ def faults_after(change, pods, claims):
     for pod in pods.values():
         if "deletionTimestamp" not in pod["metadata"] and pod["status"]["phase"] in ("Pending", "Running"):
             living[app_of(pod)].append(pod)
-    for app, most in (("plain", PARALLELISM), ("indexed", PARALLELISM), ("web", 3), ("nightly", 1)):
+    for app, most in (("plain", PARALLELISM), ("indexed", PARALLELISM), ("nightly", 1)):
         if len(living[app]) > most:
             yield f"{len(living[app])} pods of {app}"
+    # A Deployment bounds what its ReplicaSets ask for; the new one may act before the old one.
+    for image, count in collections.Counter(p["spec"]["containers"][0]["image"] for p in living["web"]).items():
+        if count > 3:
+            yield f"{count} pods of web with image {image}"
     if len({node_of(p) for p in living["daemon"]}) < len(living["daemon"]):
         yield "two daemons on a node"
     for pod in living["keeps"] + living["drops"]:
