@@ -242,7 +242,7 @@ void expectations_deleted(struct expectations *e, const char *key, const char *o
 {
     pthread_mutex_lock(&e->lock);
     struct expectation *x = expectation_of(e, key);
-    x->deletions = mem_realloc(x->deletions, (x->deletion_count + 1) * sizeof(*x->deletions));
+    ARRAY_GROW(x->deletions, x->deletion_count);
     x->deletions[x->deletion_count++] =
         (struct awaited_deletion){.object_key = mem_strdup(object_key), .uid = mem_strdup(uid)};
     pthread_mutex_unlock(&e->lock);

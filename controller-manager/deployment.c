@@ -53,7 +53,7 @@ static void replace_in_place(cJSON *document, cJSON *answer_taken)
 
 static void add_set(struct sync *x, cJSON *set_taken)
 {
-    x->sets = mem_realloc(x->sets, (x->count + 1) * sizeof(*x->sets));
+    ARRAY_GROW(x->sets, x->count);
     x->sets[x->count++] = set_taken;
 }
 

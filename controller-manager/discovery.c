@@ -34,7 +34,7 @@ static void add_resources(struct api_resources *out, const char *api_version, co
         const char *slash = strchr(api_version, '/');
         if (!*name || !*kind || strchr(name, '/') || (slash && is_known(out, api_version, name)))
             continue;
-        out->items = mem_realloc(out->items, (out->count + 1) * sizeof(*out->items));
+        ARRAY_GROW(out->items, out->count);
         out->items[out->count++] = (struct api_resource){
             .api_version = mem_strdup(api_version),
             .kind = mem_strdup(kind),

@@ -141,7 +141,7 @@ static void find_pods(struct disruption *d, const cJSON *budget, struct kube_obj
     for (size_t i = 0; i < all.count; i++) {
         if (!label_selector_matches(s, meta_labels(all.items[i]->json)))
             continue;
-        out->items = mem_realloc(out->items, (out->count + 1) * sizeof *out->items);
+        ARRAY_GROW(out->items, out->count);
         out->items[out->count++] = kube_object_ref(all.items[i]);
     }
     label_selector_free(s);

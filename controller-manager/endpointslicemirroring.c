@@ -90,7 +90,7 @@ static void add_addresses(struct wanted *w, const cJSON *subset, const char *lis
         const char *ip = json_str(a, "ip");
         if (!ip || (strchr(ip, ':') != NULL) != v6 || taken++ >= MAX_PER_SUBSET)
             continue;
-        w->items = mem_realloc(w->items, (w->count + 1) * sizeof(*w->items));
+        ARRAY_GROW(w->items, w->count);
         w->items[w->count++] = (struct slice_endpoint){.endpoint = slice_endpoint(a, ready),
                                                        .ports = slice_ports(subset)};
     }

@@ -513,7 +513,7 @@ static void add_monitor(struct gc *gc, const struct api_resource *r)
                                                                  .strip = strip});
     informer_add_handler(i, on_object, gc);
     pthread_mutex_lock(&gc->lock);
-    gc->monitors = mem_realloc(gc->monitors, (gc->monitor_count + 1) * sizeof(*gc->monitors));
+    ARRAY_GROW(gc->monitors, gc->monitor_count);
     gc->monitors[gc->monitor_count++] = (struct monitor){.api_version = mem_strdup(r->api_version),
                                                          .resource = mem_strdup(r->resource),
                                                          .informer = i};

@@ -121,7 +121,7 @@ void revisions_clear(struct revisions *r)
 
 static void add_revision(struct revisions *r, cJSON *revision_taken)
 {
-    r->items = mem_realloc(r->items, (r->count + 1) * sizeof(*r->items));
+    ARRAY_GROW(r->items, r->count);
     r->items[r->count++] = revision_taken;
 }
 

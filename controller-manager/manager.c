@@ -166,7 +166,7 @@ static struct informer *shared_informer(struct manager *m, const char *api_versi
                                                 .metadata_only = metadata_only,
                                                 .consistent = true,
                                                 .shares_json = true});
-    m->informers = mem_realloc(m->informers, (m->informer_count + 1) * sizeof(*m->informers));
+    ARRAY_GROW(m->informers, m->informer_count);
     m->informers[m->informer_count++] = (struct shared_informer){
         .api_version = mem_strdup(api_version), .resource = mem_strdup(resource), .informer = i};
     return i;
@@ -215,7 +215,7 @@ struct recorder *manager_recorder(struct manager *m, const char *component)
     for (size_t i = 0; i < m->recorder_count; i++)
         if (strcmp(m->recorders[i].component, component) == 0)
             return m->recorders[i].recorder;
-    m->recorders = mem_realloc(m->recorders, (m->recorder_count + 1) * sizeof(*m->recorders));
+    ARRAY_GROW(m->recorders, m->recorder_count);
     struct component_recorder *r = &m->recorders[m->recorder_count++];
     r->component = mem_strdup(component);
     r->recorder = recorder_new(m->options.client, component, NULL);

@@ -116,7 +116,7 @@ cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err)
         }
         maybe_created = true;
         int ms = 20 << attempt;
-        nanosleep(&(struct timespec){.tv_nsec = ms * 1000000L}, NULL);
+        time_sleep_ms(ms);
     }
 }
 

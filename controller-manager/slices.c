@@ -63,7 +63,7 @@ static void group_free(void *p)
 
 static struct draft *add_draft(struct port_group *g, const cJSON *old)
 {
-    g->drafts = mem_realloc(g->drafts, (g->draft_count + 1) * sizeof(*g->drafts));
+    ARRAY_GROW(g->drafts, g->draft_count);
     struct draft *d = &g->drafts[g->draft_count++];
     *d = (struct draft){.old = old, .endpoints = cJSON_CreateArray()};
     return d;
@@ -144,7 +144,7 @@ static void place_rest(struct port_group *g)
 static void add_change(struct slice_plan *p, enum slice_action action, const cJSON *old,
                        const cJSON *ports, cJSON *endpoints_taken)
 {
-    p->changes = mem_realloc(p->changes, (p->count + 1) * sizeof(*p->changes));
+    ARRAY_GROW(p->changes, p->count);
     p->changes[p->count++] = (struct slice_change){
         .action = action,
         .old = old,
@@ -188,7 +188,7 @@ struct slice_plan slices_plan(const cJSON *const *existing, size_t existing_coun
         if (strmap_get(&g->wanted, identity))
             continue;
         strmap_put(&g->wanted, identity, (void *)&wanted[i]);
-        g->order = mem_realloc(g->order, (g->order_count + 1) * sizeof(*g->order));
+        ARRAY_GROW(g->order, g->order_count);
         g->order[g->order_count++] = &wanted[i];
     }
 

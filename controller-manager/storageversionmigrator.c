@@ -137,7 +137,7 @@ static bool migrate_resource(struct controller *c, const cJSON *migration,
     bool has_old_versions = cJSON_GetArraySize(json_path(definition, "status.storedVersions")) > 1;
     int64_t settled = time_monotonic_ms() + SETTLE_MS;
     while (has_old_versions && time_monotonic_ms() < settled && is_wanted(c, migration))
-        usleep(100000);
+        time_sleep_ms(100);
     return rewrite_objects(c, migration, r, err) &&
            (!has_old_versions || trim_stored_versions(c, definition, err));
 }

@@ -56,7 +56,7 @@ cJSON *subsets_pack(const struct subset_entry *entries, size_t count)
         }
         struct subset_address *a = &addresses[at - 1];
         if (e->port) {
-            a->ports = mem_realloc(a->ports, (a->port_count + 1) * sizeof(*a->ports));
+            ARRAY_GROW(a->ports, a->port_count);
             a->ports[a->port_count++] = e->port;
         }
     }

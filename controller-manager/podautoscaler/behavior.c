@@ -22,7 +22,7 @@ static void counts_add(struct timed_counts *c, int64_t n, int64_t now_ms, int64_
     for (size_t i = 0; i < c->count; i++)
         if (c->items[i].at_ms >= now_ms - keep_ms)
             c->items[kept++] = c->items[i];
-    c->items = mem_realloc(c->items, (kept + 1) * sizeof(*c->items));
+    ARRAY_GROW(c->items, kept);
     c->items[kept] = (struct timed_count){n, now_ms};
     c->count = kept + 1;
 }
