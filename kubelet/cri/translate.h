@@ -12,6 +12,7 @@ struct translate_mount {
     char *host_path, *container_path;
     bool readonly;
     bool device; /* a block device, not a mount */
+    bool of_api; /* a whole volume whose files the kubelet writes */
     const char *propagation; /* "HostToContainer", "Bidirectional", NULL or "None"; not owned */
     char *image, *image_sub_path; /* what the runtime is to mount in place of host_path; NULL: none */
 };

@@ -1,6 +1,6 @@
 /* The atomic writer behind configMap, secret, downwardAPI and projected volumes. Unless the content
  * is unchanged, it writes a new timestamped directory and renames "..data" to point there; then it
- * updates the visible links and removes old sets. Mount points that the runtime made inside the
+ * updates the visible links and removes old sets. Mount points that were made inside the
  * volume do not count as a change. */
 #include "kubelet/files/atomic.h"
 #include "common/buf.h"

@@ -405,8 +405,9 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
         bool readonly = json_bool(m, "readOnly", false) || json_bool(volume, VOLUME_READONLY, false) || has_api_content(volume) ||
                         volume_is_image(volume);
         translate_mounts_add(out, host, absolute, readonly, json_str(m, "mountPropagation"));
+        out->items[out->count - 1].of_api = has_api_content(volume) && !(subpath && *subpath);
     }
-    return add_devices(n, pod, container, out, err);
+    return nested_mount_points_make(out, err) && add_devices(n, pod, container, out, err);
 }
 
 /* --- the end --- */

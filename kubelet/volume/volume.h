@@ -67,6 +67,8 @@ char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error
  * (caller frees). */
 char *subpath_bind(const char *volume_dir, const char *subpath, const char *target, bool volume_is_file,
                    struct error **err);
+/* Makes the directories and files at which mounts lie inside those that are of_api. */
+bool nested_mount_points_make(const struct translate_mounts *mounts, struct error **err);
 /* The files of a configMap, secret, downwardAPI or projected volume. */
 struct payload;
 bool volume_payload(const struct volume_node *n, const struct downward_source *downward, const cJSON *volume,

@@ -379,6 +379,29 @@ START_TEST(deep_trees_are_removed)
 }
 END_TEST
 
+START_TEST(nested_mounts_get_their_places)
+{
+    cleanup_free char *root = directory(), *volume = mem_printf("%s/volume", root);
+    ck_assert(make_directories(volume, 0755, NULL));
+    cleanup_mounts struct translate_mounts mounts = {0};
+    translate_mounts_add(&mounts, "/tmp", "/conf/a/directory", false, NULL);
+    translate_mounts_add(&mounts, volume, "/conf/", true, NULL);
+    mounts.items[1].of_api = true;
+    translate_mounts_add(&mounts, "/etc/passwd", "/conf/b/file", true, NULL);
+    translate_mounts_add(&mounts, "/tmp", "/configuration", false, NULL);
+    translate_mounts_add(&mounts, "/tmp", "/conf/../outside", false, NULL);
+    ck_assert(nested_mount_points_make(&mounts, NULL));
+    ck_assert(nested_mount_points_make(&mounts, NULL)); /* as for a restart */
+    cleanup_free char *made = mem_printf("%s/a/directory", volume);
+    ck_assert_int_eq(rmdir(made), 0);
+    expect_file(volume, "b/file", "");
+    cleanup_free char *beside = mem_printf("%s/iguration", volume),
+                      *outside = mem_printf("%s/outside", root);
+    ck_assert(access(beside, F_OK) != 0 && access(outside, F_OK) != 0);
+    ck_assert(remove_tree(root, NULL));
+}
+END_TEST
+
 START_TEST(huge_pages)
 {
     static const struct {
@@ -416,6 +439,7 @@ int main(void)
     tcase_add_test(t, payload_paths);
     tcase_add_test(t, volumes);
     tcase_add_test(t, volumes_in_memory);
+    tcase_add_test(t, nested_mounts_get_their_places);
     tcase_add_test(t, huge_pages);
     tcase_add_test(t, subpaths);
     tcase_add_test(t, nothing_mounted_is_removed);
