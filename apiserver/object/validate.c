@@ -41,9 +41,10 @@ void validate_object(const struct resource *r, const cJSON *object, const cJSON 
     if (!errors->count || !old || schema_is_custom(r->type))
         return;
     /* What an earlier release stored must stay updatable: faults that the old object has may stay.
-     */
+     * A subresource's own rules are about the change, and may refuse any. */
     cleanup_field_errors struct field_errors known = {0};
     validate_fields(r, old, NULL, &known);
-    validate_as_kind(r, old, old, entry, &known);
+    if (!entry || !entry->validate)
+        validate_as_kind(r, old, old, entry, &known);
     field_errors_subtract(errors, &known);
 }
