@@ -76,7 +76,7 @@ got:    $got"
 }
 
 # The pause before another try, after so many: they take processor time that others wait for.
-pause() { if [ "$1" -lt 3 ]; then sleep 0.1; elif [ "$1" -lt 10 ]; then sleep 0.3; else sleep 0.6; fi; }
+pause() { if [ "$1" -lt 3 ]; then sleep 0.1; elif [ "$1" -lt 10 ]; then sleep 0.3; elif [ "$1" -lt 20 ]; then sleep 0.6; else sleep 1; fi; }
 
 eventually() {
     local end=$((SECONDS + $1 * PATIENCE)) tries=0

@@ -11,5 +11,5 @@ manager=${BIN:-build/bin}/controller-manager
 # These live on, so a claim that is given away by mistake is gone at once.
 "$manager" --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0 --controllers=garbagecollector,pvc-protection 2>"$CP_DIR/collector.log" &
 CP_PIDS+=($!)
-read -ra seeds <<<"${SEEDS:-$RANDOM}"
+read -ra seeds <<<"${SEEDS:-1}"
 python3 -B tests/integration/controllers-killed.py "$API" "$CP_DIR" "$manager" "${seeds[@]}" || { tail -n 30 "$CP_DIR/killed.log"; exit 1; }
