@@ -28,8 +28,9 @@ check_equal "as the package does" "$(files "$work/installed/usr")" "$(files "$wo
 
 cat >"$work/root/session" <<'EOF'
 set -u
+# /etc/sv and /etc/runit are runit's: on Debian 13 its trigger writes there when any package with a program comes or goes.
 all_files() { find / -xdev \( -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp -o -path /session -o -path /answers -o -path '/var/lib/dpkg/*' -o -path '/var/lib/apt/*' \
-    -o -path '/var/log/*' -o -path '/var/cache/*' -o -path /usr/lib/skiff -o -path /usr/share/doc/skiff -o -path /usr/bin/skiff \) -prune -o -print | sort; }
+    -o -path '/etc/sv/*' -o -path '/etc/runit/*' -o -path '/var/log/*' -o -path '/var/cache/*' -o -path /usr/lib/skiff -o -path /usr/share/doc/skiff -o -path /usr/bin/skiff \) -prune -o -print | sort; }
 step() { local name=$1; shift; "$@" >"/answers/$name" 2>&1; echo "status $?" >>"/answers/$name"; }
 mkdir -p /answers
 all_files >/answers/before
