@@ -130,8 +130,15 @@ static void kill_process(struct call *call)
     if (!p)
         return;
     struct container *c = p->container;
-    if (!p->pid && p->state != PROCESS_STOPPED) {
+    if (p->state == PROCESS_NEW) {
         call_fail(call, TTRPC_FAILED_PRECONDITION, "process not created");
+        return;
+    }
+    /* To containerd it has a process, which as the first of its namespace heeds SIGKILL alone. */
+    if (p->state == PROCESS_CREATED && !p->pid) {
+        if (r->signal == SIGKILL)
+            lifecycle_kill_unstarted(c);
+        call_done(call);
         return;
     }
     if (r->all && !*p->id) {
