@@ -127,6 +127,10 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
             }
         }
         pod_refresh_runtime(p, NULL); /* its containers have ended; `current` is not valid any more */
+        if (pod_is_done(p, o)) {
+            pod_wake(p);
+            return NULL;
+        }
     }
     pthread_mutex_lock(&k->runtime_lock);
     cleanup_free char *not_ready = mem_strdup(k->network_not_ready);
@@ -299,6 +303,13 @@ static bool was_started(struct pod *p, const struct kube_object *o, const struct
     return found;
 }
 
+/* It has ended, in whichever of the pod's sandboxes, and its restart policy leaves it at that. */
+static bool container_is_done(struct pod *p, const struct kube_object *o, const struct pod_container *want)
+{
+    const struct runtime_container *c = pod_instance(p, want->name, NULL);
+    return c && c->state == CONTAINER_EXITED && !container_restarts(o->json, want, c->exit_code);
+}
+
 /* Starts it if it should run and does not. True when containers after it may come up. */
 static bool bring_up(struct pod *p, const struct kube_object *o, const struct pod_container *want,
                      const struct runtime_sandbox *sandbox, bool initialized, bool *resized)
@@ -317,6 +328,8 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
     }
     if (want->kind == CONTAINER_EPHEMERAL && !c && was_started(p, o, want))
         return true; /* once only, whatever became of it */
+    if (want->kind == CONTAINER_MAIN && container_is_done(p, o, want))
+        return true;
     if (c && c->state == CONTAINER_UNKNOWN) { /* the runtime lost sight of it: end it for certain, then start anew */
         pthread_mutex_lock(&p->lock);
         if (!s->stopping)
@@ -431,13 +444,12 @@ bool pod_is_done(struct pod *p, const struct kube_object *o)
     pod_containers(o->json, &all);
     bool any = false;
     for (size_t i = 0; i < all.count; i++) {
-        const struct runtime_container *c = pod_instance(p, all.items[i].name, NULL);
-        bool ended = c && c->state == CONTAINER_EXITED;
+        bool done = container_is_done(p, o, &all.items[i]);
         if (all.items[i].kind == CONTAINER_INIT) {
-            if (ended && c->exit_code != 0 && !container_restarts(o->json, &all.items[i], c->exit_code))
+            if (done && pod_instance(p, all.items[i].name, NULL)->exit_code != 0)
                 return true; /* the pod failed in its initialization */
         } else if (all.items[i].kind == CONTAINER_MAIN) {
-            if (!ended || container_restarts(o->json, &all.items[i], c->exit_code))
+            if (!done)
                 return false;
             any = true;
         }

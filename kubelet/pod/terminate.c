@@ -183,9 +183,12 @@ static size_t stop_all(struct pod *p, int64_t deadline_ms)
 static bool release_pod_resources(struct pod *p, const struct kube_object *o, struct error **err)
 {
     struct kubelet *k = p->kubelet;
-    for (size_t i = 0; i < p->sandboxes.count; i++)
-        if (p->sandboxes.items[i].ready && !cri_stop_sandbox(&k->cri, p->sandboxes.items[i].id, err))
+    for (size_t i = 0; i < p->sandboxes.count; i++) {
+        const struct runtime_sandbox *s = &p->sandboxes.items[i];
+        /* One whose process has died keeps its address until it is stopped. */
+        if ((s->ready || s->ip) && !cri_stop_sandbox(&k->cri, s->id, err))
             return false;
+    }
     if (!dra_unprepare_pod(k->claims, p->uid, err) || !volumes_teardown(&k->volumes, p->uid, err))
         return false;
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);

@@ -73,6 +73,37 @@ done
 check_equal "the reason is in each status" 6 \
     "$(kn get pods -l app=words -o json | jq '[.items[].status.containerStatuses[0].state.terminated.message | select(endswith("THE REASON\n"))] | length')"
 
+# --- a sandbox dies: what was to run once does not run again
+HOST=worker-1
+pod_of() { # name, restart policy, containers and more (flow YAML)
+    kn apply -f - >/dev/null <<<"{apiVersion: v1, kind: Pod, metadata: {name: $1},
+      spec: {nodeName: $HOST, terminationGracePeriodSeconds: 1, restartPolicy: $2, $3}}"
+}
+kill_processes() { # pod, regular expression of their command lines
+    on $HOST sh -c "kill -9 \$(for p in \$(pgrep -f '$2'); do grep -qs '$(field "$1" '{.metadata.uid}' | sed 's/-/./g')' /proc/\$p/cgroup && echo \$p; done)"
+}
+runs() { kn get pod "$1" -o json | jq -r '[.status.phase, (.status.containerStatuses[]? | "\(.name)=\(.restartCount),\(.state | keys[0])")] | join(" ")'; }
+address_is_free() { on $HOST test ! -e "/var/lib/cni/networks/skiff/$1"; }
+long="{name: long, image: $BUSYBOX, command: [sleep, '100000']}"
+pod_of never Never "containers: [$long]"
+pod_of half OnFailure "containers: [{name: done, image: $BUSYBOX, command: ['true']}, $long]"
+pod_of unseen Never "containers: [$long]"
+comes_to "a pod that is never restarted" '^Running long=0,running$' runs never
+comes_to "another" '^Running long=0,running$' runs unseen
+comes_to "and one of which a container is done" '^Running done=0,terminated long=0,running$' runs half
+check "the first loses its sandbox" kill_processes never '^/pause'
+comes_to "and fails" '^Failed long=0,terminated$' runs never
+check "the third loses its sandbox" kill_processes half '^/pause'
+comes_to "and only its unfinished container runs again" '^Running done=0,terminated long=1,running$' runs half
+address=$(field unseen '{.status.podIP}')
+check_fails "a running pod holds its address" address_is_free "$address"
+on $HOST pkill -STOP -x kubelet
+check "all its processes die while the kubelet does not look" kill_processes unseen '^(/pause|sleep)'
+sleep 1 # for containerd to notice: the kubelet must not find the sandbox ready
+on $HOST pkill -CONT -x kubelet
+comes_to "it fails" '^Failed long=0,terminated$' runs unseen
+check "and gives the address back" eventually 10 address_is_free "$address"
+
 # --- without root
 kn apply -f - >/dev/null <<YAML
 apiVersion: v1
