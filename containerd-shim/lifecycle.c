@@ -14,20 +14,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stddef.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 
-static struct {
-    const char *namespace; /* containerd's */
-    int start_within_ms;
-} lifecycle; /* the loop's */
+static const char *namespace_; /* containerd's */
 
-void lifecycle_init(const char *namespace, int start_within_ms)
+void lifecycle_init(const char *namespace)
 {
-    lifecycle.namespace = namespace;
-    lifecycle.start_within_ms = start_within_ms;
+    namespace_ = namespace;
 }
 
 static void answer_pid(struct call *call, const struct process *p)
@@ -104,37 +98,11 @@ static bool is_made(struct process *p, const struct error *failure, struct error
     return ok;
 }
 
-void lifecycle_kill_unstarted(struct container *c)
-{
-    struct process *p = c->processes;
-    if (p->pid) {
-        kill(p->pid, SIGKILL);
-        return;
-    }
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    process_exited(p, W_EXITCODE(0, SIGKILL), &now);
-}
-
-/* containerd's CRI starts a container right after creating it. If the kubelet dies in between, it
- * may forget the task, and refuses to remove the container until it hears of an exit. */
-static void kill_abandoned(struct timer *t)
-{
-    struct container *c = (struct container *)((char *)t - offsetof(struct container, abandoned));
-    if (c->processes->command)
-        timer_set(t, lifecycle.start_within_ms);
-    else if (c->processes->state == PROCESS_CREATED)
-        lifecycle_kill_unstarted(c);
-}
-
 static void answer_created(struct call *call, struct process *p)
 {
-    struct container *c = p->container;
+    const struct container *c = p->container;
     const Shim__CreateRequest *r = c->request;
     p->state = PROCESS_CREATED;
-    c->abandoned.fired = kill_abandoned;
-    if (c->of_pod)
-        timer_set(&c->abandoned, lifecycle.start_within_ms);
     Shim__TaskIO io = SHIM__TASK_IO__INIT;
     io.stdin = r->stdin;
     io.stdout = r->stdout;
@@ -189,7 +157,7 @@ void lifecycle_create(struct call *call)
     }
     struct container *c = container_new(r->id, r->bundle);
     struct process *p = c->processes;
-    runtime_configure(&c->runtime, lifecycle.namespace, r->options);
+    runtime_configure(&c->runtime, namespace_, r->options);
     runtime_save(c->bundle, r->options);
     if (bundle.cgroup)
         cgroup_at(&c->cgroup, bundle.cgroup);
@@ -198,7 +166,6 @@ void lifecycle_create(struct call *call)
     /* One command of the runtime that makes and starts costs half as much as two. Runtimes that add
      * to a container when it is created (NVIDIA's) are asked to create it. */
     bool later = bundle.of_pod && program_is_plain(c->runtime.program);
-    c->of_pod = bundle.of_pod;
     bundle_free(&bundle);
     mem_release_heap(); /* a configuration is large beside all else that we have */
     if (!streams_set(&p->streams, r->stdin, r->stdout, r->stderr, r->terminal, &err)) {
@@ -263,7 +230,6 @@ static void made_and_started(struct process *p, struct call *call, struct error 
 void lifecycle_start(struct call *call, struct process *p)
 {
     static const char *const args[] = {"start", NULL};
-    timer_cancel(&p->container->abandoned);
     if (p->pid)
         runtime_run(p, call, &(struct command){.args = args, .done = started});
     else

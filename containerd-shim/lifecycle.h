@@ -4,13 +4,9 @@
 #include "containerd-shim/messages.pb-c.h"
 #include "containerd-shim/task.h"
 
-/* namespace: containerd's; must last. A pod's container that is not started within start_within_ms
- * of its creation is killed. */
-void lifecycle_init(const char *namespace, int start_within_ms);
+void lifecycle_init(const char *namespace); /* containerd's; must last */
 void lifecycle_create(struct call *call);
 void lifecycle_start(struct call *call, struct process *p);
-/* SIGKILL for a container that is created and not started, whether it has a process yet or not. */
-void lifecycle_kill_unstarted(struct container *c);
 void lifecycle_exec(struct call *call, struct container *c, const Shim__ExecRequest *r);
 void lifecycle_start_exec(struct call *call, struct process *p);
 void lifecycle_delete(struct call *call, struct process *p);

@@ -27,8 +27,6 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
-enum { START_WITHIN_MS = 30000 }; /* it takes milliseconds, or seconds with slow NRI plugins */
-
 struct flags {
     const char *namespace, *address, *id, *bundle;
     const char *events; /* containerd's socket for these */
@@ -76,7 +74,7 @@ static void serve(const struct flags *flags, int listening, const char *address)
     loop_init();
     reaper_init(stop);
     events_init(flags->namespace, flags->events);
-    lifecycle_init(flags->namespace, START_WITHIN_MS);
+    lifecycle_init(flags->namespace);
     service_init(listening, stop);
     loop_run();
     unlink(address + strlen(ADDRESS_SCHEME));

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/wait.h>
 
 static struct {
     void (*ended)(void);
@@ -136,8 +137,10 @@ static void kill_process(struct call *call)
     }
     /* To containerd it has a process, which as the first of its namespace heeds SIGKILL alone. */
     if (p->state == PROCESS_CREATED && !p->pid) {
+        struct timespec now;
+        clock_gettime(CLOCK_REALTIME, &now);
         if (r->signal == SIGKILL)
-            lifecycle_kill_unstarted(c);
+            process_exited(p, W_EXITCODE(0, SIGKILL), &now);
         call_done(call);
         return;
     }

@@ -52,7 +52,6 @@ void container_free(struct container *c)
     while (*p != c)
         p = &(*p)->next;
     *p = c->next;
-    timer_cancel(&c->abandoned);
     oom_unwatch(c->oom);
     if (c->request)
         shim__create_request__free_unpacked(c->request, NULL);

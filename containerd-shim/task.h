@@ -51,8 +51,7 @@ struct container {
     struct cgroup cgroup;
     struct oom_watch *oom;
     Shim__CreateRequest *request; /* until the container is made */
-    struct timer abandoned;       /* of a pod's container, from its creation to its start */
-    bool of_pod, paused;
+    bool paused;
 };
 
 struct container *container_find(const char *id);

@@ -7,6 +7,7 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "kubelet/cri/containerd_snapshots.pb-c.h"
+#include "kubelet/cri/containerd_tasks.pb-c.h"
 #include "kubelet/cri/rpc.h"
 #include "kubelet/cri/rpc_message.h"
 #include "kubelet/metrics.h"
@@ -437,13 +438,38 @@ bool cri_start_container(const struct cri *c, const char *id, struct error **err
     return answer != NULL;
 }
 
-bool cri_remove_container(const struct cri *c, const char *id, struct error **err)
+static bool remove_container(const struct cri *c, const char *id, struct error **err)
 {
     Runtime__V1__RemoveContainerRequest request = RUNTIME__V1__REMOVE_CONTAINER_REQUEST__INIT;
     request.container_id = (char *)id;
     cleanup_answer void *answer = call_runtime(c, "RuntimeService/RemoveContainer", &request,
                                                DESCRIPTOR(remove_container), CALL_TIMEOUT_MS, err);
     return answer != NULL;
+}
+
+/* Refused for one that runs. */
+static bool delete_task(const struct cri *c, const char *id)
+{
+    Containerd__Services__Tasks__V1__DeleteTaskRequest request = CONTAINERD__SERVICES__TASKS__V1__DELETE_TASK_REQUEST__INIT;
+    request.container_id = (char *)id;
+    cleanup_answer void *answer = call_runtime(c, "/containerd.services.tasks.v1.Tasks/Delete", &request,
+                                               &containerd__services__tasks__v1__delete_response__descriptor, CALL_TIMEOUT_MS, NULL);
+    return answer != NULL;
+}
+
+bool cri_remove_container(const struct cri *c, const char *id, struct error **err)
+{
+    struct error *failure = NULL;
+    if (remove_container(c, id, &failure))
+        return true;
+    /* When a kubelet dies during StartContainer, containerd may make the task and forget it. It then refuses to remove the
+     * container until it is restarted itself. */
+    if (strstr(error_message(failure), "cannot delete running task") && delete_task(c, id)) {
+        error_free(failure);
+        return remove_container(c, id, err);
+    }
+    error_move(err, failure);
+    return false;
 }
 
 bool cri_update_resources(const struct cri *c, const char *id, cri_resources *resources, struct error **err)

@@ -104,6 +104,14 @@ on $HOST pkill -CONT -x kubelet
 comes_to "it fails" '^Failed long=0,terminated$' runs unseen
 check "and gives the address back" eventually 10 address_is_free "$address"
 
+# --- a task of which containerd's CRI knows nothing, as a kubelet leaves it that dies during a start
+pod_of forgotten OnFailure "containers: [{name: done, image: $BUSYBOX, command: ['true']}, $long]"
+comes_to "a container has ended" '^Running done=0,terminated long=0,running$' runs forgotten
+id=$(field forgotten '{.status.containerStatuses[0].containerID}')
+check "and has a task again" on $HOST ctr -n k8s.io tasks start --detach --null-io "${id#*://}"
+check "its pod can be deleted" kn delete pod forgotten --timeout=30s
+check_fails "and nothing of it stays" on $HOST ctr -n k8s.io containers info "${id#*://}"
+
 # --- without root
 kn apply -f - >/dev/null <<YAML
 apiVersion: v1

@@ -4,7 +4,6 @@
 #include <check.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -96,7 +95,7 @@ static void fake_connect(struct fake *f)
 }
 
 /* run: what the container does. */
-static void fake_start_with_deadline(struct fake *f, const char *run, int start_within_ms)
+static void fake_start(struct fake *f, const char *run)
 {
     *f = (struct fake){.events = -1, .stream = 1};
     strcpy(f->dir, "/tmp/shim-test.XXXXXX");
@@ -123,18 +122,13 @@ static void fake_start_with_deadline(struct fake *f, const char *run, int start_
         loop_init();
         reaper_init(loop_stop);
         events_init("test", f->events_path);
-        lifecycle_init("test", start_within_ms);
+        lifecycle_init("test");
         service_init(listening, loop_stop);
         loop_run();
         _exit(0);
     }
     close(listening);
     fake_connect(f);
-}
-
-static void fake_start(struct fake *f, const char *run)
-{
-    fake_start_with_deadline(f, run, INT_MAX);
 }
 
 static void fake_stop(struct fake *f)

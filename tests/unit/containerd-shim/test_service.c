@@ -285,33 +285,16 @@ START_TEST(an_exec_meets_the_end_of_its_container)
 }
 END_TEST
 
-/* plain: the runtime is one that the shim asks nothing before the start. */
-static void create_in_pod(struct fake *f, bool plain)
-{
-    write_file(f->bundle, "config.json", configurations[OF_POD], 0600);
-    if (plain)
-        snprintf(f->runtime, sizeof(f->runtime), "%s/crun", f->dir);
-    ck_assert_int_eq(create(f, ""), 0);
-    expect_created(f, !plain);
-}
-
-static void expect_killed_and_deleted(struct fake *f)
-{
-    Shim__ProcessRequest first = process("");
-    expect_exit(f, "box", 128 + SIGKILL);
-    ck_assert_int_eq(fake_call(f, "Wait", &first.base), 0);
-    ck_assert_int_eq(state_of(f, ""), SHIM__STATE__STOPPED);
-    ck_assert_int_eq(fake_call(f, "Start", &first.base), TTRPC_FAILED_PRECONDITION);
-    ck_assert_int_eq(fake_call(f, "Delete", &first.base), 0);
-    expect(f, "/tasks/delete");
-}
-
 /* That is how containerd cleans up when the kubelet has hung up during a start. */
 START_TEST(a_container_is_killed_before_its_start)
 {
     struct fake f;
     fake_start(&f, "exit 0");
-    create_in_pod(&f, _i);
+    write_file(f.bundle, "config.json", configurations[_i], 0600);
+    if (_i == OF_POD)
+        snprintf(f.runtime, sizeof(f.runtime), "%s/crun", f.dir);
+    ck_assert_int_eq(create(&f, ""), 0);
+    expect_created(&f, _i != OF_POD);
     Shim__KillRequest kill = SHIM__KILL_REQUEST__INIT;
     kill.id = "box";
     kill.signal = SIGCONT;
@@ -319,17 +302,12 @@ START_TEST(a_container_is_killed_before_its_start)
     ck_assert_int_eq(state_of(&f, ""), SHIM__STATE__CREATED);
     kill.signal = SIGKILL;
     ck_assert_int_eq(fake_call(&f, "Kill", &kill.base), 0);
-    expect_killed_and_deleted(&f);
-    fake_stop(&f);
-}
-END_TEST
-
-START_TEST(a_container_that_nobody_starts_ends)
-{
-    struct fake f;
-    fake_start_with_deadline(&f, "exit 0", 1);
-    create_in_pod(&f, _i);
-    expect_killed_and_deleted(&f);
+    expect_exit(&f, "box", 128 + SIGKILL);
+    Shim__ProcessRequest first = process("");
+    ck_assert_int_eq(fake_call(&f, "Wait", &first.base), 0);
+    ck_assert_int_eq(fake_call(&f, "Start", &first.base), TTRPC_FAILED_PRECONDITION);
+    ck_assert_int_eq(fake_call(&f, "Delete", &first.base), 0);
+    expect(&f, "/tasks/delete");
     fake_stop(&f);
 }
 END_TEST
@@ -408,8 +386,7 @@ int main(void)
     tcase_add_test(t, an_exit_is_told_once_however_early);
     tcase_add_loop_test(t, an_end_is_told_when_the_last_output_was_read, PLAIN, PIPED + 1);
     tcase_add_test(t, an_exec_meets_the_end_of_its_container);
-    tcase_add_loop_test(t, a_container_is_killed_before_its_start, false, true + 1);
-    tcase_add_loop_test(t, a_container_that_nobody_starts_ends, false, true + 1);
+    tcase_add_loop_test(t, a_container_is_killed_before_its_start, PLAIN, OF_POD + 1);
     tcase_add_test(t, a_new_containerd_hears_what_the_old_one_did_not);
     tcase_add_test(t, a_failure_has_the_runtimes_words);
     tcase_add_test(t, nonsense_is_refused);
