@@ -1,17 +1,33 @@
 #include "containerd-shim/output.h"
+#include "common/timefmt.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
-int output_open(const char *path, int flags)
+/* Fails with ENXIO for a FIFO without a reader. */
+static int open_at_once(const char *path)
 {
     static const char file[] = "file://";
+    int flags = O_WRONLY | O_APPEND | O_CLOEXEC | O_NONBLOCK;
     if (strncmp(path, file, strlen(file)) == 0) {
         path += strlen(file);
         flags |= O_CREAT;
     }
-    return open(path, O_WRONLY | O_APPEND | O_CLOEXEC | flags, 0644);
+    return open(path, flags, 0644);
+}
+
+/* A blocking open() would not notice that containerd has given up and removed the FIFO. */
+int output_open(const char *path)
+{
+    enum { WAIT_MS = 30000 };
+    int64_t end = time_monotonic_ms() + WAIT_MS;
+    int fd;
+    while ((fd = open_at_once(path)) < 0 && errno == ENXIO && time_monotonic_ms() < end)
+        time_sleep_ms(2);
+    if (fd >= 0)
+        fcntl(fd, F_SETFL, O_APPEND);
+    return fd;
 }
 
 static void copied(struct copy *c)
@@ -24,7 +40,7 @@ static void copied(struct copy *c)
 static void try_open(struct timer *t)
 {
     struct output *o = (struct output *)((char *)t - offsetof(struct output, again));
-    int to = output_open(o->path, O_NONBLOCK);
+    int to = open_at_once(o->path);
     if (to < 0 && errno == ENXIO) {
         /* Nobody reads yet. Were a writer to come and go before its reader, that would wait for
          * ever. */

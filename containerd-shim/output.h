@@ -18,5 +18,6 @@ void output_start(struct output *o, int from, const char *path, int *hold,
                   void (*ended)(struct output *o));
 void output_stop(struct output *o);         /* without a call of `ended`; also when it has ended */
 bool output_copies(const struct output *o); /* may there be more? */
-/* Opens the writing end of an output: a path or file:///path. flags: O_NONBLOCK or 0. */
-int output_open(const char *path, int flags);
+/* Opens the writing end of an output: a path or file:///path. Waits for a FIFO's reader while the
+ * FIFO exists, up to 30 s: not for the loop. */
+int output_open(const char *path);

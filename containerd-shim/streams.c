@@ -95,7 +95,7 @@ bool streams_enter(const struct streams *s, struct error **error)
         int fd = s->given[i];
         if (fd < 0) {
             const char *path = s->terminal || !*s->path[i] ? "/dev/null" : s->path[i];
-            fd = i == 0 ? open(path, O_RDONLY | O_CLOEXEC) : output_open(path, 0);
+            fd = i == 0 ? open(path, O_RDONLY | O_CLOEXEC) : output_open(path);
             if (fd < 0) {
                 error_set_errno(error, errno, "open %s", path);
                 return false;

@@ -312,6 +312,35 @@ START_TEST(a_container_is_killed_before_its_start)
 }
 END_TEST
 
+/* containerd opens its end of a FIFO in the background, and removes it when its caller hangs up. */
+START_TEST(a_start_waits_for_a_reader_while_one_may_come)
+{
+    bool comes = _i;
+    struct fake f;
+    fake_start(&f, "echo hello");
+    write_file(f.bundle, "config.json", configurations[OF_POD], 0600);
+    snprintf(f.runtime, sizeof(f.runtime), "%s/crun", f.dir);
+    cleanup_free char *out = mem_printf("%s/out", f.dir);
+    ck_assert_int_eq(mkfifo(out, 0700), 0);
+    ck_assert_int_eq(create(&f, out), 0);
+    Shim__ProcessRequest first = process("");
+    uint32_t stream;
+    fake_send(&f, "Start", &first.base);
+    ck_assert_int_eq(poll(&(struct pollfd){.fd = f.calls, .events = POLLIN}, 1, 100), 0);
+    if (comes) {
+        cleanup_close int reader = open(out, O_RDONLY);
+        char text[16];
+        ck_assert_int_eq(read(reader, text, sizeof(text)), 6);
+    } else {
+        ck_assert_int_eq(unlink(out), 0);
+    }
+    ck_assert_int_eq(fake_answer(&f, &stream, NULL, NULL, NULL), comes ? 0 : TTRPC_UNKNOWN);
+    ck_assert_int_eq(fake_call(&f, "Wait", &first.base), 0);
+    ck_assert_int_eq(fake_call(&f, "Delete", &first.base), 0);
+    fake_stop(&f);
+}
+END_TEST
+
 START_TEST(a_new_containerd_hears_what_the_old_one_did_not)
 {
     struct fake f;
@@ -387,6 +416,7 @@ int main(void)
     tcase_add_loop_test(t, an_end_is_told_when_the_last_output_was_read, PLAIN, PIPED + 1);
     tcase_add_test(t, an_exec_meets_the_end_of_its_container);
     tcase_add_loop_test(t, a_container_is_killed_before_its_start, PLAIN, OF_POD + 1);
+    tcase_add_loop_test(t, a_start_waits_for_a_reader_while_one_may_come, false, true + 1);
     tcase_add_test(t, a_new_containerd_hears_what_the_old_one_did_not);
     tcase_add_test(t, a_failure_has_the_runtimes_words);
     tcase_add_test(t, nonsense_is_refused);
