@@ -233,11 +233,41 @@ static void prune(struct pod *p, const char *name)
     }
 }
 
+static bool definition_changed(const struct runtime_container *c, const cJSON *spec)
+{
+    return c->hash && c->hash != container_hash(spec);
+}
+
+/* Stops a running container whose hook or probe has failed, or whose definition has changed. With the lock held. */
+static void stop_if_unfit(struct pod *p, const struct kube_object *o, struct pod_container_state *s,
+                          const struct pod_container *want, const struct runtime_container *c)
+{
+    enum { KILLED = 137 };
+    int64_t grace = json_int(o->json, "spec.terminationGracePeriodSeconds", 30);
+    cleanup_free char *message = NULL;
+    if (s->kill_reason && strcmp(s->kill_reason, "FailedPostStartHook") == 0) {
+        pod_kill_container(p, s, c->id, grace, "FailedPostStartHook");
+    } else if (s->kill_reason) {
+        const char *probe = strcmp(s->kill_reason, "startup") == 0 ? "startupProbe" : "livenessProbe";
+        grace = json_int(json_get(want->spec, probe), "terminationGracePeriodSeconds", grace);
+        /* It has failed, even if it answers TERM with exit code 0. */
+        bool again = container_restarts(o->json, want, KILLED);
+        message = mem_printf("Container %s failed %s probe%s", s->name, s->kill_reason, again ? ", will be restarted" : "");
+        if (again)
+            pod_restart_container(p, s, c->id, grace, message);
+        else
+            pod_kill_container(p, s, c->id, grace, message);
+    } else if (definition_changed(c, want->spec)) {
+        message = mem_printf("Container %s definition changed, will be restarted", s->name);
+        pod_restart_container(p, s, c->id, grace, message);
+    }
+}
+
 /* A container that is known to run: is it still the one that the pod wants, and alive? */
 static void check_running(struct pod *p, const struct kube_object *o, struct pod_container_state *s,
-                          const cJSON *spec, const struct runtime_container *c)
+                          const struct pod_container *want, const struct runtime_container *c)
 {
-    cleanup_free char *message = NULL;
+    const cJSON *spec = want->spec;
     pthread_mutex_lock(&p->lock);
     if (!s->instance || strcmp(s->instance, c->id) != 0) {
         /* Found running (we were restarted): what was reported of this very container still holds. */
@@ -258,21 +288,8 @@ static void check_running(struct pod *p, const struct kube_object *o, struct pod
             }
         }
     }
-    if (!s->stopping) {
-        if (s->kill_reason)
-            message = strcmp(s->kill_reason, "FailedPostStartHook") == 0
-                          ? mem_printf("FailedPostStartHook")
-                          : mem_printf("Container %s failed %s probe, will be restarted", s->name, s->kill_reason);
-        else if (c->hash && c->hash != container_hash(spec))
-            message = mem_printf("Container %s definition changed, will be restarted", s->name);
-        int64_t grace = json_int(o->json, "spec.terminationGracePeriodSeconds", 30);
-        if (s->kill_reason) {
-            const char *probe = strcmp(s->kill_reason, "startup") == 0 ? "startupProbe" : "livenessProbe";
-            grace = json_int(json_get(spec, probe), "terminationGracePeriodSeconds", grace);
-        }
-        if (message)
-            pod_kill_container(p, s, c->id, grace, message);
-    }
+    if (!s->stopping)
+        stop_if_unfit(p, o, s, want, c);
     pthread_mutex_unlock(&p->lock);
 }
 
@@ -307,7 +324,8 @@ static bool was_started(struct pod *p, const struct kube_object *o, const struct
 static bool container_is_done(struct pod *p, const struct kube_object *o, const struct pod_container *want)
 {
     const struct runtime_container *c = pod_instance(p, want->name, NULL);
-    return c && c->state == CONTAINER_EXITED && !container_restarts(o->json, want, c->exit_code);
+    return c && c->state == CONTAINER_EXITED && !container_restarts(o->json, want, c->exit_code) &&
+           !pod_container_is_replaced(pod_state(p, want->name), c);
 }
 
 /* Starts it if it should run and does not. True when containers after it may come up. */
@@ -317,7 +335,7 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
     struct pod_container_state *s = pod_state(p, want->name);
     struct runtime_container *c = pod_instance(p, want->name, sandbox->id);
     if (c && c->state == CONTAINER_RUNNING) {
-        check_running(p, o, s, want->spec, c);
+        check_running(p, o, s, want, c);
         expire_settling_period(p, s);
         if (want->kind != CONTAINER_EPHEMERAL && !s->stopping && !pod_actuate(p, o, s, want->spec, c))
             *resized = false;
@@ -338,12 +356,14 @@ static bool bring_up(struct pod *p, const struct kube_object *o, const struct po
         return initialized;
     }
     if (want->kind == CONTAINER_INIT) {
-        if (initialized || (c && c->state == CONTAINER_EXITED && c->exit_code == 0))
+        if (initialized || (c && c->state == CONTAINER_EXITED && c->exit_code == 0 && !pod_container_is_replaced(s, c)))
             return true;
     }
     if (c && c->state == CONTAINER_EXITED) {
-        if (want->kind != CONTAINER_SIDECAR && !container_restarts(o->json, want, c->exit_code))
+        if (want->kind != CONTAINER_SIDECAR && container_is_done(p, o, want))
             return want->kind >= CONTAINER_MAIN;
+        if (definition_changed(c, want->spec)) /* a new image does not pay for the old one's crashes */
+            s->restart_backoff = (struct backoff){0};
         if (start_held(p, s) || restart_waits(p, o, s, c))
             return initialized;
     }

@@ -56,7 +56,7 @@ struct pod *pod_ref(struct pod *p)
 static void state_clear(struct pod_container_state *s)
 {
     char *all[] = {s->name,        s->waiting_reason, s->waiting_message, s->instance,
-                   s->kill_reason, s->stopping,       s->prepared};
+                   s->kill_reason, s->stopping,       s->prepared,        s->replaced};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         free(all[i]);
     image_state_clear(&s->image);
@@ -217,6 +217,11 @@ void pod_downward(const struct pod *p, const struct kube_object *o, struct downw
         .allocatable_memory = k->allocatable_memory,
         .allocatable_ephemeral = k->allocatable_ephemeral,
     };
+}
+
+bool pod_container_is_replaced(const struct pod_container_state *s, const struct runtime_container *c)
+{
+    return s && s->replaced && strcmp(s->replaced, c->id) == 0;
 }
 
 char *pod_field_path(const struct pod_container_state *s)

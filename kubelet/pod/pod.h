@@ -35,6 +35,7 @@ struct pod_container_state {
     int64_t settling_until_ms; /* monotonic: until then it is not told to run; 0: it is */
     char *kill_reason; /* must be killed and why; set by probes, hooks */
     /* stopping */
+    char *replaced; /* container id that was stopped to make way for a new one, whatever its exit code */
     char *stopping; /* container id with a stop under way */
     int64_t stop_deadline_ms; /* monotonic */
     char *prepared;           /* container id that heard of its end and waits for its turn ... */
@@ -124,6 +125,9 @@ bool pod_is_done(struct pod *p, const struct kube_object *o);
 void pod_sync_terminating(struct pod *p, const struct kube_object *o);              /* terminate.c */
 void pod_kill_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
                         const char *message);                                       /* terminate.c; with the lock held */
+/* The same for one that is to be started again. */
+void pod_restart_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
+                           const char *message);
 void pod_update_status(struct pod *p, const struct kube_object *o);                 /* report.c */
 bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_container_state *s, const cJSON *spec,
                          const struct runtime_sandbox *sandbox);                    /* start.c */
@@ -154,6 +158,7 @@ const cJSON *pod_reported_status(const struct pod *p, const struct kube_object *
 const char *pod_ips(const struct pod *p); /* comma-joined; NULL if not known yet */
 void pod_set_waiting(struct pod_container_state *s, const char *reason, const char *message);
 void pod_downward(const struct pod *p, const struct kube_object *o, struct downward_source *out);
+bool pod_container_is_replaced(const struct pod_container_state *s, const struct runtime_container *c); /* s may be NULL */
 char *pod_field_path(const struct pod_container_state *s); /* "spec.containers{app}", caller frees */
 
 /* --- all pods (manager.c) --- */

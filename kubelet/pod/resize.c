@@ -290,7 +290,7 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
         p->resizing = true;
     if (restart && !s->stopping) {
         cleanup_free char *message = mem_printf("Container %s resize requires restart", s->name);
-        pod_kill_container(p, s, c->id, json_int(o->json, "spec.terminationGracePeriodSeconds", 30), message);
+        pod_restart_container(p, s, c->id, json_int(o->json, "spec.terminationGracePeriodSeconds", 30), message);
     }
     pthread_mutex_unlock(&p->lock);
     if (same || restart)

@@ -126,8 +126,8 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
         if (want->kind == CONTAINER_INIT)
             started = true;
     } else if (c && c->state == CONTAINER_EXITED) {
-        if (blocked && !in->terminal) {
-            state = waiting(blocked, s->waiting_message);
+        if ((blocked || pod_container_is_replaced(s, c)) && !in->terminal) {
+            state = waiting(blocked ? blocked : idle, blocked ? s->waiting_message : NULL);
             last = terminated(in, c);
         } else {
             state = terminated(in, c);

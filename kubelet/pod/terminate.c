@@ -130,6 +130,14 @@ void pod_kill_container(struct pod *p, struct pod_container_state *s, const char
     pool_run(p->kubelet->pool, stop_container, j);
 }
 
+void pod_restart_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
+                           const char *message)
+{
+    free(s->replaced);
+    s->replaced = mem_strdup(id);
+    pod_kill_container(p, s, id, grace_seconds, message);
+}
+
 /* --- the pod --- */
 
 /* Stops one running container unless that is under way with as little grace. Who has to wait for its turn hears of its

@@ -104,6 +104,17 @@ on $HOST pkill -CONT -x kubelet
 comes_to "it fails" '^Failed long=0,terminated$' runs unseen
 check "and gives the address back" eventually 10 address_is_free "$address"
 
+# --- stopped by the kubelet: an exit code 0 in answer to TERM is no success
+polite="name: c, image: $BUSYBOX, command: [sh, -c, 'trap \"exit 0\" TERM; touch /tmp/alive; sleep 100000 & wait']"
+pod_of hangs OnFailure "containers: [{$polite, livenessProbe: {exec: {command: [test, '!', -e, /tmp/hung]}, periodSeconds: 1, timeoutSeconds: 30, failureThreshold: 1}}]"
+pod_of changed Never "containers: [{$polite}]"
+check "a container that ends well on TERM" eventually 20 kn exec hangs -- test -e /tmp/alive
+kn exec hangs -- touch /tmp/hung >/dev/null 2>&1
+comes_to "runs again when its liveness probe has failed" '^Running c=1,running$' runs hangs
+check "and another" eventually 20 kn exec changed -- test -e /tmp/alive
+kn set image pod/changed c="$DEMO_IMAGE" >/dev/null
+comes_to "when it gets a new image" '^Running c=1,running$' runs changed
+
 # --- a task of which containerd's CRI knows nothing, as a kubelet leaves it that dies during a start
 pod_of forgotten OnFailure "containers: [{name: done, image: $BUSYBOX, command: ['true']}, $long]"
 comes_to "a container has ended" '^Running done=0,terminated long=0,running$' runs forgotten
