@@ -41,9 +41,16 @@ YAML
     tar -C "$run/payload" -cf "$run/payload.tar" .
     truncate -s %1M "$run/payload.tar"
 }
+# /dev/kvm may be there and yet unable to run this kernel. Without a disk, it comes as far as to look for its root.
+kvm_works() {
+    timeout 10 qemu-system-x86_64 -machine q35,accel=kvm -cpu host,-arch-capabilities -m 256 -nodefaults -no-user-config -display none -no-reboot \
+        -serial stdio -kernel "$machine/vmlinuz" -append "console=ttyS0 quiet panic=-1" </dev/null 2>/dev/null | grep -aq 'Unable to mount root'
+}
 switch_on() {
+    local accelerator=tcg cpu=max
+    if kvm_works; then accelerator=kvm cpu=host,-arch-capabilities; fi
     deploy/network tap worker-2
-    nsenter --net=/run/netns/skiff qemu-system-x86_64 -name debian -machine q35,accel=kvm:tcg -cpu max -smp 1 -m 1536 -nodefaults \
+    nsenter --net=/run/netns/skiff qemu-system-x86_64 -name debian -machine "q35,accel=$accelerator" -cpu "$cpu" -smp 1 -m 1536 -nodefaults \
         -no-user-config -display none -no-reboot -serial "file:$run/console.log" -kernel "$machine/vmlinuz" -initrd "$machine/initrd" \
         -append "root=/dev/vda rw console=ttyS0 quiet net.ifnames=0 skiff.address=10.89.0.22/24 skiff.name=worker-2" \
         -drive "file=$machine/disk,if=none,id=disk,format=raw,snapshot=on" -device virtio-blk-pci,drive=disk \
@@ -73,7 +80,7 @@ spec:
   - name: c
     image: $BUSYBOX
     command: [sh, -c, 'echo here >/tmp/index.html; exec httpd -f -p 8080 -h /tmp']
-    resources: {requests: {memory: 16Mi}, limits: {cpu: 500m, memory: 32Mi}}
+    resources: {requests: {cpu: 10m, memory: 16Mi}, limits: {cpu: 500m, memory: 32Mi}}
     readinessProbe: {exec: {command: ["true"]}, periodSeconds: 5, timeoutSeconds: 10}
 YAML
 }
