@@ -114,7 +114,7 @@ check_output "br_netfilter was loaded" '^1$' inside cat /proc/sys/net/bridge/bri
 kn expose pod first --port=80 --target-port=8080 >/dev/null
 pod second >/dev/null
 check "a second pod" eventually 200 ready second
-asks() { kn exec second -- wget -qO- -T 10 "http://$(service_ip first)/" | grep here; }
+asks() { kn exec second -- timeout 20 wget -qO- "http://$(service_ip first)/" | grep here; }
 check "reaches the first by its Service, on the same node" eventually 60 asks
 summary() { k get --raw /api/v1/nodes/worker-2/proxy/stats/summary; }
 stalled() { summary | jq -e '.node.cpu.psi.some.total > 0 and ([.pods[] | select(.podRef.name == "first")][0].containers[0] | .cpu.psi.some.total >= 0 and .io.psi != null)'; }
