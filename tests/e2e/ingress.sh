@@ -268,9 +268,13 @@ check "there was load" total requests 500
 check "not one request failed meanwhile" unharmed requests
 traffic_end
 check_output "new controllers serve" 'Hello from my-nest-app' get my-nest-app.local /
-nginx_pid() { on worker-1 pgrep -o -x nginx; }
-pid=$(nginx_pid)
-check "nginx is killed" on worker-1 kill -9 "$pid"
+# That of a new controller: the old ones are ending meanwhile.
+node=$(k -n $IC_NS get pods -o json | jq -r 'first(.items[] | select(.metadata.deletionTimestamp | not)).spec.nodeName')
+masters() { on "$node" pgrep -f "$@" '^nginx: master'; }
+before=$(masters)
+check "nginx is killed" on "$node" kill -9 "$(masters --newest)"
+nginx_is_new() { masters | grep -vxF "$before"; }
+check "is started again" eventually 30 nginx_is_new
 check "and serves again within a few seconds" eventually 8 get my-nest-app.local / -f
 # The way of the demo: kubectl port-forward on this machine.
 if ss -Htln 'sport = :8080' src 127.0.0.1 | grep -q .; then
