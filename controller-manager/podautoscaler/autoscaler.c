@@ -320,9 +320,7 @@ static bool resize_target(struct look *x, const struct decision *d, struct error
     char now[TIME_TEXT_MAX];
     int64_t before = x->target.replicas;
     cleanup_error struct error *e = NULL;
-    bool done = scale_target_resize(x->c->client, &x->target, d->replicas, &e);
-    x->target.replicas = before; /* the status tells what was found */
-    if (!done) {
+    if (!scale_target_resize(x->c->client, &x->target, d->replicas, &e)) {
         recorder_event(x->s->recorder, x->hpa, "Warning", "FailedRescale",
                        "New size: %lld; reason: %s; error: %s", (long long)d->replicas, d->why,
                        error_message(e));

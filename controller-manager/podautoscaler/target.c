@@ -89,7 +89,8 @@ bool scale_target_resize(struct kube_client *c, struct scale_target *t, int64_t 
             return true;
         bool again = kube_error_is(e, "Conflict") && try < CONFLICT_TRIES;
         cJSON *newest = again ? kube_get(c, t->path, NULL) : NULL;
-        if (!newest) {
+        if (!newest || json_int(newest, "spec.replicas", 0) != t->replicas) {
+            cJSON_Delete(newest);
             error_move(err, e);
             e = NULL;
             return false;

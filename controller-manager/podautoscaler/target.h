@@ -25,7 +25,8 @@ struct scale_target {
 /* reference: a CrossVersionObjectReference. */
 bool scale_target_read(struct kind_finder *f, const char *ns, const cJSON *reference,
                        struct scale_target *out, struct error **err);
-/* Writes another size; tries again when somebody else has written the object meanwhile. */
+/* Writes another size; tries again when somebody else has written the object meanwhile, unless
+ * that changed the size: what was decided for the old one would undo it, even a scale to zero. */
 bool scale_target_resize(struct kube_client *c, struct scale_target *t, int64_t replicas,
                          struct error **err);
 void scale_target_clear(struct scale_target *t);

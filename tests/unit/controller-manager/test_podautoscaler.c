@@ -10,7 +10,8 @@ static struct {
     char *answer;
     char query[256]; /* of the last request */
 } adapters[8];
-static int refuse_scales; /* the next n writes of a scale meet a conflict */
+static int refuse_scales;   /* the next n writes of a scale meet a conflict */
+static bool overtake_scale; /* just before the next write of a scale, a user scales to zero */
 
 static void adapter_set(int i, const char *path, const char *answer)
 {
@@ -61,6 +62,11 @@ static void reply_scale(struct fake_api *a, struct httpd_request *r, const struc
     if (!o) {
         fake_status(r, 404, "NotFound", "not found");
         return;
+    }
+    if (body && overtake_scale) {
+        overtake_scale = false;
+        json_set_int(o->json, "spec.replicas", 0);
+        cluster_changed(a, o);
     }
     if (body && (refuse_scales-- > 0 ||
                  strcmp(json_str_or(body, "metadata.resourceVersion", ""),
@@ -125,6 +131,7 @@ static struct cluster *begin(void)
     for (size_t i = 0; i < ARRAY_LEN(adapters); i++)
         adapters[i].path = NULL;
     refuse_scales = 0;
+    overtake_scale = false;
     start(c);
     return c;
 }
@@ -250,6 +257,19 @@ START_TEST(load_moves_the_size)
         c, "web", "ScalingActive",
         "False ScalingDisabled scaling is disabled since the replica count of the target is zero"));
     ck_assert(replicas_are(c, "0"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_scale_to_zero_during_a_look_stays)
+{
+    struct cluster *c = begin();
+    add_target(c, "apps/v1/deployments", "Deployment", "web", 30);
+    overtake_scale = true;
+    add_autoscaler(c, "web", "apps/v1", "Deployment", "web", CPU);
+    fake_eventually(has_event(c, "New size: 10"));
+    ck_assert(replicas_are(c, "0"));
+    fake_eventually(condition_says(c, "web", "ScalingActive", "False ScalingDisabled"));
     cluster_free(c);
 }
 END_TEST
@@ -383,6 +403,7 @@ int main(void)
     TCase *t = tcase_create("all");
     tcase_set_timeout(t, 60);
     tcase_add_test(t, load_moves_the_size);
+    tcase_add_test(t, a_scale_to_zero_during_a_look_stays);
     tcase_add_test(t, custom_resources_and_the_smallest_problem);
     tcase_add_test(t, metrics_of_other_apis);
     suite_add_tcase(s, t);
