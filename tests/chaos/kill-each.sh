@@ -19,29 +19,20 @@ tls=$(mktemp -d)
 for pair in ca:certificate-authority cert:client-certificate key:client-key; do
     [ -s "$tls/${pair%%:*}" ] || cp "$(sed -n "s/^ *${pair##*:}: *//p" "$KUBECONFIG")" "$tls/${pair%%:*}"
 done
+# Each curl makes ten requests in a second: starting it costs more than they do.
 writer() {
-    local i=0
     while [ ! -e "$work/stop" ]; do
-        i=$((i + 1))
-        if [ "$(curl -s -o /dev/null -w '%{http_code}' --max-time 10 --cacert "$tls/ca" --cert "$tls/cert" --key "$tls/key" \
-            -H 'Content-Type: application/json' -d "{\"metadata\":{\"name\":\"w-$i\"}}" \
-            "https://127.0.0.1:6443/api/v1/namespaces/$NS/configmaps")" = 201 ]; then
-            echo "w-$i" >>"$work/acknowledged"
-        else
-            echo "w-$i" >>"$work/refused"
-        fi
-        sleep 0.05
+        curl -sSfN --rate 10/s --max-time 10 --cacert "$tls/ca" --cert "$tls/cert" --key "$tls/key" -w '\n' \
+            -H 'Content-Type: application/json' -d '{"metadata":{"generateName":"w-"}}' \
+            "https://127.0.0.1:6443/api/v1/namespaces/$NS/configmaps?n=[1-10]" 2>>"$work/refused" |
+            sed -unE 's/.*"name": ?"(w-[a-z0-9]+)".*/\1/p' >>"$work/acknowledged"
     done
 }
 asker() {
-    local n=0 bad=0
     while [ ! -e "$work/stop" ]; do
-        n=$((n + 1))
-        who worker-1 "$ip" >/dev/null || bad=$((bad + 1))
-        echo "$n $bad" >"$work/asked.new"
-        mv "$work/asked.new" "$work/asked"
-        sleep 0.05
-    done
+        on worker-1 curl -s --rate 10/s --connect-timeout "$PATIENCE" --max-time $((5 * PATIENCE)) -o /dev/null -w '%{http_code} %{exitcode}\n' \
+            "http://$ip/ready?[1-10]"
+    done >"$work/asked"
 }
 : >"$work/acknowledged"
 : >"$work/refused"
@@ -87,6 +78,5 @@ kn get configmaps -o jsonpath='{range .items[*]}{.metadata.name}{"\n"}{end}' | s
 check_equal "no acknowledged write is lost ($(acknowledged) acknowledged, $(wc -l <"$work/refused") refused)" "" \
     "$(sort "$work/acknowledged" | comm -23 - "$work/present" | head -n 5)"
 check_equal "no container of the app was restarted or replaced" "$before" "$(containers)"
-read -r asked bad <"$work/asked"
-check_equal "the Service answered each of $asked requests" 0 "$bad"
+check_equal "the Service answered each of $(wc -l <"$work/asked") requests" "200 0" "$(sort -u "$work/asked")"
 finish

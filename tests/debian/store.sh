@@ -14,11 +14,8 @@ start() { # HERE|THERE N...
     local i
     for i in "${@:2}"; do STORE_PROGRAM=${!1} store_start "$i" --snapshot-count 100; done
 }
-put() { # N PREFIX COUNT: over one connection
-    local i
-    for ((i = 0; i < $3; i++)); do
-        printf 'next\nurl = "%s/v3/kv/put"\ndata = "{\\"key\\":\\"%s\\",\\"value\\":\\"%s\\"}"\noutput = /dev/null\nfail\n' "$(client "$1")" "$(b64 "$2/$i")" "$(b64 "$(printf '%0200d' $i)")"
-    done | sed 1d | curl -s -K -
+put() { # N PREFIX COUNT
+    post_each "$1" "range($3) | [\"kv/put\", {key: \"$2/\(.)\", value: (\"0\" * 200 + tostring)}]"
 }
 count() { post "$1" kv/range "{\"key\":\"AA==\",\"range_end\":\"AA==\",\"count_only\":true}" | jq -r .count; }
 has() { [ "$(count "$1")" = "$2" ]; }

@@ -57,10 +57,10 @@ JSON='Content-Type: application/json'
 again read "$OBJECTS?n=[1-100]" & readers+=($!)
 again table -H 'Accept: application/json;as=Table;v=v1;g=meta.k8s.io' "$OBJECTS?n=[1-100]" & readers+=($!)
 again write -H "$JSON" -d '{"apiVersion":"big.example.com/v1","kind":"Big","metadata":{"generateName":"x-"},"spec":{"field2":{"a":"b"}}}' "$OBJECTS?n=[1-50]" & readers+=($!)
-again clear -X DELETE "$OBJECTS?fieldSelector=metadata.name!=first&n=[1-5]" & readers+=($!)
-again watch "$OBJECTS?watch=1&timeoutSeconds=5&n=[1-2]" & readers+=($!)
-again discover "$API/apis/big.example.com/v1?n=[1-20]" & readers+=($!)
-again openapi "$API/openapi/v3/apis/big.example.com/v1?n=[1-5]" & readers+=($!)
+again clear -X DELETE "$OBJECTS?fieldSelector=metadata.name!=first&n=[1-20]" & readers+=($!)
+again watch "$OBJECTS?watch=1&timeoutSeconds=1&n=[1-4]" & readers+=($!)
+again discover "$API/apis/big.example.com/v1?n=[1-40]" & readers+=($!)
+again openapi "$API/openapi/v3/apis/big.example.com/v1?n=[1-20]" & readers+=($!)
 
 # At first the watch cache fills with events: as much as it may keep.
 first=$((CHANGES / 3))
@@ -77,11 +77,11 @@ echo "  $(cat "$work"/*.codes | wc -l) requests meanwhile; memory $before MB, th
 [[ -n ${CP_APISERVER_PROGRAM:-} ]] || check "memory stays as it is" test $((after - before)) -lt 24
 
 # Definitions that come and go leave nothing either.
-for i in {1..40}; do definition "many$i" "Many$i" 1 >"$work/many$i"; done
-for i in {1..40}; do post "$CRDS" "@$work/many$i"; done
+many=$(definition many@ Many@ 1)
+for i in {1..40}; do post "$CRDS" "${many//@/$i}"; done
 served() { "${CURL[@]}" "$API/apis/big.example.com/v1" | jq '.resources | length'; }
 check_output "forty more are served" '^41$' eventually_output 20 '^41$' served
-for i in {1..40}; do "${CURL[@]}" -o /dev/null -X DELETE "$CRDS/many$i.big.example.com"; done
+"${CURL[@]}" -X DELETE "$CRDS/many[1-40].big.example.com" >/dev/null
 "${CURL[@]}" -o /dev/null -X DELETE "$CRDS/bigs.big.example.com"
 check_output "and none when they are deleted" '^404$' eventually_output 20 404 "${CURL[@]}" -o /dev/null -w '%{http_code}\n' "$API/apis/big.example.com/v1"
 check "the apiserver has lived through it" kill -0 "${CP_APISERVER[0]}"

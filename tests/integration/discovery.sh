@@ -78,7 +78,7 @@ check_equal "an old hash leads to the new one" 301 "$(status_of "$API/openapi/v3
 # --- every list and watch in every form ---
 PB=application/vnd.kubernetes.protobuf
 forms() { # a list as protobuf, YAML and Table, a watch as protobuf
-    local name group path failed=0 out
+    local name group path failed=0 out kind
     while read -r name group verbs; do
         case $verbs in *list*) ;; *) continue ;; esac
         path=$API/api/v1/$name
@@ -87,12 +87,13 @@ forms() { # a list as protobuf, YAML and Table, a watch as protobuf
         [ "$out" = "200 $PB" ] && [ "$(head -c 3 "$WORK/pb")" = k8s ] || { echo "$group $name in protobuf: $out"; failed=1; }
         out=$("${CURL[@]}" -H "Accept: application/yaml" -w ' %{http_code} %{content_type}' "$path")
         [[ $out == *"kind: "*"List"*" 200 application/yaml" ]] || { echo "$group $name in YAML: ${out:0:200}"; failed=1; }
-        out=$("${CURL[@]}" -H "Accept: application/json;as=Table;g=meta.k8s.io;v=v1" "$path" | jq -r .kind)
-        [ "$out" = Table ] || { echo "$group $name as a Table: $out"; failed=1; }
-        out=$("${CURL[@]}" -H "Accept: application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1" "$path" | jq -r .kind)
-        [ "$out" = PartialObjectMetadataList ] || { echo "$group $name as metadata: $out"; failed=1; }
+        for kind in Table PartialObjectMetadataList; do
+            echo "\"$group $name\" \"$kind\""
+            "${CURL[@]}" -H "Accept: application/json;as=$kind;g=meta.k8s.io;v=v1" "$path"
+        done >>"$WORK/forms"
     done < <({ "${CURL[@]}" "$API/api/v1" | jq -r '.resources[]|select(.name|contains("/")|not)|"\(.name) v1 \(.verbs|join(","))"'
         "${CURL[@]}" -H "Accept: $V2" "$API/apis" | jq -r '.items[]|.metadata.name as $g|.versions[]|.version as $v|.resources[]|"\(.resource) \($g)/\($v) \(.verbs|join(","))"'; } | grep -v ' metrics.k8s.io/')
+    jq -nr 'inputs as $what | input as $kind | input.kind | select(. != $kind) | "\($what) as \($kind): \(.)\n" | halt_error' "$WORK/forms" || failed=1
     return $failed
 }
 check "every collection as protobuf, YAML, Table and metadata" forms

@@ -24,19 +24,17 @@ at() { ETCDCTL_ENDPOINTS=$(client "$1") etcdctl "${@:2}"; } # MEMBER ARGUMENTS..
 
 # --- writers: each writes its own keys, one after the other, wherever it is answered; what was acknowledged stands in its file ---
 writer() {
-    local n=0 key body t targets
+    local n=$(($1 * 10000000)) url targets puts # eight digits are base64 as they stand; d3cv is "ww/"
     while [ ! -e "$DIR/stop" ]; do
-        n=$((n + 1))
-        key=$(printf 'w%s/%06d' "$1" $n | base64 -w0)
-        body="{\"key\":\"$key\",\"value\":\"$(printf 'v%d' $n | base64 -w0)\"}"
-        while [ ! -e "$DIR/stop" ]; do
-            read -ra targets <"$DIR/targets"
-            t=${targets[RANDOM % ${#targets[@]}]}
-            if LIMIT=2 post "$t" kv/put "$body" 2>/dev/null | grep -q '"revision"'; then
-                printf 'w%s/%06d v%d\n' "$1" $n $n >>"$DIR/acked.$1"
-                break
-            fi
+        read -ra targets <"$DIR/targets"
+        url=$(client "${targets[RANDOM % ${#targets[@]}]}")/v3/kv/put
+        puts=()
+        for _ in {1..8}; do # starting curl costs more than all these writes
+            n=$((n + 1))
+            puts+=(--next "${CURL[@]:1}" -f -m 2 -o /dev/null -w "%{http_code} d3cv$n $n\n" -d "{\"key\":\"d3cv$n\",\"value\":\"$n\"}" "$url")
         done
+        curl --fail-early --rate 10/s "${puts[@]:1}" | sed -un 's/^200 //p' >>"$DIR/acked.$1"
+        [ "${PIPESTATUS[0]}" -eq 0 ] || sleep 0.2
     done
 }
 acked() { cat "$DIR"/acked.* 2>/dev/null | wc -l; }
@@ -46,7 +44,7 @@ writes_go_on() { # SECONDS: some more writes are acknowledged
     eventually "$1" more_acked
 }
 missing() { # MEMBER: acknowledged writes that it does not have
-    at "$1" get w --prefix -w json | jq -r '.kvs[]? | (.key | @base64d) + " " + (.value | @base64d)' | sort >"$DIR/have"
+    at "$1" get w --prefix -w json | jq -r '.kvs[]? | .key + " " + .value' | sort >"$DIR/have"
     cat "$DIR"/acked.* | sort | comm -23 - "$DIR/have" | wc -l
 }
 
@@ -94,7 +92,7 @@ catch_up 1 2
 comes_to "status tells a learner" '"isLearner":true' post 3 maintenance/status '{}'
 check_output "a learner takes no writes" "rpc not supported for learner" at 3 put x y
 check_output "nor watches by JSON" "rpc not supported for learner" post 3 watch '{"create_request":{"key":"eA=="}}'
-check_output "a learner serves what it has" '"count"' post 3 kv/range '{"key":"dzE=","range_end":"dzI=","serializable":true,"count_only":true}'
+check_output "a learner serves what it has" '"count"' post 3 kv/range '{"key":"dw==","range_end":"eA==","serializable":true,"count_only":true}'
 promoted() { etcdctl member promote "$(id m3)"; }
 check "it is promoted" eventually 10 promoted
 check_output "and then it is none" "can only promote a learner member" etcdctl member promote "$(id m3)"

@@ -32,14 +32,7 @@ compare() { # A B REVISION: the second has all that the first had at the revisio
 run_member 1 etcd --initial-cluster "m1=$(peer 1)"
 check "etcd starts" eventually 10 answers 1
 # 450 revisions of 90 keys, some deleted, over one connection.
-for i in $(seq 450); do
-    if [ $((i % 9)) = 0 ]; then
-        path=kv/deleterange body="{\"key\":\"$(b64 "k/$((i % 90 - 3))")\"}"
-    else
-        path=kv/put body="{\"key\":\"$(b64 "k/$((i % 90))")\",\"value\":\"$(b64 "value $i")\"}"
-    fi
-    printf 'next\nurl = "%s/v3/%s"\ndata = "%s"\noutput = /dev/null\n' "$(client 1)" "$path" "${body//\"/\\\"}"
-done | sed 1d | curl -s -K - >/dev/null
+post_each 1 'range(1; 451) | if . % 9 == 0 then ["kv/deleterange", {key: "k/\(. % 90 - 3)"}] else ["kv/put", {key: "k/\(. % 90)", value: "value \(.)"}] end'
 head -c 1000000 /dev/urandom | base64 -w0 | head -c 1000000 >"$DIR/big"
 at 1 put big <"$DIR/big" >/dev/null
 lease=$(at 1 lease grant 5000 | awk '{print $2}')

@@ -33,7 +33,7 @@ await() {
     local end=$((SECONDS + $1 * ${PATIENCE:-4})); shift
     until "$@"; do
         [ $SECONDS -ge $end ] && return 1
-        read -rt 0.02 <> <(:) || :
+        read -rt 0.2 <> <(:) || :
     done
 }
 

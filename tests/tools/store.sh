@@ -102,6 +102,11 @@ healthy() {
     for i in "$@"; do "${CURL[@]}" -m 2 "$(client "$i")/health" | grep -q '"true"' || return 1; done
 }
 post() { "${CURL[@]}" -m "${LIMIT:-10}" "$(client "$1")/v3/$2" -d "${3:-{\}}"; }
+# post_each N FILTER: over one plain connection, each [path, body] that jq's FILTER yields; the body's values are text, not base64.
+post_each() {
+    jq -nr --arg url "$(client "$1")/v3/" "$2"' | "next\nurl = \($url + .[0])\ndata = \(.[1] | map_values(@base64) | tojson | tojson)\noutput = /dev/null\nfail"' |
+        sed 1d | curl -s --fail-early -K -
+}
 b64() { printf %s "$1" | base64 -w0; }
 ctl() { ETCDCTL_ENDPOINTS=$(client "$1") etcdctl "${@:2}" 2>&1; }
 store_endpoints() {
