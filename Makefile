@@ -38,6 +38,7 @@ endif
 ifneq ($(V),1)
 Q = @echo "  $(if $(filter %.o,$@),CC,LD)  $@";
 endif
+MAKE_FOLDER = $(if $(wildcard $(@D)),,@mkdir -p $(@D))
 # Libraries besides common, and who uses them.
 LIBRARIES      := cel
 USES_apiserver := cel
@@ -90,17 +91,17 @@ objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out %/main.c $(wildcard $(1)/
 
 define component_rules
 $(BUILD)/obj/$(1)/%.o: $(1)/%.c Makefile $$(GENHDR_$(1))
-	@mkdir -p $$(@D)
+	$$(MAKE_FOLDER)
 	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) -MMD -MP -MT $$@ -MF $$(@:.o=.d) -c $$< -o $$@.$$$$$$$$ && mv -f $$@.$$$$$$$$ $$@
 $(BUILD)/lib/$(1).a: $(call objects,$(1))
-	@mkdir -p $$(@D)
+	$$(MAKE_FOLDER)
 	$$(Q)$$(AR) rcs $$@.$$$$$$$$ $$^ && mv -f $$@.$$$$$$$$ $$@
 endef
 $(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call component_rules,$(c))))
 
 define binary_rules
 $(BUILD)/bin/$(1): $(BUILD)/obj/$(1)/main.o $(BUILD)/lib/$(1).a $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a
-	@mkdir -p $$(@D)
+	$$(MAKE_FOLDER)
 	$$(Q)$$(CC) $$(LDFLAGS_all) -o $$@.$$$$$$$$ $$^ $$(LDLIBS_$(1)) $(LIBS_common) $$(LIBS_$(1)) && mv -f $$@.$$$$$$$$ $$@
 .PHONY: $(1)
 $(1): $(BUILD)/bin/$(1)
@@ -117,7 +118,7 @@ UNIT_SOURCES := $(wildcard tests/unit/*/test_*.c)
 UNIT_BINS := $(patsubst tests/unit/%.c,$(BUILD)/tests/unit/%,$(UNIT_SOURCES))
 define unit_rules
 $(BUILD)/tests/unit/$(1)/%: tests/unit/$(1)/%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a
-	@mkdir -p $$(@D)
+	$$(MAKE_FOLDER)
 	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_tests) $$(CFLAGS_$(1)) -MMD -MP -MT $$@ -MF $$@.d $$(LDFLAGS_all) -o $$@ $$< $$(filter %.a,$$^) $$(LDLIBS_tests_$(1)) $(LIBS_common) $$(LIBS_$(1))
 endef
 $(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call unit_rules,$(c))))
@@ -136,7 +137,7 @@ FUZZ_SOURCES := $(wildcard tests/fuzz/*_*.c)
 FUZZ_BINS := $(patsubst tests/fuzz/%.c,$(BUILD)/bin/%,$(FUZZ_SOURCES))
 define fuzz_rules
 $(BUILD)/bin/$(1)_%: tests/fuzz/$(1)_%.c $(if $(filter common,$(1)),,$(BUILD)/lib/$(1).a) $(USES_$(1):%=$(BUILD)/lib/%.a) $(BUILD)/lib/common.a
-	@mkdir -p $$(@D)
+	$$(MAKE_FOLDER)
 	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) -fsanitize=fuzzer $$(LDFLAGS_all) -o $$@ $$< $$(filter %.a,$$^) $(call pkg_libs,$(PKGS_$(1)) $(PKGS_common)) $(LIBS_common) $$(LIBS_$(1))
 endef
 ifeq ($(SAN),fuzz)

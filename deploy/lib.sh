@@ -9,7 +9,7 @@ case ${1:-} in --help | -h)
     ;;
 esac
 
-ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+ROOT=$(cd "${BASH_SOURCE[0]%lib.sh}.." && pwd)
 DEPLOY=$ROOT/deploy
 if [[ -d $DEPLOY/package ]]; then # the sources; hosts that are containers or machines see this folder of them
     INSTALLED=
@@ -34,16 +34,19 @@ export KUBECACHEDIR=$CLUSTER/kubectl-cache # not in the home directory, where it
 RUN=$CLUSTER/run
 SERVICE=$CLUSTER/service       # what the supervisor outside of the hosts runs: the hosts and the load balancer
 
+# remembered NAME DEFAULT: what the running cluster was started with.
+remembered() { if [[ -r $RUN/$1 ]]; then echo "$(<"$RUN/$1")"; else echo "$2"; fi; }
+
 # What hosts are: `netns` (namespaces made here), `docker` (containers) or `vm` (virtual machines). `make up HOSTS=docker` chooses; a running
 # cluster remembers.
-export HOST_KIND=${HOSTS:-${HOST_KIND:-$(cat "$RUN/kind" 2>/dev/null || echo netns)}}
+export HOST_KIND=${HOSTS:-${HOST_KIND:-$(remembered kind netns)}}
 unset HOSTS
 CONTROL_PLANES=(cp-1 cp-2 cp-3)
 WORKERS=(worker-1 worker-2)
 HOSTS=("${CONTROL_PLANES[@]}" "${WORKERS[@]}")
 if [[ $HOST_KIND == vm ]]; then # each of them does all
     HOSTS=(vm-1 vm-2 vm-3)
-    VMS=${VMS:-$(cat "$RUN/vms" 2>/dev/null || echo 3)}
+    VMS=${VMS:-$(remembered vms 3)}
     HOSTS=("${HOSTS[@]:0:$VMS}") # VMS=1: a machine alone
     CONTROL_PLANES=("${HOSTS[@]}")
     WORKERS=("${HOSTS[@]}")
@@ -80,7 +83,7 @@ if [[ $HOST_KIND == vm ]]; then
 elif [[ $HOST_KIND != netns ]]; then
     VM_HOSTS=
 fi
-export VM_HOSTS=${VM_HOSTS-$(cat "$RUN/vm-hosts" 2>/dev/null || true)}
+export VM_HOSTS=${VM_HOSTS-$(remembered vm-hosts '')}
 kind_of() { if [[ " $VM_HOSTS " == *" $1 "* ]]; then echo vm; else echo "$HOST_KIND"; fi; }
 is_worker() { [[ " ${WORKERS[*]} " == *" $1 "* ]]; }
 is_control_plane() { [[ " ${CONTROL_PLANES[*]} " == *" $1 "* ]]; }
@@ -99,7 +102,7 @@ container_of() { echo "skiff-$1"; }
 # The Docker engine that the cluster uses: the user's own, or the one started for it (deploy/docker/engine).
 docker() {
     local host
-    host=$(cat "$RUN/docker-host" 2>/dev/null) || true
+    host=$(remembered docker-host '')
     if [[ -n $host ]]; then
         DOCKER_HOST=$host command docker "$@"
     else
@@ -159,7 +162,7 @@ hide_cluster_from() {
 }
 
 # How many times longer than usual all may take: PATIENCE tells of a busy machine.
-patience() { if [[ $(cat "$RUN/accelerator" 2>/dev/null) == tcg ]]; then echo 10; else echo "${PATIENCE:-1}"; fi; }
+patience() { if [[ $(remembered accelerator '') == tcg ]]; then echo 10; else echo "${PATIENCE:-1}"; fi; }
 
 # Can a file system be laid over a folder of DIR?
 overlay_works() {

@@ -50,11 +50,14 @@ $LAST_OUTPUT"
     pass "$what"
 }
 
+# has_line REGEX TEXT: as grep, which need not be started for most of the thousands of short answers.
+has_line() { [[ $2 != *$'\n'* && $2 =~ $1 ]] || grep -qE -- "$1" <<<"$2"; }
+
 check_output() {
     local what=$1 regex=$2
     shift 2
     LAST_OUTPUT=$("$@" 2>&1 </dev/null)
-    if grep -qE -- "$regex" <<<"$LAST_OUTPUT"; then
+    if has_line "$regex" "$LAST_OUTPUT"; then
         pass "$what"
     else
         fail "$what" "\$ $*
@@ -76,7 +79,7 @@ got:    $got"
 }
 
 # The pause before another try, after so many: they take processor time that others wait for.
-pause() { if [ "$1" -lt 3 ]; then sleep 0.1; elif [ "$1" -lt 10 ]; then sleep 0.3; elif [ "$1" -lt 20 ]; then sleep 0.6; else sleep 1; fi; }
+pause() { if [ "$1" -lt 8 ]; then sleep "0.$(($1 / 2 * 2 + 2))"; else sleep 1; fi; }
 
 eventually() {
     local end=$((SECONDS + $1 * PATIENCE)) tries=0
@@ -118,7 +121,7 @@ finish() {
 eventually_output() {
     local end=$((SECONDS + $1 * PATIENCE)) regex=$2 output tries=0
     shift 2
-    until output=$("$@" 2>&1 </dev/null) && grep -qE -- "$regex" <<<"$output"; do
+    until output=$("$@" 2>&1 </dev/null) && has_line "$regex" "$output"; do
         [ $SECONDS -lt $end ] || break
         pause $((tries++))
     done

@@ -39,13 +39,12 @@ copy_program() {
 
 # copy_busybox ROOTFS: a shell and the usual tools.
 copy_busybox() {
-    local busybox applet
+    local busybox
     busybox=$(command -v busybox)
     install -D -m 755 "$busybox" "$1/bin/busybox"
     mkdir -p "$1"/{root,usr/bin,usr/sbin,sbin,var,run}
-    for applet in $("$busybox" --list); do
-        [[ $applet == busybox ]] || ln -s busybox "$1/bin/$applet"
-    done
+    # One process for some 270 links. Every Debian has this much of Perl.
+    "$busybox" --list | (cd "$1/bin" && perl -nle '$_ eq "busybox" or symlink "busybox", $_ or die "bin/$_: $!\n"')
 }
 
 # copy_node ROOTFS PROGRAM: Debian's Node.js reads some of its own modules from files, whose paths are in the program or its library.

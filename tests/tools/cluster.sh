@@ -23,8 +23,10 @@ on() { # host, command...
 # A namespace of the test's own, removed at its end whatever happens.
 test_namespace() {
     NS=$1
-    k delete ns "$NS" --ignore-not-found --wait=true >/dev/null 2>&1
-    k create ns "$NS" >/dev/null
+    if ! k create ns "$NS" >/dev/null 2>&1; then # an earlier run has left it
+        k delete ns "$NS" --ignore-not-found --wait=true >/dev/null 2>&1
+        k create ns "$NS" >/dev/null
+    fi
     trap 'k delete ns "$NS" --wait=false >/dev/null 2>&1' EXIT
     check "the namespace gets its default ServiceAccount" eventually 40 k get serviceaccount default -n "$NS"
 }
