@@ -27,6 +27,17 @@ raft_index libraft_snapshot_index(const struct raft *r)
     return r->trail.snapshot.index;
 }
 
+bool libraft_log_hides_snapshot(const struct raft *r)
+{
+    return r->trail.snapshot.index > 0 && r->trail.offset == 0;
+}
+
+void libraft_set_snapshot_trailing(struct raft *r, unsigned entries)
+{
+    bool keeps_first = r->commit_index > 1 && entries >= r->commit_index;
+    raft_set_snapshot_trailing(r, keeps_first ? (unsigned)r->commit_index - 1 : entries);
+}
+
 raft_index libraft_committed_change(const struct raft *r)
 {
     return r->configuration_committed_index;
@@ -78,6 +89,17 @@ raft_index libraft_log_offset(const struct raft *r)
 raft_index libraft_snapshot_index(const struct raft *r)
 {
     return r->log.snapshot.last_index;
+}
+
+bool libraft_log_hides_snapshot(const struct raft *r)
+{
+    (void)r; /* it sends the snapshot then */
+    return false;
+}
+
+void libraft_set_snapshot_trailing(struct raft *r, unsigned entries)
+{
+    raft_set_snapshot_trailing(r, entries);
 }
 
 raft_index libraft_committed_change(const struct raft *r)

@@ -23,6 +23,10 @@ raft_term libraft_term_of(const struct raft *r, raft_index index);
 /* The log in memory begins after this entry. */
 raft_index libraft_log_offset(const struct raft *r);
 raft_index libraft_snapshot_index(const struct raft *r);
+/* An empty member would be sent the log though there is a snapshot: see raft_guard_0_22.c, 7. */
+bool libraft_log_hides_snapshot(const struct raft *r);
+/* For the snapshot that is being taken: so many entries stay in the log, if they do not hide it. */
+void libraft_set_snapshot_trailing(struct raft *r, unsigned entries);
 /* Where the log has the latest change of membership that is known to be committed. */
 raft_index libraft_committed_change(const struct raft *r);
 /* As the leader: how far a member's log is known to be ours. 0 if we do not lead. */

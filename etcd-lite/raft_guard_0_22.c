@@ -6,7 +6,10 @@
  *    rolling that back goes back too far. -> deliver_in_pieces: each change comes first in its
  *    message, when all before it is applied.
  * 6. When a message cannot be sent at once, it does not apply what has just been committed. ->
- *    raft_guard_send tells it as if it had been sent and lost. */
+ *    raft_guard_send tells it as if it had been sent and lost.
+ * 7. As long as its log has the first entry, it sends an empty member the log and no snapshot. But
+ *    the data of a restored cluster are in the snapshot alone. -> without_first_entry, which an
+ *    empty member refuses, until raft_snapshot.c has cut that entry off. */
 #include "etcd-lite/raft_guard.h"
 #include <string.h>
 
@@ -66,10 +69,24 @@ static void deliver_in_pieces(struct raft_guard *g, struct raft_io *io,
     raft_free(a->entries);
 }
 
+static struct raft_message without_first_entry(const struct raft *r, struct raft_message m)
+{
+    struct raft_append_entries *a = &m.append_entries;
+    if (m.type != RAFT_APPEND_ENTRIES || a->prev_log_index > 0 || a->n_entries == 0 ||
+        !libraft_log_hides_snapshot(r))
+        return m;
+    a->prev_log_index = 1;
+    a->prev_log_term = a->entries[0].term;
+    a->entries++;
+    a->n_entries--;
+    return m;
+}
+
 int raft_guard_send(struct raft_guard *g, struct raft_io *io, struct raft_io_send *req,
                     const struct raft_message *m, raft_io_send_cb cb)
 {
-    int rc = g->io_send(io, req, m, cb);
+    struct raft_message sent = without_first_entry(g->raft, *m);
+    int rc = g->io_send(io, req, &sent, cb);
     if (rc != 0 && cb)
         cb(req, rc);
     return 0;

@@ -184,7 +184,7 @@ static int on_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigne
         return RAFT_BUSY;
     *bufs = NULL;
     *n_bufs = 0;
-    raft_set_snapshot_trailing(&s->raft, trailing(sn));
+    libraft_set_snapshot_trailing(&s->raft, trailing(sn));
     raft_set_snapshot_threshold(&s->raft, NEVER);
     sn->log_bytes = sn->log_entries = 0;
     sn->saved_ms = server_now_ms();
@@ -361,6 +361,8 @@ static void rest(void *unused)
 void snapshots_tick(struct snapshots *sn, int64_t now_ms)
 {
     fetch_tick(sn->fetch, now_ms);
+    if (!sn->changes && libraft_log_hides_snapshot(&sn->server->raft))
+        raft_set_snapshot_threshold(&sn->server->raft, 1);
     if (now_ms - sn->rested_ms > REST_MS && !sn->server->stopping) {
         sn->rested_ms = now_ms;
         server_offload(sn->server, rest, NULL);

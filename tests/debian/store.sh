@@ -61,4 +61,20 @@ check "each opens the other's data directory" eventually 20 healthy 1 2 3
 check_equal "with all that was written" "1200 1200 1200" "$(count 1) $(count 2) $(count 3)"
 check "and goes on writing" eval 'put 1 g 50 && put 2 h 50 && put 3 i 50'
 same "all have the same in the end"
+
+# What was restored is in no entry of the log.
+store_kill 1 2 3
+add() { post "$1" cluster/member/add "{\"peerURLs\":[\"$(peer "$2")\"]}" | grep -q '"member"'; }
+joins_restored() { # HERE|THERE N HERE|THERE N: a cluster of the first alone gets the second
+    "${!1}" restore "$DIR/m1" --name "m$2" --data-dir "$DIR/m$2" --initial-cluster "$(cluster "$2")" --initial-cluster-token "$DIR" \
+        --initial-advertise-peer-urls "$(peer "$2")" 2>>"$DIR/m$2.log"
+    STORE_CLUSTER=$2 start "$1" "$2"
+    eventually 20 add "$2" "$4"
+    STORE_CLUSTER="$2 $4" STORE_PROGRAM=${!3} store_start "$4" --initial-cluster-state existing
+    eventually 20 healthy "$4"
+    check_equal "a member that joins a restored one of ${1,,} gets what was restored" 1350 "$(count "$4")"
+    store_kill "$2" "$4"
+}
+joins_restored HERE 4 THERE 5
+joins_restored THERE 6 HERE 7
 finish
