@@ -2,6 +2,7 @@
 #include <dlfcn.h>
 #include <pthread.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <string.h>
 #include "common/mem.h"
 
@@ -22,6 +23,7 @@ static const struct {
 
 static struct libcurl library;
 static bool loaded;
+static uint64_t (*set_tls_options)(void *context, uint64_t options); /* of the OpenSSL that libcurl brings */
 
 static void load_libcurl(void)
 {
@@ -35,7 +37,9 @@ static void load_libcurl(void)
             return;
         memcpy((char *)&library + functions[i].at, &found, sizeof found);
     }
-    void *found = dlsym(handle, "curl_global_init");
+    void *found = dlsym(handle, "SSL_CTX_set_options");
+    memcpy(&set_tls_options, &found, sizeof found);
+    found = dlsym(handle, "curl_global_init");
     memcpy(&init, &found, sizeof found);
     loaded = init && init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
 }
@@ -47,4 +51,18 @@ const struct libcurl *libcurl_load(struct error **err)
     if (!loaded)
         error_setf(err, "libcurl.so.4 is not to be had on this machine (Debian's package libcurl4)");
     return loaded ? &library : NULL;
+}
+
+static CURLcode ignore_unexpected_eof(CURL *easy, void *context, void *unused)
+{
+    enum { SSL_OP_IGNORE_UNEXPECTED_EOF = 1 << 7 }; /* OpenSSL 3 */
+    (void)easy, (void)unused;
+    set_tls_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    return CURLE_OK;
+}
+
+void libcurl_allow_abrupt_close(const struct libcurl *curl, CURL *easy)
+{
+    if (set_tls_options)
+        curl->easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, ignore_unexpected_eof);
 }

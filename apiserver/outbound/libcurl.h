@@ -26,3 +26,6 @@ struct libcurl {
 };
 /* NULL with an error when this machine has none. Any thread. */
 const struct libcurl *libcurl_load(struct error **err);
+/* A server that closes without TLS's close_notify has ended its answer, as for Go's client: Python's http.server does so, and gives
+ * no length. An answer that is shorter than it said still fails. */
+void libcurl_allow_abrupt_close(const struct libcurl *curl, CURL *easy);

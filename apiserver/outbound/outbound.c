@@ -98,6 +98,7 @@ static void set_pem(const struct libcurl *curl, CURL *easy, CURLoption option, c
 
 static void set_tls(const struct libcurl *curl, CURL *easy, const struct outbound_call *c)
 {
+    libcurl_allow_abrupt_close(curl, easy);
     if (c->authority) {
         set_pem(curl, easy, CURLOPT_CAINFO_BLOB, c->authority);
         curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);

@@ -134,6 +134,8 @@ try() { # PATH, what is wanted, kind, seconds
 failed='failed calling webhook "[a-z]*.e2e.skiff.dev": '
 try hang "$failed"'failed to call webhook: Post "https://hooks.*\.svc:443/hang\?timeout=1s": context deadline exceeded' Validating 1
 try die "$failed"'failed to call webhook: Post .*: EOF'
+try cut "$failed"'failed to call webhook: Post .*: unexpected EOF'
+try unframed 'configmap/unframed created'
 try error "$failed"'failed to call webhook: an error on the server \("it does not work today"\) has prevented the request from succeeding'
 try page "$failed"'failed to call webhook: .*invalid character .<. looking for beginning of value'
 try empty "$failed"'failed to call webhook: 0-length response'

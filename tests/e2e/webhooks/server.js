@@ -47,6 +47,11 @@ const broken = {
   empty: (res) => res.end(),
   huge: (res) => { const mb = Buffer.alloc(1 << 20, ' '); let n = 64; const more = () => n-- ? res.write(mb, more) : res.end(); more() },
 }
+// Answers after which the connection is closed without TLS's farewell, as Python's http.server does it.
+const abrupt = {
+  unframed: (body) => `HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n${body}`,
+  cut: (body) => `HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: ${body.length + 1}\r\n\r\n${body}`,
+}
 
 function answer(req, res) {
   const name = req.url.split('?')[0].slice(1)
@@ -61,9 +66,11 @@ function answer(req, res) {
     calls[name] = (calls[name] || 0) + 1
     const review = last[name] = JSON.parse(Buffer.concat(parts))
     if (broken[name]) return broken[name](res)
-    const response = { uid: review.request.uid, ...(conversion[name] ? conversion[name](review.request) : { allowed: true, ...admission[name](review.request) }) }
+    const response = { uid: review.request.uid, ...(conversion[name] ? conversion[name](review.request) : { allowed: true, ...admission[name]?.(review.request) }) }
+    const body = JSON.stringify({ apiVersion: review.apiVersion, kind: review.kind, response })
+    if (abrupt[name]) return req.socket.write(abrupt[name](body), () => req.socket.destroy())
     res.setHeader('Content-Type', 'application/json')
-    res.end(JSON.stringify({ apiVersion: review.apiVersion, kind: review.kind, response }))
+    res.end(body)
   })
 }
 const tls = { key: fs.readFileSync('/server/tls.key'), cert: fs.readFileSync('/server/tls.crt') }
