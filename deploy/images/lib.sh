@@ -83,7 +83,7 @@ copy_libraries_of() {
 # unpack_packages ROOTFS PACKAGE...: Debian packages with what they depend on, less what only their installation and other packages need:
 # interpreters of scripts, compilers, accounts. Into a fresh root, before anything else: the C library is theirs. Nothing is installed here.
 unpack_packages() {
-    local folder=$1.packages packages package
+    local folder=$1.packages packages package link
     rm -rf "$folder" && mkdir -m 755 "$folder"
     packages=$(packages_with_libraries "${@:2}")
     # The package lists may be absent or old.
@@ -98,6 +98,10 @@ unpack_packages() {
     fi
     for package in "$folder"/*.deb; do
         dpkg -x "$package" "$1"
+    done
+    # From Debian 13 on all lies below /usr, and programs still ask for their loader in /lib64.
+    for link in lib lib64; do
+        [[ -e $1/$link || ! -e $1/usr/$link ]] || ln -s "usr/$link" "$1/$link"
     done
     rm -rf "$folder" "$1"/usr/share/{doc,info,lintian,locale,man} "$1"/etc/{init.d,systemd} "$1"/{,usr/}lib/systemd
 }
