@@ -84,6 +84,12 @@ check "its API is ready" eventually 30 api_ready_on cp-2
 comes_to "the store has three members" '^3$' bash -c "deploy/host cp-2 etcdctl member list | grep -c started"
 healthy() { deploy/host cp-2 etcdctl endpoint health --cluster; }
 check "all of them healthy" eventually 20 healthy
+same_data() { # at a revision that all have
+    local revision
+    revision=$(deploy/host cp-2 etcdctl get none -w json | jq .header.revision)
+    deploy/host cp-2 etcdctl endpoint hashkv --cluster --rev "$revision" -w json | jq -e 'length == 3 and (map(.HashKV.hash) | unique | length) == 1'
+}
+check "the new one has what the others have, the restored data too" eventually 10 same_data
 errors() { cat build/cluster/hosts/cp-*/log/etcd-lite/current | grep -c '^[EW]'; }
 sleep 3 # what would be logged each second
 quiet() { local first; first=$(errors); sleep 3; [ "$first" = "$(errors)" ]; } # a stall or an election is logged, too, but once
