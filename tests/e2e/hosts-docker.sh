@@ -12,11 +12,13 @@ export HOSTS=docker HOST_MTU=1400 INGRESS_PORT=8088
 deploy/up >build/cluster.log 2>&1 &
 up=$!
 started() { docker_ ps -q | grep -c . | grep -qx 5; }
+started_or_ended() { started || ! kill -0 "$up"; }
 docker_() { command docker --host "unix://$PWD/build/cluster/run/docker.sock" "$@"; }
-check "five containers" eventually 120 started
+eventually 120 started_or_ended
+check "five containers" started || { tail build/cluster.log; finish; exit; }
 kill -KILL "$up"
 { wait "$up"; } 2>/dev/null
-check "up again after a run that was killed" deploy/up
+check "up again after a run that was killed" deploy/up || { finish; exit; }
 check_output "each copy of the demo answers through port-forward, ingress and Service" 'my-nest-app.local:8088/: Hello from my-nest-app-' printf '%s' "$LAST_OUTPUT"
 check_equal "the containers are the hosts" "cp-1 cp-2 cp-3 worker-1 worker-2" "$(docker_ ps --format '{{.Names}}' | sed 's/^skiff-//' | sort | xargs)"
 check_output "nodes are Ready at their containers' addresses" '^worker-1=10.89.0.21=True worker-2=10.89.0.22=True' k get nodes \
