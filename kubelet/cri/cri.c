@@ -11,6 +11,7 @@
 #include "kubelet/cri/rpc.h"
 #include "kubelet/cri/rpc_message.h"
 #include "kubelet/metrics.h"
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -447,14 +448,25 @@ static bool remove_container(const struct cri *c, const char *id, struct error *
     return answer != NULL;
 }
 
-/* Refused for one that runs. */
-static bool delete_task(const struct cri *c, const char *id)
+#define TASKS "/containerd.services.tasks.v1.Tasks/"
+
+static bool call_tasks(const struct cri *c, const char *method, const void *request)
 {
-    Containerd__Services__Tasks__V1__DeleteTaskRequest request = CONTAINERD__SERVICES__TASKS__V1__DELETE_TASK_REQUEST__INIT;
-    request.container_id = (char *)id;
-    cleanup_answer void *answer = call_runtime(c, "/containerd.services.tasks.v1.Tasks/Delete", &request,
-                                               &containerd__services__tasks__v1__delete_response__descriptor, CALL_TIMEOUT_MS, NULL);
+    cleanup_answer void *answer = call_runtime(c, method, request, &containerd__services__tasks__v1__task_response__descriptor,
+                                               CALL_TIMEOUT_MS, NULL);
     return answer != NULL;
+}
+
+void cri_end_forgotten_task(const struct cri *c, const char *id)
+{
+    Containerd__Services__Tasks__V1__KillRequest kill_all = CONTAINERD__SERVICES__TASKS__V1__KILL_REQUEST__INIT;
+    Containerd__Services__Tasks__V1__TaskRequest task = CONTAINERD__SERVICES__TASKS__V1__TASK_REQUEST__INIT;
+    kill_all.container_id = task.container_id = (char *)id;
+    kill_all.signal = SIGKILL;
+    kill_all.all = true;
+    if (call_tasks(c, TASKS "Kill", &kill_all))
+        call_tasks(c, TASKS "Wait", &task);
+    call_tasks(c, TASKS "Delete", &task); /* unless containerd has done so by now */
 }
 
 bool cri_remove_container(const struct cri *c, const char *id, struct error **err)
@@ -462,10 +474,9 @@ bool cri_remove_container(const struct cri *c, const char *id, struct error **er
     struct error *failure = NULL;
     if (remove_container(c, id, &failure))
         return true;
-    /* When a kubelet dies during StartContainer, containerd may make the task and forget it. It then refuses to remove the
-     * container until it is restarted itself. */
-    if (strstr(error_message(failure), "cannot delete running task") && delete_task(c, id)) {
+    if (strstr(error_message(failure), "cannot delete running task")) {
         error_free(failure);
+        cri_end_forgotten_task(c, id);
         return remove_container(c, id, err);
     }
     error_move(err, failure);

@@ -101,6 +101,9 @@ bool cri_create_container(const struct cri *c, const char *sandbox_id, cri_conta
                           cri_sandbox_config *sandbox_config, char **id, struct error **err);
 bool cri_start_container(const struct cri *c, const char *id, struct error **err);
 bool cri_stop_container(const struct cri *c, const char *id, int64_t grace_seconds, struct error **err);
+/* When a kubelet dies during StartContainer, containerd may run the container's task and yet tell of a start that failed. Nothing in CRI
+ * ends that task, and the container cannot be removed. Harmless where there is none, or another runtime. */
+void cri_end_forgotten_task(const struct cri *c, const char *id);
 bool cri_remove_container(const struct cri *c, const char *id, struct error **err);
 bool cri_update_resources(const struct cri *c, const char *id, cri_resources *resources, struct error **err);
 /* Output (stdout, then stderr) is appended, at most some 16 KB of it. A timeout is error 504. */

@@ -288,18 +288,21 @@ static void end_orphan(void *arg)
     cleanup_runtime_sandboxes struct runtime_sandboxes sandboxes = {0};
     cleanup_runtime_containers struct runtime_containers containers = {0};
     cleanup_pod struct pod *p = pods_find_uid(k, j->uid); /* it may have come meanwhile */
-    bool ok = !p && cri_list_sandboxes(&k->cri, j->uid, &sandboxes, NULL) &&
-              cri_list_containers(&k->cri, j->uid, &containers, NULL);
+    cleanup_error struct error *err = NULL;
+    bool ok = !p && cri_list_sandboxes(&k->cri, j->uid, &sandboxes, &err) &&
+              cri_list_containers(&k->cri, j->uid, &containers, &err);
     for (size_t i = 0; ok && i < containers.count; i++) {
         if (containers.items[i].state == CONTAINER_RUNNING)
             cri_stop_container(&k->cri, containers.items[i].id, GRACE, NULL);
-        ok = cri_remove_container(&k->cri, containers.items[i].id, NULL);
+        ok = cri_remove_container(&k->cri, containers.items[i].id, &err);
     }
     for (size_t i = 0; ok && i < sandboxes.count; i++)
-        ok = cri_stop_sandbox(&k->cri, sandboxes.items[i].id, NULL) &&
-             cri_remove_sandbox(&k->cri, sandboxes.items[i].id, NULL);
+        ok = cri_stop_sandbox(&k->cri, sandboxes.items[i].id, &err) &&
+             cri_remove_sandbox(&k->cri, sandboxes.items[i].id, &err);
     if (ok)
         log_info("Removed a pod that is not in the API any more", "uid", j->uid);
+    else if (err)
+        log_warn("Could not remove a pod that is not in the API any more", "uid", j->uid, "err", error_message(err));
     free(j->uid);
     free(j);
 }

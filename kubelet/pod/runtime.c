@@ -111,6 +111,8 @@ bool pod_refresh_runtime(struct pod *p, struct error **err)
         if (!ask_status(cri, c))
             continue;
         if (c->state == CONTAINER_EXITED) {
+            if (c->reason && strcmp(c->reason, "StartError") == 0)
+                cri_end_forgotten_task(cri, c->id); /* or it would run beside its successor */
             read_termination_message(c);
             logs_container_ended(c->id);
         }

@@ -126,7 +126,8 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
         if (want->kind == CONTAINER_INIT)
             started = true;
     } else if (c && c->state == CONTAINER_EXITED) {
-        if ((blocked || pod_container_is_replaced(s, c)) && !in->terminal) {
+        bool stays_ended = want->kind >= CONTAINER_MAIN && !container_restarts(in->pod, want, c->exit_code);
+        if (((blocked && !stays_ended) || pod_container_is_replaced(s, c)) && !in->terminal) {
             state = waiting(blocked ? blocked : idle, blocked ? s->waiting_message : NULL);
             last = terminated(in, c);
         } else {

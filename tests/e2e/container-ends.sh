@@ -122,6 +122,20 @@ id=$(field forgotten '{.status.containerStatuses[0].containerID}')
 check "and has a task again" on $HOST ctr -n k8s.io tasks start --detach --null-io "${id#*://}"
 check "its pod can be deleted" kn delete pod forgotten --timeout=30s
 check_fails "and nothing of it stays" on $HOST ctr -n k8s.io containers info "${id#*://}"
+# The same with one that runs on, though its start has failed.
+pod_of ghost Never "volumes: [{name: late, emptyDir: {}}], containers: [{name: ghost, image: $BUSYBOX, command: [/late/sleep, '54321'],
+    volumeMounts: [{name: late, mountPath: /late}]}, {name: long, image: $BUSYBOX, command: [sleep, '100000'], volumeMounts: [{name: late, mountPath: /late}]}]"
+comes_to "a container could not start" '^Running ghost=0,terminated long=0,running$' runs ghost
+id=$(field ghost '{.status.containerStatuses[0].containerID}')
+kn exec ghost -c long -- ln -s /bin/busybox /late/sleep
+ghosts() { on $HOST pgrep -fc '^/late/sleep 54321$'; }
+haunt() { on $HOST ctr -n k8s.io tasks start --detach --null-io "${id#*://}" && [ "$(ghosts)" = 1 ]; }
+check "and runs all the same" haunt
+on $HOST pkill -9 -x kubelet
+comes_to "the next kubelet ends it" '^0$' ghosts
+check "it runs once more" eventually 10 haunt
+check "its pod can be deleted" kn delete pod ghost --timeout=30s
+check_equal "and takes it along" 0 "$(ghosts)"
 
 # --- without root
 kn apply -f - >/dev/null <<YAML

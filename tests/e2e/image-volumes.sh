@@ -56,7 +56,11 @@ snapshots_of() { ctr snapshots ls | grep -c "$1"; }
 left_of() { # uid
     echo "$(mounts_of "$1") mounts, $(snapshots_of "$1") snapshots, $(on $HOST sh -c "ls -d /var/lib/kubelet/pods/$1 2>/dev/null | wc -l") folders"
 }
-nothing_left() { [ "$(left_of "$1")" = "0 mounts, 0 snapshots, 0 folders" ]; }
+nothing_left() { # uid
+    local left
+    left=$(left_of "$1")
+    [ "$left" = "0 mounts, 0 snapshots, 0 folders" ] || { echo "$left"; grep -F "$1" build/cluster/hosts/$HOST/log/kubelet/current | tail -n 3; false; }
+}
 
 # --- what is seen
 both='[{name: one, image: {reference: "skiff.local/e2e-one:1"}}, {name: two, image: {reference: "skiff.local/e2e-two:1", pullPolicy: Never}}]'
