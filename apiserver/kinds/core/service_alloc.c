@@ -101,16 +101,30 @@ static bool holds_port(const cJSON *service, int64_t port)
     return json_int(service, "spec.healthCheckNodePort", 0) == port;
 }
 
-static bool pick_port(const struct service_pool *p, const cJSON *service, int64_t *out,
-                      struct error **err)
+static bool pick_port_among(const struct service_pool *p, const cJSON *service, int64_t first,
+                            int64_t n, int64_t *out)
 {
-    int64_t n = service_port_last() - service_port_first() + 1;
-    int64_t start = (int64_t)random_below((uint64_t)n);
+    int64_t start = n > 0 ? (int64_t)random_below((uint64_t)n) : 0;
     for (int64_t i = 0; i < n; i++) {
-        *out = service_port_first() + (start + i) % n;
+        *out = first + (start + i) % n;
         if (!(p->ports && p->ports[*out]) && !holds_port(service, *out))
             return true;
     }
+    return false;
+}
+
+/* The lowest ports (30000 to 30085 of the usual range) are for manifests that name theirs: they are
+ * chosen only when all others are taken. */
+static bool pick_port(const struct service_pool *p, const cJSON *service, int64_t *out,
+                      struct error **err)
+{
+    enum { BAND_MIN = 16, BAND_MAX = 128, BAND_SHARE = 32 };
+    int64_t first = service_port_first(), n = service_port_last() - first + 1;
+    int64_t band = n / BAND_SHARE;
+    band = n <= BAND_MIN ? 0 : band < BAND_MIN ? BAND_MIN : band > BAND_MAX ? BAND_MAX : band;
+    if (pick_port_among(p, service, first + band, n - band, out) ||
+        pick_port_among(p, service, first, band, out))
+        return true;
     error_set(err, 500, "InternalError",
               "Internal error occurred: failed to allocate a nodePort: range is full");
     return false;

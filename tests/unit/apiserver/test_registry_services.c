@@ -395,6 +395,22 @@ static void *creator_main(void *arg)
     return NULL;
 }
 
+START_TEST(test_low_ports_are_chosen_last)
+{
+    configure("10.96.0.0/24", "30000-30019");
+    for (int i = 0; i < 6; i++) {
+        cleanup_free char *name = mem_printf("chosen-%d", i);
+        struct error *err = NULL;
+        struct stored *s = create(0, name, "NodePort", NULL, 0, &err);
+        ck_assert_msg(s != NULL, "%s", error_message(err));
+        cleanup_json cJSON *json = json_parse(s->json, s->len, NULL);
+        int64_t port = json_int(json_path(json, "spec.ports")->child, "nodePort", 0);
+        ck_assert_msg(i < 4 ? port >= 30016 : port < 30016, "Service %d got port %d", i, (int)port);
+        stored_unref(s);
+    }
+}
+END_TEST
+
 /* Many creators, ranges that are just large enough: every address and port goes to one Service. */
 START_TEST(test_concurrent)
 {
@@ -481,6 +497,7 @@ int main(void)
     tcase_add_test(t, test_dual_stack);
     tcase_add_test(t, test_more_ranges);
     tcase_add_test(t, test_no_address);
+    tcase_add_test(t, test_low_ports_are_chosen_last);
     tcase_add_test(t, test_concurrent);
     suite_add_tcase(s, t);
     return suite_run(s);
