@@ -3,7 +3,7 @@
 #   make package        build/skiff_VERSION_amd64.deb; make install DESTDIR=... PREFIX=/usr: the same files without a package manager
 #   make test / bench   all tests / figures beside the peers (make test SUITE='unit e2e-flow' runs some)
 #   make test-vm        a virtual machine beside other hosts, and three on their own (long, where KVM does not run)
-#   make test-debian    builds and tests on the other Debian release of the two supported, with a store of members of both, and a first start on each
+#   make test-debian    builds and tests on the other Debian release of the two supported, all of make test too; a store of members of both, a first start on each
 #   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; takes long)
 #   make chaos          half an hour of faults for the store
 #   make SAN=1          AddressSanitizer + UBSan build, under build/san/

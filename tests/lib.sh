@@ -112,6 +112,18 @@ patiently() {
     "${words[@]}"
 }
 
+# add_checks_of COMMAND...: runs another suite; its last sums count as ours, and a failure where it has none.
+add_checks_of() {
+    local output ok bad
+    output=$(mktemp)
+    "$@" | tee "$output"
+    read -r ok _ bad _ < <(tail -n 1 "$output")
+    rm -f "$output"
+    [[ $ok$bad =~ ^[0-9]+$ ]] || ok=0 bad=1
+    PASSED=$((PASSED + ok))
+    FAILED=$((FAILED + bad))
+}
+
 finish() {
     printf '%d passed, %d failed\n' "$PASSED" "$FAILED"
     [ "$FAILED" -eq 0 ] && [ "$PASSED" -gt 0 ]
