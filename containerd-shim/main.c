@@ -84,7 +84,7 @@ static int start(const struct flags *flags)
 {
     cleanup_error struct error *err = NULL;
     struct bundle bundle;
-    char address[ADDRESS_SIZE];
+    char address[ADDRESS_SIZE] = "";
     int listening = -1;
     if (bundle_read(&bundle, ".", &err)) {
         address_of(flags->address, flags->namespace, bundle.group ? bundle.group : flags->id,

@@ -10,7 +10,7 @@ PORT=${PORT:-31300} WATCHERS=${WATCHERS:-1000} EVENTS=${EVENTS:-200}
 work=$(mktemp -d)
 CP_DIR=$work/cp CP_PORT=$PORT CP_STORE=${STORE:-lite} API=https://127.0.0.1:$((PORT + 10))
 mkdir -p "$CP_DIR"
-token=$(head -c 16 /dev/urandom | xxd -p)
+token=$(openssl rand -hex 16)
 echo "$token,bench,1,\"system:masters\"" >"$CP_DIR/tokens.csv"
 CP_APISERVER_FLAGS=(--token-auth-file="$CP_DIR/tokens.csv")
 control_plane_pki "$CP_DIR/pki"

@@ -149,8 +149,8 @@ shown() { on worker-1 sh -c "openssl s_client -connect ${AT:-$IP:443} -servernam
 POD_PORT=8443 await_each 'CN ?= ?one$' shown one.test
 POD_PORT=8443 await_each 'CN ?= ?wild$' shown x.many.test
 await_each 308 status one.test /
-check_output "a certificate by SNI" 'CN = one$' eventually_output 5 'CN = one$' shown one.test
-check_output "a wildcard one" 'CN = wild$' shown x.many.test
+check_output "a certificate by SNI" 'CN ?= ?one$' eventually_output 5 'CN ?= ?one$' shown one.test
+check_output "a wildcard one" 'CN ?= ?wild$' shown x.many.test
 check_output "the default one for other hosts" 'Fake Certificate' shown paths.test
 check_output "also where the Secret is missing" 'Fake Certificate' shown lost.test
 comes_to "which an event tells" 'Warning +Certificate .*"e2e-ingress/lost" for "lost.test" is not used: it was not found' kn describe ingress tls

@@ -27,9 +27,10 @@ function normal(v) {
 }
 function comparable([status, text], how) {
     if (status === 412) status = 400; // gateways of etcd before 3.5 map FailedPrecondition so
-    if (how === 'status') return String(status);
+    if (how === 'status' || how === 'refused') return String(status);
     try {
         const answer = JSON.parse(text);
+        if (answer.error === answer.message) delete answer.error; // Debian's etcd 3.5 says it once only
         if (how === 'headless') delete answer.header; // etcd before 3.5 sends none here
         return status + ' ' + JSON.stringify(normal(answer));
     } catch {
@@ -144,7 +145,7 @@ const fixed = [
     ['/v3/kv/txn', {}],
     ['/v3/kv/txn', { success: [{}] }],
     ['/v3/kv/txn', { compare: [{}] }],
-    ['/v3/kv/txn', { compare: [{ key: a, target: 'WHAT' }] }, 'status'],
+    ['/v3/kv/txn', { compare: [{ key: a, target: 'WHAT' }] }, 'refused'],
     ['/v3/kv/txn', { success: [{ request_put: { key: a } }, { request_put: { key: a } }] }],
     ['/v3/kv/txn', { success: [{ request_put: { key: a } }, { request_delete_range: { key: a } }] }],
     ['/v3/kv/txn', { success: [{ request_put: { key: a } }, { request_delete_range: { key: b64('0'), range_end: b64('\0') } }] }],
@@ -156,7 +157,7 @@ const fixed = [
 let passed = 0, failed = 0;
 async function same([path, body, only]) {
     const [theirs, ours] = (await Promise.all([post(etcdPort, path, body), post(ourPort, path, body)])).map((r) => comparable(r, only));
-    if (theirs === ours) {
+    if (ours === (only === 'refused' ? '400' : theirs)) { // as by etcd 3.4; Debian's 3.5 passes over an unknown name
         passed++;
     } else if (++failed <= 10) {
         console.log(`FAILED: ${path} ${JSON.stringify(body)}\n  etcd: ${theirs.slice(0, 600)}\n  ours: ${ours.slice(0, 600)}`);

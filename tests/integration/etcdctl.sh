@@ -248,7 +248,8 @@ E put big <"$DIR/big" >/dev/null
 rev=$(E get k1 -w json | jq .header.revision)
 catch_up 2
 like "snapshot save" "$(one 2 snapshot save "$DIR/backup")" "*Snapshot saved at $DIR/backup"
-check "snapshot status" "$(E snapshot status "$DIR/backup" -w json | jq .revision)" "$rev"
+status_of() { etcdctl snapshot status "$1" -w json 2>/dev/null | jq -c "$2"; } # FILE FILTER; from 3.5 on it warns that etcdutl does this
+check "snapshot status" "$(status_of "$DIR/backup" .revision)" "$rev"
 # The same as a stream of JSON documents.
 "${CURL[@]}" "https://127.0.0.1:$((PORT + 2))/v3/maintenance/snapshot" -d '{}' >"$DIR/backup.json"
 while read -r blob; do base64 -d <<<"$blob"; done < <(jq -r .result.blob "$DIR/backup.json") >"$DIR/backup2"
@@ -256,8 +257,7 @@ check "a snapshot as JSON, in pieces" "$(jq -s 'length > 10' "$DIR/backup.json")
 check "the bytes that remain" "$(jq -r '.result.remaining_bytes // "0"' "$DIR/backup.json" | head -n 1)" \
     $(($(stat -c %s "$DIR/backup2") - 32 - 131072))
 check "its end is its SHA-256" "$(tail -c 32 "$DIR/backup2" | od -An -v -tx1 | tr -d ' \n')" "$(head -c -32 "$DIR/backup2" | sha256sum | cut -d' ' -f1)"
-check "its status" "$(E snapshot status "$DIR/backup2" -w json | jq -c '[.revision, .totalKey]')" \
-    "$(E snapshot status "$DIR/backup" -w json | jq -c '[.revision, .totalKey]')"
+check "its status" "$(status_of "$DIR/backup2" '[.revision, .totalKey]')" "[$rev,$(status_of "$DIR/backup" .totalKey)]"
 # One who goes away half-way, or reads nothing, harms nobody.
 timeout 1 "${CURL[@]}" --limit-rate 1k "https://127.0.0.1:$((PORT + 2))/v3/maintenance/snapshot" -d '{}' >/dev/null
 "${CURL[@]}" "https://127.0.0.1:$((PORT + 2))/v3/maintenance/snapshot" -d '{}' | head -c 1000 >/dev/null

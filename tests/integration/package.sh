@@ -23,7 +23,7 @@ machine_with_package() {
 }
 check "it installs with Debian's own packages alone" machine_with_package "${1:-}" || { finish; exit; }
 check "make install lays out the same files" deploy/package/files "$work/installed"
-files() { find "$1" -type f,l -path '*skiff*' -not -path '*/dpkg/*' -printf '%P\n' | sort; }
+files() { env --chdir="$1" find . -type f,l -path '*skiff*' -not -path '*/dpkg/*' -printf '%P\n' | sort; }
 check_equal "as the package does" "$(files "$work/installed/usr")" "$(files "$work/root/usr")"
 
 cat >"$work/root/session" <<'EOF'

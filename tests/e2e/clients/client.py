@@ -4,7 +4,7 @@ import os
 import threading
 import time
 
-from kubernetes import client, config, dynamic, utils, watch
+from kubernetes import __version__ as kubernetes_version, client, config, dynamic, utils, watch
 from kubernetes.client.rest import ApiException
 from kubernetes.stream import portforward, stream
 
@@ -102,8 +102,9 @@ s = services.create(namespace=NS, body={"metadata": {"name": "python-s"}, "spec"
 check("the dynamic client creates a service", s.spec.clusterIP.startswith("10.96."), s.spec.clusterIP)
 check("and finds it", services.get(name="python-s", namespace=NS).spec.ports[0].targetPort == 80)
 services.delete(name="python-s", namespace=NS)
-# This release of the client sends such a body only as text.
-applied = services.server_side_apply(namespace=NS, name="python-s", field_manager="python", body=json.dumps({
+# Debian 12's release of the client sends such a body only as text; that of Debian 13 makes JSON of whatever it gets.
+as_body = json.dumps if kubernetes_version.startswith("22.") else dict
+applied = services.server_side_apply(namespace=NS, name="python-s", field_manager="python", body=as_body({
     "apiVersion": "v1", "kind": "Service", "metadata": {"name": "python-s"}, "spec": {"ports": [{"port": 81}], "selector": {"a": "b"}}}))
 check("server-side apply", [(m.manager, m.operation) for m in applied.metadata.managedFields] == [("python", "Apply")], applied.metadata.managedFields)
 

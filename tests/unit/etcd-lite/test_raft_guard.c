@@ -228,7 +228,7 @@ static raft_time io_time(struct raft_io *io)
 /* Different for each, so that they don't stand for election together. */
 static int io_random(struct raft_io *io, int min, int max)
 {
-    return min + (max - min) * (int)((struct node *)io->impl - nodes) / (NODES + 1);
+    return min + (int)(((int64_t)max - min) * ((struct node *)io->impl - nodes) / (NODES + 1));
 }
 
 /* --- the state machine: counts --- */
