@@ -16,6 +16,7 @@
  * leader for such an index and waits until its own state has reached it. */
 
 #define ROUND_RETRY_MS 100
+#define ASK_RETRY_MS   500
 
 static void on_remote_done(struct server *s, struct op *op, enum kv_status status);
 
@@ -126,6 +127,12 @@ static void on_pong(struct server *s, uint64_t from, uint64_t round, bool same_t
 }
 
 /* --- as a follower --- */
+static bool send_question(struct server *s)
+{
+    s->asked_ms = server_now_ms();
+    return peers_send(s->peers, s->leader, FRAME_READ_INDEX, &s->asked_id, sizeof(s->asked_id));
+}
+
 static void ask_leader(struct server *s)
 {
     struct op_queue leases = {0}, all = {0};
@@ -142,8 +149,8 @@ static void ask_leader(struct server *s)
             queue_push(&s->asked, op);
     }
     if (!asked_any && s->asked.head) {
-        uint64_t id = ++s->asked_id;
-        s->asked_active = peers_send(s->peers, s->leader, FRAME_READ_INDEX, &id, sizeof(id));
+        s->asked_id++;
+        s->asked_active = send_question(s);
         if (!s->asked_active)
             queue_append(&s->retry, &s->asked);
     }
@@ -335,6 +342,10 @@ void reads_tick(struct server *s, int64_t now)
     for (size_t i = 0; i < ARRAY_LEN(queues); i++)
         queue_expire(s, queues[i], now);
     queue_append(&s->reads, &s->retry);
+    /* An answer may be lost with a connection whose end only the leader has seen; all later reads
+     * wait for it. The number stays: no read has joined the question since. */
+    if (s->asked_active && now - s->asked_ms >= ASK_RETRY_MS)
+        send_question(s);
     if (s->round_active && now - s->round_sent_ms >= ROUND_RETRY_MS) {
         if (node_is_leader(s))
             send_pings(s);

@@ -117,6 +117,7 @@ struct server {
     bool round_active;
     struct op_queue asked; /* being confirmed by the leader */
     uint64_t asked_id;
+    int64_t asked_ms;
     bool asked_active;
     struct op_queue asked_leases;
     uint64_t next_lease_id;
