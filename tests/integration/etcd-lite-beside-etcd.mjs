@@ -25,12 +25,12 @@ function normal(v) {
     const skip = ['cluster_id', 'member_id', 'raft_term'];
     return Object.fromEntries(Object.keys(v).filter((k) => !skip.includes(k)).sort().map((k) => [k, normal(v[k])]));
 }
-function comparable([status, text], how) {
+function comparable([status, text], how, ofEtcd) {
     if (status === 412) status = 400; // gateways of etcd before 3.5 map FailedPrecondition so
     if (how === 'status' || how === 'refused') return String(status);
     try {
         const answer = JSON.parse(text);
-        if (answer.error === answer.message) delete answer.error; // Debian's etcd 3.5 says it once only
+        if (ofEtcd && answer.message) answer.error ??= answer.message; // Debian's etcd 3.5 says it once only
         if (how === 'headless') delete answer.header; // etcd before 3.5 sends none here
         return status + ' ' + JSON.stringify(normal(answer));
     } catch {
@@ -156,7 +156,7 @@ const fixed = [
 
 let passed = 0, failed = 0;
 async function same([path, body, only]) {
-    const [theirs, ours] = (await Promise.all([post(etcdPort, path, body), post(ourPort, path, body)])).map((r) => comparable(r, only));
+    const [theirs, ours] = (await Promise.all([post(etcdPort, path, body), post(ourPort, path, body)])).map((r, i) => comparable(r, only, i === 0));
     if (ours === (only === 'refused' ? '400' : theirs)) { // as by etcd 3.4; Debian's 3.5 passes over an unknown name
         passed++;
     } else if (++failed <= 10) {
