@@ -1,5 +1,6 @@
 /* The corruption check. A comparison hashes our own store, asks all other members for their hash at
- * that revision, and is judged when the last has answered or time is up; there is one at a time.
+ * that revision, each as soon as there is a connection to it, and is judged when enough have
+ * answered or time is up; there is one at a time.
  * Hashes, also those that members and clients ask for, wait in one queue and are calculated one by
  * one in libuv's thread pool. */
 #include "etcd-lite/corruption.h"
@@ -12,6 +13,8 @@
 #include "etcd-lite/server_internal.h"
 
 #define ANSWER_MS       30000 /* calculating the sum of a large store takes seconds */
+#define CONNECT_MS      5000  /* a member that runs is connected by then */
+#define CATCH_UP_MS     30000 /* for a starting member to reach what others have not compacted */
 #define WAIT_APPLIED_MS 5000  /* a member that is asked may be a little behind */
 #define QUESTIONS_MAX   64    /* waiting, of other members */
 
@@ -34,6 +37,12 @@ struct question {
     int64_t revision, compact_revision, deadline_ms;
 };
 
+/* A member whose answer is missing. */
+struct awaited {
+    uint64_t member;
+    bool asked; /* on the connection that there is now */
+};
+
 enum { MODE_NONE, MODE_INITIAL, MODE_LEADER };
 struct corruption {
     struct server *server;
@@ -51,12 +60,14 @@ struct corruption {
     bool sent;
     uint64_t id;
     struct member_hash answers[MAX_MEMBERS]; /* ours first */
-    size_t n, asked;
-    uint64_t asked_members[MAX_MEMBERS];
-    int64_t revision, compact_revision, deadline_ms, began_ms;
+    struct awaited awaited[MAX_MEMBERS];
+    size_t n, n_awaited;
+    int64_t revision, compact_revision, began_ms, sent_ms;
     bool incomparable;
+    int64_t catch_up_to; /* another has compacted our revision: the oldest that it has; else 0 */
 
     bool initial_over;
+    int64_t catch_up_deadline_ms;
     int64_t checked_ms, checked_compaction;
 };
 
@@ -204,22 +215,42 @@ static void raise_alarm(struct corruption *c, uint64_t member)
                                          ALARM_ACTIVATE, (int64_t)member, ALARM_CORRUPT}});
 }
 
-static void conclude(struct corruption *c)
+static void log_initial_check(const struct corruption *c)
+{
+    if (c->n > 1)
+        log_info("This member's data are what others have", "members", log_int((long long)c->n - 1),
+                 "revision", log_int(c->revision), "ms", log_int(c->checked_ms - c->began_ms));
+    else if (c->server->raft.configuration.n > 1)
+        log_warn("This member's data could not be compared with any other's", "reason",
+                 c->incomparable ? "they do not have its revision" : "none has answered",
+                 "revision", log_int(c->revision));
+}
+
+static bool is_answer_due(const struct corruption *c)
+{
+    for (size_t i = 0; i < c->n_awaited; i++)
+        if (c->awaited[i].asked)
+            return true;
+    return false;
+}
+
+static void conclude(struct corruption *c, int64_t now)
 {
     struct server *s = c->server;
     int mode = c->mode;
     c->mode = MODE_NONE;
-    c->checked_ms = server_now_ms();
+    c->checked_ms = now;
     struct corruption_verdict v = corruption_judge(c->answers, c->n, s->raft.configuration.n);
-    if (c->n > 1 && c->asked == 0 && !c->incomparable)
+    if (c->n > 1 && !is_answer_due(c) && !c->incomparable)
         c->checked_compaction = c->compact_revision;
-    if (mode == MODE_INITIAL)
+    if (mode == MODE_INITIAL) {
+        if (!v.certain && c->catch_up_to && now < c->catch_up_deadline_ms)
+            return; /* once more when this member has caught up */
         c->initial_over = true;
+    }
     if (!v.differ) {
         if (mode == MODE_INITIAL)
-            log_info("This member's data are what others have", "members",
-                     log_int((long long)c->n - 1), "revision", log_int(c->revision), "ms",
-                     log_int(c->checked_ms - c->began_ms));
+            log_initial_check(c);
         return;
     }
     log_member_hashes(c);
@@ -258,15 +289,50 @@ static void count_answer(struct corruption *c, uint64_t member, uint32_t hash)
         c->answers[c->n++] = (struct member_hash){member, hash};
 }
 
+static bool has_heard_enough(const struct corruption *c, int64_t now)
+{
+    if (is_answer_due(c))
+        return now - c->sent_ms >= ANSWER_MS;
+    if (c->n_awaited == 0 || c->catch_up_to || now - c->sent_ms >= CONNECT_MS)
+        return true;
+    /* Some are not connected. A start does not wait for them if a majority decides without them;
+     * the leader does unless it has found something, for they may be the damaged ones. */
+    struct corruption_verdict v =
+        corruption_judge(c->answers, c->n, c->server->raft.configuration.n);
+    return v.certain && (v.differ || c->mode == MODE_INITIAL);
+}
+
+static void continue_comparison(struct corruption *c, int64_t now)
+{
+    uint64_t frame[3] = {c->id, (uint64_t)c->revision, (uint64_t)c->compact_revision};
+    for (struct awaited *a = c->awaited; a < c->awaited + c->n_awaited; a++)
+        if (!a->asked)
+            a->asked = peers_send(c->server->peers, a->member, FRAME_HASH, frame, sizeof(frame));
+    if (has_heard_enough(c, now))
+        conclude(c, now);
+}
+
+static struct awaited *find_awaited(struct corruption *c, uint64_t member)
+{
+    for (size_t i = 0; i < c->n_awaited; i++)
+        if (c->awaited[i].member == member)
+            return &c->awaited[i];
+    return NULL;
+}
+
 static void stop_waiting_for(struct corruption *c, uint64_t member)
 {
-    for (size_t i = 0; i < c->asked; i++)
-        if (c->asked_members[i] == member) {
-            c->asked_members[i] = c->asked_members[--c->asked];
-            break;
-        }
-    if (c->asked == 0 && c->sent)
-        conclude(c);
+    struct awaited *a = find_awaited(c, member);
+    if (a)
+        *a = c->awaited[--c->n_awaited];
+    continue_comparison(c, server_now_ms());
+}
+
+void corruption_peer_down(struct corruption *c, uint64_t member)
+{
+    struct awaited *a = find_awaited(c, member);
+    if (a)
+        a->asked = false;
 }
 
 static void on_answer(struct corruption *c, uint64_t from, const uint8_t *p, size_t len)
@@ -278,6 +344,8 @@ static void on_answer(struct corruption *c, uint64_t from, const uint8_t *p, siz
     if (frame_u64(p + 8) != KV_OK || (int64_t)frame_u64(p + 24) != c->revision ||
         compacted < c->compact_revision) {
         c->incomparable = true;
+        if (compacted > c->revision && compacted > c->catch_up_to)
+            c->catch_up_to = compacted;
         stop_waiting_for(c, from);
     } else if (compacted == c->compact_revision) {
         count_answer(c, from, hash);
@@ -319,25 +387,24 @@ static void on_own_sum(struct server *s, void *data, const struct store_hash *h)
     c->compact_revision = h->compact_revision;
     c->answers[0] = (struct member_hash){s->o.member_id, h->hash};
     c->n = 1;
-    c->deadline_ms = server_now_ms() + ANSWER_MS;
-    uint64_t frame[3] = {++c->id, (uint64_t)h->revision, (uint64_t)h->compact_revision};
-    for (unsigned i = 0; i < s->raft.configuration.n && c->asked < MAX_MEMBERS; i++) {
+    for (unsigned i = 0; i < s->raft.configuration.n && c->n_awaited < MAX_MEMBERS; i++) {
         uint64_t id = s->raft.configuration.servers[i].id;
-        if (id != s->o.member_id && peers_send(s->peers, id, FRAME_HASH, frame, sizeof(frame)))
-            c->asked_members[c->asked++] = id;
+        if (id != s->o.member_id)
+            c->awaited[c->n_awaited++] = (struct awaited){.member = id};
     }
+    c->id++;
     c->sent = true;
-    if (c->asked == 0)
-        conclude(c);
+    c->sent_ms = server_now_ms();
+    continue_comparison(c, c->sent_ms);
 }
 
 static void start_comparison(struct corruption *c, int mode, int64_t now)
 {
     c->mode = mode;
     c->sent = c->incomparable = false;
-    c->n = c->asked = 0;
+    c->n = c->n_awaited = 0;
+    c->catch_up_to = 0;
     c->began_ms = now;
-    c->deadline_ms = INT64_MAX;
     server_hash(c->server, 0, 0, on_own_sum, NULL);
 }
 
@@ -351,13 +418,21 @@ void corruption_on_frame(struct corruption *c, uint64_t from, uint64_t connectio
 }
 
 /* --- when --- */
+static void start_initial_comparison(struct corruption *c, int64_t now)
+{
+    if (!c->catch_up_deadline_ms)
+        c->catch_up_deadline_ms = now + CATCH_UP_MS;
+    if (mvcc_revision(c->server->state.kv) >= c->catch_up_to || now >= c->catch_up_deadline_ms)
+        start_comparison(c, MODE_INITIAL, now);
+}
+
 void corruption_work(struct corruption *c)
 {
     struct server *s = c->server;
     if (c->questions)
         look_at_questions(c, server_now_ms());
     if (!c->initial_over && c->mode == MODE_NONE && atomic_load(&s->ready))
-        start_comparison(c, MODE_INITIAL, server_now_ms());
+        start_initial_comparison(c, server_now_ms());
     if (c->initial_over && !atomic_load(&s->initial_check_over))
         server_note_initial_check(s);
 }
@@ -368,11 +443,11 @@ void corruption_tick(struct corruption *c, int64_t now)
     if (c->questions)
         look_at_questions(c, now);
     if (c->mode != MODE_NONE) {
-        if (c->sent && now >= c->deadline_ms)
-            conclude(c);
+        if (c->sent)
+            continue_comparison(c, now);
         return;
     }
-    if (!node_is_leader(s) || s->noop_applied != s->raft.current_term ||
+    if (!c->initial_over || !node_is_leader(s) || s->noop_applied != s->raft.current_term ||
         s->raft.configuration.n < 2 || state_has_alarm(&s->state, ALARM_CORRUPT))
         return;
     int64_t since = now - c->checked_ms;

@@ -4,7 +4,7 @@
  *  - The leader compares after compactions (--experimental-compact-hash-check-time), and every
  *    --experimental-corrupt-check-time; a difference raises the alarm CORRUPT.
  *  - A member that starts with --experimental-initial-corrupt-check compares before it serves
- *    clients; one that is damaged ends.
+ *    clients, if need be after it has caught up with their compaction; one that is damaged ends.
  * All on the raft thread, but for the sums. */
 #pragma once
 #include <stdbool.h>
@@ -21,6 +21,7 @@ void corruption_work(struct corruption *c);
 void corruption_tick(struct corruption *c, int64_t now_ms);
 void corruption_on_frame(struct corruption *c, uint64_t from, uint64_t connection, uint8_t type,
                          const uint8_t *p, size_t len);
+void corruption_peer_down(struct corruption *c, uint64_t member); /* its answer won't come */
 /* Who is damaged, as far as n answers (of a cluster of `size` members) tell. */
 struct member_hash {
     uint64_t member;

@@ -491,8 +491,10 @@ static void on_up(void *userdata, uint64_t peer)
 static void on_down(void *userdata, uint64_t peer)
 {
     struct server *s = userdata;
-    if (!s->stopping)
-        reads_peer_down(s, peer);
+    if (s->stopping)
+        return;
+    reads_peer_down(s, peer);
+    corruption_peer_down(s->corruption, peer);
 }
 
 /* --- start and stop --- */

@@ -96,20 +96,26 @@ check "the damage is on disk" eventually 20 base
 snapshot() { E put x y && false || ls "$DIR/m$victim/member/raft/snapshot-"*.meta; } # also an entry that is refused is one
 check "and will be read from there" eventually 20 snapshot
 store_kill 1 2 3
-for i in 1 2 3; do [ $i = "$victim" ] || store_start $i; done
+# The others do not compare: a leader that found it first would raise the alarm again.
+for i in 1 2 3; do [ $i = "$victim" ] || store_start $i --experimental-compact-hash-check-time=1h; done
 check "the others start again" eventually 20 raised
 check_output "disarm" "alarm:CORRUPT" E alarm disarm
-: >"$DIR/m$victim.log"
-store_start "$victim" "${CHECK[@]}" --experimental-initial-corrupt-check
 ended() { ! kill -0 "${pid[$victim]}"; } 2>/dev/null
-eventually 30 ended || kill -9 "${pid[$victim]}"
-{ wait "${pid[$victim]}"; } 2>/dev/null
-check_equal "the damaged member does not stay" 1 $?
-unset "pid[$victim]"
-check_output "it says why, and what to do" "differ from those of other members.*replace this member" cat "$DIR/m$victim.log"
-check_fails "it has served nobody" grep -q "Serving clients" "$DIR/m$victim.log"
+check_start_fails() { # WHEN
+    : >"$DIR/m$victim.log"
+    store_start "$victim" "${CHECK[@]}" --experimental-initial-corrupt-check
+    eventually 10 ended || kill -9 "${pid[$victim]}"
+    { wait "${pid[$victim]}"; } 2>/dev/null
+    check_equal "$1: the damaged member does not stay" 1 $?
+    unset "pid[$victim]"
+    check_output "$1: it says why, and what to do" "differ from those of other members.*replace this member" cat "$DIR/m$victim.log"
+    check_fails "$1: it has served nobody" grep -q "Serving clients" "$DIR/m$victim.log"
+}
+check_start_fails "at the others' revision"
 store_endpoints "$leader" "$other"
 check "the others go on" eventually 10 bash -c '[ "$(etcdctl put x y)" = OK ]'
+check "and compact what it could compare" compact
+check_start_fails "behind a compaction"
 
 # --- it is replaced ---
 check_output "the member is removed" "removed from cluster" E member remove "$(id "$victim")"
@@ -129,7 +135,7 @@ check_equal "no alarm" "" "$(E alarm list)"
 leader=$(leader)
 heir=$((leader % 3 + 1))
 store_stop $heir
-store_start $heir
+store_start $heir "${CHECK[@]}"
 check "a member starts again" eventually 15 healthy $heir
 leads() { [ "$(store_leader)" = "$heir" ] || { ctl "$(store_leader)" move-leader "$(id $heir)" && false; }; }
 check "and leads" eventually 15 leads

@@ -1,0 +1,212 @@
+/* A member compares its data, with the test in the place of two others. */
+#include "kv_test.h"
+#include "tests/unit/suite.h"
+#define peers_send          send_to_test
+#define server_fail_advised note_failure
+#define server_propose      note_alarm
+#define node_is_leader      leads_in_test
+#include "etcd-lite/corruption.c"
+
+enum { SELF = 1, SECOND, THIRD };
+static struct server server;
+static struct raft_server voters[] = {{.id = SELF}, {.id = SECOND}, {.id = THIRD}};
+static struct other {
+    bool connected;
+    unsigned questions;
+    uint64_t id, revision, compact_revision; /* of the last one */
+} others[THIRD + 1];
+static bool leads, ended;
+static int64_t alarm_for;
+
+bool send_to_test(struct peers *peers, uint64_t to, uint8_t type, const void *payload, size_t len)
+{
+    (void)peers;
+    ck_assert(to != SELF && type == FRAME_HASH && len == 24);
+    struct other *other = &others[to];
+    const uint8_t *p = payload;
+    if (other->connected)
+        *other = (struct other){true, other->questions + 1, frame_u64(p), frame_u64(p + 8),
+                                frame_u64(p + 16)};
+    return other->connected;
+}
+
+void note_failure(struct server *s, const char *what, const char *why, const char *advice)
+{
+    (void)s, (void)what, (void)why, (void)advice;
+    ended = true;
+}
+
+void note_alarm(struct server *s, const struct command *c)
+{
+    (void)s;
+    alarm_for = c->alarm->member_id;
+}
+
+bool leads_in_test(const struct server *s)
+{
+    (void)s;
+    return leads;
+}
+
+static void setup(void)
+{
+    server = (struct server){.o = {.member_id = SELF, .initial_check = true},
+                             .raft.configuration = {.servers = voters, .n = 3},
+                             .ready = true};
+    memset(others, 0, sizeof(others));
+    leads = ended = false;
+    alarm_for = -1;
+    uv_loop_init(&server.loop);
+    state_init(&server.state, test_now_ms);
+    put(&server.state, "a", "b", 0);
+    server.corruption = corruption_new(&server);
+}
+
+static void teardown(void)
+{
+    corruption_free(server.corruption);
+    state_clear(&server.state);
+    uv_loop_close(&server.loop);
+}
+
+/* What the server's loop does, as if it were so much later. */
+static void run_after(int64_t ms)
+{
+    corruption_tick(server.corruption, server_now_ms() + ms);
+    corruption_work(server.corruption);
+    uv_run(&server.loop, UV_RUN_DEFAULT);
+}
+
+static void answer_with(uint64_t member, enum kv_status status, uint32_t hash, uint64_t compacted)
+{
+    uint64_t frame[5] = {others[member].id, status, hash, others[member].revision, compacted};
+    corruption_on_frame(server.corruption, member, 1, FRAME_HASH_ANSWER, (const uint8_t *)frame,
+                        sizeof(frame));
+    run_after(0);
+}
+
+enum likeness { SAME, OTHER };
+static void answer(uint64_t member, enum likeness data)
+{
+    ck_assert_uint_gt(others[member].questions, 0);
+    uint32_t ours = store_hash_now(&server.state, (int64_t)others[member].revision);
+    answer_with(member, KV_OK, data == SAME ? ours : ~ours, others[member].compact_revision);
+}
+
+static void connect_to(uint64_t member)
+{
+    others[member].connected = true;
+    run_after(0);
+}
+
+static bool serves(void)
+{
+    return atomic_load(&server.initial_check_over) && !ended;
+}
+
+START_TEST(asks_members_that_are_connected_later)
+{
+    run_after(0);
+    run_after(1000);
+    ck_assert(!serves());
+    connect_to(SECOND);
+    connect_to(THIRD);
+    answer(SECOND, OTHER);
+    answer(THIRD, OTHER);
+    ck_assert(ended);
+}
+END_TEST
+
+START_TEST(does_not_end_for_a_damaged_member_that_answers_first)
+{
+    connect_to(SECOND);
+    answer(SECOND, OTHER);
+    ck_assert(!ended && !serves());
+    connect_to(THIRD);
+    answer(THIRD, SAME);
+    ck_assert(serves());
+}
+END_TEST
+
+START_TEST(does_not_wait_for_more_than_a_majority)
+{
+    connect_to(SECOND);
+    answer(SECOND, SAME);
+    ck_assert(serves());
+}
+END_TEST
+
+START_TEST(does_not_wait_for_ever)
+{
+    run_after(0);
+    run_after(CONNECT_MS);
+    ck_assert(serves());
+}
+END_TEST
+
+START_TEST(asks_again_on_a_new_connection)
+{
+    connect_to(SECOND);
+    run_after(1000);
+    ck_assert_uint_eq(others[SECOND].questions, 1);
+    corruption_peer_down(server.corruption, SECOND);
+    run_after(0);
+    ck_assert_uint_eq(others[SECOND].questions, 2);
+}
+END_TEST
+
+START_TEST(catches_up_with_a_compaction_and_compares_then)
+{
+    connect_to(SECOND);
+    answer_with(SECOND, KV_COMPACTED, 0, 3);
+    run_after(1000);
+    ck_assert(!serves());
+    ck_assert_uint_eq(others[SECOND].questions, 1);
+    put(&server.state, "a", "c", 0);
+    run_after(0);
+    ck_assert_uint_eq(others[SECOND].revision, 3);
+    answer(SECOND, SAME);
+    ck_assert(serves());
+}
+END_TEST
+
+START_TEST(serves_if_it_does_not_catch_up_in_time)
+{
+    connect_to(SECOND);
+    answer_with(SECOND, KV_COMPACTED, 0, 3);
+    server.corruption->catch_up_deadline_ms -= CATCH_UP_MS;
+    run_after(0);
+    answer_with(SECOND, KV_COMPACTED, 0, 3);
+    ck_assert(serves());
+}
+END_TEST
+
+START_TEST(the_leader_waits_for_a_member_that_is_connected_later)
+{
+    server.corruption->initial_over = leads = true;
+    server.o.corrupt_check_ms = 60000;
+    others[SECOND].connected = true;
+    run_after(60000);
+    answer(SECOND, SAME);
+    connect_to(THIRD);
+    answer(THIRD, OTHER);
+    ck_assert_int_eq(alarm_for, THIRD);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("corruption");
+    TCase *t = tcase_create("all");
+    tcase_add_checked_fixture(t, setup, teardown);
+    tcase_add_test(t, asks_members_that_are_connected_later);
+    tcase_add_test(t, does_not_end_for_a_damaged_member_that_answers_first);
+    tcase_add_test(t, does_not_wait_for_more_than_a_majority);
+    tcase_add_test(t, does_not_wait_for_ever);
+    tcase_add_test(t, asks_again_on_a_new_connection);
+    tcase_add_test(t, catches_up_with_a_compaction_and_compares_then);
+    tcase_add_test(t, serves_if_it_does_not_catch_up_in_time);
+    tcase_add_test(t, the_leader_waits_for_a_member_that_is_connected_later);
+    suite_add_tcase(s, t);
+    return suite_run(s);
+}
