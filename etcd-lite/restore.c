@@ -1,7 +1,7 @@
 /* `etcd-lite restore`: reads a backup into a fresh state, writes that as snapshot files, and makes
- * a raft log that has the new members and this snapshot at index 1. Until all is on disk the
- * directory is marked as unfinished, and no member starts on it. Keys, their history and leases are
- * restored; users and roles are not. */
+ * a raft log that has the new members and this snapshot. Until all is on disk the directory is
+ * marked as unfinished, and no member starts on it. Keys, their history and leases are restored;
+ * users and roles are not. */
 #include "etcd-lite/restore.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -251,7 +251,9 @@ static void on_stored(struct raft_io_snapshot_put *req, int status)
     d->stored = true;
 }
 
-/* What libraft would have after its first entry, the members, and a snapshot right behind it. */
+/* What libraft would have after its first entry, the members, and a snapshot of one entry more. A
+ * member that was not restored has the first entry too: at that index raft would take it for one
+ * that has the snapshot's data. As it is, that member is behind, and is sent the snapshot. */
 static bool write_raft(struct cluster *c, const struct cluster_options *o, struct buf *list,
                        struct error **err)
 {
@@ -279,14 +281,14 @@ static bool write_raft(struct cluster *c, const struct cluster_options *o, struc
     if (open)
         rc = raft_bootstrap(&d.raft, &conf);
     struct raft_buffer buffer = {list->data, list->len};
-    struct raft_snapshot snapshot = {.index = 1,
+    struct raft_snapshot snapshot = {.index = 2,
                                      .term = 1,
                                      .configuration = conf,
                                      .configuration_index = 1,
                                      .bufs = &buffer,
                                      .n_bufs = 1};
     d.put.data = &d;
-    rc = rc ? rc : d.io.snapshot_put(&d.io, 1, &d.put, &snapshot, on_stored);
+    rc = rc ? rc : d.io.snapshot_put(&d.io, 0, &d.put, &snapshot, on_stored);
     /* Not closed by on_stored: libraft still looks at the request that it has just freed then. */
     while (rc == 0 && !d.stored)
         uv_run(&d.loop, UV_RUN_ONCE);

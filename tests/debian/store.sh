@@ -5,6 +5,7 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh
+unset TEST_PORT # restored-at-index-1.tar.gz has the peer URL of member 8
 store_begin debian 23300 plain
 # shellcheck disable=SC2034 # start names them
 HERE=${BUILD:-build}/bin/etcd-lite THERE=$DIR/there
@@ -65,16 +66,39 @@ same "all have the same in the end"
 # What was restored is in no entry of the log.
 store_kill 1 2 3
 add() { post "$1" cluster/member/add "{\"peerURLs\":[\"$(peer "$2")\"]}" | grep -q '"member"'; }
-joins_restored() { # HERE|THERE N HERE|THERE N: a cluster of the first alone gets the second
-    "${!1}" restore "$DIR/m1" --name "m$2" --data-dir "$DIR/m$2" --initial-cluster "$(cluster "$2")" --initial-cluster-token "$DIR" \
+restore() { # HERE|THERE N: the data of member 1, for $STORE_CLUSTER
+    # shellcheck disable=SC2086 # one word a member
+    "${!1}" restore "$DIR/m1" --name "m$2" --data-dir "$DIR/m$2" --initial-cluster "$(cluster $STORE_CLUSTER)" --initial-cluster-token "$DIR" \
         --initial-advertise-peer-urls "$(peer "$2")" 2>>"$DIR/m$2.log"
-    STORE_CLUSTER=$2 start "$1" "$2"
-    eventually 20 add "$2" "$4"
-    STORE_CLUSTER="$2 $4" STORE_PROGRAM=${!3} store_start "$4" --initial-cluster-state existing
-    eventually 20 healthy "$4"
-    check_equal "a member that joins a restored one of ${1,,} gets what was restored" 1350 "$(count "$4")"
-    store_kill "$2" "$4"
 }
-joins_restored HERE 4 THERE 5
-joins_restored THERE 6 HERE 7
+check_joins() { # WHAT KEYS HERE|THERE N: member 8, which runs alone, gets that one, which then has so many keys
+    eventually 20 add 8 "$4"
+    STORE_CLUSTER="8 $4" STORE_PROGRAM=${!3} store_start "$4" --initial-cluster-state existing
+    eventually 20 healthy "$4"
+    check_equal "a member that joins $1 gets what was restored" "$2" "$(count "$4")"
+    store_kill 8 "$4"
+    rm -r "$DIR/m8" "$DIR/m$4"
+}
+for releases in "HERE THERE" "THERE HERE"; do
+    read -r first second <<<"$releases"
+    STORE_CLUSTER=8
+    restore "$first" 8
+    start "$first" 8
+    check_joins "a restored one of ${first,,}" 1350 "$second" 9
+
+    # As restore wrote it up to commit cbccf81, with the snapshot at the log's first entry.
+    mkdir "$DIR/m8"
+    tar xzf tests/debian/restored-at-index-1.tar.gz -C "$DIR/m8"
+    STORE_PROGRAM=${!first} store_start 8 --initial-cluster "$(cluster 8)" --initial-cluster-token restored
+    check_joins "one of ${first,,} that a former release has restored" 72 "$second" 9
+
+    STORE_CLUSTER="4 5 6"
+    restore "$first" 4
+    restore "$first" 5
+    start "$first" 4 5
+    start "$second" 6
+    check "a member of ${second,,} that was not restored gets the others' data" eventually 20 has 6 1350
+    store_kill 4 5 6
+    rm -r "$DIR"/m[456]
+done
 finish

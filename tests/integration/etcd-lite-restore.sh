@@ -79,6 +79,22 @@ run_member 6 "$BIN" --initial-cluster "$three,m6=$(peer 6)" --initial-cluster-st
 check "it starts" eventually 15 answers 6
 same "it has all, with history" 1 6 get "" --prefix --rev="$rev"
 
+# --- on too few of the members ---
+forgetful=$(cluster 14 15 16)
+start_forgetful() { local i; for i; do run_member "$i" "$BIN" --initial-cluster "$forgetful" --initial-cluster-token forgetful; done; }
+for i in 14 15; do check "restored into member $i of three" restore $i "$DIR/etcd.db" "$forgetful" forgetful; done
+start_forgetful 14 15 16
+check "the one that was not restored starts" eventually 10 answers 16
+same "it gets all from the others" 1 16 get "" --prefix --rev="$rev"
+store_kill 14 15 16
+rm -r "$DIR"/m1[456]
+check "restored into one of three alone" restore 14 "$DIR/etcd.db" "$forgetful" forgetful
+start_forgetful 15 16
+check "the others begin without it" eventually 10 answers 15
+start_forgetful 14
+comes_to "it does not take part in their cluster" "members have begun anew without their data" cat "$DIR/m14.log"
+store_kill 14 15 16 2>/dev/null
+
 # --- a backup of etcd-lite, under load, into etcd and into etcd-lite ---
 (while [ ! -e "$DIR/stop" ]; do post 4 kv/put "{\"key\":\"$(b64 "load/$RANDOM")\",\"value\":\"eA==\"}"; done) >/dev/null 2>&1 &
 pid[load]=$!
