@@ -65,6 +65,8 @@ static bool create_claim(const struct stateful_control *c, const cJSON *template
     cleanup_free char *path = kube_path_new("v1", CLAIMS, c->set->ns, NULL, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *created = kube_create(c->client, path, claim, &e);
+    if (created) /* a pod must not be deleted before the cache shows the claim that it is to own */
+        expectations_wrote(c->written_claims, c->set->key, meta_version(created));
     if (created || !(kube_error_is(e, "AlreadyExists") || refused_by_namespace_end(e)))
         record_claim_event(c, meta_name(claim), ordinal, e);
     if (write_settled(created != NULL, &e, "AlreadyExists", err)) /* the cache may be a little behind */

@@ -324,6 +324,39 @@ START_TEST(claims_are_saved_while_a_lower_pod_is_down)
 }
 END_TEST
 
+/* The watch of claims brings nothing more until it is made anew. False while there is none. */
+static bool silence_claims(struct cluster *c)
+{
+    bool found = false;
+    pthread_mutex_lock(&c->api->lock);
+    for (struct fake_stream *s = c->api->streams; s; s = s->next)
+        if (strcmp(s->collection, CLAIMS) == 0) {
+            *s->collection = '\0';
+            found = true;
+        }
+    pthread_mutex_unlock(&c->api->lock);
+    return found;
+}
+
+START_TEST(a_claim_goes_with_its_pod_though_the_cache_lacked_it)
+{
+    struct cluster *c = begin_sets(NAME);
+    fake_eventually(silence_claims(c));
+    cluster_add(
+        c, SETS,
+        STATEFULSET(1, "a:1",
+                    ROLLING CLAIM
+                    "\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Delete\"},"));
+    reaches(c, is_ready(c, "web-0"));
+    change(c, "{\"spec\":{\"replicas\":0}}");
+    let_controllers_work();
+    fake_break_watches(c->api);
+    fake_eventually(ending(c) == 1);
+    ck_assert(!field_is(c, CLAIMS, "data-web-0", "metadata.ownerReferences", ""));
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(pods_must_be_ready_for_long_enough)
 {
     struct cluster *c = begin_sets(NAME);
@@ -504,6 +537,7 @@ int main(void)
     ADD(s, a_good_template_mends_a_broken_rollout);
     ADD(s, a_broken_rollout_takes_no_pod_of_the_good_template);
     ADD(s, claims_are_saved_while_a_lower_pod_is_down);
+    ADD(s, a_claim_goes_with_its_pod_though_the_cache_lacked_it);
     ADD(s, pods_must_be_ready_for_long_enough);
     ADD(s, failed_pods_are_replaced_and_orphans_adopted);
     ADD(s, claims_go_by_the_retention_policy);
