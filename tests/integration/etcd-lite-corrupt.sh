@@ -116,6 +116,9 @@ store_endpoints "$leader" "$other"
 check "the others go on" eventually 10 bash -c '[ "$(etcdctl put x y)" = OK ]'
 check "and compact what it could compare" compact
 check_start_fails "behind a compaction"
+store_stop "$leader" "$other"
+for i in "$leader" "$other"; do store_start "$i" "${CHECK[@]}"; done
+check "the others start again, and compare as before" eventually 15 healthy "$leader" "$other"
 
 # --- it is replaced ---
 check_output "the member is removed" "removed from cluster" E member remove "$(id "$victim")"
@@ -135,7 +138,7 @@ check_equal "no alarm" "" "$(E alarm list)"
 leader=$(leader)
 heir=$((leader % 3 + 1))
 store_stop $heir
-store_start $heir "${CHECK[@]}"
+store_start $heir
 check "a member starts again" eventually 15 healthy $heir
 leads() { [ "$(store_leader)" = "$heir" ] || { ctl "$(store_leader)" move-leader "$(id $heir)" && false; }; }
 check "and leads" eventually 15 leads
