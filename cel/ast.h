@@ -22,23 +22,30 @@ enum cel_node_kind {
 /* A fold goes through a range: the accumulator begins as init; for each element, as long as the
  * condition holds, it becomes step; the result is computed at the end. A fold over nothing gives a
  * name to a value: cel.bind(), optMap(). */
-enum cel_fold_part { CEL_FOLD_RANGE, CEL_FOLD_INIT, CEL_FOLD_CONDITION, CEL_FOLD_STEP, CEL_FOLD_RESULT, CEL_FOLD_PARTS };
+enum cel_fold_part {
+    CEL_FOLD_RANGE,
+    CEL_FOLD_INIT,
+    CEL_FOLD_CONDITION,
+    CEL_FOLD_STEP,
+    CEL_FOLD_RESULT,
+    CEL_FOLD_PARTS
+};
 
 struct cel_function;
 struct cel_overload;
 struct cel_fold_names {
     const char *variable, *second, *accumulator; /* second: NULL for one variable */
-    uint32_t slot;                               /* of the accumulator; the variables have the next ones */
+    uint32_t slot; /* of the accumulator; the variables have the next ones */
     bool binds;
 };
 struct cel_node {
     uint8_t kind;
-    bool member;   /* CALL: x.f() */
-    bool test;     /* SELECT: has(x.f) */
-    bool optional; /* x.?f, x[?i] */
+    bool member;         /* CALL: x.f() */
+    bool test;           /* SELECT: has(x.f) */
+    bool optional;       /* x.?f, x[?i] */
     bool optional_entry; /* an element, key or field: ?x */
-    uint8_t cost;  /* what running it costs, apart from its parts and from what a function costs */
-    uint8_t step;  /* how it is run (enum cel_step) */
+    uint8_t cost; /* what running it costs, apart from its parts and from what a function costs */
+    uint8_t step; /* how it is run (enum cel_step) */
     uint16_t depth;
     uint32_t at; /* where in the text messages about it point: a byte's number */
     uint32_t count;

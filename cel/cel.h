@@ -12,8 +12,8 @@
 
 /* What an expression may use beyond what all of Kubernetes' have. */
 enum cel_feature {
-    CEL_SPEC = 1,      /* the whole language and its extensions, judged as its own test cases want it */
-    CEL_BIND = 2,      /* cel.bind() */
+    CEL_SPEC = 1, /* the whole language and its extensions, judged as its own test cases want it */
+    CEL_BIND = 2, /* cel.bind() */
     CEL_JSONPATCH = 4, /* jsonpatch.escapeKey() */
     CEL_NO_MACROS = 8, /* all() and the like are functions as others, which do not exist */
 };
@@ -40,7 +40,8 @@ struct cel_program;
  * can't run, the error's reason is CEL_CANNOT_RUN. Types and schemas that the environment speaks of
  * must live as long as the program. */
 #define CEL_CANNOT_RUN "CannotRun"
-struct cel_program *cel_compile(const struct cel_env *env, const char *expression, struct error **err);
+struct cel_program *cel_compile(const struct cel_env *env, const char *expression,
+                                struct error **err);
 void cel_program_free(struct cel_program *p);
 const struct cel_type *cel_program_type(const struct cel_program *p);
 /* Levels of nesting; running it takes stack in proportion. */
@@ -65,7 +66,8 @@ struct cel_cost cel_estimate(const struct cel_program *p, const struct cel_schem
 /* --- authorization --- */
 /* A question of an expression: may the user do this? */
 struct cel_access {
-    const char *service_account, *namespace_of_account; /* asked for that account, not for the user; or NULL */
+    const char *service_account,
+        *namespace_of_account; /* asked for that account, not for the user; or NULL */
     const char *verb;
     const char *path; /* of what is no resource; or NULL */
     const char *group, *resource, *subresource, *namespace, *name, *field_selector, *label_selector;

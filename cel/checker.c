@@ -39,7 +39,8 @@ static char *type_text(const struct cel_type *t)
     return buf_take(&b);
 }
 
-static void mismatch(struct checker *c, const struct cel_node *at, const struct cel_type *expected, const struct cel_type *found)
+static void mismatch(struct checker *c, const struct cel_node *at, const struct cel_type *expected,
+                     const struct cel_type *found)
 {
     char *x = type_text(expected), *y = type_text(found);
     cel_issue(c->issues, at->at, "expected type '%s' but found '%s'", x, y);
@@ -49,7 +50,8 @@ static void mismatch(struct checker *c, const struct cel_node *at, const struct 
 
 static void undeclared(struct checker *c, struct cel_node *n, const char *name)
 {
-    cel_issue(c->issues, n->at, "undeclared reference to '%s' (in container '%s')", name, c->env->container ? c->env->container : "");
+    cel_issue(c->issues, n->at, "undeclared reference to '%s' (in container '%s')", name,
+              c->env->container ? c->env->container : "");
     n->type = &cel_error_type;
 }
 
@@ -93,7 +95,8 @@ static void check_ident(struct checker *c, struct cel_node *n)
         undeclared(c, n, n->name);
 }
 
-static const struct cel_type *field_type(struct checker *c, uint32_t at, const struct cel_type *t, const char *name)
+static const struct cel_type *field_type(struct checker *c, uint32_t at, const struct cel_type *t,
+                                         const char *name)
 {
     const struct cel_field *f = cel_schema_field(t->schema, name);
     if (f)
@@ -114,7 +117,8 @@ static void check_select(struct checker *c, struct cel_node *n)
     if (name && check_name(c, n, name))
         return;
     check(c, operand);
-    const struct cel_type *whole = resolved(c, operand->type), *t = cel_type_is_optional(whole) ? whole->params[0] : whole,
+    const struct cel_type *whole = resolved(c, operand->type),
+                          *t = cel_type_is_optional(whole) ? whole->params[0] : whole,
                           *result = &cel_dyn_type;
     if (t->kind == CEL_KIND_MAP) {
         result = t->params[1];
@@ -134,7 +138,8 @@ static void check_select(struct checker *c, struct cel_node *n)
 
 /* --- calls --- */
 
-static void no_overload(struct checker *c, const struct cel_node *n, const char *name, bool member, const struct cel_type *const *types)
+static void no_overload(struct checker *c, const struct cel_node *n, const char *name, bool member,
+                        const struct cel_type *const *types)
 {
     cleanup_buf struct buf b = {0};
     if (member)
@@ -144,7 +149,8 @@ static void no_overload(struct checker *c, const struct cel_node *n, const char 
         buf_adds(&b, i > member ? ", " : "");
         cel_add_type(&b, unify_resolve(&c->types, types[i], true));
     }
-    cel_issue(c->issues, n->at, "found no matching overload for '%s' applied to '%s)'", name, b.data);
+    cel_issue(c->issues, n->at, "found no matching overload for '%s' applied to '%s)'", name,
+              b.data);
 }
 
 /* All overloads that fit; what they give is the type of the call, or dyn when they differ. */
@@ -159,7 +165,8 @@ static void resolve_overload(struct checker *c, struct cel_node *n, const struct
     for (uint32_t i = 0; i < f->count; i++) {
         const struct cel_overload *o = &f->overloads[i];
         const struct cel_type *letters[3], *args[CEL_ARGS_MAX];
-        if (o->member != n->member || o->count != n->count || !cel_has_features(o, c->env->features))
+        if (o->member != n->member || o->count != n->count ||
+            !cel_has_features(o, c->env->features))
             continue;
         for (int l = 0; l < o->letters; l++)
             letters[l] = unify_new_variable(&c->types);
@@ -234,13 +241,17 @@ static void check_call(struct checker *c, struct cel_node *n)
 /* --- lists, maps, structs --- */
 
 /* Mixed types make it dyn; literals.c has more to say of them. */
-static const struct cel_type *join(struct checker *c, const struct cel_type *before, const struct cel_type *t)
+static const struct cel_type *join(struct checker *c, const struct cel_type *before,
+                                   const struct cel_type *t)
 {
-    return !before ? t : unify(&c->types, before, t) ? unify_most_general(before, t) : &cel_dyn_type;
+    return !before                       ? t
+           : unify(&c->types, before, t) ? unify_most_general(before, t)
+                                         : &cel_dyn_type;
 }
 
 /* The type of an element; that of ?x is what the optional x may hold. */
-static const struct cel_type *element_type(struct checker *c, const struct cel_node *n, bool optional)
+static const struct cel_type *element_type(struct checker *c, const struct cel_node *n,
+                                           bool optional)
 {
     const struct cel_type *t = n->type;
     if (!optional)
@@ -271,7 +282,8 @@ static void check_map(struct checker *c, struct cel_node *n)
         check(c, n->parts[i + 1]);
         value = join(c, value, element_type(c, n->parts[i + 1], n->parts[i]->optional_entry));
     }
-    n->type = cel_map_of(c->arena, key ? key : unify_new_variable(&c->types), value ? value : unify_new_variable(&c->types));
+    n->type = cel_map_of(c->arena, key ? key : unify_new_variable(&c->types),
+                         value ? value : unify_new_variable(&c->types));
 }
 
 static void check_field(struct checker *c, const struct cel_type *t, struct cel_node *field)
@@ -281,7 +293,9 @@ static void check_field(struct checker *c, const struct cel_type *t, struct cel_
                           *is = element_type(c, field->parts[0], field->optional_entry);
     if (!unify(&c->types, wanted, is)) {
         char *x = type_text(wanted), *y = type_text(is);
-        cel_issue(c->issues, field->at, "expected type of field '%s' is '%s' but provided type is '%s'", field->name, x, y);
+        cel_issue(c->issues, field->at,
+                  "expected type of field '%s' is '%s' but provided type is '%s'", field->name, x,
+                  y);
         free(x);
         free(y);
     }
@@ -294,11 +308,15 @@ static void check_struct(struct checker *c, struct cel_node *n)
         undeclared(c, n, n->name);
         return;
     }
-    const struct cel_message *m = found.variable == UINT32_MAX ? cel_find_message(found.full) : NULL;
+    const struct cel_message *m =
+        found.variable == UINT32_MAX ? cel_find_message(found.full) : NULL;
     const struct cel_type *fields = m ? &m->fields : found.type;
     if (found.variable != UINT32_MAX || fields->kind != CEL_KIND_STRUCT) {
         char *text = type_text(found.type);
-        cel_issue(c->issues, n->at, found.variable != UINT32_MAX ? "'%s' is not a type" : "'%s' is not a message type", text);
+        cel_issue(c->issues, n->at,
+                  found.variable != UINT32_MAX ? "'%s' is not a type"
+                                               : "'%s' is not a message type",
+                  text);
         free(text);
         fields = NULL;
     }
@@ -317,8 +335,8 @@ static void check_is(struct checker *c, const struct cel_node *n, const struct c
 }
 
 /* The types of a fold's one or two variables, by what it goes through. */
-static void variable_types(struct checker *c, const struct cel_node *range, const struct cel_type **first, const struct cel_type **second,
-                           bool two)
+static void variable_types(struct checker *c, const struct cel_node *range,
+                           const struct cel_type **first, const struct cel_type **second, bool two)
 {
     const struct cel_type *t = resolved(c, range->type);
     *first = *second = &cel_dyn_type;
@@ -349,7 +367,8 @@ static void check_fold(struct checker *c, struct cel_node *n)
     check(c, n->parts[CEL_FOLD_INIT]);
     variable_types(c, n->parts[CEL_FOLD_RANGE], &first, &second, n->fold->second);
     const struct cel_type *made = n->parts[CEL_FOLD_INIT]->type;
-    const struct local accumulator = {n->fold->accumulator, made, outer}, variable = {n->fold->variable, first, &accumulator},
+    const struct local accumulator = {n->fold->accumulator, made, outer},
+                       variable = {n->fold->variable, first, &accumulator},
                        other = {n->fold->second, second, &variable};
     c->locals = n->fold->second ? &other : &variable;
     check(c, n->parts[CEL_FOLD_CONDITION]);

@@ -147,12 +147,14 @@ bool cel_list_equal(struct arena *a, struct cel_value x, struct cel_value y)
 {
     if (x.size != y.size)
         return false;
-    struct cel_value known = has_identities(x) ? places(a, x.list->schema, x) : cel_null(), id, place;
+    struct cel_value known = has_identities(x) ? places(a, x.list->schema, x) : cel_null(), id,
+                     place;
     for (uint32_t i = 0; i < y.size; i++) {
         struct cel_value v = cel_list_at(a, y, i);
         if (known.kind == CEL_NULL)
             place = cel_int(i);
-        else if (id = identity(a, x.list->schema, v), !has_place(id) || !cel_map_find(a, known, id, &place))
+        else if (id = identity(a, x.list->schema, v),
+                 !has_place(id) || !cel_map_find(a, known, id, &place))
             return false;
         if (!cel_equal(a, cel_list_at(a, x, (uint32_t)place.integer), v))
             return false;
@@ -197,7 +199,10 @@ static uint64_t hash_key(struct cel_value key)
     uint64_t h = hash_seed(), word;
     if (key.kind == CEL_DOUBLE) {
         bool whole = key.real > (double)INT64_MIN && key.real < 0x1p64;
-        return mix(h ^ (!whole ? 0 : key.real < 0 ? (uint64_t)(int64_t)key.real : (uint64_t)key.real), odd);
+        return mix(h ^ (!whole         ? 0
+                        : key.real < 0 ? (uint64_t)(int64_t)key.real
+                                       : (uint64_t)key.real),
+                   odd);
     }
     if (key.kind != CEL_STRING && key.kind != CEL_BYTES)
         return mix(h ^ (key.kind == CEL_BOOL ? (uint64_t)key.boolean << 40 : key.natural), odd);
@@ -313,7 +318,8 @@ static struct cel_entry *find_entry(struct arena *a, struct cel_value map, struc
                 return &m->entries[i];
         return NULL;
     }
-    for (uint32_t at = (uint32_t)hash_key(key) & (m->slot_count - 1); m->slots[at]; at = (at + 1) & (m->slot_count - 1)) {
+    for (uint32_t at = (uint32_t)hash_key(key) & (m->slot_count - 1); m->slots[at];
+         at = (at + 1) & (m->slot_count - 1)) {
         uint32_t i = m->slots[at] - 1;
         if (i < count && cel_equal(a, m->entries[i].key, key))
             return &m->entries[i];

@@ -22,20 +22,25 @@ static void remember_variables(struct cel_program *p, const struct cel_env *env)
     p->variable_count = env->variable_count;
 }
 
-struct cel_program *cel_compile(const struct cel_env *env, const char *expression, struct error **err)
+struct cel_program *cel_compile(const struct cel_env *env, const char *expression,
+                                struct error **err)
 {
     struct arena arena = {0};
     struct cel_issues issues = {.source = expression};
     const char *why = NULL;
     struct cel_node *root = cel_parse(&arena, expression, env->features, &issues);
-    if (root && !env->unchecked && cel_check(&arena, env, root, &issues) && !(env->features & CEL_SPEC))
+    if (root && !env->unchecked && cel_check(&arena, env, root, &issues) &&
+        !(env->features & CEL_SPEC))
         cel_check_literals(&arena, root, &issues);
     struct cel_program *p = NULL;
     if (issues.count) {
         refuse(&issues, err);
     } else {
         p = arena_alloc(&arena, sizeof *p);
-        *p = (struct cel_program){.arena = arena, .root = root, .type = root->type ? root->type : &cel_dyn_type, .features = env->features};
+        *p = (struct cel_program){.arena = arena,
+                                  .root = root,
+                                  .type = root->type ? root->type : &cel_dyn_type,
+                                  .features = env->features};
         remember_variables(p, env);
         if (!cel_plan(p, env, &why)) {
             error_set(err, 0, CEL_CANNOT_RUN, "%s", why);

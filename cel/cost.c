@@ -18,11 +18,14 @@ static uint64_t whole_cost(struct cel_run *run, struct cel_value v)
 {
     if (v.kind == CEL_STRING || v.kind == CEL_BYTES)
         return (uint64_t)(v.size * TRAVERSAL);
-    uint32_t count = v.kind == CEL_LIST ? v.size : v.kind == CEL_MAP ? cel_map_count(&run->arena, v) : 0;
+    uint32_t count = v.kind == CEL_LIST  ? v.size
+                     : v.kind == CEL_MAP ? cel_map_count(&run->arena, v)
+                                         : 0;
     uint64_t cost = v.kind != CEL_LIST && v.kind != CEL_MAP;
     for (uint32_t i = 0; i < count; i++) {
-        struct cel_entry e =
-            v.kind == CEL_MAP ? cel_map_at(&run->arena, v, i) : (struct cel_entry){.value = cel_list_at(&run->arena, v, i)};
+        struct cel_entry e = v.kind == CEL_MAP
+                                 ? cel_map_at(&run->arena, v, i)
+                                 : (struct cel_entry){.value = cel_list_at(&run->arena, v, i)};
         cost += whole_cost(run, e.value) + (v.kind == CEL_MAP ? whole_cost(run, e.key) : 0);
     }
     return cost;
@@ -44,9 +47,11 @@ static uint64_t selector_cost(uint64_t len)
     return 10 + cel_scaled(len, TRAVERSAL) + cel_scaled(cel_scaled(len, 0.5), 50);
 }
 
-uint64_t cel_call_cost(struct cel_run *run, const struct cel_overload *o, const struct cel_value *args, struct cel_value result)
+uint64_t cel_call_cost(struct cel_run *run, const struct cel_overload *o,
+                       const struct cel_value *args, struct cel_value result)
 {
-    uint64_t first = o->count ? cel_value_size(args[0]) : 0, second = o->count > 1 ? cel_value_size(args[1]) : 0;
+    uint64_t first = o->count ? cel_value_size(args[0]) : 0,
+             second = o->count > 1 ? cel_value_size(args[1]) : 0;
     bool text = o->count > 1 && args[1].kind == CEL_STRING;
     switch ((enum cel_cost_kind)o->cost) {
     case CEL_COSTS_ONE:
@@ -63,7 +68,9 @@ uint64_t cel_call_cost(struct cel_run *run, const struct cel_overload *o, const 
     case CEL_COSTS_IN_LIST:
         return second;
     case CEL_COSTS_EQUALITY:
-        return args[0].kind == CEL_OBJECT && !strcmp(o->name, CEL_OP_EQUALS) ? 1 : cel_scaled(first < second ? first : second, TRAVERSAL);
+        return args[0].kind == CEL_OBJECT && !strcmp(o->name, CEL_OP_EQUALS)
+                   ? 1
+                   : cel_scaled(first < second ? first : second, TRAVERSAL);
     case CEL_COSTS_ADD_TEXT:
         return cel_scaled(first + second, TRAVERSAL);
     case CEL_COSTS_MATCHES:
@@ -86,7 +93,8 @@ uint64_t cel_call_cost(struct cel_run *run, const struct cel_overload *o, const 
     case CEL_COSTS_CONTAINS_IP:
         return cel_scaled(2 * first, TRAVERSAL) + (text ? cel_scaled(second, TRAVERSAL) : 0);
     case CEL_COSTS_CONTAINS_CIDR:
-        return cel_scaled(2 * first, TRAVERSAL) + cel_scaled(first, TRAVERSAL) + 1 + (text ? cel_scaled(second, TRAVERSAL) : 0);
+        return cel_scaled(2 * first, TRAVERSAL) + cel_scaled(first, TRAVERSAL) + 1 +
+               (text ? cel_scaled(second, TRAVERSAL) : 0);
     case CEL_COSTS_VALIDATE: /* the first is a format, whose size is that of its pattern */
         return cel_scaled(second + 1, TRAVERSAL) * cel_scaled(first, PATTERN);
     case CEL_COSTS_SLICE:

@@ -5,7 +5,8 @@
 struct cel_overload;
 struct cel_value;
 struct cel_run;
-uint64_t cel_call_cost(struct cel_run *run, const struct cel_overload *o, const struct cel_value *args, struct cel_value result);
+uint64_t cel_call_cost(struct cel_run *run, const struct cel_overload *o,
+                       const struct cel_value *args, struct cel_value result);
 
 /* Sizes and costs that add up and multiply without going round at the largest number. */
 static inline uint64_t cel_sum(uint64_t x, uint64_t y)

@@ -40,8 +40,8 @@ struct known {
     bool sized, filled;       /* is size known; are elements? */
     range size, key, element; /* of the value, of its keys and of its elements */
     uint8_t container;        /* filled: CEL_KIND_LIST or CEL_KIND_MAP */
-    bool declared;            /* it lies in a variable, and schema (which may be NULL) is what is said of it
-                                 there */
+    bool declared; /* it lies in a variable, and schema (which may be NULL) is what is said of it
+                      there */
     const struct cel_schema *schema;
 };
 struct local {
@@ -66,8 +66,9 @@ static struct known *copy_known(struct estimate *e, struct known k)
 
 static bool is_scalar(const struct cel_type *t)
 {
-    return t->kind == CEL_KIND_BOOL || t->kind == CEL_KIND_DOUBLE || t->kind == CEL_KIND_DURATION || t->kind == CEL_KIND_INT ||
-           t->kind == CEL_KIND_TIMESTAMP || t->kind == CEL_KIND_UINT || (cel_type_is_optional(t) && is_scalar(t->params[0]));
+    return t->kind == CEL_KIND_BOOL || t->kind == CEL_KIND_DOUBLE || t->kind == CEL_KIND_DURATION ||
+           t->kind == CEL_KIND_INT || t->kind == CEL_KIND_TIMESTAMP || t->kind == CEL_KIND_UINT ||
+           (cel_type_is_optional(t) && is_scalar(t->params[0]));
 }
 
 /* The size, from whatever says it first. */
@@ -120,13 +121,16 @@ static NOINLINE struct known *look_at_ident(struct estimate *e, const struct cel
         }
     } else {
         k.declared = true;
-        k.schema = e->schemas && e->schemas[n->variable] ? e->schemas[n->variable] : e->program->variables[n->variable].type->schema;
+        k.schema = e->schemas && e->schemas[n->variable]
+                       ? e->schemas[n->variable]
+                       : e->program->variables[n->variable].type->schema;
     }
     settle_size(n, &k, l ? l->value : NULL);
     return copy_known(e, k);
 }
 
-static NOINLINE struct known *look_at_field(struct estimate *e, const struct cel_node *n, const struct known *operand)
+static NOINLINE struct known *look_at_field(struct estimate *e, const struct cel_node *n,
+                                            const struct known *operand)
 {
     struct known k = {.cost = operand->cost};
     const struct cel_type *t = n->parts[0]->type;
@@ -134,13 +138,16 @@ static NOINLINE struct known *look_at_field(struct estimate *e, const struct cel
         settle_size(n, &k, NULL);
         return copy_known(e, k);
     }
-    if (n->optional || t->kind == CEL_KIND_MAP || t->kind == CEL_KIND_STRUCT || t->kind == CEL_KIND_PARAM)
+    if (n->optional || t->kind == CEL_KIND_MAP || t->kind == CEL_KIND_STRUCT ||
+        t->kind == CEL_KIND_PARAM)
         k.cost = add(k.cost, one);
     const struct cel_field *f = cel_schema_field(operand->schema, n->name);
     k.declared = operand->declared;
     k.schema = f ? f->schema : NULL;
     const struct cel_schema *values = operand->schema ? operand->schema->items : NULL;
-    if (values && values->type->kind == CEL_KIND_ANY) /* of maps, Kubernetes knows x.key only for a device's attributes */
+    if (values &&
+        values->type->kind ==
+            CEL_KIND_ANY) /* of maps, Kubernetes knows x.key only for a device's attributes */
         k.schema = values;
     settle_size(n, &k, NULL);
     return copy_known(e, k);
@@ -172,12 +179,15 @@ static uint64_t int_literal(const struct cel_node *n, uint64_t otherwise)
 /* Of the elements of a list: what is declared of them. */
 static range element_size(const struct known *list)
 {
-    return list->declared && list->schema && list->schema->items ? (range){0, list->schema->items->max_size} : unknown;
+    return list->declared && list->schema && list->schema->items
+               ? (range){0, list->schema->items->max_size}
+               : unknown;
 }
 
 static bool has_text(const struct cel_type *t)
 {
-    return t->param_count && (t->params[0]->kind == CEL_KIND_STRING || t->params[0]->kind == CEL_KIND_BYTES);
+    return t->param_count &&
+           (t->params[0]->kind == CEL_KIND_STRING || t->params[0]->kind == CEL_KIND_BYTES);
 }
 
 /* The length of a text in which parts are replaced by others, at the longest and at the shortest.
@@ -221,7 +231,8 @@ static void join_cost(struct call *c)
 {
     range list = size_of(c->args[0]), text = multiply(list, element_size(c->args[0]));
     if (c->node->count > 1)
-        text = add(text, multiply(size_of(c->args[1]), (range){list.min ? list.min - 1 : 0, list.max ? list.max - 1 : 0}));
+        text = add(text, multiply(size_of(c->args[1]), (range){list.min ? list.min - 1 : 0,
+                                                               list.max ? list.max - 1 : 0}));
     c->cost = scale(text, TRAVERSAL);
     gives(c, text);
 }
@@ -311,10 +322,12 @@ static bool text_cost(struct call *c, enum cel_cost_kind kind)
         break;
     case CEL_COSTS_SPLIT:
         c->cost = scale(first, 2 * TRAVERSAL);
-        gives(c, (range){0, c->node->count > 2 ? int_literal(c->node->parts[2], first.max) : first.max});
+        gives(c, (range){0, c->node->count > 2 ? int_literal(c->node->parts[2], first.max)
+                                               : first.max});
         break;
     case CEL_COSTS_SELECTOR:
-        c->cost = add((range){10, 10}, add(scale(second, TRAVERSAL), scale(scale(second, 0.5), 50)));
+        c->cost =
+            add((range){10, 10}, add(scale(second, TRAVERSAL), scale(scale(second, 0.5), 50)));
         break;
     case CEL_COSTS_VALIDATE:
         c->cost = scale(scale(second, TRAVERSAL), 128 * PATTERN);
@@ -328,7 +341,8 @@ static bool text_cost(struct call *c, enum cel_cost_kind kind)
 static void function_cost(struct call *c, enum cel_cost_kind kind)
 {
     const struct cel_node *n = c->node;
-    range first = n->count ? size_of(c->args[0]) : nothing, second = n->count > 1 ? size_of(c->args[1]) : nothing;
+    range first = n->count ? size_of(c->args[0]) : nothing,
+          second = n->count > 1 ? size_of(c->args[1]) : nothing;
     if (text_cost(c, kind))
         return;
     switch (kind) {
@@ -372,7 +386,8 @@ static void function_cost(struct call *c, enum cel_cost_kind kind)
         list_cost(c, first, n->count > 1 ? (double)int_literal(n->parts[1], UINT64_MAX) : 1);
         break;
     case CEL_COSTS_DISTINCT:
-        list_cost(c, multiply(first, first), !strcmp(n->name, "sort") && has_text(n->parts[0]->type) ? 2 + TRAVERSAL : 2);
+        list_cost(c, multiply(first, first),
+                  !strcmp(n->name, "sort") && has_text(n->parts[0]->type) ? 2 + TRAVERSAL : 2);
         break;
     case CEL_COSTS_SORT_BY:
         list_cost(c, multiply(second, second), has_text(n->parts[1]->type) ? 2 + TRAVERSAL : 2);
@@ -397,7 +412,8 @@ static void fill_from_either(struct known *k, const struct known *x, const struc
     k->element = either(x->element, y->element);
 }
 
-static NOINLINE struct known *look_at_index(struct estimate *e, const struct cel_node *n, struct known **args)
+static NOINLINE struct known *look_at_index(struct estimate *e, const struct cel_node *n,
+                                            struct known **args)
 {
     struct known k = {.cost = add(one, add(args[0]->cost, args[1]->cost))};
     step_into(&k, args[0], false);
@@ -416,7 +432,8 @@ static NOINLINE struct known *look_at_choice(struct estimate *e, struct known **
     return copy_known(e, k);
 }
 
-static NOINLINE struct known *look_at_function(struct estimate *e, const struct cel_node *n, struct known **args)
+static NOINLINE struct known *look_at_function(struct estimate *e, const struct cel_node *n,
+                                               struct known **args)
 {
     struct known k = {.cost = {UINT64_MAX, 0}};
     range parts = nothing;
@@ -442,7 +459,8 @@ static NOINLINE struct known *look_at_function(struct estimate *e, const struct 
 }
 
 /* The first term of && and || is always looked at. */
-static NOINLINE struct known *look_at_terms(struct estimate *e, const struct cel_node *n, struct known **args)
+static NOINLINE struct known *look_at_terms(struct estimate *e, const struct cel_node *n,
+                                            struct known **args)
 {
     struct known k = {.cost = args[0]->cost, .sized = true, .size = one};
     for (uint32_t i = 1; i < n->count; i++)
@@ -476,12 +494,16 @@ static struct known *look_at_call(struct estimate *e, const struct cel_node *n)
 
 /* --- lists, maps, structs, folds --- */
 
-static NOINLINE struct known *look_at_collection(struct estimate *e, const struct cel_node *n, struct known **parts)
+static NOINLINE struct known *look_at_collection(struct estimate *e, const struct cel_node *n,
+                                                 struct known **parts)
 {
     enum { LIST_COST = 10, MAP_COST = 30, STRUCT_COST = 40 };
-    uint64_t own = n->kind == CEL_NODE_LIST ? LIST_COST : n->kind == CEL_NODE_MAP ? MAP_COST : STRUCT_COST;
+    uint64_t own = n->kind == CEL_NODE_LIST  ? LIST_COST
+                   : n->kind == CEL_NODE_MAP ? MAP_COST
+                                             : STRUCT_COST;
     uint32_t step = n->kind == CEL_NODE_MAP ? 2 : 1, count = n->count / step;
-    struct known k = {.cost = {own, own}, .sized = n->kind != CEL_NODE_STRUCT, .size = {count, count}};
+    struct known k = {
+        .cost = {own, own}, .sized = n->kind != CEL_NODE_STRUCT, .size = {count, count}};
     k.filled = k.sized;
     k.container = step == 2 ? CEL_KIND_MAP : CEL_KIND_LIST;
     k.key = step == 2 ? (range){count ? UINT64_MAX : 0, 0} : one;
@@ -495,7 +517,8 @@ static NOINLINE struct known *look_at_collection(struct estimate *e, const struc
 }
 
 /* A variable that goes through a range: its elements, or its keys. */
-static NOINLINE struct known *variable_of(struct estimate *e, const struct known *range, const struct cel_type *t, bool second, bool two)
+static NOINLINE struct known *variable_of(struct estimate *e, const struct known *range,
+                                          const struct cel_type *t, bool second, bool two)
 {
     struct known k = {.sized = range->filled};
     uint8_t container = range->filled ? range->container : t->kind;
@@ -515,17 +538,22 @@ static struct known *look_at_bind(struct estimate *e, const struct cel_node *n)
     e->locals = &value;
     struct known *k = copy_known(e, *estimate_node(e, n->parts[CEL_FOLD_RESULT]));
     e->locals = value.outer;
-    k->cost = add(k->cost, add(value.value->cost, (range){10, 10})); /* and an empty list, which stands for the range */
+    k->cost =
+        add(k->cost, add(value.value->cost,
+                         (range){10, 10})); /* and an empty list, which stands for the range */
     return k;
 }
 
 /* What is known of the parts, by enum cel_fold_part. */
-static NOINLINE struct known *fold_result(struct estimate *e, const struct cel_node *n, struct known **parts)
+static NOINLINE struct known *fold_result(struct estimate *e, const struct cel_node *n,
+                                          struct known **parts)
 {
-    const struct known *through = parts[CEL_FOLD_RANGE], *init = parts[CEL_FOLD_INIT], *step = parts[CEL_FOLD_STEP];
+    const struct known *through = parts[CEL_FOLD_RANGE], *init = parts[CEL_FOLD_INIT],
+                       *step = parts[CEL_FOLD_STEP];
     bool builds = n->parts[CEL_FOLD_INIT]->kind != CEL_NODE_CONST;
     range each = add(parts[CEL_FOLD_CONDITION]->cost, step->cost);
-    struct known k = {.cost = add(add(through->cost, init->cost), parts[CEL_FOLD_RESULT]->cost), .sized = true};
+    struct known k = {.cost = add(add(through->cost, init->cost), parts[CEL_FOLD_RESULT]->cost),
+                      .sized = true};
     k.cost = add(k.cost, multiply(size_of(through), each));
     k.size = size_of(builds ? through : init);
     if (builds && step->filled) {
@@ -546,8 +574,11 @@ static struct known *look_at_fold(struct estimate *e, const struct cel_node *n)
     parts[CEL_FOLD_RANGE] = estimate_node(e, n->parts[CEL_FOLD_RANGE]);
     parts[CEL_FOLD_INIT] = estimate_node(e, n->parts[CEL_FOLD_INIT]);
     const struct local accumulator = {n->fold->accumulator, parts[CEL_FOLD_INIT], e->locals},
-                       variable = {n->fold->variable, variable_of(e, parts[CEL_FOLD_RANGE], t, false, n->fold->second), &accumulator},
-                       other = {n->fold->second, variable_of(e, parts[CEL_FOLD_RANGE], t, true, true), &variable};
+                       variable = {n->fold->variable,
+                                   variable_of(e, parts[CEL_FOLD_RANGE], t, false, n->fold->second),
+                                   &accumulator},
+                       other = {n->fold->second,
+                                variable_of(e, parts[CEL_FOLD_RANGE], t, true, true), &variable};
     e->locals = n->fold->second ? &other : &variable;
     parts[CEL_FOLD_CONDITION] = estimate_node(e, n->parts[CEL_FOLD_CONDITION]);
     parts[CEL_FOLD_STEP] = estimate_node(e, n->parts[CEL_FOLD_STEP]);

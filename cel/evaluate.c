@@ -35,7 +35,8 @@ static NOINLINE struct cel_value read_variable(struct cel_run *run, const struct
 
 enum found { FOUND, MISSING, UNFIT };
 
-static enum found find_in_list(struct cel_run *run, struct cel_value list, struct cel_value index, struct cel_value *v)
+static enum found find_in_list(struct cel_run *run, struct cel_value list, struct cel_value index,
+                               struct cel_value *v)
 {
     int64_t i = index.integer;
     if (index.kind == CEL_DOUBLE && index.real == floor(index.real) && fabs(index.real) < 0x1p53)
@@ -48,7 +49,8 @@ static enum found find_in_list(struct cel_run *run, struct cel_value list, struc
     return FOUND;
 }
 
-static enum found find_element(struct cel_run *run, struct cel_value in, struct cel_value key, struct cel_value *v)
+static enum found find_element(struct cel_run *run, struct cel_value in, struct cel_value key,
+                               struct cel_value *v)
 {
     if (in.kind == CEL_LIST)
         return find_in_list(run, in, key, v);
@@ -62,7 +64,8 @@ static enum found find_element(struct cel_run *run, struct cel_value in, struct 
     return v->kind == CEL_ABSENT ? MISSING : FOUND;
 }
 
-static struct cel_value missing(struct cel_run *run, struct cel_value in, struct cel_value key, enum found why)
+static struct cel_value missing(struct cel_run *run, struct cel_value in, struct cel_value key,
+                                enum found why)
 {
     cleanup_buf struct buf text = {0};
     if (in.kind == CEL_LIST && why == UNFIT) {
@@ -75,8 +78,8 @@ static struct cel_value missing(struct cel_run *run, struct cel_value in, struct
 }
 
 /* x[key], x.?key: of an optional, and where the question mark stands, an optional again. */
-static NOINLINE struct cel_value read_element(struct cel_run *run, const struct cel_node *n, struct cel_value in, struct cel_value key,
-                                              bool spec)
+static NOINLINE struct cel_value read_element(struct cel_run *run, const struct cel_node *n,
+                                              struct cel_value in, struct cel_value key, bool spec)
 {
     struct cel_value v;
     bool optional = n->optional || in.kind == CEL_OPTIONAL;
@@ -90,10 +93,13 @@ static NOINLINE struct cel_value read_element(struct cel_run *run, const struct 
     enum found found = find_element(run, in, key, &v);
     if (found == FOUND)
         return v.kind == CEL_ERROR || !optional ? v : cel_some(&run->arena, v);
-    return optional && (found == MISSING || (!spec && in.kind != CEL_LIST)) ? cel_none() : missing(run, in, key, found);
+    return optional && (found == MISSING || (!spec && in.kind != CEL_LIST))
+               ? cel_none()
+               : missing(run, in, key, found);
 }
 
-static NOINLINE struct cel_value has_field(struct cel_run *run, const struct cel_node *n, struct cel_value in, bool spec)
+static NOINLINE struct cel_value has_field(struct cel_run *run, const struct cel_node *n,
+                                           struct cel_value in, bool spec)
 {
     struct cel_value v;
     if (in.kind == CEL_ERROR)
@@ -104,12 +110,14 @@ static NOINLINE struct cel_value has_field(struct cel_run *run, const struct cel
         in = *in.optional;
     }
     enum found found = find_element(run, in, n->value, &v);
-    return found == UNFIT && (spec || in.kind == CEL_LIST) ? missing(run, in, n->value, found) : cel_bool(found == FOUND);
+    return found == UNFIT && (spec || in.kind == CEL_LIST) ? missing(run, in, n->value, found)
+                                                           : cel_bool(found == FOUND);
 }
 
 /* --- logic --- */
 
-static NOINLINE struct cel_value run_logic(struct cel_run *run, const struct cel_node *n, bool decides)
+static NOINLINE struct cel_value run_logic(struct cel_run *run, const struct cel_node *n,
+                                           bool decides)
 {
     struct cel_value error = {0};
     for (uint32_t i = 0; i < n->count; i++) {
@@ -145,17 +153,20 @@ static NOINLINE struct cel_value run_otherwise(struct cel_run *run, const struct
 
 /* Operators and what they are made of speak of their name only when the first value has no such
  * operation. */
-static NOINLINE struct cel_value no_match(struct cel_run *run, const struct cel_node *n, const struct cel_value *args)
+static NOINLINE struct cel_value no_match(struct cel_run *run, const struct cel_node *n,
+                                          const struct cel_value *args)
 {
     static const char *const plain[] = {"size", "contains", "endsWith", "startsWith", "matches"};
-    bool is_operator = *n->name == '_' || *n->name == '!' || *n->name == '-' || *n->name == '@', known = false;
+    bool is_operator = *n->name == '_' || *n->name == '!' || *n->name == '-' || *n->name == '@',
+         known = false;
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         is_operator |= !strcmp(n->name, plain[i]);
     cleanup_buf struct buf text = {0};
     buf_printf(&text, "no such overload: %s", n->name);
     if (is_operator) {
         for (uint32_t i = 0; n->function && i < n->function->count; i++)
-            known |= n->count && n->function->overloads[i].args[0]->kind == cel_value_type(args[0])->kind;
+            known |= n->count &&
+                     n->function->overloads[i].args[0]->kind == cel_value_type(args[0])->kind;
         return known ? cel_no_overload()
                      : cel_error(arena_strndup(&run->arena, text.data, text.len));
     }
@@ -166,7 +177,8 @@ static NOINLINE struct cel_value no_match(struct cel_run *run, const struct cel_
 }
 
 /* The overload for these values: of those that the checker has left, or of all. */
-static const struct cel_overload *find_overload(struct cel_run *run, const struct cel_node *n, const struct cel_value *args)
+static const struct cel_overload *find_overload(struct cel_run *run, const struct cel_node *n,
+                                                const struct cel_value *args)
 {
     for (uint32_t i = 0; n->candidates && n->candidates[i]; i++)
         if (cel_overload_fits(&run->arena, n->candidates[i], args, n->count))
@@ -200,7 +212,8 @@ static NOINLINE struct cel_value run_call(struct cel_run *run, const struct cel_
 
 /* An element that is given as ?x is left out when the optional x has none. False when there is
  * nothing to add: *v is an error then, or absent. */
-static bool run_element(struct cel_run *run, const struct cel_node *part, bool optional, const char *name, struct cel_value *v)
+static bool run_element(struct cel_run *run, const struct cel_node *part, bool optional,
+                        const char *name, struct cel_value *v)
 {
     *v = cel_run_node(run, part);
     if (v->kind == CEL_ERROR || !optional)
@@ -277,15 +290,20 @@ static NOINLINE struct cel_value run_struct(struct cel_run *run, const struct ce
 
 static NOINLINE struct cel_value run_fold(struct cel_run *run, const struct cel_node *n)
 {
-    struct cel_value range = cel_run_node(run, n->parts[CEL_FOLD_RANGE]), *slots = run->slots + n->fold->slot;
+    struct cel_value range = cel_run_node(run, n->parts[CEL_FOLD_RANGE]),
+                     *slots = run->slots + n->fold->slot;
     if (range.kind != CEL_LIST && range.kind != CEL_MAP)
-        return range.kind == CEL_ERROR ? range : cel_errorf(&run->arena, "got '%s', expected iterable type", cel_value_type(range)->name);
+        return range.kind == CEL_ERROR ? range
+                                       : cel_errorf(&run->arena, "got '%s', expected iterable type",
+                                                    cel_value_type(range)->name);
     struct cel_value made = cel_run_node(run, n->parts[CEL_FOLD_INIT]);
     uint32_t count = range.kind == CEL_LIST ? range.size : cel_map_count(&run->arena, range);
     slots[0] = made;
     for (uint32_t i = 0; i < count && !run->stopped; i++) {
         struct cel_entry e =
-            range.kind == CEL_MAP ? cel_map_at(&run->arena, range, i) : (struct cel_entry){cel_int(i), cel_list_at(&run->arena, range, i)};
+            range.kind == CEL_MAP
+                ? cel_map_at(&run->arena, range, i)
+                : (struct cel_entry){cel_int(i), cel_list_at(&run->arena, range, i)};
         slots[1] = range.kind == CEL_LIST && !n->fold->second ? e.value : e.key;
         slots[2] = e.value;
         struct cel_value goes_on = cel_run_node(run, n->parts[CEL_FOLD_CONDITION]);
@@ -294,7 +312,8 @@ static NOINLINE struct cel_value run_fold(struct cel_run *run, const struct cel_
         made = cel_run_node(run, n->parts[CEL_FOLD_STEP]);
         slots[0] = made;
     }
-    return run->stopped ? cel_error(CEL_COST_EXCEEDED) : cel_run_node(run, n->parts[CEL_FOLD_RESULT]);
+    return run->stopped ? cel_error(CEL_COST_EXCEEDED)
+                        : cel_run_node(run, n->parts[CEL_FOLD_RESULT]);
 }
 
 static NOINLINE struct cel_value run_bind(struct cel_run *run, const struct cel_node *n)

@@ -50,7 +50,8 @@ bool format_next(struct arena *a, const char **s, const char *end, struct format
     }
     if (!*c || !strchr("sdfebxXo", *c)) {
         cleanup_buf struct buf b = {0};
-        buf_printf(&b, "could not parse formatting clause: unrecognized formatting clause \"%c\"", *c);
+        buf_printf(&b, "could not parse formatting clause: unrecognized formatting clause \"%c\"",
+                   *c);
         *why = text_of(a, &b);
         return false;
     }
@@ -70,23 +71,29 @@ const char *format_mistake(struct arena *a, char letter, const struct cel_type *
     } clauses[] = {
         {'d',
          {KIND(INT) | KIND(UINT) | KIND(DOUBLE), KIND(INT) | KIND(UINT)},
-         {"decimal clause can only be used on ints, uints, and doubles", "decimal clause can only be used on integers"}},
+         {"decimal clause can only be used on ints, uints, and doubles",
+          "decimal clause can only be used on integers"}},
         {'f',
          {KIND(INT) | KIND(UINT) | KIND(DOUBLE), KIND(DOUBLE) | KIND(STRING)},
-         {"fixed-point clause can only be used on ints, uints, and doubles", "fixed-point clause can only be used on doubles"}},
+         {"fixed-point clause can only be used on ints, uints, and doubles",
+          "fixed-point clause can only be used on doubles"}},
         {'e',
          {KIND(INT) | KIND(UINT) | KIND(DOUBLE), KIND(DOUBLE) | KIND(STRING)},
-         {"scientific clause can only be used on ints, uints, and doubles", "scientific clause can only be used on doubles"}},
+         {"scientific clause can only be used on ints, uints, and doubles",
+          "scientific clause can only be used on doubles"}},
         {'b',
          {KIND(INT) | KIND(UINT) | KIND(BOOL), KIND(INT) | KIND(UINT) | KIND(BOOL)},
-         {"only ints, uints, and bools can be formatted as binary", "only integers and bools can be formatted as binary"}},
+         {"only ints, uints, and bools can be formatted as binary",
+          "only integers and bools can be formatted as binary"}},
         {'x',
-         {KIND(INT) | KIND(UINT) | KIND(STRING) | KIND(BYTES), KIND(INT) | KIND(UINT) | KIND(STRING) | KIND(BYTES)},
+         {KIND(INT) | KIND(UINT) | KIND(STRING) | KIND(BYTES),
+          KIND(INT) | KIND(UINT) | KIND(STRING) | KIND(BYTES)},
          {"only ints, uints, bytes, and strings can be formatted as hex",
           "only integers, byte buffers, and strings can be formatted as hex"}},
         {'o',
          {KIND(INT) | KIND(UINT), KIND(INT) | KIND(UINT)},
-         {"octal clause can only be used on ints and uints", "octal clause can only be used on integers"}},
+         {"octal clause can only be used on ints and uints",
+          "octal clause can only be used on integers"}},
     };
     const char *message = "string clause can only be used on strings, bools, bytes, ints, doubles, "
                           "maps, lists, types, durations, and timestamps";
@@ -130,7 +137,8 @@ static void add_map(struct writer *w, struct cel_value v)
     qsort(entries, count, sizeof *entries, text_compare);
     buf_addc(w->out, '{');
     for (uint32_t i = 0; i < count; i++) {
-        buf_printf(w->out, "%s%s%s%s", i ? ", " : "", entries[i], w->kubernetes ? ":" : ": ", entries[i] + strlen(entries[i]) + 1);
+        buf_printf(w->out, "%s%s%s%s", i ? ", " : "", entries[i], w->kubernetes ? ":" : ": ",
+                   entries[i] + strlen(entries[i]) + 1);
         free(entries[i]);
     }
     buf_addc(w->out, '}');
@@ -159,7 +167,8 @@ static void add_plain(struct writer *w, struct cel_value v)
     else if (v.kind == CEL_BYTES)
         buf_add(w->out, v.text, v.size);
     else if (v.kind == CEL_DOUBLE && !w->kubernetes)
-        isinf(v.real) ? buf_adds(w->out, v.real < 0 ? "-Infinity" : "Infinity") : cel_add_double(w->out, v.real, 'f');
+        isinf(v.real) ? buf_adds(w->out, v.real < 0 ? "-Infinity" : "Infinity")
+                      : cel_add_double(w->out, v.real, 'f');
     else
         cel_add_value(w->arena, w->out, v);
 }
@@ -191,7 +200,10 @@ static double as_double(struct cel_value v)
     double n = 0;
     if (v.kind == CEL_STRING)
         cel_read_double(v.text, v.size, &n);
-    return v.kind == CEL_INT ? (double)v.integer : v.kind == CEL_UINT ? (double)v.natural : v.kind == CEL_DOUBLE ? v.real : n;
+    return v.kind == CEL_INT      ? (double)v.integer
+           : v.kind == CEL_UINT   ? (double)v.natural
+           : v.kind == CEL_DOUBLE ? v.real
+                                  : n;
 }
 
 /* "1,234.50" */
@@ -211,8 +223,9 @@ static void add_grouped(struct buf *out, const char *digits)
 /* "1.05 × 10⁰³", with narrow spaces */
 static void add_raised(struct buf *out, const char *number)
 {
-    static const char *const raised[] = {"\xe2\x81\xb0", "\xc2\xb9",     "\xc2\xb2",     "\xc2\xb3",     "\xe2\x81\xb4",
-                                         "\xe2\x81\xb5", "\xe2\x81\xb6", "\xe2\x81\xb7", "\xe2\x81\xb8", "\xe2\x81\xb9"};
+    static const char *const raised[] = {
+        "\xe2\x81\xb0", "\xc2\xb9",     "\xc2\xb2",     "\xc2\xb3",     "\xe2\x81\xb4",
+        "\xe2\x81\xb5", "\xe2\x81\xb6", "\xe2\x81\xb7", "\xe2\x81\xb8", "\xe2\x81\xb9"};
     const char *e = strchr(number, 'e');
     buf_add(out, number, (size_t)(e - number));
     buf_adds(out, "\xe2\x80\xaf\xc3\x97\xe2\x80\xaf"
@@ -289,14 +302,17 @@ static const char *find_mistake(struct arena *a, char letter, struct cel_value v
     const char *why = format_mistake(a, letter, cel_value_type(v), kubernetes);
     uint32_t count = v.kind == CEL_LIST ? v.size : v.kind == CEL_MAP ? cel_map_count(a, v) : 0;
     for (uint32_t i = 0; i < count && !why; i++)
-        why = find_mistake(a, 's', v.kind == CEL_LIST ? cel_list_at(a, v, i) : cel_map_at(a, v, i).value, kubernetes);
-    if (!why && kubernetes && v.kind == CEL_STRING && (letter == 'f' || letter == 'e') && !cel_is_text(v, "NaN") &&
-        !cel_is_text(v, "Infinity") && !cel_is_text(v, "-Infinity"))
+        why = find_mistake(a, 's',
+                           v.kind == CEL_LIST ? cel_list_at(a, v, i) : cel_map_at(a, v, i).value,
+                           kubernetes);
+    if (!why && kubernetes && v.kind == CEL_STRING && (letter == 'f' || letter == 'e') &&
+        !cel_is_text(v, "NaN") && !cel_is_text(v, "Infinity") && !cel_is_text(v, "-Infinity"))
         return format_mistake(a, 'o', &cel_string_type, kubernetes);
     return why;
 }
 
-struct cel_value cel_format_text(struct cel_run *run, struct cel_value format, struct cel_value args, bool kubernetes)
+struct cel_value cel_format_text(struct cel_run *run, struct cel_value format,
+                                 struct cel_value args, bool kubernetes)
 {
     cleanup_buf struct buf out = {0};
     struct writer w = {&run->arena, &out, kubernetes};

@@ -8,10 +8,20 @@
 #include <string.h>
 #include "common/mem.h"
 
-static const struct cel_declaration *const libraries[] = {
-    cel_operators,          cel_conversions,      cel_time_functions,       cel_string_functions,   cel_list_functions,
-    cel_optional_functions, cel_regex_functions,  cel_url_functions,        cel_quantity_functions, cel_network_functions,
-    cel_format_functions,   cel_semver_functions, cel_authorizer_functions, cel_math_functions};
+static const struct cel_declaration *const libraries[] = {cel_operators,
+                                                          cel_conversions,
+                                                          cel_time_functions,
+                                                          cel_string_functions,
+                                                          cel_list_functions,
+                                                          cel_optional_functions,
+                                                          cel_regex_functions,
+                                                          cel_url_functions,
+                                                          cel_quantity_functions,
+                                                          cel_network_functions,
+                                                          cel_format_functions,
+                                                          cel_semver_functions,
+                                                          cel_authorizer_functions,
+                                                          cel_math_functions};
 
 static struct cel_overload *overloads;
 static struct cel_function *functions;
@@ -47,9 +57,10 @@ static const struct {
 static const struct cel_type *letter_type(char letter)
 {
     static const char names[] = "A\0B\0C\0D";
-    static const struct cel_type letters[] = {{.kind = CEL_KIND_PARAM, .name = names},
-                                              {.kind = CEL_KIND_PARAM, .variable = 1, .name = names + 2},
-                                              {.kind = CEL_KIND_PARAM, .variable = 2, .name = names + 4}};
+    static const struct cel_type letters[] = {
+        {.kind = CEL_KIND_PARAM, .name = names},
+        {.kind = CEL_KIND_PARAM, .variable = 1, .name = names + 2},
+        {.kind = CEL_KIND_PARAM, .variable = 2, .name = names + 4}};
     return &letters[letter - 'A'];
 }
 
@@ -64,12 +75,14 @@ static const struct cel_type *read_type(struct arena *a, const char **s)
         return letter_type(*name);
     }
     for (size_t i = 0; i < ARRAY_LEN(type_names); i++)
-        if (strlen(type_names[i].name) == len && !memcmp(type_names[i].name, name, len) && *behind != '(') {
+        if (strlen(type_names[i].name) == len && !memcmp(type_names[i].name, name, len) &&
+            *behind != '(') {
             *s = behind;
             return type_names[i].type;
         }
     bool list = len == 4 && !memcmp(name, "list", 4), map = len == 3 && !memcmp(name, "map", 3),
-         type = len == 4 && !memcmp(name, "type", 4), optional = len == 8 && !memcmp(name, "optional", 8);
+         type = len == 4 && !memcmp(name, "type", 4),
+         optional = len == 8 && !memcmp(name, "optional", 8);
     if (*behind != '(' || !(list || map || type || optional))
         return NULL;
     behind++;
@@ -80,7 +93,10 @@ static const struct cel_type *read_type(struct arena *a, const char **s)
         second = read_type(a, &behind);
     }
     *s = behind + 1;
-    return list ? cel_list_of(a, first) : map ? cel_map_of(a, first, second) : type ? cel_type_of(a, first) : cel_optional_of(a, first);
+    return list   ? cel_list_of(a, first)
+           : map  ? cel_map_of(a, first, second)
+           : type ? cel_type_of(a, first)
+                  : cel_optional_of(a, first);
 }
 
 static void count_letters(struct cel_overload *o, const struct cel_type *t)
@@ -138,7 +154,8 @@ static void make_table(void)
     qsort(overloads, count, sizeof *overloads, by_name);
     for (size_t i = 0; i < count; i++) {
         if (!i || strcmp(overloads[i].name, overloads[i - 1].name) != 0)
-            functions[function_count++] = (struct cel_function){overloads[i].name, &overloads[i], 0};
+            functions[function_count++] =
+                (struct cel_function){overloads[i].name, &overloads[i], 0};
         functions[function_count - 1].count++;
     }
 }
@@ -152,7 +169,8 @@ const struct cel_function *cel_find_function(const char *name, unsigned features
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, make_table);
-    const struct cel_function *f = bsearch(name, functions, function_count, sizeof *functions, compare_function);
+    const struct cel_function *f =
+        bsearch(name, functions, function_count, sizeof *functions, compare_function);
     for (uint32_t i = 0; f && i < f->count; i++)
         if (cel_has_features(&f->overloads[i], features))
             return f;
@@ -169,7 +187,8 @@ static bool fits(struct arena *a, const struct cel_type *t, struct cel_value v)
     const struct cel_type *is = cel_value_type(v);
     if (is->kind != t->kind || (t->kind >= CEL_KIND_OPAQUE && strcmp(is->name, t->name) != 0))
         return false;
-    return t->kind != CEL_KIND_LIST || !v.size || t->params[0]->kind >= CEL_KIND_LIST || fits(a, t->params[0], cel_list_at(a, v, 0));
+    return t->kind != CEL_KIND_LIST || !v.size || t->params[0]->kind >= CEL_KIND_LIST ||
+           fits(a, t->params[0], cel_list_at(a, v, 0));
 }
 
 bool cel_overload_fits(struct arena *a, const struct cel_overload *o, const struct cel_value *args,
@@ -185,10 +204,11 @@ bool cel_overload_fits(struct arena *a, const struct cel_overload *o, const stru
 
 const struct cel_type *cel_find_named_type(const char *name)
 {
-    static const struct cel_type *const types[] = {&cel_bool_type,     &cel_int_type,   &cel_uint_type,     &cel_double_type,
-                                                   &cel_string_type,   &cel_bytes_type, &cel_duration_type, &cel_timestamp_type,
-                                                   &cel_list_type,     &cel_map_type,   &cel_null_type,     &cel_type_type,
-                                                   &cel_optional_type, &cel_ip_type,    &cel_cidr_type};
+    static const struct cel_type *const types[] = {
+        &cel_bool_type,     &cel_int_type,   &cel_uint_type,     &cel_double_type,
+        &cel_string_type,   &cel_bytes_type, &cel_duration_type, &cel_timestamp_type,
+        &cel_list_type,     &cel_map_type,   &cel_null_type,     &cel_type_type,
+        &cel_optional_type, &cel_ip_type,    &cel_cidr_type};
     for (size_t i = 0; i < ARRAY_LEN(types); i++)
         if (!strcmp(types[i]->name, name))
             return types[i];

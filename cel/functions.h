@@ -43,7 +43,8 @@ enum cel_cost_kind {
     CEL_COSTS_EQUIVALENT,
 };
 
-typedef struct cel_value (*cel_call)(struct cel_run *run, const struct cel_value *args, uint32_t count);
+typedef struct cel_value (*cel_call)(struct cel_run *run, const struct cel_value *args,
+                                     uint32_t count);
 
 /* "string.indexOf(string, int): int" is called as x.indexOf(s, 1); "size(list(A)): int" as size(x).
  * One capital letter stands for any type, the same wherever it stands. */
@@ -80,15 +81,17 @@ bool cel_overload_fits(struct arena *a, const struct cel_overload *o, const stru
                        uint32_t count);
 
 /* Types of Kubernetes' libraries. */
-extern const struct cel_type cel_url_type, cel_quantity_type, cel_ip_type, cel_cidr_type, cel_semver_type, cel_format_type,
-    cel_authorizer_type, cel_path_check_type, cel_group_check_type, cel_resource_check_type, cel_decision_type;
+extern const struct cel_type cel_url_type, cel_quantity_type, cel_ip_type, cel_cidr_type,
+    cel_semver_type, cel_format_type, cel_authorizer_type, cel_path_check_type,
+    cel_group_check_type, cel_resource_check_type, cel_decision_type;
 /* Types that expressions may name: "int", "net.IP"; NULL when there is none. */
 const struct cel_type *cel_find_named_type(const char *name);
 
 /* The libraries; each ends with an empty declaration. */
-extern const struct cel_declaration cel_operators[], cel_conversions[], cel_time_functions[], cel_string_functions[], cel_list_functions[],
-    cel_optional_functions[], cel_regex_functions[], cel_url_functions[], cel_quantity_functions[], cel_network_functions[],
-    cel_format_functions[], cel_semver_functions[], cel_authorizer_functions[], cel_math_functions[];
+extern const struct cel_declaration cel_operators[], cel_conversions[], cel_time_functions[],
+    cel_string_functions[], cel_list_functions[], cel_optional_functions[], cel_regex_functions[],
+    cel_url_functions[], cel_quantity_functions[], cel_network_functions[], cel_format_functions[],
+    cel_semver_functions[], cel_authorizer_functions[], cel_math_functions[];
 
 /* --- for functions --- */
 static inline struct cel_value cel_no_overload(void)
@@ -102,4 +105,5 @@ static inline struct cel_value cel_take_text(struct cel_run *run, const struct b
 }
 /* "%s".format([...]); kubernetes: numbers and collections as the older release of the library
  * writes them that Kubernetes keeps to. */
-struct cel_value cel_format_text(struct cel_run *run, struct cel_value format, struct cel_value args, bool kubernetes);
+struct cel_value cel_format_text(struct cel_run *run, struct cel_value format,
+                                 struct cel_value args, bool kubernetes);

@@ -4,12 +4,14 @@
 #include "cel/text.h"
 #include "common/names.h"
 
-#define TYPE(short_name)                                                                                                                   \
-    {                                                                                                                                      \
-        .kind = CEL_KIND_STRUCT, .name = "kubernetes.authorization." short_name                                                            \
+#define TYPE(short_name)                                                                           \
+    {                                                                                              \
+        .kind = CEL_KIND_STRUCT, .name = "kubernetes.authorization." short_name                    \
     }
-const struct cel_type cel_authorizer_type = TYPE("Authorizer"), cel_path_check_type = TYPE("PathCheck"),
-                      cel_group_check_type = TYPE("GroupCheck"), cel_resource_check_type = TYPE("ResourceCheck"),
+const struct cel_type cel_authorizer_type = TYPE("Authorizer"),
+                      cel_path_check_type = TYPE("PathCheck"),
+                      cel_group_check_type = TYPE("GroupCheck"),
+                      cel_resource_check_type = TYPE("ResourceCheck"),
                       cel_decision_type = TYPE("Decision");
 
 /* What is known of the question so far; of a decision, the answer. */
@@ -35,7 +37,8 @@ struct cel_value cel_authorizer_value(struct arena *a, const struct cel_authoriz
 struct cel_value cel_resource_check(struct arena *a, const struct cel_authorizer *authorizer,
                                     const struct cel_access *access)
 {
-    return new_check(a, &(struct check){.authorizer = authorizer, .access = *access}, &cel_resource_check_type);
+    return new_check(a, &(struct check){.authorizer = authorizer, .access = *access},
+                     &cel_resource_check_type);
 }
 
 static const char *text_of(struct cel_run *run, struct cel_value v)
@@ -51,13 +54,14 @@ static bool is_blank(struct cel_value s)
 }
 
 /* One more thing is known: `member` of the question. */
-#define STEP(function, member, type)                                                                                                       \
-    static struct cel_value function(struct cel_run *run, const struct cel_value *args, uint32_t count)                                    \
-    {                                                                                                                                      \
-        struct check c = *(const struct check *)args[0].object;                                                                            \
-        (void)count;                                                                                                                       \
-        c.access.member = text_of(run, args[1]);                                                                                           \
-        return new_check(&run->arena, &c, &(type));                                                                                        \
+#define STEP(function, member, type)                                                               \
+    static struct cel_value function(struct cel_run *run, const struct cel_value *args,            \
+                                     uint32_t count)                                               \
+    {                                                                                              \
+        struct check c = *(const struct check *)args[0].object;                                    \
+        (void)count;                                                                               \
+        c.access.member = text_of(run, args[1]);                                                   \
+        return new_check(&run->arena, &c, &(type));                                                \
     }
 STEP(with_path, path, cel_path_check_type)
 STEP(with_group, group, cel_group_check_type)
@@ -75,10 +79,12 @@ static struct cel_value path(struct cel_run *run, const struct cel_value *args, 
 
 static struct cel_value resource(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
-    return is_blank(args[1]) ? cel_error("resource must not be empty") : with_resource(run, args, count);
+    return is_blank(args[1]) ? cel_error("resource must not be empty")
+                             : with_resource(run, args, count);
 }
 
-static struct cel_value service_account(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value service_account(struct cel_run *run, const struct cel_value *args,
+                                        uint32_t count)
 {
     struct check c = *(const struct check *)args[0].object;
     (void)count;
@@ -102,12 +108,13 @@ static struct cel_value authorize_verb(struct cel_run *run, const struct cel_val
     return new_check(&run->arena, &c, &cel_decision_type);
 }
 
-#define ANSWER(name, answer)                                                                                                               \
-    static struct cel_value name(struct cel_run *run, const struct cel_value *args, uint32_t count)                                        \
-    {                                                                                                                                      \
-        const struct cel_decision *d = &((const struct check *)args[0].object)->decision;                                                  \
-        (void)run, (void)count;                                                                                                            \
-        return answer;                                                                                                                     \
+#define ANSWER(name, answer)                                                                       \
+    static struct cel_value name(struct cel_run *run, const struct cel_value *args,                \
+                                 uint32_t count)                                                   \
+    {                                                                                              \
+        const struct cel_decision *d = &((const struct check *)args[0].object)->decision;          \
+        (void)run, (void)count;                                                                    \
+        return answer;                                                                             \
     }
 ANSWER(allowed, cel_bool(d->allowed))
 ANSWER(reason, cel_string(d->reason ? d->reason : ""))

@@ -22,7 +22,8 @@ static struct cel_value to_string(struct cel_run *run, const struct cel_value *a
     return cel_take_text(run, &text);
 }
 
-static struct cel_value bytes_to_string(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value bytes_to_string(struct cel_run *run, const struct cel_value *args,
+                                        uint32_t count)
 {
     (void)run, (void)count;
     if (!cel_is_utf8(args[0].text, args[0].size))
@@ -45,9 +46,11 @@ static struct cel_value unreadable(struct cel_run *run, const struct cel_type *t
     return cel_errorf(&run->arena, "type conversion error from 'string' to '%s'", to->name);
 }
 
-static struct cel_value string_to_bool(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value string_to_bool(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
-    static const char *const words[] = {"0", "f", "F", "false", "FALSE", "False", "1", "t", "T", "true", "TRUE", "True"};
+    static const char *const words[] = {"0", "f", "F", "false", "FALSE", "False",
+                                        "1", "t", "T", "true",  "TRUE",  "True"};
     enum { COUNT = sizeof words / sizeof *words };
     (void)count;
     for (int i = 0; i < COUNT; i++)
@@ -56,35 +59,45 @@ static struct cel_value string_to_bool(struct cel_run *run, const struct cel_val
     return unreadable(run, &cel_bool_type);
 }
 
-static struct cel_value string_to_int(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value string_to_int(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     int64_t n;
     (void)count;
-    return cel_read_int(args[0].text, args[0].size, &n) ? cel_int(n) : unreadable(run, &cel_int_type);
+    return cel_read_int(args[0].text, args[0].size, &n) ? cel_int(n)
+                                                        : unreadable(run, &cel_int_type);
 }
 
-static struct cel_value string_to_uint(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value string_to_uint(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
     uint64_t n;
     (void)count;
-    return cel_read_uint(args[0].text, args[0].size, &n) ? cel_uint(n) : unreadable(run, &cel_uint_type);
+    return cel_read_uint(args[0].text, args[0].size, &n) ? cel_uint(n)
+                                                         : unreadable(run, &cel_uint_type);
 }
 
-static struct cel_value string_to_double(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value string_to_double(struct cel_run *run, const struct cel_value *args,
+                                         uint32_t count)
 {
     double n;
     (void)count;
-    return cel_read_double(args[0].text, args[0].size, &n) ? cel_double(n) : unreadable(run, &cel_double_type);
+    return cel_read_double(args[0].text, args[0].size, &n) ? cel_double(n)
+                                                           : unreadable(run, &cel_double_type);
 }
 
-static struct cel_value string_to_duration(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value string_to_duration(struct cel_run *run, const struct cel_value *args,
+                                           uint32_t count)
 {
     struct cel_value v = {.kind = CEL_DURATION};
     (void)count;
-    return cel_read_duration(args[0].text, args[0].size, &v.integer) ? v : unreadable(run, &cel_duration_type);
+    return cel_read_duration(args[0].text, args[0].size, &v.integer)
+               ? v
+               : unreadable(run, &cel_duration_type);
 }
 
-static struct cel_value string_to_timestamp(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value string_to_timestamp(struct cel_run *run, const struct cel_value *args,
+                                            uint32_t count)
 {
     struct cel_value v;
     (void)count;
@@ -95,37 +108,45 @@ static struct cel_value string_to_timestamp(struct cel_run *run, const struct ce
 
 /* --- numbers --- */
 
-static struct cel_value int_to_uint(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value int_to_uint(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     return args[0].integer < 0 ? cel_error("unsigned integer overflow") : cel_uint(args[0].natural);
 }
 
-static struct cel_value uint_to_int(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value uint_to_int(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     return args[0].natural > INT64_MAX ? cel_error("integer overflow") : cel_int(args[0].integer);
 }
 
-static struct cel_value double_to_int(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value double_to_int(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     (void)run, (void)count;
-    return fabs(args[0].real) < 0x1p63 ? cel_int((int64_t)args[0].real) : cel_error("integer overflow");
+    return fabs(args[0].real) < 0x1p63 ? cel_int((int64_t)args[0].real)
+                                       : cel_error("integer overflow");
 }
 
-static struct cel_value double_to_uint(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value double_to_uint(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
     (void)run, (void)count;
-    return args[0].real >= 0 && args[0].real < 0x1p64 ? cel_uint((uint64_t)args[0].real) : cel_error("unsigned integer overflow");
+    return args[0].real >= 0 && args[0].real < 0x1p64 ? cel_uint((uint64_t)args[0].real)
+                                                      : cel_error("unsigned integer overflow");
 }
 
-static struct cel_value int_to_double(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value int_to_double(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     (void)run, (void)count;
     return cel_double((double)args[0].integer);
 }
 
-static struct cel_value uint_to_double(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value uint_to_double(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
     (void)run, (void)count;
     return cel_double((double)args[0].natural);
@@ -133,19 +154,22 @@ static struct cel_value uint_to_double(struct cel_run *run, const struct cel_val
 
 /* --- times --- */
 
-static struct cel_value time_to_int(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value time_to_int(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     return cel_int(args[0].integer);
 }
 
-static struct cel_value int_to_timestamp(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value int_to_timestamp(struct cel_run *run, const struct cel_value *args,
+                                         uint32_t count)
 {
     (void)run, (void)count;
     return cel_timestamp(args[0].integer, 0, 0);
 }
 
-static struct cel_value int_to_duration(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value int_to_duration(struct cel_run *run, const struct cel_value *args,
+                                        uint32_t count)
 {
     (void)run, (void)args, (void)count;
     return cel_error("type conversion error from 'int' to 'google.protobuf.Duration'");

@@ -70,10 +70,11 @@ static const char *label_value(struct cel_run *run, const char *s)
 
 /* --- formats of OpenAPI --- */
 
-#define UUID       "(?i)^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$"
-#define TIME       "^([0-9]{2}):([0-9]{2}):([0-9]{2})(.[0-9]+)?(z|([+-][0-9]{2}:[0-9]{2}))$"
-#define EXACT_TIME "^([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](.[0-9]+)?([zZ]|[+-][0-9]{2}:[0-9]{2})$"
-#define BASE64     "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=|[A-Za-z0-9+/]{4})$"
+#define UUID "(?i)^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$"
+#define TIME "^([0-9]{2}):([0-9]{2}):([0-9]{2})(.[0-9]+)?(z|([+-][0-9]{2}:[0-9]{2}))$"
+#define EXACT_TIME                                                                                 \
+    "^([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](.[0-9]+)?([zZ]|[+-][0-9]{2}:[0-9]{2})$"
+#define BASE64 "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=|[A-Za-z0-9+/]{4})$"
 
 static bool matches(struct cel_run *run, const char *pattern, const char *s)
 {
@@ -114,7 +115,9 @@ static const char *date_time(struct cel_run *run, const char *s)
 {
     struct cel_value v;
     size_t day = strcspn(s, "tT");
-    return s[day] && cel_read_date(s, day, &v) && matches(run, EXACT_TIME, s + day + 1) ? NULL : "invalid datetime";
+    return s[day] && cel_read_date(s, day, &v) && matches(run, EXACT_TIME, s + day + 1)
+               ? NULL
+               : "invalid datetime";
 }
 
 /* --- functions --- */
@@ -127,12 +130,13 @@ static bool equal(const struct cel_object *a, const struct cel_object *b)
 /* Of Kubernetes' pattern for URLs and base64, the length alone counts. */
 enum { URL_PATTERN = 1103, BASE64_PATTERN = 84 };
 /* The format, and the function that gives it. */
-#define FORMAT(function, name, check, size)                                                                                                \
-    static const struct format function##_data = {{&cel_format_type, equal, (size)}, name, check};                                         \
-    static struct cel_value function(struct cel_run *run, const struct cel_value *args, uint32_t count)                                    \
-    {                                                                                                                                      \
-        (void)run, (void)args, (void)count;                                                                                                \
-        return cel_of_object(&function##_data.object);                                                                                     \
+#define FORMAT(function, name, check, size)                                                        \
+    static const struct format function##_data = {{&cel_format_type, equal, (size)}, name, check}; \
+    static struct cel_value function(struct cel_run *run, const struct cel_value *args,            \
+                                     uint32_t count)                                               \
+    {                                                                                              \
+        (void)run, (void)args, (void)count;                                                        \
+        return cel_of_object(&function##_data.object);                                             \
     }
 FORMAT(dns1123_label, "dns1123Label", label, 30)
 FORMAT(dns1123_subdomain, "dns1123Subdomain", subdomain, 60)
@@ -147,13 +151,14 @@ FORMAT(uuid_format, "uuid", uuid, sizeof UUID - 1)
 FORMAT(byte_format, "byte", byte, BASE64_PATTERN)
 FORMAT(date_format, "date", date, sizeof TIME - 1)
 FORMAT(date_time_format, "datetime", date_time, sizeof TIME - 1)
-static const struct format *const formats[] = {&dns1123_label_data,        &dns1123_subdomain_data,
-                                               &dns1035_label_data,        &qualified_data,
-                                               &dns1123_label_prefix_data, &dns1123_subdomain_prefix_data,
-                                               &dns1035_label_prefix_data, &value_of_label_data,
-                                               &url_format_data,           &uuid_format_data,
-                                               &byte_format_data,          &date_format_data,
-                                               &date_time_format_data};
+static const struct format *const formats[] = {
+    &dns1123_label_data,        &dns1123_subdomain_data,
+    &dns1035_label_data,        &qualified_data,
+    &dns1123_label_prefix_data, &dns1123_subdomain_prefix_data,
+    &dns1035_label_prefix_data, &value_of_label_data,
+    &url_format_data,           &uuid_format_data,
+    &byte_format_data,          &date_format_data,
+    &date_time_format_data};
 
 static struct cel_value named(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
@@ -175,7 +180,8 @@ static struct cel_value validate(struct cel_run *run, const struct cel_value *ar
     const char *why = f->check(run, text);
     if (!why)
         return cel_none();
-    return cel_some(&run->arena, cel_list_with(&run->arena, cel_new_list(&run->arena, 1), cel_string(why)));
+    return cel_some(&run->arena,
+                    cel_list_with(&run->arena, cel_new_list(&run->arena, 1), cel_string(why)));
 }
 
 const struct cel_declaration cel_format_functions[] = {

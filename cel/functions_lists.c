@@ -11,7 +11,8 @@ static struct cel_value is_sorted(struct cel_run *run, const struct cel_value *a
 {
     (void)count;
     for (uint32_t i = 1; i < args[0].size; i++) {
-        struct cel_value order = cel_compare(cel_list_at(&run->arena, args[0], i - 1), cel_list_at(&run->arena, args[0], i));
+        struct cel_value order = cel_compare(cel_list_at(&run->arena, args[0], i - 1),
+                                             cel_list_at(&run->arena, args[0], i));
         if (order.kind == CEL_INT && order.integer > 0)
             return cel_bool(false);
     }
@@ -46,20 +47,23 @@ static struct cel_value sum_uints(struct cel_run *run, const struct cel_value *a
     return sum_from(run, args[0], cel_uint(0));
 }
 
-static struct cel_value sum_doubles(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value sum_doubles(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)count;
     return sum_from(run, args[0], cel_double(0));
 }
 
-static struct cel_value sum_durations(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value sum_durations(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     (void)count;
     return sum_from(run, args[0], (struct cel_value){.kind = CEL_DURATION});
 }
 
 /* sign: 1 for the greatest, -1 for the least. */
-static struct cel_value extreme(struct cel_run *run, struct cel_value list, int sign, const char *name)
+static struct cel_value extreme(struct cel_run *run, struct cel_value list, int sign,
+                                const char *name)
 {
     if (!list.size)
         return cel_errorf(&run->arena, "%s called on empty list", name);
@@ -93,7 +97,8 @@ static struct cel_value index_of(struct cel_run *run, const struct cel_value *ar
     return cel_int(-1);
 }
 
-static struct cel_value last_index_of(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value last_index_of(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     (void)count;
     for (uint32_t i = args[0].size; i-- > 0;)
@@ -114,18 +119,21 @@ static struct cel_value slice(struct cel_run *run, const struct cel_value *args,
     if (why)
         return cel_errorf(&run->arena, "cannot slice(%lld, %lld), %s", from, to, why);
     if (to > args[0].size)
-        return cel_errorf(&run->arena, "cannot slice(%lld, %lld), list is length %u", from, to, args[0].size);
+        return cel_errorf(&run->arena, "cannot slice(%lld, %lld), list is length %u", from, to,
+                          args[0].size);
     struct cel_value list = cel_new_list(&run->arena, (uint32_t)(to - from));
     for (; from < to; from++)
         list = cel_list_with(&run->arena, list, cel_list_at(&run->arena, args[0], (uint32_t)from));
     return list;
 }
 
-static struct cel_value add_flat(struct cel_run *run, struct cel_value to, struct cel_value list, int64_t depth)
+static struct cel_value add_flat(struct cel_run *run, struct cel_value to, struct cel_value list,
+                                 int64_t depth)
 {
     for (uint32_t i = 0; i < list.size && !cel_arena_is_full(&run->arena); i++) {
         struct cel_value v = cel_list_at(&run->arena, list, i);
-        to = v.kind == CEL_LIST && depth ? add_flat(run, to, v, depth - 1) : cel_list_with(&run->arena, to, v);
+        to = v.kind == CEL_LIST && depth ? add_flat(run, to, v, depth - 1)
+                                         : cel_list_with(&run->arena, to, v);
     }
     return to;
 }
@@ -133,7 +141,8 @@ static struct cel_value add_flat(struct cel_run *run, struct cel_value to, struc
 static struct cel_value flatten(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
     int64_t depth = count > 1 ? args[1].integer : 1;
-    return depth < 0 ? cel_error("level must be non-negative") : add_flat(run, cel_new_list(&run->arena, 0), args[0], depth);
+    return depth < 0 ? cel_error("level must be non-negative")
+                     : add_flat(run, cel_new_list(&run->arena, 0), args[0], depth);
 }
 
 static struct cel_value range(struct cel_run *run, const struct cel_value *args, uint32_t count)
@@ -174,7 +183,8 @@ static void merge(struct arena *a, struct cel_value keys, const uint32_t *from, 
     for (uint32_t left = 0, right = middle, i = 0; i < end; i++) {
         bool takes_right = left == middle;
         if (left < middle && right < end) {
-            struct cel_value order = cel_compare(cel_list_at(a, keys, from[right]), cel_list_at(a, keys, from[left]));
+            struct cel_value order =
+                cel_compare(cel_list_at(a, keys, from[right]), cel_list_at(a, keys, from[left]));
             takes_right = order.kind == CEL_INT && order.integer < 0;
         }
         to[i] = from[takes_right ? right++ : left++];
@@ -226,19 +236,23 @@ static bool has_all(struct arena *a, struct cel_value list, struct cel_value wan
     return true;
 }
 
-static struct cel_value sets_contain(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value sets_contain(struct cel_run *run, const struct cel_value *args,
+                                     uint32_t count)
 {
     (void)count;
     return cel_bool(has_all(&run->arena, args[0], args[1]));
 }
 
-static struct cel_value sets_are_equivalent(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value sets_are_equivalent(struct cel_run *run, const struct cel_value *args,
+                                            uint32_t count)
 {
     (void)count;
-    return cel_bool(has_all(&run->arena, args[0], args[1]) && has_all(&run->arena, args[1], args[0]));
+    return cel_bool(has_all(&run->arena, args[0], args[1]) &&
+                    has_all(&run->arena, args[1], args[0]));
 }
 
-static struct cel_value sets_intersect(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value sets_intersect(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
     (void)count;
     for (uint32_t i = 0; i < args[0].size; i++)
@@ -248,24 +262,24 @@ static struct cel_value sets_intersect(struct cel_run *run, const struct cel_val
 }
 
 /* Of each type that has an order. */
-#define ORDERED(before, behind, result_before, result_behind, call, cost)                                                                  \
-    {before "int" behind result_before "int" result_behind, call, cost, 0},                                                                \
-        {before "uint" behind result_before "uint" result_behind, call, cost, 0},                                                          \
-        {before "double" behind result_before "double" result_behind, call, cost, 0},                                                      \
-        {before "bool" behind result_before "bool" result_behind, call, cost, 0},                                                          \
-        {before "duration" behind result_before "duration" result_behind, call, cost, 0},                                                  \
-        {before "timestamp" behind result_before "timestamp" result_behind, call, cost, 0},                                                \
-        {before "string" behind result_before "string" result_behind, call, cost, 0},                                                      \
-    {                                                                                                                                      \
-        before "bytes" behind result_before "bytes" result_behind, call, cost, 0                                                           \
+#define ORDERED(before, behind, result_before, result_behind, call, cost)                          \
+    {before "int" behind result_before "int" result_behind, call, cost, 0},                        \
+        {before "uint" behind result_before "uint" result_behind, call, cost, 0},                  \
+        {before "double" behind result_before "double" result_behind, call, cost, 0},              \
+        {before "bool" behind result_before "bool" result_behind, call, cost, 0},                  \
+        {before "duration" behind result_before "duration" result_behind, call, cost, 0},          \
+        {before "timestamp" behind result_before "timestamp" result_behind, call, cost, 0},        \
+        {before "string" behind result_before "string" result_behind, call, cost, 0},              \
+    {                                                                                              \
+        before "bytes" behind result_before "bytes" result_behind, call, cost, 0                   \
     }
-#define TEST_OF(type)                                                                                                                      \
-    {                                                                                                                                      \
-        "list(" type ").isSorted(): bool", is_sorted, CEL_COSTS_SCAN, 0                                                                    \
+#define TEST_OF(type)                                                                              \
+    {                                                                                              \
+        "list(" type ").isSorted(): bool", is_sorted, CEL_COSTS_SCAN, 0                            \
     }
-#define SORT_BY(type)                                                                                                                      \
-    {                                                                                                                                      \
-        "list(A).@sortByAssociatedKeys(list(" type ")): list(A)", sort_by, CEL_COSTS_SORT_BY, 0                                            \
+#define SORT_BY(type)                                                                              \
+    {                                                                                              \
+        "list(A).@sortByAssociatedKeys(list(" type ")): list(A)", sort_by, CEL_COSTS_SORT_BY, 0    \
     }
 
 const struct cel_declaration cel_list_functions[] = {

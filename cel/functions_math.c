@@ -5,7 +5,8 @@
 #include "cel/functions.h"
 #include "common/buf.h"
 
-static struct cel_value extreme(struct cel_run *run, const struct cel_value *args, uint32_t count, int sign, const char *name)
+static struct cel_value extreme(struct cel_run *run, const struct cel_value *args, uint32_t count,
+                                int sign, const char *name)
 {
     bool list = args[0].kind == CEL_LIST;
     uint32_t size = list ? args[0].size : count;
@@ -13,8 +14,10 @@ static struct cel_value extreme(struct cel_run *run, const struct cel_value *arg
         return cel_errorf(&run->arena, "%s(list) argument must not be empty", name);
     struct cel_value best = list ? cel_list_at(&run->arena, args[0], 0) : args[0];
     for (uint32_t i = 0; i < size; i++) {
-        struct cel_value v = list ? cel_list_at(&run->arena, args[0], i) : args[i], order = cel_compare(v, best);
-        if (order.kind == CEL_ERROR || (v.kind != CEL_INT && v.kind != CEL_UINT && v.kind != CEL_DOUBLE))
+        struct cel_value v = list ? cel_list_at(&run->arena, args[0], i) : args[i],
+                         order = cel_compare(v, best);
+        if (order.kind == CEL_ERROR ||
+            (v.kind != CEL_INT && v.kind != CEL_UINT && v.kind != CEL_DOUBLE))
             return cel_errorf(&run->arena, "no such overload: %s", name);
         if (order.integer * sign > 0)
             best = v;
@@ -32,11 +35,12 @@ static struct cel_value greatest(struct cel_run *run, const struct cel_value *ar
     return extreme(run, args, count, 1, "math.@max");
 }
 
-#define OF_NUMBER(name, result)                                                                                                            \
-    static struct cel_value name##_of(struct cel_run *run, const struct cel_value *args, uint32_t count)                                   \
-    {                                                                                                                                      \
-        (void)run, (void)count;                                                                                                            \
-        return result;                                                                                                                     \
+#define OF_NUMBER(name, result)                                                                    \
+    static struct cel_value name##_of(struct cel_run *run, const struct cel_value *args,           \
+                                      uint32_t count)                                              \
+    {                                                                                              \
+        (void)run, (void)count;                                                                    \
+        return result;                                                                             \
     }
 OF_NUMBER(ceil, cel_double(ceil(args[0].real)))
 OF_NUMBER(floor, cel_double(floor(args[0].real)))
@@ -46,10 +50,12 @@ OF_NUMBER(infinite, cel_bool(isinf(args[0].real)))
 OF_NUMBER(nan, cel_bool(isnan(args[0].real)))
 OF_NUMBER(finite, cel_bool(isfinite(args[0].real)))
 OF_NUMBER(abs_double, cel_double(fabs(args[0].real)))
-OF_NUMBER(abs_int,
-          args[0].integer == INT64_MIN ? cel_error("integer overflow") : cel_int(args[0].integer < 0 ? -args[0].integer : args[0].integer))
+OF_NUMBER(abs_int, args[0].integer == INT64_MIN
+                       ? cel_error("integer overflow")
+                       : cel_int(args[0].integer < 0 ? -args[0].integer : args[0].integer))
 OF_NUMBER(abs_uint, args[0])
-OF_NUMBER(sign_double, isnan(args[0].real) ? args[0] : cel_double((args[0].real > 0) - (args[0].real < 0)))
+OF_NUMBER(sign_double,
+          isnan(args[0].real) ? args[0] : cel_double((args[0].real > 0) - (args[0].real < 0)))
 OF_NUMBER(sign_int, cel_int((args[0].integer > 0) - (args[0].integer < 0)))
 OF_NUMBER(sign_uint, cel_uint(args[0].natural > 0))
 OF_NUMBER(sqrt_double, cel_double(sqrt(args[0].real)))
@@ -72,19 +78,23 @@ OF_NUMBER(not, bits(args[0], ~args[0].natural))
 static struct cel_value shift(struct cel_run *run, const struct cel_value *args, bool left)
 {
     if (args[1].integer < 0)
-        return cel_errorf(&run->arena, "math.bitShift%s() negative offset: %lld", left ? "Left" : "Right", (long long)args[1].integer);
+        return cel_errorf(&run->arena, "math.bitShift%s() negative offset: %lld",
+                          left ? "Left" : "Right", (long long)args[1].integer);
     if (args[1].integer > 63)
         return bits(args[0], 0);
-    return bits(args[0], left ? args[0].natural << args[1].integer : args[0].natural >> args[1].integer);
+    return bits(args[0],
+                left ? args[0].natural << args[1].integer : args[0].natural >> args[1].integer);
 }
 
-static struct cel_value shift_left(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value shift_left(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     (void)count;
     return shift(run, args, true);
 }
 
-static struct cel_value shift_right(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value shift_right(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)count;
     return shift(run, args, false);
@@ -114,21 +124,27 @@ static struct cel_value decode(struct cel_run *run, const struct cel_value *args
     return v;
 }
 
-#define EXTREME(name, call)                                                                                                                \
-    {name "(double): double", call, 0, CEL_SPEC}, {name "(int): int", call, 0, CEL_SPEC}, {name "(uint): uint", call, 0, CEL_SPEC},        \
-        {name "(double, double): double", call, 0, CEL_SPEC}, {name "(int, int): int", call, 0, CEL_SPEC},                                 \
-        {name "(uint, uint): uint", call, 0, CEL_SPEC}, {name "(int, uint): dyn", call, 0, CEL_SPEC},                                      \
-        {name "(int, double): dyn", call, 0, CEL_SPEC}, {name "(double, int): dyn", call, 0, CEL_SPEC},                                    \
-        {name "(double, uint): dyn", call, 0, CEL_SPEC}, {name "(uint, int): dyn", call, 0, CEL_SPEC},                                     \
-        {name "(uint, double): dyn", call, 0, CEL_SPEC}, {name "(list(double)): double", call, 0, CEL_SPEC},                               \
-        {name "(list(int)): int", call, 0, CEL_SPEC},                                                                                      \
-    {                                                                                                                                      \
-        name "(list(uint)): uint", call, 0, CEL_SPEC                                                                                       \
+#define EXTREME(name, call)                                                                        \
+    {name "(double): double", call, 0, CEL_SPEC}, {name "(int): int", call, 0, CEL_SPEC},          \
+        {name "(uint): uint", call, 0, CEL_SPEC},                                                  \
+        {name "(double, double): double", call, 0, CEL_SPEC},                                      \
+        {name "(int, int): int", call, 0, CEL_SPEC},                                               \
+        {name "(uint, uint): uint", call, 0, CEL_SPEC},                                            \
+        {name "(int, uint): dyn", call, 0, CEL_SPEC},                                              \
+        {name "(int, double): dyn", call, 0, CEL_SPEC},                                            \
+        {name "(double, int): dyn", call, 0, CEL_SPEC},                                            \
+        {name "(double, uint): dyn", call, 0, CEL_SPEC},                                           \
+        {name "(uint, int): dyn", call, 0, CEL_SPEC},                                              \
+        {name "(uint, double): dyn", call, 0, CEL_SPEC},                                           \
+        {name "(list(double)): double", call, 0, CEL_SPEC},                                        \
+        {name "(list(int)): int", call, 0, CEL_SPEC},                                              \
+    {                                                                                              \
+        name "(list(uint)): uint", call, 0, CEL_SPEC                                               \
     }
-#define OF_BITS(name, call)                                                                                                                \
-    {name "(int, int): int", call, 0, CEL_SPEC},                                                                                           \
-    {                                                                                                                                      \
-        name "(uint, uint): uint", call, 0, CEL_SPEC                                                                                       \
+#define OF_BITS(name, call)                                                                        \
+    {name "(int, int): int", call, 0, CEL_SPEC},                                                   \
+    {                                                                                              \
+        name "(uint, uint): uint", call, 0, CEL_SPEC                                               \
     }
 
 const struct cel_declaration cel_math_functions[] = {

@@ -23,10 +23,12 @@ static bool equal(const struct cel_object *a, const struct cel_object *b)
     return x->size == y->size && x->prefix == y->prefix && !memcmp(x->bytes, y->bytes, x->size);
 }
 
-static struct cel_value new_network(struct cel_run *run, const struct network *n, const struct cel_type *t)
+static struct cel_value new_network(struct cel_run *run, const struct network *n,
+                                    const struct cel_type *t)
 {
     struct network *copy = arena_dup(&run->arena, n, sizeof *n);
-    copy->object = (struct cel_object){t, equal, t == &cel_ip_type ? n->size : (n->prefix + 7U) / 8};
+    copy->object =
+        (struct cel_object){t, equal, t == &cel_ip_type ? n->size : (n->prefix + 7U) / 8};
     return cel_of_object(&copy->object);
 }
 
@@ -84,7 +86,8 @@ static bool read_group(const char **s, const char *end, uint32_t *value, struct 
 }
 
 /* Groups up to the end; `gap` is where "::" stands, -1 without. */
-static bool read_groups(const char *s, const char *end, uint8_t *bytes, int *count, int *gap, struct trouble *t)
+static bool read_groups(const char *s, const char *end, uint8_t *bytes, int *count, int *gap,
+                        struct trouble *t)
 {
     while (*count < 16) {
         const char *from = s;
@@ -142,7 +145,8 @@ static bool read_v6(const char *s, const char *end, uint8_t *bytes, struct troub
 }
 
 /* zone: whether the address names an interface. */
-static bool read_address(const char *s, size_t len, struct network *n, bool *zone, struct trouble *t)
+static bool read_address(const char *s, size_t len, struct network *n, bool *zone,
+                         struct trouble *t)
 {
     const char *end = s + len, *percent = memchr(s, '%', len), *first = s;
     *n = (struct network){0};
@@ -187,7 +191,9 @@ static bool parse_ip(struct cel_value text, struct network *n, struct buf *why)
         return true;
     buf_adds(why, !good ? "IP Address " : zone ? "IP address " : "IPv4-mapped IPv6 address ");
     cel_add_quoted(why, text.text, text.size);
-    buf_adds(why, !good ? " parse error during conversion from string: " : zone ? " with zone value is not allowed" : " is not allowed");
+    buf_adds(why, !good  ? " parse error during conversion from string: "
+                  : zone ? " with zone value is not allowed"
+                         : " is not allowed");
     if (!good)
         add_trouble(why, text, &t);
     return false;
@@ -195,22 +201,27 @@ static bool parse_ip(struct cel_value text, struct network *n, struct buf *why)
 
 static bool parse_cidr(struct cel_value text, struct network *n, struct buf *why)
 {
-    const char *slash = text.size ? memrchr(text.text, '/', text.size) : NULL, *bits = slash ? slash + 1 : "";
+    const char *slash = text.size ? memrchr(text.text, '/', text.size) : NULL,
+               *bits = slash ? slash + 1 : "";
     size_t digits = slash ? (size_t)(text.text + text.size - bits) : 0;
     uint64_t prefix = 0;
     struct trouble t;
-    bool zone = false, address = slash && read_address(text.text, (size_t)(slash - text.text), n, &zone, &t);
+    bool zone = false,
+         address = slash && read_address(text.text, (size_t)(slash - text.text), n, &zone, &t);
     const char *wrong_with = !slash     ? "no '/'"
                              : !address ? ""
                              : zone     ? "IPv6 zones cannot be present in a prefix"
-                             : !cel_read_uint(bits, digits, &prefix) || (*bits == '0' && digits > 1) ? "bad bits after slash: "
-                             : prefix > n->size * 8U                                                 ? "prefix length out of range"
-                                                                                                     : NULL;
+                             : !cel_read_uint(bits, digits, &prefix) || (*bits == '0' && digits > 1)
+                                 ? "bad bits after slash: "
+                             : prefix > n->size * 8U ? "prefix length out of range"
+                                                     : NULL;
     n->prefix = (uint8_t)prefix;
     if (!wrong_with && !is_mapped(n))
         return true;
     buf_adds(why,
-             wrong_with ? "network address parse error during conversion from string: netip.ParsePrefix(" : "IPv4-mapped IPv6 address ");
+             wrong_with
+                 ? "network address parse error during conversion from string: netip.ParsePrefix("
+                 : "IPv4-mapped IPv6 address ");
     cel_add_quoted(why, text.text, text.size);
     buf_adds(why, wrong_with ? "): " : " is not allowed");
     buf_adds(why, wrong_with ? wrong_with : "");
@@ -244,7 +255,8 @@ static struct cel_value to_cidr(struct cel_run *run, const struct cel_value *arg
     (void)count;
     if (parse_cidr(args[0], &n, &why))
         return new_network(run, &n, &cel_cidr_type);
-    return cel_errorf(&run->arena, "network address parse error during conversion from string: %s", why.data);
+    return cel_errorf(&run->arena, "network address parse error during conversion from string: %s",
+                      why.data);
 }
 
 static struct cel_value is_ip(struct cel_run *run, const struct cel_value *args, uint32_t count)
@@ -280,7 +292,8 @@ static void add_v6(struct buf *out, const uint8_t *bytes)
             i += longest - 1;
             continue;
         }
-        buf_printf(out, i && i != gap + longest ? ":%x" : "%x", bytes[2 * i] << 8 | bytes[2 * i + 1]);
+        buf_printf(out, i && i != gap + longest ? ":%x" : "%x",
+                   bytes[2 * i] << 8 | bytes[2 * i + 1]);
     }
 }
 
@@ -302,19 +315,23 @@ static struct cel_value to_string(struct cel_run *run, const struct cel_value *a
     return cel_take_text(run, &text);
 }
 
-static struct cel_value is_canonical(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value is_canonical(struct cel_run *run, const struct cel_value *args,
+                                     uint32_t count)
 {
     struct cel_value address = to_ip(run, args, count);
-    return address.kind == CEL_ERROR ? address : cel_bool(cel_equal(&run->arena, to_string(run, &address, 1), args[0]));
+    return address.kind == CEL_ERROR
+               ? address
+               : cel_bool(cel_equal(&run->arena, to_string(run, &address, 1), args[0]));
 }
 
-#define QUESTION(name, answer)                                                                                                             \
-    static struct cel_value name(struct cel_run *run, const struct cel_value *args, uint32_t count)                                        \
-    {                                                                                                                                      \
-        const struct network *n = network_of(args[0]);                                                                                     \
-        const uint8_t *b = n->bytes;                                                                                                       \
-        (void)run, (void)count, (void)b;                                                                                                   \
-        return answer;                                                                                                                     \
+#define QUESTION(name, answer)                                                                     \
+    static struct cel_value name(struct cel_run *run, const struct cel_value *args,                \
+                                 uint32_t count)                                                   \
+    {                                                                                              \
+        const struct network *n = network_of(args[0]);                                             \
+        const uint8_t *b = n->bytes;                                                               \
+        (void)run, (void)count, (void)b;                                                           \
+        return answer;                                                                             \
     }
 
 static bool is_all(const uint8_t *bytes, size_t count, uint8_t value)
@@ -345,7 +362,8 @@ static bool is_local_unicast(const struct network *n)
 
 static bool is_global(const struct network *n)
 {
-    bool multicast = n->size == 4 ? (n->bytes[0] & 0xf0) == 224 || is_all(n->bytes, 4, 0xff) : n->bytes[0] == 0xff;
+    bool multicast = n->size == 4 ? (n->bytes[0] & 0xf0) == 224 || is_all(n->bytes, 4, 0xff)
+                                  : n->bytes[0] == 0xff;
     return !is_all(n->bytes, n->size, 0) && !is_loopback(n) && !multicast && !is_local_unicast(n);
 }
 
@@ -375,7 +393,8 @@ static struct cel_value masked(struct cel_run *run, const struct cel_value *args
     return new_network(run, &n, &cel_cidr_type);
 }
 
-static struct cel_value address_of(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value address_of(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     struct network n = *network_of(args[0]);
     (void)count;
@@ -391,14 +410,18 @@ static bool has_address(const struct network *range, const struct network *of)
     return x.size == y.size && !memcmp(x.bytes, y.bytes, x.size);
 }
 
-static struct cel_value contains_ip(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value contains_ip(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     struct cel_value address = args[1].kind == CEL_STRING ? to_ip(run, args + 1, 1) : args[1];
     (void)count;
-    return address.kind == CEL_ERROR ? cel_no_overload() : cel_bool(has_address(network_of(args[0]), network_of(address)));
+    return address.kind == CEL_ERROR
+               ? cel_no_overload()
+               : cel_bool(has_address(network_of(args[0]), network_of(address)));
 }
 
-static struct cel_value contains_cidr(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value contains_cidr(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     struct cel_value other = args[1].kind == CEL_STRING ? to_cidr(run, args + 1, 1) : args[1];
     (void)count;

@@ -20,17 +20,21 @@ static struct cel_value add_ints(struct cel_run *run, const struct cel_value *ar
 {
     struct cel_value sum = args[0];
     (void)run, (void)count;
-    return __builtin_add_overflow(args[0].integer, args[1].integer, &sum.integer) ? cel_error(INT_OVERFLOW) : sum;
+    return __builtin_add_overflow(args[0].integer, args[1].integer, &sum.integer)
+               ? cel_error(INT_OVERFLOW)
+               : sum;
 }
 
 static struct cel_value add_uints(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
     uint64_t sum;
     (void)run, (void)count;
-    return __builtin_add_overflow(args[0].natural, args[1].natural, &sum) ? cel_error(UINT_OVERFLOW) : cel_uint(sum);
+    return __builtin_add_overflow(args[0].natural, args[1].natural, &sum) ? cel_error(UINT_OVERFLOW)
+                                                                          : cel_uint(sum);
 }
 
-static struct cel_value add_doubles(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value add_doubles(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     return cel_double(args[0].real + args[1].real);
@@ -58,44 +62,56 @@ static struct cel_value add_lists(struct cel_run *run, const struct cel_value *a
 
 static struct cel_value move_time(struct cel_value time, int64_t nanoseconds)
 {
-    return cel_timestamp(time.integer + nanoseconds / CEL_SECOND, (int64_t)time.size + nanoseconds % CEL_SECOND, time.zone);
+    return cel_timestamp(time.integer + nanoseconds / CEL_SECOND,
+                         (int64_t)time.size + nanoseconds % CEL_SECOND, time.zone);
 }
 
-static struct cel_value add_to_time(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value add_to_time(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
-    return args[0].kind == CEL_TIMESTAMP ? move_time(args[0], args[1].integer) : move_time(args[1], args[0].integer);
+    return args[0].kind == CEL_TIMESTAMP ? move_time(args[0], args[1].integer)
+                                         : move_time(args[1], args[0].integer);
 }
 
 /* --- - --- */
 
-static struct cel_value subtract_ints(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value subtract_ints(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     struct cel_value rest = args[0];
     (void)run, (void)count;
-    return __builtin_sub_overflow(args[0].integer, args[1].integer, &rest.integer) ? cel_error(INT_OVERFLOW) : rest;
+    return __builtin_sub_overflow(args[0].integer, args[1].integer, &rest.integer)
+               ? cel_error(INT_OVERFLOW)
+               : rest;
 }
 
-static struct cel_value subtract_uints(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value subtract_uints(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
     (void)run, (void)count;
-    return args[1].natural > args[0].natural ? cel_error(UINT_OVERFLOW) : cel_uint(args[0].natural - args[1].natural);
+    return args[1].natural > args[0].natural ? cel_error(UINT_OVERFLOW)
+                                             : cel_uint(args[0].natural - args[1].natural);
 }
 
-static struct cel_value subtract_doubles(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value subtract_doubles(struct cel_run *run, const struct cel_value *args,
+                                         uint32_t count)
 {
     (void)run, (void)count;
     return cel_double(args[0].real - args[1].real);
 }
 
-static struct cel_value subtract_from_time(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value subtract_from_time(struct cel_run *run, const struct cel_value *args,
+                                           uint32_t count)
 {
     (void)run, (void)count;
     int64_t nanoseconds = args[1].integer;
-    return cel_timestamp(args[0].integer - nanoseconds / CEL_SECOND, (int64_t)args[0].size - nanoseconds % CEL_SECOND, args[0].zone);
+    return cel_timestamp(args[0].integer - nanoseconds / CEL_SECOND,
+                         (int64_t)args[0].size - nanoseconds % CEL_SECOND, args[0].zone);
 }
 
-static struct cel_value subtract_times(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value subtract_times(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
     int64_t between;
     (void)run, (void)count;
@@ -105,13 +121,15 @@ static struct cel_value subtract_times(struct cel_run *run, const struct cel_val
     return duration(between);
 }
 
-static struct cel_value negate_int(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value negate_int(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     (void)run, (void)count;
     return args[0].integer == INT64_MIN ? cel_error(INT_OVERFLOW) : cel_int(-args[0].integer);
 }
 
-static struct cel_value negate_double(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value negate_double(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     (void)run, (void)count;
     return cel_double(-args[0].real);
@@ -119,58 +137,76 @@ static struct cel_value negate_double(struct cel_run *run, const struct cel_valu
 
 /* --- * / % --- */
 
-static struct cel_value multiply_ints(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value multiply_ints(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     int64_t product;
     (void)run, (void)count;
-    return __builtin_mul_overflow(args[0].integer, args[1].integer, &product) ? cel_error(INT_OVERFLOW) : cel_int(product);
+    return __builtin_mul_overflow(args[0].integer, args[1].integer, &product)
+               ? cel_error(INT_OVERFLOW)
+               : cel_int(product);
 }
 
-static struct cel_value multiply_uints(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value multiply_uints(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
     uint64_t product;
     (void)run, (void)count;
-    return __builtin_mul_overflow(args[0].natural, args[1].natural, &product) ? cel_error(UINT_OVERFLOW) : cel_uint(product);
+    return __builtin_mul_overflow(args[0].natural, args[1].natural, &product)
+               ? cel_error(UINT_OVERFLOW)
+               : cel_uint(product);
 }
 
-static struct cel_value multiply_doubles(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value multiply_doubles(struct cel_run *run, const struct cel_value *args,
+                                         uint32_t count)
 {
     (void)run, (void)count;
     return cel_double(args[0].real * args[1].real);
 }
 
-static struct cel_value divide_ints(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value divide_ints(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     if (!args[1].integer)
         return cel_error("division by zero");
-    return args[0].integer == INT64_MIN && args[1].integer == -1 ? cel_error(INT_OVERFLOW) : cel_int(args[0].integer / args[1].integer);
+    return args[0].integer == INT64_MIN && args[1].integer == -1
+               ? cel_error(INT_OVERFLOW)
+               : cel_int(args[0].integer / args[1].integer);
 }
 
-static struct cel_value divide_uints(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value divide_uints(struct cel_run *run, const struct cel_value *args,
+                                     uint32_t count)
 {
     (void)run, (void)count;
-    return args[1].natural ? cel_uint(args[0].natural / args[1].natural) : cel_error("division by zero");
+    return args[1].natural ? cel_uint(args[0].natural / args[1].natural)
+                           : cel_error("division by zero");
 }
 
-static struct cel_value divide_doubles(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value divide_doubles(struct cel_run *run, const struct cel_value *args,
+                                       uint32_t count)
 {
     (void)run, (void)count;
     return cel_double(args[0].real / args[1].real);
 }
 
-static struct cel_value modulo_ints(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value modulo_ints(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     if (!args[1].integer)
         return cel_error("modulus by zero");
-    return args[0].integer == INT64_MIN && args[1].integer == -1 ? cel_error(INT_OVERFLOW) : cel_int(args[0].integer % args[1].integer);
+    return args[0].integer == INT64_MIN && args[1].integer == -1
+               ? cel_error(INT_OVERFLOW)
+               : cel_int(args[0].integer % args[1].integer);
 }
 
-static struct cel_value modulo_uints(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value modulo_uints(struct cel_run *run, const struct cel_value *args,
+                                     uint32_t count)
 {
     (void)run, (void)count;
-    return args[1].natural ? cel_uint(args[0].natural % args[1].natural) : cel_error("modulus by zero");
+    return args[1].natural ? cel_uint(args[0].natural % args[1].natural)
+                           : cel_error("modulus by zero");
 }
 
 /* --- order, equality, membership --- */
@@ -182,7 +218,8 @@ static struct cel_value less(struct cel_run *run, const struct cel_value *args, 
     return order.kind == CEL_ERROR ? order : cel_bool(order.integer < 0);
 }
 
-static struct cel_value less_or_equal(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value less_or_equal(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     struct cel_value order = cel_compare(args[0], args[1]);
     (void)run, (void)count;
@@ -196,7 +233,8 @@ static struct cel_value greater(struct cel_run *run, const struct cel_value *arg
     return order.kind == CEL_ERROR ? order : cel_bool(order.integer > 0);
 }
 
-static struct cel_value greater_or_equal(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value greater_or_equal(struct cel_run *run, const struct cel_value *args,
+                                         uint32_t count)
 {
     struct cel_value order = cel_compare(args[0], args[1]);
     (void)run, (void)count;
@@ -221,7 +259,8 @@ static struct cel_value is_not(struct cel_run *run, const struct cel_value *args
     return cel_bool(!args[0].boolean);
 }
 
-static struct cel_value is_in_list(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value is_in_list(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     (void)count;
     return cel_bool(cel_list_has(&run->arena, args[1], args[0]));
@@ -237,12 +276,14 @@ static struct cel_value is_in_map(struct cel_run *run, const struct cel_value *a
 static struct cel_value size(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
     (void)count;
-    return cel_int(args[0].kind == CEL_MAP ? cel_map_count(&run->arena, args[0]) : (int64_t)cel_value_size(args[0]));
+    return cel_int(args[0].kind == CEL_MAP ? cel_map_count(&run->arena, args[0])
+                                           : (int64_t)cel_value_size(args[0]));
 }
 
 /* --- maps that macros put together --- */
 
-static struct cel_value insert(struct cel_run *run, struct cel_value map, struct cel_value key, struct cel_value value)
+static struct cel_value insert(struct cel_run *run, struct cel_value map, struct cel_value key,
+                               struct cel_value value)
 {
     struct cel_value before;
     if (!cel_is_key(key))
@@ -256,17 +297,20 @@ static struct cel_value insert(struct cel_run *run, struct cel_value map, struct
     return cel_error(arena_strndup(&run->arena, text.data, text.len));
 }
 
-static struct cel_value insert_key(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value insert_key(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     (void)count;
     return insert(run, args[0], args[1], args[2]);
 }
 
-static struct cel_value insert_map(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value insert_map(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     struct cel_value map = args[0];
     (void)count;
-    for (uint32_t i = 0, entries = cel_map_count(&run->arena, args[1]); i < entries && map.kind == CEL_MAP; i++) {
+    for (uint32_t i = 0, entries = cel_map_count(&run->arena, args[1]);
+         i < entries && map.kind == CEL_MAP; i++) {
         struct cel_entry e = cel_map_at(&run->arena, args[1], i);
         map = insert(run, map, e.key, e.value);
     }
@@ -274,14 +318,17 @@ static struct cel_value insert_map(struct cel_run *run, const struct cel_value *
 }
 
 /* Numbers are compared by their value, whatever their types. */
-#define ORDER(name, call)                                                                                                                  \
-    {name "(bool, bool): bool", call, 0, 0}, {name "(int, int): bool", call, 0, 0}, {name "(int, double): bool", call, 0, 0},              \
-        {name "(int, uint): bool", call, 0, 0}, {name "(uint, uint): bool", call, 0, 0}, {name "(uint, double): bool", call, 0, 0},        \
-        {name "(uint, int): bool", call, 0, 0}, {name "(double, double): bool", call, 0, 0}, {name "(double, int): bool", call, 0, 0},     \
-        {name "(double, uint): bool", call, 0, 0}, {name "(string, string): bool", call, CEL_COSTS_EQUALITY, 0},                           \
-        {name "(bytes, bytes): bool", call, CEL_COSTS_EQUALITY, 0}, {name "(timestamp, timestamp): bool", call, 0, 0},                     \
-    {                                                                                                                                      \
-        name "(duration, duration): bool", call, 0, 0                                                                                      \
+#define ORDER(name, call)                                                                          \
+    {name "(bool, bool): bool", call, 0, 0}, {name "(int, int): bool", call, 0, 0},                \
+        {name "(int, double): bool", call, 0, 0}, {name "(int, uint): bool", call, 0, 0},          \
+        {name "(uint, uint): bool", call, 0, 0}, {name "(uint, double): bool", call, 0, 0},        \
+        {name "(uint, int): bool", call, 0, 0}, {name "(double, double): bool", call, 0, 0},       \
+        {name "(double, int): bool", call, 0, 0}, {name "(double, uint): bool", call, 0, 0},       \
+        {name "(string, string): bool", call, CEL_COSTS_EQUALITY, 0},                              \
+        {name "(bytes, bytes): bool", call, CEL_COSTS_EQUALITY, 0},                                \
+        {name "(timestamp, timestamp): bool", call, 0, 0},                                         \
+    {                                                                                              \
+        name "(duration, duration): bool", call, 0, 0                                              \
     }
 
 /* Those without a function are the interpreter's own: not all of their arguments are computed. */

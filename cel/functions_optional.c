@@ -8,7 +8,8 @@ static struct cel_value some(struct cel_run *run, const struct cel_value *args, 
     return cel_some(&run->arena, args[0]);
 }
 
-static struct cel_value some_unless_zero(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value some_unless_zero(struct cel_run *run, const struct cel_value *args,
+                                         uint32_t count)
 {
     (void)count;
     return cel_is_zero(args[0]) ? cel_none() : cel_some(&run->arena, args[0]);
@@ -41,7 +42,8 @@ static struct cel_value first(struct cel_run *run, const struct cel_value *args,
 static struct cel_value last(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
     (void)count;
-    return args[0].size ? cel_some(&run->arena, cel_list_at(&run->arena, args[0], args[0].size - 1)) : cel_none();
+    return args[0].size ? cel_some(&run->arena, cel_list_at(&run->arena, args[0], args[0].size - 1))
+                        : cel_none();
 }
 
 static struct cel_value unwrap(struct cel_run *run, const struct cel_value *args, uint32_t count)

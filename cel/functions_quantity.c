@@ -89,7 +89,8 @@ static struct cel_value unreadable(struct cel_value text)
     size_t i = 0;
     bool digits = false;
     i += text.size && (*text.text == '-' || *text.text == '+');
-    for (; i < text.size && ((text.text[i] >= '0' && text.text[i] <= '9') || text.text[i] == '.'); i++)
+    for (; i < text.size && ((text.text[i] >= '0' && text.text[i] <= '9') || text.text[i] == '.');
+         i++)
         digits = true;
     while (i < text.size && text.text[i] && strchr("eEinumkKMGTP", text.text[i]))
         i++;
@@ -101,14 +102,16 @@ static struct cel_value unreadable(struct cel_value text)
                                                 "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'");
 }
 
-static struct cel_value to_quantity(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value to_quantity(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     struct amount a = {0};
     (void)count;
     return read_amount(args[0], &a) ? new_amount(run, a) : unreadable(args[0]);
 }
 
-static struct cel_value is_quantity(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value is_quantity(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     struct amount a = {0};
     (void)run, (void)count;
@@ -124,18 +127,21 @@ static bool to_int(const struct amount *a, int64_t *n)
     return a->small && a->scale >= 0 && units < INT64_MAX && units > -INT64_MAX;
 }
 
-static struct cel_value is_integer(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value is_integer(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     int64_t n;
     (void)run, (void)count;
     return cel_bool(to_int(amount_of(args[0]), &n));
 }
 
-static struct cel_value as_integer(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value as_integer(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     int64_t n;
     (void)run, (void)count;
-    return to_int(amount_of(args[0]), &n) ? cel_int(n) : cel_error("cannot convert value to integer");
+    return to_int(amount_of(args[0]), &n) ? cel_int(n)
+                                          : cel_error("cannot convert value to integer");
 }
 
 static struct cel_value as_float(struct cel_run *run, const struct cel_value *args, uint32_t count)
@@ -163,7 +169,8 @@ static struct cel_value sign(struct cel_run *run, const struct cel_value *args, 
     return cel_int((n > 0) - (n < 0));
 }
 
-static struct cel_value is_greater(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value is_greater(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     (void)run, (void)count;
     return cel_bool(order(args) > 0);
@@ -183,9 +190,11 @@ static struct cel_value compare(struct cel_run *run, const struct cel_value *arg
 
 /* --- sums --- */
 
-static struct cel_value combine(struct cel_run *run, const struct cel_value *args, int sign_of_second)
+static struct cel_value combine(struct cel_run *run, const struct cel_value *args,
+                                int sign_of_second)
 {
-    struct amount sum = *amount_of(args[0]), other = {.value.nano = (__int128)args[1].integer * 1000000000, .small = true};
+    struct amount sum = *amount_of(args[0]),
+                  other = {.value.nano = (__int128)args[1].integer * 1000000000, .small = true};
     if (args[1].kind == CEL_OBJECT)
         other = *amount_of(args[1]);
     if (!sum.value.nano || (other.value.nano && other.scale < sum.scale))

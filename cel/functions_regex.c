@@ -6,7 +6,8 @@
 #include "cel/text.h"
 
 /* NULL with an error in *why. Patterns that are made while running live in run->scratch. */
-static const struct regex *pattern_of(struct cel_run *run, struct cel_value v, const char *before, struct cel_value *why)
+static const struct regex *pattern_of(struct cel_run *run, struct cel_value v, const char *before,
+                                      struct cel_value *why)
 {
     if (v.kind == CEL_OBJECT)
         return ((const struct cel_pattern *)v.object)->regex;
@@ -50,7 +51,8 @@ static struct cel_value find_all(struct cel_run *run, const struct cel_value *ar
     const struct regex *regex = pattern_of(run, args[1], ILLEGAL, &found);
     struct regex_match m;
     size_t before = SIZE_MAX;
-    for (size_t at = 0; regex && left && at <= s.size && regex_find(regex, &run->scratch, s.text, s.size, at, &m);) {
+    for (size_t at = 0; regex && left && at <= s.size &&
+                        regex_find(regex, &run->scratch, s.text, s.size, at, &m);) {
         bool counts = m.end != m.begin || m.begin != before;
         uint32_t taken = 1;
         if (m.end == at && at < s.size)

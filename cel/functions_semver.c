@@ -34,7 +34,8 @@ static bool is_word(struct cel_value s)
 {
     for (uint32_t i = 0; i < s.size; i++) {
         char c = s.text[i];
-        if (!((c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '-'))
+        if (!((c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
+              c == '-'))
             return false;
     }
     return s.size;
@@ -52,10 +53,12 @@ static struct cel_value next_part(struct cel_value *rest, char end)
 
 static struct cel_value read_number(struct cel_run *run, struct cel_value s, int which, uint64_t *n)
 {
-    static const char *const names[][2] = {
-        {"Invalid character(s) found in major number ", "Major number must not contain leading zeroes "},
-        {"Invalid character(s) found in minor number ", "Minor number must not contain leading zeroes "},
-        {"Invalid character(s) found in patch number ", "Patch number must not contain leading zeroes "}};
+    static const char *const names[][2] = {{"Invalid character(s) found in major number ",
+                                            "Major number must not contain leading zeroes "},
+                                           {"Invalid character(s) found in minor number ",
+                                            "Minor number must not contain leading zeroes "},
+                                           {"Invalid character(s) found in patch number ",
+                                            "Patch number must not contain leading zeroes "}};
     if (!is_number(s) || (s.size > 1 && *s.text == '0'))
         return error_quoting(run, names[which][is_number(s)], s);
     if (cel_read_uint(s.text, s.size, n))
@@ -105,7 +108,9 @@ static struct cel_value read_version(struct cel_run *run, struct cel_value text,
 static struct cel_value normalize(struct cel_run *run, struct cel_value text)
 {
     cleanup_buf struct buf full = {0};
-    struct cel_value rest = text.size && *text.text == 'v' ? cel_text(text.text + 1, text.size - 1) : text, part = rest;
+    struct cel_value rest = text.size && *text.text == 'v' ? cel_text(text.text + 1, text.size - 1)
+                                                           : text,
+                     part = rest;
     int parts = 0;
     for (; rest.kind; parts++) {
         part = parts < 2 ? next_part(&rest, '.') : rest;
@@ -116,7 +121,8 @@ static struct cel_value normalize(struct cel_run *run, struct cel_value text)
         buf_adds(&full, parts ? "." : "");
         buf_add(&full, part.text, part.size);
     }
-    if (parts < 3 && part.size && (memchr(part.text, '+', part.size) || memchr(part.text, '-', part.size)))
+    if (parts < 3 && part.size &&
+        (memchr(part.text, '+', part.size) || memchr(part.text, '-', part.size)))
         return cel_error("short version cannot contain PreRelease/Build meta data");
     for (; parts < 3; parts++)
         buf_adds(&full, ".0");
@@ -177,11 +183,12 @@ static int order(const struct cel_value *args)
     return compare((const struct version *)args[0].object, (const struct version *)args[1].object);
 }
 
-#define QUESTION(name, answer)                                                                                                             \
-    static struct cel_value name(struct cel_run *run, const struct cel_value *args, uint32_t count)                                        \
-    {                                                                                                                                      \
-        (void)run, (void)count;                                                                                                            \
-        return answer;                                                                                                                     \
+#define QUESTION(name, answer)                                                                     \
+    static struct cel_value name(struct cel_run *run, const struct cel_value *args,                \
+                                 uint32_t count)                                                   \
+    {                                                                                              \
+        (void)run, (void)count;                                                                    \
+        return answer;                                                                             \
     }
 QUESTION(is_greater, cel_bool(order(args) > 0))
 QUESTION(is_less, cel_bool(order(args) < 0))

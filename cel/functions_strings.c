@@ -30,10 +30,12 @@ static struct cel_value contains(struct cel_run *run, const struct cel_value *ar
 
 static bool stands_at(struct cel_value s, size_t at, struct cel_value sub)
 {
-    return at <= s.size && s.size - at >= sub.size && (!sub.size || !memcmp(s.text + at, sub.text, sub.size));
+    return at <= s.size && s.size - at >= sub.size &&
+           (!sub.size || !memcmp(s.text + at, sub.text, sub.size));
 }
 
-static struct cel_value starts_with(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value starts_with(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     return cel_bool(stands_at(args[0], 0, args[1]));
@@ -42,7 +44,8 @@ static struct cel_value starts_with(struct cel_run *run, const struct cel_value 
 static struct cel_value ends_with(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
     (void)run, (void)count;
-    return cel_bool(args[0].size >= args[1].size && stands_at(args[0], args[0].size - args[1].size, args[1]));
+    return cel_bool(args[0].size >= args[1].size &&
+                    stands_at(args[0], args[0].size - args[1].size, args[1]));
 }
 
 static struct cel_value char_at(struct cel_run *run, const struct cel_value *args, uint32_t count)
@@ -61,7 +64,8 @@ static struct cel_value char_at(struct cel_run *run, const struct cel_value *arg
 
 /* The language's own cases want an error for a place behind the end, Kubernetes says that there is
  * nothing. */
-static bool is_place(struct cel_run *run, const struct cel_value *args, uint32_t count, struct cel_value *otherwise)
+static bool is_place(struct cel_run *run, const struct cel_value *args, uint32_t count,
+                     struct cel_value *otherwise)
 {
     int64_t n = count > 2 ? args[2].integer : 0;
     *otherwise = cel_int(-1);
@@ -80,10 +84,13 @@ static struct cel_value index_of(struct cel_run *run, const struct cel_value *ar
         return otherwise;
     size_t at = cel_character_at(s.text, s.size, (uint64_t)from);
     const char *found = find(s.text + at, s.size - at, args[1]);
-    return found ? cel_int(from + (int64_t)cel_count_characters(s.text + at, (size_t)(found - s.text) - at)) : otherwise;
+    return found ? cel_int(from + (int64_t)cel_count_characters(s.text + at,
+                                                                (size_t)(found - s.text) - at))
+                 : otherwise;
 }
 
-static struct cel_value last_index_of(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value last_index_of(struct cel_run *run, const struct cel_value *args,
+                                      uint32_t count)
 {
     struct cel_value s = args[0], otherwise;
     if (!args[1].size)
@@ -96,7 +103,8 @@ static struct cel_value last_index_of(struct cel_run *run, const struct cel_valu
     at = at > s.size - args[1].size ? s.size - args[1].size : at;
     while (at && !stands_at(s, at, args[1]))
         at--;
-    return stands_at(s, at, args[1]) ? cel_int((int64_t)cel_count_characters(s.text, at)) : otherwise;
+    return stands_at(s, at, args[1]) ? cel_int((int64_t)cel_count_characters(s.text, at))
+                                     : otherwise;
 }
 
 /* --- other texts --- */
@@ -110,13 +118,15 @@ static struct cel_value with_case(struct cel_run *run, struct cel_value s, char 
     return cel_text(text, s.size);
 }
 
-static struct cel_value lower_ascii(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value lower_ascii(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)count;
     return with_case(run, args[0], 'A');
 }
 
-static struct cel_value upper_ascii(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value upper_ascii(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)count;
     return with_case(run, args[0], 'a');
@@ -125,9 +135,11 @@ static struct cel_value upper_ascii(struct cel_run *run, const struct cel_value 
 static struct cel_value substring(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
     struct cel_value s = args[0];
-    int64_t from = args[1].integer, size = (int64_t)cel_value_size(s), to = count > 2 ? args[2].integer : size;
+    int64_t from = args[1].integer, size = (int64_t)cel_value_size(s),
+            to = count > 2 ? args[2].integer : size;
     if (count > 2 && from > to)
-        return cel_errorf(&run->arena, "invalid substring range. start: %lld, end: %lld", (long long)from, (long long)to);
+        return cel_errorf(&run->arena, "invalid substring range. start: %lld, end: %lld",
+                          (long long)from, (long long)to);
     if (from < 0 || from > size)
         return out_of_range(run, from);
     if (to < 0 || to > size)
@@ -253,7 +265,8 @@ static struct cel_value format(struct cel_run *run, const struct cel_value *args
 }
 
 /* A key as a JSON Pointer has it. */
-static struct cel_value escape_key(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value escape_key(struct cel_run *run, const struct cel_value *args,
+                                   uint32_t count)
 {
     cleanup_buf struct buf text = {0};
     (void)count;

@@ -3,7 +3,8 @@
 #include "cel/time.h"
 
 /* The date in args[1], or in UTC. False with *why. */
-static bool date_in_zone(struct cel_run *run, const struct cel_value *args, uint32_t count, struct cel_date *date, struct cel_value *why)
+static bool date_in_zone(struct cel_run *run, const struct cel_value *args, uint32_t count,
+                         struct cel_date *date, struct cel_value *why)
 {
     int64_t offset = 0;
     if (count > 1 && !cel_zone_offset(run, args[1], args[0].integer, &offset, why))
@@ -12,12 +13,13 @@ static bool date_in_zone(struct cel_run *run, const struct cel_value *args, uint
     return true;
 }
 
-#define PART(name, part)                                                                                                                   \
-    static struct cel_value name(struct cel_run *run, const struct cel_value *args, uint32_t count)                                        \
-    {                                                                                                                                      \
-        struct cel_date date;                                                                                                              \
-        struct cel_value why;                                                                                                              \
-        return date_in_zone(run, args, count, &date, &why) ? cel_int(part) : why;                                                          \
+#define PART(name, part)                                                                           \
+    static struct cel_value name(struct cel_run *run, const struct cel_value *args,                \
+                                 uint32_t count)                                                   \
+    {                                                                                              \
+        struct cel_date date;                                                                      \
+        struct cel_value why;                                                                      \
+        return date_in_zone(run, args, count, &date, &why) ? cel_int(part) : why;                  \
     }
 PART(full_year, date.year)
 PART(month, date.month)
@@ -36,30 +38,33 @@ static struct cel_value all_hours(struct cel_run *run, const struct cel_value *a
     return cel_int(args[0].integer / (3600 * CEL_SECOND));
 }
 
-static struct cel_value all_minutes(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value all_minutes(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     return cel_int(args[0].integer / (60 * CEL_SECOND));
 }
 
-static struct cel_value all_seconds(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value all_seconds(struct cel_run *run, const struct cel_value *args,
+                                    uint32_t count)
 {
     (void)run, (void)count;
     return cel_int(args[0].integer / CEL_SECOND);
 }
 
 /* All of them, as Kubernetes has it; the language's own cases want those of the last second. */
-static struct cel_value all_milliseconds(struct cel_run *run, const struct cel_value *args, uint32_t count)
+static struct cel_value all_milliseconds(struct cel_run *run, const struct cel_value *args,
+                                         uint32_t count)
 {
     (void)count;
     int64_t n = args[0].integer / (CEL_SECOND / 1000);
     return cel_int(run->spec ? n % 1000 : n);
 }
 
-#define OF_TIMESTAMP(name, call)                                                                                                           \
-    {"timestamp." name "(): int", call, 0, 0},                                                                                             \
-    {                                                                                                                                      \
-        "timestamp." name "(string): int", call, 0, 0                                                                                      \
+#define OF_TIMESTAMP(name, call)                                                                   \
+    {"timestamp." name "(): int", call, 0, 0},                                                     \
+    {                                                                                              \
+        "timestamp." name "(string): int", call, 0, 0                                              \
     }
 const struct cel_declaration cel_time_functions[] = {
     OF_TIMESTAMP("getFullYear", full_year),

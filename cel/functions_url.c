@@ -10,9 +10,12 @@ struct url_object {
 
 static bool equal(const struct cel_object *a, const struct cel_object *b)
 {
-    const struct url *x = &((const struct url_object *)a)->url, *y = &((const struct url_object *)b)->url;
-    const struct cel_value pairs[][2] = {{x->scheme, y->scheme}, {x->opaque, y->opaque}, {x->user, y->user},        {x->host, y->host},
-                                         {x->path, y->path},     {x->query, y->query},   {x->fragment, y->fragment}};
+    const struct url *x = &((const struct url_object *)a)->url,
+                     *y = &((const struct url_object *)b)->url;
+    const struct cel_value pairs[][2] = {{x->scheme, y->scheme},    {x->opaque, y->opaque},
+                                         {x->user, y->user},        {x->host, y->host},
+                                         {x->path, y->path},        {x->query, y->query},
+                                         {x->fragment, y->fragment}};
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
         if (!cel_equal(NULL, pairs[i][0], pairs[i][1]))
             return false;
@@ -35,12 +38,13 @@ static struct cel_value is_url(struct cel_run *run, const struct cel_value *args
     return cel_bool(to_url(run, args, count).kind != CEL_ERROR);
 }
 
-#define PART(name, part)                                                                                                                   \
-    static struct cel_value name(struct cel_run *run, const struct cel_value *args, uint32_t count)                                        \
-    {                                                                                                                                      \
-        const struct url *u = &((const struct url_object *)args[0].object)->url;                                                           \
-        (void)run, (void)count;                                                                                                            \
-        return part;                                                                                                                       \
+#define PART(name, part)                                                                           \
+    static struct cel_value name(struct cel_run *run, const struct cel_value *args,                \
+                                 uint32_t count)                                                   \
+    {                                                                                              \
+        const struct url *u = &((const struct url_object *)args[0].object)->url;                   \
+        (void)run, (void)count;                                                                    \
+        return part;                                                                               \
     }
 PART(scheme, u->scheme)
 PART(host, u->host)
@@ -49,12 +53,15 @@ PART(port, url_port(u))
 PART(escaped_path, u->path)
 
 /* Adds "name=value" to the list of that name's values; what can't be read is left out. */
-static struct cel_value add_setting(struct cel_run *run, struct cel_value map, const char *s, const char *end)
+static struct cel_value add_setting(struct cel_run *run, struct cel_value map, const char *s,
+                                    const char *end)
 {
     cleanup_buf struct buf name = {0}, value = {0};
-    const char *equals = s < end ? memchr(s, '=', (size_t)(end - s)) : NULL, *behind = equals ? equals : end;
+    const char *equals = s < end ? memchr(s, '=', (size_t)(end - s)) : NULL,
+               *behind = equals ? equals : end;
     struct cel_value list;
-    if (s == end || memchr(s, ';', (size_t)(end - s)) || !url_unescape_query(cel_text(s, (size_t)(behind - s)), &name) ||
+    if (s == end || memchr(s, ';', (size_t)(end - s)) ||
+        !url_unescape_query(cel_text(s, (size_t)(behind - s)), &name) ||
         (equals && !url_unescape_query(cel_text(equals + 1, (size_t)(end - equals - 1)), &value)))
         return map;
     struct cel_value key = cel_take_text(run, &name), text = cel_take_text(run, &value);
@@ -62,7 +69,8 @@ static struct cel_value add_setting(struct cel_run *run, struct cel_value map, c
         cel_map_replace(&run->arena, map, key, cel_list_with(&run->arena, list, text));
         return map;
     }
-    return cel_map_with(&run->arena, map, key, cel_list_with(&run->arena, cel_new_list(&run->arena, 1), text));
+    return cel_map_with(&run->arena, map, key,
+                        cel_list_with(&run->arena, cel_new_list(&run->arena, 1), text));
 }
 
 static struct cel_value query(struct cel_run *run, const struct cel_value *args, uint32_t count)

@@ -53,11 +53,13 @@ static void add_issue(struct buf *out, const char *source, const struct cel_issu
     }
     const char *line = source;
     int number = 1;
-    for (const char *end = strchr(line, '\n'); end && end < source + issue->at; end = strchr(line, '\n')) {
+    for (const char *end = strchr(line, '\n'); end && end < source + issue->at;
+         end = strchr(line, '\n')) {
         line = end + 1;
         number++;
     }
-    size_t len = strcspn(line, "\n"), column = cel_count_characters(line, (size_t)(source + issue->at - line));
+    size_t len = strcspn(line, "\n"),
+           column = cel_count_characters(line, (size_t)(source + issue->at - line));
     buf_printf(out, "ERROR: <input>:%d:%zu: %s", number, column + 1, issue->message);
     if (len > SNIPPET_MAX || !*source)
         return;

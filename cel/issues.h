@@ -17,7 +17,8 @@ struct cel_issues {
     struct cel_issue *items;
     size_t count; /* of all; the first hundred are kept */
 };
-void cel_issue(struct cel_issues *issues, uint32_t at, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+void cel_issue(struct cel_issues *issues, uint32_t at, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 /* All of them by their places, a few lines each. */
 void cel_add_issues(struct buf *out, struct cel_issues *issues);
 void cel_issues_clear(struct cel_issues *issues);

@@ -23,7 +23,8 @@ struct cel_value cel_from_json_text(struct arena *a, const char *text)
 static bool is_whole(const cJSON *json)
 {
     return (json->valuestring && !strpbrk(json->valuestring, ".eE")) ||
-           (!json->valuestring && json->valuedouble == floor(json->valuedouble) && fabs(json->valuedouble) < 0x1p63);
+           (!json->valuestring && json->valuedouble == floor(json->valuedouble) &&
+            fabs(json->valuedouble) < 0x1p63);
 }
 
 static uint32_t count_members(const cJSON *json)
@@ -58,7 +59,8 @@ static struct cel_value as_it_looks(struct arena *a, const cJSON *json)
         return cel_bool(cJSON_IsTrue(json));
     if (cJSON_IsNumber(json))
         return is_whole(json) ? cel_int(json_number_int(json)) : cel_double(json->valuedouble);
-    return cJSON_IsString(json) ? cel_from_json_text(a, json->valuestring) : collection(a, json, NULL);
+    return cJSON_IsString(json) ? cel_from_json_text(a, json->valuestring)
+                                : collection(a, json, NULL);
 }
 
 /* "3 days", "1 hour 20 minutes": what the format "duration" allows beyond Go's form. */
@@ -98,10 +100,12 @@ static bool read_spoken_duration(const char *s, int64_t *nanoseconds)
         size_t letters = strcspn(s, " \t\r\n0123456789");
         for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
             size_t len = strlen(units[i].name);
-            if (strncasecmp(s, units[i].name, len) != 0 || (units[i].begins ? letters < len : letters != len))
+            if (strncasecmp(s, units[i].name, len) != 0 ||
+                (units[i].begins ? letters < len : letters != len))
                 continue;
             any = true;
-            *nanoseconds = (int64_t)((uint64_t)*nanoseconds + (uint64_t)n * (uint64_t)units[i].size);
+            *nanoseconds =
+                (int64_t)((uint64_t)*nanoseconds + (uint64_t)n * (uint64_t)units[i].size);
         }
         s += letters;
         if (!letters)
@@ -129,8 +133,12 @@ static struct cel_value from_text(struct arena *a, const cJSON *json,
                    : cel_errorf(a, "Invalid duration %s: unable to parse %s as duration", s, s);
     case CEL_KIND_TIMESTAMP:
         if (schema->form == CEL_FORM_DATE)
-            return cel_read_date(s, strlen(s), &v) ? v : cel_errorf(a, "Invalid date formatted string %s", s);
-        return cel_read_timestamp(s, strlen(s), &v) ? v : cel_errorf(a, "Invalid date-time formatted string %s", s);
+            return cel_read_date(s, strlen(s), &v)
+                       ? v
+                       : cel_errorf(a, "Invalid date formatted string %s", s);
+        return cel_read_timestamp(s, strlen(s), &v)
+                   ? v
+                   : cel_errorf(a, "Invalid date-time formatted string %s", s);
     case CEL_KIND_BYTES: {
         cleanup_buf struct buf bytes = {0};
         if (!buf_add_base64_decoded(&bytes, s, strlen(s)))
@@ -149,23 +157,32 @@ struct cel_value cel_from_json(struct arena *a, const cJSON *json, const struct 
     if (!schema)
         return as_it_looks(a, json);
     if (cJSON_IsNull(json))
-        return schema->nullable ? cel_null() : cel_error("invalid data, got null for schema with nullable=false");
+        return schema->nullable
+                   ? cel_null()
+                   : cel_error("invalid data, got null for schema with nullable=false");
     if (schema->form == CEL_FORM_DYNAMIC)
         return as_it_looks(a, json);
     switch ((enum cel_type_kind)schema->type->kind) {
     case CEL_KIND_STRUCT:
     case CEL_KIND_MAP:
-        return cJSON_IsObject(json) ? collection(a, json, schema)
-                                    : cel_error("invalid data, expected a map for the provided schema with type=object");
+        return cJSON_IsObject(json)
+                   ? collection(a, json, schema)
+                   : cel_error(
+                         "invalid data, expected a map for the provided schema with type=object");
     case CEL_KIND_LIST:
-        return cJSON_IsArray(json) ? collection(a, json, schema)
-                                   : cel_error("invalid data, expected an array for the provided schema with type=array");
+        return cJSON_IsArray(json)
+                   ? collection(a, json, schema)
+                   : cel_error(
+                         "invalid data, expected an array for the provided schema with type=array");
     case CEL_KIND_BOOL:
-        return cJSON_IsBool(json) ? cel_bool(cJSON_IsTrue(json)) : cel_error("invalid data, expected bool");
+        return cJSON_IsBool(json) ? cel_bool(cJSON_IsTrue(json))
+                                  : cel_error("invalid data, expected bool");
     case CEL_KIND_INT:
-        return cJSON_IsNumber(json) && is_whole(json) ? cel_int(json_number_int(json)) : cel_error("invalid data, expected int");
+        return cJSON_IsNumber(json) && is_whole(json) ? cel_int(json_number_int(json))
+                                                      : cel_error("invalid data, expected int");
     case CEL_KIND_DOUBLE:
-        return cJSON_IsNumber(json) ? cel_double(json->valuedouble) : cel_error("invalid data, expected float");
+        return cJSON_IsNumber(json) ? cel_double(json->valuedouble)
+                                    : cel_error("invalid data, expected float");
     case CEL_KIND_DYN:
         return as_it_looks(a, json);
     default:
@@ -187,7 +204,8 @@ static cJSON *members_json(struct arena *a, struct cel_value v, struct error **e
     cleanup_json cJSON *out = v.kind == CEL_LIST ? cJSON_CreateArray() : cJSON_CreateObject();
     uint32_t count = v.kind == CEL_LIST ? v.size : cel_map_count(a, v);
     for (uint32_t i = 0; i < count; i++) {
-        struct cel_entry e = v.kind == CEL_MAP ? cel_map_at(a, v, i) : (struct cel_entry){.value = cel_list_at(a, v, i)};
+        struct cel_entry e = v.kind == CEL_MAP ? cel_map_at(a, v, i)
+                                               : (struct cel_entry){.value = cel_list_at(a, v, i)};
         cJSON *member = cel_to_json(a, e.value, err);
         if (!member)
             return NULL;
@@ -217,7 +235,8 @@ cJSON *cel_to_json(struct arena *a, struct cel_value v, struct error **err)
     case CEL_INT:
         return json_create_number(v.integer);
     case CEL_UINT:
-        return v.natural <= INT64_MAX ? json_create_number((int64_t)v.natural) : cJSON_CreateNumber((double)v.natural);
+        return v.natural <= INT64_MAX ? json_create_number((int64_t)v.natural)
+                                      : cJSON_CreateNumber((double)v.natural);
     case CEL_DOUBLE:
         return cJSON_CreateNumber(v.real);
     case CEL_STRING: {

@@ -15,7 +15,8 @@ struct literals {
 static void check_argument(struct literals *l, const struct cel_node *n)
 {
     const struct cel_node *arg = n->count > n->member ? n->parts[n->member] : NULL;
-    if (!arg || arg->kind != CEL_NODE_CONST || (arg->value.kind != CEL_STRING && arg->value.kind != CEL_INT))
+    if (!arg || arg->kind != CEL_NODE_CONST ||
+        (arg->value.kind != CEL_STRING && arg->value.kind != CEL_INT))
         return;
     struct cel_value v = arg->value, read;
     bool text = v.kind == CEL_STRING, good = true;
@@ -23,7 +24,8 @@ static void check_argument(struct literals *l, const struct cel_node *n)
     if (!strcmp(n->name, "duration"))
         good = !text || cel_read_duration(v.text, v.size, &read.integer);
     else if (!strcmp(n->name, "timestamp"))
-        good = text ? cel_read_timestamp(v.text, v.size, &read) : cel_timestamp(v.integer, 0, 0).kind != CEL_ERROR;
+        good = text ? cel_read_timestamp(v.text, v.size, &read)
+                    : cel_timestamp(v.integer, 0, 0).kind != CEL_ERROR;
     else if (!strcmp(n->name, "matches"))
         good = !text || regex_compile(l->arena, v.text, v.size, &why);
     if (!good)
@@ -34,7 +36,8 @@ static void check_argument(struct literals *l, const struct cel_node *n)
 
 static void check_format(struct literals *l, const struct cel_node *n)
 {
-    if (n->count != 2 || n->parts[0]->kind != CEL_NODE_CONST || n->parts[0]->value.kind != CEL_STRING || n->parts[1]->kind != CEL_NODE_LIST)
+    if (n->count != 2 || n->parts[0]->kind != CEL_NODE_CONST ||
+        n->parts[0]->value.kind != CEL_STRING || n->parts[1]->kind != CEL_NODE_LIST)
         return;
     const struct cel_node *args = n->parts[1];
     const char *s = n->parts[0]->value.text, *end = s + n->parts[0]->value.size, *why = NULL;
@@ -58,7 +61,9 @@ static void check_format(struct literals *l, const struct cel_node *n)
         }
     }
     if (used < args->count)
-        cel_issue(l->issues, n->at, "too many arguments supplied to string.format (expected %u, got %u)", used, args->count);
+        cel_issue(l->issues, n->at,
+                  "too many arguments supplied to string.format (expected %u, got %u)", used,
+                  args->count);
 }
 
 /* --- mixed types --- */

@@ -40,8 +40,8 @@ static struct cel_node *make_accumulator(struct expansion *x)
     return make_ident(x, CEL_ACCUMULATOR);
 }
 
-static struct cel_node *make_call(struct expansion *x, const char *name, uint32_t count, struct cel_node *a, struct cel_node *b,
-                                  struct cel_node *c)
+static struct cel_node *make_call(struct expansion *x, const char *name, uint32_t count,
+                                  struct cel_node *a, struct cel_node *b, struct cel_node *c)
 {
     struct cel_node *n = make_node(x, CEL_NODE_CALL, name, count), *parts[] = {a, b, c};
     if (count)
@@ -49,7 +49,8 @@ static struct cel_node *make_call(struct expansion *x, const char *name, uint32_
     return n;
 }
 
-static struct cel_node *make_member_call(struct expansion *x, const char *name, struct cel_node *target)
+static struct cel_node *make_member_call(struct expansion *x, const char *name,
+                                         struct cel_node *target)
 {
     struct cel_node *n = make_call(x, name, 1, target, NULL, NULL);
     n->member = true;
@@ -82,7 +83,8 @@ static struct cel_node *fail(struct expansion *x, const struct cel_node *at, con
 }
 
 /* Gives a value a name within an expression. */
-static struct cel_node *make_bind(struct expansion *x, const char *name, struct cel_node *value, struct cel_node *within)
+static struct cel_node *make_bind(struct expansion *x, const char *name, struct cel_node *value,
+                                  struct cel_node *within)
 {
     struct cel_node *n = make_node(x, CEL_NODE_FOLD, NULL, CEL_FOLD_PARTS);
     n->fold = arena_alloc(x->p->arena, sizeof *n->fold);
@@ -97,7 +99,8 @@ static struct cel_node *make_bind(struct expansion *x, const char *name, struct 
 
 /* --- all, exists, map, filter, ... --- */
 
-static const char *const not_a_name = "argument must be a simple name", *const not_an_ident = "argument is not an identifier";
+static const char *const not_a_name = "argument must be a simple name",
+                         *const not_an_ident = "argument is not an identifier";
 
 static bool is_accumulator(const char *name)
 {
@@ -105,7 +108,8 @@ static bool is_accumulator(const char *name)
 }
 
 /* Reads the names of the variables: the first one or two arguments. NULL when they are good. */
-static struct cel_node *read_variables(struct expansion *x, int count, const char *message, struct cel_fold_names *names)
+static struct cel_node *read_variables(struct expansion *x, int count, const char *message,
+                                       struct cel_fold_names *names)
 {
     for (int i = 0; i < count; i++) {
         if (x->args[i]->kind != CEL_NODE_IDENT)
@@ -124,8 +128,9 @@ static struct cel_node *read_variables(struct expansion *x, int count, const cha
     return NULL;
 }
 
-static struct cel_node *make_fold(struct expansion *x, const struct cel_fold_names *names, struct cel_node *init,
-                                  struct cel_node *condition, struct cel_node *step, struct cel_node *result)
+static struct cel_node *make_fold(struct expansion *x, const struct cel_fold_names *names,
+                                  struct cel_node *init, struct cel_node *condition,
+                                  struct cel_node *step, struct cel_node *result)
 {
     struct cel_node *n = make_node(x, CEL_NODE_FOLD, NULL, CEL_FOLD_PARTS);
     n->fold = arena_dup(x->p->arena, names, sizeof *names);
@@ -143,8 +148,11 @@ static struct cel_node *expand_all(struct expansion *x)
     struct cel_fold_names names = {0};
     struct cel_node *mistake = read_variables(x, (int)x->count - 1, not_a_name, &names);
     return mistake ? mistake
-                   : make_fold(x, &names, make_const(x, cel_bool(true)), make_call(x, CEL_OP_NOT_FALSE, 1, make_accumulator(x), NULL, NULL),
-                               make_call(x, CEL_OP_AND, 2, make_accumulator(x), x->args[x->count - 1], NULL), make_accumulator(x));
+                   : make_fold(x, &names, make_const(x, cel_bool(true)),
+                               make_call(x, CEL_OP_NOT_FALSE, 1, make_accumulator(x), NULL, NULL),
+                               make_call(x, CEL_OP_AND, 2, make_accumulator(x),
+                                         x->args[x->count - 1], NULL),
+                               make_accumulator(x));
 }
 
 static struct cel_node *expand_exists(struct expansion *x)
@@ -154,8 +162,10 @@ static struct cel_node *expand_exists(struct expansion *x)
     if (mistake)
         return mistake;
     struct cel_node *none_yet = make_call(x, CEL_OP_NOT, 1, make_accumulator(x), NULL, NULL);
-    return make_fold(x, &names, make_const(x, cel_bool(false)), make_call(x, CEL_OP_NOT_FALSE, 1, none_yet, NULL, NULL),
-                     make_call(x, CEL_OP_OR, 2, make_accumulator(x), x->args[x->count - 1], NULL), make_accumulator(x));
+    return make_fold(x, &names, make_const(x, cel_bool(false)),
+                     make_call(x, CEL_OP_NOT_FALSE, 1, none_yet, NULL, NULL),
+                     make_call(x, CEL_OP_OR, 2, make_accumulator(x), x->args[x->count - 1], NULL),
+                     make_accumulator(x));
 }
 
 static struct cel_node *expand_exists_one(struct expansion *x)
@@ -164,14 +174,17 @@ static struct cel_node *expand_exists_one(struct expansion *x)
     struct cel_node *mistake = read_variables(x, (int)x->count - 1, not_a_name, &names);
     if (mistake)
         return mistake;
-    struct cel_node *more = make_call(x, CEL_OP_ADD, 2, make_accumulator(x), make_const(x, cel_int(1)), NULL);
-    return make_fold(x, &names, make_const(x, cel_int(0)), make_const(x, cel_bool(true)),
-                     make_call(x, CEL_OP_CONDITIONAL, 3, x->args[x->count - 1], more, make_accumulator(x)),
-                     make_call(x, CEL_OP_EQUALS, 2, make_accumulator(x), make_const(x, cel_int(1)), NULL));
+    struct cel_node *more =
+        make_call(x, CEL_OP_ADD, 2, make_accumulator(x), make_const(x, cel_int(1)), NULL);
+    return make_fold(
+        x, &names, make_const(x, cel_int(0)), make_const(x, cel_bool(true)),
+        make_call(x, CEL_OP_CONDITIONAL, 3, x->args[x->count - 1], more, make_accumulator(x)),
+        make_call(x, CEL_OP_EQUALS, 2, make_accumulator(x), make_const(x, cel_int(1)), NULL));
 }
 
 /* The step that is taken if the filter (NULL: none) lets the element through. */
-static struct cel_node *filtered(struct expansion *x, struct cel_node *filter, struct cel_node *step)
+static struct cel_node *filtered(struct expansion *x, struct cel_node *filter,
+                                 struct cel_node *step)
 {
     return filter ? make_call(x, CEL_OP_CONDITIONAL, 3, filter, step, make_accumulator(x)) : step;
 }
@@ -182,9 +195,11 @@ static struct cel_node *collect(struct expansion *x, int variables, const char *
     struct cel_node *mistake = read_variables(x, variables, message, &names);
     if (mistake)
         return mistake;
-    struct cel_node *step = make_call(x, CEL_OP_ADD, 2, make_accumulator(x), make_list(x, x->args[x->count - 1]), NULL);
+    struct cel_node *step =
+        make_call(x, CEL_OP_ADD, 2, make_accumulator(x), make_list(x, x->args[x->count - 1]), NULL);
     return make_fold(x, &names, make_list(x, NULL), make_const(x, cel_bool(true)),
-                     filtered(x, (int)x->count > variables + 1 ? x->args[variables] : NULL, step), make_accumulator(x));
+                     filtered(x, (int)x->count > variables + 1 ? x->args[variables] : NULL, step),
+                     make_accumulator(x));
 }
 
 static struct cel_node *expand_map(struct expansion *x)
@@ -203,8 +218,10 @@ static struct cel_node *expand_filter(struct expansion *x)
     struct cel_node *mistake = read_variables(x, 1, not_an_ident, &names);
     if (mistake)
         return mistake;
-    struct cel_node *step = make_call(x, CEL_OP_ADD, 2, make_accumulator(x), make_list(x, x->args[0]), NULL);
-    return make_fold(x, &names, make_list(x, NULL), make_const(x, cel_bool(true)), filtered(x, x->args[1], step), make_accumulator(x));
+    struct cel_node *step =
+        make_call(x, CEL_OP_ADD, 2, make_accumulator(x), make_list(x, x->args[0]), NULL);
+    return make_fold(x, &names, make_list(x, NULL), make_const(x, cel_bool(true)),
+                     filtered(x, x->args[1], step), make_accumulator(x));
 }
 
 static struct cel_node *transform_map(struct expansion *x, bool whole_entries)
@@ -214,8 +231,10 @@ static struct cel_node *transform_map(struct expansion *x, bool whole_entries)
     if (mistake)
         return mistake;
     struct cel_node *made = x->args[x->count - 1],
-                    *step = whole_entries ? make_call(x, CEL_OP_MAP_INSERT, 2, make_accumulator(x), made, NULL)
-                                          : make_call(x, CEL_OP_MAP_INSERT, 3, make_accumulator(x), make_ident(x, names.variable), made);
+                    *step = whole_entries ? make_call(x, CEL_OP_MAP_INSERT, 2, make_accumulator(x),
+                                                      made, NULL)
+                                          : make_call(x, CEL_OP_MAP_INSERT, 3, make_accumulator(x),
+                                                      make_ident(x, names.variable), made);
     return make_fold(x, &names, make_node(x, CEL_NODE_MAP, NULL, 0), make_const(x, cel_bool(true)),
                      filtered(x, x->count == 4 ? x->args[2] : NULL, step), make_accumulator(x));
 }
@@ -249,7 +268,8 @@ static struct cel_node *map_optional(struct expansion *x, const char *message, b
     struct cel_node *value = make_member_call(x, "value", copy_node(x->p->arena, x->target)),
                     *made = make_bind(x, x->args[0]->name, value, x->args[1]);
     return make_call(x, CEL_OP_CONDITIONAL, 3, make_member_call(x, "hasValue", x->target),
-                     flat ? made : make_call(x, "optional.of", 1, made, NULL, NULL), make_call(x, "optional.none", 0, NULL, NULL, NULL));
+                     flat ? made : make_call(x, "optional.of", 1, made, NULL, NULL),
+                     make_call(x, "optional.none", 0, NULL, NULL, NULL));
 }
 
 static struct cel_node *expand_opt_map(struct expansion *x)
@@ -265,7 +285,8 @@ static struct cel_node *expand_opt_flat_map(struct expansion *x)
 static struct cel_node *expand_sort_by(struct expansion *x)
 {
     static const char input[] = "@__sortBy_input__";
-    if (x->target->kind == CEL_NODE_CONST || x->target->kind == CEL_NODE_MAP || x->target->kind == CEL_NODE_STRUCT)
+    if (x->target->kind == CEL_NODE_CONST || x->target->kind == CEL_NODE_MAP ||
+        x->target->kind == CEL_NODE_STRUCT)
         return fail(x, x->target,
                     "sortBy can only be applied to a list, identifier, comprehension, call or "
                     "select expression");
@@ -274,7 +295,8 @@ static struct cel_node *expand_sort_by(struct expansion *x)
     struct cel_node *by = expand_map(&keys);
     if (by->kind == CEL_NODE_NONE)
         return by;
-    struct cel_node *sorted = make_call(x, "@sortByAssociatedKeys", 2, make_ident(x, input), by, NULL);
+    struct cel_node *sorted =
+        make_call(x, "@sortByAssociatedKeys", 2, make_ident(x, input), by, NULL);
     sorted->member = true;
     return make_bind(x, input, x->target, sorted);
 }
@@ -384,10 +406,12 @@ static const struct {
 struct cel_node *cel_expand_macro(struct parser *p, struct cel_node *call)
 {
     struct cel_node *made = call;
-    struct expansion x = {p, call, call->member ? call->parts[0] : NULL, call->parts + call->member, call->count - call->member};
+    struct expansion x = {p, call, call->member ? call->parts[0] : NULL, call->parts + call->member,
+                          call->count - call->member};
     for (size_t i = 0; i < sizeof macros / sizeof *macros && !(p->features & CEL_NO_MACROS); i++)
-        if (!strcmp(macros[i].name, call->name) && macros[i].member == call->member && x.count >= macros[i].least &&
-            x.count <= macros[i].most && (!macros[i].features || p->features & macros[i].features)) {
+        if (!strcmp(macros[i].name, call->name) && macros[i].member == call->member &&
+            x.count >= macros[i].least && x.count <= macros[i].most &&
+            (!macros[i].features || p->features & macros[i].features)) {
             made = macros[i].expand(&x);
             break;
         }

@@ -24,7 +24,8 @@ static bool find_exactly(struct arena *a, const struct cel_env *env, const char 
 }
 
 /* Calls try() with "a.b.name", "a.name", "name" for the container "a.b", until it is true. */
-static bool try_names(const struct cel_env *env, const char *name, bool (*try)(const struct cel_env *, const char *, void *), void *found)
+static bool try_names(const struct cel_env *env, const char *name,
+                      bool (*try)(const struct cel_env *, const char *, void *), void *found)
 {
     if (*name == '.')
         return try(env, name + 1, found);
@@ -75,7 +76,8 @@ char *cel_qualified_name(struct arena *a, const struct cel_node *n)
 {
     size_t len = 0;
     const struct cel_node *first = n;
-    for (; first->kind == CEL_NODE_SELECT && !first->test && !first->optional; first = first->parts[0])
+    for (; first->kind == CEL_NODE_SELECT && !first->test && !first->optional;
+         first = first->parts[0])
         len += strlen(first->name) + 1;
     if (first->kind != CEL_NODE_IDENT)
         return NULL;

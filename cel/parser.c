@@ -7,12 +7,17 @@
 #include <string.h>
 #include "cel/text.h"
 
-#define LITERALS      (SET(T_TRUE) | SET(T_FALSE) | SET(T_NULL) | SET(T_FLOAT) | SET(T_INT) | SET(T_UINT) | SET(T_STRING) | SET(T_BYTES))
-#define PRIMARY_START (SET(T_LBRACKET) | SET(T_LBRACE) | SET(T_LPAREN) | SET(T_DOT) | SET(T_MINUS) | SET(T_IDENT) | LITERALS)
-#define START         (PRIMARY_START | SET(T_NOT))
-#define MEMBER        (SET(T_DOT) | SET(T_LBRACKET))
-#define RELATIONS                                                                                                                          \
-    (SET(T_EQUALS) | SET(T_NOT_EQUALS) | SET(T_IN) | SET(T_LESS) | SET(T_LESS_EQUALS) | SET(T_GREATER_EQUALS) | SET(T_GREATER))
+#define LITERALS                                                                                   \
+    (SET(T_TRUE) | SET(T_FALSE) | SET(T_NULL) | SET(T_FLOAT) | SET(T_INT) | SET(T_UINT) |          \
+     SET(T_STRING) | SET(T_BYTES))
+#define PRIMARY_START                                                                              \
+    (SET(T_LBRACKET) | SET(T_LBRACE) | SET(T_LPAREN) | SET(T_DOT) | SET(T_MINUS) | SET(T_IDENT) |  \
+     LITERALS)
+#define START  (PRIMARY_START | SET(T_NOT))
+#define MEMBER (SET(T_DOT) | SET(T_LBRACKET))
+#define RELATIONS                                                                                  \
+    (SET(T_EQUALS) | SET(T_NOT_EQUALS) | SET(T_IN) | SET(T_LESS) | SET(T_LESS_EQUALS) |            \
+     SET(T_GREATER_EQUALS) | SET(T_GREATER))
 #define SUMS      (SET(T_PLUS) | SET(T_MINUS))
 #define PRODUCTS  (SET(T_STAR) | SET(T_SLASH) | SET(T_PERCENT))
 #define OPERATORS (RELATIONS | SUMS | PRODUCTS | SET(T_AND) | SET(T_OR))
@@ -49,7 +54,8 @@ static struct cel_node *deeper(struct parser *p, struct cel_node *n)
     for (uint32_t i = 0; i < n->count; i++)
         if (n->parts[i]->depth > n->depth)
             n->depth = n->parts[i]->depth;
-    if (n->kind != CEL_NODE_LIST && n->kind != CEL_NODE_MAP && n->kind != CEL_NODE_STRUCT && ++n->depth > CEL_DEPTH_MAX)
+    if (n->kind != CEL_NODE_LIST && n->kind != CEL_NODE_MAP && n->kind != CEL_NODE_STRUCT &&
+        ++n->depth > CEL_DEPTH_MAX)
         parser_stop(p, "max recursion depth exceeded");
     return n;
 }
@@ -122,7 +128,8 @@ static struct cel_node *with_parts(struct parser *p, struct cel_node *n, struct 
 
 /* --- literals --- */
 
-static struct cel_value number_value(const char *s, size_t len, enum cel_token_kind kind, bool negative)
+static struct cel_value number_value(const char *s, size_t len, enum cel_token_kind kind,
+                                     bool negative)
 {
     struct cel_value v = {0};
     char digits[64];
@@ -262,7 +269,8 @@ static struct cel_node *parse_field(struct parser *p, const struct follow *f)
     if (!parser_sync(p, FIELD, 216, &name))
         return NULL;
     bool optional = take_if(p, T_QUESTION);
-    if (!parser_sync(p, SET(T_IDENT) | SET(T_QUOTED_IDENT), 235, &name) || !is_next(p, SET(T_IDENT) | SET(T_QUOTED_IDENT)))
+    if (!parser_sync(p, SET(T_IDENT) | SET(T_QUOTED_IDENT), 235, &name) ||
+        !is_next(p, SET(T_IDENT) | SET(T_QUOTED_IDENT)))
         return NULL;
     if (p->token->kind == T_QUOTED_IDENT && !(p->features & CEL_SPEC))
         cel_issue(p->issues, p->token->at, "unsupported syntax: '`'");
@@ -303,7 +311,8 @@ static struct cel_node *parse_struct(struct parser *p, const char *name, const s
 /* --- names, calls, members --- */
 
 /* Arguments from behind the opening parenthesis to the closing one. */
-static void parse_arguments(struct parser *p, struct parts *parts, int state, const struct follow *f)
+static void parse_arguments(struct parser *p, struct parts *parts, int state,
+                            const struct follow *f)
 {
     const token_set end = SET(T_COMMA) | SET(T_RPAREN);
     const struct follow inner = {end, end, f};
@@ -356,7 +365,8 @@ static struct cel_node *parse_name(struct parser *p, const struct follow *f)
         parse_arguments(p, &parts, 141, f);
         return reserved ? nothing(p) : cel_expand_macro(p, with_parts(p, n, parts));
     }
-    struct cel_node *n = cel_new_node(p->arena, reserved ? CEL_NODE_NONE : CEL_NODE_IDENT, dot && !reserved ? word->at : first->at, 0);
+    struct cel_node *n = cel_new_node(p->arena, reserved ? CEL_NODE_NONE : CEL_NODE_IDENT,
+                                      dot && !reserved ? word->at : first->at, 0);
     n->name = name;
     return n;
 }
@@ -393,7 +403,8 @@ static struct cel_node *parse_primary(struct parser *p, const struct follow *f)
 }
 
 /* x.f, x.?f, x.f(...) */
-static struct cel_node *parse_selection(struct parser *p, struct cel_node *x, const struct follow *f)
+static struct cel_node *parse_selection(struct parser *p, struct cel_node *x,
+                                        const struct follow *f)
 {
     const struct cel_token *dot = p->token, *name = dot + 1;
     bool optional = name->kind == T_QUESTION;
@@ -404,7 +415,8 @@ static struct cel_node *parse_selection(struct parser *p, struct cel_node *x, co
     parser_take(p);
     if (optional)
         parser_take(p);
-    if (!parser_sync(p, SET(T_IDENT) | SET(T_QUOTED_IDENT), 235, f) || !is_next(p, SET(T_IDENT) | SET(T_QUOTED_IDENT)))
+    if (!parser_sync(p, SET(T_IDENT) | SET(T_QUOTED_IDENT), 235, f) ||
+        !is_next(p, SET(T_IDENT) | SET(T_QUOTED_IDENT)))
         return NULL;
     name = p->token;
     if (name->kind == T_QUOTED_IDENT && !(p->features & CEL_SPEC))
@@ -496,13 +508,14 @@ static enum level level_of(const struct parser *p)
 
 static const char *operator_name(enum cel_token_kind kind)
 {
-    static const char *const names[T_COUNT] = {[T_EQUALS] = CEL_OP_EQUALS, [T_NOT_EQUALS] = CEL_OP_NOT_EQUALS,
-                                               [T_IN] = CEL_OP_IN,         [T_LESS] = "_<_",
-                                               [T_LESS_EQUALS] = "_<=_",   [T_GREATER_EQUALS] = "_>=_",
-                                               [T_GREATER] = "_>_",        [T_AND] = CEL_OP_AND,
-                                               [T_OR] = CEL_OP_OR,         [T_PLUS] = CEL_OP_ADD,
-                                               [T_MINUS] = "_-_",          [T_STAR] = "_*_",
-                                               [T_SLASH] = "_/_",          [T_PERCENT] = "_%_"};
+    static const char *const names[T_COUNT] = {
+        [T_EQUALS] = CEL_OP_EQUALS, [T_NOT_EQUALS] = CEL_OP_NOT_EQUALS,
+        [T_IN] = CEL_OP_IN,         [T_LESS] = "_<_",
+        [T_LESS_EQUALS] = "_<=_",   [T_GREATER_EQUALS] = "_>=_",
+        [T_GREATER] = "_>_",        [T_AND] = CEL_OP_AND,
+        [T_OR] = CEL_OP_OR,         [T_PLUS] = CEL_OP_ADD,
+        [T_MINUS] = "_-_",          [T_STAR] = "_*_",
+        [T_SLASH] = "_/_",          [T_PERCENT] = "_%_"};
     return names[kind];
 }
 
@@ -564,8 +577,9 @@ struct cel_node *cel_parse(struct arena *a, const char *source, unsigned feature
     size_t len = strlen(source);
     uint64_t characters = cel_count_characters(source, len);
     if (characters > CEL_EXPRESSION_MAX) {
-        cel_issue(issues, CEL_NOWHERE, "expression code point size exceeds limit: size: %llu, limit %d", (unsigned long long)characters,
-                  CEL_EXPRESSION_MAX);
+        cel_issue(issues, CEL_NOWHERE,
+                  "expression code point size exceeds limit: size: %llu, limit %d",
+                  (unsigned long long)characters, CEL_EXPRESSION_MAX);
         return NULL;
     }
     struct cel_node *volatile root = NULL;

@@ -48,9 +48,11 @@ _Noreturn void parser_stop(struct parser *p, const char *message);
 bool parser_sync(struct parser *p, token_set expected, int state, const struct follow *f);
 /* Takes the token. A superfluous one before it is passed over; a missing one is told and taken for
  * granted if what comes fits behind it. */
-bool parser_match(struct parser *p, enum cel_token_kind kind, token_set behind, int state, const struct follow *f);
+bool parser_match(struct parser *p, enum cel_token_kind kind, token_set behind, int state,
+                  const struct follow *f);
 /* None of the alternatives fits the tokens from here to `offending`. */
-void parser_no_alternative(struct parser *p, const struct cel_token *offending, int state, const struct follow *f);
+void parser_no_alternative(struct parser *p, const struct cel_token *offending, int state,
+                           const struct follow *f);
 static inline void parser_take(struct parser *p)
 {
     p->recovering = false;

@@ -87,10 +87,12 @@ static bool is_path(const struct cel_node *n)
 {
     return n->kind == CEL_NODE_IDENT || n->kind == CEL_NODE_SELECT ||
            (n->kind == CEL_NODE_CALL &&
-            (!strcmp(n->name, CEL_OP_INDEX) || !strcmp(n->name, CEL_OP_OPT_INDEX) || !strcmp(n->name, CEL_OP_CONDITIONAL)));
+            (!strcmp(n->name, CEL_OP_INDEX) || !strcmp(n->name, CEL_OP_OPT_INDEX) ||
+             !strcmp(n->name, CEL_OP_CONDITIONAL)));
 }
 
-static void plan_operand(struct planner *p, struct cel_node *n, struct cel_node *operand, bool part_of_path)
+static void plan_operand(struct planner *p, struct cel_node *n, struct cel_node *operand,
+                         bool part_of_path)
 {
     n->cost = READ_COST + (!is_path(operand) && !part_of_path ? READ_COST : 0);
     plan(p, operand, is_path(operand) && part_of_path);
@@ -102,7 +104,9 @@ static void plan_select(struct planner *p, struct cel_node *n, bool part_of_path
     while (first->kind == CEL_NODE_SELECT)
         first = first->parts[0];
     bool local = first->kind == CEL_NODE_IDENT && find_local(p, first->name);
-    char *name = p->env->unchecked && !n->test && !n->optional && !local ? cel_qualified_name(&p->program->arena, n) : NULL;
+    char *name = p->env->unchecked && !n->test && !n->optional && !local
+                     ? cel_qualified_name(&p->program->arena, n)
+                     : NULL;
     if (name && plan_name(p, n, name))
         return;
     n->step = n->test ? CEL_STEP_HAS : CEL_STEP_SELECT;
@@ -114,7 +118,8 @@ static void plan_select(struct planner *p, struct cel_node *n, bool part_of_path
 
 static bool is_conversion(const char *name)
 {
-    static const char *const names[] = {"bool", "bytes", "double", "duration", "dyn", "int", "string", "timestamp", "uint"};
+    static const char *const names[] = {"bool", "bytes",  "double",    "duration", "dyn",
+                                        "int",  "string", "timestamp", "uint"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (!strcmp(names[i], name))
             return true;
@@ -153,20 +158,24 @@ static void compile_pattern(struct planner *p, const struct cel_node *call, stru
         return;
     }
     struct cel_pattern *pattern = arena_alloc(a, sizeof *pattern);
-    *pattern = (struct cel_pattern){.object = {.type = &cel_string_type, .size = (uint32_t)cel_value_size(arg->value)}, .regex = regex};
+    *pattern = (struct cel_pattern){
+        .object = {.type = &cel_string_type, .size = (uint32_t)cel_value_size(arg->value)},
+        .regex = regex};
     arg->value = cel_of_object(&pattern->object);
 }
 
 static bool is_simple(struct cel_value v)
 {
-    return v.kind == CEL_BOOL || v.kind == CEL_INT || v.kind == CEL_UINT || v.kind == CEL_DOUBLE || v.kind == CEL_STRING;
+    return v.kind == CEL_BOOL || v.kind == CEL_INT || v.kind == CEL_UINT || v.kind == CEL_DOUBLE ||
+           v.kind == CEL_STRING;
 }
 
 /* x in ['a', 'b'] costs nothing. */
 static bool is_constant_set(struct planner *p, const struct cel_node *n)
 {
     const struct cel_node *list = n->parts[1];
-    if (strcmp(n->name, CEL_OP_IN) != 0 || list->step != CEL_STEP_CONST || list->value.kind != CEL_LIST)
+    if (strcmp(n->name, CEL_OP_IN) != 0 || list->step != CEL_STEP_CONST ||
+        list->value.kind != CEL_LIST)
         return false;
     for (uint32_t i = 0; i < list->value.size; i++)
         if (!is_simple(cel_list_at(&p->program->arena, list->value, i)))
@@ -179,11 +188,17 @@ static enum cel_step special_step(const struct cel_node *n)
     static const struct {
         const char *name;
         uint8_t step;
-    } steps[] = {{CEL_OP_CONDITIONAL, CEL_STEP_CHOOSE}, {CEL_OP_AND, CEL_STEP_AND},         {CEL_OP_OR, CEL_STEP_OR},
-                 {CEL_OP_INDEX, CEL_STEP_INDEX},        {CEL_OP_OPT_INDEX, CEL_STEP_INDEX}, {CEL_OP_NOT_FALSE, CEL_STEP_NOT_FALSE},
-                 {"or", CEL_STEP_OR_OPTIONAL},          {"orValue", CEL_STEP_OR_VALUE}};
+    } steps[] = {{CEL_OP_CONDITIONAL, CEL_STEP_CHOOSE},
+                 {CEL_OP_AND, CEL_STEP_AND},
+                 {CEL_OP_OR, CEL_STEP_OR},
+                 {CEL_OP_INDEX, CEL_STEP_INDEX},
+                 {CEL_OP_OPT_INDEX, CEL_STEP_INDEX},
+                 {CEL_OP_NOT_FALSE, CEL_STEP_NOT_FALSE},
+                 {"or", CEL_STEP_OR_OPTIONAL},
+                 {"orValue", CEL_STEP_OR_VALUE}};
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
-        if (!strcmp(n->name, steps[i].name) && (steps[i].name[0] != 'o' || (n->member && n->count == 2)))
+        if (!strcmp(n->name, steps[i].name) &&
+            (steps[i].name[0] != 'o' || (n->member && n->count == 2)))
             return steps[i].step;
     return CEL_STEP_CALL;
 }
@@ -254,7 +269,8 @@ static void plan_call(struct planner *p, struct cel_node *n, bool part_of_path)
 static void find_struct(struct planner *p, struct cel_node *n)
 {
     struct cel_name found;
-    if (!cel_resolve_name(&p->program->arena, p->env, n->name, &found) || found.variable != UINT32_MAX)
+    if (!cel_resolve_name(&p->program->arena, p->env, n->name, &found) ||
+        found.variable != UINT32_MAX)
         return;
     n->name = found.full;
     n->type = found.type;
@@ -270,11 +286,16 @@ static void plan_collection(struct planner *p, struct cel_node *n)
         plan(p, part, false);
         constant &= part->step == CEL_STEP_CONST && !part->optional_entry;
     }
-    n->step = n->kind == CEL_NODE_LIST ? CEL_STEP_LIST : n->kind == CEL_NODE_MAP ? CEL_STEP_MAP : CEL_STEP_STRUCT;
-    n->cost = n->kind == CEL_NODE_LIST ? LIST_COST : n->kind == CEL_NODE_MAP ? MAP_COST : STRUCT_COST;
+    n->step = n->kind == CEL_NODE_LIST  ? CEL_STEP_LIST
+              : n->kind == CEL_NODE_MAP ? CEL_STEP_MAP
+                                        : CEL_STEP_STRUCT;
+    n->cost = n->kind == CEL_NODE_LIST  ? LIST_COST
+              : n->kind == CEL_NODE_MAP ? MAP_COST
+                                        : STRUCT_COST;
     if (!constant)
         return;
-    struct cel_run run = {.arena = p->program->arena, .limit = UINT64_MAX, .spec = p->env->features & CEL_SPEC};
+    struct cel_run run = {
+        .arena = p->program->arena, .limit = UINT64_MAX, .spec = p->env->features & CEL_SPEC};
     struct cel_value v = cel_run_node(&run, n);
     p->program->arena = run.arena; /* it lies in the program */
     if (v.kind != CEL_ERROR)
@@ -298,7 +319,8 @@ static void plan_fold(struct planner *p, struct cel_node *n)
     plan(p, n->parts[CEL_FOLD_INIT], false);
     n->fold->slot = take_slot(p);
     const struct local accumulator = {n->fold->accumulator, n->fold->slot, outer},
-                       variable = {n->fold->variable, take_slot(p), &accumulator}, other = {n->fold->second, take_slot(p), &variable};
+                       variable = {n->fold->variable, take_slot(p), &accumulator},
+                       other = {n->fold->second, take_slot(p), &variable};
     if (!n->fold->binds) {
         p->locals = n->fold->second ? &other : &variable;
         plan(p, n->parts[CEL_FOLD_CONDITION], false);

@@ -32,7 +32,10 @@ static void add_shown(struct buf *out, const char *from, size_t len)
 {
     buf_addc(out, '\'');
     for (size_t i = 0; i < len; i++) {
-        const char *escape = from[i] == '\n' ? "\\n" : from[i] == '\t' ? "\\t" : from[i] == '\r' ? "\\r" : NULL;
+        const char *escape = from[i] == '\n'   ? "\\n"
+                             : from[i] == '\t' ? "\\t"
+                             : from[i] == '\r' ? "\\r"
+                                               : NULL;
         if (escape)
             buf_adds(out, escape);
         else
@@ -49,7 +52,8 @@ static void add_token(struct buf *out, const struct parser *p, const struct cel_
         add_shown(out, p->source + t->at, t->end - t->at);
 }
 
-static void tell_unless_recovering(struct parser *p, const char *before, const char *between, token_set expected)
+static void tell_unless_recovering(struct parser *p, const char *before, const char *between,
+                                   token_set expected)
 {
     if (p->recovering)
         return;
@@ -114,13 +118,15 @@ bool parser_sync(struct parser *p, token_set expected, int state, const struct f
     return false;
 }
 
-bool parser_match(struct parser *p, enum cel_token_kind kind, token_set behind, int state, const struct follow *f)
+bool parser_match(struct parser *p, enum cel_token_kind kind, token_set behind, int state,
+                  const struct follow *f)
 {
     if (p->token->kind != kind) {
         count_recovery(p);
         if (!pass_superfluous(p, SET(kind))) {
             bool missing = behind & SET(p->token->kind);
-            tell_unless_recovering(p, missing ? "missing " : "mismatched input ", missing ? " at " : " expecting ", SET(kind));
+            tell_unless_recovering(p, missing ? "missing " : "mismatched input ",
+                                   missing ? " at " : " expecting ", SET(kind));
             if (!missing)
                 recover(p, state, f);
             return missing;
@@ -130,7 +136,8 @@ bool parser_match(struct parser *p, enum cel_token_kind kind, token_set behind, 
     return true;
 }
 
-void parser_no_alternative(struct parser *p, const struct cel_token *offending, int state, const struct follow *f)
+void parser_no_alternative(struct parser *p, const struct cel_token *offending, int state,
+                           const struct follow *f)
 {
     const struct cel_token *from = p->token;
     if (!p->recovering) {
@@ -143,7 +150,8 @@ void parser_no_alternative(struct parser *p, const struct cel_token *offending, 
             buf_adds(&text, " expecting IDENTIFIER");
         } else {
             buf_adds(&text, "no viable alternative at input ");
-            add_shown(&text, p->source + from->at, (offending->kind == T_END ? offending[-1].end : offending->end) - from->at);
+            add_shown(&text, p->source + from->at,
+                      (offending->kind == T_END ? offending[-1].end : offending->end) - from->at);
         }
         report_syntax_error(p, offending, text.data);
     }

@@ -252,8 +252,8 @@ static struct ways new_ways(const struct machine *m)
 
 /* Takes every way over the character (c, up to `behind`). True when one has matched: those behind
  * it are not wanted any more. */
-static bool advance(struct machine *m, const struct ways *now, struct ways *next, uint32_t c, size_t at, size_t behind,
-                    struct regex_match *match)
+static bool advance(struct machine *m, const struct ways *now, struct ways *next, uint32_t c,
+                    size_t at, size_t behind, struct regex_match *match)
 {
     for (uint32_t i = 0; i < now->count; i++) {
         const struct step *s = &m->regex->steps[now->items[i].step];
@@ -261,7 +261,8 @@ static bool advance(struct machine *m, const struct ways *now, struct ways *next
             *match = (struct regex_match){now->items[i].begin, at};
             return true;
         }
-        if (at < m->len && ((s->kind == STEP_CHAR && s->character == c) || (s->kind == STEP_SET && set_has(m->scratch, s->set, c))))
+        if (at < m->len && ((s->kind == STEP_CHAR && s->character == c) ||
+                            (s->kind == STEP_SET && set_has(m->scratch, s->set, c))))
             add_way(m, next, s->next, now->items[i].begin, behind);
     }
     return false;
@@ -295,9 +296,12 @@ bool regex_find(const struct regex *r, struct arena *scratch, const char *text, 
 {
     struct regex_match found;
     if (r->literal) {
-        const char *at = r->literal_len ? memmem(text + from, len - from, r->literal, r->literal_len) : text + from;
+        const char *at = r->literal_len
+                             ? memmem(text + from, len - from, r->literal, r->literal_len)
+                             : text + from;
         if (at && match)
-            *match = (struct regex_match){(size_t)(at - text), (size_t)(at - text) + r->literal_len};
+            *match =
+                (struct regex_match){(size_t)(at - text), (size_t)(at - text) + r->literal_len};
         return at;
     }
     struct machine m = {.regex = r, .scratch = scratch, .text = text, .len = len};

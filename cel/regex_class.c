@@ -32,8 +32,9 @@ static bool add_property(struct arena *a, struct regex_set *s, const char *patte
     pcre2_general_context *memory = pcre2_general_context_create(allocate_in_arena, give_back, a);
     int error;
     PCRE2_SIZE at;
-    const pcre2_code *code = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED, PCRE2_UTF | PCRE2_UCP | PCRE2_ANCHORED | options,
-                                           &error, &at, pcre2_compile_context_create(memory));
+    const pcre2_code *code = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED,
+                                           PCRE2_UTF | PCRE2_UCP | PCRE2_ANCHORED | options, &error,
+                                           &at, pcre2_compile_context_create(memory));
     if (!code)
         return false;
     struct regex_property *p = arena_alloc(a, sizeof *p);
@@ -100,17 +101,23 @@ bool set_add_class(struct arena *a, struct regex_set *s, const char *name, size_
 {
     static const struct {
         const char *name, *ranges; /* pairs of first and last */
-    } classes[] = {{"d", "09"},          {"s", "\t\n\f\r  "}, {"w", "09AZ__az"},           {"alnum", "09AZaz"}, {"alpha", "AZaz"},
-                   {"ascii", "\1\x7f"},  {"blank", "\t\t  "}, {"cntrl", "\1\x1f\x7f\x7f"}, {"digit", "09"},     {"graph", "!~"},
-                   {"lower", "az"},      {"print", " ~"},     {"punct", "!/:@[`{~"},       {"space", "\t\r  "}, {"upper", "AZ"},
-                   {"word", "09AZ__az"}, {"xdigit", "09AFaf"}};
+    } classes[] = {{"d", "09"},           {"s", "\t\n\f\r  "},
+                   {"w", "09AZ__az"},     {"alnum", "09AZaz"},
+                   {"alpha", "AZaz"},     {"ascii", "\1\x7f"},
+                   {"blank", "\t\t  "},   {"cntrl", "\1\x1f\x7f\x7f"},
+                   {"digit", "09"},       {"graph", "!~"},
+                   {"lower", "az"},       {"print", " ~"},
+                   {"punct", "!/:@[`{~"}, {"space", "\t\r  "},
+                   {"upper", "AZ"},       {"word", "09AZ__az"},
+                   {"xdigit", "09AFaf"}};
     for (size_t i = 0; i < sizeof classes / sizeof *classes; i++) {
         if (strlen(classes[i].name) != len || memcmp(classes[i].name, name, len) != 0)
             continue;
         bool zero = !strcmp(classes[i].name, "ascii") || !strcmp(classes[i].name, "cntrl");
         uint32_t next = zero;
         for (const char *r = classes[i].ranges; *r; r += 2) {
-            uint32_t first = (unsigned char)r[0] - (zero && r == classes[i].ranges), last = (unsigned char)r[1];
+            uint32_t first = (unsigned char)r[0] - (zero && r == classes[i].ranges),
+                     last = (unsigned char)r[1];
             if (!negated)
                 set_add(a, s, first, last, fold);
             else if (first > next)
@@ -143,7 +150,8 @@ bool set_add_property(struct arena *a, struct regex_set *s, const char *name, si
             add_range(a, s, 0, LAST);
         return true;
     }
-    snprintf(pattern, sizeof pattern, len > 2 ? "\\%c{sc:%.*s}" : "\\%c{%.*s}", negated ? 'P' : 'p', (int)len, name);
+    snprintf(pattern, sizeof pattern, len > 2 ? "\\%c{sc:%.*s}" : "\\%c{%.*s}", negated ? 'P' : 'p',
+             (int)len, name);
     if (add_property(a, s, pattern, 0))
         return true;
     /* PCRE2 before 10.40 knows scripts without a prefix only. */

@@ -17,7 +17,8 @@ struct reader {
     bool quoted; /* behind \Q all characters stand for themselves, up to \E */
 };
 
-static struct regex_node *refuse(struct reader *r, const char *what, const char *from, const char *to)
+static struct regex_node *refuse(struct reader *r, const char *what, const char *from,
+                                 const char *to)
 {
     cleanup_buf struct buf text = {0};
     if (!*r->why) {
@@ -27,7 +28,8 @@ static struct regex_node *refuse(struct reader *r, const char *what, const char 
     return NULL;
 }
 
-static struct regex_node *node(struct reader *r, enum regex_kind kind, struct regex_node *left, struct regex_node *right)
+static struct regex_node *node(struct reader *r, enum regex_kind kind, struct regex_node *left,
+                               struct regex_node *right)
 {
     struct regex_node *n = arena_alloc(r->arena, sizeof *n);
     n->kind = (uint8_t)kind;
@@ -42,7 +44,8 @@ struct chain {
     struct regex_node *first, *last;
 };
 
-static void append(struct reader *r, struct chain *chain, enum regex_kind kind, struct regex_node *n)
+static void append(struct reader *r, struct chain *chain, enum regex_kind kind,
+                   struct regex_node *n)
 {
     struct regex_node *link = node(r, kind, n, NULL);
     if (chain->last)
@@ -73,7 +76,9 @@ static bool is_octal(char c)
 
 static int hex_value(char c)
 {
-    return c >= '0' && c <= '9' ? c - '0' : (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10 : -1;
+    return c >= '0' && c <= '9'                     ? c - '0'
+           : (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10
+                                                    : -1;
 }
 
 static bool read_hex(struct reader *r, uint32_t *c)
@@ -81,7 +86,8 @@ static bool read_hex(struct reader *r, uint32_t *c)
     bool braces = r->at < r->end && *r->at == '{';
     int digits = 0;
     *c = 0;
-    for (r->at += braces; r->at < r->end && hex_value(*r->at) >= 0 && (braces || digits < 2); r->at++, digits++)
+    for (r->at += braces; r->at < r->end && hex_value(*r->at) >= 0 && (braces || digits < 2);
+         r->at++, digits++)
         if ((*c = *c << 4 | (uint32_t)hex_value(*r->at)) > 0x10ffff)
             return false;
     if (!braces)
@@ -98,7 +104,8 @@ static bool read_escape(struct reader *r, uint32_t *c)
         return refuse(r, "trailing backslash at end of expression", from, from);
     char letter = *r->at;
     const char *known = letter ? strchr(letters, letter) : NULL;
-    if (letter == '0' || (letter >= '1' && letter <= '7' && r->end - r->at > 1 && is_octal(r->at[1]))) {
+    if (letter == '0' ||
+        (letter >= '1' && letter <= '7' && r->end - r->at > 1 && is_octal(r->at[1]))) {
         *c = 0;
         for (int i = 0; i < 3 && r->at < r->end && is_octal(*r->at); i++)
             *c = *c << 3 | (uint32_t)(*r->at++ - '0');
@@ -115,9 +122,12 @@ static bool read_escape(struct reader *r, uint32_t *c)
         r->at++;
         return true;
     }
-    bool word = (letter >= '0' && letter <= '9') || ((letter | 0x20) >= 'a' && (letter | 0x20) <= 'z') || letter == '_';
+    bool word = (letter >= '0' && letter <= '9') ||
+                ((letter | 0x20) >= 'a' && (letter | 0x20) <= 'z') || letter == '_';
     *c = take_character(r);
-    return (!word && *c < 128) || letter == '_' ? true : refuse(r, "invalid escape sequence", from, r->at) != NULL;
+    return (!word && *c < 128) || letter == '_'
+               ? true
+               : refuse(r, "invalid escape sequence", from, r->at) != NULL;
 }
 
 /* \d, \pL, \p{Greek}: adds it to the set. 0: it is none of these, -1: it is wrong. */
@@ -135,7 +145,9 @@ static int read_class_escape(struct reader *r, struct regex_set *s)
     if (low != 'p')
         return 0;
     r->at += 2;
-    const char *name = r->at, *close = r->at < r->end && *r->at == '{' ? memchr(r->at, '}', (size_t)(r->end - r->at)) : NULL;
+    const char *name = r->at, *close = r->at < r->end && *r->at == '{'
+                                           ? memchr(r->at, '}', (size_t)(r->end - r->at))
+                                           : NULL;
     size_t len = close ? (size_t)(close - ++name) : r->at < r->end;
     r->at = close ? close + 1 : name + len;
     if (set_add_property(r->arena, s, name, len, letter == 'P'))
@@ -168,7 +180,8 @@ static int read_posix_class(struct reader *r, struct regex_set *s)
     bool negated = from[2] == '^';
     const char *name = from + 2 + negated;
     r->at = close + 2;
-    if (close - name > 1 && set_add_class(r->arena, s, name, (size_t)(close - name), negated, r->flags & FOLD))
+    if (close - name > 1 &&
+        set_add_class(r->arena, s, name, (size_t)(close - name), negated, r->flags & FOLD))
         return 1;
     refuse(r, "invalid character class range", from, r->at);
     return -1;
@@ -300,7 +313,8 @@ static bool read_group_name(struct reader *r, const char *from)
 {
     r->at += *r->at == 'P' ? 2 : 1;
     const char *name = r->at;
-    while (r->at < r->end && (*r->at == '_' || (*r->at >= '0' && *r->at <= '9') || ((*r->at | 0x20) >= 'a' && (*r->at | 0x20) <= 'z')))
+    while (r->at < r->end && (*r->at == '_' || (*r->at >= '0' && *r->at <= '9') ||
+                              ((*r->at | 0x20) >= 'a' && (*r->at | 0x20) <= 'z')))
         r->at++;
     if (r->at < r->end && *r->at == '>' && r->at > name) {
         r->at++;
@@ -421,7 +435,8 @@ static struct regex_node *repeat(struct reader *r, struct regex_node *atom, cons
     if (*before)
         return refuse(r, "invalid nested repetition operator", *before, r->at);
     *before = from;
-    if (least > REGEX_REPEAT_MAX || most > REGEX_REPEAT_MAX || (most != REGEX_ENDLESS && most < least))
+    if (least > REGEX_REPEAT_MAX || most > REGEX_REPEAT_MAX ||
+        (most != REGEX_ENDLESS && most < least))
         return refuse(r, "invalid repeat count", from, end);
     struct regex_node *n = node(r, REGEX_REPEAT, atom, NULL);
     n->least = (int16_t)least;
@@ -445,8 +460,11 @@ static struct regex_node *read_sequence(struct reader *r)
 {
     struct chain all = {0};
     int least, most;
-    for (pass_quotes(r); r->at < r->end && (r->quoted || (*r->at != '|' && *r->at != ')')); pass_quotes(r)) {
-        const char *from = r->at, *repetition = r->quoted ? NULL : read_repetition(r, &least, &most), *before = NULL;
+    for (pass_quotes(r); r->at < r->end && (r->quoted || (*r->at != '|' && *r->at != ')'));
+         pass_quotes(r)) {
+        const char *from = r->at,
+                   *repetition = r->quoted ? NULL : read_repetition(r, &least, &most),
+                   *before = NULL;
         if (repetition)
             return refuse(r, "missing argument to repetition operator", from, repetition);
         struct regex_node *n = read_atom(r);
@@ -477,7 +495,8 @@ static struct regex_node *read_alternatives(struct reader *r)
 
 struct regex_node *regex_parse(struct arena *a, const char *pattern, size_t len, const char **why)
 {
-    struct reader r = {.arena = a, .pattern = pattern, .at = pattern, .end = pattern + len, .why = why};
+    struct reader r = {
+        .arena = a, .pattern = pattern, .at = pattern, .end = pattern + len, .why = why};
     *why = NULL;
     if (!cel_is_utf8(pattern, len))
         return refuse(&r, "invalid UTF-8", pattern, r.end);

@@ -22,7 +22,8 @@ uint32_t cel_decode(const char *text, size_t n, uint32_t *taken)
             return 0xfffd;
         c = c << 6 | (s[i] & 0x3f);
     }
-    if ((length == 3 && c < 0x800) || (length == 4 && c < 0x10000) || c > 0x10ffff || (c >= 0xd800 && c < 0xe000))
+    if ((length == 3 && c < 0x800) || (length == 4 && c < 0x10000) || c > 0x10ffff ||
+        (c >= 0xd800 && c < 0xe000))
         return 0xfffd;
     *taken = length;
     return c;
@@ -71,8 +72,9 @@ bool cel_is_utf8(const char *s, size_t len)
 
 bool cel_is_space(uint32_t c)
 {
-    return (c >= '\t' && c <= '\r') || c == ' ' || c == 0x85 || c == 0xa0 || c == 0x1680 || (c >= 0x2000 && c <= 0x200a) || c == 0x2028 ||
-           c == 0x2029 || c == 0x202f || c == 0x205f || c == 0x3000;
+    return (c >= '\t' && c <= '\r') || c == ' ' || c == 0x85 || c == 0xa0 || c == 0x1680 ||
+           (c >= 0x2000 && c <= 0x200a) || c == 0x2028 || c == 0x2029 || c == 0x202f ||
+           c == 0x205f || c == 0x3000;
 }
 
 /* --- numbers --- */
@@ -110,7 +112,8 @@ bool cel_read_int(const char *s, size_t len, int64_t *n)
 {
     bool negative = len && *s == '-';
     uint64_t size;
-    if (!cel_read_uint(s + (len && (*s == '-' || *s == '+')), len - (len && (*s == '-' || *s == '+')), &size) ||
+    if (!cel_read_uint(s + (len && (*s == '-' || *s == '+')),
+                       len - (len && (*s == '-' || *s == '+')), &size) ||
         size > (uint64_t)INT64_MAX + negative)
         return false;
     *n = (int64_t)(negative ? -size : size);
@@ -125,7 +128,8 @@ bool cel_read_double(const char *s, size_t len, double *n)
     memcpy(text, s, len);
     text[len] = '\0';
     const char *number = text + (*text == '-' || *text == '+');
-    bool word = !strcasecmp(number, "nan") || !strcasecmp(number, "inf") || !strcasecmp(number, "infinity");
+    bool word =
+        !strcasecmp(number, "nan") || !strcasecmp(number, "inf") || !strcasecmp(number, "infinity");
     if (!word && (*number != '.' && (*number < '0' || *number > '9')))
         return false;
     char *end;

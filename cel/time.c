@@ -16,7 +16,8 @@ static const char *read_number(const char *s, const char *end, uint64_t *whole, 
     *whole = 0;
     *fraction = 0;
     for (; s < end && *s >= '0' && *s <= '9'; s++)
-        if (__builtin_mul_overflow(*whole, 10, whole) || __builtin_add_overflow(*whole, (uint64_t)(*s - '0'), whole))
+        if (__builtin_mul_overflow(*whole, 10, whole) ||
+            __builtin_add_overflow(*whole, (uint64_t)(*s - '0'), whole))
             return NULL;
     bool digits = s > from;
     if (s < end && *s == '.')
@@ -36,7 +37,8 @@ static const char *read_unit(const char *s, const char *end, uint64_t *unit)
     while (s < end && *s != '.' && (*s < '0' || *s > '9'))
         s++;
     for (size_t i = 0; i < sizeof units / sizeof *units; i++)
-        if (strlen(units[i].name) == (size_t)(s - from) && !memcmp(units[i].name, from, (size_t)(s - from))) {
+        if (strlen(units[i].name) == (size_t)(s - from) &&
+            !memcmp(units[i].name, from, (size_t)(s - from))) {
             *unit = units[i].size;
             return s;
         }
@@ -59,7 +61,8 @@ bool cel_read_duration(const char *s, size_t len, int64_t *nanoseconds)
     while (s < end) {
         if (!(s = read_number(s, end, &whole, &fraction)) || !(s = read_unit(s, end, &unit)) ||
             __builtin_mul_overflow(whole, unit, &whole) ||
-            __builtin_add_overflow(sum, whole + (uint64_t)(fraction * (double)unit + 1e-7), &sum) || sum > (uint64_t)INT64_MAX + 1)
+            __builtin_add_overflow(sum, whole + (uint64_t)(fraction * (double)unit + 1e-7), &sum) ||
+            sum > (uint64_t)INT64_MAX + 1)
             return false;
     }
     if (sum > (uint64_t)INT64_MAX && !negative)
@@ -133,8 +136,9 @@ static int days_in_month(int year, int month)
 static bool read_day(const char **s, const char *end, int64_t *days)
 {
     int year, month, day;
-    if (!read_digits(s, end, 4, 9999, &year) || !read_letter(s, end, '-') || !read_digits(s, end, 2, 12, &month) ||
-        !read_letter(s, end, '-') || !read_digits(s, end, 2, 31, &day) || !month || !day || day > days_in_month(year, month))
+    if (!read_digits(s, end, 4, 9999, &year) || !read_letter(s, end, '-') ||
+        !read_digits(s, end, 2, 12, &month) || !read_letter(s, end, '-') ||
+        !read_digits(s, end, 2, 31, &day) || !month || !day || day > days_in_month(year, month))
         return false;
     *days = days_of(year, month, day);
     return true;
@@ -149,8 +153,8 @@ static bool read_zone(const char **s, const char *end, int16_t *minutes)
     int hours, rest;
     if (sign == 'Z')
         return true;
-    if ((sign != '+' && sign != '-') || !read_digits(s, end, 2, 24, &hours) || !read_letter(s, end, ':') ||
-        !read_digits(s, end, 2, 60, &rest))
+    if ((sign != '+' && sign != '-') || !read_digits(s, end, 2, 24, &hours) ||
+        !read_letter(s, end, ':') || !read_digits(s, end, 2, 60, &rest))
         return false;
     *minutes = (int16_t)((hours * 60 + rest) * (sign == '-' ? -1 : 1));
     return true;
@@ -173,8 +177,10 @@ bool cel_read_timestamp(const char *s, size_t len, struct cel_value *v)
     int hour, minute, second;
     uint32_t nanoseconds = 0;
     int16_t zone;
-    if (!read_day(&s, end, &days) || !read_letter(&s, end, 'T') || !read_digits(&s, end, 2, 23, &hour) || !read_letter(&s, end, ':') ||
-        !read_digits(&s, end, 2, 59, &minute) || !read_letter(&s, end, ':') || !read_digits(&s, end, 2, 59, &second))
+    if (!read_day(&s, end, &days) || !read_letter(&s, end, 'T') ||
+        !read_digits(&s, end, 2, 23, &hour) || !read_letter(&s, end, ':') ||
+        !read_digits(&s, end, 2, 59, &minute) || !read_letter(&s, end, ':') ||
+        !read_digits(&s, end, 2, 59, &second))
         return false;
     if (s + 1 < end && (*s == '.' || *s == ',') && s[1] >= '0' && s[1] <= '9') {
         uint32_t digit = 100000000;
@@ -183,15 +189,19 @@ bool cel_read_timestamp(const char *s, size_t len, struct cel_value *v)
     }
     if (!read_zone(&s, end, &zone) || s != end)
         return false;
-    *v = (struct cel_value){
-        .kind = CEL_TIMESTAMP, .zone = zone, .size = nanoseconds, .integer = days * 86400 + hour * 3600 + minute * 60 + second - zone * 60};
+    *v = (struct cel_value){.kind = CEL_TIMESTAMP,
+                            .zone = zone,
+                            .size = nanoseconds,
+                            .integer =
+                                days * 86400 + hour * 3600 + minute * 60 + second - zone * 60};
     return true;
 }
 
 void cel_add_timestamp(struct buf *out, struct cel_value v)
 {
     struct cel_date d = cel_date_of(v.integer + v.zone * 60);
-    buf_printf(out, "%04d-%02d-%02dT%02d:%02d:%02d", d.year, d.month + 1, d.day, d.hour, d.minute, d.second);
+    buf_printf(out, "%04d-%02d-%02dT%02d:%02d:%02d", d.year, d.month + 1, d.day, d.hour, d.minute,
+               d.second);
     if (v.size) {
         char digits[12];
         int n = snprintf(digits, sizeof digits, ".%09u", v.size);
@@ -208,8 +218,11 @@ void cel_add_timestamp(struct buf *out, struct cel_value v)
 struct cel_value cel_timestamp(int64_t seconds, int64_t nanoseconds, int16_t zone)
 {
     int64_t carry = floor_divide(nanoseconds, CEL_SECOND);
-    if (__builtin_add_overflow(seconds, carry, &seconds) || seconds < CEL_TIMESTAMP_MIN || seconds > CEL_TIMESTAMP_MAX)
+    if (__builtin_add_overflow(seconds, carry, &seconds) || seconds < CEL_TIMESTAMP_MIN ||
+        seconds > CEL_TIMESTAMP_MAX)
         return cel_error("timestamp overflow");
-    return (struct cel_value){
-        .kind = CEL_TIMESTAMP, .zone = zone, .size = (uint32_t)(nanoseconds - carry * CEL_SECOND), .integer = seconds};
+    return (struct cel_value){.kind = CEL_TIMESTAMP,
+                              .zone = zone,
+                              .size = (uint32_t)(nanoseconds - carry * CEL_SECOND),
+                              .integer = seconds};
 }

@@ -17,11 +17,13 @@ void cel_add_timestamp(struct buf *out, struct cel_value v);
 struct cel_value cel_timestamp(int64_t seconds, int64_t nanoseconds, int16_t zone);
 
 struct cel_date {
-    int year, month /* 0 to 11 */, day /* from 1 */, weekday /* 0: Sunday */, day_of_year /* from 0 */, hour, minute, second;
+    int year, month /* 0 to 11 */, day /* from 1 */, weekday /* 0: Sunday */,
+        day_of_year /* from 0 */, hour, minute, second;
 };
 struct cel_date cel_date_of(int64_t seconds);
 struct cel_run;
 /* How far a time zone is east of UTC at that moment: "Europe/Berlin", "UTC", "-02:30". False with
  * *why (in the run's arena) when there is no such zone. The run keeps the last one. */
-bool cel_zone_offset(struct cel_run *run, struct cel_value zone, int64_t seconds, int64_t *offset, struct cel_value *why);
+bool cel_zone_offset(struct cel_run *run, struct cel_value zone, int64_t seconds, int64_t *offset,
+                     struct cel_value *why);
 void cel_run_forget_zone(struct cel_run *run);

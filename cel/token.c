@@ -69,7 +69,8 @@ static const char *skip_escape(const char *s, const char **stuck)
 }
 
 /* A string from its quote on. */
-static void match_string(struct match *m, enum cel_token_kind kind, const char *s, const char *end, bool raw)
+static void match_string(struct match *m, enum cel_token_kind kind, const char *s, const char *end,
+                         bool raw)
 {
     char quote = *s;
     bool triple = end - s > 2 && s[1] == quote && s[2] == quote;
@@ -162,11 +163,13 @@ static void match_sign(struct match *m, const char *s)
     static const struct {
         char text[3];
         uint8_t kind;
-    } signs[] = {{"==", T_EQUALS}, {"!=", T_NOT_EQUALS}, {"<=", T_LESS_EQUALS}, {">=", T_GREATER_EQUALS}, {"&&", T_AND},
-                 {"||", T_OR},     {"<", T_LESS},        {">", T_GREATER},      {"[", T_LBRACKET},        {"]", T_RBRACKET},
-                 {"{", T_LBRACE},  {"}", T_RBRACE},      {"(", T_LPAREN},       {")", T_RPAREN},          {".", T_DOT},
-                 {",", T_COMMA},   {"-", T_MINUS},       {"!", T_NOT},          {"?", T_QUESTION},        {":", T_COLON},
-                 {"+", T_PLUS},    {"*", T_STAR},        {"/", T_SLASH},        {"%", T_PERCENT}};
+    } signs[] = {
+        {"==", T_EQUALS},  {"!=", T_NOT_EQUALS}, {"<=", T_LESS_EQUALS}, {">=", T_GREATER_EQUALS},
+        {"&&", T_AND},     {"||", T_OR},         {"<", T_LESS},         {">", T_GREATER},
+        {"[", T_LBRACKET}, {"]", T_RBRACKET},    {"{", T_LBRACE},       {"}", T_RBRACE},
+        {"(", T_LPAREN},   {")", T_RPAREN},      {".", T_DOT},          {",", T_COMMA},
+        {"-", T_MINUS},    {"!", T_NOT},         {"?", T_QUESTION},     {":", T_COLON},
+        {"+", T_PLUS},     {"*", T_STAR},        {"/", T_SLASH},        {"%", T_PERCENT}};
     for (size_t i = 0; i < sizeof signs / sizeof *signs && !m->end; i++)
         if (*s == signs[i].text[0]) {
             if (!signs[i].text[1] || s[1] == signs[i].text[1])
@@ -214,14 +217,17 @@ struct cel_token *cel_read_tokens(struct arena *a, const char *source, size_t le
     for (const char *s = skip_space(source, end); s < end; s = skip_space(s, end)) {
         struct match m = match_token(s, end);
         if (m.end) {
-            tokens[count++] = (struct cel_token){(uint8_t)m.kind, (uint32_t)(s - source), (uint32_t)(m.end - source)};
+            tokens[count++] = (struct cel_token){(uint8_t)m.kind, (uint32_t)(s - source),
+                                                 (uint32_t)(m.end - source)};
             s = m.end;
             continue;
         }
         uint32_t taken = 0;
         if (m.stuck < end)
             cel_decode(m.stuck, (size_t)(end - m.stuck), &taken);
-        cel_issue(issues, (uint32_t)(s - source), "Syntax error: token recognition error at: '%.*s'", (int)(m.stuck + taken - s), s);
+        cel_issue(issues, (uint32_t)(s - source),
+                  "Syntax error: token recognition error at: '%.*s'", (int)(m.stuck + taken - s),
+                  s);
         s = m.stuck + taken;
     }
     tokens[count] = (struct cel_token){T_END, (uint32_t)len, (uint32_t)len};
@@ -231,10 +237,12 @@ struct cel_token *cel_read_tokens(struct arena *a, const char *source, size_t le
 const char *cel_token_name(enum cel_token_kind kind)
 {
     static const char *const names[T_COUNT] = {
-        "<EOF>",   "'=='",   "'!='",      "'in'",    "'<'",      "'<='",   "'>='",  "'>'",        "'&&'",
-        "'||'",    "'['",    "']'",       "'{'",     "'}'",      "'('",    "')'",   "'.'",        "','",
-        "'-'",     "'!'",    "'?'",       "':'",     "'+'",      "'*'",    "'/'",   "'%'",        "'true'",
-        "'false'", "'null'", "NUM_FLOAT", "NUM_INT", "NUM_UINT", "STRING", "BYTES", "IDENTIFIER", "ESC_IDENTIFIER"};
+        "<EOF>",   "'=='",     "'!='",   "'in'",    "'<'",        "'<='",
+        "'>='",    "'>'",      "'&&'",   "'||'",    "'['",        "']'",
+        "'{'",     "'}'",      "'('",    "')'",     "'.'",        "','",
+        "'-'",     "'!'",      "'?'",    "':'",     "'+'",        "'*'",
+        "'/'",     "'%'",      "'true'", "'false'", "'null'",     "NUM_FLOAT",
+        "NUM_INT", "NUM_UINT", "STRING", "BYTES",   "IDENTIFIER", "ESC_IDENTIFIER"};
     return names[kind];
 }
 
@@ -263,7 +271,8 @@ static const char *read_escape(struct buf *out, const char *s, bool bytes, const
         *why = "unable to unescape string";
         return NULL;
     }
-    uint32_t v = digits ? hex_value(s + 1, digits) : (uint32_t)((s[0] - '0') << 6 | (s[1] - '0') << 3 | (s[2] - '0'));
+    uint32_t v = digits ? hex_value(s + 1, digits)
+                        : (uint32_t)((s[0] - '0') << 6 | (s[1] - '0') << 3 | (s[2] - '0'));
     if (!bytes && (v > 0x10ffff || (v >= 0xd800 && v < 0xe000))) {
         *why = "invalid unicode code point";
         return NULL;

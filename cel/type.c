@@ -7,7 +7,8 @@
 #include <string.h>
 #include "common/mem.h"
 
-#define SIMPLE(variable, its_kind, its_name) const struct cel_type variable = {.kind = (its_kind), .name = (its_name)}
+#define SIMPLE(variable, its_kind, its_name)                                                       \
+    const struct cel_type variable = {.kind = (its_kind), .name = (its_name)}
 SIMPLE(cel_error_type, CEL_KIND_ERROR, "error");
 SIMPLE(cel_dyn_type, CEL_KIND_DYN, "dyn");
 SIMPLE(cel_any_type, CEL_KIND_ANY, "google.protobuf.Any");
@@ -21,10 +22,15 @@ SIMPLE(cel_bytes_type, CEL_KIND_BYTES, "bytes");
 SIMPLE(cel_duration_type, CEL_KIND_DURATION, "google.protobuf.Duration");
 SIMPLE(cel_timestamp_type, CEL_KIND_TIMESTAMP, "google.protobuf.Timestamp");
 SIMPLE(cel_type_type, CEL_KIND_TYPE, "type");
-const struct cel_type cel_list_type = {.kind = CEL_KIND_LIST, .name = "list", .param_count = 1, .params = {&cel_dyn_type}};
-const struct cel_type cel_map_type = {.kind = CEL_KIND_MAP, .name = "map", .param_count = 2, .params = {&cel_dyn_type, &cel_dyn_type}};
+const struct cel_type cel_list_type = {
+    .kind = CEL_KIND_LIST, .name = "list", .param_count = 1, .params = {&cel_dyn_type}};
+const struct cel_type cel_map_type = {.kind = CEL_KIND_MAP,
+                                      .name = "map",
+                                      .param_count = 2,
+                                      .params = {&cel_dyn_type, &cel_dyn_type}};
 static const char optional_name[] = "optional_type";
-const struct cel_type cel_optional_type = {.kind = CEL_KIND_OPAQUE, .name = optional_name, .param_count = 1, .params = {&cel_dyn_type}};
+const struct cel_type cel_optional_type = {
+    .kind = CEL_KIND_OPAQUE, .name = optional_name, .param_count = 1, .params = {&cel_dyn_type}};
 
 static const struct cel_type *type_with_params(struct arena *a, const struct cel_type *shape,
                                                const struct cel_type *first,
@@ -65,7 +71,8 @@ bool cel_type_equal(const struct cel_type *a, const struct cel_type *b)
 {
     if (a == b)
         return true;
-    if (a->kind != b->kind || a->param_count != b->param_count || a->variable != b->variable || strcmp(a->name, b->name) != 0)
+    if (a->kind != b->kind || a->param_count != b->param_count || a->variable != b->variable ||
+        strcmp(a->name, b->name) != 0)
         return false;
     for (int i = 0; i < a->param_count; i++)
         if (!cel_type_equal(a->params[i], b->params[i]))
@@ -104,7 +111,8 @@ const struct cel_field *cel_schema_field(const struct cel_schema *s, const char 
 {
     if (!s || !s->field_count)
         return NULL;
-    const struct cel_field *f = bsearch(name, s->fields, s->field_count, sizeof *s->fields, compare_name);
+    const struct cel_field *f =
+        bsearch(name, s->fields, s->field_count, sizeof *s->fields, compare_name);
     char escaped[24];
     if (f || !cel_is_reserved(name, strlen(name)))
         return f;
@@ -126,9 +134,10 @@ const struct cel_field *cel_schema_json_field(const struct cel_schema *s, const 
 
 bool cel_is_reserved(const char *word, size_t len)
 {
-    static const char *const words[] = {"as",       "break",   "const",  "continue", "else", "false", "for",
-                                        "function", "if",      "import", "in",       "let",  "loop",  "namespace",
-                                        "null",     "package", "return", "true",     "var",  "void",  "while"};
+    static const char *const words[] = {"as",   "break",     "const", "continue", "else",   "false",
+                                        "for",  "function",  "if",    "import",   "in",     "let",
+                                        "loop", "namespace", "null",  "package",  "return", "true",
+                                        "var",  "void",      "while"};
     for (size_t i = 0; i < ARRAY_LEN(words); i++)
         if (strlen(words[i]) == len && !memcmp(words[i], word, len))
             return true;

@@ -38,8 +38,9 @@ struct cel_type {
     const struct cel_schema *schema; /* CEL_KIND_STRUCT: its fields; NULL: it has none */
 };
 
-extern const struct cel_type cel_error_type, cel_dyn_type, cel_any_type, cel_null_type, cel_bool_type, cel_int_type, cel_uint_type,
-    cel_double_type, cel_string_type, cel_bytes_type, cel_duration_type, cel_timestamp_type, cel_type_type, cel_list_type, cel_map_type,
+extern const struct cel_type cel_error_type, cel_dyn_type, cel_any_type, cel_null_type,
+    cel_bool_type, cel_int_type, cel_uint_type, cel_double_type, cel_string_type, cel_bytes_type,
+    cel_duration_type, cel_timestamp_type, cel_type_type, cel_list_type, cel_map_type,
     cel_optional_type;
 
 const struct cel_type *cel_list_of(struct arena *a, const struct cel_type *element);
@@ -84,26 +85,36 @@ struct cel_schema {
     const struct cel_field *fields; /* CEL_KIND_STRUCT, sorted by name */
     const struct cel_schema *items; /* of a list's elements, of a map's values */
     const char *const *list_keys;   /* CEL_LIST_MAP: names in JSON, ends with NULL */
-    uint64_t max_size;              /* characters, elements or entries that there may be: what costs are
-                                       estimated from */
-    uint64_t min_bytes;             /* the least that a value takes as JSON */
+    uint64_t max_size;  /* characters, elements or entries that there may be: what costs are
+                           estimated from */
+    uint64_t min_bytes; /* the least that a value takes as JSON */
 };
 /* For schemas that are constants. CEL_STRUCT defines the schema `variable` and its type
  * `variable_type`, of CEL_FIELDs sorted by name. */
-#define CEL_FIELD(name, schema) {name, name, &(schema)}
+#define CEL_FIELD(name, schema)                                                                    \
+    {                                                                                              \
+        name, name, &(schema)                                                                      \
+    }
 #define CEL_STRUCT(variable, type_name, ...)                                                       \
     static const struct cel_type variable##_type;                                                  \
     static const struct cel_field variable##_fields[] = {__VA_ARGS__};                             \
-    static const struct cel_schema variable = {                                                    \
-        .type = &variable##_type,                                                                  \
-        .fields = variable##_fields,                                                               \
-        .field_count = sizeof variable##_fields / sizeof *variable##_fields};                      \
+    static const struct cel_schema variable = {.type = &variable##_type,                           \
+                                               .fields = variable##_fields,                        \
+                                               .field_count = sizeof variable##_fields /           \
+                                                              sizeof *variable##_fields};          \
     static const struct cel_type variable##_type = {                                               \
         .kind = CEL_KIND_STRUCT, .name = (type_name), .schema = &(variable)}
 #define CEL_LIST_TYPE(element)                                                                     \
-    {.kind = CEL_KIND_LIST, .name = "list", .param_count = 1, .params = {&(element)}}
+    {                                                                                              \
+        .kind = CEL_KIND_LIST, .name = "list", .param_count = 1, .params = { &(element) }          \
+    }
 #define CEL_STRING_MAP_TYPE(value)                                                                 \
-    {.kind = CEL_KIND_MAP, .name = "map", .param_count = 2, .params = {&cel_string_type, &(value)}}
+    {                                                                                              \
+        .kind = CEL_KIND_MAP, .name = "map", .param_count = 2, .params = {                         \
+            &cel_string_type,                                                                      \
+            &(value)                                                                               \
+        }                                                                                          \
+    }
 /* NULL when there is none. Reserved words may be written as they are: self.namespace is
  * self.__namespace__. */
 const struct cel_field *cel_schema_field(const struct cel_schema *s, const char *name);

@@ -35,8 +35,10 @@ const struct cel_type *unify_new_variable(struct unifier *u)
 static void bind(struct unifier *u, const struct cel_type *variable, const struct cel_type *to)
 {
     if (u->change_count == u->change_capacity)
-        u->changes = grown(u->arena, u->changes, sizeof *u->changes, u->change_count, &u->change_capacity);
-    u->changes[u->change_count++] = (struct binding){to, variable->variable, u->bound[variable->variable]};
+        u->changes =
+            grown(u->arena, u->changes, sizeof *u->changes, u->change_count, &u->change_capacity);
+    u->changes[u->change_count++] =
+        (struct binding){to, variable->variable, u->bound[variable->variable]};
     u->bound[variable->variable] = to;
 }
 
@@ -65,7 +67,8 @@ const struct cel_type *unify_most_general(const struct cel_type *a, const struct
 }
 
 /* A variable that stood for a type with itself in it would never end. */
-static bool is_free_of(const struct unifier *u, const struct cel_type *variable, const struct cel_type *within)
+static bool is_free_of(const struct unifier *u, const struct cel_type *variable,
+                       const struct cel_type *within)
 {
     if (cel_type_equal(variable, within))
         return false;
@@ -80,7 +83,8 @@ static bool is_free_of(const struct unifier *u, const struct cel_type *variable,
 static bool fits(struct unifier *u, const struct cel_type *to, const struct cel_type *from);
 
 /* *stands: the variable stood for something already. */
-static bool fits_variable(struct unifier *u, const struct cel_type *t, const struct cel_type *variable, bool *stands)
+static bool fits_variable(struct unifier *u, const struct cel_type *t,
+                          const struct cel_type *variable, bool *stands)
 {
     *stands = true;
     if (cel_type_equal(t, variable))
@@ -105,7 +109,8 @@ static bool fits_variable(struct unifier *u, const struct cel_type *t, const str
 
 static bool takes_null(const struct cel_type *t)
 {
-    return t->kind == CEL_KIND_OPAQUE || t->kind == CEL_KIND_STRUCT || t->kind == CEL_KIND_DURATION || t->kind == CEL_KIND_TIMESTAMP ||
+    return t->kind == CEL_KIND_OPAQUE || t->kind == CEL_KIND_STRUCT ||
+           t->kind == CEL_KIND_DURATION || t->kind == CEL_KIND_TIMESTAMP ||
            t->kind == CEL_KIND_NULL || t->nullable;
 }
 
@@ -120,7 +125,8 @@ static bool fits(struct unifier *u, const struct cel_type *to, const struct cel_
     }
     if (to->kind == CEL_KIND_PARAM)
         return fits_variable(u, from, to, &stands);
-    if (cel_type_is_dyn(to) || cel_type_is_dyn(from) || to->kind == CEL_KIND_ERROR || from->kind == CEL_KIND_ERROR)
+    if (cel_type_is_dyn(to) || cel_type_is_dyn(from) || to->kind == CEL_KIND_ERROR ||
+        from->kind == CEL_KIND_ERROR)
         return true;
     if (to->kind == CEL_KIND_NULL || from->kind == CEL_KIND_NULL)
         return takes_null(to->kind == CEL_KIND_NULL ? from : to);
@@ -146,7 +152,8 @@ bool unify(struct unifier *u, const struct cel_type *to, const struct cel_type *
     return fits(u, to, from) || undo(u, before);
 }
 
-bool unify_all(struct unifier *u, const struct cel_type *const *to, const struct cel_type *const *from, uint32_t count)
+bool unify_all(struct unifier *u, const struct cel_type *const *to,
+               const struct cel_type *const *from, uint32_t count)
 {
     uint32_t before = u->change_count;
     for (uint32_t i = 0; i < count; i++)
@@ -155,7 +162,8 @@ bool unify_all(struct unifier *u, const struct cel_type *const *to, const struct
     return true;
 }
 
-static const struct cel_type *with_params(struct unifier *u, const struct cel_type *t, const struct cel_type *first,
+static const struct cel_type *with_params(struct unifier *u, const struct cel_type *t,
+                                          const struct cel_type *first,
                                           const struct cel_type *second)
 {
     if (first == t->params[0] && second == t->params[1])
@@ -173,15 +181,18 @@ const struct cel_type *unify_resolve(struct unifier *u, const struct cel_type *t
     if (t->kind == CEL_KIND_PARAM)
         return dyn ? &cel_dyn_type : t;
     return t->param_count
-               ? with_params(u, t, unify_resolve(u, t->params[0], dyn), t->param_count > 1 ? unify_resolve(u, t->params[1], dyn) : NULL)
+               ? with_params(u, t, unify_resolve(u, t->params[0], dyn),
+                             t->param_count > 1 ? unify_resolve(u, t->params[1], dyn) : NULL)
                : t;
 }
 
-const struct cel_type *unify_instance(struct unifier *u, const struct cel_type *t, const struct cel_type *const *letters)
+const struct cel_type *unify_instance(struct unifier *u, const struct cel_type *t,
+                                      const struct cel_type *const *letters)
 {
     if (t->kind == CEL_KIND_PARAM)
         return letters[t->variable];
-    return t->param_count ? with_params(u, t, unify_instance(u, t->params[0], letters),
-                                        t->param_count > 1 ? unify_instance(u, t->params[1], letters) : NULL)
-                          : t;
+    return t->param_count
+               ? with_params(u, t, unify_instance(u, t->params[0], letters),
+                             t->param_count > 1 ? unify_instance(u, t->params[1], letters) : NULL)
+               : t;
 }

@@ -18,10 +18,12 @@ const struct cel_type *unify_new_variable(struct unifier *u);
 /* May a value of `from` stand where `to` is wanted? If so, variables get the types that make it so.
  */
 bool unify(struct unifier *u, const struct cel_type *to, const struct cel_type *from);
-bool unify_all(struct unifier *u, const struct cel_type *const *to, const struct cel_type *const *from, uint32_t count);
+bool unify_all(struct unifier *u, const struct cel_type *const *to,
+               const struct cel_type *const *from, uint32_t count);
 /* The type with its variables replaced by what they stand for; dyn: those that stand for nothing
  * become dyn. */
 const struct cel_type *unify_resolve(struct unifier *u, const struct cel_type *t, bool dyn);
 /* A type of a signature, with its letters replaced. */
-const struct cel_type *unify_instance(struct unifier *u, const struct cel_type *t, const struct cel_type *const *letters);
+const struct cel_type *unify_instance(struct unifier *u, const struct cel_type *t,
+                                      const struct cel_type *const *letters);
 const struct cel_type *unify_most_general(const struct cel_type *a, const struct cel_type *b);

@@ -11,10 +11,11 @@ enum place { IN_PATH, IN_USER, IN_HOST, IN_ZONE, IN_QUERY, IN_FRAGMENT };
 
 static bool is_plain(unsigned char c, enum place place)
 {
-    static const char *const others[] = {[IN_PATH] = "$&+,/:;=@",          [IN_USER] = "$&+,;=", [IN_HOST] = "!$&'()*+,;=:[]<>\"",
-                                         [IN_ZONE] = "!$&'()*+,;=:[]<>\"", [IN_QUERY] = "",      [IN_FRAGMENT] = "$&+,/:;=?@!()*"};
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c && strchr("-_.~", c)) ||
-           (c && strchr(others[place], c));
+    static const char *const others[] = {
+        [IN_PATH] = "$&+,/:;=@",          [IN_USER] = "$&+,;=", [IN_HOST] = "!$&'()*+,;=:[]<>\"",
+        [IN_ZONE] = "!$&'()*+,;=:[]<>\"", [IN_QUERY] = "",      [IN_FRAGMENT] = "$&+,/:;=?@!()*"};
+    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
+           (c && strchr("-_.~", c)) || (c && strchr(others[place], c));
 }
 
 /* The byte that %XX at s stands for; -1 when it is none. */
@@ -33,7 +34,8 @@ static bool may_be_escaped(int c, enum place place)
     return place != IN_ZONE || c == '%' || c == ' ' || is_plain((unsigned char)c, IN_HOST);
 }
 
-static bool unescape(const char *s, const char *end, enum place place, struct buf *out, struct buf *why)
+static bool unescape(const char *s, const char *end, enum place place, struct buf *out,
+                     struct buf *why)
 {
     for (; s < end; s++) {
         bool host = place == IN_HOST || place == IN_ZONE;
@@ -83,7 +85,8 @@ static bool read_part(struct arena *a, const char *s, const char *end, enum plac
     if (!unescape(s, end, place, &plain, why))
         return false;
     for (const char *c = s; c < end; c++)
-        well_written &= is_plain((unsigned char)*c, place) || (*c && strchr("!$&'()*+,;=:@[]%", *c));
+        well_written &=
+            is_plain((unsigned char)*c, place) || (*c && strchr("!$&'()*+,;=:@[]%", *c));
     if (well_written) {
         *part = between(s, end);
         return true;
@@ -132,7 +135,8 @@ static bool read_host(struct arena *a, const char *s, const char *end, struct ce
         const char *zone = memmem(s, (size_t)(bracket - s), "%25", 3);
         if (!is_port(bracket + 1, end))
             return bad_port(bracket + 1, end, why);
-        if (!unescape(s, zone ? zone : bracket, IN_HOST, &text, why) || (zone && !unescape(zone, bracket, IN_ZONE, &text, why)) ||
+        if (!unescape(s, zone ? zone : bracket, IN_HOST, &text, why) ||
+            (zone && !unescape(zone, bracket, IN_ZONE, &text, why)) ||
             !unescape(bracket, end, IN_HOST, &text, why))
             return false;
     } else {
@@ -166,8 +170,8 @@ static bool read_scheme(struct arena *a, const char **s, const char *end, struct
                         struct buf *why)
 {
     const char *c = *s;
-    while (c < end &&
-           ((*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || (c > *s && ((*c >= '0' && *c <= '9') || (*c && strchr("+-.", *c))))))
+    while (c < end && ((*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') ||
+                       (c > *s && ((*c >= '0' && *c <= '9') || (*c && strchr("+-.", *c))))))
         c++;
     if (c == end || *c != ':')
         return true;
@@ -193,7 +197,10 @@ static bool has_control_characters(const char *s, const char *end)
 
 static bool parse(struct arena *a, const char *s, const char *end, struct url *u, struct buf *why)
 {
-    const char *wrong = s == end ? "empty url" : has_control_characters(s, end) ? "net/url: invalid control character in URL" : NULL;
+    const char *wrong = s == end ? "empty url"
+                        : has_control_characters(s, end)
+                            ? "net/url: invalid control character in URL"
+                            : NULL;
     if (wrong) {
         buf_adds(why, wrong);
         return false;
@@ -232,7 +239,8 @@ bool url_parse(struct arena *a, struct cel_value text, struct url *u, struct buf
     const struct cel_value nothing = cel_text("", 0);
     const struct url empty = {nothing, nothing, nothing, nothing, nothing, nothing, nothing, false};
     cleanup_buf struct buf trouble = {0};
-    const char *end = text.text + text.size, *hash = text.size ? memchr(text.text, '#', text.size) : NULL;
+    const char *end = text.text + text.size,
+               *hash = text.size ? memchr(text.text, '#', text.size) : NULL;
     *u = empty;
     bool good = parse(a, text.text, end, u, &trouble);
     if (good && hash) {
@@ -250,7 +258,8 @@ bool url_parse(struct arena *a, struct cel_value text, struct url *u, struct buf
 
 static const char *port_of(const struct url *u)
 {
-    const char *end = u->host.text + u->host.size, *colon = u->host.size ? memrchr(u->host.text, ':', u->host.size) : NULL;
+    const char *end = u->host.text + u->host.size,
+               *colon = u->host.size ? memrchr(u->host.text, ':', u->host.size) : NULL;
     return colon && is_port(colon, end) ? colon : end;
 }
 

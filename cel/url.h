@@ -6,7 +6,8 @@
 #include "common/buf.h"
 
 struct url {
-    struct cel_value scheme, opaque, user, host, path, query, fragment; /* strings; user and path as they are escaped */
+    struct cel_value scheme, opaque, user, host, path, query,
+        fragment; /* strings; user and path as they are escaped */
     bool has_query;
 };
 /* An absolute URL or path. False with why: 'parse "x": invalid URI for request'. */

@@ -42,7 +42,9 @@ const struct cel_type *cel_value_type(struct cel_value v)
         [CEL_ABSENT] = &cel_error_type,      [CEL_OBJECT] = NULL,
         [CEL_UNREAD] = &cel_dyn_type,
     };
-    return v.kind == CEL_OBJECT ? v.object->type : v.kind == CEL_MAP && v.map->type ? v.map->type : types[v.kind];
+    return v.kind == CEL_OBJECT               ? v.object->type
+           : v.kind == CEL_MAP && v.map->type ? v.map->type
+                                              : types[v.kind];
 }
 
 /* --- numbers ---
@@ -126,9 +128,11 @@ bool cel_equal(struct arena *a, struct cel_value x, struct cel_value y)
     case CEL_TYPE:
         return !strcmp(x.type->name, y.type->name);
     case CEL_OPTIONAL:
-        return !x.optional || !y.optional ? x.optional == y.optional : cel_equal(a, *x.optional, *y.optional);
+        return !x.optional || !y.optional ? x.optional == y.optional
+                                          : cel_equal(a, *x.optional, *y.optional);
     case CEL_OBJECT:
-        return x.object->type == y.object->type && x.object->equal && x.object->equal(x.object, y.object);
+        return x.object->type == y.object->type && x.object->equal &&
+               x.object->equal(x.object, y.object);
     default:
         return false;
     }
@@ -137,7 +141,8 @@ bool cel_equal(struct arena *a, struct cel_value x, struct cel_value y)
 struct cel_value cel_compare(struct cel_value x, struct cel_value y)
 {
     if (is_number(x) && is_number(y))
-        return is_nan(x) || is_nan(y) ? cel_error("NaN values cannot be ordered") : cel_int(compare_numbers(x, y));
+        return is_nan(x) || is_nan(y) ? cel_error("NaN values cannot be ordered")
+                                      : cel_int(compare_numbers(x, y));
     if (x.kind != y.kind)
         return cel_error("no such overload");
     switch ((enum cel_value_kind)x.kind) {

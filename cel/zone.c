@@ -46,7 +46,8 @@ void cel_run_forget_zone(struct cel_run *run)
     run->zone_name = NULL;
 }
 
-bool cel_zone_offset(struct cel_run *run, struct cel_value zone, int64_t seconds, int64_t *offset, struct cel_value *why)
+bool cel_zone_offset(struct cel_run *run, struct cel_value zone, int64_t seconds, int64_t *offset,
+                     struct cel_value *why)
 {
     struct arena *a = &run->arena;
     const char *colon = zone.size ? memchr(zone.text, ':', zone.size) : NULL,

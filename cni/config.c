@@ -40,8 +40,7 @@ static bool invalid(struct error **err, const char *field, const char *why)
 static bool parse_ranges(struct cni_config *c, struct error **err)
 {
     const cJSON *list = json_get(c->json, "ranges"), *item;
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         struct cni_range r;
         if (!cJSON_IsString(item) || !address_parse_cidr(item->valuestring, &r.network, &r.prefix))
             return invalid(err, "ranges", "must have CIDRs like 10.244.1.0/24");
@@ -85,8 +84,7 @@ static bool parse_ports(struct cni_config *c, struct error **err)
     const cJSON *list = json_path(c->json, field), *item;
     if (cJSON_GetArraySize(list) > 0)
         c->ports = mem_alloc((size_t)cJSON_GetArraySize(list) * sizeof *c->ports);
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         struct cni_port p = {0};
         if (!port_number(item, "hostPort", &p.host) ||
             !port_number(item, "containerPort", &p.container))

@@ -85,8 +85,8 @@ bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struc
         }
         struct nlattr *kind = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
         mnl_attr_put_strz(m.header, IFLA_INFO_KIND, "bridge");
-        /* Answers between its pods pass the node's tables, where a Service's address is put back, whatever is the rule for other
-         * bridges (net.bridge.bridge-nf-call-iptables). */
+        /* Answers between its pods pass the node's tables, where a Service's address is put back,
+         * whatever is the rule for other bridges (net.bridge.bridge-nf-call-iptables). */
         struct nlattr *data = mnl_attr_nest_start(m.header, IFLA_INFO_DATA);
         mnl_attr_put_u8(m.header, IFLA_BR_NF_CALL_IPTABLES, 1);
         mnl_attr_put_u8(m.header, IFLA_BR_NF_CALL_IP6TABLES, 1);

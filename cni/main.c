@@ -84,8 +84,9 @@ int main(int argc, char **argv)
     const char *command = getenv("CNI_COMMAND");
     bool help = argc == 2 && strcmp(argv[1], "--help") == 0;
     if (!command || help) {
-        fputs("A CNI plugin, for container runtimes: CNI_COMMAND (ADD, DEL, CHECK, VERSION) tells what to do.\n",
-              help ? stdout : stderr);
+        fputs(
+            "A CNI plugin, for container runtimes: CNI_COMMAND (ADD, DEL, CHECK, VERSION) tells what to do.\n",
+            help ? stdout : stderr);
         return help ? 0 : 2;
     }
     if (strcmp(command, "VERSION") == 0) {

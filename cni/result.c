@@ -51,8 +51,7 @@ cJSON *cni_error(const char *version, const struct error *e)
 bool cni_previous_ip(const cJSON *previous, const char *interface, int index, struct address *out)
 {
     const cJSON *interfaces = json_get(previous, "interfaces"), *item;
-    cJSON_ArrayForEach(item, json_get(previous, "ips"))
-    {
+    cJSON_ArrayForEach (item, json_get(previous, "ips")) {
         int64_t on = json_int(item, "interface", -1);
         const char *name =
             on < 0 || on > 1000 ? NULL : json_str(cJSON_GetArrayItem(interfaces, (int)on), "name");

@@ -5,8 +5,8 @@
 
 enum { TIMEOUT_MS = 10000 };
 
-static cJSON *review(struct kube_client *client, const char *api, const char *kind, const char *path,
-                     cJSON *spec_taken)
+static cJSON *review(struct kube_client *client, const char *api, const char *kind,
+                     const char *path, cJSON *spec_taken)
 {
     cleanup_json cJSON *body = cJSON_CreateObject();
     json_map_set_str(body, "apiVersion", api);
@@ -19,7 +19,8 @@ static cJSON *review(struct kube_client *client, const char *api, const char *ki
     return answer;
 }
 
-enum access_verdict component_access(struct kube_client *client, const char *token, const char *path)
+enum access_verdict component_access(struct kube_client *client, const char *token,
+                                     const char *path)
 {
     cJSON *spec = cJSON_CreateObject();
     json_map_set_str(spec, "token", token);

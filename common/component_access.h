@@ -5,4 +5,5 @@
 struct kube_client;
 enum access_verdict { ACCESS_ALLOWED, ACCESS_UNKNOWN_USER, ACCESS_FORBIDDEN };
 /* May the token's user get the path? Blocks. */
-enum access_verdict component_access(struct kube_client *client, const char *token, const char *path);
+enum access_verdict component_access(struct kube_client *client, const char *token,
+                                     const char *path);

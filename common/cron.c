@@ -23,7 +23,8 @@ struct range {
     const char *names; /* of min, min + 1, ..., three letters each */
 };
 static const struct range minutes = {0, 59, NULL}, hours = {0, 23, NULL}, days = {1, 31, NULL},
-                          months = {1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"}, weekdays = {0, 6, "sunmontuewedthufrisat"};
+                          months = {1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"},
+                          weekdays = {0, 6, "sunmontuewedthufrisat"};
 
 /* A number or a name; false with the reason. */
 static bool read_value(const char *text, const struct range *r, int64_t *out, struct error **err)
@@ -39,9 +40,12 @@ static bool read_value(const char *text, const struct range *r, int64_t *out, st
     *out = strtoll(text, &end, 10);
     const char *digits = text + (*text == '-' || *text == '+');
     if (!*digits || strspn(digits, "0123456789") != strlen(digits))
-        error_setf(err, "failed to parse int from %s: strconv.Atoi: parsing \"%s\": invalid syntax", text, text);
+        error_setf(err, "failed to parse int from %s: strconv.Atoi: parsing \"%s\": invalid syntax",
+                   text, text);
     else if (errno)
-        error_setf(err, "failed to parse int from %s: strconv.Atoi: parsing \"%s\": value out of range", text, text);
+        error_setf(err,
+                   "failed to parse int from %s: strconv.Atoi: parsing \"%s\": value out of range",
+                   text, text);
     else if (*out < 0)
         error_setf(err, "negative number (%lld) not allowed: %s", (long long)*out, text);
     else
@@ -55,10 +59,12 @@ static bool is_any(const char *text)
 }
 
 /* "5", "1-5", "*", each with "/2" behind it. */
-static bool read_part(const char *part, const struct range *r, uint64_t *bits, bool *any, struct error **err)
+static bool read_part(const char *part, const struct range *r, uint64_t *bits, bool *any,
+                      struct error **err)
 {
     cleanup_free char *copy = mem_strdup(part);
-    char *rest = copy, *span = strsep(&rest, "/"), *step_text = strsep(&rest, "/"), *first = strsep(&span, "-"), *last = strsep(&span, "-");
+    char *rest = copy, *span = strsep(&rest, "/"), *step_text = strsep(&rest, "/"),
+         *first = strsep(&span, "-"), *last = strsep(&span, "-");
     int64_t from = r->min, to = r->max, step = 1;
     bool star = is_any(first);
     if (!star && !read_value(first, r, &from, err))
@@ -78,11 +84,13 @@ static bool read_part(const char *part, const struct range *r, uint64_t *bits, b
     if (step_text && !read_value(step_text, NULL, &step, err))
         return false;
     if (from < r->min)
-        error_setf(err, "beginning of range (%lld) below minimum (%d): %s", (long long)from, r->min, part);
+        error_setf(err, "beginning of range (%lld) below minimum (%d): %s", (long long)from, r->min,
+                   part);
     else if (to > r->max)
         error_setf(err, "end of range (%lld) above maximum (%d): %s", (long long)to, r->max, part);
     else if (from > to)
-        error_setf(err, "beginning of range (%lld) beyond end of range (%lld): %s", (long long)from, (long long)to, part);
+        error_setf(err, "beginning of range (%lld) beyond end of range (%lld): %s", (long long)from,
+                   (long long)to, part);
     else if (!step)
         error_setf(err, "step of range should be a positive number: %s", part);
     else {
@@ -94,7 +102,8 @@ static bool read_part(const char *part, const struct range *r, uint64_t *bits, b
     return false;
 }
 
-static bool read_field(char *field, const struct range *r, uint64_t *bits, bool *any, struct error **err)
+static bool read_field(char *field, const struct range *r, uint64_t *bits, bool *any,
+                       struct error **err)
 {
     bool ignored = false;
     for (char *part; (part = strsep(&field, ","));)
@@ -107,8 +116,9 @@ static bool read_macro(const char *text, struct cron_schedule *s, struct error *
 {
     static const struct {
         const char *name, *fields;
-    } macros[] = {{"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"}, {"@weekly", "0 0 * * 0"},
-                  {"@daily", "0 0 * * *"},  {"@midnight", "0 0 * * *"}, {"@hourly", "0 * * * *"}};
+    } macros[] = {{"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"},
+                  {"@weekly", "0 0 * * 0"}, {"@daily", "0 0 * * *"},    {"@midnight", "0 0 * * *"},
+                  {"@hourly", "0 * * * *"}};
     for (size_t i = 0; i < ARRAY_LEN(macros); i++)
         if (!strcmp(text, macros[i].name))
             return cron_parse(macros[i].fields, s->zone, s, err);
@@ -116,7 +126,8 @@ static bool read_macro(const char *text, struct cron_schedule *s, struct error *
     if (strncmp(text, "@every ", 7) != 0) {
         error_setf(err, "unrecognized descriptor: %s", text);
     } else if (!component_parse_duration(text + 7, &ms)) {
-        error_setf(err, "failed to parse duration %s: time: invalid duration \"%s\"", text, text + 7);
+        error_setf(err, "failed to parse duration %s: time: invalid duration \"%s\"", text,
+                   text + 7);
     } else {
         s->every = ms < 1000 ? 1 : ms / 1000;
         return true;
@@ -138,11 +149,14 @@ static bool read_fields(const char *text, struct cron_schedule *s, struct error 
         count++;
     }
     if (count != FIELDS) {
-        error_setf(err, "expected exactly %d fields, found %d: [%s]", FIELDS, count, buf_str(&found));
+        error_setf(err, "expected exactly %d fields, found %d: [%s]", FIELDS, count,
+                   buf_str(&found));
         return false;
     }
-    return read_field(fields[0], &minutes, &s->minutes, NULL, err) && read_field(fields[1], &hours, &s->hours, NULL, err) &&
-           read_field(fields[2], &days, &s->days, &s->any_day, err) && read_field(fields[3], &months, &s->months, NULL, err) &&
+    return read_field(fields[0], &minutes, &s->minutes, NULL, err) &&
+           read_field(fields[1], &hours, &s->hours, NULL, err) &&
+           read_field(fields[2], &days, &s->days, &s->any_day, err) &&
+           read_field(fields[3], &months, &s->months, NULL, err) &&
            read_field(fields[4], &weekdays, &s->weekdays, &s->any_weekday, err);
 }
 
@@ -162,13 +176,15 @@ static bool read_zone(const char **text, struct cron_schedule *s, struct error *
     return s->zone != NULL;
 }
 
-bool cron_parse(const char *text, struct time_zone *zone, struct cron_schedule *out, struct error **err)
+bool cron_parse(const char *text, struct time_zone *zone, struct cron_schedule *out,
+                struct error **err)
 {
     *out = (struct cron_schedule){.zone = zone};
     bool good = read_zone(&text, out, err);
     if (good && !*text)
         error_setf(err, "empty spec string");
-    good = good && *text && (*text == '@' ? read_macro(text, out, err) : read_fields(text, out, err));
+    good =
+        good && *text && (*text == '@' ? read_macro(text, out, err) : read_fields(text, out, err));
     if (good && !out->zone)
         out->zone = time_zone_local();
     if (!good)
@@ -226,7 +242,8 @@ int64_t cron_next(const struct cron_schedule *s, int64_t after)
     }
 }
 
-int64_t cron_last(const struct cron_schedule *s, int64_t since, int64_t now, int64_t most, int64_t *count)
+int64_t cron_last(const struct cron_schedule *s, int64_t since, int64_t now, int64_t most,
+                  int64_t *count)
 {
     *count = 0;
     if (s->every) {

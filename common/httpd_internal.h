@@ -25,7 +25,7 @@
 #include "common/read_ahead.h"
 #include "common/tls_files.h"
 
-#define HTTPD_RECORD ((size_t)16384)        /* bytes that TLS takes at once */
+#define HTTPD_RECORD ((size_t)16384)      /* bytes that TLS takes at once */
 #define HTTPD_CIPHER (HTTPD_RECORD + 512) /* and what they become at most */
 
 enum httpd_phase {
@@ -74,14 +74,15 @@ struct httpd_connection {
     struct httpd_connection *next_queued;
 
     /* From here on: of the thread that has the connection. */
-    int64_t active_ms; /* READING: when the request began, or the waiting for it; else when the client last took something */
-    bool drained; /* nothing to read until an event says so */
+    int64_t active_ms; /* READING: when the request began, or the waiting for it; else when the
+                          client last took something */
+    bool drained;      /* nothing to read until an event says so */
     bool ended;   /* the client sends no more: after its last bytes there is the end to be read */
     bool blocked; /* the client takes no more now; what was given to send is kept */
     bool more;    /* what is given to send now is followed by more: no need to hurry */
     struct read_ahead ahead; /* for TLS; in the loop's buffer until it is kept */
-    struct buf unsent;   /* without TLS, which keeps that itself */
-    struct buf unparsed; /* read, belongs to the next request */
+    struct buf unsent;       /* without TLS, which keeps that itself */
+    struct buf unparsed;     /* read, belongs to the next request */
     http_reader parser;
     struct httpd_request *request; /* while it arrives */
     bool arrived;                  /* it is complete */
@@ -114,10 +115,10 @@ struct httpd {
     atomic_uint next_loop, connection_count;
     struct tls_files *files; /* NULL: no TLS */
     bool asks_certificate;   /* of clients */
-    int sweep_ms;         /* how often silent clients are looked for */
-    int listener, port; /* listener: the first loop's, -1 when there is none any more */
-    atomic_bool stopping; /* no new connections and requests */
-    atomic_bool ending;   /* all is answered: connections end */
+    int sweep_ms;            /* how often silent clients are looked for */
+    int listener, port;      /* listener: the first loop's, -1 when there is none any more */
+    atomic_bool stopping;    /* no new connections and requests */
+    atomic_bool ending;      /* all is answered: connections end */
     atomic_llong ending_ms;
     atomic_uint unanswered; /* requests with a handler or whoever answers */
     pthread_mutex_t mutex;
@@ -148,8 +149,8 @@ struct httpd_request {
     size_t body_len, body_cap;
     size_t discarded; /* of a body that is too large */
     bool too_large;
-    bool judged; /* whether its body is wanted */
-    bool unsent; /* a body that we don't want is not read */
+    bool judged;               /* whether its body is wanted */
+    bool unsent;               /* a body that we don't want is not read */
     const char *replaced_type; /* Content-Type of a replaced body */
     struct buf answer_headers; /* lines */
     void (*held)(void *userdata, struct httpd_connection *c); /* httpd_hold_answer */
@@ -157,10 +158,11 @@ struct httpd_request {
 };
 
 /* --- httpd.c --- */
-/* The connection is the I/O thread's again, in this phase; look: there is something to do at once. Whoever calls must not touch it
- * any more. */
+/* The connection is the I/O thread's again, in this phase; look: there is something to do at once.
+ * Whoever calls must not touch it any more. */
 void httpd_hand_back(struct httpd_connection *c, enum httpd_phase phase, bool look);
-/* The I/O thread shall look at it. Something must keep the connection from being closed meanwhile: its own mutex, or its stream's. */
+/* The I/O thread shall look at it. Something must keep the connection from being closed meanwhile:
+ * its own mutex, or its stream's. */
 void httpd_look(struct httpd_connection *c);
 /* Is this the I/O thread that the connection belongs to? */
 bool httpd_on_thread_of(const struct httpd_connection *c);
@@ -168,20 +170,23 @@ bool httpd_on_thread_of(const struct httpd_connection *c);
 void httpd_answered(struct httpd *h);
 
 /* --- httpd_connection.c --- */
-struct httpd_connection *httpd_connection_new(struct httpd_loop *l, int fd, const struct sockaddr *from);
+struct httpd_connection *httpd_connection_new(struct httpd_loop *l, int fd,
+                                              const struct sockaddr *from);
 /* What the phase asks for; I/O thread. */
 void httpd_step(struct httpd_connection *c, uint32_t events);
 void httpd_close(struct httpd_connection *c);
 void httpd_connection_free(struct httpd_connection *c);
 /* Bytes got; 0: wait for an event; -1: over. Into at least HTTPD_RECORD bytes. */
 ssize_t httpd_receive(struct httpd_connection *c, char *out, size_t max);
-/* Takes all bytes (at most HTTPD_RECORD) unless the connection is broken: false. Not while it is blocked. */
+/* Takes all bytes (at most HTTPD_RECORD) unless the connection is broken: false. Not while it is
+ * blocked. */
 bool httpd_send(struct httpd_connection *c, const char *bytes, size_t len);
 /* Sends what is kept, as far as it goes. False: broken. */
 bool httpd_flush(struct httpd_connection *c);
 /* Is there input that no event will tell of? */
 bool httpd_has_input(const struct httpd_connection *c);
-/* What was read ahead stays with the connection: before it is handed over, or others are looked at. */
+/* What was read ahead stays with the connection: before it is handed over, or others are looked at.
+ */
 void httpd_keep_input(struct httpd_connection *c);
 /* Nothing more will be sent. */
 void httpd_say_goodbye(struct httpd_connection *c);
@@ -192,7 +197,8 @@ void httpd_read_request(struct httpd_connection *c);
 void httpd_request_free(struct httpd_request *r);
 
 /* --- httpd_answer.c --- */
-void httpd_print_head(const struct httpd_request *r, int status, const char *content_type, struct buf *out);
+void httpd_print_head(const struct httpd_request *r, int status, const char *content_type,
+                      struct buf *out);
 /* Sends the rest of an answer. */
 void httpd_continue_answer(struct httpd_connection *c);
 /* The body is sent, or will never be. */

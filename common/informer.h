@@ -1,9 +1,10 @@
-/* A local copy of one collection, kept up to date by list and watch (client-go's SharedIndexInformer).
+/* A local copy of one collection, kept up to date by list and watch (client-go's
+ * SharedIndexInformer).
  *
- * Each informer has one thread. Objects in the store are immutable and reference-counted: a lister gives
- * references, and their JSON is never changed. Resumes from the last resourceVersion (bookmarks) after a lost
- * connection; lists again on 410 Gone, and when the server went back to an older state (a backup was restored);
- * backs off up to 5 s while the server cannot be reached. */
+ * Each informer has one thread. Objects in the store are immutable and reference-counted: a lister
+ * gives references, and their JSON is never changed. Resumes from the last resourceVersion
+ * (bookmarks) after a lost connection; lists again on 410 Gone, and when the server went back to an
+ * older state (a backup was restored); backs off up to 5 s while the server cannot be reached. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -12,9 +13,9 @@
 #include "common/kube_object.h"
 
 enum informer_event { INFORMER_ADDED, INFORMER_UPDATED, INFORMER_DELETED };
-/* Called on the informer's thread, one event at a time, after the store has changed. old is NULL for ADDED;
- * for DELETED, old is the last known state and new is NULL. Must not block for long; put a key in a work
- * queue. */
+/* Called on the informer's thread, one event at a time, after the store has changed. old is NULL
+ * for ADDED; for DELETED, old is the last known state and new is NULL. Must not block for long; put
+ * a key in a work queue. */
 typedef void informer_handler(void *userdata, enum informer_event event,
                               const struct kube_object *old, const struct kube_object *new_object);
 
@@ -25,14 +26,17 @@ struct informer_options {
     const char *resource;                        /* "pods" */
     const char *ns;                              /* one namespace, or NULL for all */
     const char *label_selector, *field_selector; /* or NULL */
-    /* Keeps apiVersion, kind and metadata only: for who follows everything and needs little of it. */
+    /* Keeps apiVersion, kind and metadata only: for who follows everything and needs little of it.
+     */
     bool metadata_only;
-    /* The first list is the newest state of the store, not what the server's cache happens to have: for who
-     * counts objects in order to create what is missing. */
+    /* The first list is the newest state of the store, not what the server's cache happens to have:
+     * for who counts objects in order to create what is missing. */
     bool consistent;
-    /* Objects keep what is equal in them once (json_shared.h): for who holds all pods of a cluster. */
+    /* Objects keep what is equal in them once (json_shared.h): for who holds all pods of a cluster.
+     */
     bool shares_json;
-    /* Called on each object before it is stored, to drop what this process never reads. NULL: none. */
+    /* Called on each object before it is stored, to drop what this process never reads. NULL: none.
+     */
     void (*strip)(cJSON *object);
 };
 struct informer *informer_new(const struct informer_options *o); /* strings are copied */
@@ -41,7 +45,8 @@ void informer_add_handler(struct informer *i, informer_handler *h, void *userdat
 /* Before informer_start only. Index "namespace" always exists. */
 void informer_add_index(struct informer *i, const char *index_name, informer_index_fn *fn);
 void informer_start(struct informer *i);
-/* Waits until the first list has been stored and its handlers were called; false if stopped meanwhile. */
+/* Waits until the first list has been stored and its handlers were called; false if stopped
+ * meanwhile. */
 bool informer_wait_synced(struct informer *i);
 bool informer_synced(const struct informer *i);
 /* Lookups: references, NULL/empty when absent. */
@@ -53,7 +58,8 @@ void informer_by_index(struct informer *i, const char *index_name, const char *v
 /* Resource version up to which the store is current (0 before the first list). */
 unsigned long long informer_resource_version(struct informer *i);
 void informer_stop(struct informer *i); /* asks the thread to end; does not wait */
-/* Stops, and waits until no handler is called any more. Where handlers look at other informers, all are joined before one is freed. */
+/* Stops, and waits until no handler is called any more. Where handlers look at other informers, all
+ * are joined before one is freed. */
 void informer_join(struct informer *i);
 void informer_free(struct informer *i); /* joins, frees */
 

@@ -52,7 +52,8 @@ static void index_remove_value(void *ctx, const char *value)
         free_index_value(strmap_remove(&c->index->values, value));
 }
 
-static void index_object(struct store *s, struct kube_object *o, void (*change)(void *, const char *))
+static void index_object(struct store *s, struct kube_object *o,
+                         void (*change)(void *, const char *))
 {
     for (struct store_index *x = s->indexes; o && x; x = x->next) {
         struct index_change c = {x, o};
@@ -105,7 +106,8 @@ void store_list(const struct store *s, struct kube_object_list *out)
         out->items[out->count++] = kube_object_ref(e->value);
 }
 
-void store_by_index(const struct store *s, const char *index, const char *value, struct kube_object_list *out)
+void store_by_index(const struct store *s, const char *index, const char *value,
+                    struct kube_object_list *out)
 {
     *out = (struct kube_object_list){0};
     const struct store_index *x = s->indexes;

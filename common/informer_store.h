@@ -1,4 +1,5 @@
-/* The informer's store: objects by key, with secondary indexes. Not thread-safe; the informer locks. */
+/* The informer's store: objects by key, with secondary indexes. Not thread-safe; the informer
+ * locks. */
 #pragma once
 #include "common/kube_object.h"
 #include "common/strmap.h"

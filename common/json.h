@@ -10,8 +10,9 @@
 #include "common/error.h"
 
 #define JSON_DEPTH_MAX 1000
-/* Parses exactly one document, strictly. The error is what Go's encoding/json says: "invalid character 'x' looking for beginning
- * of value", "unexpected end of JSON input", "exceeded max depth". The result is the caller's: cJSON_Delete or cleanup_json. */
+/* Parses exactly one document, strictly. The error is what Go's encoding/json says: "invalid
+ * character 'x' looking for beginning of value", "unexpected end of JSON input", "exceeded max
+ * depth". The result is the caller's: cJSON_Delete or cleanup_json. */
 cJSON *json_parse(const char *text, size_t len, struct error **err);
 /* Case-sensitive member of an object; NULL if o is no object or lacks it. (cJSON_GetObjectItem is
  * case-insensitive: do not use it.) */
@@ -47,18 +48,21 @@ void json_append_str(cJSON *array, const char *text);
 cJSON *json_split_commas(const char *text);
 /* Drops the members of an object that are "", [] or {}, as Go's omitempty does. */
 void json_omit_empty(cJSON *o);
-/* Drops the members of an object that are not named; names ends with NULL. Others than objects stay. */
+/* Drops the members of an object that are not named; names ends with NULL. Others than objects
+ * stay. */
 void json_keep_only(cJSON *o, const char *const *names);
 /* --- numbers ---
- * A number of a tree is a double; digits that it cannot hold (64-bit integers, long fractions) stand beside it, in valuestring. Whoever
- * makes a number of an integer, or an integer of a number, does it with these two. */
+ * A number of a tree is a double; digits that it cannot hold (64-bit integers, long fractions)
+ * stand beside it, in valuestring. Whoever makes a number of an integer, or an integer of a number,
+ * does it with these two. */
 cJSON *json_create_number(int64_t value);
 /* The nearest int64; 0 for what is no number. */
 int64_t json_number_int(const cJSON *v);
 
 /* --- text ---
- * Strings of a tree are C strings: U+0000 stands in them as these two bytes, which are no UTF-8 and so mean nothing else. json_parse and
- * json_print know them; who brings text from elsewhere, or writes it somewhere else than into JSON, uses these functions. */
+ * Strings of a tree are C strings: U+0000 stands in them as these two bytes, which are no UTF-8 and
+ * so mean nothing else. json_parse and json_print know them; who brings text from elsewhere, or
+ * writes it somewhere else than into JSON, uses these functions. */
 #define JSON_NUL "\xc0\x80"
 char *json_text_of_bytes(const void *bytes, size_t len); /* malloc'd */
 void json_add_bytes_of_text(struct buf *b, const char *text);
@@ -70,7 +74,8 @@ bool json_equal(const cJSON *a, const cJSON *b);
 cJSON *json_dup(const cJSON *o);
 /* Compact text. Appends to b. */
 void json_print(const cJSON *o, struct buf *b);
-/* The same with the members of objects in the order of their names: equal values have equal text. */
+/* The same with the members of objects in the order of their names: equal values have equal text.
+ */
 void json_print_sorted(const cJSON *o, struct buf *b);
 /* Compact text, caller frees. */
 char *json_text(const cJSON *o);

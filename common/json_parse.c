@@ -222,16 +222,16 @@ static bool skip_number(struct parser *p, bool *whole)
 
 enum { EXACT_DIGITS = 15 }; /* as many as each double has */
 
-/* Would json_print write these digits of itself? Whole numbers are always written without a point or an exponent: that is how clients
- * whose field is an integer read them. */
+/* Would json_print write these digits of itself? Whole numbers are always written without a point
+ * or an exponent: that is how clients whose field is an integer read them. */
 static bool says_all(const char *digits, size_t len, bool whole, double value)
 {
     if (whole)
         return fabs(value) < 0x1p53;
     if (value == floor(value))
         return fabs(value) < 0x1p63;
-    return len <= EXACT_DIGITS + 1 && digits[len - 1] != '0' && fabs(value) >= 1e-4 && !memchr(digits, 'e', len) &&
-           !memchr(digits, 'E', len);
+    return len <= EXACT_DIGITS + 1 && digits[len - 1] != '0' && fabs(value) >= 1e-4 &&
+           !memchr(digits, 'e', len) && !memchr(digits, 'E', len);
 }
 
 static bool parse_number(struct parser *p, cJSON *item)
@@ -256,7 +256,8 @@ static bool parse_number(struct parser *p, cJSON *item)
         }
         value = strtod(many ? many : few, NULL);
         if (isinf(value)) {
-            error_setf(p->err, "json: cannot unmarshal number %.60s into Go value of type float64", many ? many : few);
+            error_setf(p->err, "json: cannot unmarshal number %.60s into Go value of type float64",
+                       many ? many : few);
             return false;
         }
         if (!says_all(begin, len, whole, value))

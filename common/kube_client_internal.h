@@ -25,5 +25,6 @@ struct kube_client {
 
 /* Turns an answer of 400 and more into an error. */
 void kube_client_status_error(long http_status, const char *body, size_t len, struct error **err);
-/* The bearer token as an Authorization header, or NULL. Service account tokens are rotated in place. The caller wipes and frees it. */
+/* The bearer token as an Authorization header, or NULL. Service account tokens are rotated in
+ * place. The caller wipes and frees it. */
 char *kube_client_authorization(struct kube_client *c);

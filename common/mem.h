@@ -13,15 +13,16 @@ char *mem_strndup(const char *s, size_t n);
 void *mem_dup(const void *p, size_t n);
 char *mem_printf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
-/* Keeps a long-running process small: few malloc arenas, freed memory given back to the kernel, little kept by each thread: some
- * 2 KB, or 35 KB where thousands of requests a second are served. Call first thing in main(), before any thread: the program starts
- * once more for it (same process, same argv). */
+/* Keeps a long-running process small: few malloc arenas, freed memory given back to the kernel,
+ * little kept by each thread: some 2 KB, or 35 KB where thousands of requests a second are served.
+ * Call first thing in main(), before any thread: the program starts once more for it (same process,
+ * same argv). */
 enum mem_use { MEM_CALM, MEM_BUSY };
 void mem_tune(char **argv, enum mem_use use);
 /* For long-running processes, when things have calmed down; component_wait() calls both. */
 void mem_release_heap(void); /* gives free heap back to the kernel */
-/* Lets go of pages of programs and libraries that are mapped but clean: what is used again comes back from the page cache at its
- * next use. */
+/* Lets go of pages of programs and libraries that are mapped but clean: what is used again comes
+ * back from the page cache at its next use. */
 void mem_release_clean(void);
 
 static inline void mem_cleanup_free(void *p)

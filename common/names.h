@@ -35,6 +35,7 @@ const char *name_cidr(const char *s);
 const char *name_padded_cidr(const char *s); /* with space around it, as a Service may have it */
 /* s: what a name begins with that will follow `check`. */
 const char *name_prefix(const char *(*check)(const char *), const char *s);
-bool name_is_or_below(const char *s, const char *domain); /* "a.k8s.io" and "k8s.io" are, "ak8s.io" is not */
-bool is_ip(const char *s, int family); /* AF_INET, AF_INET6, or 0 for either */
+bool name_is_or_below(const char *s,
+                      const char *domain); /* "a.k8s.io" and "k8s.io" are, "ak8s.io" is not */
+bool is_ip(const char *s, int family);     /* AF_INET, AF_INET6, or 0 for either */
 bool is_cidr(const char *s);

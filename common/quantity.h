@@ -10,7 +10,8 @@ struct quantity {
     enum quantity_format format;
 };
 #define QUANTITY_TEXT_MAX 64
-/* False for malformed text. Values beyond +-2^63-1 units are capped; parts finer than nano round up. */
+/* False for malformed text. Values beyond +-2^63-1 units are capped; parts finer than nano round
+ * up. */
 bool quantity_parse(const char *text, struct quantity *q);
 int64_t quantity_value(struct quantity q);       /* units, rounded up, capped */
 int64_t quantity_milli_value(struct quantity q); /* thousandths, rounded up, capped */

@@ -7,8 +7,8 @@
 
 /* The amount of one resource in a list of them; false if it has none, or a malformed one. */
 bool quota_amount(const cJSON *list, const char *name, struct quantity *q);
-/* Sums of "requests" or "limits" of a pod's containers: all together, or its largest init container.
- * A new document of quantities. */
+/* Sums of "requests" or "limits" of a pod's containers: all together, or its largest init
+ * container. A new document of quantities. */
 cJSON *quota_container_amounts(const cJSON *pod_spec, const char *list);
 /* What the whole pod takes: the same, unless the pod itself says it, and its overhead. */
 cJSON *quota_pod_amounts(const cJSON *pod, const char *list);

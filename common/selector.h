@@ -10,13 +10,14 @@ struct label_selector; /* parsed, immutable, may be shared by threads */
 /* From the query form: "app=web,tier in (a,b),!x,n>3". NULL or "" selects everything.
  * On malformed input: NULL and error 400 BadRequest. Free with label_selector_free. */
 struct label_selector *label_selector_parse(const char *text, struct error **err);
-/* From a metav1.LabelSelector (matchLabels, matchExpressions). NULL json selects nothing; {} selects
- * everything. */
+/* From a metav1.LabelSelector (matchLabels, matchExpressions). NULL json selects nothing; {}
+ * selects everything. */
 struct label_selector *label_selector_from_json(const cJSON *selector, struct error **err);
-/* Adds to a metav1.LabelSelector what "labels" say for each of "keys" (an array; those without a label are
- * passed over): "In" for those that others must share, "NotIn" for those that they may not.
- * https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/#matchlabelkeys */
-void label_selector_join_keys(cJSON *selector, const cJSON *keys, const cJSON *labels, const char *operator);
+/* Adds to a metav1.LabelSelector what "labels" say for each of "keys" (an array; those without a
+ * label are passed over): "In" for those that others must share, "NotIn" for those that they may
+ * not. https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/#matchlabelkeys */
+void label_selector_join_keys(cJSON *selector, const cJSON *keys, const cJSON *labels,
+                              const char *operator);
 /* From a plain map as in Service.spec.selector. NULL or empty selects everything. */
 struct label_selector *label_selector_from_map(const cJSON *map);
 /* labels: the object's metadata.labels map; NULL is the empty set. */

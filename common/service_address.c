@@ -6,7 +6,8 @@
 #define MANAGED_BY "ipaddress.kubernetes.io/managed-by"
 #define ALLOCATOR  "ipallocator.k8s.io"
 
-void service_address_describe(cJSON *ip_address, const char *ip, const char *service_ns, const char *service_name)
+void service_address_describe(cJSON *ip_address, const char *ip, const char *service_ns,
+                              const char *service_name)
 {
     cJSON *labels = json_ensure_object(ip_address, "metadata.labels");
     json_map_set_str(labels, FAMILY, strchr(ip, ':') ? "IPv6" : "IPv4");

@@ -45,8 +45,7 @@ bool toleration_tolerates(const cJSON *toleration, const struct taint *t)
 bool taint_tolerated(const cJSON *tolerations, const struct taint *t)
 {
     const cJSON *toleration;
-    cJSON_ArrayForEach(toleration, tolerations)
-    {
+    cJSON_ArrayForEach (toleration, tolerations) {
         if (toleration_tolerates(toleration, t))
             return true;
     }
@@ -56,10 +55,10 @@ bool taint_tolerated(const cJSON *tolerations, const struct taint *t)
 const cJSON *untolerated_taint(const cJSON *taints, const cJSON *tolerations, bool evicting)
 {
     const cJSON *item;
-    cJSON_ArrayForEach(item, taints)
-    {
+    cJSON_ArrayForEach (item, taints) {
         struct taint t = taint_from_json(item);
-        bool counts = strcmp(t.effect, "NoExecute") == 0 || (!evicting && strcmp(t.effect, "NoSchedule") == 0);
+        bool counts = strcmp(t.effect, "NoExecute") == 0 ||
+                      (!evicting && strcmp(t.effect, "NoSchedule") == 0);
         if (counts && !taint_tolerated(tolerations, &t))
             return item;
     }

@@ -12,6 +12,6 @@ struct taint taint_from_json(const cJSON *t); /* its strings are the JSON's */
 bool toleration_tolerates(const cJSON *toleration, const struct taint *t);
 /* Does one of a pod's tolerations bear the taint? */
 bool taint_tolerated(const cJSON *tolerations, const struct taint *t);
-/* The first taint that keeps such a pod away (NoSchedule, NoExecute), or with evicting only, drives it out (NoExecute); NULL when
- * there is none. */
+/* The first taint that keeps such a pod away (NoSchedule, NoExecute), or with evicting only, drives
+ * it out (NoExecute); NULL when there is none. */
 const cJSON *untolerated_taint(const cJSON *taints, const cJSON *tolerations, bool evicting);

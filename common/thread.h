@@ -39,7 +39,8 @@ static inline bool thread_start_detached(void *(*fn)(void *), void *arg, struct 
     return !rc;
 }
 
-/* Gives back the pages that deeper calls of this thread have used (a TLS handshake takes some): before a wait that may be long. */
+/* Gives back the pages that deeper calls of this thread have used (a TLS handshake takes some):
+ * before a wait that may be long. */
 static inline void thread_release_stack(void)
 {
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
@@ -58,8 +59,9 @@ static inline void thread_release_stack(void)
 }
 
 /* --- timed waits ---
- * All of them go by the monotonic clock, as time_monotonic_ms() does: one that is set back or forward stops nobody and wakes nobody. `make
- * lint` refuses the functions that wait by another clock. */
+ * All of them go by the monotonic clock, as time_monotonic_ms() does: one that is set back or
+ * forward stops nobody and wakes nobody. `make lint` refuses the functions that wait by another
+ * clock. */
 static inline void thread_cond_init(pthread_cond_t *c)
 {
     pthread_cond_init(c, NULL);
@@ -77,7 +79,8 @@ static inline bool thread_cond_wait_until(pthread_cond_t *c, pthread_mutex_t *m,
     return thread_cond_wait_until_us(c, m, at_ms * 1000);
 }
 
-/* The same for a semaphore. Signals may end it early: then it is true and the semaphore as it was. */
+/* The same for a semaphore. Signals may end it early: then it is true and the semaphore as it was.
+ */
 static inline bool thread_sem_wait_until(sem_t *s, long long at_ms)
 {
     struct timespec ts = {.tv_sec = at_ms / 1000, .tv_nsec = at_ms % 1000 * 1000000};

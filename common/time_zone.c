@@ -15,7 +15,8 @@ enum { DAY = 86400, TYPES_MAX = 256, FILE_MAX = 1 << 16 };
 
 /* When summer time begins or ends in each year: the last Sunday of March at 2 o'clock. */
 struct yearly {
-    char form; /* 'M': month, week and weekday; 'J': day 1 to 365, February 29 is none; 0: day 0 to 365 */
+    char form; /* 'M': month, week and weekday; 'J': day 1 to 365, February 29 is none; 0: day 0 to
+                  365 */
     int month, week, day;
     int64_t time; /* seconds after local midnight */
 };
@@ -133,7 +134,8 @@ static int64_t offset_by_rule(const struct time_zone *z, int64_t at, int64_t *un
     gmtime_r(&t, &tm);
     int64_t since = INT64_MIN, offset = z->standard;
     for (int year = tm.tm_year + 1899; year <= tm.tm_year + 1901; year++) {
-        const int64_t begin = yearly_in(&z->begins, year) - z->standard, end = yearly_in(&z->ends, year) - z->summer;
+        const int64_t begin = yearly_in(&z->begins, year) - z->standard,
+                      end = yearly_in(&z->ends, year) - z->summer;
         const int64_t changes[] = {begin, end}, offsets[] = {z->summer, z->standard};
         for (int i = 0; i < 2; i++) {
             if (changes[i] > at) {
@@ -166,7 +168,8 @@ static bool read_header(const uint8_t *p, size_t len, struct counts *c)
 {
     if (len < HEADER || memcmp(p, "TZif", 4) != 0)
         return false;
-    size_t *all[] = {&c->utc_flags, &c->standard_flags, &c->leap_seconds, &c->times, &c->types, &c->characters};
+    size_t *all[] = {&c->utc_flags, &c->standard_flags, &c->leap_seconds,
+                     &c->times,     &c->types,          &c->characters};
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {
         *all[i] = (uint32_t)number(p + 20 + i * 4, 4);
         if (*all[i] > FILE_MAX)
@@ -177,8 +180,8 @@ static bool read_header(const uint8_t *p, size_t len, struct counts *c)
 
 static size_t data_length(const struct counts *c, size_t time_bytes)
 {
-    return c->times * (time_bytes + 1) + c->types * 6 + c->characters + c->leap_seconds * (time_bytes + 4) + c->standard_flags +
-           c->utc_flags;
+    return c->times * (time_bytes + 1) + c->types * 6 + c->characters +
+           c->leap_seconds * (time_bytes + 4) + c->standard_flags + c->utc_flags;
 }
 
 static bool read_data(struct time_zone *z, const uint8_t *p, const struct counts *c, int time_bytes)
@@ -211,7 +214,8 @@ static struct time_zone *zone_of_file(const uint8_t *p, size_t len)
         size_t first = HEADER + data_length(&c, 4);
         p += first;
         len -= first;
-        good = read_header(p, len, &c) && len >= HEADER + data_length(&c, 8) && read_data(z, p + HEADER, &c, 8);
+        good = read_header(p, len, &c) && len >= HEADER + data_length(&c, 8) &&
+               read_data(z, p + HEADER, &c, 8);
         size_t used = HEADER + data_length(&c, 8);
         if (good && len > used + 2 && p[used] == '\n') {
             cleanup_free char *rule = mem_strndup((const char *)p + used + 1, len - used - 1);
@@ -289,11 +293,13 @@ int64_t time_zone_offset(const struct time_zone *z, int64_t at, int64_t *until)
 
 char *time_zone_format(const struct time_zone *z, int64_t at)
 {
-    int64_t until, offset = time_zone_offset(z, at, &until), minutes = (offset < 0 ? -offset : offset) / 60;
+    int64_t until, offset = time_zone_offset(z, at, &until),
+                   minutes = (offset < 0 ? -offset : offset) / 60;
     char text[TIME_TEXT_MAX];
     time_format(at + offset, text);
     if (!offset)
         return mem_strdup(text);
     text[strlen(text) - 1] = '\0'; /* without its Z */
-    return mem_printf("%s%c%02d:%02d", text, offset < 0 ? '-' : '+', (int)(minutes / 60), (int)(minutes % 60));
+    return mem_printf("%s%c%02d:%02d", text, offset < 0 ? '-' : '+', (int)(minutes / 60),
+                      (int)(minutes % 60));
 }

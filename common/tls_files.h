@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include "common/error.h"
 
-/* What our HTTP servers offer. X25519 comes first: it is the one key that Go and OpenSSL send unasked,
- * and any other would take a second hello. */
+/* What our HTTP servers offer. X25519 comes first: it is the one key that Go and OpenSSL send
+ * unasked, and any other would take a second hello. */
 #define TLS_SERVER_PRIORITIES                                                                      \
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:"                                                  \
     "-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"                                    \

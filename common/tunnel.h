@@ -1,6 +1,6 @@
-/* Byte tunnels: a request to upgrade (exec, attach, port-forward) is replayed to another server, and
- * once that agrees, bytes go both ways until either side ends. What the bytes mean (SPDY, WebSocket)
- * is between the two ends. Blocking: for a thread of its own. */
+/* Byte tunnels: a request to upgrade (exec, attach, port-forward) is replayed to another server,
+ * and once that agrees, bytes go both ways until either side ends. What the bytes mean (SPDY,
+ * WebSocket) is between the two ends. Blocking: for a thread of its own. */
 #pragma once
 #include <stdbool.h>
 #include "common/buf.h"
@@ -26,16 +26,16 @@ struct tunnel_codec {
 };
 
 struct tunnel_target {
-    const char *server; /* "https://10.89.0.21:10250" or "http://127.0.0.1:4711" */
-    const char *path;   /* with its query, percent-encoded */
-    struct tls_client *tls; /* borrowed; NULL when the server is no https one */
+    const char *server;         /* "https://10.89.0.21:10250" or "http://127.0.0.1:4711" */
+    const char *path;           /* with its query, percent-encoded */
+    struct tls_client *tls;     /* borrowed; NULL when the server is no https one */
     struct tunnel_codec *codec; /* must outlive the tunnel; NULL: bytes are passed on as they are */
     const char *headers;        /* further lines, made by http_add_header; or NULL */
 };
 /* Does the client ask for another protocol? */
 bool tunnel_wanted(const struct httpd_request *r);
-/* Appends the protocols that the client asks for inside a WebSocket. Browsers hide a bearer token among
- * them: that is for the first server alone, and left out. */
+/* Appends the protocols that the client asks for inside a WebSocket. Browsers hide a bearer token
+ * among them: that is for the first server alone, and left out. */
 void tunnel_protocols(const struct httpd_request *r, const char *separator, struct buf *out);
 struct tunnel;
 /* Dials and asks, with the request's method and its headers that concern the upgrade. NULL with an

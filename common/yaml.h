@@ -10,7 +10,8 @@
 cJSON *yaml_to_json(const char *text, size_t len, struct error **err);
 /* The same, but of keys that come twice in a map the last stays, and each of the others is noted in
  * duplicates: "\n  line 9: key "foo" already set in map". */
-cJSON *yaml_to_json_noting(const char *text, size_t len, struct buf *duplicates, struct error **err);
+cJSON *yaml_to_json_noting(const char *text, size_t len, struct buf *duplicates,
+                           struct error **err);
 
 /* What a plain scalar means: null, a boolean, a number or a string. The caller's. */
 cJSON *yaml_plain_scalar(const char *text);

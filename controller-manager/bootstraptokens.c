@@ -101,13 +101,11 @@ static cJSON *sign_data(const cJSON *data, const char *kubeconfig, const cJSON *
     cJSON *out = cJSON_CreateObject();
     const cJSON *m, *secret;
     int64_t now = time_now_seconds();
-    cJSON_ArrayForEach(m, data)
-    {
+    cJSON_ArrayForEach (m, data) {
         if (!is_signature(m->string))
             json_map_set(out, m->string, json_dup(m));
     }
-    cJSON_ArrayForEach(secret, tokens)
-    {
+    cJSON_ArrayForEach (secret, tokens) {
         cleanup_free char *id = NULL;
         cleanup_free char *token = NULL;
         if (!bootstrap_token_signs(secret, now, &id, &token))
@@ -146,8 +144,7 @@ static bool clean_tokens(struct controller *c, const char *key, struct error **e
     cleanup_json cJSON *tokens = kube_get(c->client, TOKENS_PATH, err);
     int64_t now = time_now_seconds(), next = 0, left;
     const cJSON *secret;
-    cJSON_ArrayForEach(secret, json_get(tokens, "items"))
-    {
+    cJSON_ArrayForEach (secret, json_get(tokens, "items")) {
         if (!bootstrap_token_expired(secret, now, &left)) {
             next = left && (!next || left < next) ? left : next;
             continue;

@@ -20,7 +20,8 @@ struct claim {
  * released; what was found is in out nonetheless. */
 bool claim_children(const struct claim *c, struct informer *children, struct kube_object_list *out,
                     struct error **err);
-/* The controller of a child, as the informer of such owners has it. NULL: it has none, one of another kind, or one that is gone. */
+/* The controller of a child, as the informer of such owners has it. NULL: it has none, one of
+ * another kind, or one that is gone. */
 struct kube_object *known_controller(struct informer *owners, const char *kind, const cJSON *child);
 void object_list_add(struct kube_object_list *l,
                      struct kube_object *o); /* takes its own reference */

@@ -51,23 +51,25 @@ struct worker_count {
 
 /* Of HorizontalPodAutoscalers. */
 struct autoscaler_options {
-    int64_t sync_period_ms;             /* between two looks at one */
-    int64_t downscale_stabilization_ms; /* for so long it must have been too large, unless it says */
+    int64_t sync_period_ms; /* between two looks at one */
+    int64_t
+        downscale_stabilization_ms; /* for so long it must have been too large, unless it says */
     int64_t cpu_initialization_ms, initial_readiness_ms; /* see podautoscaler/replicas.h */
     double tolerance; /* by this part metrics may miss their target, unless it says */
 };
 
 struct manager_options {
     struct kube_client *client;
-    const char *controllers;  /* which of them run, see names.h; NULL is "*" */
-    const char *cluster_cidr; /* for nodeipam: one range, or one of each IP family joined by a comma; NULL
-                                 or "": none is assigned */
-    const char *service_cidr; /* kept free of pod CIDRs; may be NULL */
-    int node_cidr_mask_size;  /* IPv4; 24 */
-    int node_cidr_mask_size_ipv6;     /* 64 */
+    const char *controllers;      /* which of them run, see names.h; NULL is "*" */
+    const char *cluster_cidr;     /* for nodeipam: one range, or one of each IP family joined by a
+                                     comma; NULL     or "": none is assigned */
+    const char *service_cidr;     /* kept free of pod CIDRs; may be NULL */
+    int node_cidr_mask_size;      /* IPv4; 24 */
+    int node_cidr_mask_size_ipv6; /* 64 */
     const char *load_balancer_ranges; /* as cluster_cidr; NULL or "": load balancers stay pending */
-    const char *root_ca_file; /* PEM; NULL: no kube-root-ca.crt */
-    const char *cluster_signing_cert_file, *cluster_signing_key_file; /* PEM; NULL: nothing is signed */
+    const char *root_ca_file;         /* PEM; NULL: no kube-root-ca.crt */
+    const char *cluster_signing_cert_file,
+        *cluster_signing_key_file;       /* PEM; NULL: nothing is signed */
     int64_t cluster_signing_duration_ms; /* the longest life of what is signed */
     int64_t node_monitor_period_ms, node_monitor_grace_period_ms, node_startup_grace_period_ms;
     double node_eviction_rate;           /* nodes tainted NoExecute per second and zone; 0.1 */

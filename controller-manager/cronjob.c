@@ -1,7 +1,7 @@
 /* Makes a Job whenever a CronJob's schedule says so, and clears away those that are over.
  *
- * A Job is named after the minute for which it was made, so it is made once, whoever dies when: a controller that finds it there has only
- * lost its own note of it. */
+ * A Job is named after the minute for which it was made, so it is made once, whoever dies when: a
+ * controller that finds it there has only lost its own note of it. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -38,7 +38,8 @@ struct look {
     int64_t now;                  /* seconds */
 };
 
-#define tell(x, type, reason, ...) recorder_event((x)->s->recorder, (x)->cronjob->json, type, reason, __VA_ARGS__)
+#define tell(x, type, reason, ...)                                                                 \
+    recorder_event((x)->s->recorder, (x)->cronjob->json, type, reason, __VA_ARGS__)
 
 /* --- schedules --- */
 
@@ -60,7 +61,8 @@ static int64_t next_start_in_ms(const struct cron_schedule *schedule, const cJSO
                                 int64_t now)
 {
     int64_t now_ms = time_now_micros() / 1000, count;
-    int64_t last = schedule->every ? cron_last(schedule, last_start(cronjob), now, MANY_MISSED, &count) : now;
+    int64_t last =
+        schedule->every ? cron_last(schedule, last_start(cronjob), now, MANY_MISSED, &count) : now;
     int64_t next = cron_next(schedule, last ? last : last_start(cronjob));
     return next ? MAX(next * 1000 + LATER_MS - now_ms, 0) : -1;
 }
@@ -84,10 +86,14 @@ static void on_cronjob(void *userdata, enum informer_event event, const struct k
         expectations_forget(s->job_writes, old->key);
         return;
     }
-    /* A new schedule begins with its next time: what it would have done in the past is no start that was missed. */
-    const cJSON *before = old ? json_get(old->json, "spec") : NULL, *spec = json_get(new_object->json, "spec");
-    bool changed = before && (strcmp(json_str_or(before, "schedule", ""), json_str_or(spec, "schedule", "")) != 0 ||
-                              strcmp(json_str_or(before, "timeZone", ""), json_str_or(spec, "timeZone", "")) != 0);
+    /* A new schedule begins with its next time: what it would have done in the past is no start
+     * that was missed. */
+    const cJSON *before = old ? json_get(old->json, "spec") : NULL,
+                *spec = json_get(new_object->json, "spec");
+    bool changed =
+        before &&
+        (strcmp(json_str_or(before, "schedule", ""), json_str_or(spec, "schedule", "")) != 0 ||
+         strcmp(json_str_or(before, "timeZone", ""), json_str_or(spec, "timeZone", "")) != 0);
     cleanup_cron struct cron_schedule schedule = {0};
     int64_t ms = changed && read_schedule(spec, &schedule, NULL)
                      ? next_start_in_ms(&schedule, new_object->json, time_now_seconds())
@@ -113,8 +119,7 @@ static void on_job(void *userdata, enum informer_event event, const struct kube_
 static cJSON *active_entry(const struct look *x, const char *member, const char *value)
 {
     cJSON *ref;
-    cJSON_ArrayForEach(ref, json_get(x->status, "active"))
-    {
+    cJSON_ArrayForEach (ref, json_get(x->status, "active")) {
         if (strcmp(json_str_or(ref, member, ""), value) == 0)
             return ref;
     }
@@ -134,7 +139,8 @@ static bool delete_job(struct look *x, const char *name, const char *uid)
 {
     cleanup_free char *path = kube_path_new("batch/v1", "jobs", x->cronjob->ns, name, NULL);
     cleanup_error struct error *e = NULL;
-    if (!kube_delete(x->c->client, path, uid, -1, "Background", &e) && !kube_error_is(e, "NotFound") && !kube_error_is(e, "Conflict")) {
+    if (!kube_delete(x->c->client, path, uid, -1, "Background", &e) &&
+        !kube_error_is(e, "NotFound") && !kube_error_is(e, "Conflict")) {
         tell(x, "Warning", "FailedDelete", "Deleted job: %s", error_message(e));
         return false;
     }
@@ -148,7 +154,8 @@ static bool delete_job(struct look *x, const char *name, const char *uid)
 static int by_start(const void *a, const void *b)
 {
     const cJSON *x = *(const cJSON *const *)a, *y = *(const cJSON *const *)b;
-    int64_t s = json_time(x, "status.startTime", INT64_MAX), t = json_time(y, "status.startTime", INT64_MAX);
+    int64_t s = json_time(x, "status.startTime", INT64_MAX),
+            t = json_time(y, "status.startTime", INT64_MAX);
     return s != t ? (s > t) - (s < t) : strcmp(meta_name(x), meta_name(y));
 }
 
@@ -159,7 +166,8 @@ static void keep_history(struct look *x, const char *condition, const char *limi
     cleanup_free const cJSON **over = mem_alloc((x->jobs.count + 1) * sizeof(*over));
     size_t count = 0;
     for (size_t i = 0; i < x->jobs.count; i++)
-        if (condition_is(x->jobs.items[i]->json, condition, "True") && !meta_deleting(x->jobs.items[i]->json))
+        if (condition_is(x->jobs.items[i]->json, condition, "True") &&
+            !meta_deleting(x->jobs.items[i]->json))
             over[count++] = x->jobs.items[i]->json;
     if (!cJSON_IsNumber(most) || (int64_t)count <= json_number_int(most))
         return;
@@ -194,20 +202,23 @@ static int64_t scheduled_time(const cJSON *job)
 
 static void follow_job(struct look *x, const cJSON *job)
 {
-    bool known = active_entry(x, "uid", meta_uid(job)) != NULL, complete = condition_is(job, "Complete", "True");
+    bool known = active_entry(x, "uid", meta_uid(job)) != NULL,
+         complete = condition_is(job, "Complete", "True");
     int64_t start = scheduled_time(job);
     if (!known && !meta_deleting(job) && start <= x->now &&
         start > json_time(x->status, "lastScheduleTime", 0)) {
         add_active(x, job, start); /* who made it ended before writing the status */
     } else if (!known && !job_finished(job) && !meta_deleting(job)) {
-        tell(x, "Warning", "UnexpectedJob", "Saw a job that the controller did not create or forgot: %s", meta_name(job));
+        tell(x, "Warning", "UnexpectedJob",
+             "Saw a job that the controller did not create or forgot: %s", meta_name(job));
     } else if (known && job_finished(job)) {
         drop_active(x, meta_uid(job));
         tell(x, "Normal", "SawCompletedJob", "Saw completed job: %s, condition: %s", meta_name(job),
-                       complete ? "Complete" : "Failed");
+             complete ? "Complete" : "Failed");
     }
     const char *ended = complete ? json_str(job, "status.completionTime") : NULL;
-    if (ended && json_time(job, "status.completionTime", 0) > json_time(x->status, "lastSuccessfulTime", 0))
+    if (ended &&
+        json_time(job, "status.completionTime", 0) > json_time(x->status, "lastSuccessfulTime", 0))
         json_map_set_str(x->status, "lastSuccessfulTime", ended);
 }
 
@@ -219,7 +230,8 @@ static bool is_missing(const struct look *x, const cJSON *ref, bool *missing, st
     for (size_t i = 0; i < x->jobs.count; i++)
         if (strcmp(x->jobs.items[i]->uid, uid) == 0)
             return true;
-    cleanup_free char *path = kube_path_new("batch/v1", "jobs", x->cronjob->ns, json_str_or(ref, "name", ""), NULL);
+    cleanup_free char *path =
+        kube_path_new("batch/v1", "jobs", x->cronjob->ns, json_str_or(ref, "name", ""), NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *live = kube_get(x->c->client, path, &e);
     *missing = live ? strcmp(meta_uid(live), uid) != 0 : kube_error_is(e, "NotFound");
@@ -238,7 +250,8 @@ static bool follow_jobs(struct look *x, struct error **err)
         if (!is_missing(x, ref, &missing, err))
             return false;
         if (missing) {
-            tell(x, "Normal", "MissingJob", "Active job went missing: %s", json_str_or(ref, "name", ""));
+            tell(x, "Normal", "MissingJob", "Active job went missing: %s",
+                 json_str_or(ref, "name", ""));
             cleanup_free char *uid = mem_strdup(json_str_or(ref, "uid", ""));
             drop_active(x, uid);
         }
@@ -273,7 +286,8 @@ static cJSON *job_from_template(const struct look *x, const char *name, int64_t 
     return job;
 }
 
-/* The job as it is now, or NULL: somebody else's has the name (no error), or it could not be made. */
+/* The job as it is now, or NULL: somebody else's has the name (no error), or it could not be made.
+ */
 static cJSON *create_job(struct look *x, const char *name, int64_t start, struct error **err)
 {
     cleanup_json cJSON *job = job_from_template(x, name, start);
@@ -300,7 +314,8 @@ static cJSON *create_job(struct look *x, const char *name, int64_t start, struct
 static bool replace_active(struct look *x, struct error **err)
 {
     for (const cJSON *ref; (ref = json_path(x->status, "active")) && (ref = ref->child);) {
-        cleanup_free char *name = mem_strdup(json_str_or(ref, "name", "")), *uid = mem_strdup(json_str_or(ref, "uid", ""));
+        cleanup_free char *name = mem_strdup(json_str_or(ref, "name", "")),
+                          *uid = mem_strdup(json_str_or(ref, "uid", ""));
         if (!delete_job(x, name, uid)) {
             error_setf(err, "could not replace job %s/%s", x->cronjob->ns, name);
             return false;
@@ -316,7 +331,9 @@ static bool start_job(struct look *x, int64_t start, struct error **err)
     if (active_entry(x, "name", name) || json_time(x->status, "lastScheduleTime", 0) == start)
         return true;
     if (strcmp(policy, "Forbid") == 0 && json_get(x->status, "active")) {
-        tell(x, "Normal", "JobAlreadyActive", "Not starting job because prior execution is running and concurrency policy is Forbid");
+        tell(
+            x, "Normal", "JobAlreadyActive",
+            "Not starting job because prior execution is running and concurrency policy is Forbid");
         return true;
     }
     if (strcmp(policy, "Replace") == 0 && !replace_active(x, err))
@@ -337,7 +354,8 @@ static bool follow_schedule(struct look *x, struct error **err)
     cleanup_error struct error *e = NULL;
     struct time_zone *z = zone ? time_zone_load(zone, &e) : NULL;
     if (e) {
-        tell(x, "Warning", "UnknownTimeZone", "invalid timeZone: \"%s\": %s", zone, error_message(e));
+        tell(x, "Warning", "UnknownTimeZone", "invalid timeZone: \"%s\": %s", zone,
+             error_message(e));
         return true;
     }
     if (json_bool(x->spec, "suspend", false)) {
@@ -345,18 +363,22 @@ static bool follow_schedule(struct look *x, struct error **err)
         return true;
     }
     if (strstr(text, "TZ"))
-        tell(x, "Warning", "UnsupportedSchedule",
-             "CRON_TZ or TZ used in schedule \"%s\" is not officially supported, see "
-             "https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ for more details", text);
+        tell(
+            x, "Warning", "UnsupportedSchedule",
+            "CRON_TZ or TZ used in schedule \"%s\" is not officially supported, see "
+            "https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ for more details",
+            text);
     cleanup_cron struct cron_schedule schedule = {0};
     if (!cron_parse(text, z, &schedule, &e)) {
         tell(x, "Warning", "UnparseableSchedule", "unparseable schedule: \"%s\" : %s", text,
-                       error_message(e));
+             error_message(e));
         return true;
     }
     int64_t since = last_start(x->cronjob->json), missed;
     if (!cron_next(&schedule, since)) {
-        tell(x, "Warning", "InvalidSchedule", "invalid schedule: %s : time difference between two schedules is less than 1 second", text);
+        tell(x, "Warning", "InvalidSchedule",
+             "invalid schedule: %s : time difference between two schedules is less than 1 second",
+             text);
         return true;
     }
     int64_t start = cron_last(&schedule, since, x->now, MANY_MISSED, &missed);
@@ -366,8 +388,9 @@ static bool follow_schedule(struct look *x, struct error **err)
     if (deadline && start && since < x->now - json_number_int(deadline))
         cron_last(&schedule, x->now - json_number_int(deadline), x->now, MANY_MISSED, &missed);
     if (start && missed > MANY_MISSED)
-        tell(x, "Warning", "TooManyMissedTimes",
-             "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew");
+        tell(
+            x, "Warning", "TooManyMissedTimes",
+            "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew");
     if (start && !start_job(x, start, err))
         return false;
     come_again_when_due(x, &schedule);
@@ -404,17 +427,24 @@ static bool sync_jobs_and_status(struct look *x, struct error **err)
 static bool sync_cronjob(struct controller *c, const char *key, struct error **err)
 {
     struct cronjobs *s = c->state;
-    bool fresh = expectations_met(s->cronjob_writes, key, s->cronjobs) && expectations_met(s->job_writes, key, s->jobs);
+    bool fresh = expectations_met(s->cronjob_writes, key, s->cronjobs) &&
+                 expectations_met(s->job_writes, key, s->jobs);
     cleanup_object struct kube_object *cronjob = informer_get(s->cronjobs, key);
     if (!cronjob)
         return true;
     if (!fresh) {
-        workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS); /* the events come first, as a rule */
+        workqueue_add_after(c->queue, key,
+                            STALE_CACHE_RECHECK_MS); /* the events come first, as a rule */
         return true;
     }
     const cJSON *status = json_get(cronjob->json, "status");
-    cleanup_json cJSON *new_status = cJSON_IsObject(status) ? json_dup(status) : cJSON_CreateObject();
-    struct look x = {.c = c, .s = s, .cronjob = cronjob, .spec = json_get(cronjob->json, "spec"), .status = new_status,
+    cleanup_json cJSON *new_status =
+        cJSON_IsObject(status) ? json_dup(status) : cJSON_CreateObject();
+    struct look x = {.c = c,
+                     .s = s,
+                     .cronjob = cronjob,
+                     .spec = json_get(cronjob->json, "spec"),
+                     .status = new_status,
                      .now = time_now_seconds()};
     informer_by_index(s->jobs, "controller", cronjob->uid, &x.jobs);
     bool done = sync_jobs_and_status(&x, err);

@@ -1,5 +1,5 @@
-/* Which resources the API serves: each one once, in its group's preferred version, or in another one
- * when that does not have it. */
+/* Which resources the API serves: each one once, in its group's preferred version, or in another
+ * one when that does not have it. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>

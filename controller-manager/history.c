@@ -1,8 +1,8 @@
 /* The history of StatefulSets and DaemonSets.
  *
- * A revision's name is made of its template's hash. So whoever was stopped after writing one finds it again under the same
- * name, and no template is written down twice. Numbers only grow: to go back to an old template is to give its revision the
- * greatest number. */
+ * A revision's name is made of its template's hash. So whoever was stopped after writing one finds
+ * it again under the same name, and no template is written down twice. Numbers only grow: to go
+ * back to an old template is to give its revision the greatest number. */
 #include "controller-manager/history.h"
 #include <stdlib.h>
 #include <string.h>
@@ -11,9 +11,10 @@
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
 
-#define API_VERSION  "apps/v1"
-#define RESOURCE     "controllerrevisions"
-#define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration" /* of the owner, not of its revision */
+#define API_VERSION "apps/v1"
+#define RESOURCE    "controllerrevisions"
+#define LAST_APPLIED                                                                               \
+    "kubectl.kubernetes.io/last-applied-configuration" /* of the owner, not of its revision */
 
 enum { LONGEST_PREFIX = 223 }; /* of a revision's name, whose last part is a hash */
 
@@ -35,7 +36,8 @@ static void on_revision(void *userdata, enum informer_event event, const struct 
     }
 }
 
-void history_init(struct history *h, struct controller *c, const char *kind, const char *resource, const char *hash_label)
+void history_init(struct history *h, struct controller *c, const char *kind, const char *resource,
+                  const char *hash_label)
 {
     *h = (struct history){.controller = c,
                           .revisions = manager_informer(c->manager, API_VERSION, RESOURCE),
@@ -61,7 +63,8 @@ const cJSON *revision_template(const cJSON *revision)
 
 const char *revision_hash(const struct history *h, const cJSON *revision)
 {
-    const char *hash = json_map_str(meta_labels(revision), h->hash_label), *dash = strrchr(meta_name(revision), '-');
+    const char *hash = json_map_str(meta_labels(revision), h->hash_label),
+               *dash = strrchr(meta_name(revision), '-');
     return hash ? hash : dash ? dash + 1 : "";
 }
 
@@ -72,7 +75,8 @@ static cJSON *patch_of(const cJSON *owner)
     const cJSON *template = json_path(owner, "spec.template");
     json_set(patch, "spec.template", template ? json_dup(template) : cJSON_CreateObject());
     json_set_str(patch, "spec.template.$patch", "replace");
-    /* kubectl compares texts whose members are sorted to find out whether there is anything to undo. */
+    /* kubectl compares texts whose members are sorted to find out whether there is anything to
+     * undo. */
     cleanup_free char *text = json_canonical_text(patch);
     cJSON_Delete(patch);
     return json_parse(text, strlen(text), NULL);
@@ -85,12 +89,13 @@ static bool has_patch(const cJSON *revision, const cJSON *patch)
     return strcmp(have, want) == 0;
 }
 
-static cJSON *new_revision(const struct history *h, const cJSON *owner, const cJSON *patch, int64_t number,
-                           int64_t collision_count)
+static cJSON *new_revision(const struct history *h, const cJSON *owner, const cJSON *patch,
+                           int64_t number, int64_t collision_count)
 {
     cleanup_free char *hash = pod_template_hash(patch, collision_count);
     cleanup_free char *name = mem_printf("%.*s-%s", LONGEST_PREFIX, meta_name(owner), hash);
-    const cJSON *labels = json_path(owner, "spec.template.metadata.labels"), *annotations = json_path(owner, "metadata.annotations");
+    const cJSON *labels = json_path(owner, "spec.template.metadata.labels"),
+                *annotations = json_path(owner, "metadata.annotations");
     cJSON *revision = cJSON_CreateObject();
     json_map_set_str(revision, "apiVersion", API_VERSION);
     json_map_set_str(revision, "kind", "ControllerRevision");
@@ -103,7 +108,8 @@ static cJSON *new_revision(const struct history *h, const cJSON *owner, const cJ
         map_remove(copy, LAST_APPLIED);
         json_set(revision, "metadata.annotations", copy);
     }
-    cJSON_AddItemToArray(json_ensure_array(revision, "metadata.ownerReferences"), controller_ref_new(API_VERSION, h->kind, owner));
+    cJSON_AddItemToArray(json_ensure_array(revision, "metadata.ownerReferences"),
+                         controller_ref_new(API_VERSION, h->kind, owner));
     json_map_set(revision, "data", json_dup(patch));
     json_set_int(revision, "revision", number);
     return revision;
@@ -166,7 +172,8 @@ static bool claim_revisions(const struct history *h, const struct kube_object *o
 }
 
 /* The revision gets the greatest number, and its place at the end. */
-static bool move_up(const struct history *h, const char *owner_key, struct revisions *r, size_t i, struct error **err)
+static bool move_up(const struct history *h, const char *owner_key, struct revisions *r, size_t i,
+                    struct error **err)
 {
     cJSON *moved = r->items[i];
     json_set_int(moved, "revision", json_int(r->items[r->count - 1], "revision", 0) + 1);
@@ -186,7 +193,8 @@ static bool create_revision(const struct history *h, const struct kube_object *o
     cleanup_free char *collection = kube_path_new(API_VERSION, RESOURCE, owner->ns, NULL, NULL);
     int64_t number = r->count ? json_int(r->items[r->count - 1], "revision", 0) + 1 : 1;
     for (;; r->collision_count++) {
-        cleanup_json cJSON *wanted = new_revision(h, owner->json, patch, number, r->collision_count);
+        cleanup_json cJSON *wanted =
+            new_revision(h, owner->json, patch, number, r->collision_count);
         cleanup_error struct error *e = NULL;
         cJSON *created = kube_create(h->controller->client, collection, wanted, &e);
         if (created) {
@@ -196,8 +204,10 @@ static bool create_revision(const struct history *h, const struct kube_object *o
         }
         if (!kube_error_is(e, "AlreadyExists"))
             return write_settled(false, &e, NULL, err);
-        /* Our own, whose creation nobody told us of; or what a deleted owner of this name leaves behind: as good until it goes. */
-        cleanup_free char *path = kube_path_new(API_VERSION, RESOURCE, owner->ns, meta_name(wanted), NULL);
+        /* Our own, whose creation nobody told us of; or what a deleted owner of this name leaves
+         * behind: as good until it goes. */
+        cleanup_free char *path =
+            kube_path_new(API_VERSION, RESOURCE, owner->ns, meta_name(wanted), NULL);
         cJSON *existing = kube_get(h->controller->client, path, err);
         if (!existing)
             return false;
@@ -214,8 +224,8 @@ bool history_settled(const struct history *h, const char *owner_key)
     return expectations_met(h->written, owner_key, h->revisions);
 }
 
-bool history_sync(const struct history *h, const struct kube_object *owner, const struct label_selector *selector,
-                  struct revisions *out, struct error **err)
+bool history_sync(const struct history *h, const struct kube_object *owner,
+                  const struct label_selector *selector, struct revisions *out, struct error **err)
 {
     out->collision_count = json_int(owner->json, "status.collisionCount", 0);
     if (!claim_revisions(h, owner, selector, out, err))
@@ -232,8 +242,9 @@ bool history_sync(const struct history *h, const struct kube_object *owner, cons
     return true;
 }
 
-bool history_truncate(const struct history *h, const struct revisions *r, int64_t limit, bool count_living,
-                      bool (*live)(void *ctx, const cJSON *revision), void *ctx, struct error **err)
+bool history_truncate(const struct history *h, const struct revisions *r, int64_t limit,
+                      bool count_living, bool (*live)(void *ctx, const cJSON *revision), void *ctx,
+                      struct error **err)
 {
     cleanup_free cJSON **idle = mem_alloc((r->count + 1) * sizeof(*idle));
     size_t n = 0;
@@ -242,7 +253,8 @@ bool history_truncate(const struct history *h, const struct revisions *r, int64_
             idle[n++] = r->items[i];
     int64_t surplus = (int64_t)(count_living && r->count ? r->count - 1 : n) - limit;
     for (size_t i = 0; limit >= 0 && i < n && (int64_t)i < surplus; i++) {
-        cleanup_free char *path = kube_path_new(API_VERSION, RESOURCE, meta_ns(idle[i]), meta_name(idle[i]), NULL);
+        cleanup_free char *path =
+            kube_path_new(API_VERSION, RESOURCE, meta_ns(idle[i]), meta_name(idle[i]), NULL);
         cleanup_error struct error *e = NULL;
         bool gone = kube_delete(h->controller->client, path, meta_uid(idle[i]), -1, NULL, &e);
         if (!write_settled(gone, &e, "NotFound", err))

@@ -52,7 +52,7 @@ struct look {
     const struct kube_object *job;
     struct pod_control control;
     struct job_state state;
-    int64_t now; /* seconds */
+    int64_t now;    /* seconds */
     bool dismissed; /* pods were too many, and the state does not show yet which ones went */
 };
 
@@ -72,7 +72,8 @@ static void enqueue_matching(struct controller *c, const cJSON *pod)
     cleanup_objects struct kube_object_list jobs = {0};
     informer_by_index(s->jobs, "namespace", meta_ns(pod), &jobs);
     for (size_t i = 0; i < jobs.count; i++) {
-        struct label_selector *selector = label_selector_from_json(json_path(jobs.items[i]->json, "spec.selector"), NULL);
+        struct label_selector *selector =
+            label_selector_from_json(json_path(jobs.items[i]->json, "spec.selector"), NULL);
         if (selector && label_selector_matches(selector, meta_labels(pod)))
             workqueue_add(c->queue, jobs.items[i]->key);
         label_selector_free(selector);
@@ -113,7 +114,8 @@ static void on_job(void *userdata, enum informer_event event, const struct kube_
 
 /* --- back-off --- */
 
-/* Pods that ended since the last look make the row of failures longer, or end it. The first look has all of them. */
+/* Pods that ended since the last look make the row of failures longer, or end it. The first look
+ * has all of them. */
 static struct failures count_failures(const struct look *x)
 {
     const struct job_state *s = &x->state;
@@ -123,8 +125,10 @@ static struct failures count_failures(const struct look *x)
     pthread_mutex_unlock(&x->jobs->lock);
     int64_t success = 0;
     for (size_t i = 0; i < s->count; i++)
-        if (s->pods[i].succeeded && (!known || (s->pods[i].tracked && s->pods[i].record == NOT_RECORDED)))
-            success = pod_finish_time(s->pods[i].json) > success ? pod_finish_time(s->pods[i].json) : success;
+        if (s->pods[i].succeeded &&
+            (!known || (s->pods[i].tracked && s->pods[i].record == NOT_RECORDED)))
+            success = pod_finish_time(s->pods[i].json) > success ? pod_finish_time(s->pods[i].json)
+                                                                 : success;
     if (success)
         f = (struct failures){0};
     for (size_t i = 0; i < s->count; i++) {
@@ -181,7 +185,8 @@ static bool dismiss_one(void *ctx, int i, struct error **err)
 {
     struct pod_list *l = ctx;
     const cJSON *pod = l->pods[i];
-    return (!meta_has_finalizer(pod, JOB_TRACKING) || remove_tracking(l->x, pod, err)) && pod_control_delete(&l->x->control, pod, err);
+    return (!meta_has_finalizer(pod, JOB_TRACKING) || remove_tracking(l->x, pod, err)) &&
+           pod_control_delete(&l->x->control, pod, err);
 }
 
 /* A pod that stays must be counted. It lacks the finalizer if its dismissal was cut short, or if it
@@ -228,8 +233,10 @@ static int64_t ready_ones(const cJSON *const *pods, size_t count)
     return n;
 }
 
-/* Leaves the indexes whose last pod failed long enough ago. Sets *wait_ms to the time until the next one. */
-static size_t keep_due_indexes(const struct look *x, int64_t *indexes, size_t count, int64_t *wait_ms)
+/* Leaves the indexes whose last pod failed long enough ago. Sets *wait_ms to the time until the
+ * next one. */
+static size_t keep_due_indexes(const struct look *x, int64_t *indexes, size_t count,
+                               int64_t *wait_ms)
 {
     size_t due = 0;
     for (size_t i = 0; i < count; i++) {
@@ -237,7 +244,8 @@ static size_t keep_due_indexes(const struct look *x, int64_t *indexes, size_t co
         int64_t failures = before ? pod_index_count(before->json, JOB_INDEX_FAILURES) +
                                         pod_index_count(before->json, JOB_INDEX_IGNORED) + 1
                                   : 0;
-        int64_t wait = before ? replacement_delay_ms(failures, pod_finish_time(before->json), x->now) : 0;
+        int64_t wait =
+            before ? replacement_delay_ms(failures, pod_finish_time(before->json), x->now) : 0;
         if (wait == 0)
             indexes[due++] = indexes[i];
         else if (*wait_ms == 0 || wait < *wait_ms)
@@ -301,9 +309,11 @@ static void tell_changes(const struct look *x, const struct job_end *end, const 
 {
     struct recorder *r = x->jobs->recorder;
     const cJSON *job = x->job->json;
-    static const char *const suspension[][3] = {{"True", "Suspended", "Job suspended"}, {"False", "Resumed", "Job resumed"}};
+    static const char *const suspension[][3] = {{"True", "Suspended", "Job suspended"},
+                                                {"False", "Resumed", "Job resumed"}};
     for (size_t i = 0; i < ARRAY_LEN(suspension); i++)
-        if (condition_is(written, "Suspended", suspension[i][0]) && !condition_is(job, "Suspended", suspension[i][0]))
+        if (condition_is(written, "Suspended", suspension[i][0]) &&
+            !condition_is(job, "Suspended", suspension[i][0]))
             recorder_event(r, job, "Normal", suspension[i][1], "%s", suspension[i][2]);
     if (condition_is(written, "Failed", "True"))
         recorder_event(r, job, "Warning", end->reason, "%s", end->message);
@@ -315,7 +325,8 @@ static void tell_changes(const struct look *x, const struct job_end *end, const 
     recorder_event(r, job, "Normal", "Completed", "Job completed");
 }
 
-static bool write_status(struct look *x, const struct job_end *end, cJSON *status_taken, struct error **err)
+static bool write_status(struct look *x, const struct job_end *end, cJSON *status_taken,
+                         struct error **err)
 {
     cleanup_json cJSON *status = status_taken;
     if (json_equal(x->state.status, status))
@@ -389,7 +400,8 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
 {
     struct jobs *s = c->state;
     /* Before the cache is read: what comes to it in between does no harm. */
-    bool fresh = expectations_met(s->job_writes, key, s->jobs) && expectations_met(s->pod_writes, key, s->pods);
+    bool fresh = expectations_met(s->job_writes, key, s->jobs) &&
+                 expectations_met(s->pod_writes, key, s->pods);
     cleanup_object struct kube_object *job = informer_get(s->jobs, key);
     if (!job || job_other_manager(job->json))
         return true;
@@ -398,10 +410,12 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
         return true;
     }
     if (!fresh) {
-        workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS); /* the events come first, as a rule */
+        workqueue_add_after(c->queue, key,
+                            STALE_CACHE_RECHECK_MS); /* the events come first, as a rule */
         return true;
     }
-    struct label_selector *selector = label_selector_from_json(json_path(job->json, "spec.selector"), err);
+    struct label_selector *selector =
+        label_selector_from_json(json_path(job->json, "spec.selector"), err);
     if (!selector)
         return true; /* validated by the API; waiting will not mend it */
     const struct claim claim = {.client = c->client,
@@ -424,7 +438,10 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
     struct look x = {.c = c,
                      .jobs = s,
                      .job = job,
-                     .control = {.client = c->client, .recorder = s->recorder, .expectations = s->pod_writes, .owner = job},
+                     .control = {.client = c->client,
+                                 .recorder = s->recorder,
+                                 .expectations = s->pod_writes,
+                                 .owner = job},
                      .now = time_now_seconds()};
     job_state_read(&x.state, job->json, &pods);
     bool done = look_at_pods(&x, err);

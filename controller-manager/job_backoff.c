@@ -6,19 +6,18 @@
 
 enum { FIRST_DELAY_S = 10, LONGEST_DELAY_S = 600 };
 
-/* The latest end among containers that have all ended; 0 when one has not. Of init containers sidecars alone count: the
- * others end before the pod's work begins. */
+/* The latest end among containers that have all ended; 0 when one has not. Of init containers
+ * sidecars alone count: the others end before the pod's work begins. */
 static int64_t last_exit(const cJSON *statuses, const cJSON *init_containers)
 {
     int64_t last = 0;
     const cJSON *s, *c;
-    cJSON_ArrayForEach(s, statuses)
-    {
+    cJSON_ArrayForEach (s, statuses) {
         bool counts = !init_containers;
-        cJSON_ArrayForEach(c, init_containers)
-        {
-            counts = counts || (strcmp(json_str_or(c, "restartPolicy", ""), "Always") == 0 &&
-                                strcmp(json_str_or(c, "name", ""), json_str_or(s, "name", "")) == 0);
+        cJSON_ArrayForEach (c, init_containers) {
+            counts =
+                counts || (strcmp(json_str_or(c, "restartPolicy", ""), "Always") == 0 &&
+                           strcmp(json_str_or(c, "name", ""), json_str_or(s, "name", "")) == 0);
         }
         if (!counts)
             continue;
@@ -38,10 +37,12 @@ int64_t pod_finish_time(const cJSON *pod)
     if (ended)
         return sidecars > ended ? sidecars : ended;
     const cJSON *ready = condition_of(pod, "Ready");
-    if (ready && strcmp(json_str_or(ready, "status", ""), "False") == 0 && json_time(ready, "lastTransitionTime", 0))
+    if (ready && strcmp(json_str_or(ready, "status", ""), "False") == 0 &&
+        json_time(ready, "lastTransitionTime", 0))
         return json_time(ready, "lastTransitionTime", 0);
     int64_t deleted = json_time(pod, "metadata.deletionTimestamp", 0);
-    return deleted ? deleted - json_int(pod, "metadata.deletionGracePeriodSeconds", 0) : meta_created(pod);
+    return deleted ? deleted - json_int(pod, "metadata.deletionGracePeriodSeconds", 0)
+                   : meta_created(pod);
 }
 
 int64_t replacement_delay_ms(int64_t failures, int64_t last_failure, int64_t now)

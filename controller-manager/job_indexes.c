@@ -76,8 +76,10 @@ static int64_t index_of_text(const char *text, const char *end)
 void index_set_add_text(struct index_set *s, const char *text, int64_t completions)
 {
     for (const char *part = text ? text : ""; *part;) {
-        const char *end = part + strcspn(part, ","), *dash = memchr(part, '-', (size_t)(end - part));
-        int64_t first = index_of_text(part, dash ? dash : end), last = dash ? index_of_text(dash + 1, end) : first;
+        const char *end = part + strcspn(part, ","),
+                   *dash = memchr(part, '-', (size_t)(end - part));
+        int64_t first = index_of_text(part, dash ? dash : end),
+                last = dash ? index_of_text(dash + 1, end) : first;
         last = last < completions ? last : completions - 1;
         if (first >= 0 && last >= first)
             add_range(s, first, last);
@@ -98,7 +100,8 @@ int64_t index_set_common(const struct index_set *a, const struct index_set *b)
     int64_t n = 0;
     for (size_t i = 0, j = 0; i < a->count && j < b->count;) {
         const struct index_range x = a->ranges[i], y = b->ranges[j];
-        int64_t first = x.first > y.first ? x.first : y.first, last = x.last < y.last ? x.last : y.last;
+        int64_t first = x.first > y.first ? x.first : y.first,
+                last = x.last < y.last ? x.last : y.last;
         n += last >= first ? last - first + 1 : 0;
         i += x.last <= y.last;
         j += y.last <= x.last;

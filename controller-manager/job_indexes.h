@@ -8,7 +8,8 @@
 struct index_range {
     int64_t first, last;
 };
-/* Zero-initialized is empty. Ranges are in order, and at least one index lies between two of them. */
+/* Zero-initialized is empty. Ranges are in order, and at least one index lies between two of them.
+ */
 struct index_set {
     struct index_range *ranges;
     size_t count, capacity;
@@ -16,7 +17,8 @@ struct index_set {
 void index_set_clear(struct index_set *s);
 #define cleanup_indexes __attribute__((cleanup(index_set_clear)))
 
-/* Adds the indexes of a text below `completions`. Parts that are no numbers are passed over; NULL is "". */
+/* Adds the indexes of a text below `completions`. Parts that are no numbers are passed over; NULL
+ * is "". */
 void index_set_add_text(struct index_set *s, const char *text, int64_t completions);
 void index_set_add(struct index_set *s, int64_t index);
 void index_set_add_all(struct index_set *s, const struct index_set *more);

@@ -1,5 +1,5 @@
-/* Pods of Jobs that are gone or over, and pods that belong to nobody any more, lose the finalizer by which Jobs count
- * their pods: nobody else would take it away, and they could not be deleted. */
+/* Pods of Jobs that are gone or over, and pods that belong to nobody any more, lose the finalizer
+ * by which Jobs count their pods: nobody else would take it away, and they could not be deleted. */
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
@@ -22,7 +22,8 @@ static bool is_orphan(struct orphans *s, const cJSON *pod)
         return false;
     if (!ref)
         return true;
-    if (strcmp(json_str_or(ref, "kind", ""), "Job") != 0 || strcmp(json_str_or(ref, "apiVersion", ""), "batch/v1") != 0)
+    if (strcmp(json_str_or(ref, "kind", ""), "Job") != 0 ||
+        strcmp(json_str_or(ref, "apiVersion", ""), "batch/v1") != 0)
         return false; /* who else uses it knows why */
     cleanup_object struct kube_object *job = known_controller(s->jobs, "Job", pod);
     return !job || (job_finished(job->json) && !job_other_manager(job->json));
@@ -57,7 +58,8 @@ static bool sync_orphan_pod(struct controller *c, const char *key, struct error 
     struct orphans *s = c->state;
     cleanup_object struct kube_object *pod = informer_get(s->pods, key);
     unsigned long long version;
-    return !pod || !is_orphan(s, pod->json) || remove_finalizer(c->client, "v1", "pods", pod->json, JOB_TRACKING, &version, err);
+    return !pod || !is_orphan(s, pod->json) ||
+           remove_finalizer(c->client, "v1", "pods", pod->json, JOB_TRACKING, &version, err);
 }
 
 static void setup_orphan_pods(struct controller *c)

@@ -77,7 +77,8 @@ size_t job_pending_indexes(const struct job_state *s, size_t most, int64_t *out)
     index_set_add_all(&busy, &s->failed_indexes);
     size_t n = 0;
     int64_t index = 0;
-    for (size_t r = 0; r <= busy.count; r++) { /* what lies between the ranges, and behind the last one */
+    for (size_t r = 0; r <= busy.count;
+         r++) { /* what lies between the ranges, and behind the last one */
         int64_t end = r < busy.count ? busy.ranges[r].first : s->completions;
         while (index < end && index < s->completions && n < most)
             out[n++] = index++;
@@ -114,8 +115,7 @@ static void set_number(cJSON *map, const char *key, int64_t n)
 static void add_index_variable(cJSON *container)
 {
     const cJSON *v;
-    cJSON_ArrayForEach(v, json_get(container, "env"))
-    {
+    cJSON_ArrayForEach (v, json_get(container, "env")) {
         if (strcmp(json_str_or(v, "name", ""), "JOB_COMPLETION_INDEX") == 0)
             return;
     }
@@ -147,12 +147,14 @@ static void give_index(const struct job_state *s, cJSON *pod, int64_t index)
     set_number(annotations, JOB_INDEX, index);
     set_number(json_ensure_object(pod, "metadata.labels"), JOB_INDEX, index);
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-        cJSON_ArrayForEach(c, json_path(pod, lists[i])) add_index_variable(c);
+        cJSON_ArrayForEach (c, json_path(pod, lists[i]))
+            add_index_variable(c);
     cleanup_free char *host = mem_printf("%s-%lld", meta_name(s->job), (long long)index);
     json_set_str(pod, "spec.hostname", host);
     /* A long name is cut, its index is not. */
     cleanup_free char *end = mem_printf("-%lld-", (long long)index);
-    cleanup_free char *prefix = mem_printf("%.*s%s", GENERATED_PREFIX_MAX - (int)strlen(end), meta_name(s->job), end);
+    cleanup_free char *prefix =
+        mem_printf("%.*s%s", GENERATED_PREFIX_MAX - (int)strlen(end), meta_name(s->job), end);
     json_set_str(pod, "metadata.generateName", prefix);
     if (s->per_index)
         add_failure_counts(s, index, annotations);
@@ -160,7 +162,8 @@ static void give_index(const struct job_state *s, cJSON *pod, int64_t index)
 
 cJSON *job_pod_new(const struct job_state *s, int64_t index)
 {
-    cJSON *pod = pod_from_template(s->job, "batch/v1", "Job"), *finalizers = json_ensure_array(pod, "metadata.finalizers");
+    cJSON *pod = pod_from_template(s->job, "batch/v1", "Job"),
+          *finalizers = json_ensure_array(pod, "metadata.finalizers");
     if (!json_has_str(finalizers, JOB_TRACKING))
         cJSON_AddItemToArray(finalizers, cJSON_CreateString(JOB_TRACKING));
     if (index >= 0)

@@ -49,27 +49,30 @@ int64_t pod_index_count(const cJSON *pod, const char *annotation)
 static void note_recorded_uids(struct strmap *records, const cJSON *uids, enum pod_record record)
 {
     const cJSON *uid;
-    cJSON_ArrayForEach(uid, uids)
-    {
+    cJSON_ArrayForEach (uid, uids) {
         if (cJSON_IsString(uid))
             strmap_put(records, uid->valuestring, (void *)(intptr_t)record);
     }
 }
 
-static void read_pod(struct job_state *s, struct job_pod *p, const cJSON *pod, const struct strmap *records)
+static void read_pod(struct job_state *s, struct job_pod *p, const cJSON *pod,
+                     const struct strmap *records)
 {
-    bool deleting = meta_deleting(pod), terminal = pod_terminal(pod), well = strcmp(pod_phase(pod), "Succeeded") == 0;
+    bool deleting = meta_deleting(pod), terminal = pod_terminal(pod),
+         well = strcmp(pod_phase(pod), "Succeeded") == 0;
     *p = (struct job_pod){.json = pod, .index = s->indexed ? pod_completion_index(pod) : -1};
     p->in_range = !s->indexed || (p->index >= 0 && p->index < s->completions);
     p->tracked = meta_has_finalizer(pod, JOB_TRACKING);
     p->active = !deleting && !terminal;
     p->terminating = deleting && !terminal;
-    p->record = p->tracked ? (enum pod_record)(intptr_t)strmap_get(records, meta_uid(pod)) : NOT_RECORDED;
+    p->record =
+        p->tracked ? (enum pod_record)(intptr_t)strmap_get(records, meta_uid(pod)) : NOT_RECORDED;
     p->succeeded = well && p->record != RECORDED_FAILED;
     p->failed = !well && (terminal || (deleting && !s->only_failed));
     const cJSON *policy = json_get(s->spec, "podFailurePolicy");
     if (policy && !well)
-        p->failure = pod_failure_by_policy(policy, pod, p->failed && !s->failure_message ? &s->failure_message : NULL);
+        p->failure = pod_failure_by_policy(
+            policy, pod, p->failed && !s->failure_message ? &s->failure_message : NULL);
 }
 
 static int by_index(const void *a, const void *b)
@@ -104,12 +107,13 @@ static void count_pods(struct job_state *s)
 static bool fails_later(const cJSON *pod, const cJSON *other)
 {
     int64_t n = pod_index_count(pod, JOB_INDEX_FAILURES) + pod_index_count(pod, JOB_INDEX_IGNORED),
-            m = pod_index_count(other, JOB_INDEX_FAILURES) + pod_index_count(other, JOB_INDEX_IGNORED);
+            m = pod_index_count(other, JOB_INDEX_FAILURES) +
+                pod_index_count(other, JOB_INDEX_IGNORED);
     return n != m ? n > m : pod_finish_time(pod) > pod_finish_time(other);
 }
 
-/* An index has failed when its pod did and had failed before as often as it may. The last failed pod of every other
- * index that has no pod now is kept: its successor carries on its count. */
+/* An index has failed when its pod did and had failed before as often as it may. The last failed
+ * pod of every other index that has no pod now is kept: its successor carries on its count. */
 static void judge_indexes(struct job_state *s)
 {
     int64_t limit = json_int(s->spec, "backoffLimitPerIndex", 0);
@@ -119,8 +123,10 @@ static void judge_indexes(struct job_state *s)
         const struct job_pod *p = &s->pods[i];
         if (p->active && p->index >= 0)
             index_set_add(&active, p->index);
-        bool counted = p->failure != POD_FAILURE_IGNORE && pod_index_count(p->json, JOB_INDEX_FAILURES) >= limit;
-        if (p->tracked && p->in_range && p->failed && (counted || p->failure == POD_FAILURE_FAIL_INDEX))
+        bool counted = p->failure != POD_FAILURE_IGNORE &&
+                       pod_index_count(p->json, JOB_INDEX_FAILURES) >= limit;
+        if (p->tracked && p->in_range && p->failed &&
+            (counted || p->failure == POD_FAILURE_FAIL_INDEX))
             index_set_add(&s->failed_indexes, p->index);
     }
     struct job_pod *last = NULL;

@@ -20,7 +20,8 @@ static bool already_ending(const struct job_state *s, struct job_end *end)
     for (size_t i = 0; i < ARRAY_LEN(conditions); i++) {
         const cJSON *c = condition_find(json_get(s->status, "conditions"), conditions[i]);
         if (c && strcmp(json_str_or(c, "status", ""), "True") == 0) {
-            *end = (struct job_end){conditions[i], json_str_or(c, "reason", ""), json_str_or(c, "message", ""), NULL};
+            *end = (struct job_end){conditions[i], json_str_or(c, "reason", ""),
+                                    json_str_or(c, "message", ""), NULL};
             return true;
         }
     }
@@ -37,7 +38,8 @@ static bool restarted_too_often(const struct job_state *s, int64_t limit)
     for (size_t i = 0; i < s->count; i++) {
         const cJSON *status = json_get(s->pods[i].json, "status"), *c;
         for (size_t l = 0; l < ARRAY_LEN(lists) && !pod_terminal(s->pods[i].json); l++)
-            cJSON_ArrayForEach(c, json_get(status, lists[l])) restarts += json_int(c, "restartCount", 0);
+            cJSON_ArrayForEach (c, json_get(status, lists[l]))
+                restarts += json_int(c, "restartCount", 0);
     }
     return restarts > 0 && restarts >= limit;
 }
@@ -77,16 +79,19 @@ void job_end_find(const struct job_state *s, int64_t now, struct job_end *end)
                            "Job has exceeded the specified maximal number of failed indexes");
     else if (s->per_index && bad > 0 && bad + s->succeeded >= s->completions)
         set_failure_target(end, "FailedIndexes", "Job has failed indexes");
-    else if (s->indexed && success_policy_met(json_get(s->spec, "successPolicy"), s->completions, &s->completed, &message))
+    else if (s->indexed && success_policy_met(json_get(s->spec, "successPolicy"), s->completions,
+                                              &s->completed, &message))
         *end = (struct job_end){"SuccessCriteriaMet", "SuccessPolicy", message, message};
 }
 
 void job_end_if_complete(const struct job_state *s, struct job_end *end)
 {
-    /* Without a number of completions any pod's success tells that the work is done; the others come to their end. */
+    /* Without a number of completions any pod's success tells that the work is done; the others
+     * come to their end. */
     bool enough = s->completions < 0 ? s->succeeded > 0 : s->succeeded >= s->completions;
     if (enough && s->active == 0)
-        *end = (struct job_end){"SuccessCriteriaMet", "CompletionsReached", "Reached expected number of succeeded pods", NULL};
+        *end = (struct job_end){"SuccessCriteriaMet", "CompletionsReached",
+                                "Reached expected number of succeeded pods", NULL};
 }
 
 void job_end_clear(struct job_end *e)
@@ -98,11 +103,12 @@ void job_end_clear(struct job_end *e)
 /* --- conditions and numbers --- */
 
 /* An absent condition is not added as "False". True if anything changed. */
-static bool set_condition(cJSON *status, const char *type, const char *value, const char *reason, const char *message,
-                          int64_t now)
+static bool set_condition(cJSON *status, const char *type, const char *value, const char *reason,
+                          const char *message, int64_t now)
 {
     cJSON *c = condition_find(json_get(status, "conditions"), type);
-    if (c ? strcmp(json_str_or(c, "status", ""), value) == 0 && strcmp(json_str_or(c, "reason", ""), reason) == 0 &&
+    if (c ? strcmp(json_str_or(c, "status", ""), value) == 0 &&
+                strcmp(json_str_or(c, "reason", ""), reason) == 0 &&
                 strcmp(json_str_or(c, "message", ""), message) == 0
           : strcmp(value, "False") == 0)
         return false;
@@ -130,9 +136,11 @@ static void set_time(cJSON *status, const char *name, int64_t seconds)
 static void set_suspension(const struct job_state *s, cJSON *status, int64_t now)
 {
     /* The deadline runs from the last time that the Job was started. */
-    if (s->suspended && set_condition(status, "Suspended", "True", "JobSuspended", "Job suspended", now))
+    if (s->suspended &&
+        set_condition(status, "Suspended", "True", "JobSuspended", "Job suspended", now))
         json_remove(status, "startTime");
-    else if (!s->suspended && set_condition(status, "Suspended", "False", "JobResumed", "Job resumed", now))
+    else if (!s->suspended &&
+             set_condition(status, "Suspended", "False", "JobResumed", "Job resumed", now))
         set_time(status, "startTime", now);
 }
 
@@ -171,16 +179,20 @@ static bool record_ended_pod(struct recording *r, const struct job_pod *p)
     return true;
 }
 
-/* Pods whose finalizer is gone move from the lists of uids to the counters. Returns how many pods still have theirs. */
-static size_t count_ended(const struct job_state *s, const struct job_end *end, cJSON *status, bool *settled)
+/* Pods whose finalizer is gone move from the lists of uids to the counters. Returns how many pods
+ * still have theirs. */
+static size_t count_ended(const struct job_state *s, const struct job_end *end, cJSON *status,
+                          bool *settled)
 {
     const cJSON *before = json_get(s->status, "uncountedTerminatedPods");
-    struct recording r = {.s = s, .end = end, .succeeded = cJSON_CreateArray(), .failed = cJSON_CreateArray()};
+    struct recording r = {
+        .s = s, .end = end, .succeeded = cJSON_CreateArray(), .failed = cJSON_CreateArray()};
     size_t tracked = 0;
     for (size_t i = 0; i < s->count; i++)
         if (s->pods[i].record != NOT_RECORDED)
             record_pod_uid(&r, &s->pods[i], s->pods[i].record == RECORDED_SUCCEEDED);
-    int64_t good = cJSON_GetArraySize(json_get(before, "succeeded")) - cJSON_GetArraySize(r.succeeded),
+    int64_t good =
+                cJSON_GetArraySize(json_get(before, "succeeded")) - cJSON_GetArraySize(r.succeeded),
             bad = cJSON_GetArraySize(json_get(before, "failed")) - cJSON_GetArraySize(r.failed);
     for (size_t i = 0; i < s->count; i++) {
         settled[i] = s->pods[i].tracked && record_ended_pod(&r, &s->pods[i]);
@@ -210,7 +222,8 @@ static void set_indexes(const struct job_state *s, cJSON *status)
     json_map_set_str(status, "failedIndexes", failed);
 }
 
-cJSON *job_status_new(const struct job_state *s, const struct job_end *end, int64_t now, bool *settled)
+cJSON *job_status_new(const struct job_state *s, const struct job_end *end, int64_t now,
+                      bool *settled)
 {
     cJSON *status = cJSON_IsObject(s->status) ? json_dup(s->status) : cJSON_CreateObject();
     if (!json_get(status, "startTime") && !s->suspended)
@@ -228,7 +241,8 @@ cJSON *job_status_new(const struct job_state *s, const struct job_end *end, int6
     /* Over when the last pod has gone and been counted. */
     if (s->active == 0 && s->terminating == 0 && tracked == 0) {
         bool success = strcmp(end->condition, "SuccessCriteriaMet") == 0;
-        set_condition(status, success ? "Complete" : "Failed", "True", end->reason, end->message, now);
+        set_condition(status, success ? "Complete" : "Failed", "True", end->reason, end->message,
+                      now);
         if (success)
             set_time(status, "completionTime", now);
     }

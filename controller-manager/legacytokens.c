@@ -51,8 +51,7 @@ static bool is_of_account(struct controller *c, const cJSON *secret)
     const cJSON *ref;
     if (!account || (uid && strcmp(uid, meta_uid(account)) != 0))
         return false;
-    cJSON_ArrayForEach(ref, json_get(account, "secrets"))
-    {
+    cJSON_ArrayForEach (ref, json_get(account, "secrets")) {
         if (!strcmp(json_str_or(ref, "name", ""), meta_name(secret)))
             return true;
     }
@@ -121,7 +120,7 @@ static bool clean_legacy_tokens(struct controller *c, const char *key, struct er
     cleanup_json cJSON *tokens = kube_get(c->client, TOKENS_PATH, err);
     const cJSON *secret;
     bool ok = tokens;
-    cJSON_ArrayForEach(secret, json_get(tokens, "items"))
+    cJSON_ArrayForEach (secret, json_get(tokens, "items"))
         ok = ok && clean_unused_token(c, secret, now - unused_s, err);
     return ok;
 }

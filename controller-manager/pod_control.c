@@ -44,12 +44,13 @@ bool pod_control_delete(const struct pod_control *p, const cJSON *pod, struct er
 }
 
 void enqueue_pod_owners(struct workqueue *queue, struct informer *owners, const char *kind,
-                        struct label_selector *(*selector_of)(const cJSON *owner), const struct kube_object *old_pod,
-                        const struct kube_object *new_pod)
+                        struct label_selector *(*selector_of)(const cJSON *owner),
+                        const struct kube_object *old_pod, const struct kube_object *new_pod)
 {
     const struct kube_object *states[] = {old_pod, new_pod};
     for (size_t i = 0; i < ARRAY_LEN(states); i++) {
-        cleanup_object struct kube_object *owner = states[i] ? known_controller(owners, kind, states[i]->json) : NULL;
+        cleanup_object struct kube_object *owner =
+            states[i] ? known_controller(owners, kind, states[i]->json) : NULL;
         if (owner)
             workqueue_add(queue, owner->key);
     }
@@ -80,8 +81,9 @@ int64_t pods_next_available(const struct kube_object_list *pods, int64_t min_rea
 }
 
 /* True when it is written, or its object gone. */
-static bool write_status(struct kube_client *c, const char *api_version, const char *resource, cJSON *object_taken,
-                         const cJSON *status, const struct kube_object *of, struct expectations *seen, struct error **err)
+static bool write_status(struct kube_client *c, const char *api_version, const char *resource,
+                         cJSON *object_taken, const cJSON *status, const struct kube_object *of,
+                         struct expectations *seen, struct error **err)
 {
     cleanup_json cJSON *object = object_taken;
     json_set(object, "status", json_dup(status));
@@ -93,8 +95,8 @@ static bool write_status(struct kube_client *c, const char *api_version, const c
 }
 
 bool write_counted_status(struct kube_client *c, const char *api_version, const char *resource,
-                          const struct kube_object *object, cJSON *status_taken, struct expectations *seen,
-                          struct error **err)
+                          const struct kube_object *object, cJSON *status_taken,
+                          struct expectations *seen, struct error **err)
 {
     cleanup_json cJSON *status = status_taken;
     if (json_equal(json_get(object->json, "status"), status))
@@ -103,7 +105,8 @@ bool write_counted_status(struct kube_client *c, const char *api_version, const 
     if (write_status(c, api_version, resource, json_dup(object->json), status, object, seen, &e))
         return true;
     if (kube_error_is(e, "Conflict")) {
-        cleanup_free char *path = kube_path_new(api_version, resource, object->ns, object->name, NULL);
+        cleanup_free char *path =
+            kube_path_new(api_version, resource, object->ns, object->name, NULL);
         cleanup_error struct error *e2 = NULL;
         cJSON *live = kube_get(c, path, &e2);
         if (live && strcmp(meta_uid(live), object->uid) == 0) {

@@ -14,12 +14,14 @@ cJSON *update_object(struct kube_client *c, const char *api_version, const char 
 /* Writes a finalizer, or its absence, on the version that is known. True if the object is gone. */
 bool set_finalizer(struct kube_client *c, const char *api_version, const char *resource,
                    const cJSON *object, const char *finalizer, bool wanted, struct error **err);
-/* Takes a finalizer of an object of a built-in kind away, whatever else changes of the object at the same time. True if the object
- * is gone, or another one has its name. *version gets the version that was written, or stays as it is. */
-bool remove_finalizer(struct kube_client *c, const char *api_version, const char *resource, const cJSON *object, const char *finalizer,
-                      unsigned long long *version, struct error **err);
-/* How a write ended that is as good when it was refused for the reason `fine` ("NotFound": nobody is
- * left to be written; NULL: no refusal is good). Otherwise false, and *e goes to err. */
+/* Takes a finalizer of an object of a built-in kind away, whatever else changes of the object at
+ * the same time. True if the object is gone, or another one has its name. *version gets the version
+ * that was written, or stays as it is. */
+bool remove_finalizer(struct kube_client *c, const char *api_version, const char *resource,
+                      const cJSON *object, const char *finalizer, unsigned long long *version,
+                      struct error **err);
+/* How a write ended that is as good when it was refused for the reason `fine` ("NotFound": nobody
+ * is left to be written; NULL: no refusal is good). Otherwise false, and *e goes to err. */
 bool write_settled(bool done, struct error **e, const char *fine, struct error **err);
 /* Was it refused because the namespace is going away? Then nothing is wrong and nothing is to be
  * done. */

@@ -32,8 +32,7 @@ struct resource_claims {
 static const cJSON *claim_status(const cJSON *pod, const char *name)
 {
     const cJSON *s;
-    cJSON_ArrayForEach(s, json_path(pod, "status.resourceClaimStatuses"))
-    {
+    cJSON_ArrayForEach (s, json_path(pod, "status.resourceClaimStatuses")) {
         if (!strcmp(json_str_or(s, "name", ""), name))
             return s;
     }
@@ -138,8 +137,7 @@ static bool has_claim(struct resource_claims *s, const cJSON *pod, const char *n
 static void set_status(cJSON *statuses, const char *pod_claim, const char *name)
 {
     cJSON *s;
-    cJSON_ArrayForEach(s, statuses)
-    {
+    cJSON_ArrayForEach (s, statuses) {
         if (!strcmp(json_str_or(s, "name", ""), pod_claim)) {
             json_set_str(s, "resourceClaimName", name);
             return;
@@ -170,8 +168,7 @@ static bool make_claims(struct controller *c, const cJSON *pod, struct error **e
     struct resource_claims *s = c->state;
     const cJSON *old = json_path(pod, "status.resourceClaimStatuses"), *pod_claim;
     cleanup_json cJSON *statuses = old ? json_dup(old) : cJSON_CreateArray();
-    cJSON_ArrayForEach(pod_claim, json_path(pod, "spec.resourceClaims"))
-    {
+    cJSON_ArrayForEach (pod_claim, json_path(pod, "spec.resourceClaims")) {
         const char *name = json_str_or(pod_claim, "name", ""),
                    *template = json_str(pod_claim, "resourceClaimTemplateName");
         const cJSON *status = claim_status(pod, name);
@@ -198,8 +195,7 @@ static bool make_claims(struct controller *c, const cJSON *pod, struct error **e
 static bool is_reserved_for(const cJSON *claim, const cJSON *pod)
 {
     const cJSON *user;
-    cJSON_ArrayForEach(user, json_path(claim, "status.reservedFor"))
-    {
+    cJSON_ArrayForEach (user, json_path(claim, "status.reservedFor")) {
         if (!strcmp(json_str_or(user, "uid", ""), meta_uid(pod)))
             return true;
     }
@@ -211,8 +207,7 @@ static bool reserve_claims(struct controller *c, const cJSON *pod, struct error 
 {
     struct resource_claims *s = c->state;
     const cJSON *pod_claim;
-    cJSON_ArrayForEach(pod_claim, json_path(pod, "spec.resourceClaims"))
-    {
+    cJSON_ArrayForEach (pod_claim, json_path(pod, "spec.resourceClaims")) {
         const char *name = claim_name(pod, pod_claim);
         cleanup_object struct kube_object *claim =
             name ? informer_get_ns(s->claims, meta_ns(pod), name) : NULL;
@@ -320,8 +315,7 @@ static bool sync_claim(struct controller *c, const char *key, struct error **err
         return true;
     const cJSON *all = json_path(claim->json, "status.reservedFor"), *user;
     cJSON *users = cJSON_CreateArray();
-    cJSON_ArrayForEach(user, all)
-    {
+    cJSON_ArrayForEach (user, all) {
         bool uses;
         if (!still_uses(c, claim->ns, user, &uses, err)) {
             cJSON_Delete(users);
@@ -359,8 +353,7 @@ static void enqueue_claims(struct controller *c, const cJSON *pod)
 {
     const cJSON *pod_claim;
     const char *extended = json_str(pod, "status.extendedResourceClaimStatus.resourceClaimName");
-    cJSON_ArrayForEach(pod_claim, json_path(pod, "spec.resourceClaims"))
-    {
+    cJSON_ArrayForEach (pod_claim, json_path(pod, "spec.resourceClaims")) {
         const char *name = claim_name(pod, pod_claim);
         if (name)
             enqueue(c, CLAIM_KEY, meta_ns(pod), name);

@@ -1,9 +1,9 @@
 /* The ranges and the IPAddresses of Services.
  * https://kubernetes.io/docs/tasks/network/extend-service-ip-ranges/ (KEP-1880)
  *
- * A ServiceCIDR is ready as soon as it is seen, and goes only when no Service's address is left that no other range
- * has. The apiserver writes an IPAddress together with its Service; what somebody deleted or made by hand is put
- * right here. */
+ * A ServiceCIDR is ready as soon as it is seen, and goes only when no Service's address is left
+ * that no other range has. The apiserver writes an IPAddress together with its Service; what
+ * somebody deleted or made by hand is put right here. */
 #include <string.h>
 #include "common/address.h"
 #include "common/json.h"
@@ -18,8 +18,8 @@
 #define API       "networking.k8s.io/v1"
 #define FINALIZER "networking.k8s.io/service-cidr-finalizer"
 #define IP_INDEX  "clusterIP"
-/* Until then an apiserver may still give out addresses of a range that is to go (Kubernetes waits as long), and an
- * informer may know an address but not yet its Service. */
+/* Until then an apiserver may still give out addresses of a range that is to go (Kubernetes waits
+ * as long), and an informer may know an address but not yet its Service. */
 enum { DELETION_GRACE_S = 10, ORPHAN_AGE_S = 60 };
 
 struct service_addresses {
@@ -32,8 +32,7 @@ struct service_addresses {
 static bool contains(const cJSON *service_cidr, const struct address *ip)
 {
     const cJSON *text;
-    cJSON_ArrayForEach(text, json_path(service_cidr, "spec.cidrs"))
-    {
+    cJSON_ArrayForEach (text, json_path(service_cidr, "spec.cidrs")) {
         struct address start;
         uint8_t prefix;
         if (cJSON_IsString(text) && address_parse_cidr(text->valuestring, &start, &prefix) &&
@@ -51,8 +50,8 @@ static bool is_needed(struct service_addresses *s, const struct kube_object *goi
     informer_list(s->addresses, &addresses);
     for (size_t i = 0; i < addresses.count; i++) {
         struct address ip;
-        if (!service_address_is_managed(addresses.items[i]->json) || !address_parse(addresses.items[i]->name, &ip) ||
-            !contains(going->json, &ip))
+        if (!service_address_is_managed(addresses.items[i]->json) ||
+            !address_parse(addresses.items[i]->name, &ip) || !contains(going->json, &ip))
             continue;
         bool elsewhere = false;
         for (size_t k = 0; k < cidrs.count && !elsewhere; k++)
@@ -63,13 +62,14 @@ static bool is_needed(struct service_addresses *s, const struct kube_object *goi
     return false;
 }
 
-static bool set_ready(struct controller *c, const cJSON *cidr, const char *status, const char *reason,
-                      const char *message, struct error **err)
+static bool set_ready(struct controller *c, const cJSON *cidr, const char *status,
+                      const char *reason, const char *message, struct error **err)
 {
     if (condition_is(cidr, "Ready", status))
         return true;
     cleanup_json cJSON *updated = json_dup(cidr);
-    condition_set(json_ensure_array(updated, "status.conditions"), "Ready", status, reason, message);
+    condition_set(json_ensure_array(updated, "status.conditions"), "Ready", status, reason,
+                  message);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = update_status(c->client, API, "servicecidrs", updated, &e);
     return write_settled(answer != NULL, &e, "NotFound", err);
@@ -89,11 +89,13 @@ static bool reconcile_cidr(struct controller *c, const char *key, struct error *
     if (!has)
         return true;
     if (is_needed(s, cidr)) /* the end of an address, or another range, brings us back */
-        return set_ready(c, cidr->json, "False", "Terminating",
-                         "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new "
-                         "ServiceCIDR",
-                         err);
-    int64_t left = json_time(cidr->json, "metadata.deletionTimestamp", 0) + DELETION_GRACE_S - time_now_seconds();
+        return set_ready(
+            c, cidr->json, "False", "Terminating",
+            "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new "
+            "ServiceCIDR",
+            err);
+    int64_t left = json_time(cidr->json, "metadata.deletionTimestamp", 0) + DELETION_GRACE_S -
+                   time_now_seconds();
     if (left > 0) {
         workqueue_add_after(c->queue, key, left * 1000);
         return true;
@@ -137,8 +139,7 @@ static void each_ip(const cJSON *service, void (*add)(void *, const char *), voi
     char text[ADDRESS_TEXT_MAX];
     if (strcmp(json_str_or(service, "spec.type", ""), "ExternalName") == 0)
         return;
-    cJSON_ArrayForEach(ip, json_path(service, "spec.clusterIPs"))
-    {
+    cJSON_ArrayForEach (ip, json_path(service, "spec.clusterIPs")) {
         if (cJSON_IsString(ip) && address_parse(ip->valuestring, &parsed))
             add(ctx, address_text(&parsed, text));
     }
@@ -156,8 +157,8 @@ static void compare_ip(void *ctx, const char *ip)
 }
 
 /* Does the Service have the address for sure? As the API says it now, not as we heard of it. */
-static bool ask_service(struct controller *c, const char *ns, const char *name, const char *ip, bool *has,
-                        struct error **err)
+static bool ask_service(struct controller *c, const char *ns, const char *name, const char *ip,
+                        bool *has, struct error **err)
 {
     cleanup_free char *path = kube_path_new("v1", "services", ns, name, NULL);
     cleanup_error struct error *e = NULL;
@@ -169,7 +170,8 @@ static bool ask_service(struct controller *c, const char *ns, const char *name, 
     return write_settled(service != NULL, &e, "NotFound", err);
 }
 
-static bool make_address(struct controller *c, const struct kube_object *service, const char *ip, struct error **err)
+static bool make_address(struct controller *c, const struct kube_object *service, const char *ip,
+                         struct error **err)
 {
     struct service_addresses *s = c->state;
     bool has = false;
@@ -187,11 +189,13 @@ static bool make_address(struct controller *c, const struct kube_object *service
     cleanup_json cJSON *made = kube_create(c->client, path, o, &e);
     if (made)
         recorder_event(s->recorder, service->json, "Warning", "ClusterIPNotAllocated",
-                       "Cluster IP [%s]: %s is not allocated; repairing", strchr(ip, ':') ? "IPv6" : "IPv4", ip);
+                       "Cluster IP [%s]: %s is not allocated; repairing",
+                       strchr(ip, ':') ? "IPv6" : "IPv4", ip);
     return write_settled(made != NULL, &e, "AlreadyExists", err);
 }
 
-static bool remove_orphan(struct controller *c, const struct kube_object *address, struct error **err)
+static bool remove_orphan(struct controller *c, const struct kube_object *address,
+                          struct error **err)
 {
     int64_t left = meta_created(address->json) + ORPHAN_AGE_S - time_now_seconds();
     if (left > 0) {
@@ -205,15 +209,17 @@ static bool remove_orphan(struct controller *c, const struct kube_object *addres
         return write_settled(false, &e, "NotFound", err);
     const cJSON *parent = json_path(now, "spec.parentRef");
     bool has = false;
-    if (strcmp(json_str_or(parent, "resource", ""), "services") != 0 || *json_str_or(parent, "group", ""))
+    if (strcmp(json_str_or(parent, "resource", ""), "services") != 0 ||
+        *json_str_or(parent, "group", ""))
         return true; /* somebody else's */
-    if (!ask_service(c, json_str_or(parent, "namespace", ""), json_str_or(parent, "name", ""), address->name, &has,
-                     err))
+    if (!ask_service(c, json_str_or(parent, "namespace", ""), json_str_or(parent, "name", ""),
+                     address->name, &has, err))
         return false;
     if (has)
         return true;
     log_info("Removing the address of no Service", "ip", address->name);
-    return write_settled(kube_delete(c->client, path, meta_uid(now), -1, NULL, &e), &e, "NotFound", err);
+    return write_settled(kube_delete(c->client, path, meta_uid(now), -1, NULL, &e), &e, "NotFound",
+                         err);
 }
 
 static bool reconcile_ip(struct controller *c, const char *ip, struct error **err)

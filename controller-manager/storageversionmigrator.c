@@ -71,8 +71,7 @@ static bool list_paths(struct controller *c, const struct api_resource *r, struc
         const cJSON *o;
         if (!page)
             return false;
-        cJSON_ArrayForEach(o, json_get(page, "items"))
-        {
+        cJSON_ArrayForEach (o, json_get(page, "items")) {
             cleanup_free char *path = kube_path_new(
                 r->api_version, r->resource, r->namespaced ? meta_ns(o) : NULL, meta_name(o), NULL);
             buf_add(paths, path, strlen(path) + 1);
@@ -108,8 +107,7 @@ static bool trim_stored_versions(struct controller *c, cJSON *definition, struct
 {
     const cJSON *v;
     cJSON *stored = cJSON_CreateArray();
-    cJSON_ArrayForEach(v, json_path(definition, "spec.versions"))
-    {
+    cJSON_ArrayForEach (v, json_path(definition, "spec.versions")) {
         if (json_bool(v, "storage", false))
             cJSON_AddItemToArray(stored, cJSON_CreateString(json_str_or(v, "name", "")));
     }

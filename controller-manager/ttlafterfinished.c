@@ -13,12 +13,14 @@
 /* Seconds that the Job has left; -1: it stays. */
 static int64_t time_left(const cJSON *job)
 {
-    const cJSON *ttl = json_path(job, "spec.ttlSecondsAfterFinished"), *conditions = json_path(job, "status.conditions");
+    const cJSON *ttl = json_path(job, "spec.ttlSecondsAfterFinished"),
+                *conditions = json_path(job, "status.conditions");
     static const char *const over[] = {"Complete", "Failed"};
     for (size_t i = 0; ttl && !meta_deleting(job) && i < ARRAY_LEN(over); i++) {
         if (!condition_is(job, over[i], "True"))
             continue;
-        int64_t at = json_time(condition_find(conditions, over[i]), "lastTransitionTime", meta_created(job));
+        int64_t at =
+            json_time(condition_find(conditions, over[i]), "lastTransitionTime", meta_created(job));
         int64_t left = at + json_number_int(ttl) - time_now_seconds();
         return left > 0 ? left : 0;
     }

@@ -255,15 +255,14 @@ struct command {
     struct member_list_response *members_init; /* a new cluster's first members */
 };
 
-extern const struct msg_type response_header_type, auth_status_response_type, key_value_type, event_type, range_request_type,
-    range_response_type, put_request_type, put_response_type, delete_range_request_type,
-    delete_range_response_type, txn_request_type, txn_response_type, compaction_request_type,
-    header_response_type, empty_type, hash_kv_request_type, hash_kv_response_type,
-    watch_request_type, watch_response_type, lease_grant_request_type, lease_grant_response_type,
-    lease_id_request_type, lease_keep_alive_response_type, lease_time_to_live_request_type,
-    lease_time_to_live_response_type, lease_leases_response_type, member_type,
-    member_list_request_type, member_list_response_type, member_add_request_type,
+extern const struct msg_type response_header_type, auth_status_response_type, key_value_type,
+    event_type, range_request_type, range_response_type, put_request_type, put_response_type,
+    delete_range_request_type, delete_range_response_type, txn_request_type, txn_response_type,
+    compaction_request_type, header_response_type, empty_type, hash_kv_request_type,
+    hash_kv_response_type, watch_request_type, watch_response_type, lease_grant_request_type,
+    lease_grant_response_type, lease_id_request_type, lease_keep_alive_response_type,
+    lease_time_to_live_request_type, lease_time_to_live_response_type, lease_leases_response_type,
+    member_type, member_list_request_type, member_list_response_type, member_add_request_type,
     member_add_response_type, member_id_request_type, member_update_request_type,
-    members_response_type, status_response_type, alarm_request_type,
-    alarm_response_type, move_leader_request_type, snapshot_response_type,
-    lease_record_type, command_type;
+    members_response_type, status_response_type, alarm_request_type, alarm_response_type,
+    move_leader_request_type, snapshot_response_type, lease_record_type, command_type;

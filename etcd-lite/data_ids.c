@@ -65,8 +65,7 @@ static bool load_data_ids(struct data_ids *d, struct error **err)
         return false;
     }
     const cJSON *m;
-    cJSON_ArrayForEach(m, cJSON_GetObjectItemCaseSensitive(json, "members"))
-    {
+    cJSON_ArrayForEach (m, cJSON_GetObjectItemCaseSensitive(json, "members")) {
         if (cJSON_IsString(m) && m->string)
             find_or_add(d, strtoull(m->string, NULL, 16))->kept =
                 strtoull(m->valuestring, NULL, 16);

@@ -7,8 +7,9 @@
 #include <stdint.h>
 #include "etcd-lite/mvcc.h"
 
-#define LEASE_MIN_TTL 2 /* seconds; shorter grants are raised to it (etcd: 1.5 election timeouts)  \
-                         */
+#define LEASE_MIN_TTL                                                                              \
+    2 /* seconds; shorter grants are raised to it (etcd: 1.5 election timeouts)                    \
+       */
 #define LEASE_MAX_TTL 9000000000
 
 struct lease {

@@ -16,7 +16,8 @@ struct rpc_method {
     /* A message has come (malloc'd, taken). The first is read without being asked for, each further
      * one by rpc_read(). NULL: the client sends no more, or is gone. */
     void (*on_message)(void *userdata, struct rpc *r, char *message, size_t len);
-    /* The client is gone. Not called during or after rpc_finish(); must not call rpc_*. May be NULL. */
+    /* The client is gone. Not called during or after rpc_finish(); must not call rpc_*. May be
+     * NULL. */
     void (*on_gone)(struct rpc *r);
     const void *data; /* for on_message */
 };

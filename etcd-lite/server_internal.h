@@ -13,8 +13,8 @@
 #include "etcd-lite/raft_receive.h"
 #include "etcd-lite/transport.h"
 
-#define PENDING_BUCKETS    4096
-#define MAX_MEMBERS        16
+#define PENDING_BUCKETS 4096
+#define MAX_MEMBERS     16
 
 struct op_queue {
     struct op *head, **tail; /* tail NULL: empty */
@@ -39,8 +39,7 @@ struct server {
     atomic_bool wake_watches, stop_requested, failed, ready, seen_learner;
     pthread_cond_t initial_check_done; /* with inbox_lock */
     atomic_bool initial_check_over;
-    atomic_uint_fast64_t seen_leader, seen_term, seen_index, seen_applied,
-        seen_bytes;
+    atomic_uint_fast64_t seen_leader, seen_term, seen_index, seen_applied, seen_bytes;
 
     struct state state;
     struct watch_hub *watches;
@@ -125,7 +124,8 @@ struct server {
 };
 
 int64_t server_now_ms(void);
-/* Until when a request that comes now is answered: time for two elections (one lasts up to twice its timeout) and 5 s, as with etcd. */
+/* Until when a request that comes now is answered: time for two elections (one lasts up to twice
+ * its timeout) and 5 s, as with etcd. */
 int64_t server_deadline_ms(const struct server *s);
 void op_finish(struct server *s, struct op *op, enum kv_status status);
 void server_fail(struct server *s, const char *what, const char *why); /* data are damaged */

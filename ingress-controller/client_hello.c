@@ -54,7 +54,7 @@ static void read_hello(struct reader hello, char name[CLIENT_HELLO_NAME_MAX])
 {
     number(&hello, 2); /* version */
     for (int i = 0; i < 32; i++)
-        number(&hello, 1); /* random */
+        number(&hello, 1);  /* random */
     read_vector(&hello, 1); /* session */
     read_vector(&hello, 2); /* ciphers */
     read_vector(&hello, 1); /* compressions */

@@ -23,8 +23,7 @@ static cJSON *gateway_addresses(const cJSON *service)
     cleanup_json cJSON *addresses = status_addresses(service);
     cJSON *list = cJSON_CreateArray();
     const cJSON *a;
-    cJSON_ArrayForEach(a, addresses)
-    {
+    cJSON_ArrayForEach (a, addresses) {
         cJSON *e = cJSON_CreateObject();
         json_map_set_str(e, "type", json_str(a, "ip") ? "IPAddress" : "Hostname");
         json_map_set_str(e, "value", json_str_or(a, "ip", json_str_or(a, "hostname", "")));
@@ -98,8 +97,7 @@ static cJSON *gateway_ports(const struct round *r)
 {
     cJSON *ports = cJSON_CreateObject();
     const cJSON *p;
-    cJSON_ArrayForEach(p, json_get(r->gateway.document, "ports"))
-    {
+    cJSON_ArrayForEach (p, json_get(r->gateway.document, "ports")) {
         json_map_set_str(ports, p->string, json_bool(p, "https", false) ? "https" : "http");
     }
     return ports;

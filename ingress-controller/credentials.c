@@ -56,8 +56,9 @@ bool credentials_users(const cJSON *secret, bool map, struct buf *out, struct er
     if (!map)
         return decode(secret, "auth", out, err);
     const cJSON *entry;
-    cJSON_ArrayForEach(entry,
-                       json_get(secret, "data")) if (!add_user(entry, out, err)) return false;
+    cJSON_ArrayForEach (entry, json_get(secret, "data"))
+        if (!add_user(entry, out, err))
+            return false;
     if (!out->len)
         error_setf(err, "it has no users");
     return out->len > 0;
@@ -92,8 +93,7 @@ cJSON *credentials_headers(const cJSON *config_map, struct error **err)
 {
     cJSON *headers = cJSON_CreateObject();
     const cJSON *h;
-    cJSON_ArrayForEach(h, json_get(config_map, "data"))
-    {
+    cJSON_ArrayForEach (h, json_get(config_map, "data")) {
         const char *value = cJSON_IsString(h) ? h->valuestring : "\n";
         if (!http_header_settable(h->string, value)) {
             error_setf(err, "%.100s can't be set, or its value is not one line", h->string);
@@ -176,10 +176,10 @@ static void resolve_reference(const struct lookup *l, struct ingress *i, const c
 static void check_headers(struct ingress *i, const cJSON *allowed)
 {
     const cJSON *h, *a;
-    cJSON_ArrayForEach(h, json_get(i->settings.document, "headers"))
-    {
+    cJSON_ArrayForEach (h, json_get(i->settings.document, "headers")) {
         bool found = !cJSON_GetArraySize(allowed);
-        cJSON_ArrayForEach(a, allowed) found |= !strcasecmp(a->valuestring, h->string);
+        cJSON_ArrayForEach (a, allowed)
+            found |= !strcasecmp(a->valuestring, h->string);
         if (!found && !i->settings.closed)
             i->settings.closed = mem_printf(
                 "custom-headers: global-allowed-response-headers does not have %.100s", h->string);
@@ -295,8 +295,9 @@ cJSON *credentials_headers_of(struct credentials *c, const char *key, struct err
 static bool still_named(const struct credentials *c, const char *path)
 {
     const cJSON *known;
-    cJSON_ArrayForEach(known,
-                       c->known) if (!strcmp(json_str_or(known, "value", ""), path)) return true;
+    cJSON_ArrayForEach (known, c->known)
+        if (!strcmp(json_str_or(known, "value", ""), path))
+            return true;
     return false;
 }
 

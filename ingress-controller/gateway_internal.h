@@ -19,7 +19,7 @@ struct listener {
 };
 struct gateway {
     const cJSON *object;
-    bool refused; /* parameters that are not understood */
+    bool refused;              /* parameters that are not understood */
     bool address_unsupported;  /* spec.addresses asks for what cannot be given here */
     const char *asked_address; /* the last that it names; NULL: any will do */
     int asked_count;

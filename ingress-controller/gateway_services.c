@@ -42,8 +42,7 @@ cJSON *gateway_services_read(const struct kube_object_list *services,
     for (size_t i = 0; i < services->count; i++) {
         const cJSON *service = services->items[i]->json, *p;
         cJSON *own = cJSON_CreateObject(), *ports = cJSON_AddObjectToObject(own, "ports");
-        cJSON_ArrayForEach(p, json_path(service, "spec.ports"))
-        {
+        cJSON_ArrayForEach (p, json_path(service, "spec.ports")) {
             char port[12];
             snprintf(port, sizeof port, "%d", (int)json_int(p, "port", 0));
             if (in_range(json_int(p, "targetPort", 0)))
@@ -60,8 +59,7 @@ cJSON *gateway_services_read(const struct kube_object_list *services,
 static bool has_target(const cJSON *ports, int64_t target)
 {
     const cJSON *p;
-    cJSON_ArrayForEach(p, ports)
-    {
+    cJSON_ArrayForEach (p, ports) {
         if (json_int(p, "targetPort", 0) == target)
             return true;
     }
@@ -88,8 +86,7 @@ static cJSON *make_port(int64_t port, const cJSON *existing, const struct kube_o
                         const cJSON *others)
 {
     const cJSON *p, *own = json_path(existing, "spec.ports");
-    cJSON_ArrayForEach(p, own)
-    {
+    cJSON_ArrayForEach (p, own) {
         int64_t target = json_int(p, "targetPort", 0);
         if (json_int(p, "port", 0) == port && in_range(target) &&
             !taken(all, existing, target, true))
@@ -115,8 +112,7 @@ static cJSON *make_ports(const cJSON *wanted, const cJSON *existing,
 {
     cJSON *ports = cJSON_CreateArray();
     const cJSON *w;
-    cJSON_ArrayForEach(w, json_get(wanted, "ports"))
-    {
+    cJSON_ArrayForEach (w, json_get(wanted, "ports")) {
         cJSON *port = make_port(json_number_int(w), existing, all, ports);
         if (!port) {
             cJSON_Delete(ports);
@@ -131,8 +127,7 @@ static void take_over(cJSON *metadata, const char *field, const cJSON *from)
 {
     const cJSON *m;
     cJSON *to = json_ensure_object(metadata, field);
-    cJSON_ArrayForEach(m, json_get(from, field))
-    {
+    cJSON_ArrayForEach (m, json_get(from, field)) {
         if (cJSON_IsString(m))
             json_map_set_str(to, m->string, m->valuestring);
     }
@@ -179,8 +174,7 @@ static bool has_all(const cJSON *has, const cJSON *should)
     const cJSON *m;
     if (!cJSON_IsObject(should))
         return json_equal(has, should);
-    cJSON_ArrayForEach(m, should)
-    {
+    cJSON_ArrayForEach (m, should) {
         const cJSON *h = json_get(has, m->string);
         if (!h || !has_all(h, m))
             return false;
@@ -223,8 +217,7 @@ enum gateway_services gateway_services_write(struct kube_client *client, const c
                                              const struct kube_object_list *all, const cJSON *like)
 {
     const cJSON *w;
-    cJSON_ArrayForEach(w, wanted)
-    {
+    cJSON_ArrayForEach (w, wanted) {
         enum gateway_services done = write_one(client, ns, w, all, like);
         if (done != GATEWAY_SERVICES_COMPLETE)
             return done;

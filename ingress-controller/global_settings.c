@@ -78,7 +78,8 @@ static bool flag_is_on(const cJSON *values, const char *name)
 }
 
 /* NULL where there is none, or a wrong one, of which it warns. */
-static cJSON *read_value(const cJSON *values, const char *name, const struct value_form *form, struct buf *warnings)
+static cJSON *read_value(const cJSON *values, const char *name, const struct value_form *form,
+                         struct buf *warnings)
 {
     const char *text = json_map_str(values, name);
     if (!text || !*text)
@@ -86,7 +87,8 @@ static cJSON *read_value(const cJSON *values, const char *name, const struct val
     cJSON *value = annotation_value(form, text);
     char wanted[160];
     if (!value)
-        buf_printf(warnings, "%s: \"%.100s\" is not %s and has no effect\n", name, text, value_form_text(form, wanted, sizeof(wanted)));
+        buf_printf(warnings, "%s: \"%.100s\" is not %s and has no effect\n", name, text,
+                   value_form_text(form, wanted, sizeof(wanted)));
     return value;
 }
 
@@ -106,7 +108,8 @@ static cJSON *read_data(const cJSON *values, struct buf *warnings)
 static void add_directives(struct buf *http, const cJSON *values, struct buf *warnings)
 {
     for (size_t i = 0; i < ARRAY_LEN(directives); i++) {
-        cleanup_json cJSON *value = read_value(values, directives[i].name, &directives[i].form, warnings);
+        cleanup_json cJSON *value =
+            read_value(values, directives[i].name, &directives[i].form, warnings);
         if (cJSON_IsNumber(value))
             buf_printf(http, "%s %lld;\n", directives[i].directive, (long long)value->valuedouble);
         else if (value)
@@ -216,8 +219,7 @@ static void add_resolver(struct buf *http, const char *resolv_conf)
 static void warn_of_unknown(const cJSON *values, struct buf *warnings)
 {
     const cJSON *v;
-    cJSON_ArrayForEach(v, values)
-    {
+    cJSON_ArrayForEach (v, values) {
         bool known = ingress_setting_known(v->string);
         for (size_t i = 0; i < ARRAY_LEN(data); i++)
             known |= !strcmp(data[i].name, v->string);

@@ -65,8 +65,7 @@ static cJSON *read_modifier(const cJSON *filter, struct error **err)
     const cJSON *e;
     for (size_t k = 0; k < ARRAY_LEN(kinds); k++) {
         cJSON *list = cJSON_AddArrayToObject(out, kinds[k]);
-        cJSON_ArrayForEach(e, json_get(filter, kinds[k]))
-        {
+        cJSON_ArrayForEach (e, json_get(filter, kinds[k])) {
             const char *name = json_str_or(e, "name", ""), *value = json_str_or(e, "value", "");
             if (!http_token_valid(name) || framing(name) || !http_text_valid(value)) {
                 http_rule_refuse(err, "changing a header", name);
@@ -79,8 +78,7 @@ static cJSON *read_modifier(const cJSON *filter, struct error **err)
         }
     }
     cJSON *list = cJSON_AddArrayToObject(out, "remove");
-    cJSON_ArrayForEach(e, json_get(filter, "remove"))
-    {
+    cJSON_ArrayForEach (e, json_get(filter, "remove")) {
         if (!cJSON_IsString(e) || !http_token_valid(e->valuestring) || framing(e->valuestring)) {
             http_rule_refuse(err, "removing a header", cJSON_IsString(e) ? e->valuestring : "");
             return NULL;
@@ -198,8 +196,7 @@ static bool read_names(const cJSON *list, cJSON *to, const char *key, const char
 {
     cleanup_buf struct buf text = {0};
     const cJSON *e;
-    cJSON_ArrayForEach(e, list)
-    {
+    cJSON_ArrayForEach (e, list) {
         const char *name = cJSON_IsString(e) ? e->valuestring : "";
         if (!http_token_valid(name))
             return http_rule_refuse(err, "CORS with the name", name);
@@ -216,8 +213,7 @@ static bool read_cors(const cJSON *filter, cJSON *out, struct error **err)
     cJSON *origins = cJSON_AddArrayToObject(out, "origins");
     const cJSON *e;
     int64_t age = json_int(filter, "maxAge", 5);
-    cJSON_ArrayForEach(e, json_get(filter, "allowOrigins"))
-    {
+    cJSON_ArrayForEach (e, json_get(filter, "allowOrigins")) {
         const char *origin = cJSON_IsString(e) ? e->valuestring : "";
         if (!*origin || !http_text_valid(origin) || strchr(origin, ' '))
             return http_rule_refuse(err, "an origin", origin);
@@ -281,8 +277,7 @@ bool http_filters_read(const cJSON *filters, const char *ns, const struct http_r
                        cJSON *to, struct http_rule *out, struct error **err)
 {
     const cJSON *f;
-    cJSON_ArrayForEach(f, filters)
-    {
+    cJSON_ArrayForEach (f, filters) {
         if (!read_filter(f, ns, lookup, to, out, err))
             return false;
     }

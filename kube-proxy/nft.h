@@ -3,8 +3,8 @@
 #include <stdbool.h>
 #include "common/error.h"
 
-/* A packet's protocol within the key of a set that has ranges. For `meta l4proto` nftables 1.0.6 asks
- * there for a byte swap of one byte, which newer kernels refuse. */
+/* A packet's protocol within the key of a set that has ranges. For `meta l4proto` nftables 1.0.6
+ * asks there for a byte swap of one byte, which newer kernels refuse. */
 #define NFT_PROTOCOL_IN_RANGES "ct protocol"
 
 struct nft;

@@ -67,8 +67,7 @@ void node_routes_add(struct route_list *l, int family, const cJSON *const *nodes
             node_address(nodes[i], "InternalIP", family, &own);
             continue;
         }
-        cJSON_ArrayForEach(cidr, cidrs)
-        {
+        cJSON_ArrayForEach (cidr, cidrs) {
             if (cJSON_IsString(cidr))
                 route_to_pods(l, family, nodes[i], cidr->valuestring, pods);
         }

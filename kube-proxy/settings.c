@@ -137,8 +137,7 @@ size_t settings_families(const struct settings *s, int families[2])
 bool node_address(const cJSON *node, const char *type, int family, struct address *out)
 {
     const cJSON *address;
-    cJSON_ArrayForEach(address, json_path(node, "status.addresses"))
-    {
+    cJSON_ArrayForEach (address, json_path(node, "status.addresses")) {
         if (strcmp(json_str_or(address, "type", ""), type) == 0 &&
             address_parse(json_str(address, "address"), out) && out->family == family)
             return true;
@@ -209,8 +208,7 @@ static char *range_text(struct cidr_range r)
 static struct cidr_range node_range(const cJSON *node, int family)
 {
     const cJSON *cidr;
-    cJSON_ArrayForEach(cidr, json_path(node, "spec.podCIDRs"))
-    {
+    cJSON_ArrayForEach (cidr, json_path(node, "spec.podCIDRs")) {
         struct cidr_range r = cJSON_IsString(cidr) ? settings_range(cidr->valuestring, family)
                                                    : (struct cidr_range){0};
         if (r.prefix)

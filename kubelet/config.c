@@ -134,8 +134,7 @@ static bool join(const cJSON *v, const struct field *f, struct buf *out, struct 
 {
     const cJSON *m;
     bool map = f->kind != LIST;
-    cJSON_ArrayForEach(m, v)
-    {
+    cJSON_ArrayForEach (m, v) {
         if (!cJSON_IsString(m)) {
             wrong_type(m, f->path, "string", err);
             return false;
@@ -159,8 +158,7 @@ static bool whole_number(const cJSON *v, enum kind kind)
 static bool join_taints(const cJSON *v, const struct field *f, struct buf *out, struct error **err)
 {
     const cJSON *e;
-    cJSON_ArrayForEach(e, v)
-    {
+    cJSON_ArrayForEach (e, v) {
         const char *key = json_str_or(e, "key", ""), *value = json_str_or(e, "value", "");
         const char *effect = json_str_or(e, "effect", "");
         if (!*key || !*effect || strpbrk(key, "=:,") || strpbrk(value, "=:,")) {
@@ -176,8 +174,7 @@ static bool join_priorities(const cJSON *v, const struct field *f, struct buf *o
                             struct error **err)
 {
     const cJSON *e;
-    cJSON_ArrayForEach(e, v)
-    {
+    cJSON_ArrayForEach (e, v) {
         const cJSON *priority = json_get(e, "priority"),
                     *seconds = json_get(e, "shutdownGracePeriodSeconds");
         if (!whole_number(priority, INT32) || !whole_number(seconds, INT64)) {
@@ -195,9 +192,9 @@ static bool join_priorities(const cJSON *v, const struct field *f, struct buf *o
 static bool to_text(const cJSON *v, const struct field *f, struct buf *out, struct error **err)
 {
     int64_t ms;
-    bool fits = f->kind == TEXT || f->kind == DURATION     ? cJSON_IsString(v)
-                : f->kind == INT32 || f->kind == INT64     ? whole_number(v, f->kind)
-                : f->kind == TRUTH                         ? cJSON_IsBool(v)
+    bool fits = f->kind == TEXT || f->kind == DURATION ? cJSON_IsString(v)
+                : f->kind == INT32 || f->kind == INT64 ? whole_number(v, f->kind)
+                : f->kind == TRUTH                     ? cJSON_IsBool(v)
                 : f->kind == LIST || f->kind == PRIORITIES || f->kind == TAINTS ? cJSON_IsArray(v)
                                                                                 : cJSON_IsObject(v);
     if (!fits) {
@@ -263,21 +260,26 @@ static void add_to(struct buf *list, const char *before, const char *name, const
     buf_printf(list, "%s%s%s%s", list->len ? ", " : "", before, name, after);
 }
 
-/* A field that says nothing, or what this kubelet does anyway: {"cacheTTL": "0s", "enabled": true}. */
+/* A field that says nothing, or what this kubelet does anyway: {"cacheTTL": "0s", "enabled": true}.
+ */
 static bool asks_for_nothing(const cJSON *v, const char *path)
 {
-    static const char *const done[][2] = {{"authentication.webhook.enabled", "true"}, {"authorization.mode", "\"Webhook\""},
-                                          {"cgroupsPerQOS", "true"}, {"enableControllerAttachDetach", "true"},
-                                          {"enableServer", "true"}, {"failSwapOn", "false"}, {"rotateCertificates", "true"}};
+    static const char *const done[][2] = {{"authentication.webhook.enabled", "true"},
+                                          {"authorization.mode", "\"Webhook\""},
+                                          {"cgroupsPerQOS", "true"},
+                                          {"enableControllerAttachDetach", "true"},
+                                          {"enableServer", "true"},
+                                          {"failSwapOn", "false"},
+                                          {"rotateCertificates", "true"}};
     const cJSON *m;
     int64_t ms;
-    if (cJSON_IsString(v) && (!*v->valuestring || (component_parse_duration(v->valuestring, &ms) && ms == 0)))
+    if (cJSON_IsString(v) &&
+        (!*v->valuestring || (component_parse_duration(v->valuestring, &ms) && ms == 0)))
         return true;
     if (cJSON_IsNull(v) || (cJSON_IsNumber(v) && v->valuedouble == 0))
         return true;
     if (cJSON_IsObject(v) || cJSON_IsArray(v)) {
-        cJSON_ArrayForEach(m, v)
-        {
+        cJSON_ArrayForEach (m, v) {
             cleanup_free char *inner = mem_printf("%s.%s", path, m->string ? m->string : "");
             if (!asks_for_nothing(m, inner))
                 return false;
@@ -303,8 +305,7 @@ static bool visit_members(const struct visit *x, const cJSON *object, const char
                           struct error **err)
 {
     const cJSON *m;
-    cJSON_ArrayForEach(m, object)
-    {
+    cJSON_ArrayForEach (m, object) {
         cleanup_free char *path = mem_printf("%s%s", prefix, m->string);
         cleanup_free char *word = mem_printf(" %s ", path), *inner = mem_printf("%s.", path);
         const struct field *f = fields, *end = fields + ARRAY_LEN(fields);

@@ -35,11 +35,12 @@ struct kubelet {
     char *image_dir;                /* on the runtime's file system of images; NULL: not known */
     char *allowed_sysctls;          /* "kernel.msg*,...", or NULL */
     struct credential_providers *credential_providers; /* NULL: none */
-    struct rates *rates;            /* of processor time; NULL: not kept */
+    struct rates *rates;                               /* of processor time; NULL: not kept */
 
-    struct node_agent *agent; /* NULL until it runs */
+    struct node_agent *agent;                                 /* NULL until it runs */
     struct kube_object *(*node_object)(struct node_agent *a); /* a reference; NULL: not known yet */
-    struct driver_stats *driver_stats; /* what CSI drivers said of their volumes; NULL: never asked */
+    struct driver_stats
+        *driver_stats; /* what CSI drivers said of their volumes; NULL: never asked */
 
     /* --- the pods; guarded by lock --- */
     pthread_mutex_t lock;
@@ -47,7 +48,7 @@ struct kubelet {
     size_t pod_count;
     atomic_bool stopping;
     atomic_bool shutting_down; /* the node goes off: no pod starts, and it is not ready */
-    atomic_uint pressure; /* what the node is under: PRESSURE_ bits */
+    atomic_uint pressure;      /* what the node is under: PRESSURE_ bits */
     atomic_bool strict_groups; /* the runtime knows the policy of supplemental groups */
 
     /* --- the runtime's condition, as last asked --- */
@@ -56,5 +57,5 @@ struct kubelet {
 };
 
 /* An event about a pod, or (object NULL) about this node. */
-void kubelet_event(struct kubelet *k, const cJSON *object, const char *field_path, const char *type, const char *reason,
-                   const char *fmt, ...) __attribute__((format(printf, 6, 7)));
+void kubelet_event(struct kubelet *k, const cJSON *object, const char *field_path, const char *type,
+                   const char *reason, const char *fmt, ...) __attribute__((format(printf, 6, 7)));

@@ -1,5 +1,6 @@
-/* Threads that run short jobs, and timers. Threads come when there is work and go when there is none, so an
- * idle kubelet has hardly any. Jobs may block (a call to the runtime): up to max_threads at once. */
+/* Threads that run short jobs, and timers. Threads come when there is work and go when there is
+ * none, so an idle kubelet has hardly any. Jobs may block (a call to the runtime): up to
+ * max_threads at once. */
 #pragma once
 #include <stdint.h>
 
@@ -10,6 +11,6 @@ void pool_run(struct pool *p, void (*fn)(void *arg), void *arg);
 void pool_run_after(struct pool *p, int64_t delay_ms, void (*fn)(void *arg), void *arg);
 /* No further job starts; waits for those that run. */
 void pool_stop(struct pool *p);
-/* After pool_stop. What is left, timers too, is called on this thread to let go of what it holds: it must look whether it
- * is still wanted. */
+/* After pool_stop. What is left, timers too, is called on this thread to let go of what it holds:
+ * it must look whether it is still wanted. */
 void pool_free(struct pool *p);

@@ -21,11 +21,13 @@ static void read_all(struct budgets *out)
     out->items = mem_alloc(all.count * sizeof(*out->items));
     for (size_t i = 0; i < all.count; i++) {
         const cJSON *o = all.items[i]->json;
-        struct label_selector *selector = label_selector_from_json(json_path(o, "spec.selector"), NULL);
+        struct label_selector *selector =
+            label_selector_from_json(json_path(o, "spec.selector"), NULL);
         if (selector)
-            out->items[out->count++] = (struct budget){.object = kube_object_ref(all.items[i]),
-                                                       .selector = selector,
-                                                       .allowed = json_int(o, "status.disruptionsAllowed", 0)};
+            out->items[out->count++] =
+                (struct budget){.object = kube_object_ref(all.items[i]),
+                                .selector = selector,
+                                .allowed = json_int(o, "status.disruptionsAllowed", 0)};
     }
 }
 
@@ -39,7 +41,8 @@ void budgets_clear(struct budgets *b)
     *b = (struct budgets){0};
 }
 
-void budgets_mark_violations(struct budgets *b, struct pod_info *const *pods, size_t count, bool *violates)
+void budgets_mark_violations(struct budgets *b, struct pod_info *const *pods, size_t count,
+                             bool *violates)
 {
     if (!b->read)
         read_all(b);
@@ -51,7 +54,8 @@ void budgets_mark_violations(struct budgets *b, struct pod_info *const *pods, si
             /* One that is disrupted already was taken out of what is allowed. */
             if (strcmp(pods[n]->ns, budget->object->ns) != 0 ||
                 !label_selector_matches(budget->selector, pods[n]->labels) ||
-                json_map_str(json_path(budget->object->json, "status.disruptedPods"), pods[n]->name))
+                json_map_str(json_path(budget->object->json, "status.disruptedPods"),
+                             pods[n]->name))
                 continue;
             if (left-- <= 0)
                 violates[n] = true;

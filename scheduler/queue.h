@@ -1,8 +1,8 @@
 /* Pods that want a node, in three parts:
  *   active         ready to be tried; highest priority first, then the longest waiting
- *   backoff        failed lately; ready after 1 s, 2 s, 4 s, ... 10 s, or when there is nothing else to do
- *   unschedulable  no node fits; moved on when something happens that could help, or after five minutes
- * Nothing polls: queue_pop() sleeps until the next pod is due. Thread-safe. */
+ *   backoff        failed lately; ready after 1 s, 2 s, 4 s, ... 10 s, or when there is nothing
+ * else to do unschedulable  no node fits; moved on when something happens that could help, or after
+ * five minutes Nothing polls: queue_pop() sleeps until the next pod is due. Thread-safe. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,7 +19,7 @@ enum cluster_event {
     EVENT_POD_LABEL = 64, /* labels of a pod on a node */
     EVENT_POD_DELETE = 128,
     EVENT_POD_SCALE_DOWN = 256,
-    EVENT_VOLUME = 512, /* a volume, a claim or a storage class */
+    EVENT_VOLUME = 512,  /* a volume, a claim or a storage class */
     EVENT_DEVICE = 1024, /* a ResourceClaim, a ResourceSlice or a DeviceClass */
     EVENT_ALL = 0xffff,
 };
@@ -51,8 +51,8 @@ void queue_free(struct queue *q);
 /* Adds a pod, or takes a new version of one that is in the queue. */
 void queue_set(struct queue *q, struct pod_info *p);
 void queue_remove(struct queue *q, const char *uid);
-/* The next pod, which is then in flight; NULL when the queue was closed. Ends with one of queue_done() and
- * queue_retry(). */
+/* The next pod, which is then in flight; NULL when the queue was closed. Ends with one of
+ * queue_done() and queue_retry(). */
 struct queued_pod *queue_pop(struct queue *q);
 void queue_done(struct queue *q, struct queued_pod *qp);
 /* It did not get a node. events: what may help; 0: an error, tried again after its back-off. */

@@ -22,8 +22,9 @@ void resources_max(struct resources *r, const struct resources *other);
 int64_t resources_scalar(const struct resources *r, const char *name);
 void resources_clear(struct resources *r);
 
-/* What a pod asks for: the sum of its containers or the peak of its init phase, with sidecars, pod-level
- * requests and overhead. nonzero: containers that ask for no cpu or memory count as 100m and 200Mi, as
- * scoring wants it.
- * https://kubernetes.io/docs/concepts/workloads/pods/init-containers/#resource-sharing-within-containers */
+/* What a pod asks for: the sum of its containers or the peak of its init phase, with sidecars,
+ * pod-level requests and overhead. nonzero: containers that ask for no cpu or memory count as 100m
+ * and 200Mi, as scoring wants it.
+ * https://kubernetes.io/docs/concepts/workloads/pods/init-containers/#resource-sharing-within-containers
+ */
 void resources_of_pod(struct resources *r, const cJSON *spec, int nonzero);

@@ -1,4 +1,5 @@
-/* The scheduler as a whole: watches pods and nodes, and binds pods to nodes while it is told to run. */
+/* The scheduler as a whole: watches pods and nodes, and binds pods to nodes while it is told to
+ * run. */
 #pragma once
 #include <stdbool.h>
 #include "common/kube_client.h"

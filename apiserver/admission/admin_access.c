@@ -26,8 +26,7 @@ static void check_list(struct admission_request *a, const char *path, const char
     if (json_equal(list, json_path(a->old, path)))
         return;
     int i = 0;
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         if (json_bool(item, flag, false) && !namespace_allows(a))
             field_forbidden(e, PATH_CHILD(PATH_INDEX(PATH_ROOT(path), i), "adminAccess"),
                             "admin access to devices requires the `" ADMIN_LABEL

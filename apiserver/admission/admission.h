@@ -1,8 +1,9 @@
-/* Admission: a write is first completed or changed, then judged, by one plug-in after the other, before anything is
- * stored. https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
+/* Admission: a write is first completed or changed, then judged, by one plug-in after the other,
+ * before anything is stored.
+ * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
  *
- * Built-in checks, webhooks and policies all are steps of the same chain (chain.c has their order): each may have
- * a part that changes the object and one that judges what came out of it. */
+ * Built-in checks, webhooks and policies all are steps of the same chain (chain.c has their order):
+ * each may have a part that changes the object and one that judges what came out of it. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -21,21 +22,23 @@ enum admission_operation {
 /* What somebody wants to write (Kubernetes' admission attributes). No string is NULL. */
 struct admission_request {
     enum admission_operation operation;
-    const struct resource *r;       /* as the client named it */
-    const char *ns, *name, *sub;    /* "" when absent: ns of what belongs to no namespace, name while the server has not
-                                     * chosen it */
-    const struct schema_type *type; /* of object and old: a Pod, a Binding, a Scale, PodExecOptions, ... */
-    cJSON *object;                  /* NULL on delete; changed in place, so that it stays where it is */
-    const cJSON *old;               /* NULL on create and connect */
+    const struct resource *r;    /* as the client named it */
+    const char *ns, *name, *sub; /* "" when absent: ns of what belongs to no namespace, name while
+                                  * the server has not chosen it */
+    const struct schema_type
+        *type;        /* of object and old: a Pod, a Binding, a Scale, PodExecOptions, ... */
+    cJSON *object;    /* NULL on delete; changed in place, so that it stays where it is */
+    const cJSON *old; /* NULL on create and connect */
     bool dry_run;
     const struct api_user *user;
     struct storage *storage;
 
-    /* For who changes the object as somebody outside told him to: all that came before looks at it once more. */
+    /* For who changes the object as somebody outside told him to: all that came before looks at it
+     * once more. */
     bool changed;
-    bool again; /* that second time */
+    bool again;                    /* that second time */
     struct webhook_rounds *rounds; /* what webhooks remember from the first time */
-    cJSON *reinvoked;              /* names of the policies' invocations that want a second time, or NULL */
+    cJSON *reinvoked; /* names of the policies' invocations that want a second time, or NULL */
 
     char *object_name;   /* a new object's; name points to it */
     struct stored *home; /* the namespace, once somebody has looked at it; held */
@@ -44,7 +47,7 @@ struct admission_request {
     void (*warn)(void *ctx, const char *text);
     void (*annotate)(void *ctx, const char *key, const char *value); /* for the audit log */
     int64_t (*deadline_ms)(void *ctx); /* monotonic: when the client must have his answer */
-    void *ctx; /* of these */
+    void *ctx;                         /* of these */
 };
 void admission_clear(struct admission_request *a);
 #define cleanup_admission __attribute__((cleanup(admission_clear)))
@@ -58,7 +61,8 @@ bool admission_validate(struct admission_request *a, struct error **err);
 /* Is it one of these, joined by commas? "pods", "pods/status", "leases.coordination.k8s.io". A star
  * stands for any resource; after a slash, for any subresource or none. */
 bool admission_concerns(const struct admission_request *a, const char *resources);
-/* The namespace of what is written; borrowed. NULL: it belongs to none, or there is no such namespace. */
+/* The namespace of what is written; borrowed. NULL: it belongs to none, or there is no such
+ * namespace. */
 const struct stored *admission_home(struct admission_request *a);
 /* CreateOptions, UpdateOptions or DeleteOptions as they were given; borrowed. NULL on connect. */
 const cJSON *admission_options(struct admission_request *a);
@@ -73,7 +77,8 @@ bool admission_each(struct storage *storage, const char *group, const char *plur
                     bool (*fn)(void *ctx, const cJSON *object), void *ctx);
 
 /* --- what others than the chain need of plug-ins --- */
-/* NamespaceLifecycle once more, as the store has the namespace now: it changed since admission_mutate(). */
+/* NamespaceLifecycle once more, as the store has the namespace now: it changed since
+ * admission_mutate(). */
 bool namespace_lifecycle_recheck(struct admission_request *a, struct error **err);
 /* Makes the classes that every cluster has. */
 bool priority_bootstrap(struct storage *storage, struct error **err);

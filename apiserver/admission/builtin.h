@@ -29,7 +29,8 @@ admission_step storage_object_protection_mutate;
 /* Claims grow when they are bound and their class allows it. */
 admission_step claim_resize_validate;
 /* Who may approve or sign for a signer, and that nobody asks for the rights of all. */
-admission_step certificate_approval_validate, certificate_signing_validate, certificate_subject_validate;
+admission_step certificate_approval_validate, certificate_signing_validate,
+    certificate_subject_validate;
 /* Expressions in CEL (policy.h). */
 admission_step mutating_policies_mutate, validating_policies_validate;
 /* Who writes a policy or a binding must be allowed to read its parameters. */

@@ -86,7 +86,8 @@ bool admission_mutate(struct admission_request *a, struct error **err)
 
 bool admission_validate(struct admission_request *a, struct error **err)
 {
-    if (!policy_params_authorize(a, err) || !admin_access_authorize(a, err)) /* no plug-ins: they cannot be disabled */
+    if (!policy_params_authorize(a, err) ||
+        !admin_access_authorize(a, err)) /* no plug-ins: they cannot be disabled */
         return false;
     for (size_t i = 0; i < ARRAY_LEN(chain); i++)
         if (chain[i].validate && plugin_applies(&chain[i], a) && !chain[i].validate(a, err))

@@ -71,8 +71,7 @@ bool event_rate_limit_configure(const cJSON *configuration, struct error **err)
 {
     const cJSON *list = json_get(configuration, "limits"), *l;
     rates.limits = mem_alloc(sizeof *rates.limits * ((size_t)cJSON_GetArraySize(list) + 1));
-    cJSON_ArrayForEach(l, list)
-    {
+    cJSON_ArrayForEach (l, list) {
         if (!parse_limit(l, rates.count, &rates.limits[rates.count], err))
             return false;
         rates.count++;

@@ -1,5 +1,5 @@
-/* What admission makes of all objects of a resource (webhook configurations, say), made anew when they have changed. Who asks while
- * there are none pays nothing for it. */
+/* What admission makes of all objects of a resource (webhook configurations, say), made anew when
+ * they have changed. Who asks while there are none pays nothing for it. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <pthread.h>

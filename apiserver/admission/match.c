@@ -41,8 +41,7 @@ static void read_rule(const cJSON *rule, struct match_rule *out)
                  : !strcmp(scope, "Namespaced") ? SCOPE_NAMESPACED
                                                 : SCOPE_ANY,
     };
-    cJSON_ArrayForEach(o, json_get(rule, "operations"))
-    {
+    cJSON_ArrayForEach (o, json_get(rule, "operations")) {
         if (cJSON_IsString(o))
             out->operations |= operation_of(o->valuestring);
     }
@@ -63,7 +62,8 @@ static struct match_rules read_rules(const cJSON *list)
     const cJSON *rule;
     struct match_rules rules = {
         .items = mem_alloc(sizeof *rules.items * ((size_t)cJSON_GetArraySize(list) + 1))};
-    cJSON_ArrayForEach(rule, list) read_rule(rule, &rules.items[rules.count++]);
+    cJSON_ArrayForEach (rule, list)
+        read_rule(rule, &rules.items[rules.count++]);
     return rules;
 }
 
@@ -115,8 +115,7 @@ static bool has_name_or_wildcard(const cJSON *names, const char *name)
 static bool names_resource(const cJSON *resources, const char *plural, const char *sub)
 {
     const cJSON *r;
-    cJSON_ArrayForEach(r, resources)
-    {
+    cJSON_ArrayForEach (r, resources) {
         const char *text = cJSON_IsString(r) ? r->valuestring : "";
         size_t n = strcspn(text, "/");
         const char *named = text[n] ? text + n + 1 : "";

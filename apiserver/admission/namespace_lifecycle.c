@@ -21,8 +21,8 @@ static void error_terminating(const struct admission_request *a, struct error **
     (*err)->details = api_error_details(a->r, admission_object_name(a), causes);
 }
 
-/* As the cache has the namespace, which is as good as the newest when the object is then created with a->home as its
- * witness; fresh: as the store has it. */
+/* As the cache has the namespace, which is as good as the newest when the object is then created
+ * with a->home as its witness; fresh: as the store has it. */
 static bool check_namespace_active(struct admission_request *a, bool fresh, struct error **err)
 {
     struct stored *s = (fresh ? storage_get : storage_seen)(

@@ -14,7 +14,8 @@
 
 #define MIRROR_POD_ANNOTATION "kubernetes.io/config.mirror"
 
-static bool refuse(struct admission_request *a, const char *name, char *why_taken, struct error **err)
+static bool refuse(struct admission_request *a, const char *name, char *why_taken,
+                   struct error **err)
 {
     api_error_forbidden(err, a->r, name, why_taken);
     free(why_taken);
@@ -48,7 +49,8 @@ static bool check_pods_node(struct admission_request *a, const char *node, const
 }
 
 /* What is wrong with the owner of a mirror pod; NULL when it is the node. */
-static char *check_owner(struct admission_request *a, const char *node, const cJSON *pod, struct error **err)
+static char *check_owner(struct admission_request *a, const char *node, const cJSON *pod,
+                         struct error **err)
 {
     const cJSON *owners = json_path(pod, "metadata.ownerReferences"), *owner;
     if (cJSON_GetArraySize(owners) > 1)
@@ -169,8 +171,10 @@ static bool label_is_forbidden(const char *key)
         "kubernetes.io/os,kubernetes.io/arch,beta.kubernetes.io/os,beta.kubernetes.io/arch";
     const char *slash = strchr(key, '/');
     cleanup_free char *domain = mem_strndup(key, slash ? (size_t)(slash - key) : 0);
-    bool kubernetes = name_is_or_below(domain, "kubernetes.io") || name_is_or_below(domain, "k8s.io");
-    return kubernetes && !one_of(key, for_kubelets) && !name_is_or_below(domain, "kubelet.kubernetes.io") &&
+    bool kubernetes =
+        name_is_or_below(domain, "kubernetes.io") || name_is_or_below(domain, "k8s.io");
+    return kubernetes && !one_of(key, for_kubelets) &&
+           !name_is_or_below(domain, "kubelet.kubernetes.io") &&
            !name_is_or_below(domain, "node.kubernetes.io");
 }
 
@@ -184,13 +188,11 @@ static void add_forbidden(struct buf *b, const char *key)
 static void forbidden_labels(const cJSON *labels, const cJSON *old, struct buf *out)
 {
     const cJSON *l;
-    cJSON_ArrayForEach(l, labels)
-    {
+    cJSON_ArrayForEach (l, labels) {
         if (!json_equal(l, json_get(old, l->string)))
             add_forbidden(out, l->string);
     }
-    cJSON_ArrayForEach(l, old)
-    {
+    cJSON_ArrayForEach (l, old) {
         if (!json_get(labels, l->string))
             add_forbidden(out, l->string);
     }

@@ -11,8 +11,7 @@ static const char *const container_lists[] = {"initContainers", "containers",
 static const cJSON *container_named(const cJSON *list, const char *name)
 {
     const cJSON *c;
-    cJSON_ArrayForEach(c, list)
-    {
+    cJSON_ArrayForEach (c, list) {
         if (!strcmp(json_str_or(c, "name", ""), name))
             return c;
     }
@@ -29,16 +28,14 @@ bool always_pull_images_mutate(struct admission_request *a, struct error **err)
     for (size_t i = 0; i < ARRAY_LEN(container_lists); i++) {
         cJSON *c;
         const cJSON *before = json_get(json_get(old, "spec"), container_lists[i]);
-        cJSON_ArrayForEach(c, json_get(json_get(pod, "spec"), container_lists[i]))
-        {
+        cJSON_ArrayForEach (c, json_get(json_get(pod, "spec"), container_lists[i])) {
             const cJSON *was = old ? container_named(before, json_str_or(c, "name", "")) : NULL;
             if (!was || strcmp(json_str_or(was, "image", ""), json_str_or(c, "image", "")) != 0)
                 json_map_set_str(c, "imagePullPolicy", "Always");
         }
     }
     cJSON *volume, *volumes = old ? NULL : json_path(pod, "spec.volumes");
-    cJSON_ArrayForEach(volume, volumes)
-    {
+    cJSON_ArrayForEach (volume, volumes) {
         if (json_get(volume, "image"))
             json_set_str(volume, "image.pullPolicy", "Always");
     }
@@ -49,8 +46,7 @@ bool always_pull_images_mutate(struct admission_request *a, struct error **err)
 bool deny_external_ips_validate(struct admission_request *a, struct error **err)
 {
     const cJSON *ip, *before = json_path(a->old, "spec.externalIPs");
-    cJSON_ArrayForEach(ip, json_path(a->object, "spec.externalIPs"))
-    {
+    cJSON_ArrayForEach (ip, json_path(a->object, "spec.externalIPs")) {
         if (cJSON_IsString(ip) && json_has_str(before, ip->valuestring))
             continue;
         return admission_refuse(a, "Use of external IPs is denied by admission control.", err);

@@ -109,8 +109,7 @@ static bool configure_from_file(const char *path, struct error **err)
         error_setf(err, "%s is no AdmissionConfiguration", path);
         return false;
     }
-    cJSON_ArrayForEach(plugin, json_get(document, "plugins"))
-    {
+    cJSON_ArrayForEach (plugin, json_get(document, "plugins")) {
         const char *name = json_str_or(plugin, "name", "");
         cleanup_json cJSON *configuration = configuration_of(plugin, path, err);
         bool ok = configuration != NULL;

@@ -31,7 +31,8 @@ static void each_container(const struct pod *p, void (*fn)(void *ctx, const cJSO
     static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
     const cJSON *c;
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-        cJSON_ArrayForEach(c, json_get(p->spec, lists[i])) fn(ctx, c);
+        cJSON_ArrayForEach (c, json_get(p->spec, lists[i]))
+            fn(ctx, c);
 }
 
 /* Containers for which `bad` is true: container "a" / containers "a", "b". */
@@ -100,8 +101,7 @@ static void check_apparmor(const struct pod *p, struct verdict *out)
     add_containers(p, unconfined_armor, "", "must not set AppArmor profile type to \"Unconfined\"",
                    &detail);
     const cJSON *a;
-    cJSON_ArrayForEach(a, json_get(p->meta, "annotations"))
-    {
+    cJSON_ArrayForEach (a, json_get(p->meta, "annotations")) {
         if (strncmp(a->string, prefix, sizeof prefix - 1) != 0 || !cJSON_IsString(a) ||
             !*a->valuestring || !strcmp(a->valuestring, "runtime/default") ||
             !strncmp(a->valuestring, "localhost/", 10))
@@ -128,8 +128,7 @@ static void look_at_added(void *ctx, const cJSON *c)
     struct findings *k = ctx;
     const cJSON *a;
     bool bad = false;
-    cJSON_ArrayForEach(a, json_path(c, "securityContext.capabilities.add"))
-    {
+    cJSON_ArrayForEach (a, json_path(c, "securityContext.capabilities.add")) {
         if (!cJSON_IsString(a) || one_of(a->valuestring, k->allowed))
             continue;
         bad = true;
@@ -174,8 +173,9 @@ static void check_host_path(const struct pod *p, struct verdict *out)
     cleanup_buf struct buf detail = {0}, names = {0};
     size_t count = 0;
     const cJSON *v;
-    cJSON_ArrayForEach(v, json_get(p->spec, "volumes")) if (json_get(v, "hostPath"))
-        add_name(&names, &count, json_str_or(v, "name", ""));
+    cJSON_ArrayForEach (v, json_get(p->spec, "volumes"))
+        if (json_get(v, "hostPath"))
+            add_name(&names, &count, json_str_or(v, "name", ""));
     if (count)
         buf_printf(&detail, "volume%s %s", count > 1 ? "s" : "", buf_str(&names));
     add_reason(out, "hostPath volumes", &detail);
@@ -191,8 +191,7 @@ static void look_at_ports(void *ctx, const cJSON *c)
     struct host_ports *h = ctx;
     const cJSON *port;
     bool bad = false;
-    cJSON_ArrayForEach(port, json_get(c, "ports"))
-    {
+    cJSON_ArrayForEach (port, json_get(c, "ports")) {
         int64_t n = json_int(port, "hostPort", 0);
         if (!n)
             continue;
@@ -345,8 +344,7 @@ static void check_seccomp_annotations(const struct pod *p, struct verdict *out)
     cleanup_buf struct buf found = {0}, detail = {0};
     size_t count = 0;
     const cJSON *a;
-    cJSON_ArrayForEach(a, json_get(p->meta, "annotations"))
-    {
+    cJSON_ArrayForEach (a, json_get(p->meta, "annotations")) {
         const char *value = cJSON_IsString(a) ? a->valuestring : "";
         if ((strcmp(a->string, of_pod) != 0 &&
              strncmp(a->string, of_container, sizeof of_container - 1) != 0) ||
@@ -384,8 +382,7 @@ static void check_sysctls(const struct pod *p, struct verdict *out)
 {
     cleanup_buf struct buf detail = {0};
     const cJSON *s;
-    cJSON_ArrayForEach(s, json_get(p->security, "sysctls"))
-    {
+    cJSON_ArrayForEach (s, json_get(p->security, "sysctls")) {
         const char *name = json_str_or(s, "name", "");
         if (!sysctl_is_safe(p, name))
             buf_printf(&detail, "%s%s", detail.len ? ", " : "", name);
@@ -430,10 +427,9 @@ static bool keeps_capabilities(const struct pod *p, const cJSON *c)
 {
     (void)p;
     const cJSON *d;
-    cJSON_ArrayForEach(
-        d, json_path(c, "securityContext.capabilities.drop")) if (cJSON_IsString(d) &&
-                                                                  !strcmp(d->valuestring,
-                                                                          "ALL")) return false;
+    cJSON_ArrayForEach (d, json_path(c, "securityContext.capabilities.drop"))
+        if (cJSON_IsString(d) && !strcmp(d->valuestring, "ALL"))
+            return false;
     return true;
 }
 
@@ -453,11 +449,11 @@ static void check_volumes(const struct pod *p, struct verdict *out)
     cleanup_buf struct buf detail = {0}, names = {0}, types = {0};
     size_t count = 0, type_count = 0;
     const cJSON *v, *m;
-    cJSON_ArrayForEach(v, json_get(p->spec, "volumes"))
-    {
+    cJSON_ArrayForEach (v, json_get(p->spec, "volumes")) {
         const char *type = "unknown";
-        cJSON_ArrayForEach(m, v) if (strcmp(m->string, "name") != 0 && cJSON_IsObject(m)) type =
-            m->string;
+        cJSON_ArrayForEach (m, v)
+            if (strcmp(m->string, "name") != 0 && cJSON_IsObject(m))
+                type = m->string;
         if (one_of(type, "configMap,csi,downwardAPI,emptyDir,ephemeral,image,persistentVolumeClaim,"
                          "projected,"
                          "secret"))

@@ -10,8 +10,7 @@ static struct expressions compile_mutations(const struct expression_scope *scope
 {
     struct expressions out = expressions_reserve(list);
     const cJSON *m;
-    cJSON_ArrayForEach(m, list)
-    {
+    cJSON_ArrayForEach (m, list) {
         out.items[out.count++] =
             !strcmp(json_str_or(m, "patchType", ""), "JSONPatch")
                 ? expression_compile(scope, EXPRESSION_JSON_PATCH, json_get(m, "jsonPatch"))
@@ -69,7 +68,8 @@ static struct compiled *compile_policies(cJSON *objects)
         mem_alloc(sizeof *l + (size_t)cJSON_GetArraySize(objects) * sizeof *l->items);
     *l = (struct policy_list){.compiled = {1, free_policies}, .objects = objects};
     const cJSON *object;
-    cJSON_ArrayForEach(object, objects) policy_compile(object, &l->items[l->count++]);
+    cJSON_ArrayForEach (object, objects)
+        policy_compile(object, &l->items[l->count++]);
     return &l->compiled;
 }
 
@@ -114,7 +114,8 @@ static struct compiled *compile_bindings(cJSON *objects)
         mem_alloc(sizeof *l + (size_t)cJSON_GetArraySize(objects) * sizeof *l->items);
     *l = (struct binding_list){.compiled = {1, free_bindings}, .objects = objects};
     const cJSON *object;
-    cJSON_ArrayForEach(object, objects) l->items[l->count++] = read_binding(object);
+    cJSON_ArrayForEach (object, objects)
+        l->items[l->count++] = read_binding(object);
     qsort(l->items, l->count, sizeof *l->items, compare_bindings);
     return &l->compiled;
 }

@@ -200,10 +200,9 @@ static void publish_annotations(const struct verdict *verdict)
 {
     const struct admission_request *a = verdict->a;
     const cJSON *values, *value;
-    cJSON_ArrayForEach(values, verdict->annotations)
-    {
+    cJSON_ArrayForEach (values, verdict->annotations) {
         cleanup_buf struct buf joined = {0};
-        cJSON_ArrayForEach(value, values)
+        cJSON_ArrayForEach (value, values)
             buf_printf(&joined, "%s%s", joined.len ? ", " : "", value->valuestring);
         a->annotate(a->ctx, values->string, buf_str(&joined));
     }

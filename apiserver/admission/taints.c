@@ -1,4 +1,5 @@
-/* TaintNodesByCondition, DefaultTolerationSeconds: where new pods may go, and how long they stay on a node that is lost. */
+/* TaintNodesByCondition, DefaultTolerationSeconds: where new pods may go, and how long they stay on
+ * a node that is lost. */
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "common/json.h"
@@ -13,8 +14,7 @@ bool taint_new_nodes_mutate(struct admission_request *a, struct error **err)
     (void)err;
     cJSON *taints = json_ensure_array(a->object, "spec.taints");
     const cJSON *t;
-    cJSON_ArrayForEach(t, taints)
-    {
+    cJSON_ArrayForEach (t, taints) {
         if (!strcmp(json_str_or(t, "key", ""), NOT_READY) &&
             !strcmp(json_str_or(t, "effect", ""), "NoSchedule"))
             return true;
@@ -29,8 +29,7 @@ bool taint_new_nodes_mutate(struct admission_request *a, struct error **err)
 static bool tolerates(const cJSON *tolerations, const char *taint)
 {
     const cJSON *t;
-    cJSON_ArrayForEach(t, tolerations)
-    {
+    cJSON_ArrayForEach (t, tolerations) {
         const char *key = json_str_or(t, "key", ""), *effect = json_str_or(t, "effect", "");
         if ((!strcmp(key, taint) || !*key) && (!strcmp(effect, "NoExecute") || !*effect))
             return true;

@@ -13,9 +13,11 @@
 #include "common/timefmt.h"
 
 enum {
-    CALLS_MAX = 256,           /* of one webhook at a time: one that hangs does not take the others' places */
-    ANSWER_MAX = 16 << 20,     /* an answer may repeat the question, of two objects of 3 MB, and more as a patch */
-    WARNING_MAX = 256,         /* characters, as Kubernetes cuts them when there are too many */
+    CALLS_MAX = 256, /* of one webhook at a time: one that hangs does not take the others' places */
+    ANSWER_MAX =
+        16
+        << 20, /* an answer may repeat the question, of two objects of 3 MB, and more as a patch */
+    WARNING_MAX = 256, /* characters, as Kubernetes cuts them when there are too many */
     WARNINGS_MAX = 4096,
 };
 
@@ -29,7 +31,8 @@ struct asked {
 
 static void too_busy(const struct webhook *h, struct error **err)
 {
-    error_set(err, 429, "TooManyRequests", "too many requests wait for webhook \"%s\", please try again later", h->name);
+    error_set(err, 429, "TooManyRequests",
+              "too many requests wait for webhook \"%s\", please try again later", h->name);
     if (err && *err)
         (*err)->details = mem_strdup("{\"retryAfterSeconds\":1}");
 }
@@ -41,11 +44,15 @@ static void prepare_call(struct webhook_question *q, struct admission_request *a
     int64_t left = a->deadline_ms(a->ctx) - time_monotonic_ms();
     int64_t timeout = h->timeout_ms < left ? h->timeout_ms : left;
     if (left <= 0) {
-        error_set(&t->error, 504, "Timeout", "Timeout: request did not complete within requested timeout");
+        error_set(&t->error, 504, "Timeout",
+                  "Timeout: request did not complete within requested timeout");
     } else if (a->dry_run && !h->takes_dry_runs) {
-        error_set(&t->error, 400, "BadRequest", "admission webhook \"%s\" does not support dry run", h->name);
+        error_set(&t->error, 400, "BadRequest", "admission webhook \"%s\" does not support dry run",
+                  h->name);
     } else if (!h->version) {
-        error_setf(&t->error, "could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)");
+        error_setf(
+            &t->error,
+            "could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)");
     } else if (atomic_fetch_add(&h->under_way, 1) >= CALLS_MAX) {
         t->counted = true;
         too_busy(h, &t->error);
@@ -86,9 +93,9 @@ static void pass_warnings(const struct admission_request *a, const cJSON *respon
 {
     const cJSON *w, *list = json_get(response, "warnings");
     size_t all = 0, told = 0;
-    cJSON_ArrayForEach(w, list) all += cJSON_IsString(w) ? strlen(w->valuestring) : 0;
-    cJSON_ArrayForEach(w, list)
-    {
+    cJSON_ArrayForEach (w, list)
+        all += cJSON_IsString(w) ? strlen(w->valuestring) : 0;
+    cJSON_ArrayForEach (w, list) {
         if (!cJSON_IsString(w) || !*w->valuestring || told >= WARNINGS_MAX)
             continue;
         size_t len = strlen(w->valuestring);
@@ -103,11 +110,11 @@ static void pass_warnings(const struct admission_request *a, const cJSON *respon
     }
 }
 
-static void pass_annotations(const struct admission_request *a, const struct webhook *h, const cJSON *response)
+static void pass_annotations(const struct admission_request *a, const struct webhook *h,
+                             const cJSON *response)
 {
     const cJSON *value;
-    cJSON_ArrayForEach(value, json_get(response, "auditAnnotations"))
-    {
+    cJSON_ArrayForEach (value, json_get(response, "auditAnnotations")) {
         cleanup_free char *key = mem_printf("%s/%s", h->name, value->string);
         if (cJSON_IsString(value))
             a->annotate(a->ctx, key, value->valuestring);
@@ -126,11 +133,12 @@ static void apply_failure_policy(const struct webhook_question *q,
         error_move(err, why);
         return;
     }
-    log_warn(h->ignores_failures ? "A webhook failed and is passed over" : "A webhook failed", "webhook", h->name, "configuration",
-             h->configuration, "err", error_message(why));
+    log_warn(h->ignores_failures ? "A webhook failed and is passed over" : "A webhook failed",
+             "webhook", h->name, "configuration", h->configuration, "err", error_message(why));
     if (h->ignores_failures) {
-        cleanup_free char *key = mem_printf("failed-open.%s.webhook.admission.k8s.io/round_%d_index_%zu", h->mutating ? "mutation" : "validating",
-                                            a->again, q->index);
+        cleanup_free char *key =
+            mem_printf("failed-open.%s.webhook.admission.k8s.io/round_%d_index_%zu",
+                       h->mutating ? "mutation" : "validating", a->again, q->index);
         a->annotate(a->ctx, key, h->name);
     } else {
         error_setf(err, "failed calling webhook \"%s\": %s", h->name, error_message(why));
@@ -138,8 +146,8 @@ static void apply_failure_policy(const struct webhook_question *q,
     error_free(why);
 }
 
-void webhooks_ask(struct webhook_question *questions, size_t count, struct admission_request *a, struct webhook_answer *answers,
-                  struct error **errors)
+void webhooks_ask(struct webhook_question *questions, size_t count, struct admission_request *a,
+                  struct webhook_answer *answers, struct error **errors)
 {
     cleanup_free struct asked *asked = mem_alloc(sizeof *asked * count);
     cleanup_free struct outbound_call *calls = mem_alloc(sizeof *calls * count);

@@ -40,15 +40,15 @@ struct webhook_list *webhooks_hold(bool of_mutating)
 static const char *known_version(const cJSON *hook)
 {
     const cJSON *v;
-    cJSON_ArrayForEach(v, json_get(hook, "admissionReviewVersions"))
-    {
+    cJSON_ArrayForEach (v, json_get(hook, "admissionReviewVersions")) {
         if (cJSON_IsString(v) && one_of(v->valuestring, "v1,v1beta1"))
             return v->valuestring;
     }
     return NULL;
 }
 
-static void read_webhook(const cJSON *hook, const char *configuration, bool of_mutating, struct webhook *out)
+static void read_webhook(const cJSON *hook, const char *configuration, bool of_mutating,
+                         struct webhook *out)
 {
     *out = (struct webhook){
         .name = json_str_or(hook, "name", ""),
@@ -56,7 +56,8 @@ static void read_webhook(const cJSON *hook, const char *configuration, bool of_m
         .client_config = json_get(hook, "clientConfig"),
         .authority = client_config_authority(json_get(hook, "clientConfig")),
         .match = match_of_webhook(hook),
-        .conditions = expressions_compile(&(struct expression_scope){0}, EXPRESSION_CONDITION, json_get(hook, "matchConditions")),
+        .conditions = expressions_compile(&(struct expression_scope){0}, EXPRESSION_CONDITION,
+                                          json_get(hook, "matchConditions")),
         .mutating = of_mutating,
         .ignores_failures = !strcmp(json_str_or(hook, "failurePolicy", "Fail"), "Ignore"),
         .takes_dry_runs = one_of(json_str_or(hook, "sideEffects", ""), "None,NoneOnDryRun"),
@@ -83,7 +84,8 @@ struct webhook_list *webhook_list_new(cJSON *configurations, bool of_mutating)
 {
     const cJSON *c, *hook;
     size_t count = 0;
-    cJSON_ArrayForEach(c, configurations) count += (size_t)cJSON_GetArraySize(json_get(c, "webhooks"));
+    cJSON_ArrayForEach (c, configurations)
+        count += (size_t)cJSON_GetArraySize(json_get(c, "webhooks"));
     if (!count) {
         cJSON_Delete(configurations);
         return NULL;
@@ -92,10 +94,10 @@ struct webhook_list *webhook_list_new(cJSON *configurations, bool of_mutating)
     atomic_init(&l->compiled.holders, 1);
     l->compiled.free = list_free;
     l->configurations = configurations;
-    cJSON_ArrayForEach(c, configurations)
-    {
-        cJSON_ArrayForEach(hook, json_get(c, "webhooks"))
-            read_webhook(hook, json_str_or(c, "metadata.name", ""), of_mutating, &l->items[l->count++]);
+    cJSON_ArrayForEach (c, configurations) {
+        cJSON_ArrayForEach (hook, json_get(c, "webhooks"))
+            read_webhook(hook, json_str_or(c, "metadata.name", ""), of_mutating,
+                         &l->items[l->count++]);
     }
     return l;
 }

@@ -1,5 +1,5 @@
-/* MutatingAdmissionWebhook: one after the other is asked, and may answer with a patch. Who wishes it is asked once more when the object
- * changed after its turn. */
+/* MutatingAdmissionWebhook: one after the other is asked, and may answer with a patch. Who wishes
+ * it is asked once more when the object changed after its turn. */
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/admission/builtin.h"
@@ -47,29 +47,36 @@ static void note_change(struct webhook_rounds *r)
 
 /* --- patches --- */
 
-static bool take_patch(struct admission_request *a, const struct webhook_question *q, const cJSON *patch, bool *changed,
-                       struct error **err)
+static bool take_patch(struct admission_request *a, const struct webhook_question *q,
+                       const cJSON *patch, bool *changed, struct error **err)
 {
     if (!patch || (cJSON_IsArray(patch) && !patch->child))
         return true;
     if (!a->object) {
-        error_setf(err, "admission webhook \"%s\" attempted to modify the object, which is not supported for this operation",
-                   q->hook->name);
+        error_setf(
+            err,
+            "admission webhook \"%s\" attempted to modify the object, which is not supported for this operation",
+            q->hook->name);
         return false;
     }
     cleanup_json cJSON *object = json_patch_explained(q->object, patch, err);
     if (object && !view_is_same_kind(object, q->object)) {
-        error_setf(err, "admission webhook \"%s\" attempted to change kind or apiVersion of the object", q->hook->name);
+        error_setf(err,
+                   "admission webhook \"%s\" attempted to change kind or apiVersion of the object",
+                   q->hook->name);
         return false;
     }
-    return object && schema_decode(view_type(a, q->shown), object, NULL, err) && view_write_back(a, q->shown, object, changed, err);
+    return object && schema_decode(view_type(a, q->shown), object, NULL, err) &&
+           view_write_back(a, q->shown, object, changed, err);
 }
 
 /* --- asking --- */
 
-static void annotate(const struct admission_request *a, size_t index, const struct webhook *h, bool changed)
+static void annotate(const struct admission_request *a, size_t index, const struct webhook *h,
+                     bool changed)
 {
-    cleanup_free char *key = mem_printf("mutation.webhook.admission.k8s.io/round_%d_index_%zu", a->again, index);
+    cleanup_free char *key =
+        mem_printf("mutation.webhook.admission.k8s.io/round_%d_index_%zu", a->again, index);
     cleanup_json cJSON *value = cJSON_CreateObject();
     json_map_set_str(value, "configuration", h->configuration);
     json_map_set_str(value, "webhook", h->name);
@@ -90,8 +97,11 @@ static bool call_mutating_webhook(struct webhook_rounds *r, size_t i, const stru
         error_move(err, refused);
         return false;
     }
-    struct webhook_question q = {
-        .hook = h, .shown = shown, .object = as_it_is ? a->object : object, .old = as_it_is ? a->old : old, .index = i};
+    struct webhook_question q = {.hook = h,
+                                 .shown = shown,
+                                 .object = as_it_is ? a->object : object,
+                                 .old = as_it_is ? a->old : old,
+                                 .index = i};
     cleanup_webhook_answer struct webhook_answer answer = {0};
     webhooks_ask(&q, 1, a, &answer, &refused);
     if (!refused)

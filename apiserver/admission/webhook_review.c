@@ -1,5 +1,6 @@
 /* AdmissionReview: what a webhook is asked, and what it answers.
- * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#webhook-request-and-response */
+ * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#webhook-request-and-response
+ */
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/admission/builtin.h"
@@ -9,10 +10,13 @@
 
 /* --- the question --- */
 
-void webhook_review_print(const struct webhook_question *q, struct admission_request *a, struct buf *b)
+void webhook_review_print(const struct webhook_question *q, struct admission_request *a,
+                          struct buf *b)
 {
-    buf_printf(b, "{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/%s\",\"request\":{\"uid\":\"%s\"",
-               q->hook->version, q->uid);
+    buf_printf(
+        b,
+        "{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/%s\",\"request\":{\"uid\":\"%s\"",
+        q->hook->version, q->uid);
     view_print_request(a, q->shown, q->object, q->old, b);
     buf_adds(b, "}}");
 }
@@ -32,33 +36,44 @@ static bool invalid(struct error **err, char *why_taken)
     return false;
 }
 
-static bool check_identity(const struct webhook_question *q, const struct webhook_answer *w, struct error **err)
+static bool check_identity(const struct webhook_question *q, const struct webhook_answer *w,
+                           struct error **err)
 {
-    const char *uid = json_str_or(w->response, "uid", ""), *version = json_str_or(w->review, "apiVersion", ""),
+    const char *uid = json_str_or(w->response, "uid", ""),
+               *version = json_str_or(w->review, "apiVersion", ""),
                *kind = json_str_or(w->review, "kind", "");
     if (!strcmp(q->hook->version, "v1beta1")) /* which was never looked at so closely */
         return true;
     if (strcmp(uid, q->uid) != 0)
-        return invalid(err, mem_printf("expected response.uid=\"%s\", got \"%.100s\"", q->uid, uid));
+        return invalid(err,
+                       mem_printf("expected response.uid=\"%s\", got \"%.100s\"", q->uid, uid));
     if (strcmp(version, "admission.k8s.io/v1") != 0 || strcmp(kind, "AdmissionReview") != 0)
-        return invalid(err, mem_printf("expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got %s%.100s, Kind=%.100s",
-                                       strchr(version, '/') ? "" : "/", version, kind));
+        return invalid(
+            err,
+            mem_printf(
+                "expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got %s%.100s, Kind=%.100s",
+                strchr(version, '/') ? "" : "/", version, kind));
     return true;
 }
 
-static bool read_patch(const struct webhook_question *q, struct webhook_answer *w, struct error **err)
+static bool read_patch(const struct webhook_question *q, struct webhook_answer *w,
+                       struct error **err)
 {
-    const char *patch = json_str_or(w->response, "patch", ""), *type = json_str(w->response, "patchType");
+    const char *patch = json_str_or(w->response, "patch", ""),
+               *type = json_str(w->response, "patchType");
     bool old = !strcmp(q->hook->version, "v1beta1");
     if (!q->hook->mutating) {
         if ((*patch || type) && !old)
-            return invalid(err, mem_printf("validating webhook may not return response.%s", *patch ? "patch" : "patchType"));
+            return invalid(err, mem_printf("validating webhook may not return response.%s",
+                                           *patch ? "patch" : "patchType"));
         return true;
     }
     if (!old && *patch && !type)
-        return invalid(err, mem_strdup("webhook returned response.patch but not response.patchType"));
+        return invalid(err,
+                       mem_strdup("webhook returned response.patch but not response.patchType"));
     if (!old && !*patch && type)
-        return invalid(err, mem_strdup("webhook returned response.patchType but not response.patch"));
+        return invalid(err,
+                       mem_strdup("webhook returned response.patchType but not response.patch"));
     if (!*patch)
         return true;
     if (!old && !*type)
@@ -80,8 +95,8 @@ static bool read_patch(const struct webhook_question *q, struct webhook_answer *
     return w->patch != NULL;
 }
 
-bool webhook_review_read(const struct webhook_question *q, const struct outbound_call *call, struct webhook_answer *w,
-                         struct error **err)
+bool webhook_review_read(const struct webhook_question *q, const struct outbound_call *call,
+                         struct webhook_answer *w, struct error **err)
 {
     struct error *why = NULL;
     if (outbound_succeeded(call, &why))
@@ -98,13 +113,17 @@ bool webhook_review_read(const struct webhook_question *q, const struct outbound
     return check_identity(q, w, err) && (!w->allowed || read_patch(q, w, err));
 }
 
-void webhook_denial(const struct webhook *h, const struct webhook_answer *answer, struct error **err)
+void webhook_denial(const struct webhook *h, const struct webhook_answer *answer,
+                    struct error **err)
 {
-    const cJSON *status = json_get(answer->response, "status"), *details = json_get(status, "details");
-    const char *message = json_str_or(status, "message", ""), *reason = json_str_or(status, "reason", "");
+    const cJSON *status = json_get(answer->response, "status"),
+                *details = json_get(status, "details");
+    const char *message = json_str_or(status, "message", ""),
+               *reason = json_str_or(status, "reason", "");
     int64_t code = json_int(status, "code", 0);
     const char *why = *message ? message : reason;
-    error_set(err, code < 400 || code > 599 ? 400 : (int)code, "", "admission webhook \"%s\" denied the request%s%s", h->name,
+    error_set(err, code < 400 || code > 599 ? 400 : (int)code, "",
+              "admission webhook \"%s\" denied the request%s%s", h->name,
               *why ? ": " : " without explanation", why);
     if (!err || !*err)
         return;

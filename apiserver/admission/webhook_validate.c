@@ -1,4 +1,5 @@
-/* ValidatingAdmissionWebhook: all that a write concerns are asked at once, and each may refuse it. */
+/* ValidatingAdmissionWebhook: all that a write concerns are asked at once, and each may refuse it.
+ */
 #include <stdlib.h>
 #include "apiserver/admission/builtin.h"
 #include "apiserver/admission/webhook.h"
@@ -14,8 +15,8 @@ struct views {
     size_t count;
 };
 
-static const struct view *view_of(struct views *v, const struct admission_request *a, const struct resource *shown,
-                                  struct error **err)
+static const struct view *view_of(struct views *v, const struct admission_request *a,
+                                  const struct resource *shown, struct error **err)
 {
     for (size_t i = 0; i < v->count; i++)
         if (v->items[i].shown == shown)
@@ -30,8 +31,9 @@ static const struct view *view_of(struct views *v, const struct admission_reques
     return why ? NULL : view;
 }
 
-static bool select_hooks(struct webhook_list *hooks, struct admission_request *a, const struct resource_list *served,
-                         struct webhook_question *questions, size_t *count, struct error **err)
+static bool select_hooks(struct webhook_list *hooks, struct admission_request *a,
+                         const struct resource_list *served, struct webhook_question *questions,
+                         size_t *count, struct error **err)
 {
     for (size_t i = 0; i < hooks->count; i++) {
         struct webhook_question *q = &questions[*count];
@@ -79,7 +81,8 @@ static bool call_validating_webhooks(struct webhook_question *questions, size_t 
     return !first;
 }
 
-static bool show_and_ask(struct webhook_question *questions, size_t count, struct admission_request *a, struct error **err)
+static bool show_and_ask(struct webhook_question *questions, size_t count,
+                         struct admission_request *a, struct error **err)
 {
     struct views views = {.items = mem_alloc(sizeof *views.items * count)};
     bool ok = build_reviews(questions, count, a, &views, err) &&
@@ -100,9 +103,11 @@ bool validating_webhooks_validate(struct admission_request *a, struct error **er
     bool ok = true;
     if (webhooks_see(a)) {
         cleanup_resource_list const struct resource_list *served = resource_all();
-        cleanup_free struct webhook_question *questions = mem_alloc(sizeof *questions * (hooks->count + 1));
+        cleanup_free struct webhook_question *questions =
+            mem_alloc(sizeof *questions * (hooks->count + 1));
         size_t count = 0;
-        ok = select_hooks(hooks, a, served, questions, &count, err) && (!count || show_and_ask(questions, count, a, err));
+        ok = select_hooks(hooks, a, served, questions, &count, err) &&
+             (!count || show_and_ask(questions, count, a, err));
     }
     compiled_release(&hooks->compiled);
     return ok;

@@ -8,12 +8,13 @@
 
 /* Who writes. */
 struct field_manager {
-    const char *name;        /* ?fieldManager=, or the user agent up to its first "/" */
-    const char *api_version; /* of the object as it was sent */
-    const char *subresource; /* "" for the object itself */
-    bool has_status;         /* the object's status belongs to its subresource */
-    bool writes_status;      /* this is that subresource */
-    const char *const *fixed; /* fields of spec that no apply takes away, NULL-terminated, or NULL: resource.fixed_fields */
+    const char *name;         /* ?fieldManager=, or the user agent up to its first "/" */
+    const char *api_version;  /* of the object as it was sent */
+    const char *subresource;  /* "" for the object itself */
+    bool has_status;          /* the object's status belongs to its subresource */
+    bool writes_status;       /* this is that subresource */
+    const char *const *fixed; /* fields of spec that no apply takes away, NULL-terminated, or NULL:
+                                 resource.fixed_fields */
 };
 
 /* After a create (old NULL) or an update that was no apply: the writer owns what it changed, and

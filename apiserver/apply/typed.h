@@ -7,16 +7,18 @@
 #include "apiserver/schema/schema.h"
 #include "common/error.h"
 
-/* Does an applied document follow its schema? False with 500 and structured-merge-diff's text: fields that are not
- * declared, values of another type, list items with one key. */
+/* Does an applied document follow its schema? False with 500 and structured-merge-diff's text:
+ * fields that are not declared, values of another type, list items with one key. */
 bool typed_check(const struct schema_type *type, const cJSON *object, struct error **err);
 /* The same mistakes as text, which the caller frees; NULL when there are none. */
 char *typed_mistakes(const struct schema_type *type, const cJSON *object);
-/* Appends the paths of the lists, maps and structs in an object that are replaced as a whole, joined by ", ". */
+/* Appends the paths of the lists, maps and structs in an object that are replaced as a whole,
+ * joined by ", ". */
 void typed_atomic_paths(const struct schema_type *type, const cJSON *object, struct buf *out);
 /* All fields of an object. */
 struct fieldset *typed_fields(const struct schema_type *type, const cJSON *object);
-/* Adds the declared fields that lead to members. Items of lists and entries of maps are members only when they were said. */
+/* Adds the declared fields that lead to members. Items of lists and entries of maps are members
+ * only when they were said. */
 void typed_include_parents(const struct schema_type *type, struct fieldset *set);
 /* What a kind has before anything is said about it: the structs and lists that Go always writes. */
 cJSON *typed_empty(const struct schema_type *type);

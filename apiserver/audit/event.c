@@ -84,12 +84,10 @@ static void remove_managed_fields(cJSON *body)
 {
     cJSON *item;
     json_remove(body, "metadata.managedFields");
-    cJSON_ArrayForEach(item, json_get(body, "items"))
-    {
+    cJSON_ArrayForEach (item, json_get(body, "items")) {
         json_remove(item, "metadata.managedFields");
     }
-    cJSON_ArrayForEach(item, json_get(body, "rows"))
-    {
+    cJSON_ArrayForEach (item, json_get(body, "rows")) {
         json_remove(item, "object.metadata.managedFields");
     }
 }

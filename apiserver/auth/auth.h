@@ -20,7 +20,7 @@
 #define NODE_USER_PREFIX      "system:node:"
 #define SA_USER_PREFIX        "system:serviceaccount:"
 
-#define AUTH_MUST_WAIT "MustWait" /* an error's reason */
+#define AUTH_MUST_WAIT "MustWait"        /* an error's reason */
 bool auth_must_wait(struct error **err); /* sets that error; false */
 
 /* What is asked for (Kubernetes' authorizer.Attributes). No string is NULL but the selectors. */

@@ -146,8 +146,7 @@ check_list(struct reading *r, const struct field_path *p, const cJSON *parent, c
                                               "expression", "key"};
     const cJSON *list = json_get(parent, member), *item;
     int i = 0;
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         const struct field_path *at = PATH_INDEX(PATH_CHILD(p, member), i++);
         for (size_t k = 0; k < ARRAY_LEN(identifying); k++)
             config_require_unique(r->errors, at, list, item, identifying[k]);
@@ -173,12 +172,10 @@ static bool forgets_email_verified(const cJSON *authenticator)
     const char *username = json_str_or(authenticator, "claimMappings.username.expression", "");
     bool verified = selects_claim(username, "email_verified");
     const cJSON *item;
-    cJSON_ArrayForEach(item, json_get(authenticator, "claimValidationRules"))
-    {
+    cJSON_ArrayForEach (item, json_get(authenticator, "claimValidationRules")) {
         verified |= selects_claim(json_str_or(item, "expression", ""), "email_verified");
     }
-    cJSON_ArrayForEach(item, json_path(authenticator, "claimMappings.extra"))
-    {
+    cJSON_ArrayForEach (item, json_path(authenticator, "claimMappings.extra")) {
         verified |= selects_claim(json_str_or(item, "valueExpression", ""), "email_verified");
     }
     return !verified && selects_claim(username, "email");
@@ -251,8 +248,7 @@ authentication_config_parse(const char *text, const struct authentication_config
         return NULL;
     }
     c->users = review_cache_new();
-    cJSON_ArrayForEach(item, jwt)
-    {
+    cJSON_ArrayForEach (item, jwt) {
         c->keys[c->issuer_count++] = keys_for(json_get(item, "issuer"), before);
     }
     return c;

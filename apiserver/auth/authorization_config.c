@@ -106,8 +106,7 @@ static void read_conditions(struct webhook_authorizer *w, const cJSON *json,
     if (count > CONDITIONS_MAX)
         field_too_many(e, list, count, CONDITIONS_MAX);
     const cJSON *condition;
-    cJSON_ArrayForEach(condition, w->conditions)
-    {
+    cJSON_ArrayForEach (condition, w->conditions) {
         const struct field_path *at = PATH_INDEX(list, i++);
         config_require_unique(e, at, w->conditions, condition, "expression");
         auth_expression_compile(&w->expressions, condition, AUTH_REQUEST, true, at, e);
@@ -178,8 +177,7 @@ struct authorizers *authorizers_parse(const char *text, struct error **err)
     struct authorizers *chain = new_chain(list, p, &errors);
     chain->document = document;
     int i = 0;
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         read_authorizer(chain, item, PATH_INDEX(p, i++), &errors);
     }
     return chain_if_valid(chain, &errors, err);

@@ -75,8 +75,7 @@ static bool conditions_match(const struct webhook_authorizer *w, const cJSON *sp
 {
     cleanup_error struct error *first = NULL;
     const cJSON *condition;
-    cJSON_ArrayForEach(condition, w->conditions)
-    {
+    cJSON_ArrayForEach (condition, w->conditions) {
         cleanup_json cJSON *holds =
             auth_expression_evaluate(w->expressions, condition, spec, first ? NULL : &first);
         if (cJSON_IsFalse(holds))

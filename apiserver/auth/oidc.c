@@ -13,8 +13,7 @@ enum { CACHE_SECONDS = 10, LEEWAY_SECONDS = 60 };
 static bool is_for_audience(const cJSON *claims, const cJSON *issuer)
 {
     const cJSON *named = json_get(claims, "aud"), *wanted;
-    cJSON_ArrayForEach(wanted, json_get(issuer, "audiences"))
-    {
+    cJSON_ArrayForEach (wanted, json_get(issuer, "audiences")) {
         if (cJSON_IsArray(named) ? json_has_str(named, wanted->valuestring)
                                  : json_equal(named, wanted))
             return true;

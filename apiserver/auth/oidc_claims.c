@@ -52,8 +52,7 @@ static bool check_rules(const struct mapper *m, const cJSON *rules, const cJSON 
                         struct error **err)
 {
     const cJSON *rule;
-    cJSON_ArrayForEach(rule, rules)
-    {
+    cJSON_ArrayForEach (rule, rules) {
         if (!(claim_of(rule) ? check_required_claim(rule, value, err)
                              : check_expression(m, rule, value, err)))
             return false;
@@ -132,8 +131,7 @@ static bool map_extra(const struct mapper *m, struct error **err)
     cleanup_free char *credential = mem_printf("JTI=%s", id);
     if (*id)
         json_append_str(cJSON_AddArrayToObject(extra, EXTRA_CREDENTIAL_ID), credential);
-    cJSON_ArrayForEach(mapping, json_get(m->mappings, "extra"))
-    {
+    cJSON_ArrayForEach (mapping, json_get(m->mappings, "extra")) {
         if (!map_strings(m, mapping, "extra",
                          cJSON_AddArrayToObject(extra, json_str(mapping, "key")), err))
             return false;

@@ -60,25 +60,23 @@ static void visit_sources(const struct visitor *v, const struct source *sources,
 static void visit_containers(const struct visitor *v, const cJSON *containers)
 {
     const cJSON *c, *e;
-    cJSON_ArrayForEach(c, containers)
-    {
-        cJSON_ArrayForEach(e, json_get(c, "env"))
+    cJSON_ArrayForEach (c, containers) {
+        cJSON_ArrayForEach (e, json_get(c, "env"))
             visit_sources(v, of_variable, json_get(e, "valueFrom"));
-        cJSON_ArrayForEach(e, json_get(c, "envFrom")) visit_sources(v, of_environment, e);
+        cJSON_ArrayForEach (e, json_get(c, "envFrom"))
+            visit_sources(v, of_environment, e);
     }
 }
 
 static void visit_volumes(const struct visitor *v, const cJSON *pod)
 {
     const cJSON *volume, *source;
-    cJSON_ArrayForEach(volume, json_path(pod, "spec.volumes"))
-    {
+    cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes")) {
         visit_sources(v, of_volume, volume);
         cleanup_free char *claim = pod_volume_claim(pod, volume, NULL);
         if (claim)
             v->visit(v->ctx, "persistentvolumeclaims", claim);
-        cJSON_ArrayForEach(source, json_path(volume, "projected.sources"))
-        {
+        cJSON_ArrayForEach (source, json_path(volume, "projected.sources")) {
             visit_sources(v, of_projection, source);
             if (json_get(source, "serviceAccountToken")) /* of the pod's account, told below */
                 v->visit(v->ctx, "serviceaccounts", "");
@@ -90,9 +88,9 @@ static void visit_volumes(const struct visitor *v, const cJSON *pod)
 static void visit_resource_claims(const struct visitor *v, const cJSON *pod)
 {
     const cJSON *claim;
-    cJSON_ArrayForEach(claim, json_path(pod, "spec.resourceClaims"))
+    cJSON_ArrayForEach (claim, json_path(pod, "spec.resourceClaims"))
         v->visit(v->ctx, "resourceclaims", json_str_or(claim, "resourceClaimName", ""));
-    cJSON_ArrayForEach(claim, json_path(pod, "status.resourceClaimStatuses"))
+    cJSON_ArrayForEach (claim, json_path(pod, "status.resourceClaimStatuses"))
         v->visit(v->ctx, "resourceclaims", json_str_or(claim, "resourceClaimName", ""));
     const char *extended = json_str(pod, "status.extendedResourceClaimStatus.resourceClaimName");
     if (extended)
@@ -108,7 +106,7 @@ void pod_visit_references(const cJSON *pod,
     const char *account = json_str_or(spec, "serviceAccountName", "");
     if (*account)
         visit(ctx, "serviceaccounts", account);
-    cJSON_ArrayForEach(secret, json_get(spec, "imagePullSecrets"))
+    cJSON_ArrayForEach (secret, json_get(spec, "imagePullSecrets"))
         visit(ctx, "secrets", json_str_or(secret, "name", ""));
     visit_containers(&v, json_get(spec, "initContainers"));
     visit_containers(&v, json_get(spec, "containers"));

@@ -1,5 +1,5 @@
-/* Tokens that are kept in Secrets of type kubernetes.io/service-account-token. They have no end of their
- * own: they are good as long as their Secret has them and their account is the same.
+/* Tokens that are kept in Secrets of type kubernetes.io/service-account-token. They have no end of
+ * their own: they are good as long as their Secret has them and their account is the same.
  * https://kubernetes.io/docs/concepts/configuration/secret/#serviceaccount-token-secrets */
 #include <string.h>
 #include "apiserver/auth/jwt.h"
@@ -9,13 +9,13 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-#define TYPE            "kubernetes.io/service-account-token"
-#define ACCOUNT_NAME    "kubernetes.io/service-account.name"
-#define ACCOUNT_UID     "kubernetes.io/service-account.uid"
-#define CLAIM(name)     "kubernetes.io/serviceaccount/" name
-#define LEGACY_ISSUER   "kubernetes/serviceaccount"
-#define ROOT_CA_MAP     "kube-root-ca.crt"
-#define INVALID_SINCE   "kubernetes.io/legacy-token-invalid-since"
+#define TYPE          "kubernetes.io/service-account-token"
+#define ACCOUNT_NAME  "kubernetes.io/service-account.name"
+#define ACCOUNT_UID   "kubernetes.io/service-account.uid"
+#define CLAIM(name)   "kubernetes.io/serviceaccount/" name
+#define LEGACY_ISSUER "kubernetes/serviceaccount"
+#define ROOT_CA_MAP   "kube-root-ca.crt"
+#define INVALID_SINCE "kubernetes.io/legacy-token-invalid-since"
 
 /* --- filling --- */
 
@@ -57,8 +57,7 @@ static void set_owner(cJSON *secret, const char *account, const char *uid)
 {
     const cJSON *ref;
     cJSON *owners = json_ensure_array(secret, "metadata.ownerReferences");
-    cJSON_ArrayForEach(ref, owners)
-    {
+    cJSON_ArrayForEach (ref, owners) {
         if (!strcmp(json_str_or(ref, "uid", ""), uid))
             return;
     }
@@ -74,7 +73,8 @@ void token_fill_secret(const struct api_request *req, cJSON *secret)
 {
     cJSON *annotations = json_path(secret, "metadata.annotations");
     const char *account = json_map_str(annotations, ACCOUNT_NAME), *ns = req->info.ns;
-    if (strcmp(json_str_or(secret, "type", ""), TYPE) != 0 || !account || !jwt_can_sign(token_keys()))
+    if (strcmp(json_str_or(secret, "type", ""), TYPE) != 0 || !account ||
+        !jwt_can_sign(token_keys()))
         return;
     cleanup_stored struct stored *s =
         storage_get(req->storage, resource_find("", "v1", "serviceaccounts"), ns, account, NULL);
@@ -88,7 +88,8 @@ void token_fill_secret(const struct api_request *req, cJSON *secret)
     if (!json_get(data, "namespace"))
         set_data(secret, "namespace", ns);
     if (!json_get(data, "token")) {
-        cleanup_free char *token = sign(ns, json_str_or(secret, "metadata.name", ""), account, s->uid);
+        cleanup_free char *token =
+            sign(ns, json_str_or(secret, "metadata.name", ""), account, s->uid);
         if (token)
             set_data(secret, "token", token);
     }
@@ -127,8 +128,7 @@ static bool is_named_by(const struct stored *account, const char *secret)
 {
     cleanup_json cJSON *object = json_parse(account->json, account->len, NULL);
     const cJSON *ref;
-    cJSON_ArrayForEach(ref, json_get(object, "secrets"))
-    {
+    cJSON_ArrayForEach (ref, json_get(object, "secrets")) {
         if (!strcmp(json_str_or(ref, "name", ""), secret))
             return true;
     }

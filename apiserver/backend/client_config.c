@@ -10,8 +10,7 @@ enum { HTTPS_PORT = 443 };
 static bool has_port(const cJSON *service, int64_t port)
 {
     const cJSON *p;
-    cJSON_ArrayForEach(p, json_path(service, "spec.ports"))
-    {
+    cJSON_ArrayForEach (p, json_path(service, "spec.ports")) {
         if (json_int(p, "port", 0) == port)
             return true;
     }
@@ -23,10 +22,12 @@ static char *join(const char *host, int64_t port)
     return mem_printf(strchr(host, ':') ? "[%s]:%lld" : "%s:%lld", host, (long long)port);
 }
 
-char *service_address_find(struct storage *storage, const char *ns, const char *name, int64_t port, struct error **err)
+char *service_address_find(struct storage *storage, const char *ns, const char *name, int64_t port,
+                           struct error **err)
 {
     struct error *why = NULL;
-    cleanup_stored struct stored *s = storage_seen(storage, resource_find("", "v1", "services"), ns, name, &why);
+    cleanup_stored struct stored *s =
+        storage_seen(storage, resource_find("", "v1", "services"), ns, name, &why);
     cleanup_json cJSON *service = s ? json_parse(s->json, s->len, &why) : NULL;
     if (!service) {
         if (why && why->code == 404)
@@ -48,8 +49,8 @@ char *service_address_find(struct storage *storage, const char *ns, const char *
     return NULL;
 }
 
-bool client_config_find(const cJSON *config, struct storage *storage, int64_t timeout_ms, char **url, char **dial,
-                        struct error **err)
+bool client_config_find(const cJSON *config, struct storage *storage, int64_t timeout_ms,
+                        char **url, char **dial, struct error **err)
 {
     const cJSON *service = json_get(config, "service");
     long long seconds = (timeout_ms + 999) / 1000;
@@ -62,11 +63,11 @@ bool client_config_find(const cJSON *config, struct storage *storage, int64_t ti
             error_setf(err, "webhook configuration must have either service or URL");
         return given != NULL;
     }
-    const char *ns = json_str_or(service, "namespace", ""), *name = json_str_or(service, "name", ""),
-               *path = json_str_or(service, "path", "");
+    const char *ns = json_str_or(service, "namespace", ""),
+               *name = json_str_or(service, "name", ""), *path = json_str_or(service, "path", "");
     int64_t port = json_int(service, "port", HTTPS_PORT);
-    *url = mem_printf("https://%s.%s.svc:%lld%s%s?timeout=%llds", name, ns, (long long)port, *path == '/' ? "" : "/", path,
-                      seconds);
+    *url = mem_printf("https://%s.%s.svc:%lld%s%s?timeout=%llds", name, ns, (long long)port,
+                      *path == '/' ? "" : "/", path, seconds);
     struct error *why = NULL;
     *dial = service_address_find(storage, ns, name, port, &why);
     if (*dial)

@@ -1,15 +1,18 @@
-/* Where a webhook is: the clientConfig of admission webhooks, and of conversion in CustomResourceDefinitions. */
+/* Where a webhook is: the clientConfig of admission webhooks, and of conversion in
+ * CustomResourceDefinitions. */
 #pragma once
 #include <cjson/cJSON.h>
 #include "apiserver/outbound/outbound.h"
 #include "apiserver/storage/storage.h"
 
-/* Sets url and dial (both malloc'd) from the url, or the service that is found in the cluster. config: {url} or {service:
- * {namespace, name, path, port}}; timeout_ms is told to the server, as its whole seconds. */
-bool client_config_find(const cJSON *config, struct storage *storage, int64_t timeout_ms, char **url, char **dial,
-                        struct error **err);
+/* Sets url and dial (both malloc'd) from the url, or the service that is found in the cluster.
+ * config: {url} or {service: {namespace, name, path, port}}; timeout_ms is told to the server, as
+ * its whole seconds. */
+bool client_config_find(const cJSON *config, struct storage *storage, int64_t timeout_ms,
+                        char **url, char **dial, struct error **err);
 /* The PEM text of caBundle (base64); NULL when there is none. Caller frees. */
 char *client_config_authority(const cJSON *config);
 
 /* "10.96.0.7:443": how a Service's port is reached from here, through kube-proxy. Caller frees. */
-char *service_address_find(struct storage *storage, const char *ns, const char *name, int64_t port, struct error **err);
+char *service_address_find(struct storage *storage, const char *ns, const char *name, int64_t port,
+                           struct error **err);

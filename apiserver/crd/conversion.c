@@ -13,11 +13,11 @@
 
 enum {
     TIMEOUT_MS = 30000,
-    BATCH = 500,                    /* objects in one question */
+    BATCH = 500, /* objects in one question */
     ANSWER_MAX = 64 << 20,
-    REMEMBERED = 4096,              /* places */
+    REMEMBERED = 4096, /* places */
     REMEMBERED_BYTES = 16 << 20,
-    CALLS_MAX = 128,                /* at a time */
+    CALLS_MAX = 128, /* at a time */
 };
 
 /* What one version shows of one state of an object. */
@@ -53,9 +53,9 @@ struct conversion *conversion_new(const cJSON *definition)
     c->config = json_get(webhook, "clientConfig");
     c->authority = client_config_authority(c->config);
     pthread_mutex_init(&c->mutex, NULL);
-    cJSON_ArrayForEach(v, json_get(webhook, "conversionReviewVersions"))
-    {
-        if (!c->review_version && cJSON_IsString(v) && (!strcmp(v->valuestring, "v1") || !strcmp(v->valuestring, "v1beta1")))
+    cJSON_ArrayForEach (v, json_get(webhook, "conversionReviewVersions")) {
+        if (!c->review_version && cJSON_IsString(v) &&
+            (!strcmp(v->valuestring, "v1") || !strcmp(v->valuestring, "v1beta1")))
             c->review_version = v->valuestring;
     }
     return c;
@@ -74,13 +74,14 @@ void conversion_free(struct conversion *c)
 
 /* --- one question --- */
 
-static void print_review(const struct conversion *c, const char *uid, const char *version, cJSON *const *objects,
-                         const size_t *which, size_t count, struct buf *b)
+static void print_review(const struct conversion *c, const char *uid, const char *version,
+                         cJSON *const *objects, const size_t *which, size_t count, struct buf *b)
 {
-    buf_printf(b,
-               "{\"kind\":\"ConversionReview\",\"apiVersion\":\"apiextensions.k8s.io/%s\",\"request\":{\"uid\":\"%s\","
-               "\"desiredAPIVersion\":\"%s\",\"objects\":[",
-               c->review_version, uid, version);
+    buf_printf(
+        b,
+        "{\"kind\":\"ConversionReview\",\"apiVersion\":\"apiextensions.k8s.io/%s\",\"request\":{\"uid\":\"%s\","
+        "\"desiredAPIVersion\":\"%s\",\"objects\":[",
+        c->review_version, uid, version);
     for (size_t i = 0; i < count; i++) {
         if (i)
             buf_addc(b, ',');
@@ -97,14 +98,17 @@ static bool fail_with_text(struct error **err, char *text_taken)
 }
 
 /* The converted objects in an answer; NULL with the reason. */
-static const cJSON *read_review(const struct conversion *c, const char *uid, const cJSON *review, struct error **err)
+static const cJSON *read_review(const struct conversion *c, const char *uid, const cJSON *review,
+                                struct error **err)
 {
     const cJSON *response = json_get(review, "response");
-    const char *version = json_str_or(review, "apiVersion", ""), *kind = json_str_or(review, "kind", ""),
-               *got = json_str_or(response, "uid", ""), *status = json_str_or(response, "result.status", ""),
+    const char *version = json_str_or(review, "apiVersion", ""),
+               *kind = json_str_or(review, "kind", ""), *got = json_str_or(response, "uid", ""),
+               *status = json_str_or(response, "result.status", ""),
                *message = json_str_or(response, "result.message", "");
     bool strict = !strcmp(c->review_version, "v1"); /* v1beta1 was never looked at so closely */
-    if (strict && (strcmp(version, "apiextensions.k8s.io/v1") != 0 || strcmp(kind, "ConversionReview") != 0))
+    if (strict &&
+        (strcmp(version, "apiextensions.k8s.io/v1") != 0 || strcmp(kind, "ConversionReview") != 0))
         fail_with_text(err, mem_printf("expected webhook response of apiextensions.k8s.io/v1, "
                                        "Kind=ConversionReview, got %s%.100s, Kind=%.100s",
                                        strchr(version, '/') ? "" : "/", version, kind));
@@ -154,7 +158,8 @@ static bool check_kept(const cJSON *in, const cJSON *out, const char *version, s
 {
     static const struct {
         const char *path, *name;
-    } kept[] = {{"metadata.name", "name"}, {"metadata.namespace", "namespace"}, {"metadata.uid", "UID"}};
+    } kept[] = {
+        {"metadata.name", "name"}, {"metadata.namespace", "namespace"}, {"metadata.uid", "UID"}};
     const char *got = json_str_or(out, "apiVersion", ""), *kind = json_str_or(out, "kind", ""),
                *wanted = json_str_or(in, "kind", "");
     if (strcmp(got, version) != 0)
@@ -181,7 +186,8 @@ static bool restore_metadata(const cJSON *in, cJSON *out, struct error **err)
     for (size_t i = 0; i < ARRAY_LEN(own); i++) {
         const cJSON *map = json_get(json_get(out, "metadata"), own[i]), *v;
         bool good = !map || cJSON_IsNull(map) || cJSON_IsObject(map);
-        cJSON_ArrayForEach(v, map) good &= cJSON_IsString(v);
+        cJSON_ArrayForEach (v, map)
+            good &= cJSON_IsString(v);
         if (!good) {
             cJSON_Delete(meta);
             return fail_with_text(err,
@@ -201,17 +207,18 @@ static bool restore_metadata(const cJSON *in, cJSON *out, struct error **err)
 static bool fail_conversion(const cJSON *object, const char *what, struct error *why,
                             struct error **err)
 {
-    const char *version = json_str_or(object, "apiVersion", ""), *kind = json_str_or(object, "kind", "");
+    const char *version = json_str_or(object, "apiVersion", ""),
+               *kind = json_str_or(object, "kind", "");
     int code = why && why->code ? why->code : 500;
-    error_set(err, code, code == 500 ? "" : why->reason, "conversion webhook for %s, Kind=%s %s%s", version, kind, what,
-              error_message(why));
+    error_set(err, code, code == 500 ? "" : why->reason, "conversion webhook for %s, Kind=%s %s%s",
+              version, kind, what, error_message(why));
     error_free(why);
     return false;
 }
 
 /* Those of the objects that `which` names. */
-static bool convert_batch(const struct resource *to, const char *version, cJSON **objects, const size_t *which, size_t count,
-                          struct error **err)
+static bool convert_batch(const struct resource *to, const char *version, cJSON **objects,
+                          const size_t *which, size_t count, struct error **err)
 {
     struct conversion *c = to->conversion;
     const cJSON *first = objects[which[0]];
@@ -234,7 +241,8 @@ static bool convert_batch(const struct resource *to, const char *version, cJSON 
     }
     cJSON *out = converted->child;
     for (size_t i = 0; i < count; i++, out = out->next)
-        if (!check_kept(objects[which[i]], out, version, &why) || !restore_metadata(objects[which[i]], out, &why)) {
+        if (!check_kept(objects[which[i]], out, version, &why) ||
+            !restore_metadata(objects[which[i]], out, &why)) {
             error_wrap(&why, "%zu", i);
             return fail_conversion(first, "returned invalid converted object at index ", why, err);
         }
@@ -245,7 +253,8 @@ static bool convert_batch(const struct resource *to, const char *version, cJSON 
     return true;
 }
 
-bool conversion_convert(const struct resource *to, cJSON **objects, size_t count, struct error **err)
+bool conversion_convert(const struct resource *to, cJSON **objects, size_t count,
+                        struct error **err)
 {
     cleanup_free char *version = mem_printf("%s/%s", to->group, to->version);
     cleanup_free size_t *which = mem_alloc(sizeof *which * (BATCH + 1));
@@ -264,7 +273,8 @@ bool conversion_convert(const struct resource *to, cJSON **objects, size_t count
 
 /* --- what was converted before --- */
 
-static struct shown *place_of(struct conversion *c, const struct resource *as, const struct stored *s)
+static struct shown *place_of(struct conversion *c, const struct resource *as,
+                              const struct stored *s)
 {
     uint64_t hash = 14695981039346656037u ^ s->revision ^ (uint64_t)(uintptr_t)as;
     for (const char *k = s->key; *k; k++)
@@ -278,7 +288,8 @@ static struct stored *find_converted(struct conversion *c, const struct resource
     struct stored *found = NULL;
     pthread_mutex_lock(&c->mutex);
     const struct shown *p = place_of(c, as, s);
-    if (p->object && p->as == as && p->object->revision == s->revision && !strcmp(p->object->key, s->key))
+    if (p->object && p->as == as && p->object->revision == s->revision &&
+        !strcmp(p->object->key, s->key))
         found = stored_ref(p->object);
     pthread_mutex_unlock(&c->mutex);
     return found;
@@ -297,7 +308,8 @@ static void cache_converted(struct conversion *c, const struct resource *as, str
     pthread_mutex_unlock(&c->mutex);
 }
 
-bool conversion_show(const struct resource *to, struct stored **items, size_t count, struct error **err)
+bool conversion_show(const struct resource *to, struct stored **items, size_t count,
+                     struct error **err)
 {
     struct conversion *c = to->conversion;
     cleanup_free cJSON **objects = mem_alloc(sizeof *objects * (count + 1));

@@ -14,7 +14,7 @@ struct custom {
     cJSON *definition;             /* strings of the descriptors lie in it */
     struct conversion *conversion; /* NULL: versions differ in their apiVersion alone */
     struct arena arena;            /* all else that they are made of */
-    struct rules **rules; /* each version's, or NULL */
+    struct rules **rules;          /* each version's, or NULL */
     size_t rules_count;
     size_t count;
     const struct resource *stored;   /* whose form is stored; NULL: the definition has none */

@@ -93,8 +93,7 @@ static cJSON *with_mandatory(const cJSON *objects, cJSON *defaults_taken)
 {
     cleanup_json cJSON *defaults = defaults_taken;
     cJSON *all = json_dup(objects), *wanted;
-    cJSON_ArrayForEach(wanted, defaults)
-    {
+    cJSON_ArrayForEach (wanted, defaults) {
         const char *name = json_str(wanted, "metadata.name");
         if (!flow_is_mandatory(name))
             continue;
@@ -119,16 +118,13 @@ void flow_apply_objects(struct flow_state *f, const cJSON *levels, const cJSON *
         l->configured = false;
     int64_t shares = 0;
     const cJSON *object;
-    cJSON_ArrayForEach(object, all_levels)
-    {
+    cJSON_ArrayForEach (object, all_levels) {
         shares += shares_of(object);
     }
-    cJSON_ArrayForEach(object, all_levels)
-    {
+    cJSON_ArrayForEach (object, all_levels) {
         apply_level(f, object, shares);
     }
-    cJSON_ArrayForEach(object, all_schemas)
-    {
+    cJSON_ArrayForEach (object, all_schemas) {
         add_schema(f, object, all_levels);
     }
     flow_free_retired(f);

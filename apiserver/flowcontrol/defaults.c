@@ -112,8 +112,7 @@ bool flow_is_mandatory(const char *name)
 cJSON *flow_find_object(const cJSON *objects, const char *name)
 {
     cJSON *object;
-    cJSON_ArrayForEach(object, objects)
-    {
+    cJSON_ArrayForEach (object, objects) {
         if (!strcmp(json_str_or(object, "metadata.name", ""), name))
             return object;
     }

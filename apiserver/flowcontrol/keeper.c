@@ -147,15 +147,13 @@ static bool restore_defaults(const struct resource *r, cJSON *defaults_taken, st
     if (!stored)
         return false;
     cJSON *object;
-    cJSON_ArrayForEach(object, defaults)
-    {
+    cJSON_ArrayForEach (object, defaults) {
         const cJSON *found = flow_find_object(stored, json_str(object, "metadata.name"));
         if (!(found ? restore_default(r, object, found, err) : create_default(r, object, err)))
             return false;
     }
     /* Defaults of other releases go. */
-    cJSON_ArrayForEach(object, stored)
-    {
+    cJSON_ArrayForEach (object, stored) {
         const char *name = json_str_or(object, "metadata.name", "");
         if (strcmp(autoupdate_of(object), "true") != 0 || flow_find_object(defaults, name))
             continue;
@@ -179,8 +177,7 @@ static bool obey_objects(struct error **err)
         return false;
     flowcontrol_configure(levels, schemas);
     const cJSON *schema;
-    cJSON_ArrayForEach(schema, schemas)
-    {
+    cJSON_ArrayForEach (schema, schemas) {
         cleanup_json cJSON *object = json_dup(schema);
         set_dangling(object, !flow_find_object(levels, level_of(schema)));
         if (!update_object(keeper.resources[SCHEMAS], object, schema, &consumer, err))

@@ -46,8 +46,7 @@ static struct names pack_names(const cJSON *rule, const char *member)
     const cJSON *list = json_get(rule, member), *name;
     struct names packed = {.any = json_has_str(list, "*")};
     cleanup_buf struct buf text = {0};
-    cJSON_ArrayForEach(name, list)
-    {
+    cJSON_ArrayForEach (name, list) {
         if (!packed.any && cJSON_IsString(name))
             buf_add(&text, name->valuestring, strlen(name->valuestring) + 1);
     }
@@ -81,8 +80,7 @@ static struct subject compile_subject(const cJSON *json)
 static void add_targets(struct flow_rules *r, const cJSON *list, bool is_resource)
 {
     const cJSON *json;
-    cJSON_ArrayForEach(json, list)
-    {
+    cJSON_ArrayForEach (json, list) {
         struct target t = {.next = r->targets,
                            .is_resource = is_resource,
                            .cluster_scope = json_bool(json, "clusterScope", false),
@@ -99,13 +97,11 @@ struct flow_rules *flow_rules_compile(const cJSON *rules)
 {
     struct flow_rules *all = NULL;
     const cJSON *rule, *subject;
-    cJSON_ArrayForEach(rule, rules)
-    {
+    cJSON_ArrayForEach (rule, rules) {
         const cJSON *subjects = json_get(rule, "subjects");
         struct flow_rules *r =
             mem_alloc(sizeof *r + (size_t)cJSON_GetArraySize(subjects) * sizeof *r->subjects);
-        cJSON_ArrayForEach(subject, subjects)
-        {
+        cJSON_ArrayForEach (subject, subjects) {
             r->subjects[r->subject_count++] = compile_subject(subject);
         }
         add_targets(r, json_get(rule, "nonResourceRules"), false);

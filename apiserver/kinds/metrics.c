@@ -128,8 +128,7 @@ static cJSON *node_metrics(const struct stored *node, const cJSON *summary)
 static const cJSON *find_pod(const cJSON *summary, const char *uid)
 {
     const cJSON *p;
-    cJSON_ArrayForEach(p, json_get(summary, "pods"))
-    {
+    cJSON_ArrayForEach (p, json_get(summary, "pods")) {
         if (!strcmp(json_str_or(p, "podRef.uid", ""), uid))
             return p;
     }
@@ -144,8 +143,7 @@ static cJSON *pod_metrics(const struct stored *pod, const cJSON *summary)
     cJSON *o = new_object("PodMetrics", pod);
     set_time(o, json_get(stats, "containers")->child);
     cJSON *list = json_ensure_array(o, "containers");
-    cJSON_ArrayForEach(c, json_get(stats, "containers"))
-    {
+    cJSON_ArrayForEach (c, json_get(stats, "containers")) {
         cJSON *e = cJSON_CreateObject();
         json_set_str(e, "name", json_str_or(c, "name", ""));
         bool known = set_usage(e, c);

@@ -86,8 +86,9 @@ void cell_map(cJSON *cells, const cJSON *map)
     size_t n = 0;
     cleanup_free char **list = mem_alloc(sizeof *list * (size_t)(cJSON_GetArraySize(map) + 1));
     const cJSON *item;
-    cJSON_ArrayForEach(item, map) list[n++] = mem_printf(
-        "%s=%s", item->string ? item->string : "", cJSON_IsString(item) ? item->valuestring : "");
+    cJSON_ArrayForEach (item, map)
+        list[n++] = mem_printf("%s=%s", item->string ? item->string : "",
+                               cJSON_IsString(item) ? item->valuestring : "");
     cell_sorted(cells, list, n);
 }
 
@@ -104,7 +105,8 @@ static char *requirement_text(const cJSON *expression)
     cleanup_free const char **list =
         mem_alloc(sizeof *list * (size_t)(cJSON_GetArraySize(values) + 1));
     const cJSON *v;
-    cJSON_ArrayForEach(v, values) list[n++] = cJSON_IsString(v) ? v->valuestring : "";
+    cJSON_ArrayForEach (v, values)
+        list[n++] = cJSON_IsString(v) ? v->valuestring : "";
     qsort(list, n, sizeof *list, text_compare);
     struct buf b = {0};
     buf_printf(&b, "%s %s (", key, !strcmp(op, "NotIn") ? "notin" : "in");
@@ -122,9 +124,11 @@ void cell_selector(cJSON *cells, const cJSON *selector)
     cleanup_free char **list = mem_alloc(
         sizeof *list * (size_t)(cJSON_GetArraySize(labels) + cJSON_GetArraySize(expressions) + 1));
     const cJSON *item;
-    cJSON_ArrayForEach(item, labels) list[n++] = mem_printf(
-        "%s=%s", item->string ? item->string : "", cJSON_IsString(item) ? item->valuestring : "");
-    cJSON_ArrayForEach(item, expressions) list[n++] = requirement_text(item);
+    cJSON_ArrayForEach (item, labels)
+        list[n++] = mem_printf("%s=%s", item->string ? item->string : "",
+                               cJSON_IsString(item) ? item->valuestring : "");
+    cJSON_ArrayForEach (item, expressions)
+        list[n++] = requirement_text(item);
     cell_sorted(cells, list, n);
 }
 
@@ -132,7 +136,7 @@ static void cell_member(cJSON *cells, const cJSON *list, const char *member)
 {
     cleanup_buf struct buf b = {0};
     const cJSON *item;
-    cJSON_ArrayForEach(item, list)
+    cJSON_ArrayForEach (item, list)
         buf_printf(&b, "%s%s", item == list->child ? "" : ",", json_str_or(item, member, ""));
     cell_str(cells, buf_str(&b));
 }

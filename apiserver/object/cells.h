@@ -1,5 +1,5 @@
-/* The cells of the rows that `kubectl get` prints; each kind makes its row of them. Ages are counted
- * against tables_now(), so that tests can fix the time. */
+/* The cells of the rows that `kubectl get` prints; each kind makes its row of them. Ages are
+ * counted against tables_now(), so that tests can fix the time. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdint.h>

@@ -3,8 +3,9 @@
 #include "common/json.h"
 
 /* Applies a hook of the resource, if there is one, to the object in the version of `in`. */
-static cJSON *brought_into(const struct resource *in, cJSON *(*hook)(const struct resource *, const cJSON *), const cJSON *object,
-                           struct error **err)
+static cJSON *brought_into(const struct resource *in,
+                           cJSON *(*hook)(const struct resource *, const cJSON *),
+                           const cJSON *object, struct error **err)
 {
     if (!in->conversion)
         return hook ? hook(in, object) : json_dup(object);
@@ -22,12 +23,14 @@ cJSON *resource_to_stored(const struct resource *r, const cJSON *object, struct 
     return brought_into(resource_stored(r), r->to_stored, object, err);
 }
 
-const cJSON *resource_shown(const struct resource *r, const cJSON *stored, cJSON **made, struct error **err)
+const cJSON *resource_shown(const struct resource *r, const cJSON *stored, cJSON **made,
+                            struct error **err)
 {
     return r->from_stored ? *made = resource_from_stored(r, stored, err) : stored;
 }
 
-cJSON *resource_convert(const struct resource *from, const struct resource *to, const cJSON *object, struct error **err)
+cJSON *resource_convert(const struct resource *from, const struct resource *to, const cJSON *object,
+                        struct error **err)
 {
     if (to->conversion) /* straight on */
         return resource_from_stored(to, object, err);

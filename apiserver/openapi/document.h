@@ -10,14 +10,14 @@
 struct document {
     struct json_writer w;
     const struct resource_list *all; /* what the document is about; held */
-    bool v2; /* Swagger 2.0, else OpenAPI 3.0 */
-    /* Types that the document refers to, in the order of their first mention; those from `written` on are yet
-     * to be defined. */
+    bool v2;                         /* Swagger 2.0, else OpenAPI 3.0 */
+    /* Types that the document refers to, in the order of their first mention; those from `written`
+     * on are yet to be defined. */
     const struct schema_type **types;
     size_t type_count, written;
     struct strmap known;
-    unsigned specials; /* bits by enum schema_value of scalars that have a definition of their own, and the
-                          two below */
+    unsigned specials; /* bits by enum schema_value of scalars that have a definition of their own,
+                          and the two below */
 };
 enum { SPECIAL_PATCH = 30 };
 
@@ -27,7 +27,8 @@ void openapi_document(struct buf *out, bool v2, const char *group, const char *v
 /* --- between document.c, schemas.c and paths.c --- */
 void document_add_ref(struct document *d, const struct schema_type *t); /* {"$ref": ...} */
 void document_add_special_ref(struct document *d, int special);
-void document_add_schemas(struct document *d); /* all that is referred to, members of an open object */
+void document_add_schemas(
+    struct document *d); /* all that is referred to, members of an open object */
 void document_add_paths(struct document *d, const char *group, const char *version);
 void document_add_gvk(struct document *d, const char *group, const char *version,
                       const char *kind); /* {group, kind, version} */

@@ -12,6 +12,7 @@ void json_begin(struct json_writer *w, char bracket); /* '{' or '[' */
 void json_end(struct json_writer *w, char bracket);   /* '}' or ']' */
 void json_key(struct json_writer *w, const char *key);
 void json_string(struct json_writer *w, const char *value);
-void json_bare(struct json_writer *w, const char *value); /* numbers, true, text that is JSON already */
+void json_bare(struct json_writer *w,
+               const char *value); /* numbers, true, text that is JSON already */
 /* key and value; nothing when value is NULL. */
 void json_member(struct json_writer *w, const char *key, const char *value);

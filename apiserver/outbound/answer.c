@@ -20,7 +20,8 @@ static void unsuccessful(const struct outbound_call *call, struct error **err)
         {422, "the server rejected our request due to an error in our request"},
         {429, "the server has received too many requests and has asked us to try again later"},
         {503, "the server is currently unable to handle the request"},
-        {504, "the server was unable to return a response in the time allotted, but may still be processing the request"},
+        {504,
+         "the server was unable to return a response in the time allotted, but may still be processing the request"},
     };
     enum { SHOWN_MAX = 1024 };
     cleanup_json cJSON *body = json_parse(buf_str(&call->answer), call->answer.len, NULL);
@@ -39,15 +40,19 @@ static void unsuccessful(const struct outbound_call *call, struct error **err)
     cleanup_buf struct buf shown = {0};
     json_print_string(text, len < SHOWN_MAX ? len : SHOWN_MAX, &shown);
     if (call->status >= 500 || call->status == 403)
-        error_setf(err, "an error on the server (%s) has prevented the request from succeeding", buf_str(&shown));
+        error_setf(err, "an error on the server (%s) has prevented the request from succeeding",
+                   buf_str(&shown));
     else
-        error_setf(err, "the server responded with the status code %d but did not return more information", call->status);
+        error_setf(
+            err, "the server responded with the status code %d but did not return more information",
+            call->status);
 }
 
 bool outbound_succeeded(const struct outbound_call *call, struct error **err)
 {
     if (call->error)
-        error_set(err, call->error->code, call->error->code ? "TooManyRequests" : "", "%s", call->error->message);
+        error_set(err, call->error->code, call->error->code ? "TooManyRequests" : "", "%s",
+                  call->error->message);
     else if (call->status < 200 || call->status > 206)
         unsuccessful(call, err);
     else if (!call->answer.len)

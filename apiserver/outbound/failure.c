@@ -12,27 +12,32 @@ static char *host_of(const char *url)
     return mem_strndup(host, strcspn(host, "/?"));
 }
 
-static char *no_connection(const struct libcurl *curl, CURL *easy, const struct outbound_call *c, const char *host)
+static char *no_connection(const struct libcurl *curl, CURL *easy, const struct outbound_call *c,
+                           const char *host)
 {
     long number = 0;
     char text[128];
     curl->easy_getinfo(easy, CURLINFO_OS_ERRNO, &number);
-    cleanup_free char *why = mem_strdup(number ? strerror_r((int)number, text, sizeof text) : "connection refused");
+    cleanup_free char *why =
+        mem_strdup(number ? strerror_r((int)number, text, sizeof text) : "connection refused");
     if (*why >= 'A' && *why <= 'Z')
         *why = (char)(*why | 0x20);
     return mem_printf("dial tcp %s: connect: %s", c->dial ? c->dial : host, why);
 }
 
-static char *not_trusted(const struct libcurl *curl, CURL *easy, const char *message, const char *host)
+static char *not_trusted(const struct libcurl *curl, CURL *easy, const char *message,
+                         const char *host)
 {
     long verified = 0;
     curl->easy_getinfo(easy, CURLINFO_SSL_VERIFYRESULT, &verified);
     if (strstr(message, "subject name"))
-        return mem_printf("tls: failed to verify certificate: x509: certificate is not valid for %.*s",
-                          (int)strcspn(host, ":"), host);
-    return mem_strdup(verified == HAS_EXPIRED || verified == NOT_YET_VALID
-                          ? "tls: failed to verify certificate: x509: certificate has expired or is not yet valid"
-                          : "tls: failed to verify certificate: x509: certificate signed by unknown authority");
+        return mem_printf(
+            "tls: failed to verify certificate: x509: certificate is not valid for %.*s",
+            (int)strcspn(host, ":"), host);
+    return mem_strdup(
+        verified == HAS_EXPIRED || verified == NOT_YET_VALID
+            ? "tls: failed to verify certificate: x509: certificate has expired or is not yet valid"
+            : "tls: failed to verify certificate: x509: certificate signed by unknown authority");
 }
 
 static char *reason_of(const struct libcurl *curl, CURL *easy, CURLcode result, const char *message,
@@ -60,7 +65,8 @@ static char *reason_of(const struct libcurl *curl, CURL *easy, CURLcode result, 
     }
 }
 
-void outbound_failure(const struct libcurl *curl, CURL *easy, CURLcode result, const char *message, struct outbound_call *c)
+void outbound_failure(const struct libcurl *curl, CURL *easy, CURLcode result, const char *message,
+                      struct outbound_call *c)
 {
     cleanup_free char *why = reason_of(curl, easy, result, message, c);
     /* As Go writes the method: "Post". */

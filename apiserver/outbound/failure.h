@@ -4,4 +4,5 @@
 #include "apiserver/outbound/libcurl.h"
 
 /* Sets c->error. message: libcurl's own, perhaps empty. */
-void outbound_failure(const struct libcurl *curl, CURL *easy, CURLcode result, const char *message, struct outbound_call *c);
+void outbound_failure(const struct libcurl *curl, CURL *easy, CURLcode result, const char *message,
+                      struct outbound_call *c);

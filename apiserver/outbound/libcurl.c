@@ -6,24 +6,26 @@
 #include <string.h>
 #include "common/mem.h"
 
-#define FUNCTION(name)                                                                                                 \
-    {                                                                                                                  \
-        "curl_" #name, offsetof(struct libcurl, name)                                                                  \
+#define FUNCTION(name)                                                                             \
+    {                                                                                              \
+        "curl_" #name, offsetof(struct libcurl, name)                                              \
     }
 static const struct {
     const char *name;
     size_t at;
 } functions[] = {
-    FUNCTION(easy_init),        FUNCTION(easy_setopt),         FUNCTION(easy_getinfo),  FUNCTION(easy_strerror),
-    FUNCTION(easy_cleanup),     FUNCTION(slist_append),        FUNCTION(slist_free_all), FUNCTION(multi_init),
-    FUNCTION(multi_setopt),     FUNCTION(multi_add_handle),    FUNCTION(multi_remove_handle),
-    FUNCTION(multi_perform),    FUNCTION(multi_poll),          FUNCTION(multi_wakeup),  FUNCTION(multi_info_read),
+    FUNCTION(easy_init),        FUNCTION(easy_setopt),         FUNCTION(easy_getinfo),
+    FUNCTION(easy_strerror),    FUNCTION(easy_cleanup),        FUNCTION(slist_append),
+    FUNCTION(slist_free_all),   FUNCTION(multi_init),          FUNCTION(multi_setopt),
+    FUNCTION(multi_add_handle), FUNCTION(multi_remove_handle), FUNCTION(multi_perform),
+    FUNCTION(multi_poll),       FUNCTION(multi_wakeup),        FUNCTION(multi_info_read),
     FUNCTION(multi_cleanup),    FUNCTION(easy_perform),
 };
 
 static struct libcurl library;
 static bool loaded;
-static uint64_t (*set_tls_options)(void *context, uint64_t options); /* of the OpenSSL that libcurl brings */
+static uint64_t (*set_tls_options)(void *context,
+                                   uint64_t options); /* of the OpenSSL that libcurl brings */
 
 static void load_libcurl(void)
 {
@@ -49,7 +51,8 @@ const struct libcurl *libcurl_load(struct error **err)
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, load_libcurl);
     if (!loaded)
-        error_setf(err, "libcurl.so.4 is not to be had on this machine (Debian's package libcurl4)");
+        error_setf(err,
+                   "libcurl.so.4 is not to be had on this machine (Debian's package libcurl4)");
     return loaded ? &library : NULL;
 }
 

@@ -13,7 +13,7 @@
 #include "common/timefmt.h"
 
 enum {
-    IDLE_MS = 60000,         /* the thread ends after that, and with it all kept connections */
+    IDLE_MS = 60000, /* the thread ends after that, and with it all kept connections */
     CONNECTIONS_KEPT = 64,
     ANSWERS_MAX = 256 << 20, /* bytes of all answers that are on their way */
 };
@@ -92,7 +92,8 @@ static size_t take_answer(char *bytes, size_t size, size_t n, void *userdata)
 
 static void set_pem(const struct libcurl *curl, CURL *easy, CURLoption option, const char *pem)
 {
-    struct curl_blob blob = {.data = (void *)(uintptr_t)pem, .len = strlen(pem), .flags = CURL_BLOB_COPY};
+    struct curl_blob blob = {
+        .data = (void *)(uintptr_t)pem, .len = strlen(pem), .flags = CURL_BLOB_COPY};
     curl->easy_setopt(easy, option, &blob);
 }
 
@@ -116,7 +117,8 @@ static void set_tls(const struct libcurl *curl, CURL *easy, const struct outboun
 }
 
 /* Adds nothing when the value is NULL. */
-static void add_header(const struct libcurl *curl, struct transfer *t, const char *start, const char *value)
+static void add_header(const struct libcurl *curl, struct transfer *t, const char *start,
+                       const char *value)
 {
     if (!value)
         return;
@@ -128,7 +130,8 @@ static bool is_loopback(const char *url)
 {
     const char *host = strstr(url, "://");
     host = host ? host + 3 : url;
-    return !strncasecmp(host, "localhost", 9) || !strncmp(host, "127.", 4) || !strncmp(host, "[::1]", 5);
+    return !strncasecmp(host, "localhost", 9) || !strncmp(host, "127.", 4) ||
+           !strncmp(host, "[::1]", 5);
 }
 
 static void prepare_transfer(const struct libcurl *curl, struct transfer *t)
@@ -277,7 +280,8 @@ static bool start_transfer_thread(const struct libcurl *curl, struct error **err
     return loop.running = true;
 }
 
-static bool hand_over(struct outbound_call *calls, size_t count, struct batch *b, struct error **err)
+static bool hand_over(struct outbound_call *calls, size_t count, struct batch *b,
+                      struct error **err)
 {
     const struct libcurl *curl = libcurl_load(err);
     if (!curl)

@@ -24,7 +24,8 @@ static void print(const cJSON *v, const struct style *s, struct buf *b)
         return;
     }
     size_t n = 0;
-    cleanup_free const cJSON **parts = mem_alloc(((size_t)cJSON_GetArraySize(v) + 1) * sizeof *parts);
+    cleanup_free const cJSON **parts =
+        mem_alloc(((size_t)cJSON_GetArraySize(v) + 1) * sizeof *parts);
     for (const cJSON *m = v->child; m; m = m->next)
         parts[n++] = m;
     if (map)
@@ -51,6 +52,7 @@ void go_print_value(const cJSON *v, struct buf *b)
 
 void go_print_syntax(const cJSON *v, struct buf *b)
 {
-    static const struct style syntax = {"interface {}(nil)", "map[string]interface {}{", "[]interface {}{", ", ", "}", true};
+    static const struct style syntax = {
+        "interface {}(nil)", "map[string]interface {}{", "[]interface {}{", ", ", "}", true};
     print(v, &syntax, b);
 }

@@ -1,4 +1,5 @@
-/* Values as Go's fmt prints them: some of Kubernetes' messages have them. Members come in order of their names. */
+/* Values as Go's fmt prints them: some of Kubernetes' messages have them. Members come in order of
+ * their names. */
 #pragma once
 #include <cjson/cJSON.h>
 #include "common/buf.h"

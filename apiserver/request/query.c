@@ -47,7 +47,8 @@ static char *why_no_duration(const char *text)
     if (!strcmp(p, "0"))
         return NULL;
     do {
-        size_t whole = strspn(p, "0123456789"), part = p[whole] == '.' ? strspn(p + whole + 1, "0123456789") : 0;
+        size_t whole = strspn(p, "0123456789"),
+               part = p[whole] == '.' ? strspn(p + whole + 1, "0123456789") : 0;
         if (!whole && !part)
             return mem_printf("time: invalid duration \"%s\"", text);
         p += whole + (p[whole] == '.' ? part + 1 : 0);
@@ -77,7 +78,8 @@ int64_t query_timeout_ms(const struct httpd_request *http, int64_t most_ms)
     static const struct {
         const char *name;
         double ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}}; /* shorter ones come to nothing */
+    } units[] = {
+        {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}}; /* shorter ones come to nothing */
     const char *text = value_of(http, "timeout");
     double all = 0;
     while (text && *text) {

@@ -1,4 +1,5 @@
-/* The parameters of a request, read as Kubernetes reads them (apimachinery's conversion from url.Values), whatever they are for. */
+/* The parameters of a request, read as Kubernetes reads them (apimachinery's conversion from
+ * url.Values), whatever they are for. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -10,7 +11,8 @@ struct httpd_request;
 bool query_is_true(const char *text);
 bool query_bool(const struct httpd_request *http, const char *name);
 /* False: it is no integer; 400 BadRequest. An absent or empty one leaves *out alone. */
-bool query_int(const struct httpd_request *http, const char *name, int64_t *out, struct error **err);
+bool query_int(const struct httpd_request *http, const char *name, int64_t *out,
+               struct error **err);
 /* Is ?timeout= a duration, if there is one? Else 400 BadRequest. */
 bool query_check_timeout(const struct httpd_request *http, struct error **err);
 /* Its value when that is more than 0 and less than most_ms; else most_ms. */

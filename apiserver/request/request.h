@@ -46,8 +46,8 @@ struct api_accept {
     const char *meta_version; /* "v1" or "v1beta1": of the Table or PartialObjectMetadata */
 };
 
-/* How extension servers know this server, and the user for whom it asks. Lists are joined by commas;
- * NULL: not given. */
+/* How extension servers know this server, and the user for whom it asks. Lists are joined by
+ * commas; NULL: not given. */
 struct front_proxy {
     char *cert_file, *key_file, *ca_file, *allowed_names;
     char *username_headers, *uid_headers, *group_headers, *extra_prefixes;
@@ -72,11 +72,12 @@ struct api_request {
     struct storage *storage;
     const struct api_config *config;
     struct request_info info;
-    const struct resource *resource; /* of info.group/version/resource, held; NULL for other paths */
+    const struct resource
+        *resource; /* of info.group/version/resource, held; NULL for other paths */
     const struct subresource *subresource; /* NULL when none */
     struct api_user user; /* set by auth_authenticate (strings malloc'd; freed by the core) */
     struct api_accept accept;
-    struct cJSON *warnings; /* array of strings, or NULL */
+    struct cJSON *warnings;    /* array of strings, or NULL */
     struct cJSON *annotations; /* for the audit log: a map of strings, or NULL */
     char audit_id[72];
     int64_t started_us; /* monotonic */
@@ -85,8 +86,8 @@ struct api_request {
      * text. */
     void (*on_answer)(struct api_request *req);
     void (*on_body)(struct api_request *req, const char *text, size_t len);
-    bool shows_body;    /* on_body needs all answers, also those that are sent from shared bytes */
-    int status;         /* of the answer, for metrics */
+    bool shows_body; /* on_body needs all answers, also those that are sent from shared bytes */
+    int status;      /* of the answer, for metrics */
 };
 
 /* A request for a resource, as handlers get it. */

@@ -49,20 +49,17 @@ void api_user_from_json(struct api_user *u, const cJSON *info)
     u->uid = mem_strdup(json_str(info, "uid"));
     char **group = u->groups =
         mem_alloc(((size_t)cJSON_GetArraySize(groups) + 1) * sizeof *u->groups);
-    cJSON_ArrayForEach(item, groups)
-    {
+    cJSON_ArrayForEach (item, groups) {
         if (cJSON_IsString(item))
             *group++ = mem_strdup(item->valuestring);
     }
-    cJSON_ArrayForEach(list, json_get(info, "extra"))
-    {
+    cJSON_ArrayForEach (list, json_get(info, "extra")) {
         if (!list->string)
             continue;
         if (!u->extra)
             u->extra = cJSON_CreateObject();
         cJSON *values = cJSON_AddArrayToObject(u->extra, list->string);
-        cJSON_ArrayForEach(item, list)
-        {
+        cJSON_ArrayForEach (item, list) {
             if (cJSON_IsString(item))
                 json_append_str(values, item->valuestring);
         }

@@ -1,6 +1,6 @@
-/* Decoding of a document against its type, as Kubernetes' (Go's) decoder does: wrong types are errors,
- * unknown and duplicate fields are noted and dropped, nulls and empty optional values vanish, quantities
- * become canonical. */
+/* Decoding of a document against its type, as Kubernetes' (Go's) decoder does: wrong types are
+ * errors, unknown and duplicate fields are noted and dropped, nulls and empty optional values
+ * vanish, quantities become canonical. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -12,8 +12,8 @@ enum field_validation { FIELD_VALIDATION_WARN, FIELD_VALIDATION_IGNORE, FIELD_VA
 /* "" and NULL are the default (Warn). False for other texts. */
 bool field_validation_parse(const char *text, enum field_validation *out);
 
-/* What strict decoding minds: 'unknown field "spec.foo"', 'duplicate field "spec.replicas"'. At most 100 are
- * kept. */
+/* What strict decoding minds: 'unknown field "spec.foo"', 'duplicate field "spec.replicas"'. At
+ * most 100 are kept. */
 struct strict_errors {
     char **items;
     size_t count;
@@ -29,16 +29,17 @@ void strict_note(struct strict_errors *strict, const char *what, const char *pat
 void strict_drop_duplicates(cJSON *value, struct strict_errors *strict);
 
 /* Changes object in place. strict may be NULL. False on a type mismatch, with Go's text alone:
- * "json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32" (code 0);
- * the object is then half decoded. */
+ * "json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32"
+ * (code 0); the object is then half decoded. */
 bool schema_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
                    struct error **err);
 
-/* The whole way of a request's body: parses, checks apiVersion and kind against t (kind may be absent in the
- * body: then it is set), decodes, and judges strict errors by fv: Strict fails, Warn calls warn(ctx, text)
- * for each. Errors are 400 BadRequest with Kubernetes' text. */
-cJSON *schema_decode_body(const struct schema_type *t, const char *body, size_t len, enum field_validation fv,
-                          void (*warn)(void *ctx, const char *text), void *ctx, struct error **err);
+/* The whole way of a request's body: parses, checks apiVersion and kind against t (kind may be
+ * absent in the body: then it is set), decodes, and judges strict errors by fv: Strict fails, Warn
+ * calls warn(ctx, text) for each. Errors are 400 BadRequest with Kubernetes' text. */
+cJSON *schema_decode_body(const struct schema_type *t, const char *body, size_t len,
+                          enum field_validation fv, void (*warn)(void *ctx, const char *text),
+                          void *ctx, struct error **err);
 /* The same for a document that is parsed already; consumes nothing, changes object in place. */
 bool schema_decode_object(const struct schema_type *t, cJSON *object, enum field_validation fv,
                           void (*warn)(void *ctx, const char *text), void *ctx, struct error **err);

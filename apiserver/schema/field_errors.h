@@ -38,8 +38,8 @@ void field_errors_subtract(struct field_errors *e, const struct field_errors *kn
 void field_errors_clear(struct field_errors *e);
 #define cleanup_field_errors __attribute__((cleanup(field_errors_clear)))
 
-/* A path is a chain on the stack: PATH(child, parent, "name"), so that a path costs nothing until something
- * is wrong. */
+/* A path is a chain on the stack: PATH(child, parent, "name"), so that a path costs nothing until
+ * something is wrong. */
 struct field_path {
     const struct field_path *parent;
     const char *name; /* NULL: an index or a key */
@@ -53,26 +53,29 @@ struct field_path {
 char *field_path_text(const struct field_path *p); /* caller frees */
 
 /* bad: the value, which is shown as JSON. */
-void field_invalid(struct field_errors *e, const struct field_path *p, const cJSON *bad, const char *fmt, ...)
-    __attribute__((format(printf, 4, 5)));
-void field_invalid_str(struct field_errors *e, const struct field_path *p, const char *bad, const char *fmt,
-                       ...) __attribute__((format(printf, 4, 5)));
-void field_invalid_int(struct field_errors *e, const struct field_path *p, int64_t bad, const char *fmt, ...)
-    __attribute__((format(printf, 4, 5)));
+void field_invalid(struct field_errors *e, const struct field_path *p, const cJSON *bad,
+                   const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+void field_invalid_str(struct field_errors *e, const struct field_path *p, const char *bad,
+                       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+void field_invalid_int(struct field_errors *e, const struct field_path *p, int64_t bad,
+                       const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* The same for a value of the wrong type. */
-void field_type_invalid(struct field_errors *e, const struct field_path *p, const char *bad, const char *fmt, ...)
-    __attribute__((format(printf, 4, 5)));
+void field_type_invalid(struct field_errors *e, const struct field_path *p, const char *bad,
+                        const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 /* bad is shown as it is. */
-void field_invalid_bare(struct field_errors *e, const struct field_path *p, const char *bad, const char *detail);
+void field_invalid_bare(struct field_errors *e, const struct field_path *p, const char *bad,
+                        const char *detail);
 void field_required(struct field_errors *e, const struct field_path *p,
                     const char *detail); /* detail "" for none */
 /* supported: comma-separated, shown quoted. */
 void field_not_supported(struct field_errors *e, const struct field_path *p, const char *bad,
                          const char *supported);
 /* The same, of any type. */
-void field_not_supported_value(struct field_errors *e, const struct field_path *p, const cJSON *bad, const char *supported);
+void field_not_supported_value(struct field_errors *e, const struct field_path *p, const cJSON *bad,
+                               const char *supported);
 /* bad is none of the values in the list supported, which may be of any type. */
-void field_not_one_of(struct field_errors *e, const struct field_path *p, const cJSON *bad, const cJSON *supported);
+void field_not_one_of(struct field_errors *e, const struct field_path *p, const cJSON *bad,
+                      const cJSON *supported);
 void field_forbidden(struct field_errors *e, const struct field_path *p, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void field_duplicate(struct field_errors *e, const struct field_path *p, const cJSON *bad);
@@ -81,11 +84,12 @@ void field_too_long(struct field_errors *e, const struct field_path *p, int max_
 void field_too_many(struct field_errors *e, const struct field_path *p, int actual, int max);
 void field_internal(struct field_errors *e, const struct field_path *p, const char *detail);
 /* reason: "FieldValueForbidden", ...; "" for an invalid value. bad: NULL is not shown. */
-void field_error_for_reason(struct field_errors *e, const struct field_path *p, const char *reason, const cJSON *bad, const char *detail);
+void field_error_for_reason(struct field_errors *e, const struct field_path *p, const char *reason,
+                            const cJSON *bad, const char *detail);
 void field_not_found(struct field_errors *e, const struct field_path *p, const char *bad);
 
-/* 422 Invalid: 'Deployment.apps "web" is invalid: <errors>', with details.causes. False (err alone is
- * untouched: true) when there are none: returns true if e is empty. kind and group may be "" (patches): then
- * the text starts with ' "" is invalid'. */
-bool field_errors_check(const struct field_errors *e, const char *group, const char *kind, const char *name,
-                        struct error **err);
+/* 422 Invalid: 'Deployment.apps "web" is invalid: <errors>', with details.causes. False (err alone
+ * is untouched: true) when there are none: returns true if e is empty. kind and group may be ""
+ * (patches): then the text starts with ' "" is invalid'. */
+bool field_errors_check(const struct field_errors *e, const char *group, const char *kind,
+                        const char *name, struct error **err);

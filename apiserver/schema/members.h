@@ -1,4 +1,5 @@
-/* The members of one JSON object, found quickly also when there are very many. Inside apiserver/patch/. */
+/* The members of one JSON object, found quickly also when there are very many. Inside
+ * apiserver/patch/. */
 #pragma once
 #include <cjson/cJSON.h>
 #include "common/strmap.h"

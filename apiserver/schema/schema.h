@@ -1,7 +1,7 @@
-/* The schema: what is known of every API type, as data. The built-in types are const tables, made at build
- * time by apiserver/tools/mkschema.c from the *.schema files in this folder (format.md says how these read);
- * types made at run time (custom resources) are the same structs. Decoding, defaulting, validation, strategic merge
- * patch and OpenAPI all read it. */
+/* The schema: what is known of every API type, as data. The built-in types are const tables, made
+ * at build time by apiserver/tools/mkschema.c from the *.schema files in this folder (format.md
+ * says how these read); types made at run time (custom resources) are the same structs. Decoding,
+ * defaulting, validation, strategic merge patch and OpenAPI all read it. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -42,11 +42,18 @@ enum schema_list_type {
 };
 /* field->patch */
 enum { SCHEMA_PATCH_MERGE = 1, SCHEMA_PATCH_RETAIN_KEYS = 2, SCHEMA_PATCH_REPLACE = 4 };
-/* field->flags. Required: OpenAPI's "required". Keep zero: false, 0 or "" is written when it was given (a pointer in
- * Go, or no omitempty). Value: a struct by value: always written, as {} when empty. Deduced: server-side apply sees objects
- * in it as maps, though no schema says what they are. Nested: what this list or map of a custom resource has in it are lists
- * or maps themselves: schema_element(). */
-enum { SCHEMA_REQUIRED = 1, SCHEMA_KEEP_ZERO = 2, SCHEMA_VALUE = 4, SCHEMA_DEDUCED = 8, SCHEMA_NESTED = 16 };
+/* field->flags. Required: OpenAPI's "required". Keep zero: false, 0 or "" is written when it was
+ * given (a pointer in Go, or no omitempty). Value: a struct by value: always written, as {} when
+ * empty. Deduced: server-side apply sees objects in it as maps, though no schema says what they
+ * are. Nested: what this list or map of a custom resource has in it are lists or maps themselves:
+ * schema_element(). */
+enum {
+    SCHEMA_REQUIRED = 1,
+    SCHEMA_KEEP_ZERO = 2,
+    SCHEMA_VALUE = 4,
+    SCHEMA_DEDUCED = 8,
+    SCHEMA_NESTED = 16
+};
 /* type->flags. A kind has apiVersion and kind; a list is a kind with ListMeta and items; preserve
  * unknown: members that are no fields stay; custom: a custom resource, whose definition decides
  * (structural/); unknown deduced: unknown members are as fields that are deduced. */
@@ -61,23 +68,32 @@ enum {
 struct field_path;
 struct field_errors;
 /* A rule that no data says: adds what is wrong with value, which stands at path. */
-typedef void schema_check_fn(const struct cJSON *value, const struct field_path *path, struct field_errors *errors);
-/* schema_rules.flags. The smallest value is itself too small; what is wrong with an item is said of the whole list. */
+typedef void schema_check_fn(const struct cJSON *value, const struct field_path *path,
+                             struct field_errors *errors);
+/* schema_rules.flags. The smallest value is itself too small; what is wrong with an item is said of
+ * the whole list. */
 enum { SCHEMA_ABOVE_MIN = 1, SCHEMA_NAMES_LIST = 2 };
-/* What a field allows, judged by validation/rules.c. Those of a list or a map are about each of its values, but for needed,
- * immutable, max_items, key_format, and check of a map. Of a type: check is about an object of it, format about its name. */
+/* What a field allows, judged by validation/rules.c. Those of a list or a map are about each of its
+ * values, but for needed, immutable, max_items, key_format, and check of a map. Of a type: check is
+ * about an object of it, format about its name. */
 struct schema_rules {
-    const char *values;    /* allowed ones, "A,B", as answers list them; NULL: any. An empty one comes first: ",A" */
+    const char *values; /* allowed ones, "A,B", as answers list them; NULL: any. An empty one comes
+                           first: ",A" */
     const char *published; /* those of OpenAPI; NULL: none */
     const char *needed;    /* it may not be empty: what the answer adds; NULL: it may */
-    const char *immutable; /* it may not change: "" for Kubernetes' common words, else those of the answer; NULL: it may */
-    const char *says;      /* what the answer says of a wrong value; NULL: Kubernetes' common words */
-    const char *one_of;    /* of the fields with this rule an object has one; "volume type": what they are called */
-    const char *unique;    /* in which member the items of a list differ; "": in the list's keys, or altogether */
-    const char *path;      /* where answers see the field, from the object that has it: "name", ".", "../name"; NULL: by its name */
-    const char *(*format)(const char *text), *(*key_format)(const char *key); /* NULL, or what is wrong (names.h) */
+    const char *immutable; /* it may not change: "" for Kubernetes' common words, else those of the
+                              answer; NULL: it may */
+    const char *says;   /* what the answer says of a wrong value; NULL: Kubernetes' common words */
+    const char *one_of; /* of the fields with this rule an object has one; "volume type": what they
+                           are called */
+    const char *unique; /* in which member the items of a list differ; "": in the list's keys, or
+                           altogether */
+    const char *path;   /* where answers see the field, from the object that has it: "name", ".",
+                           "../name"; NULL: by its name */
+    const char *(*format)(const char *text),
+        *(*key_format)(const char *key); /* NULL, or what is wrong (names.h) */
     schema_check_fn *check;
-    int64_t min, max; /* INT64_MIN, INT64_MAX: no bound */
+    int64_t min, max;               /* INT64_MIN, INT64_MAX: no bound */
     uint32_t max_length, max_items; /* 0: any. Lengths are bytes */
     uint8_t flags;
 };
@@ -88,23 +104,26 @@ struct schema_field {
     const struct schema_type *type; /* of SCHEMA_MESSAGE and the unions, else NULL */
     const char *description;        /* or NULL */
     const char *list_keys;          /* "containerPort,protocol" of a list of type map, else NULL */
-    const char *merge_key;          /* strategic merge patch; NULL for scalars and where there is none */
-    const char *default_value;      /* JSON text, or NULL */
-    const char *go_type;            /* as Go's messages name the type ("v1.Protocol"); NULL: the plain one */
-    uint16_t number;                /* protobuf */
-    uint8_t inlined[2]; /* protobuf numbers of the messages around it that JSON does not show, outermost
-                           first; 0 ends */
+    const char *merge_key;     /* strategic merge patch; NULL for scalars and where there is none */
+    const char *default_value; /* JSON text, or NULL */
+    const char *go_type; /* as Go's messages name the type ("v1.Protocol"); NULL: the plain one */
+    uint16_t number;     /* protobuf */
+    uint8_t inlined[2];  /* protobuf numbers of the messages around it that JSON does not show,
+                            outermost  first; 0 ends */
     uint8_t value, shape, list_type, patch, flags;
     uint16_t rules; /* schema_rules_of() */
 };
 struct schema_type {
-    const char *group;       /* "" for core, "apps", "meta.k8s.io" */
-    const char *version;     /* "v1" */
-    const char *package;     /* "io.k8s.api.core.v1": with "." and the name that of OpenAPI's definition */
-    const char *name;        /* "Pod", "PodSpec" */
+    const char *group;   /* "" for core, "apps", "meta.k8s.io" */
+    const char *version; /* "v1" */
+    const char
+        *package;     /* "io.k8s.api.core.v1": with "." and the name that of OpenAPI's definition */
+    const char *name; /* "Pod", "PodSpec" */
     const char *description; /* or NULL */
-    const struct schema_field *fields; /* sorted by name (strcmp); apiVersion and kind are not among them */
-    const uint8_t *judged; /* places + 1 in fields of those that have rules or lead to some, as declared, ended by 0; or NULL */
+    const struct schema_field
+        *fields;           /* sorted by name (strcmp); apiVersion and kind are not among them */
+    const uint8_t *judged; /* places + 1 in fields of those that have rules or lead to some, as
+                              declared, ended by 0; or NULL */
     uint16_t field_count;
     uint16_t rules; /* of the type itself; schema_rules_of() */
     uint8_t flags;
@@ -112,7 +131,8 @@ struct schema_type {
     bool (*decode)(const struct schema_type *t, struct cJSON *object, struct strict_errors *strict,
                    struct error **err);
 };
-/* How each value of a list or a map looks where it is a list or a map itself, else NULL: the one field of the field's type. */
+/* How each value of a list or a map looks where it is a list or a map itself, else NULL: the one
+ * field of the field's type. */
 static inline const struct schema_field *schema_element(const struct schema_field *f)
 {
     return f->flags & SCHEMA_NESTED ? f->type->fields : NULL;
@@ -125,13 +145,14 @@ static inline bool schema_is_custom(const struct schema_type *t)
     return t && (t->flags & SCHEMA_IS_CUSTOM);
 }
 
-/* The type of a kind: schema_find("apps", "v1", "Deployment"). NULL when there is none. Kinds that every
- * group has (DeleteOptions, Status, ...) are found under any group. */
+/* The type of a kind: schema_find("apps", "v1", "Deployment"). NULL when there is none. Kinds that
+ * every group has (DeleteOptions, Status, ...) are found under any group. */
 const struct schema_type *schema_find(const char *group, const char *version, const char *kind);
 /* The same by apiVersion: "v1", "apps/v1". */
 const struct schema_type *schema_find_api_version(const char *api_version, const char *kind);
 /* Any type, kind or not, in its own group. */
-const struct schema_type *schema_find_type(const char *group, const char *version, const char *name);
+const struct schema_type *schema_find_type(const char *group, const char *version,
+                                           const char *name);
 /* NULL when the type has no such field. Case-sensitive. */
 const struct schema_field *schema_field(const struct schema_type *t, const char *json_name);
 /* All built-in types, ordered by group, version, name. */
@@ -139,5 +160,5 @@ size_t schema_type_count(void);
 const struct schema_type *schema_type_at(size_t i);
 
 /* The members or elements of a value, which may be NULL. */
-#define EACH(element, list) \
+#define EACH(element, list)                                                                        \
     for (cJSON *element = (list) ? (list)->child : NULL; element; element = element->next)

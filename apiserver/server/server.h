@@ -29,10 +29,11 @@ struct api_server {
     struct storage *storage;
     struct httpd *httpd;
     struct workers *workers;
-    struct workers *authenticating, *authorizing; /* for requests that must ask a webhook or issuer */
+    struct workers *authenticating,
+        *authorizing; /* for requests that must ask a webhook or issuer */
     bool flow_control;
     struct watches *watches;
-    atomic_bool started; /* start-up hooks are through */
+    atomic_bool started;                          /* start-up hooks are through */
     int64_t request_timeout_ms, max_under_way[3]; /* by what a request counts as */
 };
 /* The server struct is the caller's; storage and config are set. */
@@ -81,8 +82,9 @@ bool workers_add(struct workers *w, struct server_request *q); /* false: too man
 bool workers_add_long(struct workers *w,
                       struct server_request *q); /* a thread of its own; false: too many */
 void workers_stop(struct workers *w);            /* waits for all */
-/* Of the calling thread: it is going to wait for a server that is not ours, and others take its place until it returns.
- * False with 429 when too many wait so. Threads that serve no request are let pass. */
+/* Of the calling thread: it is going to wait for a server that is not ours, and others take its
+ * place until it returns. False with 429 when too many wait so. Threads that serve no request are
+ * let pass. */
 bool workers_leave(struct error **err);
 void workers_return(void);
 

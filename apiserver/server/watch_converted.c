@@ -23,7 +23,8 @@ static void end_with_error(struct watch *w, const struct error *err)
 /* --- events --- */
 
 /* now: the new state as the client sees it; NULL when the object is deleted. */
-static bool send_one(struct watch *w, const struct cache_event *e, const struct stored *now, struct error **err)
+static bool send_one(struct watch *w, const struct cache_event *e, const struct stored *now,
+                     struct error **err)
 {
     cleanup_stored struct stored *old = stored_ref(e->old), *gone = NULL;
     if (old && !conversion_show(w->resource, &old, 1, err)) /* nearly always cached */
@@ -35,7 +36,8 @@ static bool send_one(struct watch *w, const struct cache_event *e, const struct 
         gone = stored_at_revision(old, e->revision);
         now = gone;
     }
-    watch_write(w, event_type_text[is ? (was ? EVENT_MODIFIED : EVENT_ADDED) : EVENT_DELETED], json_parse(now->json, now->len, NULL));
+    watch_write(w, event_type_text[is ? (was ? EVENT_MODIFIED : EVENT_ADDED) : EVENT_DELETED],
+                json_parse(now->json, now->len, NULL));
     return true;
 }
 
@@ -101,7 +103,8 @@ static bool send_present(struct watch *w, struct tree_root *root, struct error *
     bool ok = true;
     for (bool more = true; more && ok && !w->over;) {
         size_t n = 0;
-        while (n < BATCH && (more = (s = tree_next(&cursor)) && !strncmp(s->key, prefix.data, prefix.len)))
+        while (n < BATCH &&
+               (more = (s = tree_next(&cursor)) && !strncmp(s->key, prefix.data, prefix.len)))
             batch[n++] = stored_ref(s);
         ok = conversion_show(w->resource, batch, n, err);
         for (size_t i = 0; i < n; i++) {
@@ -115,7 +118,8 @@ static bool send_present(struct watch *w, struct tree_root *root, struct error *
 
 static void begin_now(struct server_request *q, struct watch *w, const struct list_options *o)
 {
-    bool initial = !o->has_initial_events || o->initial_events, end = o->has_initial_events && o->initial_events && o->bookmarks;
+    bool initial = !o->has_initial_events || o->initial_events,
+         end = o->has_initial_events && o->initial_events && o->bookmarks;
     uint64_t revision;
     struct tree_root *root = cache_watch_list(w->cache, &w->base, &revision);
     watch_start_stream(q, w, 4 * QUEUE_BYTES);
@@ -179,6 +183,7 @@ void watch_converted(struct server_request *q, bool from_now)
     atomic_fetch_sub(&threads, 1);
     free(start);
     cleanup_error struct error *err = NULL;
-    error_set(&err, 429, "TooManyRequests", "the server has too many watches of converted objects, please try again later");
+    error_set(&err, 429, "TooManyRequests",
+              "the server has too many watches of converted objects, please try again later");
     reply_error_done(q, err);
 }

@@ -1,5 +1,5 @@
-/* What the files of watches share: watch.c (their life), watch_events.c (what is written), watch_converted.c (objects that a webhook must
- * convert). */
+/* What the files of watches share: watch.c (their life), watch_events.c (what is written),
+ * watch_converted.c (objects that a webhook must convert). */
 #pragma once
 #include <pthread.h>
 #include <semaphore.h>
@@ -28,8 +28,9 @@ struct watch {
     size_t pending_count, pending_cap;
     int64_t deadline_ms, bookmark_ms;
     bool last_bookmark_sent;
-    atomic_bool gone;  /* the client left, or the watch must end */
-    /* Of a watch whose events a webhook must convert: it stays `starting`, and its thread takes them from `pending`. */
+    atomic_bool gone; /* the client left, or the watch must end */
+    /* Of a watch whose events a webhook must convert: it stays `starting`, and its thread takes
+     * them from `pending`. */
     bool converts;
     sem_t wake;
     atomic_bool ended; /* that thread touches the watch no more */
@@ -70,5 +71,6 @@ void watch_start_stream(struct server_request *q, struct watch *w, size_t queue)
 void watch_wake_keeper(struct watches *all);
 
 /* --- watch_converted.c --- */
-/* A thread of its own writes what this watch gets; consumes q. from_now: it begins with what there is, or as its options say. */
+/* A thread of its own writes what this watch gets; consumes q. from_now: it begins with what there
+ * is, or as its options say. */
 void watch_converted(struct server_request *q, bool from_now);

@@ -31,9 +31,9 @@ struct cache_event {
     int refs; /* atomic */
     enum event_type type;
     uint64_t revision;
-    struct stored *object;   /* DELETED: the last state, with the revision of the deletion */
-    struct stored *old;      /* the state before; NULL for ADDED */
-    int64_t time_ms;         /* monotonic */
+    struct stored *object; /* DELETED: the last state, with the revision of the deletion */
+    struct stored *old;    /* the state before; NULL for ADDED */
+    int64_t time_ms;       /* monotonic */
     /* By type; made when first asked for; under the watchers' lock. */
     struct encoded *line[3], *frame[3];
 };

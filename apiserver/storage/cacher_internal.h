@@ -12,10 +12,10 @@
 #define REGISTRY "/registry/"
 
 /* --- storage.c --- */
-/* The object of a kv in the store's answer; *object stays NULL when it is none. False when it cannot be
- * decrypted. */
-bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, struct stored **object,
-                     struct error **err);
+/* The object of a kv in the store's answer; *object stays NULL when it is none. False when it
+ * cannot be decrypted. */
+bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv,
+                     struct stored **object, struct error **err);
 /* 503. Why is for the log: clients need not know where the store is. */
 void storage_unavailable(struct error **err, const struct error *why);
 
@@ -104,7 +104,8 @@ struct storage {
     int64_t asked_us;                   /* when the last was put; monotonic */
     int64_t gap_us;                     /* from then to the next one */
 
-    /* What we wrote ourselves, by revision: the store's watch brings it back to us, and need not be read. */
+    /* What we wrote ourselves, by revision: the store's watch brings it back to us, and need not be
+     * read. */
     pthread_mutex_t written_mutex;
     struct stored *written[WRITTEN_MAX];
 
@@ -124,7 +125,8 @@ void sync_stop(struct storage *s);
 void sync_note_written(struct storage *s, struct stored *object);
 
 /* --- added.c --- */
-/* A change that the store tells of, and a new load of everything; on the thread that follows the store. object and tree are taken. */
+/* A change that the store tells of, and a new load of everything; on the thread that follows the
+ * store. object and tree are taken. */
 void cache_change(struct cache *c, const char *key, struct stored *object, uint64_t revision);
 void cache_replace(struct cache *c, struct tree *tree, uint64_t revision);
 /* The cache that a key belongs to, or NULL; held. */

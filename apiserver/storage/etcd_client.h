@@ -1,5 +1,5 @@
-/* A client of etcd's v3 API by its JSON gateway (paths under /v3/). Thread-safe. Connections are kept;
- * requests go to the server that answered last, and to the next one when it does not. */
+/* A client of etcd's v3 API by its JSON gateway (paths under /v3/). Thread-safe. Connections are
+ * kept; requests go to the server that answered last, and to the next one when it does not. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -26,8 +26,8 @@ enum etcd_outcome {
  * for again until timeout_ms. On ETCD_DONE *answer is the caller's. */
 enum etcd_outcome etcd_call(struct etcd_client *c, const char *path, const char *body, bool again,
                             int timeout_ms, cJSON **answer, struct error **err);
-/* A transaction, once. When it succeeded, *revision is told, and there is no *answer unless it is to be
- * parsed for that. */
+/* A transaction, once. When it succeeded, *revision is told, and there is no *answer unless it is
+ * to be parsed for that. */
 enum etcd_outcome etcd_txn(struct etcd_client *c, const char *body, int timeout_ms,
                            uint64_t *revision, cJSON **answer, struct error **err);
 /* Asks which server leads the others and goes on with that one: a follower passes writes on and
@@ -37,8 +37,9 @@ bool etcd_error_compacted(const struct error *e);
 bool etcd_error_no_lease(const struct error *e);
 bool etcd_error_too_large(const struct error *e);
 
-/* A watch on everything from a revision on. on_result is called with each answer (a WatchResponse, in place) on
- * the calling thread; false ends the watch. Returns when the stream has ended, for whatever reason. */
+/* A watch on everything from a revision on. on_result is called with each answer (a WatchResponse,
+ * in place) on the calling thread; false ends the watch. Returns when the stream has ended, for
+ * whatever reason. */
 struct etcd_watch;
 struct etcd_watch *etcd_watch_new(struct etcd_client *c);
 void etcd_watch_free(struct etcd_watch *w);

@@ -68,7 +68,8 @@ struct storage_options {
     const char *servers;                        /* --etcd-servers */
     const char *ca_file, *cert_file, *key_file; /* or NULL */
     int64_t compaction_interval_ms;             /* 0: never; Kubernetes: 5 minutes */
-    int64_t request_timeout_ms;                 /* how long a request may wait for the store; 0: 15 s, which is the most */
+    int64_t request_timeout_ms; /* how long a request may wait for the store; 0: 15 s, which is the
+                                   most */
 };
 /* Starts the threads. All built-in resources (resource_all) are cached. The objects are there once
  * storage_wait_ready says so. */
@@ -80,8 +81,8 @@ bool storage_wait_ready(struct storage *s, int64_t timeout_ms);
 bool storage_healthy(struct storage *s, struct error **err);
 void storage_stop(struct storage *s);
 
-/* The cache of a custom resource's objects, held until the caller releases it. If there is none yet, blocks until its
- * objects are there (a few seconds at most). One at a time. */
+/* The cache of a custom resource's objects, held until the caller releases it. If there is none
+ * yet, blocks until its objects are there (a few seconds at most). One at a time. */
 struct cache *storage_add_cache(struct storage *s, const struct resource *r, struct error **err);
 void cache_release(struct cache *c); /* may be NULL */
 

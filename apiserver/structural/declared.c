@@ -10,9 +10,9 @@
 
 enum {
     REQUEST_MAX = 3 << 20,
-    TEXT_MIN = 2,      /* "" */
-    BOOL_MIN = 4,      /* true */
-    DURATION_MIN = 3,  /* "0" */
+    TEXT_MIN = 2,     /* "" */
+    BOOL_MIN = 4,     /* true */
+    DURATION_MIN = 3, /* "0" */
     DURATION_MAX = 32,
     DATE_SIZE = 12,
     DATE_TIME_MIN = 21,
@@ -32,7 +32,9 @@ static struct cel_schema *new_cel_schema(struct arena *a, const struct cel_type 
 static uint64_t limit_of(const cJSON *schema, const char *name, uint64_t otherwise)
 {
     const cJSON *limit = json_get(schema, name);
-    return !cJSON_IsNumber(limit) ? otherwise : limit->valuedouble < 0 ? 0 : (uint64_t)limit->valuedouble;
+    return !cJSON_IsNumber(limit)   ? otherwise
+           : limit->valuedouble < 0 ? 0
+                                    : (uint64_t)limit->valuedouble;
 }
 
 static bool is_format(const cJSON *schema, const char *format)
@@ -45,7 +47,9 @@ static uint64_t longest(const cJSON *values, uint64_t otherwise)
 {
     uint64_t most = 0;
     const cJSON *v;
-    cJSON_ArrayForEach(v, values) if (cJSON_IsString(v) && strlen(v->valuestring) > most) most = strlen(v->valuestring);
+    cJSON_ArrayForEach (v, values)
+        if (cJSON_IsString(v) && strlen(v->valuestring) > most)
+            most = strlen(v->valuestring);
     return values && values->child ? most : otherwise;
 }
 
@@ -77,7 +81,9 @@ static const char *const *key_names(struct arena *a, const cJSON *keys)
     const char **names = arena_alloc(a, sizeof *names * (size_t)(cJSON_GetArraySize(keys) + 1)),
                **next = names;
     const cJSON *k;
-    cJSON_ArrayForEach(k, keys) if (cJSON_IsString(k)) *next++ = k->valuestring;
+    cJSON_ArrayForEach (k, keys)
+        if (cJSON_IsString(k))
+            *next++ = k->valuestring;
     return names;
 }
 
@@ -176,9 +182,9 @@ static struct cel_schema *declare_object(struct arena *a, const cJSON *schema, b
     uint64_t min_bytes = 2;
     if (kind)
         add_kinds_own(a, &fields, name);
-    cJSON_ArrayForEach(p, properties)
-    {
-        if (kind && (!strcmp(p->string, "apiVersion") || !strcmp(p->string, "kind") || !strcmp(p->string, "metadata")))
+    cJSON_ArrayForEach (p, properties) {
+        if (kind && (!strcmp(p->string, "apiVersion") || !strcmp(p->string, "kind") ||
+                     !strcmp(p->string, "metadata")))
             continue;
         cleanup_free char *below = mem_printf("%s.%s", name, p->string);
         const struct cel_schema *s = declare_cel_schema(a, p, structural_flag(p, EMBEDDED), below);
@@ -207,7 +213,8 @@ static const struct cel_schema *declare_cel_schema(struct arena *a, const cJSON 
     } else if (!strcmp(type, "array")) {
         s = declare_array(a, schema, name);
     } else if (!strcmp(type, "object")) {
-        s = cJSON_IsObject(more) ? declare_map(a, schema, more, name) : declare_object(a, schema, kind, name);
+        s = cJSON_IsObject(more) ? declare_map(a, schema, more, name)
+                                 : declare_object(a, schema, kind, name);
     } else if (!strcmp(type, "string")) {
         s = declare_string(a, schema);
     } else if (!strcmp(type, "boolean")) {
@@ -235,11 +242,14 @@ uint64_t declared_times(const struct cel_schema *s)
 static const struct cel_type *field_value_type(struct arena *a, const struct schema_field *f)
 {
     static const struct cel_type *const scalars[] = {
-        [SCHEMA_STRING] = &cel_string_type,   [SCHEMA_BOOL] = &cel_bool_type,      [SCHEMA_INT32] = &cel_int_type,
-        [SCHEMA_INT64] = &cel_int_type,       [SCHEMA_DOUBLE] = &cel_double_type,  [SCHEMA_BYTES] = &cel_bytes_type,
-        [SCHEMA_DURATION] = &cel_string_type, [SCHEMA_TIME] = &cel_timestamp_type, [SCHEMA_MICROTIME] = &cel_timestamp_type,
+        [SCHEMA_STRING] = &cel_string_type,       [SCHEMA_BOOL] = &cel_bool_type,
+        [SCHEMA_INT32] = &cel_int_type,           [SCHEMA_INT64] = &cel_int_type,
+        [SCHEMA_DOUBLE] = &cel_double_type,       [SCHEMA_BYTES] = &cel_bytes_type,
+        [SCHEMA_DURATION] = &cel_string_type,     [SCHEMA_TIME] = &cel_timestamp_type,
+        [SCHEMA_MICROTIME] = &cel_timestamp_type,
     };
-    if (f->value == SCHEMA_MESSAGE && strcmp(f->type->name, "JSONSchemaProps") != 0) /* the one type that contains itself */
+    if (f->value == SCHEMA_MESSAGE &&
+        strcmp(f->type->name, "JSONSchemaProps") != 0) /* the one type that contains itself */
         return declared_kind(a, f->type);
     return f->value < ARRAY_LEN(scalars) ? scalars[f->value] : &cel_dyn_type;
 }
@@ -252,7 +262,8 @@ static const struct cel_type *declare_custom_kind(struct arena *a, const struct 
         return &cel_dyn_type;
     struct fields fields = {arena_dup(a, s->fields, sizeof *s->fields * s->field_count),
                             s->field_count};
-    fields.items[metadata - s->fields].schema = declared_kind(a, schema_find_type("meta.k8s.io", "v1", "ObjectMeta"))->schema;
+    fields.items[metadata - s->fields].schema =
+        declared_kind(a, schema_find_type("meta.k8s.io", "v1", "ObjectMeta"))->schema;
     return with_fields(a, fields, kind->name, 0)->type;
 }
 

@@ -82,8 +82,11 @@ static bool is_ipv6(const char *s)
 /* "1h30m" as Go reads durations, or a number and a unit somewhere: "3 days". */
 static bool is_duration(const char *s)
 {
-    return pattern_matches("^[-+]?(0|((\\d+(\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+)$", s) ||
-           pattern_matches("(?i)\\d\\s*((ns|us|\u00b5s|ms|s|m|h|hr|d|w|wk)($|[^a-z\u00b5])|nano|micro|milli|sec|min|hour|day|week)", s);
+    return pattern_matches("^[-+]?(0|((\\d+(\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+)$",
+                           s) ||
+           pattern_matches(
+               "(?i)\\d\\s*((ns|us|\u00b5s|ms|s|m|h|hr|d|w|wk)($|[^a-z\u00b5])|nano|micro|milli|sec|min|hour|day|week)",
+               s);
 }
 
 static bool is_email(const char *s)
@@ -99,10 +102,12 @@ static bool is_uri(const char *s)
 
 static bool is_label_character(char c, bool dash)
 {
-    return isalnum((unsigned char)c) || (unsigned char)c >= 0x80 || (c && strchr("$+<=>^`|~", c)) || (dash && c == '-');
+    return isalnum((unsigned char)c) || (unsigned char)c >= 0x80 || (c && strchr("$+<=>^`|~", c)) ||
+           (dash && c == '-');
 }
 
-/* Labels and a last one of letters; or one name, in which a dash may only be the second character. */
+/* Labels and a last one of letters; or one name, in which a dash may only be the second character.
+ */
 static bool is_hostname(const char *s)
 {
     enum { NAME_MAX_BYTES = 255, LABEL_MAX = 63 };
@@ -134,7 +139,8 @@ static bool is_hostname(const char *s)
 
 static bool is_mac(const char *s)
 {
-    return pattern_matches("^([0-9A-Fa-f]{2}([:-][0-9A-Fa-f]{2}){5,19}|[0-9A-Fa-f]{4}(\\.[0-9A-Fa-f]{4}){2,9})$", s);
+    return pattern_matches(
+        "^([0-9A-Fa-f]{2}([:-][0-9A-Fa-f]{2}){5,19}|[0-9A-Fa-f]{4}(\\.[0-9A-Fa-f]{4}){2,9})$", s);
 }
 
 static bool is_hex_color(const char *s)

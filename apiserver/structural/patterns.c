@@ -18,7 +18,8 @@ enum { REPEAT_MAX = 1000, CAUSE_MAX = 60 };
 
 struct scan {
     const char *at;
-    const char *what, *from, *to; /* what is wrong, and the piece that is shown; what NULL: nothing */
+    const char *what, *from,
+        *to; /* what is wrong, and the piece that is shown; what NULL: nothing */
 };
 
 static bool refuse(struct scan *s, const char *what, const char *from, const char *to)
@@ -43,7 +44,8 @@ static bool scan_escape(struct scan *s, bool in_class)
         return true;
     }
     bool octal = c >= '1' && c <= '7' && *s->at >= '0' && *s->at <= '7';
-    if (!isalnum((unsigned char)c) || c == '0' || octal || strchr(in_class ? "afnrtvxdDsSwWpP" : "afnrtvxdDsSwWpPAbBz", c))
+    if (!isalnum((unsigned char)c) || c == '0' || octal ||
+        strchr(in_class ? "afnrtvxdDsSwWpP" : "afnrtvxdDsSwWpPAbBz", c))
         return true;
     return refuse(s, "invalid escape sequence", from, s->at);
 }
@@ -137,10 +139,10 @@ static bool scan(struct scan *s)
         repeated = NULL;
         if (*s->at == '(' && s->at[1] == '*')
             return refuse(s, "missing argument to repetition operator", s->at + 1, s->at + 2);
-        bool ok = *s->at == '\\'                      ? scan_escape(s, false)
-                  : *s->at == '['                     ? scan_class(s)
+        bool ok = *s->at == '\\'                     ? scan_escape(s, false)
+                  : *s->at == '['                    ? scan_class(s)
                   : *s->at == '(' && s->at[1] == '?' ? scan_group(s)
-                                                      : (s->at++, true);
+                                                     : (s->at++, true);
         if (!ok)
             return false;
     }
@@ -153,7 +155,8 @@ static pcre2_code *compile(const char *pattern, int *code)
 {
     PCRE2_SIZE at;
     return pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED,
-                         PCRE2_UTF | PCRE2_DOLLAR_ENDONLY | PCRE2_NEVER_BACKSLASH_C, code, &at, NULL);
+                         PCRE2_UTF | PCRE2_DOLLAR_ENDONLY | PCRE2_NEVER_BACKSLASH_C, code, &at,
+                         NULL);
 }
 
 /* PCRE2's error in Go's words, where Go has them. */
@@ -161,12 +164,14 @@ static void explain(const char *pattern, int code, char why[PATTERN_ERROR_MAX])
 {
     const char *text = code == PCRE2_ERROR_MISSING_CLOSING_PARENTHESIS     ? "missing closing )"
                        : code == PCRE2_ERROR_UNMATCHED_CLOSING_PARENTHESIS ? "unexpected )"
-                       : code == PCRE2_ERROR_QUANTIFIER_INVALID            ? "missing argument to repetition operator"
-                       : code == PCRE2_ERROR_CLASS_RANGE_ORDER             ? "invalid character class range"
-                                                                           : NULL;
+                       : code == PCRE2_ERROR_QUANTIFIER_INVALID
+                           ? "missing argument to repetition operator"
+                       : code == PCRE2_ERROR_CLASS_RANGE_ORDER ? "invalid character class range"
+                                                               : NULL;
     PCRE2_UCHAR own[CAUSE_MAX * 2];
     if (text) {
-        snprintf(why, PATTERN_ERROR_MAX, "error parsing regexp: %s: `%.*s`", text, CAUSE_MAX, pattern);
+        snprintf(why, PATTERN_ERROR_MAX, "error parsing regexp: %s: `%.*s`", text, CAUSE_MAX,
+                 pattern);
         return;
     }
     pcre2_get_error_message(code, own, sizeof own);
@@ -189,12 +194,14 @@ bool pattern_compiles(const char *pattern, char why[PATTERN_ERROR_MAX])
     return re;
 }
 
-/* Follows all ways at once, as RE2 does: for patterns with which the quicker way does not come to an end. */
+/* Follows all ways at once, as RE2 does: for patterns with which the quicker way does not come to
+ * an end. */
 static bool matches_in_step(const pcre2_code *re, const struct buf *text, pcre2_match_data *match)
 {
     enum { WORKSPACE = 20000 };
     cleanup_free int *space = mem_alloc(WORKSPACE * sizeof *space);
-    return pcre2_dfa_match(re, (PCRE2_SPTR)buf_str(text), text->len, 0, PCRE2_DFA_SHORTEST, match, NULL, space, WORKSPACE) >= 0;
+    return pcre2_dfa_match(re, (PCRE2_SPTR)buf_str(text), text->len, 0, PCRE2_DFA_SHORTEST, match,
+                           NULL, space, WORKSPACE) >= 0;
 }
 
 bool pattern_matches(const char *pattern, const char *text)

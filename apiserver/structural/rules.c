@@ -16,7 +16,8 @@ enum { SELF, OLD_SELF, VARIABLES };
 /* --- one rule --- */
 
 /* message: the expression is one that makes a message. */
-static struct cel_program *compile(const char *expression, const struct cel_env *env, bool message, char **why)
+static struct cel_program *compile(const char *expression, const struct cel_env *env, bool message,
+                                   char **why)
 {
     cleanup_error struct error *err = NULL;
     struct cel_program *p = cel_compile(env, expression, &err);
@@ -24,11 +25,14 @@ static struct cel_program *compile(const char *expression, const struct cel_env 
     if (p && cel_program_type(p)->kind == wanted->kind)
         return p;
     if (p)
-        *why = mem_printf("%s must evaluate to a %s", message ? "messageExpression" : "cel expression", wanted->name);
+        *why = mem_printf("%s must evaluate to a %s",
+                          message ? "messageExpression" : "cel expression", wanted->name);
     else if (error_is(err, CEL_CANNOT_RUN))
-        *why = mem_printf("%s instantiation failed: %s", message ? "messageExpression" : "program", error_message(err));
+        *why = mem_printf("%s instantiation failed: %s", message ? "messageExpression" : "program",
+                          error_message(err));
     else
-        *why = mem_printf("%scompilation failed: %s", message ? "messageExpression " : "", error_message(err));
+        *why = mem_printf("%scompilation failed: %s", message ? "messageExpression " : "",
+                          error_message(err));
     cel_program_free(p);
     return NULL;
 }
@@ -37,12 +41,14 @@ void rule_compile(struct rule *r, const cJSON *json, const struct cel_schema *de
                   struct arena *a)
 {
     const char *message = json_map_str(json, "messageExpression");
-    *r = (struct rule){.text = json_str_or(json, "rule", ""), .message = json_str_or(json, "message", "")};
+    *r = (struct rule){.text = json_str_or(json, "rule", ""),
+                       .message = json_str_or(json, "message", "")};
     r->optional_old = cJSON_IsTrue(json_get(json, "optionalOldSelf"));
     if (!declared || text_is_blank(r->text))
         return;
     const struct cel_variable variables[VARIABLES] = {
-        {"self", declared->type}, {"oldSelf", r->optional_old ? cel_optional_of(a, declared->type) : declared->type}};
+        {"self", declared->type},
+        {"oldSelf", r->optional_old ? cel_optional_of(a, declared->type) : declared->type}};
     const struct cel_env env = {.variables = variables, .variable_count = VARIABLES};
     r->program = compile(r->text, &env, false, &r->why);
     if (!r->program)
@@ -83,12 +89,12 @@ static void build_properties(struct arena *a, struct node *n)
 {
     struct node **last = &n->properties;
     const cJSON *p;
-    cJSON_ArrayForEach(p, json_get(n->schema, "properties"))
-    {
+    cJSON_ArrayForEach (p, json_get(n->schema, "properties")) {
         if (!structural_has_rules(p))
             continue;
         /* What has no name in expressions may have rules of its own. */
-        const struct cel_field *f = n->declared ? cel_schema_json_field(n->declared, p->string) : NULL;
+        const struct cel_field *f =
+            n->declared ? cel_schema_json_field(n->declared, p->string) : NULL;
         struct node *child = build_rule_tree(
             a, p, f ? f->schema : declared_schema(a, p, structural_flag(p, EMBEDDED)));
         child->name = p->string;
@@ -100,7 +106,8 @@ static void build_properties(struct arena *a, struct node *n)
 static struct node *build_rule_tree(struct arena *a, const cJSON *schema,
                                     const struct cel_schema *declared)
 {
-    const cJSON *list = json_get(schema, "x-kubernetes-validations"), *items = json_get(schema, "items"),
+    const cJSON *list = json_get(schema, "x-kubernetes-validations"),
+                *items = json_get(schema, "items"),
                 *more = json_get(schema, "additionalProperties"), *r;
     const struct cel_schema *each = declared ? declared->items : NULL;
     size_t count = (size_t)cJSON_GetArraySize(list);
@@ -110,8 +117,7 @@ static struct node *build_rule_tree(struct arena *a, const cJSON *schema,
         n->rules = mem_alloc(sizeof *n->rules * count);
         n->field_paths = mem_alloc(sizeof *n->field_paths * count);
     }
-    cJSON_ArrayForEach(r, list)
-    {
+    cJSON_ArrayForEach (r, list) {
         n->field_paths[n->count] = NULL;
         rule_field_path(schema, json_str_or(r, "fieldPath", ""), &n->field_paths[n->count]);
         rule_compile(&n->rules[n->count++], r, declared, a);
@@ -171,7 +177,8 @@ struct judge {
 /* A value of the object, with the one that it replaces. */
 struct place {
     const struct place *parent;
-    const cJSON *value, *old; /* old: NULL for what is new, or in a list whose items can't be told apart */
+    const cJSON *value,
+        *old; /* old: NULL for what is new, or in a list whose items can't be told apart */
     struct field_path path;
 };
 
@@ -180,7 +187,8 @@ static bool is_unchanged(const struct place *p)
 {
     while (p && !p->old)
         p = p->parent;
-    if (!p || (p->parent && !p->parent->parent && p->path.name && (!strcmp(p->path.name, "apiVersion") || !strcmp(p->path.name, "kind"))))
+    if (!p || (p->parent && !p->parent->parent && p->path.name &&
+               (!strcmp(p->path.name, "apiVersion") || !strcmp(p->path.name, "kind"))))
         return false;
     return json_equal(p->value, p->old);
 }
@@ -206,17 +214,22 @@ static char *trimmed(const char *text)
     return mem_strndup(text, len);
 }
 
-/* The rule's own message, or NULL where it fails to make one. False when nothing more is to be judged. */
-static bool make_message(struct judge *j, const struct rule *r, const cJSON *json, char **message, char **why)
+/* The rule's own message, or NULL where it fails to make one. False when nothing more is to be
+ * judged. */
+static bool make_message(struct judge *j, const struct rule *r, const cJSON *json, char **message,
+                         char **why)
 {
     enum { MESSAGE_MAX = 5 << 10 };
     *message = *why = NULL;
     struct cel_value v = cel_evaluate(r->message_program, &j->run);
     const char *source = json_str_or(json, "messageExpression", "");
     if (j->run.cost > (uint64_t)j->budget)
-        *why = mem_strdup("messageExpression evaluation failed due to running out of cost budget, no further validation rules will be run");
+        *why = mem_strdup(
+            "messageExpression evaluation failed due to running out of cost budget, no further validation rules will be run");
     else if (v.kind == CEL_ERROR && !strcmp(v.text, CEL_COST_EXCEEDED))
-        *why = mem_printf("no further validation rules will be run due to call cost exceeds limit for messageExpression: \"%s\"", source);
+        *why = mem_printf(
+            "no further validation rules will be run due to call cost exceeds limit for messageExpression: \"%s\"",
+            source);
     if (*why)
         return false;
     j->budget -= (int64_t)j->run.cost;
@@ -268,11 +281,15 @@ static void report_evaluation_error(struct judge *j, const struct rule *r, const
 {
     cleanup_free char *rule = trimmed(shown_rule(r));
     if (!strncmp(why, "no such overload", 16)) {
-        field_invalid_str(j->errors, path_of(p), type,
-                          "'%s': call arguments did not match a supported operator, function or macro signature for rule: %s", why, rule);
+        field_invalid_str(
+            j->errors, path_of(p), type,
+            "'%s': call arguments did not match a supported operator, function or macro signature for rule: %s",
+            why, rule);
     } else if (!strcmp(why, CEL_COST_EXCEEDED)) {
-        field_invalid_str(j->errors, path_of(p), type,
-                          "'%s': no further validation rules will be run due to call cost exceeds limit for rule: %s", why, rule);
+        field_invalid_str(
+            j->errors, path_of(p), type,
+            "'%s': no further validation rules will be run due to call cost exceeds limit for rule: %s",
+            why, rule);
         j->budget = -1;
     } else {
         field_invalid_str(j->errors, path_of(p), type, "%s evaluating rule: %s", why, rule);
@@ -281,21 +298,24 @@ static void report_evaluation_error(struct judge *j, const struct rule *r, const
 
 static void judge_rules(struct judge *j, const struct node *n, const struct place *p)
 {
-    static const char out_of_budget[] = "validation failed due to running out of cost budget, no further validation rules will be run";
+    static const char out_of_budget[] =
+        "validation failed due to running out of cost budget, no further validation rules will be run";
     const char *type = json_str_or(n->schema, "type", "");
     const struct arena before = j->run.arena;
     if (!n->count)
         return;
     struct cel_value self = cel_from_json(&j->run.arena, p->value, n->declared),
-                     old = p->old ? cel_from_json(&j->run.arena, p->old, n->declared) : (struct cel_value){0};
+                     old = p->old ? cel_from_json(&j->run.arena, p->old, n->declared)
+                                  : (struct cel_value){0};
     for (size_t i = 0; i < n->count && j->budget >= 0; i++) {
         const struct rule *r = &n->rules[i];
         if (r->why) /* it was accepted by a server that didn't look */
             field_invalid_str(j->errors, path_of(p), type, "rule compile error: %s", r->why);
         if (!r->program || (r->uses_old && !p->old && !r->optional_old))
             continue;
-        const struct cel_value variables[VARIABLES] = {
-            self, !r->optional_old ? old : p->old ? cel_some(&j->run.arena, old) : cel_none()};
+        const struct cel_value variables[VARIABLES] = {self, !r->optional_old ? old
+                                                             : p->old ? cel_some(&j->run.arena, old)
+                                                                      : cel_none()};
         j->run.variables = variables;
         struct cel_value v = j->budget ? cel_evaluate(r->program, &j->run) : cel_null();
         if (!j->budget || j->run.cost > (uint64_t)j->budget) {
@@ -314,8 +334,8 @@ static void judge_rules(struct judge *j, const struct node *n, const struct plac
 
 static void judge_value(struct judge *j, const struct node *n, const struct place *p);
 
-static void judge_member(struct judge *j, const struct node *n, const struct place *in, const cJSON *value, const cJSON *old,
-                         struct field_path path)
+static void judge_member(struct judge *j, const struct node *n, const struct place *in,
+                         const cJSON *value, const cJSON *old, struct field_path path)
 {
     const struct place p = {in, value, cJSON_IsNull(old) ? NULL : old, path};
     judge_value(j, n, &p);
@@ -331,16 +351,21 @@ static void judge_value(struct judge *j, const struct node *n, const struct plac
     if (cJSON_IsArray(p->value) && n->items) {
         cleanup_list_index struct list_index before = list_index_of(n->schema, p->old);
         for (m = p->value->child; m && j->budget >= 0; m = m->next)
-            judge_member(j, n->items, p, m, list_index_find(&before, m), (struct field_path){path_of(p), NULL, NULL, i++});
+            judge_member(j, n->items, p, m, list_index_find(&before, m),
+                         (struct field_path){path_of(p), NULL, NULL, i++});
     }
-    for (m = cJSON_IsObject(p->value) && n->more ? p->value->child : NULL; m && j->budget >= 0; m = m->next)
-        judge_member(j, n->more, p, m, json_get(p->old, m->string), (struct field_path){path_of(p), NULL, m->string, 0});
+    for (m = cJSON_IsObject(p->value) && n->more ? p->value->child : NULL; m && j->budget >= 0;
+         m = m->next)
+        judge_member(j, n->more, p, m, json_get(p->old, m->string),
+                     (struct field_path){path_of(p), NULL, m->string, 0});
     for (const struct node *own = n->properties; own && j->budget >= 0; own = own->next)
         if ((m = json_get(p->value, own->name)))
-            judge_member(j, own, p, m, json_get(p->old, own->name), (struct field_path){path_of(p), own->name, NULL, 0});
+            judge_member(j, own, p, m, json_get(p->old, own->name),
+                         (struct field_path){path_of(p), own->name, NULL, 0});
 }
 
-void rules_validate(const struct rules *r, const cJSON *object, const cJSON *old, struct field_errors *e)
+void rules_validate(const struct rules *r, const cJSON *object, const cJSON *old,
+                    struct field_errors *e)
 {
     struct judge j = {.budget = CEL_COST_PER_REQUEST, .errors = e};
     const struct place root = {.value = object, .old = old};

@@ -30,7 +30,8 @@ static bool has_line_breaks(const char *text)
 
 static void check_message(const cJSON *rule, const struct field_path *at, struct field_errors *e)
 {
-    const char *text = text_of(rule, "rule"), *message = text_of(rule, "message"), *expression = text_of(rule, "messageExpression");
+    const char *text = text_of(rule, "rule"), *message = text_of(rule, "message"),
+               *expression = text_of(rule, "messageExpression");
     if (text_is_blank(text))
         field_required(e, PATH_CHILD(at, "rule"), "rule is not specified");
     else if (*message && text_is_blank(message))
@@ -38,18 +39,20 @@ static void check_message(const cJSON *rule, const struct field_path *at, struct
     else if (has_line_breaks(message))
         field_invalid_str(e, PATH_CHILD(at, "message"), message, "must not contain line breaks");
     else if (has_line_breaks(text) && !*message)
-        field_required(e, PATH_CHILD(at, "message"), "message must be specified if rule contains line breaks");
+        field_required(e, PATH_CHILD(at, "message"),
+                       "message must be specified if rule contains line breaks");
     if (*expression && text_is_blank(expression))
-        field_required(e, PATH_CHILD(at, "messageExpression"), "messageExpression must be non-empty if specified");
+        field_required(e, PATH_CHILD(at, "messageExpression"),
+                       "messageExpression must be non-empty if specified");
 }
 
 void rules_check_form(const cJSON *schema, const struct field_path *p, struct field_errors *e)
 {
-    static const char reasons[] = "FieldValueDuplicate,FieldValueForbidden,FieldValueInvalid,FieldValueRequired";
+    static const char reasons[] =
+        "FieldValueDuplicate,FieldValueForbidden,FieldValueInvalid,FieldValueRequired";
     const struct field_path list = {p, "x-kubernetes-validations", NULL, 0};
     int i = 0;
-    EACH(rule, json_get(schema, "x-kubernetes-validations"))
-    {
+    EACH (rule, json_get(schema, "x-kubernetes-validations")) {
         const struct field_path at = {&list, NULL, NULL, i++}, path = {&at, "fieldPath", NULL, 0};
         const char *reason = text_of(rule, "reason"), *field = text_of(rule, "fieldPath");
         check_message(rule, &at, e);
@@ -102,7 +105,8 @@ bool rule_field_path(const cJSON *schema, const char *path, char **text)
 {
     cleanup_buf struct buf all = {0};
     while (*path) {
-        const cJSON *properties = json_get(schema, "properties"), *more = json_get(schema, "additionalProperties");
+        const cJSON *properties = json_get(schema, "properties"),
+                    *more = json_get(schema, "additionalProperties");
         cleanup_buf struct buf name = {0};
         if (!read_step(&path, &name) || (!properties && !cJSON_IsObject(more)))
             return false;
@@ -133,19 +137,22 @@ struct scope {
     const struct cel_schema *declared;
     bool unbounded; /* a list or map around it may have any number of values */
     uint64_t times; /* else: how many there can be */
-    const struct field_path *uncorrelated; /* from where on a value's predecessor isn't known; NULL: it is */
+    const struct field_path
+        *uncorrelated; /* from where on a value's predecessor isn't known; NULL: it is */
 };
 
-static void too_expensive(struct check *c, const struct field_path *p, const char *what, uint64_t cost, uint64_t limit)
+static void too_expensive(struct check *c, const struct field_path *p, const char *what,
+                          uint64_t cost, uint64_t limit)
 {
     double factor = (double)cost / (double)limit;
     cleanup_free char *times = factor > 100   ? mem_strdup("more than 100x")
                                : factor < 1.5 ? mem_printf("%fx", factor)
                                               : mem_printf("%.1fx", factor);
-    field_forbidden(c->errors, p,
-                    "%s exceeds budget by factor of %s (try simplifying the rule, or adding maxItems, maxProperties, and maxLength where "
-                    "arrays, maps, and strings are declared)",
-                    what, times);
+    field_forbidden(
+        c->errors, p,
+        "%s exceeds budget by factor of %s (try simplifying the rule, or adding maxItems, maxProperties, and maxLength where "
+        "arrays, maps, and strings are declared)",
+        what, times);
 }
 
 static void add_cost(struct check *c, const struct field_path *p, uint64_t cost)
@@ -164,14 +171,16 @@ static void add_cost(struct check *c, const struct field_path *p, uint64_t cost)
 /* The rule as Kubernetes' messages show it. */
 static cJSON *rule_for_message(const cJSON *rule)
 {
-    static const char *const names[][2] = {{"Rule", "rule"}, {"Message", "message"}, {"MessageExpression", "messageExpression"}};
+    static const char *const names[][2] = {
+        {"Rule", "rule"}, {"Message", "message"}, {"MessageExpression", "messageExpression"}};
     cJSON *out = cJSON_CreateObject();
     const cJSON *reason = json_get(rule, "reason"), *optional = json_get(rule, "optionalOldSelf");
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
         cJSON_AddStringToObject(out, names[i][0], text_of(rule, names[i][1]));
     cJSON_AddItemToObject(out, "Reason", reason ? json_dup(reason) : cJSON_CreateNull());
     cJSON_AddStringToObject(out, "FieldPath", text_of(rule, "fieldPath"));
-    cJSON_AddItemToObject(out, "OptionalOldSelf", optional ? json_dup(optional) : cJSON_CreateNull());
+    cJSON_AddItemToObject(out, "OptionalOldSelf",
+                          optional ? json_dup(optional) : cJSON_CreateNull());
     return out;
 }
 
@@ -182,10 +191,13 @@ static uint64_t most_cost(const struct cel_program *program, const struct cel_sc
     return program ? cel_estimate(program, schemas).max : 0;
 }
 
-static void check_expressions(struct check *c, const cJSON *json, const struct rule *r, const struct scope *s, const struct field_path *at)
+static void check_expressions(struct check *c, const cJSON *json, const struct rule *r,
+                              const struct scope *s, const struct field_path *at)
 {
-    const struct field_path rule = {at, "rule", NULL, 0}, message = {at, "messageExpression", NULL, 0};
-    uint64_t cost = cel_product(most_cost(r->program, s->declared), s->unbounded ? declared_times(s->declared) : s->times);
+    const struct field_path rule = {at, "rule", NULL, 0},
+                            message = {at, "messageExpression", NULL, 0};
+    uint64_t cost = cel_product(most_cost(r->program, s->declared),
+                                s->unbounded ? declared_times(s->declared) : s->times);
     cleanup_json cJSON *bad = rule_for_message(json);
     if (!c->unchanged && cost > RULE_COST_MAX)
         too_expensive(c, &rule, "estimated rule cost", cost, RULE_COST_MAX);
@@ -202,26 +214,30 @@ static void check_expressions(struct check *c, const cJSON *json, const struct r
     }
     if (r->uses_old && s->uncorrelated) {
         cleanup_free char *from = field_path_text(s->uncorrelated);
-        field_invalid_str(c->errors, &rule, r->text, "oldSelf cannot be used on the uncorrelatable portion of the schema within %s", from);
+        field_invalid_str(
+            c->errors, &rule, r->text,
+            "oldSelf cannot be used on the uncorrelatable portion of the schema within %s", from);
     } else if (!r->uses_old && json_get(json, "optionalOldSelf")) {
-        field_invalid(c->errors, PATH_CHILD(at, "optionalOldSelf"), json_get(json, "optionalOldSelf"),
+        field_invalid(c->errors, PATH_CHILD(at, "optionalOldSelf"),
+                      json_get(json, "optionalOldSelf"),
                       "may not be set if oldSelf is not used in rule");
     }
 }
 
-static void check_own(struct check *c, const cJSON *schema, const struct scope *s, const struct field_path *p)
+static void check_own(struct check *c, const cJSON *schema, const struct scope *s,
+                      const struct field_path *p)
 {
     const struct field_path list = {p, "x-kubernetes-validations", NULL, 0};
     const cJSON *rules = json_get(schema, "x-kubernetes-validations");
     int i = 0;
     if (cJSON_GetArraySize(rules) && !s->declared) {
-        field_internal(c->errors, &list,
-                       "internal error: failed to construct type information for x-kubernetes-validations rules: unable to convert "
-                       "structural schema to CEL declarations");
+        field_internal(
+            c->errors, &list,
+            "internal error: failed to construct type information for x-kubernetes-validations rules: unable to convert "
+            "structural schema to CEL declarations");
         return;
     }
-    EACH(json, rules)
-    {
+    EACH (json, rules) {
         struct rule r;
         rule_compile(&r, json, s->declared, &c->arena);
         check_expressions(c, json, &r, s, PATH_INDEX(&list, i++));
@@ -230,7 +246,8 @@ static void check_own(struct check *c, const cJSON *schema, const struct scope *
 }
 
 /* The scope of what is within lists and maps. */
-static struct scope scope_within(const cJSON *schema, const char *limit, const struct scope *s, const struct cel_schema *declared)
+static struct scope scope_within(const cJSON *schema, const char *limit, const struct scope *s,
+                                 const struct cel_schema *declared)
 {
     const cJSON *most = json_get(schema, limit);
     struct scope within = *s;
@@ -238,13 +255,16 @@ static struct scope scope_within(const cJSON *schema, const char *limit, const s
     if (!most)
         within.unbounded = true;
     else
-        within.times = cel_product(s->times, most->valuedouble > 0 ? (uint64_t)most->valuedouble : 0);
+        within.times =
+            cel_product(s->times, most->valuedouble > 0 ? (uint64_t)most->valuedouble : 0);
     return within;
 }
 
-static void check_schema(struct check *c, const cJSON *schema, const struct scope *s, const struct field_path *p)
+static void check_schema(struct check *c, const cJSON *schema, const struct scope *s,
+                         const struct field_path *p)
 {
-    const cJSON *more = json_get(schema, "additionalProperties"), *items = json_get(schema, "items");
+    const cJSON *more = json_get(schema, "additionalProperties"),
+                *items = json_get(schema, "items");
     const struct cel_schema *each = s->declared ? s->declared->items : NULL;
     const struct field_path properties = {p, "properties", NULL, 0};
     if (!structural_has_rules(schema))
@@ -253,11 +273,13 @@ static void check_schema(struct check *c, const cJSON *schema, const struct scop
         const struct scope within = scope_within(schema, "maxProperties", s, each);
         check_schema(c, more, &within, PATH_CHILD(p, "additionalProperties"));
     }
-    EACH(property, json_get(schema, "properties"))
-    {
-        const struct cel_field *f = s->declared ? cel_schema_json_field(s->declared, property->string) : NULL;
+    EACH (property, json_get(schema, "properties")) {
+        const struct cel_field *f =
+            s->declared ? cel_schema_json_field(s->declared, property->string) : NULL;
         struct scope within = *s;
-        within.declared = f ? f->schema : declared_schema(&c->arena, property, structural_flag(property, EMBEDDED));
+        within.declared =
+            f ? f->schema
+              : declared_schema(&c->arena, property, structural_flag(property, EMBEDDED));
         check_schema(c, property, &within, PATH_KEY(&properties, property->string));
     }
     if (cJSON_IsObject(items)) {
@@ -269,17 +291,22 @@ static void check_schema(struct check *c, const cJSON *schema, const struct scop
     check_own(c, schema, s, p);
 }
 
-void rules_check(const cJSON *schema, bool unchanged, const struct field_path *p, struct field_errors *e)
+void rules_check(const cJSON *schema, bool unchanged, const struct field_path *p,
+                 struct field_errors *e)
 {
     struct check c = {.errors = e, .unchanged = unchanged};
     const struct scope root = {.declared = declared_schema(&c.arena, schema, true), .times = 1};
     check_schema(&c, schema, &root, p);
     for (size_t i = 0; i < ARRAY_LEN(c.most); i++) {
         if (c.most[i].path && c.total > SCHEMA_COST_MAX)
-            field_forbidden(e, PATH_ROOT(c.most[i].path), "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema");
+            field_forbidden(
+                e, PATH_ROOT(c.most[i].path),
+                "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema");
         free(c.most[i].path);
     }
     if (c.total > SCHEMA_COST_MAX)
-        too_expensive(&c, p, "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema", c.total, SCHEMA_COST_MAX);
+        too_expensive(
+            &c, p, "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema",
+            c.total, SCHEMA_COST_MAX);
     arena_free(&c.arena);
 }

@@ -17,7 +17,9 @@ bool structural_has_rules(const cJSON *schema)
     const cJSON *p;
     if (cJSON_GetArraySize(json_get(schema, "x-kubernetes-validations")))
         return true;
-    cJSON_ArrayForEach(p, json_get(schema, "properties")) if (structural_has_rules(p)) return true;
+    cJSON_ArrayForEach (p, json_get(schema, "properties"))
+        if (structural_has_rules(p))
+            return true;
     const cJSON *items = json_get(schema, "items"), *more = additional(schema);
     return (items && structural_has_rules(items)) || (more && structural_has_rules(more));
 }
@@ -36,9 +38,10 @@ static void prune_metadata(cJSON *metadata, const char *path, struct strict_erro
     }
 }
 
-/* keep: what the schema does not know may stay. Below an array that keeps such things its items do too; below a property only that
- * property's own schema says so. */
-static void prune(const cJSON *schema, bool keep, cJSON *value, const char *path, struct strict_errors *strict)
+/* keep: what the schema does not know may stay. Below an array that keeps such things its items do
+ * too; below a property only that property's own schema says so. */
+static void prune(const cJSON *schema, bool keep, cJSON *value, const char *path,
+                  struct strict_errors *strict)
 {
     keep |= structural_flag(schema, PRESERVE);
     if (cJSON_IsArray(value)) {
@@ -53,7 +56,8 @@ static void prune(const cJSON *schema, bool keep, cJSON *value, const char *path
     }
     if (!cJSON_IsObject(value))
         return;
-    const cJSON *properties = json_get(schema, "properties"), *more = json_get(schema, "additionalProperties");
+    const cJSON *properties = json_get(schema, "properties"),
+                *more = json_get(schema, "additionalProperties");
     bool embedded = structural_flag(schema, EMBEDDED);
     for (cJSON *v = value->child, *next; v; v = next) {
         next = v->next;
@@ -61,11 +65,13 @@ static void prune(const cJSON *schema, bool keep, cJSON *value, const char *path
         bool deep = cJSON_IsObject(v) || cJSON_IsArray(v);
         if (!deep && (own || more || keep))
             continue;
-        cleanup_free char *at = *path ? mem_printf("%s.%s", path, v->string) : mem_strdup(v->string);
+        cleanup_free char *at =
+            *path ? mem_printf("%s.%s", path, v->string) : mem_strdup(v->string);
         if (embedded && is_kinds_own(v->string)) {
             if (!strcmp(v->string, "metadata"))
                 prune_metadata(v, at, strict);
-        } else if (own || more) { /* additionalProperties: true lets names in, but says nothing of what is below */
+        } else if (own || more) { /* additionalProperties: true lets names in, but says nothing of
+                                     what is below */
             prune(own ? own : additional(schema), false, v, at, strict);
         } else if (!keep) {
             strict_note(strict, "unknown", at);
@@ -74,7 +80,8 @@ static void prune(const cJSON *schema, bool keep, cJSON *value, const char *path
     }
 }
 
-void structural_prune(const cJSON *schema, cJSON *value, const char *path, struct strict_errors *strict)
+void structural_prune(const cJSON *schema, cJSON *value, const char *path,
+                      struct strict_errors *strict)
 {
     prune(schema, false, value, path, strict);
 }
@@ -90,7 +97,8 @@ void structural_drop_nulls(const cJSON *schema, cJSON *value)
 {
     const cJSON *properties = json_get(schema, "properties"), *more = additional(schema),
                 *items = json_get(schema, "items");
-    for (cJSON *v = cJSON_IsObject(value) || cJSON_IsArray(value) ? value->child : NULL, *next; v; v = next) {
+    for (cJSON *v = cJSON_IsObject(value) || cJSON_IsArray(value) ? value->child : NULL, *next; v;
+         v = next) {
         next = v->next;
         const cJSON *own = cJSON_IsArray(value) ? items : json_get(properties, v->string);
         if (!own && cJSON_IsObject(value))
@@ -127,14 +135,14 @@ void structural_default(const cJSON *schema, cJSON *value)
 {
     const cJSON *properties = json_get(schema, "properties"), *p, *more = additional(schema),
                 *items = json_get(schema, "items");
-    for (cJSON *v = cJSON_IsArray(value) && cJSON_IsObject(items) ? value->child : NULL; v; v = v->next) {
+    for (cJSON *v = cJSON_IsArray(value) && cJSON_IsObject(items) ? value->child : NULL; v;
+         v = v->next) {
         v = value_or_default(items, value, v);
         structural_default(items, v);
     }
     if (!cJSON_IsObject(value))
         return;
-    cJSON_ArrayForEach(p, properties)
-    {
+    cJSON_ArrayForEach (p, properties) {
         cJSON *v = json_get(value, p->string);
         if (wants_default(p, v)) {
             json_map_set(value, p->string, json_dup(json_get(p, "default")));

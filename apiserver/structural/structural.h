@@ -1,4 +1,5 @@
-/* What the files about structural schemas share. A schema is the JSON of openAPIV3Schema or of a part of it. */
+/* What the files about structural schemas share. A schema is the JSON of openAPIV3Schema or of a
+ * part of it. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -75,5 +76,6 @@ void list_index_clear(struct list_index *x);
 bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct error **err);
 void structural_check_embedded(const cJSON *schema, const cJSON *value, const struct field_path *p,
                                struct field_errors *e);
-/* The reason of structural_decode_embedded()'s error when only an apiVersion or a kind is wrong, which validation refuses too. */
+/* The reason of structural_decode_embedded()'s error when only an apiVersion or a kind is wrong,
+ * which validation refuses too. */
 #define EMBEDDED_KIND_MISTAKE "EmbeddedKind"

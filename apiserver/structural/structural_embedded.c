@@ -16,7 +16,8 @@ static void check_api_version(const cJSON *v, const struct field_path *p, struct
     else if (!*v->valuestring)
         field_invalid_str(e, p, "", "must not be empty");
     else if (strchr(v->valuestring, '/') != strrchr(v->valuestring, '/'))
-        field_invalid_str(e, p, v->valuestring, "unexpected GroupVersion string: %s", v->valuestring);
+        field_invalid_str(e, p, v->valuestring, "unexpected GroupVersion string: %s",
+                          v->valuestring);
 }
 
 static void check_kind(const cJSON *v, const struct field_path *p, struct field_errors *e)
@@ -45,13 +46,16 @@ static void decode_own(cJSON *object, const struct field_path *p, struct field_e
     cleanup_error struct error *err = NULL;
     if (cJSON_IsNull(metadata))
         json_map_set(object, "metadata", cJSON_CreateObject());
-    else if (metadata && !schema_decode(schema_find_type("meta.k8s.io", "v1", "ObjectMeta"), metadata, NULL, &err))
+    else if (metadata && !schema_decode(schema_find_type("meta.k8s.io", "v1", "ObjectMeta"),
+                                        metadata, NULL, &err))
         field_invalid(e, PATH_CHILD(p, "metadata"), metadata, "%s", error_message(err));
 }
 
-static void decode_embedded(const cJSON *schema, cJSON *value, const struct field_path *p, struct field_errors *e)
+static void decode_embedded(const cJSON *schema, cJSON *value, const struct field_path *p,
+                            struct field_errors *e)
 {
-    const cJSON *properties = json_get(schema, "properties"), *more = json_get(schema, "additionalProperties"),
+    const cJSON *properties = json_get(schema, "properties"),
+                *more = json_get(schema, "additionalProperties"),
                 *items = json_get(schema, "items");
     bool list = cJSON_IsArray(value);
     int i = 0;
@@ -59,7 +63,8 @@ static void decode_embedded(const cJSON *schema, cJSON *value, const struct fiel
         decode_own(value, p, e);
     for (cJSON *m = list || cJSON_IsObject(value) ? value->child : NULL; m; m = m->next) {
         const cJSON *own = list ? items : json_get(properties, m->string);
-        const struct field_path at = {p, !list && own ? m->string : NULL, !list && !own ? m->string : NULL, i++};
+        const struct field_path at = {p, !list && own ? m->string : NULL,
+                                      !list && !own ? m->string : NULL, i++};
         own = own ? own : more;
         if (cJSON_IsObject(own) && (cJSON_IsObject(m) || cJSON_IsArray(m)))
             decode_embedded(own, m, &at, e);
@@ -82,17 +87,17 @@ bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct error 
 void structural_check_embedded(const cJSON *schema, const cJSON *value, const struct field_path *p,
                                struct field_errors *e)
 {
-    const cJSON *properties = json_get(schema, "properties"), *more = json_get(schema, "additionalProperties"),
+    const cJSON *properties = json_get(schema, "properties"),
+                *more = json_get(schema, "additionalProperties"),
                 *items = json_get(schema, "items"), *m;
     int i = 0;
     if (cJSON_IsObject(value) && structural_flag(schema, EMBEDDED)) {
         check_api_version(json_get(value, "apiVersion"), PATH_CHILD(p, "apiVersion"), e);
         check_kind(json_get(value, "kind"), PATH_CHILD(p, "kind"), e);
     }
-    cJSON_ArrayForEach(m, (cJSON_IsArray(value) && cJSON_IsObject(items) ? value : NULL))
+    cJSON_ArrayForEach (m, (cJSON_IsArray(value) && cJSON_IsObject(items) ? value : NULL))
         structural_check_embedded(items, m, PATH_INDEX(p, i++), e);
-    cJSON_ArrayForEach(m, (cJSON_IsObject(value) ? value : NULL))
-    {
+    cJSON_ArrayForEach (m, (cJSON_IsObject(value) ? value : NULL)) {
         const cJSON *own = json_get(properties, m->string);
         const struct field_path at = {p, own ? m->string : NULL, own ? NULL : m->string, 0};
         if ((own || cJSON_IsObject(more)) && (cJSON_IsObject(m) || cJSON_IsArray(m)))

@@ -10,8 +10,7 @@ static cJSON *keys_of(const cJSON *item, const cJSON *keys)
 {
     cJSON *out = cJSON_CreateObject();
     const cJSON *k;
-    cJSON_ArrayForEach(k, keys)
-    {
+    cJSON_ArrayForEach (k, keys) {
         const cJSON *v = cJSON_IsString(k) ? json_get(item, k->valuestring) : NULL;
         if (v)
             json_map_set(out, k->valuestring, json_dup(v));
@@ -35,8 +34,7 @@ struct list_index list_index_of(const cJSON *schema, const cJSON *list)
     if (!cJSON_IsArray(list) || !type || strcmp(type, "map") != 0)
         return x;
     x.keys = json_get(schema, "x-kubernetes-list-map-keys");
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         cleanup_free char *text = text_of_keys(item, x.keys);
         strmap_put(&x.items, text, item);
     }
@@ -57,13 +55,13 @@ void list_index_clear(struct list_index *x)
 }
 
 /* The second of equal ones is told, not the third. */
-static void check_unique(const cJSON *list, const cJSON *keys, const struct field_path *p, struct field_errors *e)
+static void check_unique(const cJSON *list, const cJSON *keys, const struct field_path *p,
+                         struct field_errors *e)
 {
     cleanup_strmap struct strmap seen = {0};
     const cJSON *item;
     int i = 0;
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         cleanup_json cJSON *own = keys ? keys_of(item, keys) : NULL;
         cleanup_buf struct buf text = {0};
         json_print_sorted(own ? own : item, &text);
@@ -77,14 +75,15 @@ static void check_unique(const cJSON *list, const cJSON *keys, const struct fiel
     }
 }
 
-static void check_map(const cJSON *schema, const cJSON *list, const struct field_path *p, struct field_errors *e)
+static void check_map(const cJSON *schema, const cJSON *list, const struct field_path *p,
+                      struct field_errors *e)
 {
     const cJSON *item;
     int i = 0;
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         if (!cJSON_IsNull(item) && !cJSON_IsObject(item)) {
-            field_invalid(e, PATH_INDEX(p, i), item, "must be an object for an array of list-type map");
+            field_invalid(e, PATH_INDEX(p, i), item,
+                          "must be an object for an array of list-type map");
             return;
         }
         i++;
@@ -95,7 +94,8 @@ static void check_map(const cJSON *schema, const cJSON *list, const struct field
 void structural_check_lists(const cJSON *schema, const cJSON *value, const struct field_path *p,
                             struct field_errors *e)
 {
-    const cJSON *properties = json_get(schema, "properties"), *more = json_get(schema, "additionalProperties"),
+    const cJSON *properties = json_get(schema, "properties"),
+                *more = json_get(schema, "additionalProperties"),
                 *items = json_get(schema, "items"), *m;
     int i = 0;
     if (cJSON_IsArray(value)) {
@@ -104,11 +104,10 @@ void structural_check_lists(const cJSON *schema, const cJSON *value, const struc
             check_unique(value, NULL, p, e);
         else if (type && !strcmp(type, "map"))
             check_map(schema, value, p, e);
-        cJSON_ArrayForEach(m, (cJSON_IsObject(items) ? value : NULL))
+        cJSON_ArrayForEach (m, (cJSON_IsObject(items) ? value : NULL))
             structural_check_lists(items, m, PATH_INDEX(p, i++), e);
     }
-    cJSON_ArrayForEach(m, (cJSON_IsObject(value) ? value : NULL))
-    {
+    cJSON_ArrayForEach (m, (cJSON_IsObject(value) ? value : NULL)) {
         const cJSON *own = json_get(properties, m->string);
         const struct field_path at = {p, own ? m->string : NULL, own ? NULL : m->string, 0};
         if ((own || cJSON_IsObject(more)) && (cJSON_IsObject(m) || cJSON_IsArray(m)))

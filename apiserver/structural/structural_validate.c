@@ -1,6 +1,7 @@
-/* Structural schemas: validation as kube-openapi does it, and in its words. Each check of a value is made whatever the others say, so a
- * wrong type is told beside a wrong value. The number of checks made is counted: of alternatives (anyOf, oneOf) that all fail, the errors
- * of the one with most checks are shown. */
+/* Structural schemas: validation as kube-openapi does it, and in its words. Each check of a value
+ * is made whatever the others say, so a wrong type is told beside a wrong value. The number of
+ * checks made is counted: of alternatives (anyOf, oneOf) that all fail, the errors of the one with
+ * most checks are shown. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +22,8 @@ static bool is_whole(double n)
 static const char *kind_of(const cJSON *v)
 {
     if (cJSON_IsNumber(v))
-        return v->valuedouble == floor(v->valuedouble) && fabs(v->valuedouble) < 0x1p63 ? "integer" : "number";
+        return v->valuedouble == floor(v->valuedouble) && fabs(v->valuedouble) < 0x1p63 ? "integer"
+                                                                                        : "number";
     return cJSON_IsString(v)   ? "string"
            : cJSON_IsBool(v)   ? "boolean"
            : cJSON_IsArray(v)  ? "array"
@@ -46,20 +48,23 @@ static bool has_type(const char *is, const char *wanted)
 static const char *format_of(const cJSON *schema)
 {
     const char *format = json_map_str(schema, "format"), *type = type_of(schema);
-    bool known = format && (!strcmp(type, "integer")  ? !strcmp(format, "int32") || !strcmp(format, "int64")
-                            : !strcmp(type, "number") ? !strcmp(format, "float") || !strcmp(format, "double")
-                            : !*type || !strcmp(type, "string") ? format_is_known(format)
-                                                                : false);
+    bool known =
+        format && (!strcmp(type, "integer")  ? !strcmp(format, "int32") || !strcmp(format, "int64")
+                   : !strcmp(type, "number") ? !strcmp(format, "float") || !strcmp(format, "double")
+                   : !*type || !strcmp(type, "string") ? format_is_known(format)
+                                                       : false);
     return known ? format : "";
 }
 
-static void wrong_type(const char *wanted, const char *is, const struct field_path *p, struct field_errors *e)
+static void wrong_type(const char *wanted, const char *is, const struct field_path *p,
+                       struct field_errors *e)
 {
     cleanup_free char *path = field_path_text(p);
     field_type_invalid(e, p, is, "%s in body must be of type %s: \"%s\"", path, wanted, is);
 }
 
-static unsigned check_type(const cJSON *schema, const cJSON *v, const struct field_path *p, struct field_errors *e)
+static unsigned check_type(const cJSON *schema, const cJSON *v, const struct field_path *p,
+                           struct field_errors *e)
 {
     const char *type = type_of(schema), *format = format_of(schema), *is = kind_of(v);
     if (!*type && !*format)
@@ -70,10 +75,12 @@ static unsigned check_type(const cJSON *schema, const cJSON *v, const struct fie
         wrong_type(type, is, p, e);
         return 0;
     }
-    bool fits = has_type(is, type) || (cJSON_IsNumber(v) && strstr(type, "integer") && is_whole(v->valuedouble));
+    bool fits = has_type(is, type) ||
+                (cJSON_IsNumber(v) && strstr(type, "integer") && is_whole(v->valuedouble));
     bool counted = !strncmp(type, "integer", 7) || !strcmp(type, "number");
     if (*format && !fits && !cJSON_IsString(v) && !cJSON_IsArray(v)) {
-        wrong_type(format, cJSON_IsNumber(v) ? (!strcmp(is, "integer") ? "int64" : "float64") : "", p, e);
+        wrong_type(format, cJSON_IsNumber(v) ? (!strcmp(is, "integer") ? "int64" : "float64") : "",
+                   p, e);
         return 0;
     }
     if (fits || (*format && !counted && (cJSON_IsString(v) || cJSON_IsArray(v))))
@@ -85,7 +92,8 @@ static unsigned check_type(const cJSON *schema, const cJSON *v, const struct fie
 /* --- text --- */
 
 /* Of what is wrong with its length and its form, the first is told. */
-static void check_string(const cJSON *schema, const cJSON *v, const struct field_path *p, struct field_errors *e)
+static void check_string(const cJSON *schema, const cJSON *v, const struct field_path *p,
+                         struct field_errors *e)
 {
     const cJSON *min = json_get(schema, "minLength"), *max = json_get(schema, "maxLength");
     const char *pattern = json_map_str(schema, "pattern");
@@ -98,7 +106,8 @@ static void check_string(const cJSON *schema, const cJSON *v, const struct field
         field_too_long(e, p, (int)max->valuedouble);
     } else if (min && (double)length < min->valuedouble) {
         cleanup_free char *path = field_path_text(p);
-        field_invalid_str(e, p, v->valuestring, "%s in body should be at least %.0f chars long", path, min->valuedouble);
+        field_invalid_str(e, p, v->valuestring, "%s in body should be at least %.0f chars long",
+                          path, min->valuedouble);
     } else if (pattern && !pattern_matches(pattern, v->valuestring)) {
         cleanup_free char *path = field_path_text(p);
         field_invalid_str(e, p, v->valuestring, "%s in body should match '%s'", path, pattern);
@@ -106,22 +115,24 @@ static void check_string(const cJSON *schema, const cJSON *v, const struct field
 }
 
 /* Zero or one: the format was looked at. */
-static unsigned check_format(const cJSON *schema, const cJSON *v, const struct field_path *p, struct field_errors *e)
+static unsigned check_format(const cJSON *schema, const cJSON *v, const struct field_path *p,
+                             struct field_errors *e)
 {
     const char *format = format_of(schema);
     if (!*format || !format_is_known(format))
         return 0;
     if (!format_matches(format, v->valuestring)) {
         cleanup_free char *path = field_path_text(p);
-        field_type_invalid(e, p, v->valuestring, "%s in body must be of type %s: \"%s\"", path, format, v->valuestring);
+        field_type_invalid(e, p, v->valuestring, "%s in body must be of type %s: \"%s\"", path,
+                           format, v->valuestring);
     }
     return 1;
 }
 
 /* --- numbers --- */
 
-static void out_of_bound(const cJSON *v, const char *relation, const cJSON *bound, const struct field_path *p,
-                         struct field_errors *e)
+static void out_of_bound(const cJSON *v, const char *relation, const cJSON *bound,
+                         const struct field_path *p, struct field_errors *e)
 {
     cleanup_free char *path = field_path_text(p), *text = json_text(bound);
     field_invalid(e, p, v, "%s in body should be %s %s", path, relation, text);
@@ -135,23 +146,28 @@ static bool is_multiple(const cJSON *v, double step)
     return is_whole(step < 1 ? 1 / step * n : n / step);
 }
 
-static void check_number(const cJSON *schema, const cJSON *v, const struct field_path *p, struct field_errors *e)
+static void check_number(const cJSON *schema, const cJSON *v, const struct field_path *p,
+                         struct field_errors *e)
 {
     const cJSON *min = json_get(schema, "minimum"), *max = json_get(schema, "maximum"),
                 *step = json_get(schema, "multipleOf");
-    bool above = structural_flag(schema, "exclusiveMinimum"), below = structural_flag(schema, "exclusiveMaximum");
+    bool above = structural_flag(schema, "exclusiveMinimum"),
+         below = structural_flag(schema, "exclusiveMaximum");
     double n = v->valuedouble;
     const char *format = format_of(schema);
-    double least = !strcmp(format, "int32") ? INT32_MIN : -0x1p63, most = !strcmp(format, "int32") ? INT32_MAX : 0x1p63;
+    double least = !strcmp(format, "int32") ? INT32_MIN : -0x1p63,
+           most = !strcmp(format, "int32") ? INT32_MAX : 0x1p63;
     if (!strcmp(type_of(schema), "integer") && (n != floor(n) || n < least || n > most)) {
         cleanup_free char *path = field_path_text(p), *with = mem_printf("with format %s", format);
-        field_invalid_str(e, PATH_ROOT("<nil>"), "", "Checked value must be of type integer %s in %s",
+        field_invalid_str(e, PATH_ROOT("<nil>"), "",
+                          "Checked value must be of type integer %s in %s",
                           *format ? with : "(default format)", path);
     }
     if (step && step->valuedouble > 0 && !is_multiple(v, step->valuedouble))
         out_of_bound(v, "a multiple of", step, p, e);
     /* Kubernetes compares an integer with the whole part of the minimum. */
-    bool rounds = min && n == floor(n) && min->valuedouble > 0 && min->valuedouble != floor(min->valuedouble);
+    bool rounds =
+        min && n == floor(n) && min->valuedouble > 0 && min->valuedouble != floor(min->valuedouble);
     cleanup_json cJSON *whole = rounds ? cJSON_CreateNumber(floor(min->valuedouble)) : NULL;
     min = whole ? whole : min;
     if (min && (n < min->valuedouble || (above && n == min->valuedouble)))
@@ -160,12 +176,15 @@ static void check_number(const cJSON *schema, const cJSON *v, const struct field
         out_of_bound(v, below ? "less than" : "less than or equal to", max, p, e);
 }
 
-static void check_enum(const cJSON *schema, const cJSON *v, const struct field_path *p, struct field_errors *e)
+static void check_enum(const cJSON *schema, const cJSON *v, const struct field_path *p,
+                       struct field_errors *e)
 {
     const cJSON *list = json_get(schema, "enum"), *m;
     if (!list || !list->child)
         return;
-    cJSON_ArrayForEach(m, list) if (json_equal(m, v) && !cJSON_IsNull(v)) return;
+    cJSON_ArrayForEach (m, list)
+        if (json_equal(m, v) && !cJSON_IsNull(v))
+            return;
     field_not_one_of(e, p, v, list);
 }
 
@@ -174,51 +193,52 @@ static void check_enum(const cJSON *schema, const cJSON *v, const struct field_p
 static unsigned validate_value(const cJSON *schema, const cJSON *v, const cJSON *old,
                                const struct field_path *p, struct field_errors *e);
 
-static unsigned check_array(const cJSON *schema, const cJSON *v, const cJSON *old, const struct field_path *p,
-                            struct field_errors *e)
+static unsigned check_array(const cJSON *schema, const cJSON *v, const cJSON *old,
+                            const struct field_path *p, struct field_errors *e)
 {
     const cJSON *min = json_get(schema, "minItems"), *max = json_get(schema, "maxItems"),
                 *items = json_get(schema, "items"), *c;
     cleanup_list_index struct list_index before = list_index_of(schema, old);
     int n = 0;
     unsigned made = 1;
-    cJSON_ArrayForEach(c, v)
-    {
+    cJSON_ArrayForEach (c, v) {
         if (cJSON_IsObject(items))
             made += validate_value(items, c, list_index_find(&before, c), PATH_INDEX(p, n), e);
         n++;
     }
     if (min && n < min->valuedouble) {
         cleanup_free char *path = field_path_text(p);
-        field_invalid_int(e, p, n, "%s in body should have at least %.0f items", path, min->valuedouble);
+        field_invalid_int(e, p, n, "%s in body should have at least %.0f items", path,
+                          min->valuedouble);
     }
     if (max && n > max->valuedouble)
         field_too_many(e, p, n, (int)max->valuedouble);
     return made;
 }
 
-static unsigned check_object(const cJSON *schema, const cJSON *v, const cJSON *old, const struct field_path *p,
-                             struct field_errors *e)
+static unsigned check_object(const cJSON *schema, const cJSON *v, const cJSON *old,
+                             const struct field_path *p, struct field_errors *e)
 {
-    const cJSON *properties = json_get(schema, "properties"), *more = json_get(schema, "additionalProperties"),
-                *min = json_get(schema, "minProperties"), *max = json_get(schema, "maxProperties"), *m, *r;
+    const cJSON *properties = json_get(schema, "properties"),
+                *more = json_get(schema, "additionalProperties"),
+                *min = json_get(schema, "minProperties"), *max = json_get(schema, "maxProperties"),
+                *m, *r;
     int n = cJSON_GetArraySize(v);
     unsigned made = 0;
     if (min && n < min->valuedouble) {
         cleanup_free char *path = field_path_text(p);
-        field_invalid_int(e, p, n, "%s in body should have at least %.0f properties", path, min->valuedouble);
+        field_invalid_int(e, p, n, "%s in body should have at least %.0f properties", path,
+                          min->valuedouble);
     }
     if (max && n > max->valuedouble)
         field_too_many(e, p, n, (int)max->valuedouble);
-    cJSON_ArrayForEach(m, v)
-    {
+    cJSON_ArrayForEach (m, v) {
         const cJSON *own = json_get(properties, m->string);
         const struct field_path at = {p, m->string, NULL, 0};
         if (own || cJSON_IsObject(more))
             made += validate_value(own ? own : more, m, json_get(old, m->string), &at, e);
     }
-    cJSON_ArrayForEach(r, json_get(schema, "required"))
-    {
+    cJSON_ArrayForEach (r, json_get(schema, "required")) {
         const char *name = cJSON_GetStringValue(r);
         const struct field_path at = {p, name, NULL, 0};
         if (name && !json_get(v, name))
@@ -241,8 +261,7 @@ static struct alternatives try_alternatives(const cJSON *list, bool first_is_eno
     struct alternatives a = {0};
     const cJSON *s;
     bool any = false;
-    cJSON_ArrayForEach(s, list)
-    {
+    cJSON_ArrayForEach (s, list) {
         struct field_errors errors = {0};
         unsigned made = validate_value(s, v, NULL, p, &errors);
         if (!errors.count) {
@@ -266,42 +285,45 @@ static struct alternatives try_alternatives(const cJSON *list, bool first_is_eno
 /* These errors belong to no field: Go prints the path of none. */
 #define NO_FIELD PATH_ROOT("<nil>")
 
-static unsigned check_any(const cJSON *any, const cJSON *v, const struct field_path *p, const char *path,
-                          struct field_errors *e)
+static unsigned check_any(const cJSON *any, const cJSON *v, const struct field_path *p,
+                          const char *path, struct field_errors *e)
 {
     struct alternatives a = try_alternatives(any, true, v, p);
     if (!a.good) {
-        field_invalid_str(e, NO_FIELD, "", "\"%s\" must validate at least one schema (anyOf)", path);
+        field_invalid_str(e, NO_FIELD, "", "\"%s\" must validate at least one schema (anyOf)",
+                          path);
         field_errors_move(&a.best, e);
     }
     field_errors_clear(&a.best);
     return a.good ? a.good_made : a.best_made;
 }
 
-static unsigned check_one(const cJSON *one, const cJSON *v, const struct field_path *p, const char *path,
-                          struct field_errors *e)
+static unsigned check_one(const cJSON *one, const cJSON *v, const struct field_path *p,
+                          const char *path, struct field_errors *e)
 {
     struct alternatives a = try_alternatives(one, false, v, p);
     if (!a.good) {
-        field_invalid_str(e, NO_FIELD, "", "\"%s\" must validate one and only one schema (oneOf). Found none valid", path);
+        field_invalid_str(e, NO_FIELD, "",
+                          "\"%s\" must validate one and only one schema (oneOf). Found none valid",
+                          path);
         field_errors_move(&a.best, e);
     } else if (a.good > 1) {
-        field_invalid_str(e, NO_FIELD, "",
-                          "\"%s\" must validate one and only one schema (oneOf). Found %d valid alternatives", path,
-                          a.good);
+        field_invalid_str(
+            e, NO_FIELD, "",
+            "\"%s\" must validate one and only one schema (oneOf). Found %d valid alternatives",
+            path, a.good);
     }
     field_errors_clear(&a.best);
     return a.good == 1 ? a.good_made : a.good ? 0 : a.best_made;
 }
 
-static unsigned check_all(const cJSON *all, const cJSON *v, const struct field_path *p, const char *path,
-                          struct field_errors *e)
+static unsigned check_all(const cJSON *all, const cJSON *v, const struct field_path *p,
+                          const char *path, struct field_errors *e)
 {
     const cJSON *s;
     unsigned made = 0;
     int good = 0, count = 0;
-    cJSON_ArrayForEach(s, all)
-    {
+    cJSON_ArrayForEach (s, all) {
         size_t before = e->count;
         made += validate_value(s, v, NULL, p, e);
         good += e->count == before;
@@ -313,10 +335,11 @@ static unsigned check_all(const cJSON *all, const cJSON *v, const struct field_p
     return made;
 }
 
-static unsigned check_combined(const cJSON *schema, const cJSON *v, const struct field_path *p, struct field_errors *e)
+static unsigned check_combined(const cJSON *schema, const cJSON *v, const struct field_path *p,
+                               struct field_errors *e)
 {
-    const cJSON *all = json_get(schema, "allOf"), *any = json_get(schema, "anyOf"), *one = json_get(schema, "oneOf"),
-                *no = json_get(schema, "not");
+    const cJSON *all = json_get(schema, "allOf"), *any = json_get(schema, "anyOf"),
+                *one = json_get(schema, "oneOf"), *no = json_get(schema, "not");
     unsigned made = 1;
     if (!all && !any && !one && !no)
         return made;
@@ -361,8 +384,8 @@ static unsigned validate_value(const cJSON *schema, const cJSON *v, const cJSON 
 }
 
 /* The validator knows nothing of what lies around the value: its messages have paths within it. */
-static void check_within(const cJSON *schema, const cJSON *value, const cJSON *old, const struct field_path *p,
-                         struct field_errors *e)
+static void check_within(const cJSON *schema, const cJSON *value, const cJSON *old,
+                         const struct field_path *p, struct field_errors *e)
 {
     cleanup_field_errors struct field_errors found = {0};
     cleanup_free char *path = field_path_text(p);
@@ -370,14 +393,15 @@ static void check_within(const cJSON *schema, const cJSON *value, const cJSON *o
     for (size_t i = 0; i < found.count; i++) {
         char *within = found.items[i].field;
         bool none = !*within || !strcmp(within, "<nil>");
-        found.items[i].field = mem_printf("%s%s%s", path, none || *within == '[' ? "" : ".", none ? "" : within);
+        found.items[i].field =
+            mem_printf("%s%s%s", path, none || *within == '[' ? "" : ".", none ? "" : within);
         free(within);
     }
     field_errors_move(&found, e);
 }
 
-void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *old, const struct field_path *p,
-                         struct field_errors *e)
+void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *old,
+                         const struct field_path *p, struct field_errors *e)
 {
     if (old && json_equal(value, old))
         return;

@@ -1,4 +1,5 @@
-/* From a pod to its node's kubelet: what pods/log and the streams (exec, attach, portforward) share. */
+/* From a pod to its node's kubelet: what pods/log and the streams (exec, attach, portforward)
+ * share. */
 #pragma once
 #include "apiserver/write/write.h"
 

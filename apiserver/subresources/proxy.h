@@ -25,7 +25,8 @@ bool proxy_address_allowed(const char *ip);
 struct proxy_route {
     const char *server, *path; /* the request's query is added */
     const struct backend *backend;
-    const char *prefix;  /* where the client sees the server's "/": links are led through it; or NULL */
+    const char
+        *prefix; /* where the client sees the server's "/": links are led through it; or NULL */
     const char *headers; /* further lines, made by http_add_header; or NULL */
     /* Is this header of the client kept from the server? May be NULL. */
     bool (*withholds)(const struct api_request *req, const char *header);

@@ -1,4 +1,5 @@
-/* Where webhooks are: clientConfig of admission webhooks, and of the conversion of custom resources. */
+/* Where webhooks are: clientConfig of admission webhooks, and of the conversion of custom
+ * resources. */
 #include <gnutls/x509.h>
 #include <string.h>
 #include "apiserver/validation/common.h"
@@ -85,13 +86,15 @@ void check_ca_bundle(const char *base64, const struct field_path *p, struct fiel
     buf_add_base64_decoded(&pem, base64, strlen(base64));
     const gnutls_datum_t text = {(unsigned char *)(uintptr_t)buf_str(&pem), (unsigned)pem.len};
     if (gnutls_x509_crt_list_import2(&list, &count, &text, GNUTLS_X509_FMT_PEM, 0) < 0)
-        field_invalid_str(e, p, base64, "unable to load root certificates: unable to parse bytes as PEM block");
+        field_invalid_str(e, p, base64,
+                          "unable to load root certificates: unable to parse bytes as PEM block");
     for (unsigned i = 0; list && i < count; i++)
         gnutls_x509_crt_deinit(list[i]);
     gnutls_free(list);
 }
 
-void check_review_versions(const cJSON *list, const char *when_empty, const struct field_path *p, struct field_errors *e)
+void check_review_versions(const cJSON *list, const char *when_empty, const struct field_path *p,
+                           struct field_errors *e)
 {
     cleanup_strmap struct strmap seen = {0};
     int i = 0;
@@ -99,8 +102,7 @@ void check_review_versions(const cJSON *list, const char *when_empty, const stru
         field_required(e, p, when_empty);
         return;
     }
-    EACH(v, list)
-    {
+    EACH (v, list) {
         const char *text = cJSON_IsString(v) ? v->valuestring : "", *why = name_dns1035_label(text);
         const struct field_path one = {p, NULL, NULL, i++};
         if (strmap_has(&seen, text))

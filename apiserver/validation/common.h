@@ -40,7 +40,8 @@ void check_finalizer_names(const cJSON *finalizers, const struct field_path *p,
 /* format: one of names.h. */
 void check_format(const char *text, const char *(*format)(const char *), const struct field_path *p,
                   struct field_errors *e);
-/* A quantity of the resource that is its key: not negative, and whole if the resource is counted. */
+/* A quantity of the resource that is its key: not negative, and whole if the resource is counted.
+ */
 void check_amount(const cJSON *amount, const struct field_path *p, struct field_errors *e);
 /* The object has none of these members, which are joined by commas. */
 void check_unset(const cJSON *o, const char *members, const char *why, const struct field_path *p,

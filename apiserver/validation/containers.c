@@ -181,7 +181,8 @@ static bool has_only_huge_pages(const cJSON *resources)
 
 bool may_overcommit(const char *name)
 {
-    return strchr(name, '/') ? strstr(name, "kubernetes.io/") != NULL : strncmp(name, "hugepages-", 10) != 0;
+    return strchr(name, '/') ? strstr(name, "kubernetes.io/") != NULL
+                             : strncmp(name, "hugepages-", 10) != 0;
 }
 
 void check_resources(const cJSON *resources, const struct field_path *p, struct field_errors *e)
@@ -193,18 +194,19 @@ void check_resources(const cJSON *resources, const struct field_path *p, struct 
     if (has_only_huge_pages(resources))
         field_forbidden(e, p, "HugePages require cpu or memory");
     cleanup_members struct members limits_by_name = members_of((cJSON *)limits);
-    EACH(request, json_get(resources, "requests"))
-    {
+    EACH (request, json_get(resources, "requests")) {
         const cJSON *limit = members_get(&limits_by_name, request->string);
         struct quantity r, l;
         bool exact = !may_overcommit(request->string);
         if (exact && !limit)
-            field_required(e, PATH_CHILD(p, "limits"), "Limit must be set for non overcommitable resources");
+            field_required(e, PATH_CHILD(p, "limits"),
+                           "Limit must be set for non overcommitable resources");
         if (cJSON_IsString(limit) && cJSON_IsString(request) &&
             quantity_parse(request->valuestring, &r) && quantity_parse(limit->valuestring, &l) &&
             (exact ? r.nano != l.nano : r.nano > l.nano))
-            field_invalid_str(e, &requests_path, request->valuestring, "must be %sequal to %.200s limit of %s",
-                              exact ? "" : "less than or ", request->string, limit->valuestring);
+            field_invalid_str(e, &requests_path, request->valuestring,
+                              "must be %sequal to %.200s limit of %s", exact ? "" : "less than or ",
+                              request->string, limit->valuestring);
     }
 }
 
@@ -285,8 +287,7 @@ static void check_mounts(const cJSON *c, const struct strmap *volumes, const str
     bool privileged = json_bool(c, "securityContext.privileged", false);
     const struct field_path list = {p, "volumeMounts", NULL, 0};
     int i = 0;
-    EACH(m, json_get(c, "volumeMounts"))
-    {
+    EACH (m, json_get(c, "volumeMounts")) {
         const struct field_path at = {&list, NULL, NULL, i++};
         const char *name = text_of(m, "name"), *path = text_of(m, "mountPath");
         if (!*name)
@@ -308,7 +309,8 @@ static void check_mounts(const cJSON *c, const struct strmap *volumes, const str
         if (!one_of(text_of(m, "recursiveReadOnly"), "Enabled,IfPossible"))
             continue;
         if (!json_bool(m, "readOnly", false))
-            field_forbidden(e, PATH_CHILD(&list, "recursiveReadOnly"), "may only be specified when readOnly is true");
+            field_forbidden(e, PATH_CHILD(&list, "recursiveReadOnly"),
+                            "may only be specified when readOnly is true");
         if (strcmp(json_str_or(m, "mountPropagation", "None"), "None") != 0)
             field_forbidden(e, PATH_CHILD(&list, "recursiveReadOnly"),
                             "may only be specified when mountPropagation is None or not specified");
@@ -337,16 +339,16 @@ static void check_volume_devices(const cJSON *c, const struct strmap *volumes,
         strmap_add(&mounted, text_of(m, "name"));
         strmap_add(&mount_paths, text_of(m, "mountPath"));
     }
-    EACH(d, json_get(c, "volumeDevices"))
-    {
+    EACH (d, json_get(c, "volumeDevices")) {
         const struct field_path at = {PATH_CHILD(p, "volumeDevices"), NULL, NULL, i++};
         const char *name = text_of(d, "name"), *path = text_of(d, "devicePath");
         check_unique_text(d, "name", &names, &at, e);
         if (!strmap_has(volumes, name))
             field_not_found(e, PATH_CHILD(&at, "name"), name);
         else if (strmap_number(volumes, name, 0) != CLAIMED_VOLUME)
-            field_invalid_str(e, PATH_CHILD(&at, "name"), name,
-                              "can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode");
+            field_invalid_str(
+                e, PATH_CHILD(&at, "name"), name,
+                "can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode");
         check_unique_text(d, "devicePath", &paths, &at, e);
         if (strmap_has(&mounted, name))
             field_invalid_str(e, PATH_CHILD(&at, "name"), name,
@@ -355,7 +357,8 @@ static void check_volume_devices(const cJSON *c, const struct strmap *volumes,
             field_invalid_str(e, PATH_CHILD(&at, "devicePath"), path,
                               "must not already exist as a path in volumeMounts");
         if (name_path_without_backsteps(path))
-            field_invalid_str(e, PATH_CHILD(&at, "devicePath"), path, "can not contain backsteps ('..')");
+            field_invalid_str(e, PATH_CHILD(&at, "devicePath"), path,
+                              "can not contain backsteps ('..')");
     }
 }
 
@@ -387,14 +390,17 @@ static void check_restarts(const cJSON *c, const cJSON *spec, bool regular,
                               "must be 'NotRequired' when `restartPolicy` is 'Never'");
 }
 
-static void check_sleeps(const cJSON *c, const cJSON *spec, const struct field_path *p, struct field_errors *e)
+static void check_sleeps(const cJSON *c, const cJSON *spec, const struct field_path *p,
+                         struct field_errors *e)
 {
-    EACH(hook, json_get(c, "lifecycle"))
-    {
-        int64_t seconds = json_int(hook, "sleep.seconds", 0), grace = json_int(spec, "terminationGracePeriodSeconds", 30);
+    EACH (hook, json_get(c, "lifecycle")) {
+        int64_t seconds = json_int(hook, "sleep.seconds", 0),
+                grace = json_int(spec, "terminationGracePeriodSeconds", 30);
         if (json_get(hook, "sleep") && (seconds < 0 || seconds > grace))
-            field_invalid_int(e, PATH_CHILD(PATH_CHILD(PATH_CHILD(p, "lifecycle"), hook->string), "sleep"), seconds,
-                              "must be non-negative and less than terminationGracePeriodSeconds (%lld)", (long long)grace);
+            field_invalid_int(
+                e, PATH_CHILD(PATH_CHILD(PATH_CHILD(p, "lifecycle"), hook->string), "sleep"),
+                seconds, "must be non-negative and less than terminationGracePeriodSeconds (%lld)",
+                (long long)grace);
     }
 }
 
@@ -433,8 +439,7 @@ static void check_host_ports(const cJSON *c, bool host_network, struct strmap *u
 {
     const struct field_path ports = {p, "ports", NULL, 0};
     int i = 0;
-    EACH(port, json_get(c, "ports"))
-    {
+    EACH (port, json_get(c, "ports")) {
         const struct field_path at = {&ports, NULL, NULL, i++};
         int64_t host = json_int(port, "hostPort", 0),
                 container = json_int(port, "containerPort", 0);
@@ -455,22 +460,19 @@ void check_containers(const cJSON *spec, const struct field_path *p, struct fiel
     static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
     cleanup_strmap struct strmap volumes = {0}, claims = {0}, names = {0}, host_ports = {0};
     bool host_network = json_bool(spec, "hostNetwork", false);
-    EACH(v, json_get(spec, "volumes"))
-    {
+    EACH (v, json_get(spec, "volumes")) {
         bool claimed = json_get(v, "persistentVolumeClaim") || json_get(v, "ephemeral");
         strmap_at(&volumes, text_of(v, "name"))->number = claimed                   ? CLAIMED_VOLUME
                                                           : json_get(v, "emptyDir") ? EMPTY_DIR
                                                                                     : ANY_VOLUME;
     }
-    EACH(claim, json_get(spec, "resourceClaims"))
-    {
+    EACH (claim, json_get(spec, "resourceClaims")) {
         strmap_add(&claims, text_of(claim, "name"));
     }
     for (int l = 0; l < 3; l++) {
         const struct field_path list = {p, lists[l], NULL, 0};
         int i = 0;
-        EACH(c, json_get(spec, lists[l]))
-        {
+        EACH (c, json_get(spec, lists[l])) {
             const struct field_path at = {&list, NULL, NULL, i++};
             const char *name = text_of(c, "name");
             if (*name && strmap_has(&names, name))

@@ -160,7 +160,8 @@ struct expressions expressions_compile(const struct expression_scope *scope,
 {
     struct expressions out = expressions_reserve(list);
     const cJSON *item;
-    cJSON_ArrayForEach(item, list) out.items[out.count++] = expression_compile(scope, use, item);
+    cJSON_ArrayForEach (item, list)
+        out.items[out.count++] = expression_compile(scope, use, item);
     return out;
 }
 
@@ -219,8 +220,7 @@ void expression_scope_declare(struct expression_scope *scope, const cJSON *spec)
     *s = (struct cel_schema){.type = arena_dup(a, &t, sizeof t), .fields = fields};
     scope->variable_types = s;
     scope->variables = expressions_reserve(list);
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         struct expression *x = &scope->variables.items[scope->variables.count++];
         *x = expression_compile(scope, EXPRESSION_VARIABLE, item);
         declare_variable(scope, fields, x);

@@ -36,7 +36,8 @@ void check_name(const char *name, const char *(*check)(const char *), const stru
         field_required(e, p, "");
 }
 
-void check_non_negative(const cJSON *o, const char *name, const struct field_path *p, struct field_errors *e)
+void check_non_negative(const cJSON *o, const char *name, const struct field_path *p,
+                        struct field_errors *e)
 {
     int64_t n = json_int(o, name, 0);
     if (n < 0)
@@ -54,8 +55,8 @@ void check_int_or_port_name(const cJSON *v, const struct field_path *p, struct f
         field_invalid_int(e, p, n, NOT_A_PORT);
 }
 
-void check_immutable(const cJSON *now, const cJSON *old, const char *name, const struct field_path *p,
-                     struct field_errors *e)
+void check_immutable(const cJSON *now, const cJSON *old, const char *name,
+                     const struct field_path *p, struct field_errors *e)
 {
     const cJSON *a = json_get(now, name), *b = json_get(old, name);
     if (!(a == b || json_equal(a, b)))
@@ -96,8 +97,9 @@ void check_label_requirements(const cJSON *list, bool any_operator, const struct
                                "must be specified when `operator` is 'In' or 'NotIn'");
         } else if (!strcmp(op, "Exists") || !strcmp(op, "DoesNotExist")) {
             if (has_values)
-                field_forbidden(e, PATH_CHILD(&at, "values"),
-                                "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
+                field_forbidden(
+                    e, PATH_CHILD(&at, "values"),
+                    "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
         } else if (!any_operator) {
             field_invalid_str(e, PATH_CHILD(&at, "operator"), op, "not a valid selector operator");
         }
@@ -138,19 +140,22 @@ static void check_owners(const cJSON *owners, const struct field_path *p, struct
         const struct field_path at = {p, NULL, NULL, i++};
         const char *version = text_of(o, "apiVersion");
         if (!*version_of(version))
-            field_invalid_str(e, PATH_CHILD(&at, "apiVersion"), version, "version must not be empty");
+            field_invalid_str(e, PATH_CHILD(&at, "apiVersion"), version,
+                              "version must not be empty");
         for (size_t k = 0; k < ARRAY_LEN(required); k++)
             if (!*text_of(o, required[k]))
                 field_invalid_str(e, PATH_CHILD(&at, required[k]), "", "must not be empty");
         if (!strcmp(version, "v1") && !strcmp(text_of(o, "kind"), "Event"))
-            field_invalid_str(e, &at, "/v1, Kind=Event", "/v1, Kind=Event is disallowed from being an owner");
+            field_invalid_str(e, &at, "/v1, Kind=Event",
+                              "/v1, Kind=Event is disallowed from being an owner");
         if (!json_bool(o, "controller", false))
             continue;
         if (controller)
-            field_invalid(e, p, owners,
-                          "Only one reference can have Controller set to true. Found \"true\" in references "
-                          "for %s and %s",
-                          controller, text_of(o, "name"));
+            field_invalid(
+                e, p, owners,
+                "Only one reference can have Controller set to true. Found \"true\" in references "
+                "for %s and %s",
+                controller, text_of(o, "name"));
         controller = text_of(o, "name");
     }
 }
@@ -175,14 +180,19 @@ static void check_finalizers(const cJSON *finalizers, const struct field_path *p
     EACH (f, finalizers)
         check_format(cJSON_IsString(f) ? f->valuestring : "", name_qualified, p, e);
     if (json_has_str(finalizers, "orphan") && json_has_str(finalizers, "foregroundDeletion"))
-        field_invalid(e, p, finalizers, "finalizer orphan and foregroundDeletion cannot be both set");
+        field_invalid(e, p, finalizers,
+                      "finalizer orphan and foregroundDeletion cannot be both set");
 }
 
 static void check_meta_update(const cJSON *now, const cJSON *old, const struct field_path *p,
                               struct field_errors *e)
 {
-    static const char *const fixed[] = {
-        "name", "namespace", "uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds"};
+    static const char *const fixed[] = {"name",
+                                        "namespace",
+                                        "uid",
+                                        "creationTimestamp",
+                                        "deletionTimestamp",
+                                        "deletionGracePeriodSeconds"};
     for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
         check_immutable(now, old, fixed[i], p, e);
     if (json_int(now, "generation", 0) < json_int(old, "generation", 0))
@@ -201,14 +211,15 @@ static void check_meta_update(const cJSON *now, const cJSON *old, const struct f
             buf_printf(&added, "%s\"%s\"", added.len ? ", " : "", f->valuestring);
     }
     if (added.len)
-        field_forbidden(e, PATH_CHILD(p, "finalizers"),
-                        "no new finalizers can be added if the object is being deleted, found new finalizers "
-                        "[]string{%s}",
-                        buf_str(&added));
+        field_forbidden(
+            e, PATH_CHILD(p, "finalizers"),
+            "no new finalizers can be added if the object is being deleted, found new finalizers "
+            "[]string{%s}",
+            buf_str(&added));
 }
 
-void validate_object_meta(const struct schema_type *t, const cJSON *object, const cJSON *old, bool namespaced,
-                          struct field_errors *e)
+void validate_object_meta(const struct schema_type *t, const cJSON *object, const cJSON *old,
+                          bool namespaced, struct field_errors *e)
 {
     const struct field_path *p = PATH_ROOT("metadata");
     const cJSON *meta = json_get(object, "metadata");

@@ -23,8 +23,7 @@ void check_container_claims(const cJSON *container, const struct strmap *of_pod,
     const struct field_path *list = PATH_CHILD(PATH_CHILD(p, "resources"), "claims");
     cleanup_strmap struct strmap seen = {0};
     int i = 0;
-    EACH(claim, json_path(container, "resources.claims"))
-    {
+    EACH (claim, json_path(container, "resources.claims")) {
         const struct field_path at = {list, NULL, NULL, i++};
         const char *name = text_of(claim, "name"), *request = text_of(claim, "request");
         cleanup_free char *key = mem_printf("%s%s%s", name, *request ? "/" : "", request);

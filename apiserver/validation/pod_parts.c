@@ -10,7 +10,8 @@
 
 static bool is_mirror(const cJSON *pod)
 {
-    return json_map_str(json_path(pod, "metadata.annotations"), "kubernetes.io/config.mirror") != NULL;
+    return json_map_str(json_path(pod, "metadata.annotations"), "kubernetes.io/config.mirror") !=
+           NULL;
 }
 
 /* --- ephemeral containers --- */
@@ -27,9 +28,9 @@ static bool is_set(const cJSON *v)
 /* Ephemeral containers are for debugging: no ports, probes, resources or hooks. */
 static void check_fields(const cJSON *c, const struct field_path *p, struct field_errors *e)
 {
-    static const char *const refused[] = {"ports",         "resources",      "resizePolicy", "restartPolicy",
-                                          "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
-                                          "restartPolicyRules"};
+    static const char *const refused[] = {"ports",         "resources",     "resizePolicy",
+                                          "restartPolicy", "livenessProbe", "readinessProbe",
+                                          "startupProbe",  "lifecycle",     "restartPolicyRules"};
     static const char not_here[] = "cannot be set for an Ephemeral Container";
     for (size_t i = 0; i < ARRAY_LEN(refused); i++)
         if (is_set(json_get(c, refused[i])))
@@ -44,7 +45,8 @@ static void check_fields(const cJSON *c, const struct field_path *p, struct fiel
     }
 }
 
-void check_ephemeral_containers(const cJSON *spec, const struct field_path *p, struct field_errors *e)
+void check_ephemeral_containers(const cJSON *spec, const struct field_path *p,
+                                struct field_errors *e)
 {
     static const char *const lists[] = {"containers", "initContainers"};
     cleanup_strmap struct strmap names = {0};
@@ -112,8 +114,8 @@ static bool something_removed(const cJSON *now, const cJSON *old)
     return false;
 }
 
-static void check_resized(const cJSON *c, const cJSON *old, bool plain_init, const struct field_path *p,
-                          struct field_errors *e)
+static void check_resized(const cJSON *c, const cJSON *old, bool plain_init,
+                          const struct field_path *p, struct field_errors *e)
 {
     const cJSON *now = json_get(c, "resources"), *before = json_get(old, "resources");
     const struct field_path at = {p, "resources", NULL, 0};
@@ -127,7 +129,8 @@ static void check_resized(const cJSON *c, const cJSON *old, bool plain_init, con
     for (int i = 0; i < 2; i++) {
         const cJSON *n = json_get(now, lists[i]), *o = json_get(before, lists[i]);
         if (something_removed(n, o))
-            field_forbidden(e, PATH_CHILD(&at, lists[i]), "resource %s cannot be removed", lists[i]);
+            field_forbidden(e, PATH_CHILD(&at, lists[i]), "resource %s cannot be removed",
+                            lists[i]);
         if (!only_resizable_differ(n, o)) {
             field_forbidden(e, SPEC, "only cpu and memory resources are mutable");
             return;
@@ -150,7 +153,8 @@ void validate_pod_resize(const cJSON *pod, const cJSON *old, struct field_errors
     if (is_mirror(old))
         field_forbidden(e, PATH_ROOT(""), "static pods cannot be resized");
     if (strcmp(class_of(old), pod_qos_class(pod)) != 0)
-        field_invalid_str(e, SPEC, class_of(old), "Pod QOS Class may not change as a result of resizing");
+        field_invalid_str(e, SPEC, class_of(old),
+                          "Pod QOS Class may not change as a result of resizing");
     for (int l = 0; l < 2; l++) {
         const struct field_path list = {SPEC, lists[l], NULL, 0};
         const cJSON *before = json_path(old, l ? "spec.containers" : "spec.initContainers");

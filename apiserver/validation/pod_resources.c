@@ -14,13 +14,14 @@ static void check_names(const cJSON *list, const struct field_path *p, struct fi
 }
 
 /* The whole must have room for its containers' sums. */
-static void check_sums(const cJSON *whole, const cJSON *sums, const char *what, bool hugepages_alone,
-                       const struct field_path *p, struct field_errors *e)
+static void check_sums(const cJSON *whole, const cJSON *sums, const char *what,
+                       bool hugepages_alone, const struct field_path *p, struct field_errors *e)
 {
     EACH (sum, sums) {
         struct quantity all, parts;
         if (quota_amount(whole, sum->string, &all) && quota_amount(sums, sum->string, &parts) &&
-            parts.nano > all.nano && (!hugepages_alone || strncmp(sum->string, "hugepages-", 10) == 0))
+            parts.nano > all.nano &&
+            (!hugepages_alone || strncmp(sum->string, "hugepages-", 10) == 0))
             field_invalid_str(e, PATH_KEY(p, sum->string), json_map_str(whole, sum->string),
                               "must be greater than or equal to aggregate container %s of %s", what,
                               sum->valuestring);
@@ -34,9 +35,11 @@ void check_pod_resources(const cJSON *spec, const struct field_path *p, struct f
     if (!resources)
         return;
     const struct field_path at = {p, "resources", NULL, 0}, limits_path = {&at, "limits", NULL, 0},
-                            requests_path = {&at, "requests", NULL, 0}, list = {&at, "containers", NULL, 0};
+                            requests_path = {&at, "requests", NULL, 0},
+                            list = {&at, "containers", NULL, 0};
     if (cJSON_GetArraySize(json_get(resources, "claims")))
-        field_forbidden(e, PATH_CHILD(&at, "claims"), "claims may not be set for Resources at pod-level");
+        field_forbidden(e, PATH_CHILD(&at, "claims"),
+                        "claims may not be set for Resources at pod-level");
     check_names(limits, &limits_path, e);
     check_names(requests, &requests_path, e);
     cleanup_json cJSON *asked = quota_container_amounts(spec, "requests"),

@@ -13,15 +13,18 @@ void check_toleration(const cJSON *t, const struct field_path *p, struct field_e
     const char *key = text_of(t, "key"), *op = text_of(t, "operator"), *value = text_of(t, "value"),
                *effect = text_of(t, "effect");
     if (!*key && strcmp(op, "Exists") != 0)
-        field_invalid_str(e, PATH_CHILD(p, "operator"), op,
-                          "operator must be Exists when `key` is empty, which means \"match all values and all keys\"");
+        field_invalid_str(
+            e, PATH_CHILD(p, "operator"), op,
+            "operator must be Exists when `key` is empty, which means \"match all values and all keys\"");
     if (json_get(t, "tolerationSeconds") && strcmp(effect, "NoExecute") != 0)
-        field_invalid_str(e, PATH_CHILD(p, "effect"), effect, "effect must be 'NoExecute' when `tolerationSeconds` is set");
+        field_invalid_str(e, PATH_CHILD(p, "effect"), effect,
+                          "effect must be 'NoExecute' when `tolerationSeconds` is set");
     if (!*op || !strcmp(op, "Equal")) {
         check_format(value, name_label_value, PATH_CHILD(p, "operator"), e);
     } else if (!strcmp(op, "Exists")) {
         if (*value)
-            field_invalid_str(e, PATH_CHILD(p, "operator"), value, "value must be empty when `operator` is 'Exists'");
+            field_invalid_str(e, PATH_CHILD(p, "operator"), value,
+                              "value must be empty when `operator` is 'Exists'");
     } else {
         field_not_supported(e, PATH_CHILD(p, "operator"), op, "Equal,Exists");
     }
@@ -40,7 +43,8 @@ static void check_requirements(const cJSON *list, bool fields, const struct fiel
         int n = cJSON_GetArraySize(json_get(r, "values"));
         if (fields) {
             if (!one_of(op, "In,NotIn"))
-                field_invalid_str(e, PATH_CHILD(&at, "operator"), op, "not a valid selector operator");
+                field_invalid_str(e, PATH_CHILD(&at, "operator"), op,
+                                  "not a valid selector operator");
             else if (n != 1)
                 field_required(
                     e, PATH_CHILD(&at, "values"),
@@ -55,8 +59,9 @@ static void check_requirements(const cJSON *list, bool fields, const struct fiel
                                "must be specified when `operator` is 'In' or 'NotIn'");
         } else if (one_of(op, "Exists,DoesNotExist")) {
             if (n)
-                field_forbidden(e, PATH_CHILD(&at, "values"),
-                                "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
+                field_forbidden(
+                    e, PATH_CHILD(&at, "values"),
+                    "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
         } else if (one_of(op, "Gt,Lt")) {
             if (n != 1)
                 field_required(e, PATH_CHILD(&at, "values"),
@@ -70,12 +75,14 @@ static void check_requirements(const cJSON *list, bool fields, const struct fiel
 
 void check_node_term(const cJSON *term, const struct field_path *p, struct field_errors *e)
 {
-    check_requirements(json_get(term, "matchExpressions"), false, PATH_CHILD(p, "matchExpressions"), e);
+    check_requirements(json_get(term, "matchExpressions"), false, PATH_CHILD(p, "matchExpressions"),
+                       e);
     check_requirements(json_get(term, "matchFields"), true, PATH_CHILD(p, "matchFields"), e);
 }
 
-static void check_term_values(const cJSON *term, const char *list, const char *(*check)(const char *),
-                              const struct field_path *p, struct field_errors *e)
+static void check_term_values(const cJSON *term, const char *list,
+                              const char *(*check)(const char *), const struct field_path *p,
+                              struct field_errors *e)
 {
     int i = 0;
     EACH (r, json_get(term, list)) {
@@ -125,17 +132,19 @@ void check_spread(const cJSON *constraint, const struct field_path *p, struct fi
     if (!json_get(constraint, "labelSelector"))
         check_unset(constraint, "matchLabelKeys", NEEDS_SELECTOR, p, e);
     if (domains && strcmp(when, "DoNotSchedule") != 0)
-        field_invalid(e, PATH_CHILD(p, "minDomains"), domains, "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not %s",
-                      when);
+        field_invalid(e, PATH_CHILD(p, "minDomains"), domains,
+                      "can only use minDomains if whenUnsatisfiable=DoNotSchedule, not %s", when);
 }
 
-static void check_spreads(const cJSON *constraints, const struct field_path *p, struct field_errors *e)
+static void check_spreads(const cJSON *constraints, const struct field_path *p,
+                          struct field_errors *e)
 {
     cleanup_strmap struct strmap seen = {0};
     int i = 0;
     EACH (c, constraints) {
         const struct field_path at = {p, NULL, NULL, i++};
-        cleanup_free char *both = mem_printf("{%s, %s}", text_of(c, "topologyKey"), text_of(c, "whenUnsatisfiable"));
+        cleanup_free char *both =
+            mem_printf("{%s, %s}", text_of(c, "topologyKey"), text_of(c, "whenUnsatisfiable"));
         if (!strmap_add(&seen, both))
             field_duplicate_str(e, PATH_CHILD(&at, "{topologyKey, whenUnsatisfiable}"), both);
     }
@@ -183,7 +192,8 @@ static void check_dns(const cJSON *spec, const struct field_path *p, struct fiel
                            : "must provide `dnsConfig` when `dnsPolicy` is None");
 }
 
-static void check_hostname_override(const cJSON *spec, const struct field_path *p, struct field_errors *e)
+static void check_hostname_override(const cJSON *spec, const struct field_path *p,
+                                    struct field_errors *e)
 {
     if (json_bool(spec, "hostNetwork", false))
         check_unset(spec, "hostnameOverride", "may not be specified when hostNetwork is true", p,
@@ -200,7 +210,8 @@ void check_pod_spec(const cJSON *spec, const struct field_path *p, struct field_
     check_hostname_override(spec, p, e);
     check_pod_on_host(spec, p, e);
     check_pod_resources(spec, p, e);
-    check_spreads(json_get(spec, "topologySpreadConstraints"), PATH_CHILD(p, "topologySpreadConstraints"), e);
+    check_spreads(json_get(spec, "topologySpreadConstraints"),
+                  PATH_CHILD(p, "topologySpreadConstraints"), e);
 }
 
 void check_template(const cJSON *template, const struct field_path *p, struct field_errors *e)
@@ -210,22 +221,26 @@ void check_template(const cJSON *template, const struct field_path *p, struct fi
     check_annotations(json_get(meta, "annotations"), PATH_CHILD(p, "annotations"), e);
     check_pod_annotations(template, PATH_CHILD(p, "annotations"), e);
     if (cJSON_GetArraySize(json_path(template, "spec.ephemeralContainers")))
-        field_forbidden(e, PATH_CHILD(PATH_CHILD(p, "spec"), "ephemeralContainers"), "ephemeral containers not allowed in pod template");
+        field_forbidden(e, PATH_CHILD(PATH_CHILD(p, "spec"), "ephemeralContainers"),
+                        "ephemeral containers not allowed in pod template");
 }
 
 /* Unlike an empty selector, a missing one selects nothing. */
-void check_selected(const cJSON *template, const cJSON *selector, const struct field_path *p, struct field_errors *e)
+void check_selected(const cJSON *template, const cJSON *selector, const struct field_path *p,
+                    struct field_errors *e)
 {
     const cJSON *labels = json_path(template, "metadata.labels");
     struct label_selector *s = label_selector_from_json(selector, NULL);
     if (!s && selector)
         field_invalid(e, PATH_CHILD(p->parent, "selector"), selector, "invalid label selector");
     if (s && !label_selector_empty(s) && !label_selector_matches(s, labels))
-        field_invalid(e, PATH_CHILD(PATH_CHILD(p, "metadata"), "labels"), labels, "`selector` does not match template `labels`");
+        field_invalid(e, PATH_CHILD(PATH_CHILD(p, "metadata"), "labels"), labels,
+                      "`selector` does not match template `labels`");
     label_selector_free(s);
 }
 
-void check_lasting_pods(const cJSON *template, const cJSON *selector, const struct field_path *p, struct field_errors *e)
+void check_lasting_pods(const cJSON *template, const cJSON *selector, const struct field_path *p,
+                        struct field_errors *e)
 {
     const struct field_path spec_path = {p, "spec", NULL, 0};
     const cJSON *spec = json_get(template, "spec");

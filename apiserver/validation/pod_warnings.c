@@ -44,8 +44,8 @@ static void warn_of_labels(const struct warner *w, const cJSON *selector)
     };
     for (size_t i = 0; i < ARRAY_LEN(labels); i++)
         if (json_get(selector, labels[i][0]))
-            warn(w, "spec.nodeSelector[%s]: deprecated since v1.%s; use \"%s\" instead", labels[i][0],
-                 labels[i][1], labels[i][2]);
+            warn(w, "spec.nodeSelector[%s]: deprecated since v1.%s; use \"%s\" instead",
+                 labels[i][0], labels[i][1], labels[i][2]);
 }
 
 static void warn_of_annotations(const struct warner *w, const cJSON *annotations)
@@ -85,8 +85,10 @@ static void warn_of_variables(const struct warner *w, const cJSON *env, const ch
         bool seen = strmap_has(&names, name);
         strmap_add(&names, name);
         if (seen && !strstr(text_of(e, "value"), reference))
-            warn(w, "%s.env[%d]: hides previous definition of \"%s\", which may be dropped when using apply",
-                 at, i, name);
+            warn(
+                w,
+                "%s.env[%d]: hides previous definition of \"%s\", which may be dropped when using apply",
+                at, i, name);
         i++;
     }
 }
@@ -100,8 +102,8 @@ static void warn_of_ports(const struct warner *w, const cJSON *ports, const char
                                             (long long)json_int(port, "containerPort", 0));
         size_t first = strmap_number(&seen, key, 0);
         if (first)
-            warn(w, "%s.ports[%zu]: duplicate port definition with %s%s%s.ports[%zu]", at, i, w->path,
-                 w->dot, at, first - 1);
+            warn(w, "%s.ports[%zu]: duplicate port definition with %s%s%s.ports[%zu]", at, i,
+                 w->path, w->dot, at, first - 1);
         else
             strmap_at(&seen, key)->number = i + 1;
         i++;
@@ -111,14 +113,15 @@ static void warn_of_ports(const struct warner *w, const cJSON *ports, const char
 /* "100m" of memory is a tenth of a byte. */
 static void warn_of_fractions(const struct warner *w, const cJSON *resources, const char *at)
 {
-    static const char *const lists[] = {"limits", "requests"},
-                             *const bytes[] = {"memory", "ephemeral-storage"};
+    static const char *const lists[] = {"limits", "requests"}, *const bytes[] = {
+                                                                   "memory", "ephemeral-storage"};
     for (size_t i = 0; i < ARRAY_LEN(lists) * ARRAY_LEN(bytes); i++) {
         const char *list = lists[i / 2], *name = bytes[i % 2];
         const char *text = text_of(json_get(resources, list), name);
         struct quantity q;
         if (*text && quantity_parse(text, &q) && q.nano % 1000000000 != 0)
-            warn(w, "%s.resources.%s[%s]: fractional byte value \"%s\" is invalid, must be an integer",
+            warn(w,
+                 "%s.resources.%s[%s]: fractional byte value \"%s\" is invalid, must be an integer",
                  at, list, name, text);
     }
 }
@@ -159,6 +162,8 @@ void pod_warnings(const cJSON *template, const char *path, void (*fn)(void *ctx,
     warn_of_containers(&w, spec, "initContainers");
     warn_of_containers(&w, spec, "containers");
     if (json_int(spec, "terminationGracePeriodSeconds", 0) < 0)
-        warn(&w, "spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will "
-                 "be treated as 1");
+        warn(
+            &w,
+            "spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will "
+            "be treated as 1");
 }

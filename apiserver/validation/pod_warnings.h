@@ -3,5 +3,5 @@
 #include <cjson/cJSON.h>
 
 /* template: a Pod or a PodTemplateSpec; path: where it stands ("" or "spec.template"). */
-void pod_warnings(const cJSON *template, const char *path, void (*warn)(void *ctx, const char *text),
-                  void *ctx);
+void pod_warnings(const cJSON *template, const char *path,
+                  void (*warn)(void *ctx, const char *text), void *ctx);

@@ -178,8 +178,7 @@ static void judge_list(const struct schema_field *f, const cJSON *v, const cJSON
     struct former_items former = {.list = old};
     cleanup_strmap struct strmap seen = {0};
     int i = 0;
-    EACH(item, v)
-    {
+    EACH (item, v) {
         const struct field_path at = {p, NULL, NULL, i++};
         const struct field_path *said_of = r->flags & SCHEMA_NAMES_LIST ? p : &at;
         const cJSON *before = former_item(&former, keys, item);
@@ -196,8 +195,7 @@ static void judge_map(const struct schema_field *f, const cJSON *v, const struct
                       struct field_errors *e)
 {
     const struct schema_rules *r = schema_rules_of(f->rules);
-    EACH(m, v)
-    {
+    EACH (m, v) {
         const struct field_path at = {p, NULL, m->string, 0};
         if (r->key_format)
             check_format(m->string, r->key_format, &at, e);

@@ -115,8 +115,7 @@ void check_downward_file(const cJSON *file, const struct field_path *p, struct f
 static void check_paths(const cJSON *source, struct strmap *taken, const struct field_path *p,
                         struct field_errors *e)
 {
-    EACH(item, json_get(source, "items"))
-    {
+    EACH (item, json_get(source, "items")) {
         const char *path = text_of(item, "path"), *name = text_of(source, "name");
         if (*path && strmap_has(taken, path))
             field_invalid_str(e, p, *name ? name : path, "conflicting duplicate paths");
@@ -129,13 +128,11 @@ void check_projected(const cJSON *volume, const struct field_path *p, struct fie
     const struct field_path sources = {p, "sources", NULL, 0};
     cleanup_strmap struct strmap taken = {0};
     int i = 0;
-    EACH(source, json_get(volume, "sources"))
-    {
+    EACH (source, json_get(volume, "sources")) {
         if (cJSON_GetArraySize(source) > 1)
             field_forbidden(e, PATH_INDEX(&sources, i),
                             "may not specify more than 1 volume type per source");
-        EACH(kind, source)
-        {
+        EACH (kind, source) {
             check_paths(kind, &taken, p, e);
         }
         i++;
@@ -178,7 +175,8 @@ static void check_single_pod(const cJSON *spec, const struct field_path *p, stru
 {
     const cJSON *modes = json_get(spec, "accessModes");
     if (json_has_str(modes, "ReadWriteOncePod") &&
-        (json_has_str(modes, "ReadWriteOnce") || json_has_str(modes, "ReadOnlyMany") || json_has_str(modes, "ReadWriteMany")))
+        (json_has_str(modes, "ReadWriteOnce") || json_has_str(modes, "ReadOnlyMany") ||
+         json_has_str(modes, "ReadWriteMany")))
         field_forbidden(e, PATH_CHILD(p, "accessModes"),
                         "may not use ReadWriteOncePod with other access modes");
 }

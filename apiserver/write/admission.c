@@ -36,7 +36,8 @@ static cJSON *make_options(void *ctx, enum admission_operation operation)
         o = delete_options_json(w->deletion);
     } else {
         o = cJSON_CreateObject();
-        json_map_set_str(o, "kind", operation == ADMISSION_CREATE ? "CreateOptions" : "UpdateOptions");
+        json_map_set_str(o, "kind",
+                         operation == ADMISSION_CREATE ? "CreateOptions" : "UpdateOptions");
         json_map_set_str(o, "apiVersion", "meta.k8s.io/v1");
         static const char *const given[] = {"fieldManager", "fieldValidation"};
         for (size_t i = 0; i < ARRAY_LEN(given); i++) {
@@ -62,8 +63,8 @@ static void annotate(void *ctx, const char *key, const char *value)
     api_annotate(w->req, key, value);
 }
 
-/* As in Kubernetes a write takes 34 seconds at most, or what ?timeout= says. What lasts longer by its nature counts anew for each
- * question. */
+/* As in Kubernetes a write takes 34 seconds at most, or what ?timeout= says. What lasts longer by
+ * its nature counts anew for each question. */
 static int64_t deadline_ms(void *ctx)
 {
     const struct write *w = ctx;
@@ -72,8 +73,9 @@ static int64_t deadline_ms(void *ctx)
                  : w->req->started_us / 1000 + query_timeout_ms(w->req->http, WRITE_MAX_MS);
 }
 
-void write_admission(struct write *w, enum admission_operation operation, const struct schema_type *type,
-                     cJSON *object, const cJSON *old, struct admission_request *out)
+void write_admission(struct write *w, enum admission_operation operation,
+                     const struct schema_type *type, cJSON *object, const cJSON *old,
+                     struct admission_request *out)
 {
     /* The object may come to have another one, or none. */
     char *object_name = *w->name ? NULL : mem_strdup(json_str_or(object, "metadata.name", ""));
@@ -98,8 +100,8 @@ void write_admission(struct write *w, enum admission_operation operation, const 
     };
 }
 
-bool write_admit(struct write *w, enum admission_operation operation, const struct schema_type *type, cJSON *object,
-                 struct error **err)
+bool write_admit(struct write *w, enum admission_operation operation,
+                 const struct schema_type *type, cJSON *object, struct error **err)
 {
     cleanup_admission struct admission_request a;
     write_admission(w, operation, type, object, NULL, &a);

@@ -34,8 +34,9 @@ static bool check_manager(const struct write *w, const char *name, struct error 
         field_too_long(&errors, &manager_path, MANAGER_MAX);
     for (const char *c = name; *c; c++)
         if ((unsigned char)*c < 0x20 || *c == 0x7f) {
-            field_invalid_str(&errors, &manager_path, name, "invalid character U+%04X (at position %d)",
-                              (unsigned char)*c, (int)(c - name));
+            field_invalid_str(&errors, &manager_path, name,
+                              "invalid character U+%04X (at position %d)", (unsigned char)*c,
+                              (int)(c - name));
             break;
         }
     return write_check_options(w, &errors, err);
@@ -84,7 +85,8 @@ static cJSON *merge_applied(struct write *w, const cJSON *live, const cJSON *app
 {
     cleanup_json cJSON *object = managed_apply(w->r->type, live, applied, who, force, err);
     struct error *why = NULL;
-    if (object && !schema_decode(w->r->type, object, NULL, &why) && !error_is(why, EMBEDDED_KIND_MISTAKE)) {
+    if (object && !schema_decode(w->r->type, object, NULL, &why) &&
+        !error_is(why, EMBEDDED_KIND_MISTAKE)) {
         error_move(err, why);
         return NULL;
     }
@@ -141,9 +143,9 @@ static cJSON *read_applied(struct write *w, const struct schema_type *type, stru
         json_cleanup(&applied);
         applied = write_parse_yaml(body, len, &duplicates, err);
     }
-    if (!applied || !write_judge_yaml(w, &duplicates,
-                                      "error strict decoding YAML: error converting YAML to JSON: ",
-                                      err))
+    if (!applied ||
+        !write_judge_yaml(w, &duplicates,
+                          "error strict decoding YAML: error converting YAML to JSON: ", err))
         return NULL;
     if (!json_str(applied, "kind") || !json_str(applied, "apiVersion")) {
         api_error_bad_request(err,
@@ -163,7 +165,8 @@ static cJSON *read_applied(struct write *w, const struct schema_type *type, stru
     bool custom = schema_is_custom(type);
     if (custom) /* its own fields are merged as they were said, and decoded then */
         json_keep_only(applied, (const char *const[]){"apiVersion", "kind", "metadata", NULL});
-    if (!typed_check(type, said, err) || !schema_decode_object(type, applied, w->field_validation, api_warn_fn, w->req, err))
+    if (!typed_check(type, said, err) ||
+        !schema_decode_object(type, applied, w->field_validation, api_warn_fn, w->req, err))
         return NULL;
     /* Who says nothing of a struct does not own it, though decoding gives every object one. */
     typed_keep_said(applied, said);
@@ -218,9 +221,8 @@ void write_apply(struct write *w, const struct object_view *view)
         cJSON_Delete(applied);
         applied = of_object;
     }
-    struct application a = {.applied = applied,
-                            .who = &who,
-                            .force = query_bool(w->req->http, "force")};
+    struct application a = {
+        .applied = applied, .who = &who, .force = query_bool(w->req->http, "force")};
     struct update u = {.w = w,
                        .make = make_applied,
                        .userdata = &a,

@@ -33,7 +33,8 @@ static struct stored *store_new_object(struct write *w, const cJSON *object,
 }
 
 /* Judges the namespace again each time that it changed meanwhile. */
-static struct stored *store_in_namespace(struct write *w, struct admission_request *a, struct error **err)
+static struct stored *store_in_namespace(struct write *w, struct admission_request *a,
+                                         struct error **err)
 {
     const cJSON *object = a->object;
     const struct allocator *allocator = w->r->allocator;
@@ -119,7 +120,8 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
     if (!meta_before_create(w, object, err) || !add_server_fields(w, object, err))
         return false;
     default_whole_object(w->r, object);
-    if (!write_validate(w->req, w->r, object, NULL, "", err) || !rbac_check_escalation(w->req, object, NULL, err))
+    if (!write_validate(w->req, w->r, object, NULL, "", err) ||
+        !rbac_check_escalation(w->req, object, NULL, err))
         return false;
     write_warn(w, object, NULL);
     return admission_validate(a, err);
@@ -131,7 +133,8 @@ static void create_object(struct write *w, cJSON *object)
     cleanup_admission struct admission_request a;
     write_admission(w, ADMISSION_CREATE, NULL, object, NULL, &a);
     const char *base = json_str_or(object, "metadata.generateName", "");
-    cleanup_free char *generate = *base && !*json_str_or(object, "metadata.name", "") ? mem_strdup(base) : NULL;
+    cleanup_free char *generate =
+        *base && !*json_str_or(object, "metadata.name", "") ? mem_strdup(base) : NULL;
     if (!admit_and_validate(w, &a, generate, &err)) {
         api_reply_error(w->req, err);
         return;

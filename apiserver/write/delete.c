@@ -59,8 +59,7 @@ static bool from_body(const cJSON *body, struct delete_options *o, struct error 
     if (cJSON_IsBool(json_get(body, "orphanDependents")))
         o->orphan_dependents = json_bool(body, "orphanDependents", false);
     const cJSON *dry;
-    cJSON_ArrayForEach(dry, json_get(body, "dryRun"))
-    {
+    cJSON_ArrayForEach (dry, json_get(body, "dryRun")) {
         if (cJSON_IsString(dry) && !strcmp(dry->valuestring, "All")) {
             o->dry_run = true;
             continue;
@@ -418,7 +417,8 @@ static bool is_next(const struct write *w, const struct list_options *page, cons
 }
 
 /* Is it selected, as the client sees it? */
-static bool is_selected(const struct write *w, struct object_filter *filter, struct stored *s, struct error **err)
+static bool is_selected(const struct write *w, struct object_filter *filter, struct stored *s,
+                        struct error **err)
 {
     if (!filter_matches(filter, s) || !filter->later)
         return filter_matches(filter, s);
@@ -430,8 +430,9 @@ static bool is_selected(const struct write *w, struct object_filter *filter, str
 }
 
 /* As many as the page has room for. */
-static bool delete_matching(struct write *w, const struct delete_options *o, const struct list_options *page,
-                            struct object_filter *filter, cJSON *items, struct error **err)
+static bool delete_matching(struct write *w, const struct delete_options *o,
+                            const struct list_options *page, struct object_filter *filter,
+                            cJSON *items, struct error **err)
 {
     struct stored **list = NULL;
     size_t count = 0;
@@ -458,7 +459,8 @@ static bool delete_matching(struct write *w, const struct delete_options *o, con
             cJSON *last = NULL;
             struct error *why = NULL;
             if (delete_object(&one, o, &outcome, &last, &why)) {
-                cJSON *view = resource_from_stored(w->r, last, NULL); /* it is gone, whether it can be shown or not */
+                cJSON *view = resource_from_stored(
+                    w->r, last, NULL); /* it is gone, whether it can be shown or not */
                 if (!schema_is_custom(w->r->type)) { /* items of built-in lists have neither */
                     json_remove(view, "kind");
                     json_remove(view, "apiVersion");

@@ -107,12 +107,14 @@ bool meta_before_update(const struct write *w, cJSON *object, const cJSON *old, 
 static bool same_spec(const cJSON *a, const cJSON *b)
 {
     const cJSON *m;
-    cJSON_ArrayForEach(m, a) if (strcmp(m->string, "metadata") != 0 &&
-                                 strcmp(m->string, "status") != 0 &&
-                                 !json_equal(m, json_get(b, m->string))) return false;
-    cJSON_ArrayForEach(m, b) if (strcmp(m->string, "metadata") != 0 &&
-                                 strcmp(m->string, "status") != 0 &&
-                                 !json_get(a, m->string)) return false;
+    cJSON_ArrayForEach (m, a)
+        if (strcmp(m->string, "metadata") != 0 && strcmp(m->string, "status") != 0 &&
+            !json_equal(m, json_get(b, m->string)))
+            return false;
+    cJSON_ArrayForEach (m, b)
+        if (strcmp(m->string, "metadata") != 0 && strcmp(m->string, "status") != 0 &&
+            !json_get(a, m->string))
+            return false;
     return true;
 }
 

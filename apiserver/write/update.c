@@ -77,7 +77,8 @@ static bool admit_mutating(struct update *u, struct admission_request *a, cJSON 
     return check_meta(u->w, *object, old, err);
 }
 
-/* applied: the managed fields that an apply has made, or NULL; taken. The client owns what it said, not what admission and the server add. */
+/* applied: the managed fields that an apply has made, or NULL; taken. The client owns what it said,
+ * not what admission and the server add. */
 static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, cJSON **applied,
                                struct error **err)
 {
@@ -104,7 +105,8 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, c
         return false;
     if (!subresource_is_status(sub))
         meta_bump_generation(r, object, old);
-    if (!write_validate(w->req, r, object, old, u->sub, err) || !rbac_check_escalation(w->req, object, old, err))
+    if (!write_validate(w->req, r, object, old, u->sub, err) ||
+        !rbac_check_escalation(w->req, object, old, err))
         return false;
     write_warn(w, object, old);
     return admission_validate(&a, err);
@@ -115,7 +117,8 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, c
 static bool is_in_storage_version(const struct write *w, const cJSON *current)
 {
     const char *version = json_str_or(current, "apiVersion", ""), *slash = strrchr(version, '/');
-    return !schema_is_custom(w->r->type) || !strcmp(slash ? slash + 1 : version, w->stored->version);
+    return !schema_is_custom(w->r->type) ||
+           !strcmp(slash ? slash + 1 : version, w->stored->version);
 }
 
 /* The new object, or NULL: with an error, or without one when nothing changes. */
@@ -361,10 +364,11 @@ cJSON *update_patched(struct write *w, const struct schema_type *type, const cJS
     if (!patch_kind_parse(content_type ? content_type : "", &kind, err))
         return NULL;
     if (kind == PATCH_STRATEGIC && (type->flags & SCHEMA_IS_CUSTOM)) {
-        error_set(err, 415, "UnsupportedMediaType",
-                  "the body of the request was in an unknown format - accepted media types include: "
-                  "application/json-patch+json, application/merge-patch+json, "
-                  "application/apply-patch+yaml");
+        error_set(
+            err, 415, "UnsupportedMediaType",
+            "the body of the request was in an unknown format - accepted media types include: "
+            "application/json-patch+json, application/merge-patch+json, "
+            "application/apply-patch+yaml");
         return NULL;
     }
     size_t len = 0;

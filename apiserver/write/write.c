@@ -68,8 +68,9 @@ static cJSON *decode_body(struct write *w, const struct schema_type *type, struc
                   "the body of the request was in an unknown format - accepted media types "
                   "include: application/json, "
                   "application/yaml, " PROTOBUF_MEDIA_TYPE);
-    cleanup_free char *before = mem_printf("%s in version \"%s\" cannot be handled as a %s: strict decoding error: ",
-                                           type->name, type->version, type->name);
+    cleanup_free char *before = mem_printf(
+        "%s in version \"%s\" cannot be handled as a %s: strict decoding error: ", type->name,
+        type->version, type->name);
     if (object && write_judge_yaml(w, &duplicates, before, err) &&
         schema_decode_object(type, object, w->field_validation, api_warn_fn, w->req, err))
         return object;
@@ -91,8 +92,8 @@ cJSON *write_decode(struct write *w, const struct schema_type *type, struct erro
     return object;
 }
 
-bool write_validate(struct api_request *req, const struct resource *r, const cJSON *object, const cJSON *old, const char *sub,
-                    struct error **err)
+bool write_validate(struct api_request *req, const struct resource *r, const cJSON *object,
+                    const cJSON *old, const char *sub, struct error **err)
 {
     cleanup_json cJSON *stored = r->validate_as_stored ? r->to_stored(r->stored_as, object) : NULL;
     cleanup_json cJSON *old_stored = stored && old ? r->to_stored(r->stored_as, old) : NULL;
@@ -144,7 +145,8 @@ void write_reply_stored(struct write *w, int status, struct stored *s)
         api_reply_error(w->req, err);
 }
 
-bool write_check_options(const struct write *w, const struct field_errors *errors, struct error **err)
+bool write_check_options(const struct write *w, const struct field_errors *errors,
+                         struct error **err)
 {
     const char *verb = w->req->info.verb;
     return field_errors_check(errors, "meta.k8s.io",

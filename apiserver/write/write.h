@@ -30,8 +30,8 @@ const struct schema_type *write_body_type(const struct write *w);
 cJSON *write_decode(struct write *w, const struct schema_type *type, struct error **err);
 /* A YAML (or JSON) document that is an object; 400 otherwise. */
 cJSON *write_parse_yaml(const char *body, size_t len, struct buf *duplicates, struct error **err);
-/* Judges keys that came twice (yaml_to_json_noting) by the request's field validation: refused, with
- * `before` in front of it, warned of, or ignored. */
+/* Judges keys that came twice (yaml_to_json_noting) by the request's field validation: refused,
+ * with `before` in front of it, warned of, or ignored. */
 bool write_judge_yaml(struct write *w, const struct buf *duplicates, const char *before,
                       struct error **err);
 /* Who writes, for managedFields. */
@@ -43,8 +43,8 @@ bool write_manager(struct write *w, struct field_manager *out, char buffer[MANAG
 bool write_check_options(const struct write *w, const struct field_errors *errors,
                          struct error **err);
 /* 422 with all that is wrong with it. The client of req is warned of what may stay wrong. */
-bool write_validate(struct api_request *req, const struct resource *r, const cJSON *object, const cJSON *old, const char *sub,
-                    struct error **err);
+bool write_validate(struct api_request *req, const struct resource *r, const cJSON *object,
+                    const cJSON *old, const char *sub, struct error **err);
 /* The stored object as the client sees it (parsed; a new document). NULL with an error. */
 cJSON *write_view(const struct write *w, const struct stored *s, struct error **err);
 /* Answers with a stored object in the client's form. */
@@ -93,10 +93,10 @@ struct update {
     struct write *w;
     cJSON *(*make)(struct update *u, const cJSON *current, struct error **err);
     void *userdata;
-    bool applies;            /* make() sees to managedFields itself */
-    const char *sub;         /* how strategies and validation see it; "" for scale */
+    bool applies;                   /* make() sees to managedFields itself */
+    const char *sub;                /* how strategies and validation see it; "" for scale */
     const struct object_view *view; /* NULL: the object itself */
-    struct storage_update u; /* filled by update_run */
+    struct storage_update u;        /* filled by update_run */
     cJSON *result; /* dry run: what would have been stored, in the client's form; caller frees */
     bool deleted;  /* the last finalizer went */
     cJSON *last;   /* of a deleted object; caller frees */
@@ -140,11 +140,13 @@ bool delete_object(struct write *w, const struct delete_options *o, enum delete_
                    cJSON **last, struct error **err);
 
 /* --- admission.c: a write as admission/ sees it --- */
-/* type: of object, where it is another than the resource's own; or NULL. Borrows all; *out is cleared by the caller
- * (admission_clear). */
-void write_admission(struct write *w, enum admission_operation operation, const struct schema_type *type,
-                     cJSON *object, const cJSON *old, struct admission_request *out);
-/* Both passes, for what is no object that is stored (a binding, an eviction, options to connect). */
+/* type: of object, where it is another than the resource's own; or NULL. Borrows all; *out is
+ * cleared by the caller (admission_clear). */
+void write_admission(struct write *w, enum admission_operation operation,
+                     const struct schema_type *type, cJSON *object, const cJSON *old,
+                     struct admission_request *out);
+/* Both passes, for what is no object that is stored (a binding, an eviction, options to connect).
+ */
 bool write_admit(struct write *w, enum admission_operation operation,
                  const struct schema_type *type, cJSON *object, struct error **err);
 /* What people are likely to regret; old is NULL on create. */

@@ -42,14 +42,17 @@ static bool may_replace_failed(void *ctx, const struct daemon_node *node, const 
 {
     const struct look *x = ctx;
     struct daemon_sets *s = x->c->state;
-    cleanup_free char *key = mem_printf("%s/%lld/%s", x->set->uid, (long long)json_int(x->set->json, "status.observedGeneration", 0), node->name);
+    cleanup_free char *key =
+        mem_printf("%s/%lld/%s", x->set->uid,
+                   (long long)json_int(x->set->json, "status.observedGeneration", 0), node->name);
     int64_t left = daemon_backoff_left(s->failures, key, time_monotonic_ms());
     if (left) {
         workqueue_add_after(x->c->queue, x->set->key, left);
         return false;
     }
     recorder_event(s->recorder, x->set->json, "Warning", "FailedDaemonPod",
-                   "Found failed daemon pod %s/%s on node %s, will try to kill it", meta_ns(pod), meta_name(pod), node->name);
+                   "Found failed daemon pod %s/%s on node %s, will try to kill it", meta_ns(pod),
+                   meta_name(pod), node->name);
     return true;
 }
 
@@ -67,8 +70,8 @@ static bool delete_one(void *ctx, int i, struct error **err)
     const cJSON *pod = x->changes->remove[i];
     if (strcmp(pod_phase(pod), "Succeeded") == 0)
         recorder_event(x->control.recorder, x->set->json, "Normal", "SucceededDaemonPod",
-                       "Found succeeded daemon pod %s/%s on node %s, will try to delete it", meta_ns(pod), meta_name(pod),
-                       daemon_pod_node(pod));
+                       "Found succeeded daemon pod %s/%s on node %s, will try to delete it",
+                       meta_ns(pod), meta_name(pod), daemon_pod_node(pod));
     return pod_control_delete(&x->control, pod, err);
 }
 
@@ -104,7 +107,8 @@ static bool manage_daemon_pods(struct look *x, struct error **err)
 
 /* --- one look --- */
 
-static bool claim_pods(const struct look *x, const struct label_selector *selector, struct kube_object_list *out, struct error **err)
+static bool claim_pods(const struct look *x, const struct label_selector *selector,
+                       struct kube_object_list *out, struct error **err)
 {
     struct daemon_sets *s = x->c->state;
     const struct claim claim = {.client = x->c->client,
@@ -146,9 +150,12 @@ static bool sync_pods_and_status(struct look *x, const struct revisions *revisio
     int64_t next = pods_next_available(pods, x->nodes.min_ready);
     if (next)
         workqueue_add_after(x->c->queue, x->set->key, next * 1000);
-    bool written = write_counted_status(x->c->client, "apps/v1", "daemonsets", x->set, status, s->written_sets, e ? NULL : &e);
+    bool written = write_counted_status(x->c->client, "apps/v1", "daemonsets", x->set, status,
+                                        s->written_sets, e ? NULL : &e);
     if (written && !e)
-        history_truncate(&s->history, revisions, json_int(x->set->json, "spec.revisionHistoryLimit", 10), true, in_use, pods, &e);
+        history_truncate(&s->history, revisions,
+                         json_int(x->set->json, "spec.revisionHistoryLimit", 10), true, in_use,
+                         pods, &e);
     return write_settled(!e, &e, NULL, err);
 }
 
@@ -161,8 +168,12 @@ static bool sync_pods_and_history(struct controller *c, const struct kube_object
     cleanup_json cJSON *spec = daemon_pod_spec(set->json);
     struct look x = {.c = c,
                      .set = set,
-                     .control = {.client = c->client, .recorder = s->recorder, .expectations = s->written_pods, .owner = set}};
-    if (!claim_pods(&x, selector, &pods, err) || !history_sync(&s->history, set, selector, &revisions, err))
+                     .control = {.client = c->client,
+                                 .recorder = s->recorder,
+                                 .expectations = s->written_pods,
+                                 .owner = set}};
+    if (!claim_pods(&x, selector, &pods, err) ||
+        !history_sync(&s->history, set, selector, &revisions, err))
         return false;
     x.nodes = (struct daemon_nodes){.set = set->json,
                                     .spec = spec,
@@ -180,9 +191,10 @@ static struct label_selector *selector_of(const cJSON *set)
 static bool sync_daemonset(struct controller *c, const char *key, struct error **err)
 {
     struct daemon_sets *s = c->state;
-    if (!expectations_met(s->written_pods, key, s->pods) || !expectations_met(s->written_sets, key, s->sets) ||
-        !history_settled(&s->history, key)) {
-        workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS); /* the events come first, as a rule */
+    if (!expectations_met(s->written_pods, key, s->pods) ||
+        !expectations_met(s->written_sets, key, s->sets) || !history_settled(&s->history, key)) {
+        workqueue_add_after(c->queue, key,
+                            STALE_CACHE_RECHECK_MS); /* the events come first, as a rule */
         return true;
     }
     cleanup_object struct kube_object *set = informer_get(s->sets, key);
@@ -198,12 +210,14 @@ static bool sync_daemonset(struct controller *c, const char *key, struct error *
 
 /* --- what feeds the queue --- */
 
-static void on_set(void *userdata, enum informer_event event, const struct kube_object *old, const struct kube_object *new_object)
+static void on_set(void *userdata, enum informer_event event, const struct kube_object *old,
+                   const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct daemon_sets *s = c->state;
     const char *key = new_object ? new_object->key : old->key;
-    if (event == INFORMER_DELETED || (old && new_object && strcmp(old->uid, new_object->uid) != 0)) {
+    if (event == INFORMER_DELETED ||
+        (old && new_object && strcmp(old->uid, new_object->uid) != 0)) {
         expectations_forget(s->written_pods, key);
         expectations_forget(s->written_sets, key);
         expectations_forget(s->history.written, key);
@@ -211,7 +225,8 @@ static void on_set(void *userdata, enum informer_event event, const struct kube_
     workqueue_add(c->queue, key);
 }
 
-static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old, const struct kube_object *new_object)
+static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
+                   const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct daemon_sets *s = c->state;
@@ -220,7 +235,8 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 }
 
 /* Nodes tell of themselves all the time: only what decides about pods counts. */
-static void on_node(void *userdata, enum informer_event event, const struct kube_object *old, const struct kube_object *new_object)
+static void on_node(void *userdata, enum informer_event event, const struct kube_object *old,
+                    const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct daemon_sets *s = c->state;

@@ -1,8 +1,9 @@
 /* Which pods a DaemonSet makes and ends.
  *
- * Tending comes first and knows no templates, but for one thing: while a rollout surges, an old pod stays beside its successor
- * until that is available. A rollout then deletes old pods within maxUnavailable, whose nodes are tended next, or makes new ones
- * beside them within maxSurge. Old pods that are down already cost neither. */
+ * Tending comes first and knows no templates, but for one thing: while a rollout surges, an old pod
+ * stays beside its successor until that is available. A rollout then deletes old pods within
+ * maxUnavailable, whose nodes are tended next, or makes new ones beside them within maxSurge. Old
+ * pods that are down already cost neither. */
 #include "controller-manager/daemonset/nodes.h"
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +36,8 @@ static int by_node_and_age(const void *pa, const void *pb)
 
 static int by_name(const void *pa, const void *pb)
 {
-    const struct kube_object *a = *(struct kube_object *const *)pa, *b = *(struct kube_object *const *)pb;
+    const struct kube_object *a = *(struct kube_object *const *)pa,
+                             *b = *(struct kube_object *const *)pb;
     return strcmp(a->name, b->name);
 }
 
@@ -47,7 +49,8 @@ static size_t place_pods(const struct kube_object_list *pods, struct placed_pod 
         const char *node = daemon_pod_node(pod);
         if (!*node || (pod_terminal(pod) && meta_deleting(pod)))
             continue;
-        out[count++] = (struct placed_pod){node, pod, meta_created(pod), json_path(pod, "spec.nodeName") != NULL};
+        out[count++] = (struct placed_pod){node, pod, meta_created(pod),
+                                           json_path(pod, "spec.nodeName") != NULL};
     }
     if (count)
         qsort(out, count, sizeof(*out), by_node_and_age);
@@ -64,10 +67,12 @@ static void see_pod(const struct daemon_nodes *n, struct daemon_node *node, cons
     *kind = *kind ? *kind : pod;
 }
 
-void daemon_nodes_init(struct daemon_nodes *n, const struct kube_object_list *nodes, const struct kube_object_list *pods)
+void daemon_nodes_init(struct daemon_nodes *n, const struct kube_object_list *nodes,
+                       const struct kube_object_list *pods)
 {
     cleanup_free struct placed_pod *placed = mem_alloc((pods->count + 1) * sizeof(*placed));
-    cleanup_free struct kube_object **sorted = mem_alloc((nodes->count + 1) * sizeof(struct kube_object *));
+    cleanup_free struct kube_object **sorted =
+        mem_alloc((nodes->count + 1) * sizeof(struct kube_object *));
     size_t pod_count = place_pods(pods, placed);
     for (size_t i = 0; i < nodes->count; i++)
         sorted[i] = nodes->items[i];
@@ -77,7 +82,8 @@ void daemon_nodes_init(struct daemon_nodes *n, const struct kube_object_list *no
     n->pods = mem_alloc((pod_count + 1) * sizeof(*n->pods));
     for (size_t i = 0, p = 0; i < nodes->count || p < pod_count;) {
         struct daemon_node *node = &n->nodes[n->count++];
-        node->exists = i < nodes->count && (p == pod_count || strcmp(sorted[i]->name, placed[p].node) <= 0);
+        node->exists =
+            i < nodes->count && (p == pod_count || strcmp(sorted[i]->name, placed[p].node) <= 0);
         node->name = node->exists ? sorted[i]->name : placed[p].node;
         node->pods = &n->pods[p];
         if (node->exists) {
@@ -147,13 +153,16 @@ static bool surges(const struct daemon_nodes *n)
 /* --- tending --- */
 
 /* With surge two may run: an old one that is ready, and its successor that is not available yet. */
-static void thin_out_surge(const struct daemon_nodes *n, const cJSON *const *running, size_t count, struct daemon_changes *out)
+static void thin_out_surge(const struct daemon_nodes *n, const cJSON *const *running, size_t count,
+                           struct daemon_changes *out)
 {
     const cJSON *young = NULL, *old = NULL;
     for (size_t i = 0; i < count; i++) {
         const char *hash = json_map_str(meta_labels(running[i]), DAEMON_HASH_LABEL);
         const cJSON **kind = hash && strcmp(hash, n->hash) == 0 ? &young : &old;
-        bool better = !*kind || (!pod_ready(*kind) && pod_ready(running[i])); /* of two rollouts that were given up, say */
+        bool better =
+            !*kind || (!pod_ready(*kind) &&
+                       pod_ready(running[i])); /* of two rollouts that were given up, say */
         if (*kind)
             daemon_changes_remove(out, better ? *kind : running[i]);
         if (better)
@@ -164,7 +173,8 @@ static void thin_out_surge(const struct daemon_nodes *n, const cJSON *const *run
 }
 
 static void tend_node(const struct daemon_nodes *n, const struct daemon_node *node,
-                      bool (*failed)(void *ctx, const struct daemon_node *node, const cJSON *pod), void *ctx, struct daemon_changes *out)
+                      bool (*failed)(void *ctx, const struct daemon_node *node, const cJSON *pod),
+                      void *ctx, struct daemon_changes *out)
 {
     cleanup_free const cJSON **running = mem_alloc((node->pod_count + 1) * sizeof(*running));
     size_t count = 0;
@@ -189,7 +199,8 @@ static void tend_node(const struct daemon_nodes *n, const struct daemon_node *no
         daemon_changes_create(out, node->name); /* beside one that ends */
 }
 
-void daemon_nodes_tend(const struct daemon_nodes *n, bool (*failed)(void *ctx, const struct daemon_node *node, const cJSON *pod),
+void daemon_nodes_tend(const struct daemon_nodes *n,
+                       bool (*failed)(void *ctx, const struct daemon_node *node, const cJSON *pod),
                        void *ctx, struct daemon_changes *out)
 {
     for (size_t i = 0; i < n->count; i++) {
@@ -201,7 +212,8 @@ void daemon_nodes_tend(const struct daemon_nodes *n, bool (*failed)(void *ctx, c
         } else {
             /* From a node that is gone, scheduled pods are collected with all others. */
             for (size_t p = 0; p < node->pod_count; p++)
-                if (!meta_deleting(node->pods[p]) && (node->exists || !json_path(node->pods[p], "spec.nodeName")))
+                if (!meta_deleting(node->pods[p]) &&
+                    (node->exists || !json_path(node->pods[p], "spec.nodeName")))
                     daemon_changes_remove(out, node->pods[p]);
         }
     }
@@ -209,7 +221,8 @@ void daemon_nodes_tend(const struct daemon_nodes *n, bool (*failed)(void *ctx, c
 
 /* --- rolling updates --- */
 
-static void roll_by_unavailability(const struct daemon_nodes *n, int64_t budget, struct daemon_changes *out)
+static void roll_by_unavailability(const struct daemon_nodes *n, int64_t budget,
+                                   struct daemon_changes *out)
 {
     for (size_t i = 0; i < n->count; i++) {
         const struct daemon_node *node = &n->nodes[i];
@@ -231,11 +244,13 @@ static void roll_by_unavailability(const struct daemon_nodes *n, int64_t budget,
 }
 
 /* Where the set should not run any more, an old pod stays until there are enough elsewhere. */
-static void leave_unwanted_nodes(const struct daemon_nodes *n, int64_t available_count, struct daemon_changes *out)
+static void leave_unwanted_nodes(const struct daemon_nodes *n, int64_t available_count,
+                                 struct daemon_changes *out)
 {
     for (size_t i = 0; i < n->count && available_count > n->desired; i++) {
         const struct daemon_node *node = &n->nodes[i];
-        if (node->crowded || node->should_run || !node->old_pod || node->new_pod || !available(n, node->old_pod))
+        if (node->crowded || node->should_run || !node->old_pod || node->new_pod ||
+            !available(n, node->old_pod))
             continue;
         daemon_changes_remove(out, node->old_pod);
         available_count--;
@@ -264,7 +279,8 @@ static void roll_by_surge(const struct daemon_nodes *n, int64_t budget, struct d
     }
     for (size_t i = 0; i < n->count && budget > 0; i++) {
         const struct daemon_node *node = &n->nodes[i];
-        if (node->crowded || !node->should_run || !node->old_pod || node->new_pod || !available(n, node->old_pod))
+        if (node->crowded || !node->should_run || !node->old_pod || node->new_pod ||
+            !available(n, node->old_pod))
             continue;
         daemon_changes_create(out, node->name);
         budget--;

@@ -1,5 +1,7 @@
-/* How a DaemonSet's pods look, and on which nodes they belong: documents in, documents out, no requests.
- * https://kubernetes.io/docs/concepts/workloads/controllers/daemonset/#how-daemon-pods-are-scheduled */
+/* How a DaemonSet's pods look, and on which nodes they belong: documents in, documents out, no
+ * requests.
+ * https://kubernetes.io/docs/concepts/workloads/controllers/daemonset/#how-daemon-pods-are-scheduled
+ */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>

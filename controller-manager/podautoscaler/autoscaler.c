@@ -208,8 +208,7 @@ static bool ask_metrics(struct look *x, struct metric_answer *out, cJSON *status
     cleanup_error struct error *first = NULL;
     const cJSON *specs = json_path(x->hpa, "spec.metrics"), *spec;
     int count = cJSON_GetArraySize(specs), failed = 0;
-    cJSON_ArrayForEach(spec, specs)
-    {
+    cJSON_ArrayForEach (spec, specs) {
         struct metric_answer a = {0};
         struct error *e = NULL;
         const char *reason = "";

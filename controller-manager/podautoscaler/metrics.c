@@ -78,8 +78,7 @@ static bool sum_of_containers(const cJSON *item, const char *resource, const cha
     const cJSON *c;
     bool found = false;
     *sum = 0;
-    cJSON_ArrayForEach(c, json_get(item, "containers"))
-    {
+    cJSON_ArrayForEach (c, json_get(item, "containers")) {
         if (container && strcmp(json_str_or(c, "name", ""), container) != 0)
             continue;
         const char *text = json_map_str(json_get(c, "usage"), resource);
@@ -101,8 +100,7 @@ bool metrics_of_resource(struct kube_client *c, const char *ns, const char *sele
     cleanup_json cJSON *answer = get_items(c, buf_str(&path), "resource metrics API", err);
     const cJSON *item;
     int64_t sum;
-    cJSON_ArrayForEach(item, json_get(answer, "items"))
-    {
+    cJSON_ArrayForEach (item, json_get(answer, "items")) {
         if (sum_of_containers(item, resource, container, &sum))
             pod_samples_add(out, meta_name(item), sum, time_of(item), window_of(item));
     }
@@ -152,8 +150,7 @@ bool metrics_of_pods(struct kube_client *c, const char *ns, const char *selector
 {
     cleanup_json cJSON *answer = get_custom(c, ns, "pods/*", selector, metric, err);
     const cJSON *item;
-    cJSON_ArrayForEach(item, json_get(answer, "items"))
-    {
+    cJSON_ArrayForEach (item, json_get(answer, "items")) {
         /* v1beta1 says "window", v1beta2 "windowSeconds". */
         int64_t seconds = json_int(item, "windowSeconds", json_int(item, "window", 0));
         pod_samples_add(out, json_str_or(item, "describedObject.name", ""),
@@ -196,8 +193,7 @@ bool metric_external(struct kube_client *c, const char *ns, const cJSON *metric,
     cleanup_json cJSON *answer = get_items(c, buf_str(&path), "external metrics API", err);
     const cJSON *item;
     *out = 0;
-    cJSON_ArrayForEach(item, json_get(answer, "items"))
-    {
+    cJSON_ArrayForEach (item, json_get(answer, "items")) {
         if (__builtin_add_overflow(*out, quantity_text_milli(json_str(item, "value")), out))
             *out = INT64_MAX;
     }

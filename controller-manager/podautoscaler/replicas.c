@@ -106,8 +106,7 @@ static bool add_request(const struct replica_target *t, const cJSON *pod, const 
 static bool has_pod_requests(const cJSON *pod)
 {
     const cJSON *r;
-    cJSON_ArrayForEach(r, json_path(pod, "spec.resources.requests"))
-    {
+    cJSON_ArrayForEach (r, json_path(pod, "spec.resources.requests")) {
         if (!strcmp(r->string, "cpu") || !strcmp(r->string, "memory") ||
             !strncmp(r->string, "hugepages-", 10))
             return true;
@@ -132,8 +131,7 @@ static bool request_of(const struct replica_target *t, const cJSON *pod, int64_t
     }
     static const char *const lists[] = {"spec.containers", "spec.initContainers"};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        cJSON_ArrayForEach(c, json_path(pod, lists[i]))
-        {
+        cJSON_ArrayForEach (c, json_path(pod, lists[i])) {
             if (i && strcmp(json_str_or(c, "restartPolicy", ""), "Always") != 0)
                 continue; /* has ended when the pod works */
             if (t->container && strcmp(json_str_or(c, "name", ""), t->container) != 0)

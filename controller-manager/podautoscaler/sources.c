@@ -138,16 +138,14 @@ static char *selector_text(const cJSON *selector)
     cleanup_free char *text = json_canonical_text(selector);
     cleanup_json cJSON *sorted = json_parse(text, strlen(text), NULL);
     buf_adds(&b, "&LabelSelector{MatchLabels:map[string]string{");
-    cJSON_ArrayForEach(e, json_get(sorted, "matchLabels"))
+    cJSON_ArrayForEach (e, json_get(sorted, "matchLabels"))
         buf_printf(&b, "%s: %s,", e->string, cJSON_IsString(e) ? e->valuestring : "");
     buf_adds(&b, "},MatchExpressions:[]LabelSelectorRequirement{");
-    cJSON_ArrayForEach(e, json_get(sorted, "matchExpressions"))
-    {
+    cJSON_ArrayForEach (e, json_get(sorted, "matchExpressions")) {
         const char *between = "";
         buf_printf(&b, "LabelSelectorRequirement{Key:%s,Operator:%s,Values:[",
                    json_str_or(e, "key", ""), json_str_or(e, "operator", ""));
-        cJSON_ArrayForEach(v, json_get(e, "values"))
-        {
+        cJSON_ArrayForEach (v, json_get(e, "values")) {
             buf_printf(&b, "%s%s", between, cJSON_IsString(v) ? v->valuestring : "");
             between = " ";
         }

@@ -21,10 +21,12 @@ static void record_pod_event(const struct stateful_control *c, const char *verb,
 {
     cleanup_free char *full = mem_printf("%s%s", e ? "Failed" : "Successful", reason);
     if (e)
-        recorder_event(c->recorder, c->set->json, "Warning", full, "%s Pod %s in StatefulSet %s failed error: %s", verb, pod,
-                       c->set->name, error_message(e));
+        recorder_event(c->recorder, c->set->json, "Warning", full,
+                       "%s Pod %s in StatefulSet %s failed error: %s", verb, pod, c->set->name,
+                       error_message(e));
     else
-        recorder_event(c->recorder, c->set->json, "Normal", full, "%s Pod %s in StatefulSet %s successful", verb, pod, c->set->name);
+        recorder_event(c->recorder, c->set->json, "Normal", full,
+                       "%s Pod %s in StatefulSet %s successful", verb, pod, c->set->name);
 }
 
 static void record_claim_event(const struct stateful_control *c, const char *claim, int64_t ordinal,
@@ -32,16 +34,18 @@ static void record_claim_event(const struct stateful_control *c, const char *cla
 {
     if (e)
         recorder_event(c->recorder, c->set->json, "Warning", "FailedCreate",
-                       "create Claim %s for Pod %s-%lld in StatefulSet %s failed error: %s", claim, c->set->name, (long long)ordinal,
-                       c->set->name, error_message(e));
+                       "create Claim %s for Pod %s-%lld in StatefulSet %s failed error: %s", claim,
+                       c->set->name, (long long)ordinal, c->set->name, error_message(e));
     else
-        recorder_event(c->recorder, c->set->json, "Normal", "SuccessfulCreate", "create Claim %s Pod %s-%lld in StatefulSet %s success",
-                       claim, c->set->name, (long long)ordinal, c->set->name);
+        recorder_event(c->recorder, c->set->json, "Normal", "SuccessfulCreate",
+                       "create Claim %s Pod %s-%lld in StatefulSet %s success", claim, c->set->name,
+                       (long long)ordinal, c->set->name);
 }
 
 /* --- claims --- */
 
-static struct kube_object *claim_of(const struct stateful_control *c, const cJSON *template, int64_t ordinal)
+static struct kube_object *claim_of(const struct stateful_control *c, const cJSON *template,
+                                    int64_t ordinal)
 {
     cleanup_free char *name = stateful_claim_name(c->set->json, template, ordinal);
     return informer_get_ns(c->claims, c->set->ns, name);
@@ -50,8 +54,7 @@ static struct kube_object *claim_of(const struct stateful_control *c, const cJSO
 bool stateful_has_stale_claim(const struct stateful_control *c, int64_t ordinal)
 {
     const cJSON *t;
-    cJSON_ArrayForEach(t, json_path(c->set->json, "spec.volumeClaimTemplates"))
-    {
+    cJSON_ArrayForEach (t, json_path(c->set->json, "spec.volumeClaimTemplates")) {
         cleanup_object struct kube_object *claim = claim_of(c, t, ordinal);
         if (claim && stateful_claim_stale(c->set->json, claim->json, ordinal))
             return true;
@@ -59,7 +62,8 @@ bool stateful_has_stale_claim(const struct stateful_control *c, int64_t ordinal)
     return false;
 }
 
-static bool create_claim(const struct stateful_control *c, const cJSON *template, int64_t ordinal, struct error **err)
+static bool create_claim(const struct stateful_control *c, const cJSON *template, int64_t ordinal,
+                         struct error **err)
 {
     cleanup_json cJSON *claim = stateful_claim_new(c->set->json, template, ordinal);
     cleanup_free char *path = kube_path_new("v1", CLAIMS, c->set->ns, NULL, NULL);
@@ -69,17 +73,18 @@ static bool create_claim(const struct stateful_control *c, const cJSON *template
         expectations_wrote(c->written_claims, c->set->key, meta_version(created));
     if (created || !(kube_error_is(e, "AlreadyExists") || refused_by_namespace_end(e)))
         record_claim_event(c, meta_name(claim), ordinal, e);
-    if (write_settled(created != NULL, &e, "AlreadyExists", err)) /* the cache may be a little behind */
+    if (write_settled(created != NULL, &e, "AlreadyExists",
+                      err)) /* the cache may be a little behind */
         return true;
     error_wrap(err, "failed to create PVC %s", meta_name(claim));
     return false;
 }
 
-static bool create_missing_claims(const struct stateful_control *c, int64_t ordinal, struct error **err)
+static bool create_missing_claims(const struct stateful_control *c, int64_t ordinal,
+                                  struct error **err)
 {
     const cJSON *t;
-    cJSON_ArrayForEach(t, json_path(c->set->json, "spec.volumeClaimTemplates"))
-    {
+    cJSON_ArrayForEach (t, json_path(c->set->json, "spec.volumeClaimTemplates")) {
         cleanup_object struct kube_object *claim = claim_of(c, t, ordinal);
         if (claim && meta_deleting(claim->json)) {
             error_setf(err, "pvc %s is being deleted", claim->name);
@@ -91,7 +96,8 @@ static bool create_missing_claims(const struct stateful_control *c, int64_t ordi
     return true;
 }
 
-static bool own_claim(const struct stateful_control *c, const struct kube_object *claim, cJSON *owners_taken, struct error **err)
+static bool own_claim(const struct stateful_control *c, const struct kube_object *claim,
+                      cJSON *owners_taken, struct error **err)
 {
     cleanup_json cJSON *changed = json_dup(claim->json);
     json_set(changed, "metadata.ownerReferences", owners_taken);
@@ -105,20 +111,24 @@ static bool own_claim(const struct stateful_control *c, const struct kube_object
     return false;
 }
 
-bool stateful_own_claims(const struct stateful_control *c, const cJSON *pod, int64_t ordinal, struct error **err)
+bool stateful_own_claims(const struct stateful_control *c, const cJSON *pod, int64_t ordinal,
+                         struct error **err)
 {
     const cJSON *t;
-    cJSON_ArrayForEach(t, json_path(c->set->json, "spec.volumeClaimTemplates"))
-    {
+    cJSON_ArrayForEach (t, json_path(c->set->json, "spec.volumeClaimTemplates")) {
         cleanup_object struct kube_object *claim = claim_of(c, t, ordinal);
         bool conflicting;
-        cJSON *owners = claim ? stateful_claim_owners(c->set->json, pod, ordinal, claim->json, &conflicting) : NULL;
+        cJSON *owners =
+            claim ? stateful_claim_owners(c->set->json, pod, ordinal, claim->json, &conflicting)
+                  : NULL;
         if (!owners)
             continue;
         if (conflicting)
-            recorder_event(c->recorder, c->set->json, "Warning", "ConflictingController",
-                           "PersistentVolumeClaim %s has a conflicting OwnerReference that acts as a managing controller, the "
-                           "retention policy is ignored for this claim", claim->name);
+            recorder_event(
+                c->recorder, c->set->json, "Warning", "ConflictingController",
+                "PersistentVolumeClaim %s has a conflicting OwnerReference that acts as a managing controller, the "
+                "retention policy is ignored for this claim",
+                claim->name);
         if (!own_claim(c, claim, owners, err))
             return false;
     }
@@ -128,7 +138,8 @@ bool stateful_own_claims(const struct stateful_control *c, const cJSON *pod, int
 /* --- pods --- */
 
 /* The name is taken: by the pod that we made when the answer got lost? */
-static cJSON *own_existing_pod(const struct stateful_control *c, const char *name, struct error **err)
+static cJSON *own_existing_pod(const struct stateful_control *c, const char *name,
+                               struct error **err)
 {
     cleanup_free char *path = kube_path_new("v1", "pods", c->set->ns, name, NULL);
     cJSON *existing = kube_get(c->client, path, err);
@@ -140,12 +151,15 @@ static cJSON *own_existing_pod(const struct stateful_control *c, const char *nam
     return NULL;
 }
 
-bool stateful_create_pod(const struct stateful_control *c, int64_t ordinal, const cJSON *revision, struct error **err)
+bool stateful_create_pod(const struct stateful_control *c, int64_t ordinal, const cJSON *revision,
+                         struct error **err)
 {
-    cleanup_json cJSON *pod = stateful_pod_new(c->set->json, revision_template(revision), meta_name(revision), ordinal);
+    cleanup_json cJSON *pod =
+        stateful_pod_new(c->set->json, revision_template(revision), meta_name(revision), ordinal);
     cleanup_free char *path = kube_path_new("v1", "pods", c->set->ns, NULL, NULL);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *created = create_missing_claims(c, ordinal, &e) ? kube_create(c->client, path, pod, &e) : NULL;
+    cleanup_json cJSON *created =
+        create_missing_claims(c, ordinal, &e) ? kube_create(c->client, path, pod, &e) : NULL;
     bool taken = kube_error_is(e, "AlreadyExists");
     if (taken) {
         error_free(e);
@@ -165,7 +179,8 @@ bool stateful_delete_pod(const struct stateful_control *c, const cJSON *pod, str
 {
     cleanup_error struct error *e = NULL;
     cleanup_free char *key = mem_printf("%s/%s", c->set->ns, meta_name(pod));
-    bool gone = delete_pod(c->client, pod, -1, &e) || kube_error_is(e, "Conflict"); /* another has its name already */
+    bool gone = delete_pod(c->client, pod, -1, &e) ||
+                kube_error_is(e, "Conflict"); /* another has its name already */
     if (gone)
         expectations_deleted(c->expectations, c->set->key, key, meta_uid(pod));
     record_pod_event(c, "delete", "Delete", meta_name(pod), gone ? NULL : e);
@@ -182,20 +197,22 @@ bool stateful_pod_settled(const struct stateful_control *c, const cJSON *pod, in
     const cJSON *t;
     if (!stateful_pod_conforms(c->set->json, pod, ordinal))
         return false;
-    cJSON_ArrayForEach(t, json_path(c->set->json, "spec.volumeClaimTemplates"))
-    {
+    cJSON_ArrayForEach (t, json_path(c->set->json, "spec.volumeClaimTemplates")) {
         cleanup_object struct kube_object *claim = claim_of(c, t, ordinal);
         bool conflicting;
         if (waits_for_claims(pod) && (!claim || meta_deleting(claim->json)))
             return false;
-        cleanup_json cJSON *owners = claim ? stateful_claim_owners(c->set->json, pod, ordinal, claim->json, &conflicting) : NULL;
+        cleanup_json cJSON *owners =
+            claim ? stateful_claim_owners(c->set->json, pod, ordinal, claim->json, &conflicting)
+                  : NULL;
         if (owners)
             return false;
     }
     return true;
 }
 
-bool stateful_settle_pod(const struct stateful_control *c, const cJSON *pod, int64_t ordinal, struct error **err)
+bool stateful_settle_pod(const struct stateful_control *c, const cJSON *pod, int64_t ordinal,
+                         struct error **err)
 {
     bool conforms = stateful_pod_conforms(c->set->json, pod, ordinal);
     if ((!conforms || waits_for_claims(pod)) && !create_missing_claims(c, ordinal, err))

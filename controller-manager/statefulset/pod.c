@@ -1,7 +1,7 @@
 /* Names, labels, volumes and claims of a StatefulSet's pods.
  *
- * A pod's ordinal gives it a name, the name gives it its claims, and both outlive the pod: its successor of the same ordinal
- * has the same host name and the same data. */
+ * A pod's ordinal gives it a name, the name gives it its claims, and both outlive the pod: its
+ * successor of the same ordinal has the same host name and the same data. */
 #include "controller-manager/statefulset/pod.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -28,7 +28,8 @@ static const char *ordinal_suffix(const char *name, int64_t *ordinal)
 int64_t stateful_ordinal(const cJSON *set, const cJSON *pod)
 {
     int64_t ordinal;
-    const char *name = meta_name(pod), *dash = ordinal_suffix(name, &ordinal), *parent = meta_name(set);
+    const char *name = meta_name(pod), *dash = ordinal_suffix(name, &ordinal),
+               *parent = meta_name(set);
     size_t n = dash ? (size_t)(dash - name) : 0;
     return dash && strlen(parent) == n && strncmp(name, parent, n) == 0 ? ordinal : -1;
 }
@@ -62,7 +63,9 @@ const char *stateful_revision(const cJSON *pod)
 static cJSON *named(const cJSON *list, const char *name)
 {
     cJSON *item;
-    cJSON_ArrayForEach(item, list) if (strcmp(json_str_or(item, "name", ""), name) == 0) return item;
+    cJSON_ArrayForEach (item, list)
+        if (strcmp(json_str_or(item, "name", ""), name) == 0)
+            return item;
     return NULL;
 }
 
@@ -72,8 +75,7 @@ bool stateful_pod_conforms(const cJSON *set, const cJSON *pod, int64_t ordinal)
     if (!name || strcmp(name, meta_name(pod)) != 0)
         return false;
     const cJSON *t;
-    cJSON_ArrayForEach(t, json_path(set, "spec.volumeClaimTemplates"))
-    {
+    cJSON_ArrayForEach (t, json_path(set, "spec.volumeClaimTemplates")) {
         cleanup_free char *claim = stateful_claim_name(set, t, ordinal);
         const cJSON *volume = named(json_path(pod, "spec.volumes"), meta_name(t));
         if (strcmp(json_str_or(volume, "persistentVolumeClaim.claimName", ""), claim) != 0)
@@ -87,10 +89,10 @@ static void use_claims(const cJSON *set, cJSON *pod, int64_t ordinal)
 {
     const cJSON *t;
     int at = 0;
-    cJSON_ArrayForEach(t, json_path(set, "spec.volumeClaimTemplates"))
-    {
+    cJSON_ArrayForEach (t, json_path(set, "spec.volumeClaimTemplates")) {
         cleanup_free char *claim = stateful_claim_name(set, t, ordinal);
-        cJSON *volumes = json_ensure_array(pod, "spec.volumes"), *have = named(volumes, meta_name(t));
+        cJSON *volumes = json_ensure_array(pod, "spec.volumes"),
+              *have = named(volumes, meta_name(t));
         cJSON *volume = cJSON_CreateObject();
         json_map_set_str(volume, "name", meta_name(t));
         json_set_str(volume, "persistentVolumeClaim.claimName", claim);
@@ -110,7 +112,8 @@ void stateful_pod_conform(const cJSON *set, cJSON *pod, int64_t ordinal)
     use_claims(set, pod, ordinal);
 }
 
-cJSON *stateful_pod_new(const cJSON *set, const cJSON *template, const char *revision, int64_t ordinal)
+cJSON *stateful_pod_new(const cJSON *set, const cJSON *template, const char *revision,
+                        int64_t ordinal)
 {
     cJSON *pod = pod_from_any_template(template, set, "apps/v1", "StatefulSet");
     cleanup_free char *name = mem_printf("%s-%lld", meta_name(set), (long long)ordinal);
@@ -136,8 +139,7 @@ bool stateful_owns_claim_name(const cJSON *set, const char *claim_name)
     int64_t ordinal;
     if (!ordinal_suffix(claim_name, &ordinal))
         return false;
-    cJSON_ArrayForEach(t, json_path(set, "spec.volumeClaimTemplates"))
-    {
+    cJSON_ArrayForEach (t, json_path(set, "spec.volumeClaimTemplates")) {
         cleanup_free char *name = stateful_claim_name(set, t, ordinal);
         if (strcmp(name, claim_name) == 0)
             return true;
@@ -147,7 +149,9 @@ bool stateful_owns_claim_name(const cJSON *set, const char *claim_name)
 
 static bool deletes(const cJSON *set, const char *when)
 {
-    return strcmp(json_str_or(json_path(set, "spec.persistentVolumeClaimRetentionPolicy"), when, ""), "Delete") == 0;
+    return strcmp(
+               json_str_or(json_path(set, "spec.persistentVolumeClaimRetentionPolicy"), when, ""),
+               "Delete") == 0;
 }
 
 enum owner { OWNER_NONE, OWNER_SET, OWNER_POD };
@@ -181,35 +185,40 @@ cJSON *stateful_claim_new(const cJSON *set, const cJSON *claim_template, int64_t
             json_map_set(json_get(claim, "metadata"), copied[i], json_dup(from));
     }
     const cJSON *label;
-    cJSON_ArrayForEach(label, json_path(set, "spec.selector.matchLabels"))
+    cJSON_ArrayForEach (label, json_path(set, "spec.selector.matchLabels"))
         json_map_set(json_ensure_object(claim, "metadata.labels"), label->string, json_dup(label));
     const cJSON *spec = json_get(claim_template, "spec");
     json_map_set(claim, "spec", spec ? json_dup(spec) : cJSON_CreateObject());
     if (owner_by_policy(set, ordinal) == OWNER_SET)
-        cJSON_AddItemToArray(json_ensure_array(claim, "metadata.ownerReferences"), reference_to(OWNER_SET, set, NULL));
+        cJSON_AddItemToArray(json_ensure_array(claim, "metadata.ownerReferences"),
+                             reference_to(OWNER_SET, set, NULL));
     return claim;
 }
 
 static bool refers_to(const cJSON *ref, const char *api_version, const char *kind, const char *name)
 {
-    return strcmp(json_str_or(ref, "apiVersion", ""), api_version) == 0 && strcmp(json_str_or(ref, "kind", ""), kind) == 0 &&
+    return strcmp(json_str_or(ref, "apiVersion", ""), api_version) == 0 &&
+           strcmp(json_str_or(ref, "kind", ""), kind) == 0 &&
            strcmp(json_str_or(ref, "name", ""), name) == 0;
 }
 
 /* Whose is a reference that a claim has? */
 enum referent { REFERS_ELSEWHERE, REFERS_TO_US, REFERS_TO_FORMER };
 
-static enum referent referent_of(const cJSON *ref, const cJSON *set, const cJSON *pod, const char *pod_name)
+static enum referent referent_of(const cJSON *ref, const cJSON *set, const cJSON *pod,
+                                 const char *pod_name)
 {
     const cJSON *owner = refers_to(ref, "apps/v1", "StatefulSet", meta_name(set)) ? set
                          : refers_to(ref, "v1", "Pod", pod_name)                  ? pod
                                                                                   : NULL;
     if (!owner && !refers_to(ref, "v1", "Pod", pod_name))
         return REFERS_ELSEWHERE;
-    return strcmp(json_str_or(ref, "uid", ""), meta_uid(owner)) == 0 ? REFERS_TO_US : REFERS_TO_FORMER;
+    return strcmp(json_str_or(ref, "uid", ""), meta_uid(owner)) == 0 ? REFERS_TO_US
+                                                                     : REFERS_TO_FORMER;
 }
 
-cJSON *stateful_claim_owners(const cJSON *set, const cJSON *pod, int64_t ordinal, const cJSON *claim, bool *conflicting)
+cJSON *stateful_claim_owners(const cJSON *set, const cJSON *pod, int64_t ordinal,
+                             const cJSON *claim, bool *conflicting)
 {
     enum owner owner = owner_by_policy(set, ordinal);
     const cJSON *old = json_path(claim, "metadata.ownerReferences"), *ref, *ours = NULL;
@@ -220,8 +229,7 @@ cJSON *stateful_claim_owners(const cJSON *set, const cJSON *pod, int64_t ordinal
     bool managed = deletes(set, "whenScaled") || deletes(set, "whenDeleted");
     int count = 0;
     cleanup_json cJSON *references = cJSON_CreateArray();
-    cJSON_ArrayForEach(ref, old)
-    {
+    cJSON_ArrayForEach (ref, old) {
         enum referent r = referent_of(ref, set, pod, pod_name);
         if (r == REFERS_TO_FORMER)
             return NULL; /* the garbage collector decides */
@@ -247,6 +255,8 @@ bool stateful_claim_stale(const cJSON *set, const cJSON *claim, int64_t ordinal)
     cleanup_free char *pod_name = mem_printf("%s-%lld", meta_name(set), (long long)ordinal);
     if (!deletes(set, "whenScaled"))
         return false;
-    cJSON_ArrayForEach(ref, json_path(claim, "metadata.ownerReferences")) if (refers_to(ref, "v1", "Pod", pod_name)) return true;
+    cJSON_ArrayForEach (ref, json_path(claim, "metadata.ownerReferences"))
+        if (refers_to(ref, "v1", "Pod", pod_name))
+            return true;
     return false;
 }

@@ -48,7 +48,8 @@ struct look {
     int64_t start, wanted, min_ready, now; /* the first ordinal, how many, seconds, seconds */
     bool ordered, rolling;
     struct revisions revisions;
-    const cJSON *current, *update; /* two of these: the one that all pods had last, and the one that they shall have */
+    const cJSON *current, *update; /* two of these: the one that all pods had last, and the one that
+                                      they shall have */
     struct member *replicas;       /* of the ordinals that there shall be, in their order */
     size_t replica_count;          /* all pods, but no more than BURST of those that are missing */
     struct member *condemned;      /* the others, highest first */
@@ -73,7 +74,8 @@ static bool running_and_ready(const cJSON *pod)
 
 static bool available(const struct look *x, const struct member *m)
 {
-    return m->pod && !m->ending && running_and_ready(m->pod) && pod_available(m->pod, x->min_ready, x->now);
+    return m->pod && !m->ending && running_and_ready(m->pod) &&
+           pod_available(m->pod, x->min_ready, x->now);
 }
 
 /* The revision that a new pod of this ordinal gets: below the partition the old one. */
@@ -94,10 +96,10 @@ static bool has_stuck_container(const cJSON *pod)
     static const char *const lists[] = {"status.initContainerStatuses", "status.containerStatuses"};
     const cJSON *s;
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        cJSON_ArrayForEach(s, json_path(pod, lists[i]))
-        {
+        cJSON_ArrayForEach (s, json_path(pod, lists[i])) {
             const char *reason = json_str_or(s, "state.waiting.reason", "");
-            if (*reason && strcmp(reason, "ContainerCreating") != 0 && strcmp(reason, "PodInitializing") != 0)
+            if (*reason && strcmp(reason, "ContainerCreating") != 0 &&
+                strcmp(reason, "PodInitializing") != 0)
                 return true;
         }
     }
@@ -139,7 +141,9 @@ typedef enum action due_fn(const struct look *x, const struct member *m);
 static enum action due_for_replica(const struct look *x, const struct member *m)
 {
     if (!m->pod)
-        return stateful_has_stale_claim(&x->control, m->ordinal) ? ACTION_NONE /* its end wakes us */ : ACTION_CREATE;
+        return stateful_has_stale_claim(&x->control, m->ordinal)
+                   ? ACTION_NONE /* its end wakes us */
+                   : ACTION_CREATE;
     if (!m->ending && (pod_terminal(m->pod) || hopeless(x, m)))
         return ACTION_DELETE; /* its successor of the same name comes when it is gone */
     return stateful_pod_settled(&x->control, m->pod, m->ordinal) ? ACTION_NONE : ACTION_SETTLE;
@@ -175,7 +179,7 @@ struct all_at_once {
     struct due {
         struct member *member;
         enum action action;
-    } *due;
+    } * due;
     int count;
 };
 
@@ -185,7 +189,8 @@ static bool act_on_one(void *ctx, int i, struct error **err)
     return apply_pod_action(a->x, a->due[i].member, a->due[i].action, err);
 }
 
-static bool act_on_all(struct look *x, struct member *members, size_t count, due_fn *due, struct error **err)
+static bool act_on_all(struct look *x, struct member *members, size_t count, due_fn *due,
+                       struct error **err)
 {
     struct all_at_once a = {.x = x, .due = mem_alloc((count + 1) * sizeof(*a.due))};
     for (size_t i = 0; i < count; i++) {
@@ -199,7 +204,8 @@ static bool act_on_all(struct look *x, struct member *members, size_t count, due
 }
 
 /* True when the next kind of step may be taken; false when that has to wait, or with an error. */
-static bool go_through(struct look *x, struct member *members, size_t count, due_fn *due, struct error **err)
+static bool go_through(struct look *x, struct member *members, size_t count, due_fn *due,
+                       struct error **err)
 {
     if (!x->ordered)
         return act_on_all(x, members, count, due, err);
@@ -224,12 +230,15 @@ static bool own_claims(struct look *x, const struct member *members, size_t coun
 
 /* --- a new template --- */
 
-/* Deletes up to `most` pods of old templates, highest ordinal first; only available ones, or only others. */
-static bool replace_old(struct look *x, int64_t partition, int64_t most, bool that_are_available, struct error **err)
+/* Deletes up to `most` pods of old templates, highest ordinal first; only available ones, or only
+ * others. */
+static bool replace_old(struct look *x, int64_t partition, int64_t most, bool that_are_available,
+                        struct error **err)
 {
     for (size_t i = x->replica_count; most > 0 && (int64_t)i > partition; i--) {
         struct member *m = &x->replicas[i - 1];
-        if (!m->pod || m->ending || has_revision(m, x->update) || available(x, m) != that_are_available)
+        if (!m->pod || m->ending || has_revision(m, x->update) ||
+            available(x, m) != that_are_available)
             continue;
         if (!apply_pod_action(x, m, ACTION_DELETE, err))
             return false;
@@ -239,14 +248,16 @@ static bool replace_old(struct look *x, int64_t partition, int64_t most, bool th
 }
 
 /* As many at once as maxUnavailable lets. What is down already costs nothing more. */
-static bool roll_by_budget(struct look *x, int64_t partition, const cJSON *max_unavailable, struct error **err)
+static bool roll_by_budget(struct look *x, int64_t partition, const cJSON *max_unavailable,
+                           struct error **err)
 {
     int64_t most, unavailable = 0;
     if (!int_or_percent(max_unavailable, x->wanted, false, &most) || most < 1)
         most = 1;
     for (size_t i = 0; i < x->replica_count; i++)
         unavailable += !available(x, &x->replicas[i]);
-    return replace_old(x, partition, x->wanted, false, err) && replace_old(x, partition, most - unavailable, true, err);
+    return replace_old(x, partition, x->wanted, false, err) &&
+           replace_old(x, partition, most - unavailable, true, err);
 }
 
 /* The highest one that is old, if all above it are available. */
@@ -269,7 +280,8 @@ static bool roll_to_update_revision(struct look *x, struct error **err)
     int64_t partition = json_int(strategy, "partition", 0);
     if ((int64_t)x->replica_count < x->wanted)
         return true; /* many are still to be made */
-    return max_unavailable ? roll_by_budget(x, partition, max_unavailable, err) : roll_one(x, partition, err);
+    return max_unavailable ? roll_by_budget(x, partition, max_unavailable, err)
+                           : roll_one(x, partition, err);
 }
 
 /* --- status --- */
@@ -278,8 +290,8 @@ struct counts {
     int64_t replicas, ready, available, current, updated;
 };
 
-static void count_members(const struct look *x, const struct member *members, size_t n, const char *current, const char *update,
-                          struct counts *out)
+static void count_members(const struct look *x, const struct member *members, size_t n,
+                          const char *current, const char *update, struct counts *out)
 {
     for (size_t i = 0; i < n; i++) {
         const cJSON *pod = members[i].pod;
@@ -304,8 +316,10 @@ static cJSON *new_status(const struct look *x)
 {
     const cJSON *conditions = json_path(x->set, "status.conditions");
     /* A set that ends has no use for a history any more: what it had stays. */
-    const char *current = x->current ? meta_name(x->current) : json_str_or(x->set, "status.currentRevision", "");
-    const char *update = x->update ? meta_name(x->update) : json_str_or(x->set, "status.updateRevision", "");
+    const char *current =
+        x->current ? meta_name(x->current) : json_str_or(x->set, "status.currentRevision", "");
+    const char *update =
+        x->update ? meta_name(x->update) : json_str_or(x->set, "status.updateRevision", "");
     struct counts n = {0};
     count_members(x, x->replicas, x->replica_count, current, update, &n);
     count_members(x, x->condemned, x->condemned_count, current, update, &n);
@@ -321,7 +335,9 @@ static cJSON *new_status(const struct look *x)
     set_count(status, "updatedReplicas", n.updated);
     json_set_str(status, "currentRevision", *current ? current : NULL);
     json_set_str(status, "updateRevision", *update ? update : NULL);
-    json_set_int(status, "collisionCount", x->update ? x->revisions.collision_count : json_int(x->set, "status.collisionCount", 0));
+    json_set_int(status, "collisionCount",
+                 x->update ? x->revisions.collision_count
+                           : json_int(x->set, "status.collisionCount", 0));
     if (conditions)
         json_set(status, "conditions", json_dup(conditions));
     json_set_int(status, "availableReplicas", n.available);
@@ -338,7 +354,7 @@ static int lowest_first(const void *pa, const void *pb)
 
 static void add_missing(struct look *x, int64_t *from, int64_t until, int64_t *left)
 {
-    for (; *from < until && *left > 0; ++*from, --*left)
+    for (; *from<until && * left> 0; ++*from, --*left)
         x->replicas[x->replica_count++] = (struct member){.ordinal = *from};
 }
 
@@ -347,7 +363,8 @@ static void part_members(struct look *x, const struct kube_object_list *pods)
     cleanup_free struct member *all = mem_alloc((pods->count + 1) * sizeof(*all));
     for (size_t i = 0; i < pods->count; i++) {
         const cJSON *pod = pods->items[i]->json;
-        all[i] = (struct member){.ordinal = stateful_ordinal(x->set, pod), .pod = pod, .ending = meta_deleting(pod)};
+        all[i] = (struct member){
+            .ordinal = stateful_ordinal(x->set, pod), .pod = pod, .ending = meta_deleting(pod)};
     }
     qsort(all, pods->count, sizeof(*all), lowest_first);
     x->replicas = mem_alloc((pods->count + BURST) * sizeof(*x->replicas));
@@ -377,8 +394,9 @@ static bool is_member(const cJSON *set, const cJSON *pod)
     return stateful_ordinal(set, pod) >= 0;
 }
 
-static bool claim_pods(const struct look *x, struct informer *pods, const struct label_selector *selector,
-                       struct kube_object_list *out, struct error **err)
+static bool claim_pods(const struct look *x, struct informer *pods,
+                       const struct label_selector *selector, struct kube_object_list *out,
+                       struct error **err)
 {
     const struct claim claim = {.client = x->control.client,
                                 .owner = x->set,
@@ -407,7 +425,8 @@ static bool in_use(void *ctx, const cJSON *revision)
     return false;
 }
 
-static bool take_steps(struct look *x, const struct history *history, const struct label_selector *selector, struct error **err)
+static bool take_steps(struct look *x, const struct history *history,
+                       const struct label_selector *selector, struct error **err)
 {
     if (meta_deleting(x->set))
         return true;
@@ -439,10 +458,11 @@ static bool sync_pods_and_status(struct controller *c, struct look *x,
     int64_t next = pods_next_available(&pods, x->min_ready);
     if (next)
         workqueue_add_after(c->queue, x->control.set->key, next * 1000);
-    bool written = write_counted_status(c->client, "apps/v1", "statefulsets", x->control.set, new_status(x), s->written_sets,
-                                        e ? NULL : &e);
+    bool written = write_counted_status(c->client, "apps/v1", "statefulsets", x->control.set,
+                                        new_status(x), s->written_sets, e ? NULL : &e);
     if (written && !e && x->update)
-        history_truncate(&s->history, &x->revisions, json_int(x->set, "spec.revisionHistoryLimit", 10), false, in_use, x, &e);
+        history_truncate(&s->history, &x->revisions,
+                         json_int(x->set, "spec.revisionHistoryLimit", 10), false, in_use, x, &e);
     return write_settled(!e, &e, NULL, err);
 }
 
@@ -453,13 +473,15 @@ static bool sync_statefulset(struct controller *c, const char *key, struct error
         !expectations_met(s->written_sets, key, s->sets) ||
         !expectations_met(s->written_claims, key, s->claims) ||
         !history_settled(&s->history, key)) {
-        workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS); /* the events come first, as a rule */
+        workqueue_add_after(c->queue, key,
+                            STALE_CACHE_RECHECK_MS); /* the events come first, as a rule */
         return true;
     }
     cleanup_object struct kube_object *set = informer_get(s->sets, key);
     if (!set)
         return true;
-    struct label_selector *selector = label_selector_from_json(json_path(set->json, "spec.selector"), NULL);
+    struct label_selector *selector =
+        label_selector_from_json(json_path(set->json, "spec.selector"), NULL);
     if (!selector)
         return true; /* validated by the API; waiting will not mend it */
     cleanup_look struct look x = {
@@ -485,12 +507,14 @@ static bool sync_statefulset(struct controller *c, const char *key, struct error
 
 /* --- what feeds the queue --- */
 
-static void on_set(void *userdata, enum informer_event event, const struct kube_object *old, const struct kube_object *new_object)
+static void on_set(void *userdata, enum informer_event event, const struct kube_object *old,
+                   const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct stateful_sets *s = c->state;
     const char *key = new_object ? new_object->key : old->key;
-    if (event == INFORMER_DELETED || (old && new_object && strcmp(old->uid, new_object->uid) != 0)) {
+    if (event == INFORMER_DELETED ||
+        (old && new_object && strcmp(old->uid, new_object->uid) != 0)) {
         expectations_forget(s->written_pods, key);
         expectations_forget(s->written_sets, key);
         expectations_forget(s->written_claims, key);
@@ -500,7 +524,8 @@ static void on_set(void *userdata, enum informer_event event, const struct kube_
 }
 
 /* A pod's name tells its set, whoever owns it now. */
-static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old, const struct kube_object *new_object)
+static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
+                   const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct stateful_sets *s = c->state;
@@ -514,7 +539,8 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 
 /* A pod may wait for a claim to be gone or to have other owners, or lack one that somebody has
  * deleted. */
-static void on_claim(void *userdata, enum informer_event event, const struct kube_object *old, const struct kube_object *new_object)
+static void on_claim(void *userdata, enum informer_event event, const struct kube_object *old,
+                     const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct stateful_sets *s = c->state;

@@ -15,7 +15,8 @@ struct cgroup_usage {
     uint64_t pids;
 };
 /* path as of cgroups_pod_path(). Absent groups give nothing. */
-void usage_of_cpu(const struct cgroups *g, const char *path, struct cgroup_usage *out); /* nothing else */
+void usage_of_cpu(const struct cgroups *g, const char *path,
+                  struct cgroup_usage *out); /* nothing else */
 void usage_of_cgroup(const struct cgroups *g, const char *path, struct cgroup_usage *out);
 /* The whole machine, from /proc: memory_limit is what it has. */
 void usage_of_node(struct cgroup_usage *out);

@@ -1,5 +1,5 @@
-/* From a Pod to what the container runtime is told: sandbox and container configurations. Pure: all that is looked
- * up elsewhere (environment, mounts, images) comes in. */
+/* From a Pod to what the container runtime is told: sandbox and container configurations. Pure: all
+ * that is looked up elsewhere (environment, mounts, images) comes in. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -11,21 +11,22 @@
 struct translate_mount {
     char *host_path, *container_path;
     bool readonly;
-    bool device; /* a block device, not a mount */
-    bool of_api; /* a whole volume whose files the kubelet writes */
+    bool device;             /* a block device, not a mount */
+    bool of_api;             /* a whole volume whose files the kubelet writes */
     const char *propagation; /* "HostToContainer", "Bidirectional", NULL or "None"; not owned */
-    char *image, *image_sub_path; /* what the runtime is to mount in place of host_path; NULL: none */
+    char *image,
+        *image_sub_path; /* what the runtime is to mount in place of host_path; NULL: none */
 };
 struct translate_mounts {
     struct translate_mount *items;
     size_t count;
 };
-void translate_mounts_add(struct translate_mounts *m, const char *host_path, const char *container_path, bool readonly,
-                          const char *propagation);
+void translate_mounts_add(struct translate_mounts *m, const char *host_path,
+                          const char *container_path, bool readonly, const char *propagation);
 void translate_mounts_clear(struct translate_mounts *m);
 #define cleanup_mounts __attribute__((cleanup(translate_mounts_clear)))
 
-struct translate_node { /* what is the same for all pods */
+struct translate_node {         /* what is the same for all pods */
     const char *cluster_dns;    /* comma-separated, or "" */
     const char *cluster_domain; /* "cluster.local" */
     const char *resolv_conf;    /* text of the host's */
@@ -36,12 +37,13 @@ struct translate_node { /* what is the same for all pods */
     bool seccomp_default; /* the runtime's profile for containers that name none */
 };
 
-cri_sandbox_config *translate_sandbox(struct arena *a, const struct translate_node *node, const cJSON *pod,
-                                      uint32_t attempt, const char *cgroup_parent);
+cri_sandbox_config *translate_sandbox(struct arena *a, const struct translate_node *node,
+                                      const cJSON *pod, uint32_t attempt,
+                                      const char *cgroup_parent);
 
 /* A container's resources alone. */
-cri_resources *translate_resources(struct arena *a, const struct translate_node *node, const cJSON *pod,
-                                   const cJSON *container);
+cri_resources *translate_resources(struct arena *a, const struct translate_node *node,
+                                   const cJSON *pod, const cJSON *container);
 
 struct translate_container_input {
     const cJSON *pod, *container;
@@ -53,7 +55,8 @@ struct translate_container_input {
 };
 /* An error is Kubernetes' CreateContainerConfigError or InvalidImageName. */
 cri_container_config *translate_container(struct arena *a, const struct translate_node *node,
-                                          const struct translate_container_input *in, struct error **err);
+                                          const struct translate_container_input *in,
+                                          struct error **err);
 
 /* The runtime refuses a group without a user: such a container gets its image's. */
 bool translate_image_user(struct arena *a, const struct cri *cri, const char *image,
@@ -62,5 +65,6 @@ bool translate_image_user(struct arena *a, const struct cri *cri, const char *im
 void translate_cdi_devices(struct arena *a, const cJSON *names, cri_container_config *c);
 /* "/var/log/pods/<namespace>_<name>_<uid>"; the caller frees. */
 char *pod_log_dir(const cJSON *pod);
-/* May the pod be translated at all? False for names that would lead outside of their directories. */
+/* May the pod be translated at all? False for names that would lead outside of their directories.
+ */
 bool translate_safe_names(const cJSON *pod, struct error **err);

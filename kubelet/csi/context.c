@@ -21,8 +21,7 @@ cJSON *csi_secrets(struct csi *c, const cJSON *ref, const char *ns, struct error
         if (!s)
             return NULL;
         const cJSON *e;
-        cJSON_ArrayForEach(e, json_get(s->json, "data"))
-        {
+        cJSON_ArrayForEach (e, json_get(s->json, "data")) {
             cleanup_buf struct buf text = {0};
             if (cJSON_IsString(e) &&
                 buf_add_base64_decoded(&text, e->valuestring, strlen(e->valuestring)))
@@ -107,8 +106,7 @@ static char *tokens_text(struct csi *c, const cJSON *pod, const cJSON *requests,
 {
     cleanup_json cJSON *all = cJSON_CreateObject();
     const cJSON *r;
-    cJSON_ArrayForEach(r, requests)
-    {
+    cJSON_ArrayForEach (r, requests) {
         const char *audience = json_str_or(r, "audience", "");
         cleanup_free char *expires = NULL;
         cleanup_free char *token =

@@ -58,8 +58,7 @@ static bool add_device_node(const cJSON *node, struct translate_mounts *mounts)
 static bool add_mount(const cJSON *mount, struct translate_mounts *mounts)
 {
     const cJSON *options = json_get(mount, "options"), *o;
-    cJSON_ArrayForEach(o, options)
-    {
+    cJSON_ArrayForEach (o, options) {
         if (!cJSON_IsString(o) || !one_of(o->valuestring, "bind,rbind,ro,rw,private,rprivate"))
             return false;
     }
@@ -74,10 +73,8 @@ static bool apply_edits(const cJSON *owner, const char *name, struct env_list *e
     const cJSON *edits = json_get(owner, "containerEdits"), *list, *item;
     if (!cJSON_IsObject(edits))
         return true;
-    cJSON_ArrayForEach(list, edits)
-    {
-        cJSON_ArrayForEach(item, list)
-        {
+    cJSON_ArrayForEach (list, edits) {
+        cJSON_ArrayForEach (item, list) {
             if ((!strcmp(list->string, "env") && add_variable(item, env)) ||
                 (!strcmp(list->string, "deviceNodes") && add_device_node(item, mounts)) ||
                 (!strcmp(list->string, "mounts") && add_mount(item, mounts)))
@@ -95,10 +92,8 @@ static bool apply_edits(const cJSON *owner, const char *name, struct env_list *e
 static const cJSON *find_device(const cJSON *specs, const char *name, const cJSON **of_spec)
 {
     const cJSON *spec, *device, *found = NULL;
-    cJSON_ArrayForEach(spec, specs)
-    {
-        cJSON_ArrayForEach(device, json_get(spec, "devices"))
-        {
+    cJSON_ArrayForEach (spec, specs) {
+        cJSON_ArrayForEach (device, json_get(spec, "devices")) {
             cleanup_free char *qualified =
                 mem_printf("%s=%s", json_str_or(spec, "kind", ""), json_str_or(device, "name", ""));
             if (!strcmp(qualified, name)) {
@@ -115,8 +110,7 @@ bool cdi_inject(const cJSON *specs, const cJSON *names, struct env_list *env,
 {
     for (int own = 0; own < 2; own++) { /* a device's own edits win over those of whole specs */
         const cJSON *name, *spec = NULL;
-        cJSON_ArrayForEach(name, names)
-        {
+        cJSON_ArrayForEach (name, names) {
             const cJSON *device = find_device(specs, name->valuestring, &spec);
             if (!device)
                 error_setf(err, "unresolvable CDI device %s", name->valuestring);

@@ -69,8 +69,9 @@ static cJSON *record_of(const cJSON *claim)
     cJSON *record = json_dup(json_get(claim, "metadata"));
     json_keep_only(record, (const char *const[]){"name", "namespace", "uid", NULL});
     json_set(record, "results", results ? json_dup(results) : cJSON_CreateArray());
-    cJSON_ArrayForEach(r, results) json_map_set(json_ensure_object(record, "drivers"),
-                                                json_str_or(r, "driver", ""), cJSON_CreateTrue());
+    cJSON_ArrayForEach (r, results)
+        json_map_set(json_ensure_object(record, "drivers"), json_str_or(r, "driver", ""),
+                     cJSON_CreateTrue());
     return record;
 }
 
@@ -111,8 +112,7 @@ static cJSON *read_record_of_other_pod(const struct dra_claims *all, const char 
 static const cJSON *find_item(const cJSON *list, const char *key, const char *value)
 {
     const cJSON *item;
-    cJSON_ArrayForEach(item, list)
-    {
+    cJSON_ArrayForEach (item, list) {
         if (!strcmp(json_str_or(item, key, ""), value))
             return item;
     }
@@ -166,11 +166,11 @@ static bool prepare_claim(const struct dra_claims *all, const char *pod_uid, con
     }
     const cJSON *drivers = json_get(record, "drivers"), *d;
     bool ok = true;
-    cJSON_ArrayForEach(d, drivers) ok =
-        ok && dra_driver_is_registered(all->drivers, d->string, err);
+    cJSON_ArrayForEach (d, drivers)
+        ok = ok && dra_driver_is_registered(all->drivers, d->string, err);
     ok = ok && write_record(all, pod_uid, record, err);
-    cJSON_ArrayForEach(d, drivers) ok =
-        ok && dra_driver_prepare(all->drivers, d->string, record, devices, err);
+    cJSON_ArrayForEach (d, drivers)
+        ok = ok && dra_driver_prepare(all->drivers, d->string, record, devices, err);
     return ok;
 }
 
@@ -200,8 +200,7 @@ static cJSON *prepared_devices(struct dra_claims *all, const cJSON *pod, struct 
         return by_claim;
     by_claim = cJSON_CreateObject();
     const cJSON *pod_claim;
-    cJSON_ArrayForEach(pod_claim, json_path(pod, "spec.resourceClaims"))
-    {
+    cJSON_ArrayForEach (pod_claim, json_path(pod, "spec.resourceClaims")) {
         cJSON *devices = cJSON_AddArrayToObject(by_claim, json_str_or(pod_claim, "name", ""));
         if (!prepare_pod_claim(all, pod, pod_claim, devices, err)) {
             cJSON_Delete(by_claim);
@@ -218,13 +217,11 @@ static cJSON *prepared_devices(struct dra_claims *all, const cJSON *pod, struct 
 static void add_cdi_devices(const cJSON *devices, const char *request, cJSON *out)
 {
     const cJSON *d, *id;
-    cJSON_ArrayForEach(d, devices)
-    {
+    cJSON_ArrayForEach (d, devices) {
         const cJSON *requests = json_get(d, "requests");
         if (*request && requests && !json_has_str(requests, request))
             continue;
-        cJSON_ArrayForEach(id, json_get(d, "cdi"))
-        {
+        cJSON_ArrayForEach (id, json_get(d, "cdi")) {
             if (!json_has_str(out, id->valuestring))
                 cJSON_AddItemToArray(out, json_dup(id));
         }
@@ -238,8 +235,7 @@ bool dra_prepare_container(struct dra_claims *all, const cJSON *pod, const cJSON
         return true;
     cleanup_json cJSON *by_claim = prepared_devices(all, pod, err);
     const cJSON *used;
-    cJSON_ArrayForEach(used, json_path(container, "resources.claims"))
-    {
+    cJSON_ArrayForEach (used, json_path(container, "resources.claims")) {
         add_cdi_devices(json_get(by_claim, json_str_or(used, "name", "")),
                         json_str_or(used, "request", ""), cdi_devices);
     }
@@ -260,8 +256,7 @@ static bool unprepare_claim(const struct dra_claims *all, const char *pod_uid,
     cleanup_json cJSON *record = read_record(all, pod_uid, claim_uid);
     cleanup_json cJSON *other = read_record_of_other_pod(all, pod_uid, claim_uid);
     const cJSON *d;
-    cJSON_ArrayForEach(d, (other ? NULL : json_get(record, "drivers")))
-    {
+    cJSON_ArrayForEach (d, (other ? NULL : json_get(record, "drivers"))) {
         if (!dra_driver_unprepare(all->drivers, d->string, record, err))
             return false;
     }

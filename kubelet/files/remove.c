@@ -8,7 +8,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Each level costs a descriptor and some stack: what is nested deeper moves up to the top of the tree first. */
+/* Each level costs a descriptor and some stack: what is nested deeper moves up to the top of the
+ * tree first. */
 enum { DEPTH_MAX = 32 };
 
 struct removal {
@@ -88,15 +89,19 @@ static bool remove_entry(struct removal *r, int parent, const char *name, unsign
 bool remove_tree(const char *path, struct error **err)
 {
     const char *slash = strrchr(path, '/');
-    cleanup_free char *parent = !slash ? mem_strdup(".") : mem_strndup(path, (size_t)(slash - path) + 1);
+    cleanup_free char *parent =
+        !slash ? mem_strdup(".") : mem_strndup(path, (size_t)(slash - path) + 1);
     cleanup_close int dir = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
     struct removal r = {.top = -1};
     if (dir < 0 && errno != ENOENT)
         fails(&r, parent);
-    bool gone = dir < 0 ? !r.failure : remove_entry(&r, dir, slash ? slash + 1 : path, 0) ||
-                                           (!r.failure && faccessat(dir, slash ? slash + 1 : path, F_OK, AT_SYMLINK_NOFOLLOW) != 0);
+    bool gone = dir < 0 ? !r.failure
+                        : remove_entry(&r, dir, slash ? slash + 1 : path, 0) ||
+                              (!r.failure && faccessat(dir, slash ? slash + 1 : path, F_OK,
+                                                       AT_SYMLINK_NOFOLLOW) != 0);
     if (!gone)
-        error_setf(err, "remove %s: %s", path, r.failure ? error_message(r.failure) : "it is being written to");
+        error_setf(err, "remove %s: %s", path,
+                   r.failure ? error_message(r.failure) : "it is being written to");
     error_free(r.failure);
     return gone;
 }

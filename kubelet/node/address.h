@@ -2,12 +2,13 @@
 #pragma once
 #include <stdbool.h>
 
-/* What the host's name stands for, if this machine has that address, else the first one of the interface that leads out. IPv4
- * unless only IPv6 is there or preferred. The caller's; NULL: none yet. */
+/* What the host's name stands for, if this machine has that address, else the first one of the
+ * interface that leads out. IPv4 unless only IPv6 is there or preferred. The caller's; NULL: none
+ * yet. */
 char *node_find_address(const char *hostname, bool prefer_ipv6);
 
 /* --- used by its parts --- */
-/* The interface of the default route with the lowest metric, of the text of /proc/net/route or /proc/net/ipv6_route. The
- * caller's; NULL: there is none. */
+/* The interface of the default route with the lowest metric, of the text of /proc/net/route or
+ * /proc/net/ipv6_route. The caller's; NULL: there is none. */
 char *default_interface(const char *ipv4_routes);
 char *default_interface_ipv6(const char *ipv6_routes);

@@ -5,7 +5,8 @@
 /* Why a pod is refused, in Kubernetes' words (caller frees the message), or NULL. *reason: a static
  * string. */
 char *admit_refuses(const struct kubelet *k, const cJSON *pod, const char **reason);
-/* The same for what the node has too little of, beside its other pods; *reason ("OutOfcpu") is the caller's too. */
+/* The same for what the node has too little of, beside its other pods; *reason ("OutOfcpu") is the
+ * caller's too. */
 char *admit_resources(struct kubelet *k, const struct pod *p, const cJSON *pod, char **reason);
 /* used, capacity: maps of quantities. */
 char *admit_hugepages(const cJSON *pod, const cJSON *used, const cJSON *capacity, char **reason);

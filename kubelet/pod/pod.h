@@ -1,6 +1,7 @@
-/* A pod on this node and its worker. A pod is synced by one thread at a time, whenever something about it changed:
- * its object, one of its containers, a probe's result, a timer. A sync only makes short calls; what takes long (pulling
- * an image, stopping a container, a hook) runs as a job of its own that asks for a sync when it is done. */
+/* A pod on this node and its worker. A pod is synced by one thread at a time, whenever something
+ * about it changed: its object, one of its containers, a probe's result, a timer. A sync only makes
+ * short calls; what takes long (pulling an image, stopping a container, a hook) runs as a job of
+ * its own that asks for a sync when it is done. */
 #pragma once
 #include <pthread.h>
 #include <stdatomic.h>
@@ -26,16 +27,18 @@ struct pod_container_state {
     /* why it is not running; NULL reason: "ContainerCreating" or "PodInitializing" */
     char *waiting_reason, *waiting_message;
     struct backoff restart_backoff;
-    int64_t held_until_ms; /* monotonic: it could not be made or started, and is not tried again before that */
+    int64_t held_until_ms; /* monotonic: it could not be made or started, and is not tried again
+                              before that */
     struct image_state image;
     /* the running instance that the following is about */
     char *instance; /* container id */
     bool started, ready;
     bool post_start_running;
     int64_t settling_until_ms; /* monotonic: until then it is not told to run; 0: it is */
-    char *kill_reason; /* must be killed and why; set by probes, hooks */
+    char *kill_reason;         /* must be killed and why; set by probes, hooks */
     /* stopping */
-    char *replaced; /* container id that was stopped to make way for a new one, whatever its exit code */
+    char *replaced; /* container id that was stopped to make way for a new one, whatever its exit
+                       code */
     char *stopping; /* container id with a stop under way */
     int64_t stop_deadline_ms; /* monotonic */
     char *prepared;           /* container id that heard of its end and waits for its turn ... */
@@ -56,10 +59,11 @@ struct pod {
     char *uid, *key; /* key: "namespace/name" */
     bool is_static;  /* of a file on this node: static.h */
 
-    pthread_mutex_t lock; /* guards all below */
+    pthread_mutex_t lock;       /* guards all below */
     struct kube_object *object; /* the newest known */
-    struct kube_object *mirror; /* of a static pod: how the API shows it; NULL if it does not (yet) */
-    bool removed;               /* it is gone from the API */
+    struct kube_object
+        *mirror;  /* of a static pod: how the API shows it; NULL if it does not (yet) */
+    bool removed; /* it is gone from the API */
     bool queued, running, again;
     char *ended_id; /* an event told its end, but the runtime's listing may not show it yet */
     int ended_looks;
@@ -74,8 +78,10 @@ struct pod {
 
     int64_t first_seen_ms; /* monotonic; 0 once it was seen running: the worker's */
     bool admitted;
-    char *end_phase, *end_reason, *end_message; /* rejected, evicted or past its deadline: it must end */
-    bool ended_by_kubelet;   /* with end_phase: the DisruptionTarget condition, and end_grace seconds to end */
+    char *end_phase, *end_reason,
+        *end_message;      /* rejected, evicted or past its deadline: it must end */
+    bool ended_by_kubelet; /* with end_phase: the DisruptionTarget condition, and end_grace seconds
+                              to end */
     int64_t end_grace;
     bool terminating;
     int64_t terminating_since_ms; /* monotonic */
@@ -88,23 +94,25 @@ struct pod {
     int64_t refreshed_ms; /* volumes' content, monotonic */
 
     /* in-place resize (resize.c) */
-    cJSON *allocation;              /* {container: resources} that the pod was given */
-    struct kube_object *effective;  /* the object with these, while the spec asks for others; else NULL */
+    cJSON *allocation; /* {container: resources} that the pod was given */
+    struct kube_object
+        *effective; /* the object with these, while the spec asks for others; else NULL */
     char *resize_reason, *resize_message; /* why it waits; NULL: it does not */
     char *resize_error;                   /* of the last try */
     bool resizing;                        /* given, but not all containers have it yet */
     struct cgroup_limits limits;          /* of the pod's control group, as set last */
 
-    cJSON *status;          /* as computed last; owned */
+    cJSON *status; /* as computed last; owned */
     bool status_dirty, status_busy;
     int status_failures;
-    char *status_sent;      /* JSON text of what the API took from us ... */
-    char *status_sent_at;   /* ... and the resourceVersion that came of it */
-    bool delete_ready;      /* it may go from the API: nothing of it is left here */
+    char *status_sent;    /* JSON text of what the API took from us ... */
+    char *status_sent_at; /* ... and the resourceVersion that came of it */
+    bool delete_ready;    /* it may go from the API: nothing of it is left here */
 };
 
 /* --- life --- */
-struct pod *pod_new(struct kubelet *k, struct kube_object *object); /* takes a reference of its own */
+struct pod *pod_new(struct kubelet *k,
+                    struct kube_object *object); /* takes a reference of its own */
 struct pod *pod_ref(struct pod *p);
 void pod_unref(struct pod *p);
 void pod_cleanup(struct pod **p);
@@ -116,37 +124,44 @@ void pod_wake_after(struct pod *p, int64_t delay_ms);
 void pod_sync(struct pod *p); /* one pass; called by the worker, and by tests */
 
 /* --- pieces of a sync, in their own files; called by the worker without the lock --- */
-bool pod_refresh_runtime(struct pod *p, struct error **err);                        /* runtime.c */
-void pod_sync_containers(struct pod *p, const struct kube_object *o);               /* containers.c: start what should run */
+bool pod_refresh_runtime(struct pod *p, struct error **err); /* runtime.c */
+void pod_sync_containers(struct pod *p,
+                         const struct kube_object *o); /* containers.c: start what should run */
 /* translate_sandbox() with the node's name servers as they are now. */
-cri_sandbox_config *pod_sandbox_config(struct kubelet *k, struct arena *a, const cJSON *pod, uint32_t attempt, const char *cgroup);
+cri_sandbox_config *pod_sandbox_config(struct kubelet *k, struct arena *a, const cJSON *pod,
+                                       uint32_t attempt, const char *cgroup);
 /* The pod came to its end: all main containers are done and will not be started again. */
 bool pod_is_done(struct pod *p, const struct kube_object *o);
-void pod_sync_terminating(struct pod *p, const struct kube_object *o);              /* terminate.c */
-void pod_kill_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
-                        const char *message);                                       /* terminate.c; with the lock held */
+void pod_sync_terminating(struct pod *p, const struct kube_object *o); /* terminate.c */
+void pod_kill_container(struct pod *p, struct pod_container_state *s, const char *id,
+                        int64_t grace_seconds,
+                        const char *message); /* terminate.c; with the lock held */
 /* The same for one that is to be started again. */
-void pod_restart_container(struct pod *p, struct pod_container_state *s, const char *id, int64_t grace_seconds,
-                           const char *message);
-void pod_update_status(struct pod *p, const struct kube_object *o);                 /* report.c */
-bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_container_state *s, const cJSON *spec,
-                         const struct runtime_sandbox *sandbox);                    /* start.c */
-/* Is the image of a container, or of one of the pod's volumes, here? Otherwise sees to it; the state says what is in the way. */
+void pod_restart_container(struct pod *p, struct pod_container_state *s, const char *id,
+                           int64_t grace_seconds, const char *message);
+void pod_update_status(struct pod *p, const struct kube_object *o); /* report.c */
+bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_container_state *s,
+                         const cJSON *spec, const struct runtime_sandbox *sandbox); /* start.c */
+/* Is the image of a container, or of one of the pod's volumes, here? Otherwise sees to it; the
+ * state says what is in the way. */
 bool pod_container_image(struct pod *p, const struct kube_object *o, struct pod_container_state *s,
-                         const cJSON *spec);                                        /* image.c */
+                         const cJSON *spec); /* image.c */
 bool pod_volume_image(struct pod *p, const struct kube_object *o, const cJSON *volume,
-                      const struct image_state **state);                            /* image.c */
+                      const struct image_state **state); /* image.c */
 /* Once it is here; if that fails it is looked for anew. */
-bool pod_mount_image(struct pod *p, const struct kube_object *o, const cJSON *volume, struct error **err); /* image.c */
+bool pod_mount_image(struct pod *p, const struct kube_object *o, const cJSON *volume,
+                     struct error **err); /* image.c */
 void image_state_clear(struct image_state *s);
 void pod_arm_probes(struct pod *p, const struct kube_object *o); /* pod/prober.c */
 /* Runs a lifecycle handler; false with what went wrong. */
-bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const char *container_id, const cJSON *handler,
-                  int64_t timeout_ms, struct error **err);                          /* hook.c */
+bool pod_run_hook(struct pod *p, const cJSON *pod, const cJSON *container, const char *container_id,
+                  const cJSON *handler, int64_t timeout_ms, struct error **err); /* hook.c */
 
 /* Ends the pod as Failed for a reason of the node's own; false if it ends already. Any thread. */
-bool pod_end_by_kubelet(struct pod *p, const char *reason, const char *message, int64_t grace_seconds); /* evict.c */
-bool pod_evict(struct pod *p, const char *message, int64_t grace_seconds); /* the same as "Evicted", with its event */
+bool pod_end_by_kubelet(struct pod *p, const char *reason, const char *message,
+                        int64_t grace_seconds); /* evict.c */
+bool pod_evict(struct pod *p, const char *message,
+               int64_t grace_seconds); /* the same as "Evicted", with its event */
 
 /* --- questions; with the lock held --- */
 struct pod_container_state *pod_state(struct pod *p, const char *name);
@@ -158,12 +173,14 @@ const cJSON *pod_reported_status(const struct pod *p, const struct kube_object *
 const char *pod_ips(const struct pod *p); /* comma-joined; NULL if not known yet */
 void pod_set_waiting(struct pod_container_state *s, const char *reason, const char *message);
 void pod_downward(const struct pod *p, const struct kube_object *o, struct downward_source *out);
-bool pod_container_is_replaced(const struct pod_container_state *s, const struct runtime_container *c); /* s may be NULL */
-char *pod_field_path(const struct pod_container_state *s); /* "spec.containers{app}", caller frees */
+bool pod_container_is_replaced(const struct pod_container_state *s,
+                               const struct runtime_container *c); /* s may be NULL */
+char *
+pod_field_path(const struct pod_container_state *s); /* "spec.containers{app}", caller frees */
 
 /* --- all pods (manager.c) --- */
 void pods_handle_event(void *kubelet, enum informer_event event, const struct kube_object *old,
-                       const struct kube_object *new_object); /* an informer_handler */
+                       const struct kube_object *new_object);  /* an informer_handler */
 struct pod *pods_find_uid(struct kubelet *k, const char *uid); /* a reference or NULL */
 struct pod *pods_find(struct kubelet *k, const char *ns, const char *name);
 void pods_forget(struct pod *p); /* when it is gone from the API and released */
@@ -179,11 +196,13 @@ struct pod **pods_all(struct kubelet *k); /* references, NULL-terminated: pods_f
 void pods_free_list(struct pod **list);
 /* Another pod of its name that has not ended yet: a reference or NULL. */
 struct pod *pods_predecessor(struct pod *p);
-/* Compares what runs with what was known and wakes pods that changed. collect: also ends what no pod of the API owns. */
+/* Compares what runs with what was known and wakes pods that changed. collect: also ends what no
+ * pod of the API owns. */
 void pods_relist(struct kubelet *k, bool collect);
 /* A container or sandbox changed: its pod is woken. */
 void pods_container_changed(struct kubelet *k, const char *id, bool ended);
-void pods_collect_garbage(struct kubelet *k); /* directories, logs, control groups of pods that are gone */
+void pods_collect_garbage(
+    struct kubelet *k); /* directories, logs, control groups of pods that are gone */
 bool pods_admit(struct pod *p, const struct kube_object *o);
 /* What the pods of this node but one were given together. */
 void pods_used(struct kubelet *k, const struct pod *but, int64_t *pods, struct pod_resources *out);

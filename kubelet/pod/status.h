@@ -1,4 +1,5 @@
-/* Computes a PodStatus. Pure: the same input gives the same status (times of transitions come from the old one). */
+/* Computes a PodStatus. Pure: the same input gives the same status (times of transitions come from
+ * the old one). */
 #pragma once
 #include "kubelet/pod/pod.h"
 
@@ -14,9 +15,10 @@ struct status_input {
     const char *runtime; /* the beginning of containers' ids; NULL: containerd */
     const char *end_phase, *end_reason, *end_message; /* NULL, or what ends the pod */
     bool disrupted; /* with end_phase: it was the kubelet's choice */
-    bool terminal;                                    /* it came to its end: nothing will be started again */
-    int64_t now;                                      /* seconds */
+    bool terminal;  /* it came to its end: nothing will be started again */
+    int64_t now;    /* seconds */
 };
 cJSON *status_compute(const struct status_input *in);
 /* The phase alone, from container statuses. */
-const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJSON *statuses, bool terminal);
+const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJSON *statuses,
+                         bool terminal);

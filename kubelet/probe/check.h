@@ -7,7 +7,8 @@
 #include "common/buf.h"
 #include "common/error.h"
 
-/* WARNING: a success that somebody should hear of. UNKNOWN: the look itself failed, which says nothing of the container. */
+/* WARNING: a success that somebody should hear of. UNKNOWN: the look itself failed, which says
+ * nothing of the container. */
 enum check_result { CHECK_SUCCESS, CHECK_WARNING, CHECK_FAILURE, CHECK_UNKNOWN };
 
 struct check_http {
@@ -16,11 +17,13 @@ struct check_http {
     struct buf headers; /* lines of http_add_header() */
 };
 /* From an HTTPGetAction; named ports are looked up in the container. */
-bool check_http_from_json(const cJSON *http, const cJSON *container, const char *pod_ip, struct check_http *out,
-                          struct error **err);
+bool check_http_from_json(const cJSON *http, const cJSON *container, const char *pod_ip,
+                          struct check_http *out, struct error **err);
 void check_http_clear(struct check_http *c);
-/* message: the answer's body or what went wrong is appended. version: "1.36", for the User-Agent. */
-enum check_result check_http(const struct check_http *c, int64_t timeout_ms, const char *version, struct buf *message);
+/* message: the answer's body or what went wrong is appended. version: "1.36", for the User-Agent.
+ */
+enum check_result check_http(const struct check_http *c, int64_t timeout_ms, const char *version,
+                             struct buf *message);
 
 enum check_result check_tcp(const char *host, int port, int64_t timeout_ms, struct buf *message);
 

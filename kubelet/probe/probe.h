@@ -13,7 +13,8 @@ struct probe_settings {
     int64_t initial_delay_ms, period_ms, timeout_ms;
     int success_threshold, failure_threshold;
 };
-void probe_settings_from_json(const cJSON *probe, struct probe_settings *out); /* with Kubernetes' defaults */
+void probe_settings_from_json(const cJSON *probe,
+                              struct probe_settings *out); /* with Kubernetes' defaults */
 
 struct probe_run {
     enum check_result last;

@@ -1,4 +1,5 @@
-/* The kubelet's own server: logs, pods, health and metrics, over TLS for those whom the cluster's CA vouches for. */
+/* The kubelet's own server: logs, pods, health and metrics, over TLS for those whom the cluster's
+ * CA vouches for. */
 #pragma once
 #include <stdbool.h>
 #include "common/error.h"

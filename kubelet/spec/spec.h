@@ -1,4 +1,5 @@
-/* What a Pod object says: questions about the JSON that several parts of the kubelet ask. Never changes it. */
+/* What a Pod object says: questions about the JSON that several parts of the kubelet ask. Never
+ * changes it. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -8,8 +9,8 @@
 #include "common/pod_qos.h"
 
 enum container_kind { CONTAINER_INIT, CONTAINER_SIDECAR, CONTAINER_MAIN, CONTAINER_EPHEMERAL };
-/* All containers in the order they start: init containers and sidecars, then the main ones; ephemeral ones (kubectl debug)
- * last, though they start whenever they come. */
+/* All containers in the order they start: init containers and sidecars, then the main ones;
+ * ephemeral ones (kubectl debug) last, though they start whenever they come. */
 struct pod_container {
     const cJSON *spec;
     const char *name;
@@ -30,7 +31,8 @@ const cJSON *pod_find_container(const cJSON *pod, const char *name, enum contain
 
 bool pod_is_critical(const cJSON *pod);
 const char *pod_restart_policy(const cJSON *pod); /* "Always" by default */
-/* Would a container that ended so be started again? By its own rules and policy, else by its pod's. */
+/* Would a container that ended so be started again? By its own rules and policy, else by its pod's.
+ */
 bool container_restarts(const cJSON *pod, const struct pod_container *c, int exit_code);
 bool pod_strict_groups(const cJSON *pod); /* no groups that only the image knows */
 bool pod_host_network(const cJSON *pod);
@@ -52,19 +54,22 @@ int64_t container_resource(const cJSON *container, bool limit, const char *resou
 uint64_t container_hash(const cJSON *container);
 
 /* The hostname inside the pod, and its domain ("" if none). */
-void pod_hostname(const cJSON *pod, const char *cluster_domain, struct buf *hostname, struct buf *domain);
+void pod_hostname(const cJSON *pod, const char *cluster_domain, struct buf *hostname,
+                  struct buf *domain);
 
 /* --- downward API --- */
 struct downward_source {
     const cJSON *pod;
-    const char *node_name, *host_ip, *pod_ips; /* pod_ips comma-joined, first is primary; NULL if not known yet */
+    const char *node_name, *host_ip,
+        *pod_ips; /* pod_ips comma-joined, first is primary; NULL if not known yet */
     int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
 };
 /* Appends the value. fieldRef paths of environment variables and volumes. */
-bool downward_field(const struct downward_source *s, const char *path, struct buf *out, struct error **err);
+bool downward_field(const struct downward_source *s, const char *path, struct buf *out,
+                    struct error **err);
 /* resourceFieldRef; container: the one it is about when the reference names none. */
-bool downward_resource(const struct downward_source *s, const cJSON *container, const cJSON *ref, struct buf *out,
-                       struct error **err);
+bool downward_resource(const struct downward_source *s, const cJSON *container, const cJSON *ref,
+                       struct buf *out, struct error **err);
 
 /* Members that a pod's volume gets from its claim's PersistentVolume. */
 #define VOLUME_PV            "pv" /* its name */

@@ -65,14 +65,14 @@ struct node_stats {
     struct net_interface interfaces[8];
     size_t interface_count;
     struct fs_usage nodefs, imagefs;
-    uint64_t image_bytes; /* of imagefs used by images */
+    uint64_t image_bytes;                       /* of imagefs used by images */
     char nodefs_device[40], imagefs_device[40]; /* "/dev/vda", or "" */
     int64_t tasks, tasks_max;
     struct pod_stats *items;
     size_t count;
 };
-/* DETAILS: what details.h has. CLAIMS: volumes of claims and drivers, for which the API may be asked. RATES: of pods only processor time, to tell
- * rates from later. */
+/* DETAILS: what details.h has. CLAIMS: volumes of claims and drivers, for which the API may be
+ * asked. RATES: of pods only processor time, to tell rates from later. */
 enum { STATS_DISK = 1, STATS_NETWORK = 2, STATS_CLAIMS = 4, STATS_RATES = 8, STATS_DETAILS = 16 };
 void stats_collect(struct kubelet *k, unsigned what, struct node_stats *out);
 /* With the disk usage of some pods only. */

@@ -79,8 +79,7 @@ static bool is_of_driver(const cJSON *volume)
 static void ask_drivers(struct kubelet *k, const cJSON *pod, struct said **list)
 {
     const cJSON *v;
-    cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
-    {
+    cJSON_ArrayForEach (v, json_path(pod, "spec.volumes")) {
         if (!volume_is_claim(v) && !is_of_driver(v))
             continue;
         cleanup_json cJSON *volume = volume_resolve(&k->volumes, pod, v, false, NULL);
@@ -159,8 +158,7 @@ static void measure_own(const char *dir, struct volume_stats *v)
 void volume_stats_collect(struct kubelet *k, unsigned what, struct pod_stats *p)
 {
     const cJSON *pod = p->object->json, *v;
-    cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
-    {
+    cJSON_ArrayForEach (v, json_path(pod, "spec.volumes")) {
         bool own = !volume_is_claim(v) && !is_of_driver(v);
         if (!(what & (own ? STATS_DISK : STATS_CLAIMS)))
             continue;

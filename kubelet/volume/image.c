@@ -107,8 +107,9 @@ bool image_volume_mounted(const struct volume_node *n, const cJSON *pod, const c
     return n->runtime_mounts_images ? recorded != NULL : is_complete(dir);
 }
 
-bool image_volume_mount(const struct volume_node *n, const cJSON *pod, const char *volume, const char *subpath, const char *path,
-                        struct translate_mounts *out, struct error **err)
+bool image_volume_mount(const struct volume_node *n, const cJSON *pod, const char *volume,
+                        const char *subpath, const char *path, struct translate_mounts *out,
+                        struct error **err)
 {
     char *image = image_of(n, pod, volume);
     if (!image) {
@@ -162,7 +163,8 @@ bool image_volumes_teardown(const struct volume_node *n, const char *uid, struct
     bool ok = true;
     for (struct dirent *e; d && ok && (e = readdir(d));) {
         cleanup_free char *snapshot = snapshot_of(uid, e->d_name);
-        ok = e->d_name[0] == '.' || n->runtime_mounts_images || cri_remove_view(n->cri, snapshot, err);
+        ok = e->d_name[0] == '.' || n->runtime_mounts_images ||
+             cri_remove_view(n->cri, snapshot, err);
     }
     if (d)
         closedir(d);

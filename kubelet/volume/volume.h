@@ -1,4 +1,5 @@
-/* A pod's volumes: set up below /var/lib/kubelet/pods/<uid>/, given to containers as mounts, taken away at the end. */
+/* A pod's volumes: set up below /var/lib/kubelet/pods/<uid>/, given to containers as mounts, taken
+ * away at the end. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stdbool.h>
@@ -16,27 +17,33 @@ struct volume_node {
     /* Directories that are PersistentVolumes came or went: the node must tell. May be NULL. */
     void (*local_changed)(void *userdata);
     void *userdata;
-    const struct cri *cri; /* volumes that are images */
-    struct csi *csi;       /* volumes of CSI drivers; NULL: there are none */
+    const struct cri *cri;      /* volumes that are images */
+    struct csi *csi;            /* volumes of CSI drivers; NULL: there are none */
     bool runtime_mounts_images; /* by CRI, as CRI-O does; we mount containerd's snapshots */
 };
-/* Sets up what is missing, but for images, and brings configMap, secret, downwardAPI and projected volumes up to date
- * (objects at most max_age_ms old when it is called). On failure the message is that of Kubernetes' FailedMount event. */
-bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward, int64_t max_age_ms,
-                    struct error **err);
-/* Has the pod volumes that volumes_ensure() must look at now and then: with content from the API, or of drivers? */
+/* Sets up what is missing, but for images, and brings configMap, secret, downwardAPI and projected
+ * volumes up to date (objects at most max_age_ms old when it is called). On failure the message is
+ * that of Kubernetes' FailedMount event. */
+bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward,
+                    int64_t max_age_ms, struct error **err);
+/* Has the pod volumes that volumes_ensure() must look at now and then: with content from the API,
+ * or of drivers? */
 bool volumes_need_refresh(const cJSON *pod);
 /* A container's volumeMounts and volumeDevices. env: for subPathExpr. */
-bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *container, const struct env_list *env,
-                    struct translate_mounts *out, struct error **err);
-/* A volume that is an image is mounted once for the whole life of its pod. image: the id of one that the runtime has. */
+bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *container,
+                    const struct env_list *env, struct translate_mounts *out, struct error **err);
+/* A volume that is an image is mounted once for the whole life of its pod. image: the id of one
+ * that the runtime has. */
 bool volume_is_image(const cJSON *volume);
-const cJSON *volume_find(const cJSON *pod, const char *name); /* NULL: the pod has none of that name */
+const cJSON *volume_find(const cJSON *pod,
+                         const char *name); /* NULL: the pod has none of that name */
 bool image_volume_mounted(const struct volume_node *n, const cJSON *pod, const cJSON *volume);
-bool image_volume_setup(const struct volume_node *n, const cJSON *pod, const cJSON *volume, const char *image, struct error **err);
+bool image_volume_setup(const struct volume_node *n, const cJSON *pod, const cJSON *volume,
+                        const char *image, struct error **err);
 /* Has the runtime mount the image, where it does that. subpath: in the image, or NULL. */
-bool image_volume_mount(const struct volume_node *n, const cJSON *pod, const char *volume, const char *subpath, const char *path,
-                        struct translate_mounts *out, struct error **err);
+bool image_volume_mount(const struct volume_node *n, const cJSON *pod, const char *volume,
+                        const char *subpath, const char *path, struct translate_mounts *out,
+                        struct error **err);
 /* The ids of images that pods' volumes show, NULL-terminated; the caller frees all. */
 char **image_volumes_in_use(const struct volume_node *n);
 /* Unmounts everything of the pod and removes its directory. */
@@ -44,7 +51,8 @@ bool volumes_teardown(const struct volume_node *n, const char *uid, struct error
 /* "/var/lib/kubelet/pods/<uid>", caller frees. */
 char *volumes_pod_dir(const struct volume_node *n, const char *uid);
 
-/* status.volumesInUse of the node: the directories that the provisioner skiff.dev/local-path has here. */
+/* status.volumesInUse of the node: the directories that the provisioner skiff.dev/local-path has
+ * here. */
 cJSON *local_volumes_in_use(void);
 /* Removes those whose volume was released, with the policy Delete. Asks the API. */
 void local_volumes_collect(const struct volume_node *n);
@@ -55,21 +63,25 @@ char *volume_directory(const struct volume_node *n, const cJSON *pod, const cJSO
 bool volume_is_claim(const cJSON *volume);
 /* A pod's volume as it is mounted: a copy; claims become what their PersistentVolume says, with the
  * members VOLUME_* more. fresh: the API is asked. NULL: not to be had (yet). */
-cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON *volume, bool fresh, struct error **err);
+cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON *volume,
+                      bool fresh, struct error **err);
 /* Binds a local volume's directory to dir. *mounted: it was not before. */
-bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSON *volume, bool *mounted, struct error **err);
+bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSON *volume,
+                        bool *mounted, struct error **err);
 bool bind_mounted(const char *from, const char *to);
 /* Lets go of what the pod's images were mounted from. */
 bool image_volumes_teardown(const struct volume_node *n, const char *uid, struct error **err);
-/* The mount option of an emptyDir whose medium is huge pages, caller frees; NULL: the pod does not ask for such pages. */
+/* The mount option of an emptyDir whose medium is huge pages, caller frees; NULL: the pod does not
+ * ask for such pages. */
 char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err);
-/* Binds <volume>/<subpath>, which must stay inside of the volume, to a path that is safe to hand to the runtime
- * (caller frees). */
-char *subpath_bind(const char *volume_dir, const char *subpath, const char *target, bool volume_is_file,
-                   struct error **err);
+/* Binds <volume>/<subpath>, which must stay inside of the volume, to a path that is safe to hand to
+ * the runtime (caller frees). */
+char *subpath_bind(const char *volume_dir, const char *subpath, const char *target,
+                   bool volume_is_file, struct error **err);
 /* Makes the directories and files at which mounts lie inside those that are of_api. */
 bool nested_mount_points_make(const struct translate_mounts *mounts, struct error **err);
 /* The files of a configMap, secret, downwardAPI or projected volume. */
 struct payload;
-bool volume_payload(const struct volume_node *n, const struct downward_source *downward, const cJSON *volume,
-                    int64_t max_age_ms, struct payload *out, struct error **err);
+bool volume_payload(const struct volume_node *n, const struct downward_source *downward,
+                    const cJSON *volume, int64_t max_age_ms, struct payload *out,
+                    struct error **err);

@@ -37,8 +37,7 @@ static bool add_amounts(struct inventory *v, const struct device *d, const char 
 {
     bool enough = true;
     const cJSON *m;
-    cJSON_ArrayForEach(m, amounts)
-    {
+    cJSON_ArrayForEach (m, amounts) {
         __int128 *left = amount_left(v, d, kind, owner, m->string);
         int64_t amount =
             quantity_text_milli(cJSON_IsString(m) ? m->valuestring : json_str(m, "value"));
@@ -86,7 +85,7 @@ static void add_slice(struct inventory *v, const cJSON *spec)
                        .pool = json_str_or(spec, "pool.name", ""),
                        .of_pool = pool};
     const cJSON *devices = json_get(spec, "devices"), *set;
-    cJSON_ArrayForEach(set, json_get(spec, "sharedCounters"))
+    cJSON_ArrayForEach (set, json_get(spec, "sharedCounters"))
         add_amounts(v, &d, "counter", json_str_or(set, "name", ""), json_get(set, "counters"), 1);
     for (int i = cJSON_GetArraySize(devices); i--;) { /* each is put before the others */
         d.json = cJSON_GetArrayItem(devices, i);
@@ -158,8 +157,7 @@ static const char *without_domain(const char *name, const char *domain)
 const cJSON *device_member(const struct device *d, const char *list, const char *name)
 {
     const cJSON *m;
-    cJSON_ArrayForEach(m, json_get(d->json, list))
-    {
+    cJSON_ArrayForEach (m, json_get(d->json, list)) {
         if (!strcmp(without_domain(m->string, d->driver), without_domain(name, d->driver)))
             return m;
     }
@@ -177,8 +175,7 @@ static bool add_user(struct inventory *v, struct device *d, const cJSON *consume
     if (was_used && d->users)
         return enough;
     const cJSON *set;
-    cJSON_ArrayForEach(set, json_get(d->json, "consumesCounters"))
-    {
+    cJSON_ArrayForEach (set, json_get(d->json, "consumesCounters")) {
         enough &= add_amounts(v, d, "counter", json_str_or(set, "counterSet", ""),
                               json_get(set, "counters"), -sign);
     }
@@ -204,8 +201,7 @@ void inventory_subtract(struct inventory *v, const cJSON *allocation)
 {
     static const cJSON nothing = {.type = cJSON_Object};
     const cJSON *r;
-    cJSON_ArrayForEach(r, json_path(allocation, "devices.results"))
-    {
+    cJSON_ArrayForEach (r, json_path(allocation, "devices.results")) {
         cleanup_free char *key = device_key(
             json_str_or(r, "driver", ""), json_str_or(r, "pool", ""), json_str_or(r, "device", ""));
         const struct strmap_entry *d = strmap_find(&v->devices, key);

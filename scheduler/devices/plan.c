@@ -15,8 +15,7 @@ enum { BIND_TIMEOUT_MS = 600000 };
 bool device_claim_is_reserved_for(const cJSON *claim, const struct pod_info *pod)
 {
     const cJSON *user;
-    cJSON_ArrayForEach(user, json_path(claim, "status.reservedFor"))
-    {
+    cJSON_ArrayForEach (user, json_path(claim, "status.reservedFor")) {
         if (!strcmp(json_str_or(user, "uid", ""), pod->uid))
             return true;
     }
@@ -118,12 +117,10 @@ static int count_true_conditions(const cJSON *claim, const cJSON *result, const 
 {
     const cJSON *status, *c;
     int count = 0;
-    cJSON_ArrayForEach(status, json_path(claim, "status.devices"))
-    {
+    cJSON_ArrayForEach (status, json_path(claim, "status.devices")) {
         if (!is_same_device(status, result))
             continue;
-        cJSON_ArrayForEach(c, json_get(status, "conditions"))
-        {
+        cJSON_ArrayForEach (c, json_get(status, "conditions")) {
             count += json_has_str(json_get(result, list), json_str_or(c, "type", "")) &&
                      !strcmp(json_str_or(c, "status", ""), "True");
         }
@@ -141,8 +138,7 @@ static bool claim_is_ready(struct kube_client *client, const struct kube_object 
     }
     bool ready = true, failed = false;
     const cJSON *r;
-    cJSON_ArrayForEach(r, json_path(claim->json, "status.allocation.devices.results"))
-    {
+    cJSON_ArrayForEach (r, json_path(claim->json, "status.allocation.devices.results")) {
         failed |= count_true_conditions(claim->json, r, "bindingFailureConditions") > 0;
         ready &= count_true_conditions(claim->json, r, "bindingConditions") >=
                  cJSON_GetArraySize(json_get(r, "bindingConditions"));

@@ -13,8 +13,7 @@
 static bool compile_selectors(struct device_request *r, const cJSON *selectors, struct error **err)
 {
     const cJSON *s;
-    cJSON_ArrayForEach(s, selectors)
-    {
+    cJSON_ArrayForEach (s, selectors) {
         struct cel_program *p = cel_device_selector(json_str_or(s, "cel.expression", ""), err);
         if (!p) {
             error_wrap(err, "request %s: CEL compile error", r->name);
@@ -52,8 +51,7 @@ bool allocator_add_claim(struct allocator *a, const struct kube_object *claim,
                          const struct kube_object_list *classes, struct error **err)
 {
     const cJSON *request;
-    cJSON_ArrayForEach(request, json_path(claim->json, "spec.devices.requests"))
-    {
+    cJSON_ArrayForEach (request, json_path(claim->json, "spec.devices.requests")) {
         const cJSON *subrequests = json_get(request, "firstAvailable");
         size_t count = (size_t)cJSON_GetArraySize(subrequests);
         struct device_request r = {
@@ -110,8 +108,7 @@ static bool round_up(const cJSON *policy, struct quantity *q)
 {
     const cJSON *values = json_get(policy, "validValues"), *v,
                 *max = json_path(policy, "validRange.max");
-    cJSON_ArrayForEach(v, values)
-    {
+    cJSON_ArrayForEach (v, values) {
         if (quantity_of(v).nano >= q->nano) {
             *q = quantity_of(v);
             return true;
@@ -131,14 +128,12 @@ static bool has_capacity(const struct device_request *r, const struct device *d,
 {
     const cJSON *capacity, *asked;
     char text[QUANTITY_TEXT_MAX];
-    cJSON_ArrayForEach(capacity, (consumed ? json_get(d->json, "capacity") : NULL))
-    {
+    cJSON_ArrayForEach (capacity, (consumed ? json_get(d->json, "capacity") : NULL)) {
         json_map_set_str(
             consumed, capacity->string,
             json_str_or(capacity, "requestPolicy.default", json_str_or(capacity, "value", "0")));
     }
-    cJSON_ArrayForEach(asked, json_path(r->json, "capacity.requests"))
-    {
+    cJSON_ArrayForEach (asked, json_path(r->json, "capacity.requests")) {
         struct quantity q = quantity_of(asked);
         capacity = device_member(d, "capacity", asked->string);
         if (!capacity || !round_up(json_get(capacity, "requestPolicy"), &q) ||

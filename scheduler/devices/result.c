@@ -46,8 +46,7 @@ static cJSON *add_config(cJSON *allocation, const cJSON *config, const char *sou
 static void add_class_configs(cJSON *allocation, const struct device_request *r)
 {
     const cJSON *config;
-    cJSON_ArrayForEach(config, json_path(r->class->json, "spec.config"))
-    {
+    cJSON_ArrayForEach (config, json_path(r->class->json, "spec.config")) {
         cJSON *added = add_config(allocation, config, "FromClass");
         cJSON_AddItemToArray(json_ensure_array(added, "requests"), cJSON_CreateString(r->name));
     }
@@ -58,8 +57,7 @@ static void add_claim_configs(cJSON *allocation, const struct allocator *a,
                               const struct kube_object *claim)
 {
     const cJSON *config;
-    cJSON_ArrayForEach(config, json_path(claim->json, "spec.devices.config"))
-    {
+    cJSON_ArrayForEach (config, json_path(claim->json, "spec.devices.config")) {
         bool applies = false;
         for (size_t i = 0; i < a->pick_count; i++)
             applies |= a->picks[i].request->claim == claim &&
@@ -72,8 +70,7 @@ static void add_claim_configs(cJSON *allocation, const struct allocator *a,
 static void add_requirement(cJSON *term, const char *list, const cJSON *requirement)
 {
     const cJSON *known;
-    cJSON_ArrayForEach(known, json_get(term, list))
-    {
+    cJSON_ArrayForEach (known, json_get(term, list)) {
         if (json_equal(known, requirement))
             return;
     }
@@ -92,14 +89,13 @@ static void narrow_term(cJSON *term, const struct device *d, const struct node_i
         return;
     }
     const cJSON *own, *list, *requirement;
-    cJSON_ArrayForEach(own, json_path(d->place, "nodeSelector.nodeSelectorTerms"))
-    {
+    cJSON_ArrayForEach (own, json_path(d->place, "nodeSelector.nodeSelectorTerms")) {
         if (node_selector_term_matches(own, n->labels, n->name))
             break;
     }
-    cJSON_ArrayForEach(list, own)
-    {
-        cJSON_ArrayForEach(requirement, list) add_requirement(term, list->string, requirement);
+    cJSON_ArrayForEach (list, own) {
+        cJSON_ArrayForEach (requirement, list)
+            add_requirement(term, list->string, requirement);
     }
 }
 

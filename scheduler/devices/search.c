@@ -35,8 +35,7 @@ static bool fits_claim(const struct allocator *a, const struct device_request *r
             return false;
     }
     const cJSON *constraint;
-    cJSON_ArrayForEach(constraint, json_path(r->claim->json, "spec.devices.constraints"))
-    {
+    cJSON_ArrayForEach (constraint, json_path(r->claim->json, "spec.devices.constraints")) {
         if (request_is_named(r, constraint) && !meets_constraint(a, constraint, r, d))
             return false;
     }

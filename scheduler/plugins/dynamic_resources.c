@@ -61,8 +61,8 @@ static bool add_claim(struct cycle *c, const cJSON *pod_claim, struct error **er
 {
     const cJSON *named = pod_claim;
     if (!json_get(pod_claim, "resourceClaimName"))
-        cJSON_ArrayForEach(named, json_path(c->pod->object->json, "status.resourceClaimStatuses"))
-        {
+        cJSON_ArrayForEach (named,
+                            json_path(c->pod->object->json, "status.resourceClaimStatuses")) {
             if (json_equal(json_get(named, "name"), json_get(pod_claim, "name")))
                 break;
         }
@@ -106,8 +106,7 @@ static bool prepare_state(struct cycle *c, struct error **err)
 {
     struct device_state *s = c->devices;
     const cJSON *pod_claim;
-    cJSON_ArrayForEach(pod_claim, json_get(c->pod->spec, "resourceClaims"))
-    {
+    cJSON_ArrayForEach (pod_claim, json_get(c->pod->spec, "resourceClaims")) {
         if (!add_claim(c, pod_claim, err))
             return false;
     }

@@ -28,8 +28,7 @@ static void note_volume(struct strmap *volumes, const struct kube_object *pv)
 static void add_pod(const struct owners *o, const struct pod_info *p, struct strmap *volumes)
 {
     const cJSON *v;
-    cJSON_ArrayForEach(v, json_get(p->spec, "volumes"))
-    {
+    cJSON_ArrayForEach (v, json_get(p->spec, "volumes")) {
         cleanup_free char *name = pod_volume_claim(p->object->json, v, NULL);
         cleanup_object struct kube_object *claim =
             name ? informer_get_ns(o->claims, p->ns, name) : NULL;
@@ -88,8 +87,7 @@ static enum verdict filter(struct cycle *c, const struct node_info *n)
     const cJSON *drivers = node ? json_path(node->json, "spec.drivers") : NULL, *d;
     struct strmap present = {0};
     bool fits = true, looked = false;
-    cJSON_ArrayForEach(d, drivers)
-    {
+    cJSON_ArrayForEach (d, drivers) {
         int64_t limit = json_int(d, "allocatable.count", -1);
         const char *driver = json_str_or(d, "name", "");
         if (limit < 0 || !count_volumes(&c->csi_volumes, driver, NULL))

@@ -1,5 +1,6 @@
-/* Makes an object and plays all kubelets until its pods have run: those that are never restarted succeed at once, the others become ready.
- *   kubelets KUBECONFIG NAMESPACE COLLECTION FILE PODS     prints the milliseconds that it took */
+/* Makes an object and plays all kubelets until its pods have run: those that are never restarted
+ * succeed at once, the others become ready. kubelets KUBECONFIG NAMESPACE COLLECTION FILE PODS
+ * prints the milliseconds that it took */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -17,7 +18,8 @@ static struct kube_client *client;
 static struct workqueue *queue;
 static atomic_int ran;
 
-static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old, const struct kube_object *new_object)
+static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
+                   const struct kube_object *new_object)
 {
     (void)userdata, (void)old;
     if (event == INFORMER_ADDED)
@@ -26,9 +28,12 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 
 static void run_pod(const struct kube_object *pod)
 {
-    static const char ends[] = "{\"status\":{\"phase\":\"Succeeded\"}}",
-                      runs[] = "{\"status\":{\"phase\":\"Running\",\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}";
-    const char *text = strcmp(json_str_or(pod->json, "spec.restartPolicy", ""), "Never") ? runs : ends;
+    static const char ends
+        [] = "{\"status\":{\"phase\":\"Succeeded\"}}",
+    runs[] =
+        "{\"status\":{\"phase\":\"Running\",\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}";
+    const char *text =
+        strcmp(json_str_or(pod->json, "spec.restartPolicy", ""), "Never") ? runs : ends;
     cleanup_json cJSON *patch = json_parse(text, strlen(text), NULL);
     cleanup_free char *path = kube_path_new("v1", "pods", pod->ns, pod->name, "status");
     cleanup_error struct error *e = NULL;
@@ -67,12 +72,14 @@ int main(int argc, char **argv)
     enum { LIMIT_MS = 60000 };
     struct kube_client_config config = {0};
     cleanup_error struct error *e = NULL;
-    if (argc != 6 || !kube_client_config_load(argv[1], &config, &e) || !(client = kube_client_new(&config, &e))) {
+    if (argc != 6 || !kube_client_config_load(argv[1], &config, &e) ||
+        !(client = kube_client_new(&config, &e))) {
         fprintf(stderr, "kubelets: %s\n", e ? error_message(e) : "wrong arguments");
         return 1;
     }
     queue = workqueue_new("pods", 5, 1000);
-    pods = informer_new(&(struct informer_options){.client = client, .api_version = "v1", .resource = "pods", .ns = argv[2]});
+    pods = informer_new(&(struct informer_options){
+        .client = client, .api_version = "v1", .resource = "pods", .ns = argv[2]});
     informer_add_handler(pods, on_pod, NULL);
     informer_start(pods);
     informer_wait_synced(pods);

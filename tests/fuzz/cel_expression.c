@@ -15,11 +15,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t len = line ? (size_t)(line - data) : size;
     cleanup_free char *text = json_text_of_bytes(data, len);
     const struct cel_variable variable = {"self", &cel_dyn_type};
-    const struct cel_env env = {.features = CEL_BIND | CEL_JSONPATCH, .variables = &variable, .variable_count = 1};
+    const struct cel_env env = {
+        .features = CEL_BIND | CEL_JSONPATCH, .variables = &variable, .variable_count = 1};
     struct cel_program *p = cel_compile(&env, text, NULL);
     if (!p)
         return 0;
-    cleanup_json cJSON *json = line ? json_parse((const char *)line + 1, size - len - 1, NULL) : NULL;
+    cleanup_json cJSON *json =
+        line ? json_parse((const char *)line + 1, size - len - 1, NULL) : NULL;
     struct cel_run run = {.limit = 100000};
     struct cel_value value = json ? cel_from_json(&run.arena, json, NULL) : cel_null();
     run.variables = &value;

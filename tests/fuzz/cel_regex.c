@@ -14,7 +14,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const char *why;
     const struct regex *r = regex_compile(&a, (const char *)data, len, &why);
     struct regex_match m;
-    if (r && line && regex_find(r, &a, (const char *)line + 1, size - len - 1, 0, &m) && (m.begin > m.end || m.end > size - len - 1))
+    if (r && line && regex_find(r, &a, (const char *)line + 1, size - len - 1, 0, &m) &&
+        (m.begin > m.end || m.end > size - len - 1))
         __builtin_trap();
     arena_free(&a);
     return 0;

@@ -1,4 +1,5 @@
-/* The HTTP server gets arbitrary bytes from a client, in two pieces; whatever it makes of them, the next client is served. */
+/* The HTTP server gets arbitrary bytes from a client, in two pieces; whatever it makes of them, the
+ * next client is served. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -56,8 +57,7 @@ static size_t read_all(int fd, char *first, size_t max)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct httpd *h;
-    static const struct httpd_options options = {
-        .threads = 1, .max_body = 4096, .handler = handle};
+    static const struct httpd_options options = {.threads = 1, .max_body = 4096, .handler = handle};
     if (!h && !(h = httpd_start(&options, NULL)))
         abort();
     if (!size)

@@ -49,8 +49,7 @@ static void check_each(const struct expression_scope *scope, const cJSON *spec, 
                        item_check_fn *check, const struct field_path *p, struct field_errors *e)
 {
     int i = 0;
-    EACH(item, json_get(spec, list))
-    {
+    EACH (item, json_get(spec, list)) {
         check(scope, item, PATH_INDEX(PATH_CHILD(p, list), i), e);
         i++;
     }
@@ -159,8 +158,7 @@ void validate_validatingadmissionpolicy(const cJSON *object, const cJSON *old,
     if (json_equal(annotations, json_path(old, "spec.auditAnnotations")))
         return;
     int i = 0;
-    EACH(annotation, annotations)
-    {
+    EACH (annotation, annotations) {
         cleanup_free char *key = mem_printf("%s/%s", json_str_or(object, "metadata.name", ""),
                                             text_of(annotation, "key"));
         check_name(key, name_qualified, PATH_CHILD(PATH_INDEX(list, i), "key"), e);
@@ -195,8 +193,7 @@ static void check_mutation(const struct expression_scope *scope, const cJSON *mu
 static void check_mutated_operations(const cJSON *match, const struct field_path *p,
                                      struct field_errors *e)
 {
-    EACH(rule, json_get(match, "resourceRules"))
-    {
+    EACH (rule, json_get(match, "resourceRules")) {
         if (json_has_str(json_get(rule, "operations"), "DELETE"))
             field_not_supported(e, PATH_CHILD(PATH_CHILD(p, "resourceRules"), "operations"),
                                 "DELETE", "*,CONNECT,CREATE,UPDATE");

@@ -25,8 +25,7 @@ struct checked_kinds {
 static bool rules_name(const cJSON *spec, const struct resource *r)
 {
     const cJSON *rule;
-    cJSON_ArrayForEach(rule, json_path(spec, "matchConstraints.resourceRules"))
-    {
+    cJSON_ArrayForEach (rule, json_path(spec, "matchConstraints.resourceRules")) {
         if (json_has_str(json_get(rule, "apiGroups"), r->group) &&
             json_has_str(json_get(rule, "apiVersions"), r->version) &&
             json_has_str(json_get(rule, "resources"), r->plural))
@@ -89,8 +88,7 @@ static cJSON *type_checking_of(const cJSON *spec)
     cJSON *checking = cJSON_CreateObject();
     const cJSON *validation;
     int index = 0;
-    cJSON_ArrayForEach(validation, json_get(spec, "validations"))
-    {
+    cJSON_ArrayForEach (validation, json_get(spec, "validations")) {
         check_types(&kinds, EXPRESSION_VALIDATION, validation, index, checking);
         check_types(&kinds, EXPRESSION_MESSAGE, validation, index++, checking);
     }

@@ -18,7 +18,8 @@ static const cJSON *nonempty_member(const cJSON *schema, const char *name)
     const cJSON *v = json_get(schema, name);
     if (!strcmp(name, "default")) /* whatever it is */
         return cJSON_IsNull(v) ? NULL : v;
-    bool empty = !v || cJSON_IsNull(v) || cJSON_IsFalse(v) || (cJSON_IsString(v) && !*v->valuestring) ||
+    bool empty = !v || cJSON_IsNull(v) || cJSON_IsFalse(v) ||
+                 (cJSON_IsString(v) && !*v->valuestring) ||
                  ((cJSON_IsArray(v) || cJSON_IsObject(v)) && !v->child &&
                   strcmp(name, "additionalProperties") != 0 && strcmp(name, "items") != 0);
     return empty ? NULL : v;
@@ -34,18 +35,21 @@ static bool is_int_or_string(const cJSON *any)
     static const char *const types[] = {"integer", "string"};
     size_t i = 0;
     const cJSON *s;
-    cJSON_ArrayForEach(s, any)
-    {
-        if (i == ARRAY_LEN(types) || !s->child || s->child->next || strcmp(text_of(s, "type"), types[i++]) != 0)
+    cJSON_ArrayForEach (s, any) {
+        if (i == ARRAY_LEN(types) || !s->child || s->child->next ||
+            strcmp(text_of(s, "type"), types[i++]) != 0)
             return false;
     }
     return i == ARRAY_LEN(types);
 }
 
-static void check_nested(const cJSON *s, bool typed, const struct field_path *p, struct field_errors *e);
+static void check_nested(const cJSON *s, bool typed, const struct field_path *p,
+                         struct field_errors *e);
 
-/* typed: the alternatives of anyOf may be int-or-string's types; first_typed: those of the first of allOf. */
-static void check_logic(const cJSON *s, bool typed, bool first_typed, const struct field_path *p, struct field_errors *e)
+/* typed: the alternatives of anyOf may be int-or-string's types; first_typed: those of the first of
+ * allOf. */
+static void check_logic(const cJSON *s, bool typed, bool first_typed, const struct field_path *p,
+                        struct field_errors *e)
 {
     for (size_t i = 0; i < ARRAY_LEN(logic); i++) {
         const struct field_path list = {p, logic[i], NULL, 0};
@@ -53,8 +57,7 @@ static void check_logic(const cJSON *s, bool typed, bool first_typed, const stru
         int k = 0;
         if (any && typed)
             continue;
-        EACH(branch, json_get(s, logic[i]))
-        {
+        EACH (branch, json_get(s, logic[i])) {
             check_nested(branch, all && first_typed && !k, PATH_INDEX(&list, k), e);
             k++;
         }
@@ -64,7 +67,8 @@ static void check_logic(const cJSON *s, bool typed, bool first_typed, const stru
 }
 
 /* Below allOf, anyOf, oneOf and not: values are judged, nothing is said of their structure. */
-static void check_nested(const cJSON *s, bool typed, const struct field_path *p, struct field_errors *e)
+static void check_nested(const cJSON *s, bool typed, const struct field_path *p,
+                         struct field_errors *e)
 {
     static const struct {
         const char *member, *detail;
@@ -87,29 +91,32 @@ static void check_nested(const cJSON *s, bool typed, const struct field_path *p,
     check_logic(s, typed, false, p, e);
     if (cJSON_IsObject(json_get(s, "items")))
         check_nested(json_get(s, "items"), false, PATH_CHILD(p, "items"), e);
-    EACH(property, json_get(s, "properties"))
-    check_nested(property, false, PATH_KEY(&properties, property->string), e);
+    EACH (property, json_get(s, "properties"))
+        check_nested(property, false, PATH_KEY(&properties, property->string), e);
     for (size_t i = 0; i < ARRAY_LEN(outside); i++)
         if (nonempty_member(s, outside[i].member))
             field_forbidden(e, PATH_CHILD(p, outside[i].member), "%s", outside[i].detail);
     if (json_get(json_get(s, "properties"), "metadata"))
-        field_forbidden(e, PATH_KEY(&properties, "metadata"), "must not be specified in a nested context");
+        field_forbidden(e, PATH_KEY(&properties, "metadata"),
+                        "must not be specified in a nested context");
 }
 
-/* What allOf, anyOf, oneOf and not judge is also declared outside of them. `where`: s, and `below`: what speaks of it. */
+/* What allOf, anyOf, oneOf and not judge is also declared outside of them. `where`: s, and `below`:
+ * what speaks of it. */
 static void check_declared(const cJSON *s, const cJSON *judged, const struct field_path *where,
                            const struct field_path *below, struct field_errors *e)
 {
     if (!s) {
-        cleanup_free char *path = field_path_text(below), *detail = mem_printf("because it is defined in %s", path);
+        cleanup_free char *path = field_path_text(below),
+                          *detail = mem_printf("because it is defined in %s", path);
         field_required(e, where, detail);
         return;
     }
     for (size_t i = 0; i < ARRAY_LEN(logic); i++) {
         const struct field_path list = {below, logic[i], NULL, 0};
         int k = 0;
-        EACH(branch, json_get(judged, logic[i]))
-        check_declared(s, branch, where, PATH_INDEX(&list, k++), e);
+        EACH (branch, json_get(judged, logic[i]))
+            check_declared(s, branch, where, PATH_INDEX(&list, k++), e);
     }
     if (json_get(judged, "not"))
         check_declared(s, json_get(judged, "not"), where, PATH_CHILD(below, "not"), e);
@@ -117,14 +124,17 @@ static void check_declared(const cJSON *s, const cJSON *judged, const struct fie
         return;
     const cJSON *items = json_get(judged, "items");
     if (cJSON_IsObject(items))
-        check_declared(json_get(s, "items"), items, PATH_CHILD(where, "items"), PATH_CHILD(below, "items"), e);
-    const struct field_path here = {where, "properties", NULL, 0}, there = {below, "properties", NULL, 0};
-    EACH(property, json_get(judged, "properties"))
-    check_declared(json_get(json_get(s, "properties"), property->string), property, PATH_KEY(&here, property->string),
-                   PATH_KEY(&there, property->string), e);
+        check_declared(json_get(s, "items"), items, PATH_CHILD(where, "items"),
+                       PATH_CHILD(below, "items"), e);
+    const struct field_path here = {where, "properties", NULL, 0},
+                            there = {below, "properties", NULL, 0};
+    EACH (property, json_get(judged, "properties"))
+        check_declared(json_get(json_get(s, "properties"), property->string), property,
+                       PATH_KEY(&here, property->string), PATH_KEY(&there, property->string), e);
 }
 
-static void check_type(const cJSON *s, enum level level, const struct field_path *p, struct field_errors *e)
+static void check_type(const cJSON *s, enum level level, const struct field_path *p,
+                       struct field_errors *e)
 {
     static const char *const required[] = {
         [AT_ROOT] = "must not be empty at the root",
@@ -147,11 +157,13 @@ static void check_type(const cJSON *s, enum level level, const struct field_path
 }
 
 /* Of what is Kubernetes' own, only the name may be restricted. */
-static void check_kinds_own(const cJSON *s, enum level level, const struct field_path *p, struct field_errors *e)
+static void check_kinds_own(const cJSON *s, enum level level, const struct field_path *p,
+                            struct field_errors *e)
 {
     static const char *const texts[] = {"kind", "apiVersion"};
     const struct field_path list = {p, "properties", NULL, 0}, at = {&list, NULL, "metadata", 0};
-    const cJSON *properties = json_get(s, "properties"), *metadata = json_get(properties, "metadata");
+    const cJSON *properties = json_get(s, "properties"),
+                *metadata = json_get(properties, "metadata");
     bool kind = level == AT_ROOT || structural_flag(s, EMBEDDED);
     for (size_t i = 0; kind && i < ARRAY_LEN(texts); i++) {
         const cJSON *own = json_get(properties, texts[i]);
@@ -162,17 +174,19 @@ static void check_kinds_own(const cJSON *s, enum level level, const struct field
     if (kind && metadata && strcmp(text_of(metadata, "type"), "object") != 0)
         field_invalid_str(e, PATH_CHILD(&at, "type"), text_of(metadata, "type"), "must be object");
     bool more = false;
-    EACH(m, metadata)
+    EACH (m, metadata)
         more |=
             nonempty_member(metadata, m->string) && !one_of(m->string, "type,properties,default");
-    EACH(m, json_get(metadata, "properties"))
-    more |= !one_of(m->string, "name,generateName");
+    EACH (m, json_get(metadata, "properties"))
+        more |= !one_of(m->string, "name,generateName");
     if (level == AT_ROOT && more)
-        field_forbidden(e, &at,
-                        "must not specify anything other than name and generateName, but metadata is implicitly specified");
+        field_forbidden(
+            e, &at,
+            "must not specify anything other than name and generateName, but metadata is implicitly specified");
 }
 
-static void check_structural(const cJSON *s, enum level level, const struct field_path *p, struct field_errors *e)
+static void check_structural(const cJSON *s, enum level level, const struct field_path *p,
+                             struct field_errors *e)
 {
     const struct field_path properties = {p, "properties", NULL, 0};
     const cJSON *items = json_get(s, "items"), *more = json_get(s, "additionalProperties");
@@ -181,21 +195,25 @@ static void check_structural(const cJSON *s, enum level level, const struct fiel
         field_required(e, PATH_CHILD(p, "items"), "must be specified");
     if (cJSON_IsObject(items))
         check_structural(items, AT_ITEMS, PATH_CHILD(p, "items"), e);
-    EACH(property, json_get(s, "properties"))
-    check_structural(property, AT_FIELD, PATH_KEY(&properties, property->string), e);
+    EACH (property, json_get(s, "properties"))
+        check_structural(property, AT_FIELD, PATH_KEY(&properties, property->string), e);
     if (more && level == AT_ROOT)
         field_forbidden(e, PATH_CHILD(p, "additionalProperties"), "must not be used at the root");
     if (cJSON_IsObject(more))
         check_structural(more, AT_FIELD, PATH_CHILD(p, "additionalProperties"), e);
     if (either && structural_flag(s, PRESERVE))
-        field_invalid(e, PATH_CHILD(p, PRESERVE), json_get(s, PRESERVE), "must be false if " INT_OR_STRING " is true");
+        field_invalid(e, PATH_CHILD(p, PRESERVE), json_get(s, PRESERVE),
+                      "must be false if " INT_OR_STRING " is true");
     if (either && embedded)
-        field_invalid(e, PATH_CHILD(p, EMBEDDED), json_get(s, EMBEDDED), "must be false if " INT_OR_STRING " is true");
+        field_invalid(e, PATH_CHILD(p, EMBEDDED), json_get(s, EMBEDDED),
+                      "must be false if " INT_OR_STRING " is true");
     const cJSON *first = cJSON_GetArrayItem(json_get(s, "allOf"), 0);
-    check_logic(s, is_int_or_string(json_get(s, "anyOf")), is_int_or_string(json_get(first, "anyOf")), p, e);
+    check_logic(s, is_int_or_string(json_get(s, "anyOf")),
+                is_int_or_string(json_get(first, "anyOf")), p, e);
     check_type(s, level, p, e);
     if (embedded && more)
-        field_forbidden(e, PATH_CHILD(p, "additionalProperties"), "must not be used if " EMBEDDED " is set");
+        field_forbidden(e, PATH_CHILD(p, "additionalProperties"),
+                        "must not be used if " EMBEDDED " is set");
     check_kinds_own(s, level, p, e);
     if (embedded && !structural_flag(s, PRESERVE) && !nonempty_member(s, "properties"))
         field_required(e, PATH_CHILD(p, "properties"),
@@ -205,7 +223,8 @@ static void check_structural(const cJSON *s, enum level level, const struct fiel
 /* --- defaults --- */
 
 /* own: within Kubernetes' own metadata, which defaults don't reach. */
-static void check_defaults(const cJSON *s, bool kind, bool own, const struct field_path *p, struct field_errors *e)
+static void check_defaults(const cJSON *s, bool kind, bool own, const struct field_path *p,
+                           struct field_errors *e)
 {
     const struct field_path properties = {p, "properties", NULL, 0}, at = {p, "default", NULL, 0};
     const cJSON *value = nonempty_member(s, "default");
@@ -218,10 +237,11 @@ static void check_defaults(const cJSON *s, bool kind, bool own, const struct fie
     }
     if (cJSON_IsObject(json_get(s, "items")))
         check_defaults(json_get(s, "items"), false, own, PATH_CHILD(p, "items"), e);
-    EACH(property, json_get(s, "properties"))
-    {
-        bool kinds_own = (kind || structural_flag(s, EMBEDDED)) && one_of(property->string, "metadata,kind,apiVersion");
-        check_defaults(property, false, own || kinds_own, PATH_KEY(&properties, property->string), e);
+    EACH (property, json_get(s, "properties")) {
+        bool kinds_own = (kind || structural_flag(s, EMBEDDED)) &&
+                         one_of(property->string, "metadata,kind,apiVersion");
+        check_defaults(property, false, own || kinds_own, PATH_KEY(&properties, property->string),
+                       e);
     }
 }
 
@@ -229,29 +249,35 @@ static void check_defaults(const cJSON *s, bool kind, bool own, const struct fie
 
 static void check_unsupported(const cJSON *s, const struct field_path *p, struct field_errors *e)
 {
-    static const char *const unsupported[] = {"id",          "$schema",      "$ref",       "patternProperties",
-                                              "definitions", "dependencies", "additionalItems"};
+    static const char *const unsupported[] = {
+        "id",          "$schema",      "$ref",           "patternProperties",
+        "definitions", "dependencies", "additionalItems"};
     const char *type = text_of(s, "type");
     if (*type && !one_of(type, "array,boolean,integer,number,object,string"))
-        field_not_supported(e, PATH_CHILD(p, "type"), type, "array,boolean,integer,number,object,string");
+        field_not_supported(e, PATH_CHILD(p, "type"), type,
+                            "array,boolean,integer,number,object,string");
     for (size_t i = 0; i < ARRAY_LEN(unsupported); i++)
         if (json_get(s, unsupported[i]))
-            field_forbidden(e, PATH_CHILD(p, unsupported[i]), "%s is not supported", unsupported[i]);
+            field_forbidden(e, PATH_CHILD(p, unsupported[i]), "%s is not supported",
+                            unsupported[i]);
     if (cJSON_IsArray(json_get(s, "items")))
-        field_forbidden(e, PATH_CHILD(p, "items"), "items must be a schema object and not an array");
+        field_forbidden(e, PATH_CHILD(p, "items"),
+                        "items must be a schema object and not an array");
     if (structural_flag(s, "uniqueItems"))
-        field_forbidden(e, PATH_CHILD(p, "uniqueItems"),
-                        "uniqueItems cannot be set to true since the runtime complexity becomes quadratic");
+        field_forbidden(
+            e, PATH_CHILD(p, "uniqueItems"),
+            "uniqueItems cannot be set to true since the runtime complexity becomes quadratic");
     const cJSON *more = json_get(s, "additionalProperties");
     if (more && !cJSON_IsTrue(more) && nonempty_member(s, "properties"))
         field_forbidden(e, PATH_CHILD(p, "additionalProperties"),
                         "additionalProperties and properties are mutual exclusive");
     if (cJSON_IsFalse(json_get(s, PRESERVE)))
-        field_invalid(e, PATH_CHILD(p, PRESERVE), json_get(s, PRESERVE), "must be true or undefined");
+        field_invalid(e, PATH_CHILD(p, PRESERVE), json_get(s, PRESERVE),
+                      "must be true or undefined");
 }
 
-static void wants_type(const cJSON *s, const char *wanted, const char *flag, const struct field_path *p,
-                       struct field_errors *e)
+static void wants_type(const cJSON *s, const char *wanted, const char *flag,
+                       const struct field_path *p, struct field_errors *e)
 {
     const char *type = text_of(s, "type");
     cleanup_free char *detail = mem_printf("must be %s if %s is specified", wanted, flag);
@@ -265,8 +291,8 @@ static void check_map_keys(const cJSON *s, const struct field_path *p, struct fi
 {
     const cJSON *keys = json_get(s, "x-kubernetes-list-map-keys"), *items = json_get(s, "items"),
                 *properties = json_get(items, "properties");
-    const struct field_path at = {p, "x-kubernetes-list-map-keys", NULL, 0}, item = {p, "items", NULL, 0},
-                            list = {&item, "properties", NULL, 0};
+    const struct field_path at = {p, "x-kubernetes-list-map-keys", NULL, 0},
+                            item = {p, "items", NULL, 0}, list = {&item, "properties", NULL, 0};
     if (!cJSON_GetArraySize(keys))
         field_required(e, &at, "must not be empty if x-kubernetes-list-type is map");
     if (!items)
@@ -274,8 +300,7 @@ static void check_map_keys(const cJSON *s, const struct field_path *p, struct fi
     else if (strcmp(text_of(items, "type"), "object") != 0)
         field_invalid_str(e, PATH_CHILD(&item, "type"), text_of(items, "type"),
                           "must be object if parent array's x-kubernetes-list-type is map");
-    EACH(key, strcmp(text_of(items, "type"), "object") ? NULL : keys)
-    {
+    EACH (key, strcmp(text_of(items, "type"), "object") ? NULL : keys) {
         const char *name = cJSON_IsString(key) ? key->valuestring : "";
         const cJSON *property = json_get(properties, name);
         const struct field_path own = {&list, NULL, name, 0};
@@ -287,24 +312,29 @@ static void check_map_keys(const cJSON *s, const struct field_path *p, struct fi
             continue;
         }
         if (one_of(text_of(property, "type"), "array,object"))
-            field_invalid_str(e, PATH_CHILD(&own, "type"), text_of(items, "type"),
-                              "must be a scalar type if parent array's x-kubernetes-list-type is map");
+            field_invalid_str(
+                e, PATH_CHILD(&own, "type"), text_of(items, "type"),
+                "must be a scalar type if parent array's x-kubernetes-list-type is map");
         if (!json_has_str(json_get(items, "required"), name) &&
             !nonempty_member(property, "default"))
-            field_required(e, PATH_CHILD(&own, "default"),
-                           "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required "
-                           "property");
+            field_required(
+                e, PATH_CHILD(&own, "default"),
+                "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required "
+                "property");
         if (structural_flag(property, "nullable"))
-            field_forbidden(e, PATH_CHILD(&own, "nullable"),
-                            "this property is in x-kubernetes-list-map-keys, so it cannot be nullable");
+            field_forbidden(
+                e, PATH_CHILD(&own, "nullable"),
+                "this property is in x-kubernetes-list-map-keys, so it cannot be nullable");
     }
 }
 
 static void check_topology(const cJSON *s, const struct field_path *p, struct field_errors *e)
 {
-    const char *list = json_map_str(s, "x-kubernetes-list-type"), *map = json_map_str(s, "x-kubernetes-map-type");
+    const char *list = json_map_str(s, "x-kubernetes-list-type"),
+               *map = json_map_str(s, "x-kubernetes-map-type");
     const cJSON *items = json_get(s, "items");
-    const struct field_path at = {p, "x-kubernetes-list-type", NULL, 0}, item = {p, "items", NULL, 0};
+    const struct field_path at = {p, "x-kubernetes-list-type", NULL, 0},
+                            item = {p, "items", NULL, 0};
     bool set = list && !strcmp(list, "set"), keyed = list && !strcmp(list, "map");
     if (map)
         wants_type(s, "object", "x-kubernetes-map-type", p, e);
@@ -318,7 +348,8 @@ static void check_topology(const cJSON *s, const struct field_path *p, struct fi
     if (set && !strcmp(text_of(items, "type"), "array") && *inner && strcmp(inner, "atomic") != 0)
         field_invalid_str(e, PATH_CHILD(&item, "x-kubernetes-list-type"), inner,
                           "must be atomic as item of a list with x-kubernetes-list-type=set");
-    if (set && !strcmp(text_of(items, "type"), "object") && strcmp(text_of(items, "x-kubernetes-map-type"), "atomic") != 0)
+    if (set && !strcmp(text_of(items, "type"), "object") &&
+        strcmp(text_of(items, "x-kubernetes-map-type"), "atomic") != 0)
         field_invalid(e, PATH_CHILD(&item, "x-kubernetes-map-type"), NULL,
                       "must be atomic as item of a list with x-kubernetes-list-type=set");
     if (nonempty_member(s, "x-kubernetes-list-map-keys") && !list)
@@ -328,7 +359,8 @@ static void check_topology(const cJSON *s, const struct field_path *p, struct fi
     if (keyed)
         check_map_keys(s, p, e);
     if ((set || keyed) && structural_flag(items, "nullable"))
-        field_forbidden(e, PATH_CHILD(&item, "nullable"), "cannot be nullable when x-kubernetes-list-type is %s", list);
+        field_forbidden(e, PATH_CHILD(&item, "nullable"),
+                        "cannot be nullable when x-kubernetes-list-type is %s", list);
 }
 
 static void check_values(const cJSON *s, const struct field_path *p, struct field_errors *e)
@@ -336,46 +368,51 @@ static void check_values(const cJSON *s, const struct field_path *p, struct fiel
     char why[PATTERN_ERROR_MAX];
     const char *pattern = json_map_str(s, "pattern");
     if (pattern && !pattern_compiles(pattern, why))
-        field_invalid_str(e, PATH_CHILD(p, "pattern"), pattern, "must be a valid regular expression, but isn't: %s", why);
+        field_invalid_str(e, PATH_CHILD(p, "pattern"), pattern,
+                          "must be a valid regular expression, but isn't: %s", why);
 }
 
 /* Each schema, wherever it stands. */
-static void check_each(const cJSON *s, bool root, const struct field_path *p, struct field_errors *e)
+static void check_each(const cJSON *s, bool root, const struct field_path *p,
+                       struct field_errors *e)
 {
     const struct field_path properties = {p, "properties", NULL, 0};
     check_unsupported(s, p, e);
     check_topology(s, p, e);
     rules_check_form(s, p, e);
     check_values(s, p, e);
-    EACH(property, json_get(s, "properties"))
-    {
+    EACH (property, json_get(s, "properties")) {
         const struct field_path at = {&properties, NULL, property->string, 0};
         if (root && one_of(property->string, "metadata,kind,apiVersion") &&
             nonempty_member(property, "default"))
-            field_forbidden(e, PATH_CHILD(&at, "default"), "must not be set in top-level %s", property->string);
+            field_forbidden(e, PATH_CHILD(&at, "default"), "must not be set in top-level %s",
+                            property->string);
         check_each(property, false, &at, e);
     }
     if (cJSON_IsObject(json_get(s, "additionalProperties")))
-        check_each(json_get(s, "additionalProperties"), false, PATH_CHILD(p, "additionalProperties"), e);
+        check_each(json_get(s, "additionalProperties"), false,
+                   PATH_CHILD(p, "additionalProperties"), e);
     if (cJSON_IsObject(json_get(s, "items")))
         check_each(json_get(s, "items"), false, PATH_CHILD(p, "items"), e);
     for (size_t i = 0; i < ARRAY_LEN(logic); i++) {
         const struct field_path list = {p, logic[i], NULL, 0};
         int k = 0;
-        EACH(branch, json_get(s, logic[i]))
-        check_each(branch, false, PATH_INDEX(&list, k++), e);
+        EACH (branch, json_get(s, logic[i]))
+            check_each(branch, false, PATH_INDEX(&list, k++), e);
     }
     if (json_get(s, "not"))
         check_each(json_get(s, "not"), false, PATH_CHILD(p, "not"), e);
 }
 
-/* With a status subresource status is judged by itself, so nothing at the root may speak of both. */
+/* With a status subresource status is judged by itself, so nothing at the root may speak of both.
+ */
 static void check_root(const cJSON *s, const struct field_path *p, struct field_errors *e)
 {
-    static const char allowed[] = "description,type,format,title,maximum,exclusiveMaximum,minimum,exclusiveMinimum,maxLength,"
-                                  "minLength,pattern,maxItems,minItems,uniqueItems,multipleOf,required,items,properties,"
-                                  "externalDocs,example," PRESERVE ",x-kubernetes-validations";
-    EACH(m, s)
+    static const char allowed[] =
+        "description,type,format,title,maximum,exclusiveMaximum,minimum,exclusiveMinimum,maxLength,"
+        "minLength,pattern,maxItems,minItems,uniqueItems,multipleOf,required,items,properties,"
+        "externalDocs,example," PRESERVE ",x-kubernetes-validations";
+    EACH (m, s)
         if (nonempty_member(s, m->string) && !one_of(m->string, allowed)) {
             field_invalid(e, p, s,
                           "only [Description Type Format Title Maximum ExclusiveMaximum Minimum "
@@ -389,7 +426,8 @@ static void check_root(const cJSON *s, const struct field_path *p, struct field_
         }
 }
 
-void validate_structural_schema(const cJSON *schema, bool status, bool unchanged, const struct field_path *p, struct field_errors *e)
+void validate_structural_schema(const cJSON *schema, bool status, bool unchanged,
+                                const struct field_path *p, struct field_errors *e)
 {
     size_t before = e->count;
     if (status)

@@ -4,5 +4,7 @@
 #include <stdbool.h>
 #include "apiserver/schema/field_errors.h"
 
-/* status: the version has a status subresource. unchanged: it was accepted before. p: where the schema stands. */
-void validate_structural_schema(const cJSON *schema, bool status, bool unchanged, const struct field_path *p, struct field_errors *e);
+/* status: the version has a status subresource. unchanged: it was accepted before. p: where the
+ * schema stands. */
+void validate_structural_schema(const cJSON *schema, bool status, bool unchanged,
+                                const struct field_path *p, struct field_errors *e);

@@ -18,8 +18,7 @@
 static void check_columns(const cJSON *columns, const struct field_path *p, struct field_errors *e)
 {
     int i = 0;
-    EACH(c, columns)
-    {
+    EACH (c, columns) {
         const struct field_path at = {p, NULL, NULL, i++};
         const char *type = text_of(c, "type"), *path = text_of(c, "jsonPath");
         if (!*text_of(c, "name"))
@@ -33,7 +32,8 @@ static void check_columns(const cJSON *columns, const struct field_path *p, stru
         if (!*path)
             field_required(e, PATH_CHILD(&at, "JSONPath"), "");
         else if (*path != '.')
-            field_invalid_str(e, PATH_CHILD(&at, "JSONPath"), path, "must be a simple json path starting with .");
+            field_invalid_str(e, PATH_CHILD(&at, "JSONPath"), path,
+                              "must be a simple json path starting with .");
     }
 }
 
@@ -64,21 +64,21 @@ static const cJSON *field_schema(const cJSON *schema, const char *path)
     while (schema && *path == '.') {
         size_t n = strcspn(++path, ".[");
         cleanup_free char *name = mem_strndup(path, n);
-        const cJSON *own = json_get(json_get(schema, "properties"), name), *more = json_get(schema, "additionalProperties");
+        const cJSON *own = json_get(json_get(schema, "properties"), name),
+                    *more = json_get(schema, "additionalProperties");
         schema = own ? own : cJSON_IsObject(more) ? more : NULL;
         path += n;
     }
     return *path ? NULL : schema;
 }
 
-static void check_selectable_fields(const cJSON *fields, const cJSON *schema, const struct field_path *p,
-                                    struct field_errors *e)
+static void check_selectable_fields(const cJSON *fields, const cJSON *schema,
+                                    const struct field_path *p, struct field_errors *e)
 {
     enum { FIELDS_MAX = 8 };
     cleanup_strmap struct strmap seen = {0};
     int i = 0, count = 0;
-    EACH(f, fields)
-    {
+    EACH (f, fields) {
         const char *path = text_of(f, "jsonPath");
         const cJSON *found = *path == '.' ? field_schema(schema, path) : NULL;
         const struct field_path item = {p, NULL, NULL, i++}, at = {&item, "jsonPath", NULL, 0};
@@ -94,20 +94,21 @@ static void check_selectable_fields(const cJSON *fields, const cJSON *schema, co
         else if (!strncmp(path, ".metadata", 9) && (!path[9] || path[9] == '.'))
             field_invalid_str(e, &at, path, "must not point to fields in metadata");
         else if (!one_of(text_of(found, "type"), "string,boolean,integer"))
-            field_invalid_str(e, &at, path,
-                              "must point to a field of type string, boolean or integer. Enum string fields and strings "
-                              "with formats are allowed.");
+            field_invalid_str(
+                e, &at, path,
+                "must point to a field of type string, boolean or integer. Enum string fields and strings "
+                "with formats are allowed.");
     }
     if (count > FIELDS_MAX)
         field_too_many(e, p, count, FIELDS_MAX);
 }
 
-/* Kubernetes speaks of a schema that all versions have in common as spec.validation, and judges it once. */
+/* Kubernetes speaks of a schema that all versions have in common as spec.validation, and judges it
+ * once. */
 static bool have_one_schema(const cJSON *versions)
 {
     const cJSON *first = json_path(versions->child, "schema.openAPIV3Schema");
-    EACH(v, versions)
-    {
+    EACH (v, versions) {
         const cJSON *schema = json_path(v, "schema.openAPIV3Schema");
         if (!schema || !json_equal(schema, first))
             return false;
@@ -116,22 +117,27 @@ static bool have_one_schema(const cJSON *versions)
 }
 
 /* old: the versions before, or NULL. */
-static void check_version(const cJSON *v, const cJSON *old, bool one_schema, const struct field_path *p, struct field_errors *e)
+static void check_version(const cJSON *v, const cJSON *old, bool one_schema,
+                          const struct field_path *p, struct field_errors *e)
 {
     const cJSON *root = json_path(v, "schema.openAPIV3Schema"),
                 *scale = json_path(v, "subresources.scale");
-    const struct field_path own = {p, "schema", NULL, 0}, common = {SPEC, "validation", NULL, 0}, sub = {p, "subresources", NULL, 0};
+    const struct field_path own = {p, "schema", NULL, 0}, common = {SPEC, "validation", NULL, 0},
+                            sub = {p, "subresources", NULL, 0};
     const struct field_path *schema = one_schema ? &common : &own;
     bool unchanged = false;
-    EACH(before, old)
-    unchanged |= !strcmp(text_of(before, "name"), text_of(v, "name")) && json_equal(json_path(before, "schema.openAPIV3Schema"), root);
+    EACH (before, old)
+        unchanged |= !strcmp(text_of(before, "name"), text_of(v, "name")) &&
+                     json_equal(json_path(before, "schema.openAPIV3Schema"), root);
     check_name(text_of(v, "name"), name_dns1035_label, PATH_CHILD(p, "name"), e);
     if (!root)
         field_required(e, PATH_CHILD(schema, "openAPIV3Schema"), "");
     else if (!one_schema || !v->prev->next) /* the first */
-        validate_structural_schema(root, json_path(v, "subresources.status"), unchanged, PATH_CHILD(schema, "openAPIV3Schema"), e);
+        validate_structural_schema(root, json_path(v, "subresources.status"), unchanged,
+                                   PATH_CHILD(schema, "openAPIV3Schema"), e);
     if (json_get(v, "selectableFields"))
-        check_selectable_fields(json_get(v, "selectableFields"), root, PATH_CHILD(p, "selectableFields"), e);
+        check_selectable_fields(json_get(v, "selectableFields"), root,
+                                PATH_CHILD(p, "selectableFields"), e);
     check_columns(json_get(v, "additionalPrinterColumns"),
                   PATH_CHILD(p, "additionalPrinterColumns"), e);
     if (*text_of(v, "deprecationWarning") && !json_bool(v, "deprecated", false))
@@ -153,8 +159,7 @@ static void check_versions(const cJSON *versions, const cJSON *old, struct field
     const struct field_path list = {SPEC, "versions", NULL, 0};
     int i = 0, stored = 0;
     bool unique = true, one_schema = versions && versions->child && have_one_schema(versions);
-    EACH(v, versions)
-    {
+    EACH (v, versions) {
         for (const cJSON *before = versions->child; before != v; before = before->next)
             unique &= strcmp(text_of(before, "name"), text_of(v, "name")) != 0;
         stored += json_bool(v, "storage", false);
@@ -173,24 +178,27 @@ static void check_stored_versions(const cJSON *object, struct field_errors *e)
     const cJSON *versions = json_path(object, "spec.versions"),
                 *stored = json_path(object, "status.storedVersions"), *v;
     int i = 0;
-    EACH(s, stored)
-    {
+    EACH (s, stored) {
         const char *name = cJSON_IsString(s) ? s->valuestring : "";
-        cJSON_ArrayForEach(v, versions) if (!strcmp(text_of(v, "name"), name)) break;
+        cJSON_ArrayForEach (v, versions)
+            if (!strcmp(text_of(v, "name"), name))
+                break;
         if (!v)
-            field_invalid_str(e, PATH_INDEX(&list, i), name,
-                              "missing from spec.versions; %s was previously a storage version, and must remain in spec.versions "
-                              "until a storage migration ensures no data remains persisted in %s and removes %s from "
-                              "status.storedVersions", name, name, name);
+            field_invalid_str(
+                e, PATH_INDEX(&list, i), name,
+                "missing from spec.versions; %s was previously a storage version, and must remain in spec.versions "
+                "until a storage migration ensures no data remains persisted in %s and removes %s from "
+                "status.storedVersions",
+                name, name, name);
         i++;
     }
-    cJSON_ArrayForEach(v, versions)
-    {
+    cJSON_ArrayForEach (v, versions) {
         if (!json_bool(v, "storage", false))
             continue;
         const cJSON *s;
-        cJSON_ArrayForEach(s, stored) if (cJSON_IsString(s) &&
-                                          !strcmp(s->valuestring, text_of(v, "name"))) break;
+        cJSON_ArrayForEach (s, stored)
+            if (cJSON_IsString(s) && !strcmp(s->valuestring, text_of(v, "name")))
+                break;
         if (!s)
             field_invalid(e, &list, stored, "must have the storage version %s", text_of(v, "name"));
     }
@@ -214,13 +222,13 @@ static void check_names(const cJSON *names, struct field_errors *e)
                               "kind and listKind may not be the same");
     }
     int i = 0;
-    EACH(s, json_get(names, "shortNames"))
-    check_name(cJSON_IsString(s) ? s->valuestring : "", name_dns1035_label,
-               PATH_INDEX(&shorts, i++), e);
+    EACH (s, json_get(names, "shortNames"))
+        check_name(cJSON_IsString(s) ? s->valuestring : "", name_dns1035_label,
+                   PATH_INDEX(&shorts, i++), e);
     i = 0;
-    EACH(s, json_get(names, "categories"))
-    check_name(cJSON_IsString(s) ? s->valuestring : "", name_dns1035_label,
-               PATH_INDEX(&categories, i++), e);
+    EACH (s, json_get(names, "categories"))
+        check_name(cJSON_IsString(s) ? s->valuestring : "", name_dns1035_label,
+                   PATH_INDEX(&categories, i++), e);
 }
 
 static void check_approval(const cJSON *object, const char *group, struct field_errors *e)
@@ -243,7 +251,8 @@ static void check_approval(const cJSON *object, const char *group, struct field_
 /* The paths are those of the first version of this API, as Kubernetes tells them. */
 static void check_conversion(const cJSON *conversion, bool established, struct field_errors *e)
 {
-    const struct field_path at = {SPEC, "conversion", NULL, 0}, client = {&at, "webhookClientConfig", NULL, 0},
+    const struct field_path at = {SPEC, "conversion", NULL, 0},
+                            client = {&at, "webhookClientConfig", NULL, 0},
                             versions = {&at, "conversionReviewVersions", NULL, 0};
     const char *strategy = text_of(conversion, "strategy");
     const cJSON *webhook = json_get(conversion, "webhook"),

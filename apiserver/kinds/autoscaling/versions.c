@@ -185,15 +185,13 @@ static void add_metrics_v1(cJSON *o, const cJSON *stored)
 {
     cleanup_json cJSON *others = cJSON_CreateArray(), *current = cJSON_CreateArray();
     const cJSON *m, *first = NULL, *last = NULL, *v;
-    cJSON_ArrayForEach(m, json_path(stored, "spec.metrics"))
-    {
+    cJSON_ArrayForEach (m, json_path(stored, "spec.metrics")) {
         if ((v = cpu_percentage(m, "resource.target.averageUtilization")))
             first = first ? first : v;
         else
             cJSON_AddItemToArray(others, rename_metric(m, wanted_names, true));
     }
-    cJSON_ArrayForEach(m, json_path(stored, "status.currentMetrics"))
-    {
+    cJSON_ArrayForEach (m, json_path(stored, "status.currentMetrics")) {
         if ((v = cpu_percentage(m, "resource.current.averageUtilization")))
             last = v;
         cJSON_AddItemToArray(current, rename_metric(m, current_names, true));
@@ -233,8 +231,7 @@ static cJSON *take_metrics(cJSON *o, const char *annotation, const struct source
     if (!cJSON_IsArray(list))
         return NULL;
     cJSON *out = cJSON_CreateArray();
-    cJSON_ArrayForEach(m, list)
-    {
+    cJSON_ArrayForEach (m, list) {
         cJSON *renamed = rename_metric(m, names, false);
         if (names == wanted_names)
             set_target_type(renamed);

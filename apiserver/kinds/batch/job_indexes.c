@@ -22,15 +22,17 @@ static char *read_interval(char *part, int64_t completions, struct interval *out
     cleanup_free char *whole = mem_strdup(part);
     char *rest = part, *first = strsep(&rest, "-"), *last = strsep(&rest, "-");
     if (rest)
-        return mem_printf("the fragment \"%s\" violates the requirement that an index interval can have at most two parts separated by '-'",
-                          whole);
+        return mem_printf(
+            "the fragment \"%s\" violates the requirement that an index interval can have at most two parts separated by '-'",
+            whole);
     *out = (struct interval){0, 0};
     char *fault = read_index(first, completions, &out->first);
     out->last = out->first;
     if (!fault && last)
         fault = read_index(last, completions, &out->last);
     if (!fault && last && out->first >= out->last)
-        fault = mem_printf("non-increasing order, previous: %lld, current: %lld", (long long)out->first, (long long)out->last);
+        fault = mem_printf("non-increasing order, previous: %lld, current: %lld",
+                           (long long)out->first, (long long)out->last);
     return fault;
 }
 
@@ -43,7 +45,8 @@ char *index_list_fault(const char *text, int64_t completions, int64_t *total)
         struct interval i = {0, 0};
         char *fault = read_interval(part, completions, &i);
         if (!fault && i.first <= before)
-            fault = mem_printf("non-increasing order, previous: %lld, current: %lld", (long long)before, (long long)i.first);
+            fault = mem_printf("non-increasing order, previous: %lld, current: %lld",
+                               (long long)before, (long long)i.first);
         if (fault)
             return fault;
         before = i.last;

@@ -52,12 +52,15 @@ void check_exit_codes(const cJSON *codes, const struct field_path *p, struct fie
 
 void check_failure_rule(const cJSON *rule, const struct field_path *p, struct field_errors *e)
 {
-    const cJSON *codes = json_get(rule, "onExitCodes"), *conditions = json_get(rule, "onPodConditions");
+    const cJSON *codes = json_get(rule, "onExitCodes"),
+                *conditions = json_get(rule, "onPodConditions");
     bool has_conditions = conditions && conditions->child;
     if (codes && has_conditions)
-        field_invalid_bare(e, p, NULL, "specifying both OnExitCodes and OnPodConditions is not supported");
+        field_invalid_bare(e, p, NULL,
+                           "specifying both OnExitCodes and OnPodConditions is not supported");
     else if (!codes && !has_conditions)
-        field_invalid_bare(e, p, NULL, "specifying one of OnExitCodes and OnPodConditions is required");
+        field_invalid_bare(e, p, NULL,
+                           "specifying one of OnExitCodes and OnPodConditions is required");
 }
 
 static bool has_container(const cJSON *template, const char *name)
@@ -71,41 +74,53 @@ static bool has_container(const cJSON *template, const char *name)
 }
 
 /* What rules of failure say of the rest of the job. */
-static void check_failure_policy(const cJSON *spec, const struct field_path *p, struct field_errors *e)
+static void check_failure_policy(const cJSON *spec, const struct field_path *p,
+                                 struct field_errors *e)
 {
-    const struct field_path policy = {p, "podFailurePolicy", NULL, 0}, rules = {&policy, "rules", NULL, 0};
+    const struct field_path policy = {p, "podFailurePolicy", NULL, 0},
+                            rules = {&policy, "rules", NULL, 0};
     int i = 0;
     EACH (r, json_path(spec, "podFailurePolicy.rules")) {
-        const struct field_path at = {&rules, NULL, NULL, i++}, codes = {&at, "onExitCodes", NULL, 0};
+        const struct field_path at = {&rules, NULL, NULL, i++},
+                                codes = {&at, "onExitCodes", NULL, 0};
         const char *container = json_str(r, "onExitCodes.containerName");
         if (!strcmp(text_of(r, "action"), "FailIndex") && !json_get(spec, "backoffLimitPerIndex"))
-            field_invalid_str(e, PATH_CHILD(&at, "action"), "FailIndex", "requires the backoffLimitPerIndex to be set");
+            field_invalid_str(e, PATH_CHILD(&at, "action"), "FailIndex",
+                              "requires the backoffLimitPerIndex to be set");
         if (container && !has_container(json_get(spec, "template"), container))
-            field_invalid_str(e, PATH_CHILD(&codes, "containerName"), container,
-                              "must be one of the container or initContainer names in the pod template");
+            field_invalid_str(
+                e, PATH_CHILD(&codes, "containerName"), container,
+                "must be one of the container or initContainer names in the pod template");
     }
 }
 
-static void check_success_rule(const cJSON *rule, int64_t completions, const struct field_path *p, struct field_errors *e)
+static void check_success_rule(const cJSON *rule, int64_t completions, const struct field_path *p,
+                               struct field_errors *e)
 {
     const cJSON *count = json_get(rule, "succeededCount");
     const char *indexes = json_str(rule, "succeededIndexes");
     int64_t wanted = json_int(rule, "succeededCount", 0), total = 0;
     if (!count && !indexes)
-        field_required(e, p, "at least one of succeededCount or succeededIndexes must be specified");
+        field_required(e, p,
+                       "at least one of succeededCount or succeededIndexes must be specified");
     cleanup_free char *fault = indexes ? index_list_fault(indexes, completions, &total) : NULL;
     if (fault)
-        field_invalid_str(e, PATH_CHILD(p, "succeededIndexes"), indexes, "error parsing succeededIndexes: %s", fault);
+        field_invalid_str(e, PATH_CHILD(p, "succeededIndexes"), indexes,
+                          "error parsing succeededIndexes: %s", fault);
     if (wanted > completions)
-        field_invalid_int(e, PATH_CHILD(p, "succeededCount"), wanted,
-                          "must be less than or equal to %lld (the number of specified completions)", (long long)completions);
+        field_invalid_int(
+            e, PATH_CHILD(p, "succeededCount"), wanted,
+            "must be less than or equal to %lld (the number of specified completions)",
+            (long long)completions);
     if (indexes && wanted > total)
-        field_invalid_int(e, PATH_CHILD(p, "succeededCount"), wanted,
-                          "must be less than or equal to %lld (the number of indexes in the specified succeededIndexes field)",
-                          (long long)total);
+        field_invalid_int(
+            e, PATH_CHILD(p, "succeededCount"), wanted,
+            "must be less than or equal to %lld (the number of indexes in the specified succeededIndexes field)",
+            (long long)total);
 }
 
-static void check_success_policy(const cJSON *spec, const struct field_path *p, struct field_errors *e)
+static void check_success_policy(const cJSON *spec, const struct field_path *p,
+                                 struct field_errors *e)
 {
     const cJSON *policy = json_get(spec, "successPolicy");
     const struct field_path at = {p, "successPolicy", NULL, 0}, rules = {&at, "rules", NULL, 0};
@@ -119,28 +134,35 @@ static void check_success_policy(const cJSON *spec, const struct field_path *p, 
 
 /* --- numbers that go together --- */
 
-static void check_at_most(const cJSON *spec, const char *name, int64_t most, const char *when, const struct field_path *p,
-                          struct field_errors *e)
+static void check_at_most(const cJSON *spec, const char *name, int64_t most, const char *when,
+                          const struct field_path *p, struct field_errors *e)
 {
     int64_t n = json_int(spec, name, 0);
     if (n > most)
-        field_invalid_int(e, PATH_CHILD(p, name), n, "must be less than or equal to %lld%s", (long long)most, when);
+        field_invalid_int(e, PATH_CHILD(p, name), n, "must be less than or equal to %lld%s",
+                          (long long)most, when);
 }
 
 static void check_indexed(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
-    const cJSON *completions = json_get(spec, "completions"), *failed = json_get(spec, "maxFailedIndexes");
-    static const char of_many[] = " when completions are above 100000 and used with backoff limit per index";
+    const cJSON *completions = json_get(spec, "completions"),
+                *failed = json_get(spec, "maxFailedIndexes");
+    static const char of_many[] =
+        " when completions are above 100000 and used with backoff limit per index";
     if (!completions)
         field_required(e, PATH_CHILD(p, "completions"), "when completion mode is Indexed");
-    check_at_most(spec, "parallelism", INDEXED_PARALLELISM_MAX, " when completion mode is Indexed", p, e);
+    check_at_most(spec, "parallelism", INDEXED_PARALLELISM_MAX, " when completion mode is Indexed",
+                  p, e);
     if (completions && failed && json_number_int(failed) > json_number_int(completions))
-        field_invalid(e, PATH_CHILD(p, "maxFailedIndexes"), failed, "must be less than or equal to completions");
+        field_invalid(e, PATH_CHILD(p, "maxFailedIndexes"), failed,
+                      "must be less than or equal to completions");
     check_at_most(spec, "maxFailedIndexes", FAILED_INDEXES_MAX, "", p, e);
-    if (!json_get(spec, "backoffLimitPerIndex") || json_int(spec, "completions", 0) <= MANY_COMPLETIONS)
+    if (!json_get(spec, "backoffLimitPerIndex") ||
+        json_int(spec, "completions", 0) <= MANY_COMPLETIONS)
         return;
     if (!failed)
-        field_required(e, PATH_CHILD(p, "maxFailedIndexes"), "must be specified when completions is above 100000");
+        field_required(e, PATH_CHILD(p, "maxFailedIndexes"),
+                       "must be specified when completions is above 100000");
     check_at_most(spec, "parallelism", PARALLELISM_OF_MANY, of_many, p, e);
     check_at_most(spec, "maxFailedIndexes", FAILED_INDEXES_OF_MANY, of_many, p, e);
 }
@@ -150,13 +172,15 @@ static void check_not_indexed(const cJSON *spec, const struct field_path *p, str
     static const char *const needs_indexes[] = {"backoffLimitPerIndex", "maxFailedIndexes"};
     for (size_t i = 0; i < ARRAY_LEN(needs_indexes); i++)
         if (json_get(spec, needs_indexes[i]))
-            field_invalid(e, PATH_CHILD(p, needs_indexes[i]), json_get(spec, needs_indexes[i]), "requires indexed completion mode");
+            field_invalid(e, PATH_CHILD(p, needs_indexes[i]), json_get(spec, needs_indexes[i]),
+                          "requires indexed completion mode");
 }
 
 void check_managed_by(const cJSON *by, const struct field_path *p, struct field_errors *e)
 {
     const char *text = by->valuestring, *slash = strchr(text, '/');
-    static const char path_characters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/-._~%!$&'()*+,;=:";
+    static const char path_characters[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/-._~%!$&'()*+,;=:";
     cleanup_free char *host = slash ? mem_strndup(text, (size_t)(slash - text)) : NULL;
     const char *why = host && *host ? name_dns_subdomain(host) : NULL;
     if (!*text)
@@ -166,17 +190,21 @@ void check_managed_by(const cJSON *by, const struct field_path *p, struct field_
     else if (why)
         field_invalid_str(e, p, host, "%s", why);
     else if (slash[1 + strspn(slash + 1, path_characters)])
-        field_invalid_str(e, p, slash + 1, "Invalid path (regex used for validation is '[A-Za-z0-9/\\-._~%%!$&'()*+,;=:]+')");
+        field_invalid_str(
+            e, p, slash + 1,
+            "Invalid path (regex used for validation is '[A-Za-z0-9/\\-._~%%!$&'()*+,;=:]+')");
 }
 
 /* Of jobs and of what CronJobs make them of. */
 void check_job_spec(const cJSON *spec, const struct field_path *p, struct field_errors *e)
 {
     const struct field_path template = {p, "template", NULL, 0}, pod = {&template, "spec", NULL, 0};
-    const char *restart = text_of(json_path(spec, "template.spec"), "restartPolicy"), *replace = text_of(spec, "podReplacementPolicy");
+    const char *restart = text_of(json_path(spec, "template.spec"), "restartPolicy"),
+               *replace = text_of(spec, "podReplacementPolicy");
     bool has_policy = json_get(spec, "podFailurePolicy") != NULL;
     if (json_get(spec, "maxFailedIndexes") && !json_get(spec, "backoffLimitPerIndex"))
-        field_required(e, PATH_CHILD(p, "backoffLimitPerIndex"), "when maxFailedIndexes is specified");
+        field_required(e, PATH_CHILD(p, "backoffLimitPerIndex"),
+                       "when maxFailedIndexes is specified");
     if (is_indexed(spec))
         check_indexed(spec, p, e);
     else
@@ -186,9 +214,11 @@ void check_job_spec(const cJSON *spec, const struct field_path *p, struct field_
     if (has_policy && !strcmp(replace, "TerminatingOrFailed"))
         field_not_supported(e, PATH_CHILD(p, "podReplacementPolicy"), replace, "Failed");
     if (!*restart || !strcmp(restart, "Always"))
-        field_required(e, PATH_CHILD(&pod, "restartPolicy"), "valid values: \"OnFailure\", \"Never\"");
+        field_required(e, PATH_CHILD(&pod, "restartPolicy"),
+                       "valid values: \"OnFailure\", \"Never\"");
     else if (has_policy && strcmp(restart, "Never") != 0)
-        field_invalid_str(e, PATH_CHILD(&pod, "restartPolicy"), restart, "only \"Never\" is supported when podFailurePolicy is specified");
+        field_invalid_str(e, PATH_CHILD(&pod, "restartPolicy"), restart,
+                          "only \"Never\" is supported when podFailurePolicy is specified");
 }
 
 /* --- whose pods a job takes for its own --- */
@@ -196,13 +226,17 @@ void check_job_spec(const cJSON *spec, const struct field_path *p, struct field_
 /* Labels and selector that the server made are as it made them. */
 static void check_generated_selector(const cJSON *job, struct field_errors *e)
 {
-    const char *uid = json_str_or(job, "metadata.uid", ""), *name = json_str_or(job, "metadata.name", "");
+    const char *uid = json_str_or(job, "metadata.uid", ""),
+               *name = json_str_or(job, "metadata.name", "");
     const char *const labels[][2] = {{"controller-uid", uid},
                                      {"job-name", name},
                                      {"batch.kubernetes.io/controller-uid", uid},
                                      {"batch.kubernetes.io/job-name", name}};
-    const struct field_path template = {SPEC, "template", NULL, 0}, meta = {&template, "metadata", NULL, 0}, at = {&meta, "labels", NULL, 0};
-    const cJSON *have = json_path(job, "spec.template.metadata.labels"), *selector = json_path(job, "spec.selector");
+    const struct field_path template = {SPEC, "template", NULL, 0},
+                            meta = {&template, "metadata", NULL, 0},
+                            at = {&meta, "labels", NULL, 0};
+    const cJSON *have = json_path(job, "spec.template.metadata.labels"),
+                *selector = json_path(job, "spec.selector");
     cleanup_json cJSON *expected = cJSON_CreateObject();
     for (size_t i = 0; i < ARRAY_LEN(labels); i++) {
         const char *value = json_map_str(have, labels[i][0]);
@@ -221,8 +255,10 @@ static void check_generated_selector(const cJSON *job, struct field_errors *e)
 
 static void check_selector(const cJSON *job, struct field_errors *e)
 {
-    const cJSON *selector = json_path(job, "spec.selector"), *labels = json_path(job, "spec.template.metadata.labels");
-    const struct field_path template = {SPEC, "template", NULL, 0}, meta = {&template, "metadata", NULL, 0};
+    const cJSON *selector = json_path(job, "spec.selector"),
+                *labels = json_path(job, "spec.template.metadata.labels");
+    const struct field_path template = {SPEC, "template", NULL, 0},
+                            meta = {&template, "metadata", NULL, 0};
     if (!selector) {
         field_required(e, PATH_CHILD(SPEC, "selector"), "");
         return;
@@ -231,7 +267,8 @@ static void check_selector(const cJSON *job, struct field_errors *e)
         check_generated_selector(job, e);
     struct label_selector *s = label_selector_from_json(selector, NULL);
     if (s && !label_selector_matches(s, labels))
-        field_invalid(e, PATH_CHILD(&meta, "labels"), labels, "`selector` does not match template `labels`");
+        field_invalid(e, PATH_CHILD(&meta, "labels"), labels,
+                      "`selector` does not match template `labels`");
     label_selector_free(s);
 }
 
@@ -244,7 +281,8 @@ static void check_last_hostname(const cJSON *job, struct field_errors *e)
         return;
     cleanup_free char *host = mem_printf("%s-%lld", name, (long long)completions - 1);
     if (name_dns_label(host))
-        field_invalid_str(e, PATH_CHILD(PATH_ROOT("metadata"), "name"), name, "will not able to create pod with invalid DNS label: %s", host);
+        field_invalid_str(e, PATH_CHILD(PATH_ROOT("metadata"), "name"), name,
+                          "will not able to create pod with invalid DNS label: %s", host);
 }
 
 /* --- changes --- */
@@ -289,17 +327,23 @@ static void check_open_template(const cJSON *now, const cJSON *before, struct fi
 
 static void check_changes(const cJSON *job, const cJSON *old, struct field_errors *e)
 {
-    static const char *const fixed[] = {"selector", "completionMode", "podFailurePolicy", "backoffLimitPerIndex", "managedBy", "successPolicy"};
-    const cJSON *spec = json_get(job, "spec"), *before = json_get(old, "spec"), *completions = json_get(spec, "completions");
+    static const char *const fixed[] = {"selector",         "completionMode",
+                                        "podFailurePolicy", "backoffLimitPerIndex",
+                                        "managedBy",        "successPolicy"};
+    const cJSON *spec = json_get(job, "spec"), *before = json_get(old, "spec"),
+                *completions = json_get(spec, "completions");
     if (!is_indexed(spec))
         check_immutable(spec, before, "completions", SPEC, e);
-    else if (completions && !json_equal(completions, json_get(before, "completions")) && !json_equal(completions, json_get(spec, "parallelism")))
-        field_invalid(e, PATH_CHILD(SPEC, "completions"), completions, "can only be modified in tandem with spec.parallelism");
+    else if (completions && !json_equal(completions, json_get(before, "completions")) &&
+             !json_equal(completions, json_get(spec, "parallelism")))
+        field_invalid(e, PATH_CHILD(SPEC, "completions"), completions,
+                      "can only be modified in tandem with spec.parallelism");
     cleanup_json cJSON *meta = json_dup(json_path(spec, "template.metadata"));
     copy_field(meta, json_path(before, "template.metadata"), "labels");
     copy_field(meta, json_path(before, "template.metadata"), "annotations");
     if (template_is_open(old) && json_equal(meta, json_path(before, "template.metadata")))
-        check_open_template(json_path(spec, "template.spec"), json_path(before, "template.spec"), e);
+        check_open_template(json_path(spec, "template.spec"), json_path(before, "template.spec"),
+                            e);
     else
         check_immutable(spec, before, "template", SPEC, e);
     for (size_t i = 0; i < ARRAY_LEN(fixed); i++)

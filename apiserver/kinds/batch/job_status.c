@@ -60,8 +60,8 @@ static void refuse(const struct change *c, bool wrong, const char *field, const 
 static void check_conditions(const struct change *c)
 {
     const cJSON *s = c->status;
-    bool complete = is_true(s, "Complete"), failed = is_true(s, "Failed"), target = is_true(s, "FailureTarget"),
-         criteria = is_true(s, "SuccessCriteriaMet");
+    bool complete = is_true(s, "Complete"), failed = is_true(s, "Failed"),
+         target = is_true(s, "FailureTarget"), criteria = is_true(s, "SuccessCriteriaMet");
     refuse_conditions(c,
                       complete && failed &&
                           (condition_flipped(c, "Complete") || condition_flipped(c, "Failed")),
@@ -81,41 +81,55 @@ static void check_conditions(const struct change *c)
         complete && !criteria &&
             (condition_flipped(c, "Complete") || condition_flipped(c, "SuccessCriteriaMet")),
         "cannot set Complete=True condition without the SuccessCriteriaMet=true condition");
-    refuse_conditions(c, criteria && failed, "cannot set SuccessCriteriaMet=True and Failed=true conditions");
-    refuse_conditions(c, criteria && target, "cannot set SuccessCriteriaMet=True and FailureTarget=true conditions");
+    refuse_conditions(c, criteria && failed,
+                      "cannot set SuccessCriteriaMet=True and Failed=true conditions");
+    refuse_conditions(c, criteria && target,
+                      "cannot set SuccessCriteriaMet=True and FailureTarget=true conditions");
     static const char *const final[] = {"Failed", "Complete", "FailureTarget"};
     for (size_t i = 0; i < ARRAY_LEN(final); i++) {
-        cleanup_free char *why = mem_printf("cannot disable the terminal %s=True condition", final[i]);
+        cleanup_free char *why =
+            mem_printf("cannot disable the terminal %s=True condition", final[i]);
         refuse_conditions(c, is_true(c->old_status, final[i]) && !is_true(s, final[i]), why);
     }
-    refuse_conditions(c, is_true(c->old_status, "SuccessCriteriaMet") && !criteria, "cannot disable the SuccessCriteriaMet=True condition");
-    refuse_conditions(c, is_true(c->old_status, "Complete") && !is_true(c->old_status, "SuccessCriteriaMet") && criteria,
-                      "cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions");
+    refuse_conditions(c, is_true(c->old_status, "SuccessCriteriaMet") && !criteria,
+                      "cannot disable the SuccessCriteriaMet=True condition");
+    refuse_conditions(
+        c,
+        is_true(c->old_status, "Complete") && !is_true(c->old_status, "SuccessCriteriaMet") &&
+            criteria,
+        "cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions");
 }
 
 /* --- times --- */
 
 static void check_times(const struct change *c)
 {
-    const char *start = json_str(c->status, "startTime"), *end = json_str(c->status, "completionTime");
+    const char *start = json_str(c->status, "startTime"),
+               *end = json_str(c->status, "completionTime");
     bool complete = is_true(c->status, "Complete"), started = status_field_changed(c, "startTime"),
          ended = status_field_changed(c, "completionTime"),
          suspended = json_bool(c->job, "spec.suspend", false), finished = is_finished(c->status),
          resumes = is_true(c->old_status, "Suspended") &&
                    has_condition_status(c->status, "Suspended", "False");
     if (condition_flipped(c, "Complete") || ended) {
-        refuse(c, end && !complete, "completionTime", "cannot set completionTime when there is no Complete=True condition");
+        refuse(c, end && !complete, "completionTime",
+               "cannot set completionTime when there is no Complete=True condition");
         if (complete && !end)
-            field_required(c->e, PATH_CHILD(STATUS, "completionTime"), "completionTime is required for Complete jobs");
+            field_required(c->e, PATH_CHILD(STATUS, "completionTime"),
+                           "completionTime is required for Complete jobs");
     }
     /* Times of the API sort as text. */
-    refuse(c, (started || ended) && start && end && strcmp(end, start) < 0, "completionTime", "must be equal to or after `startTime`");
-    bool idle = suspended && json_path(c->job, "spec.completions") && json_int(c->job, "spec.completions", 0) == 0;
+    refuse(c, (started || ended) && start && end && strcmp(end, start) < 0, "completionTime",
+           "must be equal to or after `startTime`");
+    bool idle = suspended && json_path(c->job, "spec.completions") &&
+                json_int(c->job, "spec.completions", 0) == 0;
     if (finished && !start && !idle && (!is_finished(c->old_status) || started))
-        field_required(c->e, PATH_CHILD(STATUS, "startTime"), "startTime is required for finished job");
-    refuse(c, ended && end && json_get(c->old_status, "completionTime"), "completionTime", IMMUTABLE);
-    refuse(c, started && json_get(c->old_status, "startTime") && !suspended && !resumes, "startTime",
-           "field is immutable for unsuspended job once set");
+        field_required(c->e, PATH_CHILD(STATUS, "startTime"),
+                       "startTime is required for finished job");
+    refuse(c, ended && end && json_get(c->old_status, "completionTime"), "completionTime",
+           IMMUTABLE);
+    refuse(c, started && json_get(c->old_status, "startTime") && !suspended && !resumes,
+           "startTime", "field is immutable for unsuspended job once set");
 }
 
 /* --- numbers, pods and indexes --- */
@@ -125,11 +139,14 @@ static void check_counts(const struct change *c)
     const cJSON *s = c->status, *uncounted = json_get(s, "uncountedTerminatedPods");
     bool finished = is_finished(s), ends = finished != is_finished(c->old_status);
     int64_t active = json_int(s, "active", 0);
-    bool scales = !strcmp(json_str_or(c->job, "spec.completionMode", ""), "Indexed") &&
-                  json_equal(json_path(c->job, "spec.completions"), json_path(c->job, "spec.parallelism"));
+    bool scales =
+        !strcmp(json_str_or(c->job, "spec.completionMode", ""), "Indexed") &&
+        json_equal(json_path(c->job, "spec.completions"), json_path(c->job, "spec.parallelism"));
     refuse(c, finished && active > 0 && (ends || status_field_changed(c, "active")), "active",
            "active>0 is invalid for finished job");
-    bool waiting = cJSON_GetArraySize(json_get(uncounted, "succeeded")) + cJSON_GetArraySize(json_get(uncounted, "failed")) > 0;
+    bool waiting = cJSON_GetArraySize(json_get(uncounted, "succeeded")) +
+                       cJSON_GetArraySize(json_get(uncounted, "failed")) >
+                   0;
     refuse(c, finished && waiting && (ends || status_field_changed(c, "uncountedTerminatedPods")),
            "uncountedTerminatedPods", "must be empty for finished job");
     refuse(c,
@@ -140,9 +157,10 @@ static void check_counts(const struct change *c)
            json_int(s, "ready", 0) > active &&
                (status_field_changed(c, "ready") || status_field_changed(c, "active")),
            "ready", "cannot set more ready pods than active");
-    refuse(c, json_int(s, "failed", 0) < json_int(c->old_status, "failed", 0), "failed", "cannot decrease the failed counter");
-    refuse(c, !scales && json_int(s, "succeeded", 0) < json_int(c->old_status, "succeeded", 0), "succeeded",
-           "cannot decrease the succeeded counter");
+    refuse(c, json_int(s, "failed", 0) < json_int(c->old_status, "failed", 0), "failed",
+           "cannot decrease the failed counter");
+    refuse(c, !scales && json_int(s, "succeeded", 0) < json_int(c->old_status, "succeeded", 0),
+           "succeeded", "cannot decrease the succeeded counter");
 }
 
 static void check_uncounted(const struct change *c)
@@ -168,28 +186,37 @@ static void check_index_list(const struct change *c, const char *field)
     const char *text = json_str(c->status, field);
     int64_t total;
     cleanup_free char *fault =
-        text && json_path(c->job, "spec.completions") ? index_list_fault(text, json_int(c->job, "spec.completions", 0), &total) : NULL;
+        text && json_path(c->job, "spec.completions")
+            ? index_list_fault(text, json_int(c->job, "spec.completions", 0), &total)
+            : NULL;
     if (fault)
-        field_invalid_str(c->e, PATH_CHILD(STATUS, field), text, "error parsing %s: %s", field, fault);
+        field_invalid_str(c->e, PATH_CHILD(STATUS, field), text, "error parsing %s: %s", field,
+                          fault);
 }
 
 static void check_indexes(const struct change *c)
 {
-    const char *completed = json_str_or(c->status, "completedIndexes", ""), *failed = json_str(c->status, "failedIndexes");
+    const char *completed = json_str_or(c->status, "completedIndexes", ""),
+               *failed = json_str(c->status, "failedIndexes");
     bool limited = json_path(c->job, "spec.backoffLimitPerIndex") != NULL,
          new_completed = status_field_changed(c, "completedIndexes"),
          new_failed = status_field_changed(c, "failedIndexes");
     if (new_completed) {
         check_index_list(c, "completedIndexes");
-        refuse(c, *completed && strcmp(json_str_or(c->job, "spec.completionMode", ""), "Indexed") != 0, "completedIndexes",
+        refuse(c,
+               *completed && strcmp(json_str_or(c->job, "spec.completionMode", ""), "Indexed") != 0,
+               "completedIndexes",
                "cannot set non-empty completedIndexes when non-indexed completion mode");
     }
     if (new_failed && limited)
         check_index_list(c, "failedIndexes");
-    refuse(c, new_failed && failed && !limited, "failedIndexes", "cannot set non-null failedIndexes when backoffLimitPerIndex is null");
-    int64_t both = failed && (new_completed || new_failed) ? index_lists_overlap(completed, failed) : -1;
+    refuse(c, new_failed && failed && !limited, "failedIndexes",
+           "cannot set non-null failedIndexes when backoffLimitPerIndex is null");
+    int64_t both =
+        failed && (new_completed || new_failed) ? index_lists_overlap(completed, failed) : -1;
     if (both >= 0)
-        field_invalid_str(c->e, PATH_CHILD(STATUS, "failedIndexes"), failed, "failedIndexes and completedIndexes overlap at index: %lld",
+        field_invalid_str(c->e, PATH_CHILD(STATUS, "failedIndexes"), failed,
+                          "failedIndexes and completedIndexes overlap at index: %lld",
                           (long long)both);
 }
 

@@ -85,9 +85,9 @@ static bool holds_ip(const cJSON *service, const char *ip)
     const cJSON *i;
     if (!service || !service_needs_ip(service))
         return false;
-    cJSON_ArrayForEach(
-        i, json_path(service, "spec.clusterIPs")) if (cJSON_IsString(i) &&
-                                                      !strcmp(i->valuestring, ip)) return true;
+    cJSON_ArrayForEach (i, json_path(service, "spec.clusterIPs"))
+        if (cJSON_IsString(i) && !strcmp(i->valuestring, ip))
+            return true;
     return !strcmp(json_str_or(service, "spec.clusterIP", ""), ip);
 }
 
@@ -96,8 +96,9 @@ static bool holds_port(const cJSON *service, int64_t port)
     const cJSON *p;
     if (!service)
         return false;
-    cJSON_ArrayForEach(p, json_path(service, "spec.ports")) if (json_int(p, "nodePort", 0) ==
-                                                                port) return true;
+    cJSON_ArrayForEach (p, json_path(service, "spec.ports"))
+        if (json_int(p, "nodePort", 0) == port)
+            return true;
     return json_int(service, "spec.healthCheckNodePort", 0) == port;
 }
 
@@ -196,7 +197,7 @@ static int family_at(const cJSON *service, int i)
 {
     const cJSON *f = cJSON_GetArrayItem(json_path(service, "spec.ipFamilies"), i);
     return !strcmp(cJSON_IsString(f) ? f->valuestring : service_range_family(0), "IPv6") ? AF_INET6
-                                                                                       : AF_INET;
+                                                                                         : AF_INET;
 }
 
 static bool allocate_ips(cJSON *service, const cJSON *old, const struct service_pool *p,
@@ -204,8 +205,7 @@ static bool allocate_ips(cJSON *service, const cJSON *old, const struct service_
 {
     const cJSON *ip;
     if (old && service_needs_ip(old))
-        cJSON_ArrayForEach(ip, json_path(old, "spec.clusterIPs"))
-        {
+        cJSON_ArrayForEach (ip, json_path(old, "spec.clusterIPs")) {
             if (cJSON_IsString(ip) && !holds_ip(service, ip->valuestring))
                 release_ip(out, ip->valuestring);
         }
@@ -230,14 +230,11 @@ static bool allocate_ips(cJSON *service, const cJSON *old, const struct service_
 static int64_t twin_port(const cJSON *service, const cJSON *port)
 {
     const cJSON *p;
-    cJSON_ArrayForEach(
-        p, json_path(service,
-                     "spec.ports")) if (p != port &&
-                                        json_int(p, "port", 0) == json_int(port, "port", 0) &&
-                                        strcmp(json_str_or(p, "protocol", "TCP"),
-                                               json_str_or(port, "protocol", "TCP")) != 0 &&
-                                        json_int(p, "nodePort", 0)) return json_int(p, "nodePort",
-                                                                                    0);
+    cJSON_ArrayForEach (p, json_path(service, "spec.ports"))
+        if (p != port && json_int(p, "port", 0) == json_int(port, "port", 0) &&
+            strcmp(json_str_or(p, "protocol", "TCP"), json_str_or(port, "protocol", "TCP")) != 0 &&
+            json_int(p, "nodePort", 0))
+            return json_int(p, "nodePort", 0);
     return 0;
 }
 
@@ -258,8 +255,7 @@ static bool allocate_ports(cJSON *service, const cJSON *old, const struct servic
     bool needs = service_needs_node_ports(service);
     cJSON *entry;
     int index = 0;
-    cJSON_ArrayForEach(entry, json_path(service, "spec.ports"))
-    {
+    cJSON_ArrayForEach (entry, json_path(service, "spec.ports")) {
         int64_t port = json_int(entry, "nodePort", 0);
         if (!port && needs)
             port = twin_port(service, entry);
@@ -283,8 +279,7 @@ static bool allocate_ports(cJSON *service, const cJSON *old, const struct servic
     if (!old)
         return true;
     const cJSON *q;
-    cJSON_ArrayForEach(q, json_path(old, "spec.ports"))
-    {
+    cJSON_ArrayForEach (q, json_path(old, "spec.ports")) {
         int64_t port = json_int(q, "nodePort", 0);
         if (port && !holds_port(service, port))
             change_port(out, port, true);
@@ -301,8 +296,7 @@ static bool asks_beyond(const cJSON *service, const cJSON *old, const struct ser
     const cJSON *ip;
     if (!service_needs_ip(service) || service_headless(service))
         return false;
-    cJSON_ArrayForEach(ip, json_path(service, "spec.clusterIPs"))
-    {
+    cJSON_ArrayForEach (ip, json_path(service, "spec.clusterIPs")) {
         cleanup_free char *why = cJSON_IsString(ip) && !holds_ip(old, ip->valuestring)
                                      ? service_pool_refuses_ip(p, ip->valuestring)
                                      : NULL;
@@ -338,16 +332,14 @@ bool service_explain_taken(struct storage *storage, const cJSON *asked, const cJ
     if (service_needs_ip(asked) && !service_headless(asked)) {
         chooses |= cJSON_GetArraySize(ips) <
                    (cJSON_GetArraySize(json_path(asked, "spec.ipFamilies")) > 1 ? 2 : 1);
-        cJSON_ArrayForEach(item, ips)
-        {
+        cJSON_ArrayForEach (item, ips) {
             if (cJSON_IsString(item) && !holds_ip(old, item->valuestring) &&
                 service_pool_has_taken(&pool, item->valuestring))
                 return ip_error(asked, item->valuestring, "provided IP is already allocated", err);
         }
     }
     int index = 0;
-    cJSON_ArrayForEach(item, json_path(asked, "spec.ports"))
-    {
+    cJSON_ArrayForEach (item, json_path(asked, "spec.ports")) {
         int64_t port = json_int(item, "nodePort", 0);
         chooses |= !port && service_needs_node_ports(asked);
         if (port && !holds_port(old, port) && pool.ports[port & 0xffff])
@@ -400,13 +392,11 @@ void service_release(const cJSON *service, struct claims *out)
 {
     const cJSON *item;
     if (service_needs_ip(service))
-        cJSON_ArrayForEach(item, json_path(service, "spec.clusterIPs"))
-        {
+        cJSON_ArrayForEach (item, json_path(service, "spec.clusterIPs")) {
             if (cJSON_IsString(item))
                 release_ip(out, item->valuestring);
         }
-    cJSON_ArrayForEach(item, json_path(service, "spec.ports"))
-    {
+    cJSON_ArrayForEach (item, json_path(service, "spec.ports")) {
         if (json_int(item, "nodePort", 0))
             change_port(out, json_int(item, "nodePort", 0), true);
     }

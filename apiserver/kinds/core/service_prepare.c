@@ -58,14 +58,13 @@ static bool same_node_ports(const cJSON *a, const cJSON *b)
 {
     /* Every port that the new one names must have been the old one's. */
     const cJSON *p, *q;
-    cJSON_ArrayForEach(p, json_path(a, "spec.ports"))
-    {
+    cJSON_ArrayForEach (p, json_path(a, "spec.ports")) {
         int64_t wanted = json_int(p, "nodePort", 0);
         if (!wanted)
             continue;
         bool found = false;
-        cJSON_ArrayForEach(q, json_path(b, "spec.ports")) found |=
-            json_int(q, "nodePort", 0) == wanted;
+        cJSON_ArrayForEach (q, json_path(b, "spec.ports"))
+            found |= json_int(q, "nodePort", 0) == wanted;
         if (!found)
             return false;
     }
@@ -86,7 +85,8 @@ static void drop_what_the_type_needs_no_more(cJSON *service, const cJSON *old)
     if (one_of(type_of(old), "NodePort,LoadBalancer") &&
         !one_of(type_of(service), "NodePort,LoadBalancer") && same_node_ports(service, old)) {
         cJSON *p;
-        cJSON_ArrayForEach(p, json_path(service, "spec.ports")) json_remove(p, "nodePort");
+        cJSON_ArrayForEach (p, json_path(service, "spec.ports"))
+            json_remove(p, "nodePort");
     }
     if (service_needs_health_port(old) && !service_needs_health_port(service) &&
         json_equal_at(service, old, "spec.healthCheckNodePort"))
@@ -106,15 +106,18 @@ static void drop_what_the_type_needs_no_more(cJSON *service, const cJSON *old)
 static const cJSON *find_port(const cJSON *service, const char *name)
 {
     const cJSON *p;
-    cJSON_ArrayForEach(p, json_path(service, "spec.ports")) if (!strcmp(json_str_or(p, "name", ""), name)) return p;
+    cJSON_ArrayForEach (p, json_path(service, "spec.ports"))
+        if (!strcmp(json_str_or(p, "name", ""), name))
+            return p;
     return NULL;
 }
 
 static bool node_port_used(const cJSON *service, int64_t port)
 {
     const cJSON *p;
-    cJSON_ArrayForEach(p, json_path(service, "spec.ports")) if (json_int(p, "nodePort", 0) ==
-                                                                port) return true;
+    cJSON_ArrayForEach (p, json_path(service, "spec.ports"))
+        if (json_int(p, "nodePort", 0) == port)
+            return true;
     return false;
 }
 
@@ -135,8 +138,7 @@ static void keep_allocated(cJSON *service, const cJSON *old)
     }
     if (service_needs_node_ports(service) && service_needs_node_ports(old)) {
         cJSON *p;
-        cJSON_ArrayForEach(p, json_path(service, "spec.ports"))
-        {
+        cJSON_ArrayForEach (p, json_path(service, "spec.ports")) {
             int64_t kept = json_int(find_port(old, json_str_or(p, "name", "")), "nodePort", 0);
             if (!json_int(p, "nodePort", 0) && kept && !node_port_used(service, kept))
                 json_set_int(p, "nodePort", kept);
@@ -237,8 +239,8 @@ static void set_families(cJSON *service, const cJSON *old)
     /* A headless Service without a selector may have both families on any cluster. */
     if ((bare || dual) && cJSON_GetArraySize(families) < 2 &&
         strcmp(json_str_or(service, "spec.ipFamilyPolicy", ""), "SingleStack") != 0)
-        cJSON_AddItemToArray(families,
-                             cJSON_CreateString(!strcmp(text_at(families, 0), "IPv6") ? "IPv4" : "IPv6"));
+        cJSON_AddItemToArray(
+            families, cJSON_CreateString(!strcmp(text_at(families, 0), "IPv6") ? "IPv4" : "IPv6"));
 }
 
 static bool configured(const char *family)
@@ -264,14 +266,15 @@ static bool check_families(const cJSON *service, const cJSON *old, struct error 
         field_invalid_str(&errors, policy_path, policy,
                           "this cluster is not configured for dual-stack services");
     if (!strcmp(policy, "SingleStack") && cJSON_GetArraySize(families) > 1)
-        field_invalid_str(&errors, policy_path, policy,
-                          "must be RequireDualStack or PreferDualStack when multiple 'ipFamilies' are specified");
+        field_invalid_str(
+            &errors, policy_path, policy,
+            "must be RequireDualStack or PreferDualStack when multiple 'ipFamilies' are specified");
     else if (!strcmp(policy, "SingleStack") && cJSON_GetArraySize(ips) > 1)
-        field_invalid_str(&errors, policy_path, policy,
-                          "must be RequireDualStack or PreferDualStack when multiple 'clusterIPs' are specified");
+        field_invalid_str(
+            &errors, policy_path, policy,
+            "must be RequireDualStack or PreferDualStack when multiple 'clusterIPs' are specified");
     int i = 0;
-    cJSON_ArrayForEach(f, families)
-    {
+    cJSON_ArrayForEach (f, families) {
         const char *family = cJSON_IsString(f) ? f->valuestring : "";
         const struct field_path *path = PATH_INDEX(PATH_CHILD(spec, "ipFamilies"), i);
         if ((!strcmp(family, "IPv4") || !strcmp(family, "IPv6")) && !bare && !configured(family))
@@ -285,14 +288,16 @@ static bool check_families(const cJSON *service, const cJSON *old, struct error 
         i++;
     }
     if (cJSON_GetArraySize(families) > 2)
-        field_invalid(&errors, PATH_CHILD(spec, "ipFamilies"), families, "may only hold up to 2 values");
+        field_invalid(&errors, PATH_CHILD(spec, "ipFamilies"), families,
+                      "may only hold up to 2 values");
     if (cJSON_GetArraySize(ips) > 2)
         field_invalid(&errors, PATH_CHILD(spec, "clusterIPs"), ips, "may only hold up to 2 values");
     const cJSON *before = json_path(old, "spec.ipFamilies");
-    if (old && service_needs_ip(old) && before && strcmp(text_at(before, 0), text_at(families, 0)) != 0 &&
+    if (old && service_needs_ip(old) && before &&
+        strcmp(text_at(before, 0), text_at(families, 0)) != 0 &&
         service_headless(old) == service_headless(service))
-        field_invalid(&errors, PATH_INDEX(PATH_CHILD(spec, "ipFamilies"), 0), cJSON_GetArrayItem(families, 0),
-                      "may not change once set");
+        field_invalid(&errors, PATH_INDEX(PATH_CHILD(spec, "ipFamilies"), 0),
+                      cJSON_GetArrayItem(families, 0), "may not change once set");
     return field_errors_check(&errors, "", "Service", json_str_or(service, "metadata.name", ""),
                               err);
 }

@@ -48,9 +48,9 @@ static bool read_ranges(const char *text, struct error **err)
 
 bool services_start(const struct api_config *config, struct error **err)
 {
-    if (!read_ranges(
-            config->service_cluster_ip_range ? config->service_cluster_ip_range : "10.96.0.0/16",
-            err))
+    if (!read_ranges(config->service_cluster_ip_range ? config->service_cluster_ip_range
+                                                      : "10.96.0.0/16",
+                     err))
         return false;
     const char *ports = config->service_node_port_range;
     if (!ports || !*ports)
@@ -130,8 +130,7 @@ static bool is_ready(const cJSON *service_cidr)
     const cJSON *c;
     if (json_path(service_cidr, "metadata.deletionTimestamp"))
         return false;
-    cJSON_ArrayForEach(c, json_path(service_cidr, "status.conditions"))
-    {
+    cJSON_ArrayForEach (c, json_path(service_cidr, "status.conditions")) {
         if (!strcmp(json_str_or(c, "type", ""), "Ready"))
             return !strcmp(json_str_or(c, "status", ""), "True");
     }
@@ -144,8 +143,7 @@ static void take_ranges(struct service_pool *p, const struct stored *s)
     if (!is_ready(o))
         return;
     const cJSON *text;
-    cJSON_ArrayForEach(text, json_path(o, "spec.cidrs"))
-    {
+    cJSON_ArrayForEach (text, json_path(o, "spec.cidrs")) {
         struct cidr cidr;
         if (cJSON_IsString(text) && cidr_parse(text->valuestring, &cidr, NULL))
             add_range(p, text->valuestring, &cidr);
@@ -168,7 +166,7 @@ static void take_ports(struct service_pool *p, const struct stored *s)
 {
     cleanup_json cJSON *service = json_parse(s->json, s->len, NULL);
     const cJSON *port;
-    cJSON_ArrayForEach(port, json_path(service, "spec.ports"))
+    cJSON_ArrayForEach (port, json_path(service, "spec.ports"))
         p->ports[json_int(port, "nodePort", 0) & 0xffff] = true;
     p->ports[json_int(service, "spec.healthCheckNodePort", 0) & 0xffff] = true;
 }

@@ -1,6 +1,7 @@
-/* Judges a history by what the store promises. The watchers' events together are taken as the store's history (each watcher is held
- * against all others), what clients were told is held against it; and apart from it each key is searched for an order of its
- * operations that is linearizable. */
+/* Judges a history by what the store promises. The watchers' events together are taken as the
+ * store's history (each watcher is held against all others), what clients were told is held against
+ * it; and apart from it each key is searched for an order of its operations that is linearizable.
+ */
 #pragma once
 #include "tests/chaos/store/history.h"
 

@@ -1,7 +1,9 @@
-/* What clients saw of the store: one record an operation, event or final value, kept as a line of JSON.
+/* What clients saw of the store: one record an operation, event or final value, kept as a line of
+ * JSON.
  *
- * Times are microseconds of CLOCK_MONOTONIC. Values written are numbers, each written once in a whole run, so that what is read
- * tells who wrote it; 0 means "no value" (the key is absent, or deleted). */
+ * Times are microseconds of CLOCK_MONOTONIC. Values written are numbers, each written once in a
+ * whole run, so that what is read tells who wrote it; 0 means "no value" (the key is absent, or
+ * deleted). */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,24 +12,30 @@
 #include "common/error.h"
 
 enum hist_kind {
-    HIST_PUT,       /* key := value, with lease */
-    HIST_GET,       /* linearizable: value, mod, version */
-    HIST_SGET,      /* serializable; on one connection (client, conn) to one member */
-    HIST_CAS,       /* key := value if its mod revision is `expect`; else (not `done`) what was found: seen, mod, version */
-    HIST_DELETE,    /* deleted, if `done` */
-    HIST_GRANT,     /* lease, ttl */
+    HIST_PUT,    /* key := value, with lease */
+    HIST_GET,    /* linearizable: value, mod, version */
+    HIST_SGET,   /* serializable; on one connection (client, conn) to one member */
+    HIST_CAS,    /* key := value if its mod revision is `expect`; else (not `done`) what was found:
+                    seen, mod, version */
+    HIST_DELETE, /* deleted, if `done` */
+    HIST_GRANT,  /* lease, ttl */
     HIST_KEEPALIVE, /* lease; ok: it was alive and has all of its ttl again */
     HIST_REVOKE,    /* lease */
     HIST_WATCH,     /* watcher `client` begins at revision rev */
     HIST_EVENT,     /* watcher `client` was told: at rev, key := value (0: deleted), version */
     HIST_COMPACTED, /* watcher `client` was told that its revisions are compacted */
-    HIST_UNTIL,     /* watcher `client` ends; it must have seen everything up to rev; not ok: it waited in vain */
-    HIST_FINAL,     /* afterwards `member` holds this key: value, mod, version, lease; as of rev */
-    HIST_END,       /* afterwards `member` holds nothing else; as of rev */
+    HIST_UNTIL, /* watcher `client` ends; it must have seen everything up to rev; not ok: it waited
+                   in vain */
+    HIST_FINAL, /* afterwards `member` holds this key: value, mod, version, lease; as of rev */
+    HIST_END,   /* afterwards `member` holds nothing else; as of rev */
     HIST_KINDS
 };
 
-enum hist_outcome { HIST_OK, HIST_FAIL /* certainly had no effect */, HIST_UNKNOWN /* had, will have or never has */ };
+enum hist_outcome {
+    HIST_OK,
+    HIST_FAIL /* certainly had no effect */,
+    HIST_UNKNOWN /* had, will have or never has */
+};
 
 struct hist_record {
     enum hist_kind kind;

@@ -55,9 +55,11 @@ struct conn {
 };
 void conn_open(struct conn *c, struct work *w);
 void conn_close(struct conn *c);
-/* POSTs. The answer's JSON (caller's) if it is 200, else NULL. A change is never sent on a connection that was used before: libcurl
- * would send it a second time if that turns out to be closed. */
-cJSON *conn_call(struct conn *c, int member, const char *path, const char *body, bool change, enum hist_outcome *outcome);
+/* POSTs. The answer's JSON (caller's) if it is 200, else NULL. A change is never sent on a
+ * connection that was used before: libcurl would send it a second time if that turns out to be
+ * closed. */
+cJSON *conn_call(struct conn *c, int member, const char *path, const char *body, bool change,
+                 enum hist_outcome *outcome);
 
 /* Threads. arg of each: struct worker. */
 struct worker {
@@ -71,4 +73,5 @@ void *work_client(void *arg);
 void *work_leases(void *arg);
 void *work_watch(void *arg);
 
-int64_t json_number(const cJSON *j, const char *path); /* a number or, as etcd writes it, a string */
+int64_t json_number(const cJSON *j,
+                    const char *path); /* a number or, as etcd writes it, a string */

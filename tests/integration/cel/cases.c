@@ -22,26 +22,35 @@ struct test {
 /* --- what the cases know of protobuf's messages --- */
 
 static const struct cel_type int_or_null = {.kind = CEL_KIND_INT, .name = "int", .nullable = true},
-                             string_or_null = {.kind = CEL_KIND_STRING, .name = "string", .nullable = true};
-static const struct cel_schema integer = {.type = &cel_int_type}, integer_or_null = {.type = &int_or_null},
+                             string_or_null = {
+                                 .kind = CEL_KIND_STRING, .name = "string", .nullable = true};
+static const struct cel_schema integer = {.type = &cel_int_type},
+                               integer_or_null = {.type = &int_or_null},
                                text_or_null = {.type = &string_or_null};
 static const struct cel_field fields_of_nested[] = {{"bb", "bb", &integer}};
 static const struct cel_schema nested_fields = {.field_count = 1, .fields = fields_of_nested};
-static const struct cel_type nested_type = {.kind = CEL_KIND_STRUCT, .name = "NestedMessage", .schema = &nested_fields},
-                             nested_list = {.kind = CEL_KIND_LIST, .name = "list", .param_count = 1, .params = {&nested_type}};
+static const struct cel_type nested_type = {.kind = CEL_KIND_STRUCT,
+                                            .name = "NestedMessage",
+                                            .schema = &nested_fields},
+                             nested_list = {.kind = CEL_KIND_LIST,
+                                            .name = "list",
+                                            .param_count = 1,
+                                            .params = {&nested_type}};
 static const struct cel_schema nested = {.type = &nested_list};
 static const struct cel_field fields_of_all[] = {{"repeated_nested_message", "", &nested},
                                                  {"single_int64", "", &integer},
                                                  {"single_int64_wrapper", "", &integer_or_null},
                                                  {"single_string_wrapper", "", &text_or_null}},
                               fields_of_required[] = {{"required_int32", "", &integer}};
-static const struct cel_schema all = {.field_count = ARRAY_LEN(fields_of_all), .fields = fields_of_all},
+static const struct cel_schema all = {.field_count = ARRAY_LEN(fields_of_all),
+                                      .fields = fields_of_all},
                                required = {.field_count = 1, .fields = fields_of_required};
 #define PROTO2 "cel.expr.conformance.proto2."
 #define PROTO3 "cel.expr.conformance.proto3."
-static const struct cel_type messages[] = {{.kind = CEL_KIND_STRUCT, .name = PROTO2 "TestAllTypes", .schema = &all},
-                                           {.kind = CEL_KIND_STRUCT, .name = PROTO3 "TestAllTypes", .schema = &all},
-                                           {.kind = CEL_KIND_STRUCT, .name = PROTO2 "TestRequired", .schema = &required}};
+static const struct cel_type messages[] = {
+    {.kind = CEL_KIND_STRUCT, .name = PROTO2 "TestAllTypes", .schema = &all},
+    {.kind = CEL_KIND_STRUCT, .name = PROTO3 "TestAllTypes", .schema = &all},
+    {.kind = CEL_KIND_STRUCT, .name = PROTO2 "TestRequired", .schema = &required}};
 static const struct {
     const char *name;
     int value; /* -1: null */
@@ -86,7 +95,8 @@ static const struct cel_type *read_type(struct arena *a, const cJSON *json)
     if (!strcmp(kind, "listType"))
         return cel_list_of(a, read_type(a, json_get(t, "elemType")));
     if (!strcmp(kind, "mapType"))
-        return cel_map_of(a, read_type(a, json_get(t, "keyType")), read_type(a, json_get(t, "valueType")));
+        return cel_map_of(a, read_type(a, json_get(t, "keyType")),
+                          read_type(a, json_get(t, "valueType")));
     if (!strcmp(kind, "abstractType"))
         return cel_optional_of(a, read_type(a, json_get(t, "parameterTypes")->child));
     if (!strcmp(kind, "type"))
@@ -136,11 +146,14 @@ static struct cel_value read_value(struct arena *a, const cJSON *json)
     }
     if (!strcmp(kind, "list")) {
         made = cel_new_list(a, 0);
-        cJSON_ArrayForEach(part, v) made = cel_list_with(a, made, read_value(a, part));
+        cJSON_ArrayForEach (part, v)
+            made = cel_list_with(a, made, read_value(a, part));
     }
     if (!strcmp(kind, "map")) {
         made = cel_new_map(a, 0);
-        cJSON_ArrayForEach(part, v) made = cel_map_with(a, made, read_value(a, part->child), read_value(a, part->child->next));
+        cJSON_ArrayForEach (part, v)
+            made =
+                cel_map_with(a, made, read_value(a, part->child), read_value(a, part->child->next));
     }
     return made;
 }
@@ -179,14 +192,17 @@ static bool is_same(struct arena *a, struct cel_value x, struct cel_value y)
     if (x.kind != y.kind)
         return false;
     if (x.kind != CEL_LIST && x.kind != CEL_MAP)
-        return cel_equal(a, x, y) || ((y.kind == CEL_STRING || y.kind == CEL_BYTES) && cel_equal(a, x, without_escapes(a, y)));
+        return cel_equal(a, x, y) || ((y.kind == CEL_STRING || y.kind == CEL_BYTES) &&
+                                      cel_equal(a, x, without_escapes(a, y)));
     uint32_t count = x.kind == CEL_LIST ? x.size : cel_map_count(a, x);
     if (count != (y.kind == CEL_LIST ? y.size : cel_map_count(a, y)))
         return false;
     for (uint32_t i = 0; i < count; i++) {
-        struct cel_entry e = x.kind == CEL_MAP ? cel_map_at(a, x, i) : (struct cel_entry){.value = cel_list_at(a, x, i)};
+        struct cel_entry e = x.kind == CEL_MAP ? cel_map_at(a, x, i)
+                                               : (struct cel_entry){.value = cel_list_at(a, x, i)};
         struct cel_value other = x.kind == CEL_LIST ? cel_list_at(a, y, i) : cel_null();
-        if ((x.kind == CEL_MAP && !cel_map_find(a, y, e.key, &other)) || !is_same(a, e.value, other))
+        if ((x.kind == CEL_MAP && !cel_map_find(a, y, e.key, &other)) ||
+            !is_same(a, e.value, other))
             return false;
     }
     return true;
@@ -194,7 +210,8 @@ static bool is_same(struct arena *a, struct cel_value x, struct cel_value y)
 
 /* --- a case --- */
 
-static void add_variable(struct test *t, const char *name, const struct cel_type *type, struct cel_value value)
+static void add_variable(struct test *t, const char *name, const struct cel_type *type,
+                         struct cel_value value)
 {
     uint32_t i = 0;
     while (i < t->count && strcmp(t->variables[i].name, name) != 0)
@@ -211,14 +228,18 @@ static void read_variables(struct test *t)
     const cJSON *v;
     for (size_t i = 0; i < ARRAY_LEN(constants); i++) {
         bool is_null = constants[i].value < 0;
-        add_variable(t, constants[i].name, is_null ? &cel_null_type : &cel_int_type, is_null ? cel_null() : cel_int(constants[i].value));
+        add_variable(t, constants[i].name, is_null ? &cel_null_type : &cel_int_type,
+                     is_null ? cel_null() : cel_int(constants[i].value));
     }
-    cJSON_ArrayForEach(v, json_get(t->json, "variables")) add_variable(t, v->string, read_type(&t->arena, v), (struct cel_value){0});
-    cJSON_ArrayForEach(v, json_get(t->json, "bindings")) add_variable(t, v->string, &cel_dyn_type, read_value(&t->arena, v));
+    cJSON_ArrayForEach (v, json_get(t->json, "variables"))
+        add_variable(t, v->string, read_type(&t->arena, v), (struct cel_value){0});
+    cJSON_ArrayForEach (v, json_get(t->json, "bindings"))
+        add_variable(t, v->string, &cel_dyn_type, read_value(&t->arena, v));
 }
 
 /* False with what was found instead. */
-static bool check_result(struct test *t, const struct cel_program *p, const struct error *err, struct buf *found)
+static bool check_result(struct test *t, const struct cel_program *p, const struct error *err,
+                         struct buf *found)
 {
     const cJSON *value = json_get(t->json, "value"), *type = json_get(t->json, "type");
     bool fails = cJSON_IsTrue(json_get(t->json, "error"));
@@ -236,7 +257,9 @@ static bool check_result(struct test *t, const struct cel_program *p, const stru
     struct cel_value v = cel_evaluate(p, &run);
     cel_add_value(&run.arena, found, v);
     buf_printf(found, " (%s)", cel_value_type(v)->name);
-    bool good = fails ? v.kind == CEL_ERROR : v.kind != CEL_ERROR && (!value || is_same(&run.arena, v, read_value(&t->arena, value)));
+    bool good = fails ? v.kind == CEL_ERROR
+                      : v.kind != CEL_ERROR &&
+                            (!value || is_same(&run.arena, v, read_value(&t->arena, value)));
     cel_run_clear(&run);
     return good;
 }
@@ -260,8 +283,9 @@ static bool run_test(const cJSON *json)
     bool good = check_result(&t, p, err, &found);
     if (!good) {
         cleanup_free char *wanted = json_text(json);
-        printf("%s/%s/%s: %s\n  found:  %s\n  wanted: %s\n", json_str(json, "file"), json_str(json, "section"), json_str(json, "name"),
-               expression, buf_str(&found), wanted);
+        printf("%s/%s/%s: %s\n  found:  %s\n  wanted: %s\n", json_str(json, "file"),
+               json_str(json, "section"), json_str(json, "name"), expression, buf_str(&found),
+               wanted);
     }
     cel_program_free(p);
     arena_free(&t.arena);

@@ -21,8 +21,7 @@ static const cJSON *find(const char *kind, const char *name)
     const cJSON *o;
     if (name && strchr(name, '/'))
         name = strchr(name, '/') + 1;
-    cJSON_ArrayForEach(o, objects)
-    {
+    cJSON_ArrayForEach (o, objects) {
         if (!strcmp(json_str_or(o, "kind", ""), kind) &&
             (!name || !strcmp(json_str_or(o, "metadata.name", ""), name)))
             return o;
@@ -85,8 +84,7 @@ int main(int argc, char **argv)
         mem_alloc((size_t)(cJSON_GetArraySize(objects) + 1) * sizeof(*ingresses));
     size_t count = 0;
     const cJSON *o;
-    cJSON_ArrayForEach(o, objects)
-    {
+    cJSON_ArrayForEach (o, objects) {
         cleanup_buf struct buf own = {0};
         cleanup_error struct error *why = NULL;
         if (strcmp(json_str_or(o, "kind", ""), "Ingress") != 0)

@@ -23,7 +23,8 @@ static void warn(void *ctx, const char *text)
 static struct api_user user = {.name = (char *)"jane"};
 static struct buf warnings;
 
-static struct admission_request request_of(enum admission_operation operation, const char *plural, cJSON *object)
+static struct admission_request request_of(enum admission_operation operation, const char *plural,
+                                           cJSON *object)
 {
     const struct resource *r = resource_find("", "v1", plural);
     return (struct admission_request){.operation = operation,
@@ -74,7 +75,9 @@ START_TEST(some_namespaces_stay)
         cleanup_error struct error *err = NULL;
         ck_assert_int_eq(admission_mutate(&a, &err), i);
         if (!i)
-            ck_assert_str_eq(error_message(err), "namespaces \"kube-system\" is forbidden: this namespace may not be deleted");
+            ck_assert_str_eq(
+                error_message(err),
+                "namespaces \"kube-system\" is forbidden: this namespace may not be deleted");
         admission_clear(&a);
     }
 }

@@ -1,4 +1,5 @@
-/* CustomResourceDefinitions: what real applications write is accepted, what Kubernetes refuses is refused in its words. */
+/* CustomResourceDefinitions: what real applications write is accepted, what Kubernetes refuses is
+ * refused in its words. */
 #include <check.h>
 #include <string.h>
 #include "apiserver/crd/custom.h"
@@ -32,24 +33,31 @@ static void check_errors(const struct field_errors *errors, const char *want)
     ck_assert_str_eq(buf_str(&b), want);
 }
 
-#define NO_FIELD_TYPE "s.properties[a].type: Required value: must not be empty for specified object fields"
+#define NO_FIELD_TYPE                                                                              \
+    "s.properties[a].type: Required value: must not be empty for specified object fields"
 static const struct {
     const char *property, *want;
 } properties[] = {
     /* as controller-gen writes quantities and ports */
-    {"{'anyOf':[{'type':'integer'},{'type':'string'}],'x-kubernetes-int-or-string':true,'pattern':'^[0-9]+$'}", ""},
-    {"{'allOf':[{'anyOf':[{'type':'integer'},{'type':'string'}]},{'pattern':'x'}],'x-kubernetes-int-or-string':true}", ""},
+    {"{'anyOf':[{'type':'integer'},{'type':'string'}],'x-kubernetes-int-or-string':true,'pattern':'^[0-9]+$'}",
+     ""},
+    {"{'allOf':[{'anyOf':[{'type':'integer'},{'type':'string'}]},{'pattern':'x'}],'x-kubernetes-int-or-string':true}",
+     ""},
     {"{'type':'string','x-kubernetes-int-or-string':true}", ""},
     {"{'anyOf':[{'type':'string'},{'type':'integer'}],'x-kubernetes-int-or-string':true}",
      "s.properties[a].anyOf[0].type: Forbidden: must be empty to be structural; "
      "s.properties[a].anyOf[1].type: Forbidden: must be empty to be structural"},
     {"{'type':'array','items':{'type':'object'},'x-kubernetes-preserve-unknown-fields':true}", ""},
     {"{'x-kubernetes-preserve-unknown-fields':true}", ""},
-    {"{'type':'object','x-kubernetes-embedded-resource':true,'x-kubernetes-preserve-unknown-fields':true}", ""},
-    {"{'type':'object','properties':{'b':{'type':'string'}},'oneOf':[{'required':['b']},{'properties':{'b':{'enum':['x']}}}]}", ""},
-    {"{'type':'array','x-kubernetes-list-type':'set','items':{'type':'string'},'default':['x']}", ""},
+    {"{'type':'object','x-kubernetes-embedded-resource':true,'x-kubernetes-preserve-unknown-fields':true}",
+     ""},
+    {"{'type':'object','properties':{'b':{'type':'string'}},'oneOf':[{'required':['b']},{'properties':{'b':{'enum':['x']}}}]}",
+     ""},
+    {"{'type':'array','x-kubernetes-list-type':'set','items':{'type':'string'},'default':['x']}",
+     ""},
     {"{}", NO_FIELD_TYPE},
-    {"{'type':'object','properties':{'b':{'type':'string'}},'anyOf':[{'properties':{'c':{'minLength':1}}}]}", ""},
+    {"{'type':'object','properties':{'b':{'type':'string'}},'anyOf':[{'properties':{'c':{'minLength':1}}}]}",
+     ""},
     {"{'type':'object','x-kubernetes-embedded-resource':true}",
      "s.properties[a].properties: Required value: must not be empty if x-kubernetes-embedded-resource is true without "
      "x-kubernetes-preserve-unknown-fields"},
@@ -64,7 +72,8 @@ static const struct {
 
 START_TEST(test_properties)
 {
-    cleanup_free char *text = mem_printf("{'type':'object','properties':{'a':%s}}", properties[_i].property);
+    cleanup_free char *text =
+        mem_printf("{'type':'object','properties':{'a':%s}}", properties[_i].property);
     cleanup_json cJSON *schema = parse(text);
     cleanup_field_errors struct field_errors errors = {0};
     validate_structural_schema(schema, false, false, PATH_ROOT("s"), &errors);
@@ -75,10 +84,12 @@ END_TEST
 /* What is judged below allOf, anyOf, oneOf and not at the root is declared outside of them. */
 START_TEST(test_declared)
 {
-    cleanup_json cJSON *schema = parse("{'type':'object','properties':{'a':{'type':'string'}},'not':{'required':['a'],'properties':{'b':{'enum':[1]}}}}");
+    cleanup_json cJSON *schema = parse(
+        "{'type':'object','properties':{'a':{'type':'string'}},'not':{'required':['a'],'properties':{'b':{'enum':[1]}}}}");
     cleanup_field_errors struct field_errors errors = {0};
     validate_structural_schema(schema, false, false, PATH_ROOT("s"), &errors);
-    check_errors(&errors, "s.properties[b]: Required value: because it is defined in s.not.properties[b]");
+    check_errors(&errors,
+                 "s.properties[b]: Required value: because it is defined in s.not.properties[b]");
 }
 END_TEST
 
@@ -127,10 +138,13 @@ static const struct {
     const char *fields, *want;
 } selectable[] = {
     {"[{'jsonPath':'.spec.color'},{'jsonPath':'.spec.n'}]", ""},
-    {"[{'jsonPath':'.spec.no'}]", "f[0].jsonPath: Invalid value: \".spec.no\": is an invalid path: does not refer to a valid field"},
-    {"[{'jsonPath':'.spec'}]", "f[0].jsonPath: Invalid value: \".spec\": must point to a field of type string, boolean or integer. "
-                               "Enum string fields and strings with formats are allowed."},
-    {"[{'jsonPath':'.spec.n'},{'jsonPath':'.spec.n'}]", "f[1].jsonPath: Duplicate value: \".spec.n\""},
+    {"[{'jsonPath':'.spec.no'}]",
+     "f[0].jsonPath: Invalid value: \".spec.no\": is an invalid path: does not refer to a valid field"},
+    {"[{'jsonPath':'.spec'}]",
+     "f[0].jsonPath: Invalid value: \".spec\": must point to a field of type string, boolean or integer. "
+     "Enum string fields and strings with formats are allowed."},
+    {"[{'jsonPath':'.spec.n'},{'jsonPath':'.spec.n'}]",
+     "f[1].jsonPath: Duplicate value: \".spec.n\""},
 };
 
 START_TEST(test_selectable_fields)
@@ -142,10 +156,12 @@ START_TEST(test_selectable_fields)
         selectable[_i].fields);
     cleanup_json cJSON *crd = parse(text);
     cleanup_field_errors struct field_errors errors = {0};
-    validate_object(resource_find_kind("apiextensions.k8s.io", "v1", "CustomResourceDefinition"), crd, NULL, "", &errors);
-    cleanup_free char *want = *selectable[_i].want
-                                  ? mem_printf("spec.versions[0].selectableFields%s", selectable[_i].want + 1)
-                                  : mem_strdup("");
+    validate_object(resource_find_kind("apiextensions.k8s.io", "v1", "CustomResourceDefinition"),
+                    crd, NULL, "", &errors);
+    cleanup_free char *want =
+        *selectable[_i].want
+            ? mem_printf("spec.versions[0].selectableFields%s", selectable[_i].want + 1)
+            : mem_strdup("");
     check_errors(&errors, want);
 }
 END_TEST

@@ -7,7 +7,11 @@
 
 START_TEST(test_truth)
 {
-    static const char *const yes[] = {"", "true", "True", "1", "yes", "t", "no"}, *const no[] = {NULL, "0", "false", "False", "FALSE"};
+    static const char *const yes[] = {"", "true", "True", "1", "yes", "t", "no"}, *const no[] = {
+                                                                                      NULL, "0",
+                                                                                      "false",
+                                                                                      "False",
+                                                                                      "FALSE"};
     for (size_t i = 0; i < ARRAY_LEN(yes); i++)
         ck_assert_msg(query_is_true(yes[i]), "%s", yes[i]);
     for (size_t i = 0; i < ARRAY_LEN(no); i++)

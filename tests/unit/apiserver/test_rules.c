@@ -1,10 +1,12 @@
-/* Objects that Kubernetes refuses, with its answers, and some that it takes: the files in refused/, which read
+/* Objects that Kubernetes refuses, with its answers, and some that it takes: the files in refused/,
+ * which read
  *
  *   apiVersion: apps/v1              of what follows
  *   ControllerRevision {revision: 1} an object, in YAML; its name and namespace are given
  *     was {revision: 2}              what it was before: this is an update
  *     status                         ... through this subresource
- *     revision: Invalid value: 1...  an answer each line, as a whole or up to "..."; none: it is taken */
+ *     revision: Invalid value: 1...  an answer each line, as a whole or up to "..."; none: it is
+ * taken */
 #include <check.h>
 #include <glob.h>
 #include <stdio.h>
@@ -59,7 +61,8 @@ static int judge(const struct sample *s)
     const struct schema_type *t = schema_find_api_version(s->version, s->kind);
     ck_assert_msg(t != NULL, "%s:%d: no %s", s->file, s->line, s->kind);
     const struct resource *r = resource_find_kind(t->group, t->version, t->name);
-    cleanup_json cJSON *o = object_of(s, t, s->object), *old = s->old ? object_of(s, t, s->old) : NULL;
+    cleanup_json cJSON *o = object_of(s, t, s->object),
+                       *old = s->old ? object_of(s, t, s->old) : NULL;
     cleanup_field_errors struct field_errors errors = {0};
     validate_object(r ? r : &(struct resource){.type = t}, o, old, s->sub ? s->sub : "", &errors);
     cleanup_free char *answers = mem_strdup(buf_str(&s->answers));
@@ -67,13 +70,15 @@ static int judge(const struct sample *s)
     bool same = true;
     cleanup_buf struct buf got = {0};
     for (size_t i = 0; i < errors.count; i++) {
-        cleanup_free char *answer = mem_printf("%s: %s", errors.items[i].field, errors.items[i].body);
+        cleanup_free char *answer =
+            mem_printf("%s: %s", errors.items[i].field, errors.items[i].body);
         same &= (want = strsep(&rest, "\n")) && is_as_wanted(answer, want);
         buf_printf(&got, "  %s\n", answer);
     }
     if (same && !rest)
         return 0;
-    fprintf(stderr, "%s:%d: %s %s\n%s", s->file, s->line, s->kind, s->object, got.len ? buf_str(&got) : "  taken\n");
+    fprintf(stderr, "%s:%d: %s %s\n%s", s->file, s->line, s->kind, s->object,
+            got.len ? buf_str(&got) : "  taken\n");
     return 1;
 }
 

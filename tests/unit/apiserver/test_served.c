@@ -1,4 +1,5 @@
-/* What is served while definitions come, change and go: nothing is freed that is in use, all is freed that is not. */
+/* What is served while definitions come, change and go: nothing is freed that is in use, all is
+ * freed that is not. */
 #include <check.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -126,7 +127,7 @@ START_TEST(a_definition_that_changes)
     for (int n = 2; n <= changes; n++) {
         for (size_t i = 0; i < ARRAY_LEN(readers); i++)
             if (n == changes && !done[i] && changes < 100 * CHANGES)
-                changes += CHANGES; /* this reader has not had its turn yet */
+                changes += CHANGES;                      /* this reader has not had its turn yet */
         struct custom *next = n % 100 ? build(n) : NULL; /* now and then it is deleted */
         most = n - atomic_load(&freed) > most ? n - atomic_load(&freed) : most;
         if (!next)

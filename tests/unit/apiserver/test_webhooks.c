@@ -1,4 +1,5 @@
-/* Webhooks of admission: whom a write concerns, what is asked, what answers mean; and calls to a server that misbehaves. */
+/* Webhooks of admission: whom a write concerns, what is asked, what answers mean; and calls to a
+ * server that misbehaves. */
 #include <check.h>
 #include <string.h>
 #include "apiserver/admission/builtin.h"
@@ -42,7 +43,8 @@ static cJSON *parsed(const char *text)
     return o;
 }
 
-static struct admission_request request_of(enum admission_operation operation, const struct resource *r, const char *ns,
+static struct admission_request request_of(enum admission_operation operation,
+                                           const struct resource *r, const char *ns,
                                            const char *sub, cJSON *object)
 {
     return (struct admission_request){.operation = operation,
@@ -62,7 +64,8 @@ static struct admission_request request_of(enum admission_operation operation, c
 
 static struct webhook_list *hooks_of(const char *webhook, bool mutating)
 {
-    cleanup_free char *text = mem_printf("[{\"metadata\":{\"name\":\"c\"},\"webhooks\":[%s]}]", webhook);
+    cleanup_free char *text =
+        mem_printf("[{\"metadata\":{\"name\":\"c\"},\"webhooks\":[%s]}]", webhook);
     return webhook_list_new(parsed(text), mutating);
 }
 
@@ -71,24 +74,38 @@ static const struct {
     enum admission_operation operation;
     const char *shown; /* the version in which it is seen; NULL: not at all */
 } rules[] = {
-#define RULE(operations, groups, versions, resources, more)                                                            \
-    "{\"operations\":[" operations "],\"apiGroups\":[" groups "],\"apiVersions\":[" versions "],\"resources\":[" resources "]" more "}"
-    {RULE("\"CREATE\"", "\"\"", "\"v1\"", "\"pods\"", ""), "", "v1", "pods", "d", "", ADMISSION_CREATE, "v1"},
-    {RULE("\"CREATE\"", "\"\"", "\"v1\"", "\"pods\"", ""), "", "v1", "pods", "d", "", ADMISSION_UPDATE, NULL},
-    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ""), "", "v1", "pods", "d", "", ADMISSION_CONNECT, "v1"},
-    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ""), "", "v1", "pods", "d", "exec", ADMISSION_CONNECT, NULL},
-    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*/*\"", ""), "", "v1", "pods", "d", "exec", ADMISSION_CONNECT, "v1"},
-    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*/exec\"", ""), "", "v1", "pods", "d", "exec", ADMISSION_CONNECT, "v1"},
-    {RULE("\"*\"", "\"\"", "\"*\"", "\"pods/*\"", ""), "", "v1", "pods", "d", "status", ADMISSION_UPDATE, "v1"},
-    {RULE("\"*\"", "\"\"", "\"*\"", "\"pods\"", ""), "", "v1", "pods", "d", "status", ADMISSION_UPDATE, NULL},
-    {RULE("\"*\"", "\"apps\"", "\"*\"", "\"pods\"", ""), "", "v1", "pods", "d", "", ADMISSION_UPDATE, NULL},
-    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ",\"scope\":\"Cluster\""), "", "v1", "pods", "d", "", ADMISSION_UPDATE, NULL},
-    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ",\"scope\":\"Cluster\""), "", "v1", "namespaces", "", "", ADMISSION_UPDATE, "v1"},
-    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ",\"scope\":\"Namespaced\""), "", "v1", "nodes", "", "", ADMISSION_UPDATE, NULL},
+#define RULE(operations, groups, versions, resources, more)                                        \
+    "{\"operations\":[" operations "],\"apiGroups\":[" groups "],\"apiVersions\":[" versions       \
+    "],\"resources\":[" resources "]" more "}"
+    {RULE("\"CREATE\"", "\"\"", "\"v1\"", "\"pods\"", ""), "", "v1", "pods", "d", "",
+     ADMISSION_CREATE, "v1"},
+    {RULE("\"CREATE\"", "\"\"", "\"v1\"", "\"pods\"", ""), "", "v1", "pods", "d", "",
+     ADMISSION_UPDATE, NULL},
+    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ""), "", "v1", "pods", "d", "", ADMISSION_CONNECT,
+     "v1"},
+    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ""), "", "v1", "pods", "d", "exec", ADMISSION_CONNECT,
+     NULL},
+    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*/*\"", ""), "", "v1", "pods", "d", "exec",
+     ADMISSION_CONNECT, "v1"},
+    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*/exec\"", ""), "", "v1", "pods", "d", "exec",
+     ADMISSION_CONNECT, "v1"},
+    {RULE("\"*\"", "\"\"", "\"*\"", "\"pods/*\"", ""), "", "v1", "pods", "d", "status",
+     ADMISSION_UPDATE, "v1"},
+    {RULE("\"*\"", "\"\"", "\"*\"", "\"pods\"", ""), "", "v1", "pods", "d", "status",
+     ADMISSION_UPDATE, NULL},
+    {RULE("\"*\"", "\"apps\"", "\"*\"", "\"pods\"", ""), "", "v1", "pods", "d", "",
+     ADMISSION_UPDATE, NULL},
+    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ",\"scope\":\"Cluster\""), "", "v1", "pods", "d", "",
+     ADMISSION_UPDATE, NULL},
+    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ",\"scope\":\"Cluster\""), "", "v1", "namespaces", "",
+     "", ADMISSION_UPDATE, "v1"},
+    {RULE("\"*\"", "\"*\"", "\"*\"", "\"*\"", ",\"scope\":\"Namespaced\""), "", "v1", "nodes", "",
+     "", ADMISSION_UPDATE, NULL},
     /* Another version of the same objects. */
-    {RULE("\"*\"", "\"autoscaling\"", "\"v1\"", "\"horizontalpodautoscalers\"", ""), "autoscaling", "v2",
-     "horizontalpodautoscalers", "d", "", ADMISSION_CREATE, "v1"},
-    {RULE("\"*\"", "\"events.k8s.io\"", "\"v1\"", "\"events\"", ""), "", "v1", "events", "d", "", ADMISSION_CREATE, "v1"},
+    {RULE("\"*\"", "\"autoscaling\"", "\"v1\"", "\"horizontalpodautoscalers\"", ""), "autoscaling",
+     "v2", "horizontalpodautoscalers", "d", "", ADMISSION_CREATE, "v1"},
+    {RULE("\"*\"", "\"events.k8s.io\"", "\"v1\"", "\"events\"", ""), "", "v1", "events", "d", "",
+     ADMISSION_CREATE, "v1"},
 };
 
 START_TEST(rules_choose)
@@ -96,9 +113,9 @@ START_TEST(rules_choose)
     cleanup_free char *text = mem_printf("{\"name\":\"h\",\"rules\":[%s]}", rules[_i].rules);
     struct webhook_list *l = hooks_of(text, false);
     cleanup_json cJSON *object = cJSON_CreateObject();
-    struct admission_request a =
-        request_of(rules[_i].operation, resource_find(rules[_i].group, rules[_i].version, rules[_i].plural), rules[_i].ns,
-                   rules[_i].sub, object);
+    struct admission_request a = request_of(
+        rules[_i].operation, resource_find(rules[_i].group, rules[_i].version, rules[_i].plural),
+        rules[_i].ns, rules[_i].sub, object);
     cleanup_resource_list const struct resource_list *served = resource_all();
     const struct resource *shown;
     ck_assert(webhook_matches(&l->items[0], &a, served, &shown, NULL));
@@ -115,8 +132,9 @@ START_TEST(exact_rules_take_no_other_version)
                                           "\"*\"", "\"autoscaling\"", "\"v1\"", "\"*\"", "") "]}",
                                       false);
     cleanup_json cJSON *object = cJSON_CreateObject();
-    struct admission_request a = request_of(
-        ADMISSION_CREATE, resource_find("autoscaling", "v2", "horizontalpodautoscalers"), "d", "", object);
+    struct admission_request a =
+        request_of(ADMISSION_CREATE, resource_find("autoscaling", "v2", "horizontalpodautoscalers"),
+                   "d", "", object);
     const struct resource *shown;
     ck_assert(webhook_matches(&l->items[0], &a, resource_builtin(), &shown, NULL));
     ck_assert_ptr_null(shown);
@@ -126,13 +144,15 @@ END_TEST
 
 START_TEST(selectors_choose)
 {
-    struct webhook_list *l =
-        hooks_of("{\"name\":\"h\",\"objectSelector\":{\"matchLabels\":{\"a\":\"b\"}},\"rules\":[" RULE(
-                     "\"*\"", "\"*\"", "\"*\"", "\"*/*\"", "") "]},"
-                 "{\"name\":\"n\",\"namespaceSelector\":{\"matchLabels\":{\"a\":\"b\"}},\"rules\":[" RULE(
-                     "\"*\"", "\"*\"", "\"*\"", "\"*\"", "") "]}",
-                 false);
-    cleanup_json cJSON *with = parsed("{\"metadata\":{\"labels\":{\"a\":\"b\"}}}"), *without = parsed("{\"metadata\":{}}");
+    struct webhook_list *l = hooks_of(
+        "{\"name\":\"h\",\"objectSelector\":{\"matchLabels\":{\"a\":\"b\"}},\"rules\":[" RULE(
+            "\"*\"", "\"*\"", "\"*\"", "\"*/*\"",
+            "") "]},"
+                "{\"name\":\"n\",\"namespaceSelector\":{\"matchLabels\":{\"a\":\"b\"}},\"rules\":[" RULE(
+                    "\"*\"", "\"*\"", "\"*\"", "\"*\"", "") "]}",
+        false);
+    cleanup_json cJSON *with = parsed("{\"metadata\":{\"labels\":{\"a\":\"b\"}}}"),
+                       *without = parsed("{\"metadata\":{}}");
     const struct resource *r = resource_find("", "v1", "namespaces"), *shown;
     struct admission_request a = request_of(ADMISSION_UPDATE, r, "", "", without);
     for (int i = 0; i < 2; i++) { /* a namespace's own labels count for it */
@@ -148,7 +168,8 @@ START_TEST(selectors_choose)
     ck_assert(webhook_matches(&l->items[0], &a, resource_builtin(), &shown, NULL));
     ck_assert_ptr_eq(shown, r);
     /* Options to connect have no labels. */
-    struct admission_request c = request_of(ADMISSION_CONNECT, resource_find("", "v1", "pods"), "d", "exec", without);
+    struct admission_request c =
+        request_of(ADMISSION_CONNECT, resource_find("", "v1", "pods"), "d", "exec", without);
     c.type = schema_find("", "v1", "PodExecOptions");
     ck_assert(webhook_matches(&l->items[0], &c, resource_builtin(), &shown, NULL));
     ck_assert_ptr_null(shown);
@@ -156,14 +177,17 @@ START_TEST(selectors_choose)
 }
 END_TEST
 
-#define REVIEW(response) "{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/v1\",\"response\":{" response "}}"
+#define REVIEW(response)                                                                           \
+    "{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/v1\",\"response\":{" response \
+    "}}"
 static const struct {
     bool mutating;
     int status;
     const char *body, *error; /* NULL: a good answer */
 } answers[] = {
     {false, 200, REVIEW("\"uid\":\"u\",\"allowed\":true"), NULL},
-    {false, 200, REVIEW("\"uid\":\"v\",\"allowed\":true"), "received invalid webhook response: expected response.uid=\"u\", got \"v\""},
+    {false, 200, REVIEW("\"uid\":\"v\",\"allowed\":true"),
+     "received invalid webhook response: expected response.uid=\"u\", got \"v\""},
     {false, 200, "{\"response\":{\"uid\":\"u\",\"allowed\":true}}",
      "received invalid webhook response: expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got /, Kind="},
     {false, 200, "{}", "received invalid webhook response: webhook response was absent"},
@@ -173,19 +197,26 @@ static const struct {
      "received invalid webhook response: webhook returned response.patch but not response.patchType"},
     {true, 200, REVIEW("\"uid\":\"u\",\"allowed\":true,\"patchType\":\"JSONPatch\""),
      "received invalid webhook response: webhook returned response.patchType but not response.patch"},
-    {true, 200, REVIEW("\"uid\":\"u\",\"allowed\":true,\"patchType\":\"JSONPatch\",\"patch\":\"W10=\""), NULL},
-    {true, 200, REVIEW("\"uid\":\"u\",\"allowed\":true,\"patchType\":\"Merge\",\"patch\":\"W10=\""), "unsupported patch type \"Merge\""},
-    {false, 503, "busy", "failed to call webhook: the server is currently unable to handle the request"},
-    {false, 500, "oh \"no\"", "failed to call webhook: an error on the server (\"oh \\\"no\\\"\") has prevented the request from succeeding"},
-    {false, 400, "{\"kind\":\"Status\",\"message\":\"no such thing\"}", "failed to call webhook: no such thing"},
-    {false, 200, "", "failed to call webhook: 0-length response with status code: 200 and content type: text/plain"},
+    {true, 200,
+     REVIEW("\"uid\":\"u\",\"allowed\":true,\"patchType\":\"JSONPatch\",\"patch\":\"W10=\""), NULL},
+    {true, 200, REVIEW("\"uid\":\"u\",\"allowed\":true,\"patchType\":\"Merge\",\"patch\":\"W10=\""),
+     "unsupported patch type \"Merge\""},
+    {false, 503, "busy",
+     "failed to call webhook: the server is currently unable to handle the request"},
+    {false, 500, "oh \"no\"",
+     "failed to call webhook: an error on the server (\"oh \\\"no\\\"\") has prevented the request from succeeding"},
+    {false, 400, "{\"kind\":\"Status\",\"message\":\"no such thing\"}",
+     "failed to call webhook: no such thing"},
+    {false, 200, "",
+     "failed to call webhook: 0-length response with status code: 200 and content type: text/plain"},
 };
 
 START_TEST(answers_are_judged)
 {
     struct webhook hook = {.name = "h", .version = "v1", .mutating = answers[_i].mutating};
     struct webhook_question q = {.hook = &hook, .uid = "u"};
-    struct outbound_call call = {.status = answers[_i].status, .content_type = mem_strdup("text/plain")};
+    struct outbound_call call = {.status = answers[_i].status,
+                                 .content_type = mem_strdup("text/plain")};
     buf_adds(&call.answer, answers[_i].body);
     cleanup_webhook_answer struct webhook_answer answer = {0};
     cleanup_error struct error *err = NULL;
@@ -205,9 +236,12 @@ START_TEST(refusals_are_told_in_kubernetes_words)
         int code;
     } said[] = {
         {"{}", "admission webhook \"h\" denied the request without explanation", "", 400},
-        {"{\"message\":\"no\",\"code\":200}", "admission webhook \"h\" denied the request: no", "", 400},
-        {"{\"reason\":\"Forbidden\",\"code\":403}", "admission webhook \"h\" denied the request: Forbidden", "Forbidden", 403},
-        {"{\"reason\":\"Tired\",\"message\":\"no\",\"code\":418}", "admission webhook \"h\" denied the request: no", "Tired", 418},
+        {"{\"message\":\"no\",\"code\":200}", "admission webhook \"h\" denied the request: no", "",
+         400},
+        {"{\"reason\":\"Forbidden\",\"code\":403}",
+         "admission webhook \"h\" denied the request: Forbidden", "Forbidden", 403},
+        {"{\"reason\":\"Tired\",\"message\":\"no\",\"code\":418}",
+         "admission webhook \"h\" denied the request: no", "Tired", 418},
     };
     const struct webhook hook = {.name = "h"};
     for (size_t i = 0; i < ARRAY_LEN(said); i++) {
@@ -225,22 +259,24 @@ END_TEST
 
 START_TEST(the_question)
 {
-    cleanup_json cJSON *object = parsed("{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"x\"}}");
+    cleanup_json cJSON *object =
+        parsed("{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"x\"}}");
     struct admission_request a =
         request_of(ADMISSION_CREATE, resource_find("", "v1", "configmaps"), "d", "", object);
     struct webhook hook = {.version = "v1"};
     struct webhook_question q = {.hook = &hook, .shown = a.r, .object = object, .uid = "u"};
     cleanup_buf struct buf b = {0};
     webhook_review_print(&q, &a, &b);
-    ck_assert_str_eq(buf_str(&b),
-                     "{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/v1\",\"request\":{\"uid\":\"u\","
-                     "\"kind\":{\"group\":\"\",\"version\":\"v1\",\"kind\":\"ConfigMap\"},"
-                     "\"resource\":{\"group\":\"\",\"version\":\"v1\",\"resource\":\"configmaps\"},"
-                     "\"requestKind\":{\"group\":\"\",\"version\":\"v1\",\"kind\":\"ConfigMap\"},"
-                     "\"requestResource\":{\"group\":\"\",\"version\":\"v1\",\"resource\":\"configmaps\"},"
-                     "\"name\":\"x\",\"namespace\":\"d\",\"operation\":\"CREATE\",\"userInfo\":{\"username\":\"jane\"},"
-                     "\"object\":{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"x\"}},"
-                     "\"oldObject\":null,\"dryRun\":false,\"options\":{}}}");
+    ck_assert_str_eq(
+        buf_str(&b),
+        "{\"kind\":\"AdmissionReview\",\"apiVersion\":\"admission.k8s.io/v1\",\"request\":{\"uid\":\"u\","
+        "\"kind\":{\"group\":\"\",\"version\":\"v1\",\"kind\":\"ConfigMap\"},"
+        "\"resource\":{\"group\":\"\",\"version\":\"v1\",\"resource\":\"configmaps\"},"
+        "\"requestKind\":{\"group\":\"\",\"version\":\"v1\",\"kind\":\"ConfigMap\"},"
+        "\"requestResource\":{\"group\":\"\",\"version\":\"v1\",\"resource\":\"configmaps\"},"
+        "\"name\":\"x\",\"namespace\":\"d\",\"operation\":\"CREATE\",\"userInfo\":{\"username\":\"jane\"},"
+        "\"object\":{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"x\"}},"
+        "\"oldObject\":null,\"dryRun\":false,\"options\":{}}}");
     admission_clear(&a);
 }
 END_TEST
@@ -259,21 +295,32 @@ static void serve(struct httpd_request *req, void *userdata)
     memset(much, ' ', sizeof much - 1);
     size_t len = 0;
     const char *body = httpd_body(req, &len);
-    httpd_reply(req, 200, "application/json", !strcmp(path, "/much") ? much : body, !strcmp(path, "/much") ? sizeof much - 1 : len);
+    httpd_reply(req, 200, "application/json", !strcmp(path, "/much") ? much : body,
+                !strcmp(path, "/much") ? sizeof much - 1 : len);
 }
 
 START_TEST(calls_beside_each_other)
 {
     struct httpd_request *_Atomic hanging = NULL;
-    struct httpd *server = httpd_start(
-        &(struct httpd_options){.address = "127.0.0.1:0", .threads = 1, .max_body = 1 << 20, .handler = serve, .userdata = &hanging}, NULL);
+    struct httpd *server = httpd_start(&(struct httpd_options){.address = "127.0.0.1:0",
+                                                               .threads = 1,
+                                                               .max_body = 1 << 20,
+                                                               .handler = serve,
+                                                               .userdata = &hanging},
+                                       NULL);
     ck_assert_ptr_nonnull(server);
     static const char *const paths[] = {"echo", "hang", "much", "echo"};
     struct outbound_call calls[5];
     char *urls[5];
     for (int i = 0; i < 5; i++) {
-        urls[i] = i < 4 ? mem_printf("http://127.0.0.1:%d/%s", httpd_port(server), paths[i]) : mem_strdup("http://127.0.0.1:1/none");
-        calls[i] = (struct outbound_call){.method = "POST", .url = urls[i], .body = "{}", .body_len = 2, .timeout_ms = i == 1 ? 300 : 20000, .answer_max = 50000};
+        urls[i] = i < 4 ? mem_printf("http://127.0.0.1:%d/%s", httpd_port(server), paths[i])
+                        : mem_strdup("http://127.0.0.1:1/none");
+        calls[i] = (struct outbound_call){.method = "POST",
+                                          .url = urls[i],
+                                          .body = "{}",
+                                          .body_len = 2,
+                                          .timeout_ms = i == 1 ? 300 : 20000,
+                                          .answer_max = 50000};
     }
     int64_t began = time_monotonic_ms();
     outbound_exchange(calls, 5);
@@ -282,9 +329,13 @@ START_TEST(calls_beside_each_other)
         ck_assert_msg(calls[i].status == 200, "%s", error_message(calls[i].error));
         ck_assert_str_eq(buf_str(&calls[i].answer), "{}");
     }
-    ck_assert_ptr_nonnull(strstr(error_message(calls[1].error), "/hang\": context deadline exceeded"));
-    ck_assert_ptr_nonnull(strstr(error_message(calls[2].error), "/much\": the answer is longer than 50000 bytes"));
-    ck_assert_str_eq(error_message(calls[4].error), "Post \"http://127.0.0.1:1/none\": dial tcp 127.0.0.1:1: connect: connection refused");
+    ck_assert_ptr_nonnull(
+        strstr(error_message(calls[1].error), "/hang\": context deadline exceeded"));
+    ck_assert_ptr_nonnull(
+        strstr(error_message(calls[2].error), "/much\": the answer is longer than 50000 bytes"));
+    ck_assert_str_eq(
+        error_message(calls[4].error),
+        "Post \"http://127.0.0.1:1/none\": dial tcp 127.0.0.1:1: connect: connection refused");
     for (int i = 0; i < 5; i++) {
         outbound_call_clear(&calls[i]);
         free(urls[i]);

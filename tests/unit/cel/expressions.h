@@ -36,6 +36,7 @@ static inline void check_expressions(const struct expression *cases, size_t coun
 {
     for (size_t i = 0; i < count; i++) {
         cleanup_free char *result = result_of(cases[i].text, self);
-        ck_assert_msg(!strcmp(result ? result : "", cases[i].result), "%s gives\n%s\nand not\n%s", cases[i].text, result, cases[i].result);
+        ck_assert_msg(!strcmp(result ? result : "", cases[i].result), "%s gives\n%s\nand not\n%s",
+                      cases[i].text, result, cases[i].result);
     }
 }

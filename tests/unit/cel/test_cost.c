@@ -5,9 +5,13 @@
 
 /* An object with a name of at most 20 characters, up to 10 ports, a list that is a set, a date and
  * a field whose name is no identifier. */
-static const struct cel_schema name = {.type = &cel_string_type, .max_size = 20}, port = {.type = &cel_int_type, .max_size = 1},
+static const struct cel_schema name = {.type = &cel_string_type, .max_size = 20},
+                               port = {.type = &cel_int_type, .max_size = 1},
                                ports = {.type = &cel_list_type, .items = &port, .max_size = 10},
-                               set = {.type = &cel_list_type, .items = &name, .max_size = 5, .list_kind = CEL_LIST_SET},
+                               set = {.type = &cel_list_type,
+                                      .items = &name,
+                                      .max_size = 5,
+                                      .list_kind = CEL_LIST_SET},
                                day = {.type = &cel_timestamp_type, .form = CEL_FORM_DATE};
 static const struct cel_field fields[] = {{"__namespace__", "namespace", &name},
                                           {"a__dash__b", "a-b", &name},
@@ -16,8 +20,10 @@ static const struct cel_field fields[] = {{"__namespace__", "namespace", &name},
                                           {"ports", "ports", &ports},
                                           {"set", "set", &set}};
 static const struct cel_schema object = {.field_count = ARRAY_LEN(fields), .fields = fields};
-static const struct cel_type object_type = {.kind = CEL_KIND_STRUCT, .name = "object", .schema = &object};
-static const struct cel_schema self = {.type = &object_type, .field_count = ARRAY_LEN(fields), .fields = fields};
+static const struct cel_type object_type = {
+    .kind = CEL_KIND_STRUCT, .name = "object", .schema = &object};
+static const struct cel_schema self = {
+    .type = &object_type, .field_count = ARRAY_LEN(fields), .fields = fields};
 static const struct cel_variable variable = {"self", &object_type};
 static const struct cel_env env = {.variables = &variable, .variable_count = 1};
 
@@ -46,14 +52,16 @@ START_TEST(estimates)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct cel_program *p = compile(cases[i].expression);
         struct cel_cost cost = cel_estimate(p, NULL);
-        ck_assert_msg(cost.min == cases[i].min && cost.max == cases[i].max, "%s: %llu to %llu", cases[i].expression,
-                      (unsigned long long)cost.min, (unsigned long long)cost.max);
+        ck_assert_msg(cost.min == cases[i].min && cost.max == cases[i].max, "%s: %llu to %llu",
+                      cases[i].expression, (unsigned long long)cost.min,
+                      (unsigned long long)cost.max);
         cel_program_free(p);
     }
 }
 END_TEST
 
-static struct cel_value run_on(struct cel_run *run, const char *expression, const cJSON *json, uint64_t limit)
+static struct cel_value run_on(struct cel_run *run, const char *expression, const cJSON *json,
+                               uint64_t limit)
 {
     struct cel_program *p = compile(expression);
     struct cel_value value = cel_from_json(&run->arena, json, &self);
@@ -88,9 +96,10 @@ START_TEST(declared_values)
 {
     static const char text[] = "{\"name\":\"x\",\"a-b\":\"y\",\"namespace\":\"z\",\"day\":\"2026-"
                                "05-01\",\"set\":[\"a\",\"b\"],\"unknown\":1,\"ports\":null}";
-    static const char *const good[] = {"self.a__dash__b == 'y' && self.namespace == 'z' && self.__namespace__ == 'z'",
-                                       "self.day.getMonth() == 4 && self.day < timestamp('2026-05-02T00:00:00Z')",
-                                       "self.set == ['b', 'a'] && self.set + ['b', 'c'] == ['a', 'b', 'c']", "!has(self.ports)"};
+    static const char *const good[] = {
+        "self.a__dash__b == 'y' && self.namespace == 'z' && self.__namespace__ == 'z'",
+        "self.day.getMonth() == 4 && self.day < timestamp('2026-05-02T00:00:00Z')",
+        "self.set == ['b', 'a'] && self.set + ['b', 'c'] == ['a', 'b', 'c']", "!has(self.ports)"};
     cleanup_json cJSON *json = json_parse(text, strlen(text), NULL);
     struct cel_run run = {0};
     for (size_t i = 0; i < ARRAY_LEN(good); i++)

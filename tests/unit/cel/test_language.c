@@ -1,9 +1,9 @@
 #include "tests/unit/cel/expressions.h"
 #include "tests/unit/suite.h"
 
-#define SELF                                                                                                                               \
-    "{\"name\":\"web\",\"replicas\":3,\"ratio\":0.5,\"labels\":{\"a/"                                                                      \
-    "b\":\"x\",\"c\":\"y\"},\"ports\":[{\"port\":80},{\"port\":443}],"                                                                     \
+#define SELF                                                                                       \
+    "{\"name\":\"web\",\"replicas\":3,\"ratio\":0.5,\"labels\":{\"a/"                              \
+    "b\":\"x\",\"c\":\"y\"},\"ports\":[{\"port\":80},{\"port\":443}],"                             \
     "\"nothing\":null}"
 
 START_TEST(operators)
@@ -72,13 +72,15 @@ START_TEST(macros)
         {"[5, 6].transformList(i, v, i + v)", "[5, 7]"},
         {"{'a': 1}.transformMap(k, v, v + 1)", "{a: 2}"},
         {"{'a': 'b'}.transformMapEntry(k, v, {v: k})", "{b: a}"},
-        {"['x', 'y'].transformMapEntry(i, v, {'same': i})", "insert failed: key same already exists"},
+        {"['x', 'y'].transformMapEntry(i, v, {'same': i})",
+         "insert failed: key same already exists"},
         {"optional.of(2).optMap(x, x + 1).value()", "3"},
         {"optional.none().optMap(x, x + 1).hasValue()", "false"},
         {"['bb', 'a'].sortBy(s, size(s))", "[a, bb]"},
         {"[1, 2].all(x, x)", "ERROR: <input>:1:15: expected type 'bool' but found 'int'\n | [1, "
                              "2].all(x, x)\n | ..............^"},
-        {"[1].map(2, 3)", "ERROR: <input>:1:9: argument is not an identifier\n | [1].map(2, 3)\n | ........^"},
+        {"[1].map(2, 3)",
+         "ERROR: <input>:1:9: argument is not an identifier\n | [1].map(2, 3)\n | ........^"},
         {"cel.bind(x, 1, x)", "ERROR: <input>:1:1: undeclared reference to 'cel' (in container "
                               "'')\n | cel.bind(x, 1, x)\n | ^\n"
                               "ERROR: <input>:1:9: undeclared reference to 'bind' (in container "
@@ -95,7 +97,8 @@ END_TEST
 START_TEST(mistakes)
 {
     static const struct expression cases[] = {
-        {"x + 1", "ERROR: <input>:1:1: undeclared reference to 'x' (in container '')\n | x + 1\n | ^"},
+        {"x + 1",
+         "ERROR: <input>:1:1: undeclared reference to 'x' (in container '')\n | x + 1\n | ^"},
         {"1 +", "ERROR: <input>:1:4: Syntax error: mismatched input '<EOF>' expecting {'[', '{', "
                 "'(', '.', '-', '!', 'true', 'false', 'null', "
                 "NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}\n | 1 +\n | ...^"},
@@ -103,9 +106,12 @@ START_TEST(mistakes)
                                     "applied to '(int)'\n |   size(1) == 1\n | ......^"},
         {"'ü' + 1", "ERROR: <input>:1:5: found no matching overload for '_+_' applied to '(string, "
                     "int)'\n | 'ü' + 1\n | .．..^"},
-        {"[1, 'a']", "ERROR: <input>:1:5: expected type 'int' but found 'string'\n | [1, 'a']\n | ....^"},
-        {"'a'.matches('(')", "ERROR: <input>:1:13: invalid matches argument\n | 'a'.matches('(')\n | ............^"},
-        {"duration('1')", "ERROR: <input>:1:10: invalid duration argument\n | duration('1')\n | .........^"},
+        {"[1, 'a']",
+         "ERROR: <input>:1:5: expected type 'int' but found 'string'\n | [1, 'a']\n | ....^"},
+        {"'a'.matches('(')",
+         "ERROR: <input>:1:13: invalid matches argument\n | 'a'.matches('(')\n | ............^"},
+        {"duration('1')",
+         "ERROR: <input>:1:10: invalid duration argument\n | duration('1')\n | .........^"},
         {"package", "ERROR: <input>:1:1: reserved identifier: package\n | package\n | ^"},
         {"int('x') == 1", "type conversion error from 'string' to 'int'"},
     };
@@ -135,7 +141,8 @@ START_TEST(depth)
         buf_adds(&wide, "         ");
     free(refused);
     refused = result_of(wide.data, NULL);
-    ck_assert(strstr(refused, "expression code point size exceeds limit: size: 100009, limit 100000"));
+    ck_assert(
+        strstr(refused, "expression code point size exceeds limit: size: 100009, limit 100000"));
 }
 END_TEST
 

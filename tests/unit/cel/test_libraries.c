@@ -17,8 +17,10 @@ START_TEST(strings)
         {"' \\t x '.trim() + '.'", "x."},
         {"'Ä1b'.upperAscii()", "Ä1B"},
         {"['a', 'b'].join(', ')", "a, b"},
-        {"'%s %d %.2f %x %b %e'.format(['a', 42, 3.14159, 255, 5, 1500.0])", "a 42 3.14 ff 101 1.500000\u202f×\u202f10⁰³"},
-        {"'%s'.format([[1, 'a', duration('1h')].map(x, dyn(x))])", "[1, \"a\", duration(\"3600s\")]"},
+        {"'%s %d %.2f %x %b %e'.format(['a', 42, 3.14159, 255, 5, 1500.0])",
+         "a 42 3.14 ff 101 1.500000\u202f×\u202f10⁰³"},
+        {"'%s'.format([[1, 'a', duration('1h')].map(x, dyn(x))])",
+         "[1, \"a\", duration(\"3600s\")]"},
         {"strings.quote('a\\n\"b\"')", "\"a\\n\\\"b\\\"\""},
         {"'abc'.substring(4)", "index out of range: 4"},
         {"'abc'.reverse()", "ERROR: <input>:1:14: found no matching overload for 'reverse' applied "
@@ -32,8 +34,9 @@ START_TEST(lists)
 {
     static const struct expression cases[] = {
         {"[3, 1, 2].isSorted() || ['a', 'b'].isSorted()", "true"},
-        {"[1, 2, 3].sum() + [1u].sum() == 7u", "ERROR: <input>:1:17: found no matching overload for '_+_' applied to '(int, uint)'\n"
-                                               " | [1, 2, 3].sum() + [1u].sum() == 7u\n | ................^"},
+        {"[1, 2, 3].sum() + [1u].sum() == 7u",
+         "ERROR: <input>:1:17: found no matching overload for '_+_' applied to '(int, uint)'\n"
+         " | [1, 2, 3].sum() + [1u].sum() == 7u\n | ................^"},
         {"[1.5, 2.5].sum()", "4"},
         {"[duration('1m'), duration('30s')].sum()", "90s"},
         {"[3, 1, 2].min() + [3, 1, 2].max()", "4"},
@@ -71,12 +74,15 @@ END_TEST
 START_TEST(urls)
 {
     static const struct expression cases[] = {
-        {"url('https://user:pass@example.com:8443/a b/c?k=1&k=2&x=%41+b#f').getHost()", "example.com:8443"},
-        {"url('https://[::1]:80/').getHostname() + ' ' + url('https://[::1]:80/').getPort()", "::1 80"},
+        {"url('https://user:pass@example.com:8443/a b/c?k=1&k=2&x=%41+b#f').getHost()",
+         "example.com:8443"},
+        {"url('https://[::1]:80/').getHostname() + ' ' + url('https://[::1]:80/').getPort()",
+         "::1 80"},
         {"url('HTTPS://e/a b').getScheme() + url('https://e/a b').getEscapedPath()", "https/a%20b"},
         {"url('https://e/?k=1&k=2&x=%41+b').getQuery()", "{k: [1, 2], x: [A b]}"},
         {"isURL('/path') && !isURL('relative') && !isURL('https://a:b/')", "true"},
-        {"url('a')", "URL parse error during conversion from string: parse \"a\": invalid URI for request"},
+        {"url('a')",
+         "URL parse error during conversion from string: parse \"a\": invalid URI for request"},
         {"url('https://e/%zz')", "URL parse error during conversion from string: parse "
                                  "\"https://e/%zz\": invalid URL escape \"%zz\""},
         {"url('https://e/') == url('https://e/')", "true"},
@@ -93,7 +99,8 @@ START_TEST(quantities)
         {"quantity('2k').add(quantity('5')).sub(3).asInteger()", "2002"},
         {"quantity('50m').asApproximateFloat()", "0.05"},
         {"quantity('1500m').isInteger() || isQuantity('1KiB') || isQuantity('')", "false"},
-        {"quantity('1').compareTo(quantity('1000m')) == 0 && quantity('1') == quantity('1000m')", "true"},
+        {"quantity('1').compareTo(quantity('1000m')) == 0 && quantity('1') == quantity('1000m')",
+         "true"},
         {"sign(quantity('-1')) + sign(quantity('0'))", "-1"},
         {"quantity('1KK')", "unable to parse quantity's suffix"},
         {"quantity('x')", "quantities must match the regular expression "
@@ -115,7 +122,8 @@ START_TEST(networks)
         {"cidr('10.0.0.0/8').containsIP('10.1.2.3') && "
          "!cidr('10.0.0.0/8').containsCIDR('10.0.0.0/7')",
          "true"},
-        {"string(cidr('10.1.2.3/8').masked()) + ' ' + string(cidr('10.1.2.3/8').ip())", "10.0.0.0/8 10.1.2.3"},
+        {"string(cidr('10.1.2.3/8').masked()) + ' ' + string(cidr('10.1.2.3/8').ip())",
+         "10.0.0.0/8 10.1.2.3"},
         {"isIP('1.2.3') || isIP('::ffff:1.2.3.4') || isCIDR('1.2.3.4/33')", "false"},
         {"ip('1.2.3.400')", "IP Address \"1.2.3.400\" parse error during conversion from string: "
                             "ParseAddr(\"1.2.3.400\"): IPv4 field has value >255"},

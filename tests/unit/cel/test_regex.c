@@ -33,9 +33,10 @@ START_TEST(matches)
         ck_assert_msg(r != NULL, "%s: %s", cases[i].pattern, why);
         struct regex_match m = {0};
         bool found = regex_find(r, &a, text, strlen(text), 0, &m);
-        ck_assert_msg(found == (match != NULL) &&
-                          (!found || (m.end - m.begin == strlen(match) && !memcmp(text + m.begin, match, strlen(match)))),
-                      "%s in %s: %.*s", cases[i].pattern, text, (int)(m.end - m.begin), text + m.begin);
+        ck_assert_msg(
+            found == (match != NULL) && (!found || (m.end - m.begin == strlen(match) &&
+                                                    !memcmp(text + m.begin, match, strlen(match)))),
+            "%s in %s: %.*s", cases[i].pattern, text, (int)(m.end - m.begin), text + m.begin);
         ck_assert(regex_find(r, &a, text, strlen(text), 0, NULL) == found);
         arena_free(&a);
     }

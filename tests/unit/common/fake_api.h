@@ -1,5 +1,5 @@
-/* A small Kubernetes API inside a test's process: objects of any kind, optimistic concurrency, list, watch
- * with history and bookmarks, the binding subresource, and faults on demand. */
+/* A small Kubernetes API inside a test's process: objects of any kind, optimistic concurrency,
+ * list, watch with history and bookmarks, the binding subresource, and faults on demand. */
 #pragma once
 #include <pthread.h>
 #include <stdatomic.h>
@@ -53,11 +53,12 @@ struct fake_api {
 static void fake_status(struct httpd_request *r, int code, const char *reason, const char *message)
 {
     char body[1024];
-    int n = snprintf(body, sizeof(body),
-                     "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{},\"status\":\"Failure\","
-                     "\"message\":\"%s\","
-                     "\"reason\":\"%s\",\"details\":{\"name\":\"x\"},\"code\":%d}",
-                     message, reason, code);
+    int n = snprintf(
+        body, sizeof(body),
+        "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{},\"status\":\"Failure\","
+        "\"message\":\"%s\","
+        "\"reason\":\"%s\",\"details\":{\"name\":\"x\"},\"code\":%d}",
+        message, reason, code);
     httpd_reply(r, code, "application/json", body, (size_t)n);
 }
 
@@ -74,16 +75,19 @@ static void fake_gone(void *userdata)
 }
 
 /* With the lock held. */
-static void fake_publish(struct fake_api *a, const char *type, const char *collection, const char *ns,
-                         const cJSON *o)
+static void fake_publish(struct fake_api *a, const char *type, const char *collection,
+                         const char *ns, const cJSON *o)
 {
     char *object = json_text(o);
     char *line = mem_printf("{\"type\":\"%s\",\"object\":%s}\n", type, object);
     free(object);
-    a->events = (struct fake_event *)mem_realloc(a->events, (a->event_count + 1) * sizeof(*a->events));
-    a->events[a->event_count++] = (struct fake_event){mem_strdup(collection), mem_strdup(ns), line, a->rv};
+    a->events =
+        (struct fake_event *)mem_realloc(a->events, (a->event_count + 1) * sizeof(*a->events));
+    a->events[a->event_count++] =
+        (struct fake_event){mem_strdup(collection), mem_strdup(ns), line, a->rv};
     for (struct fake_stream *s = a->streams; s; s = s->next)
-        if (!atomic_load(&s->gone) && !strcmp(s->collection, collection) && (!*s->ns || !strcmp(s->ns, ns)))
+        if (!atomic_load(&s->gone) && !strcmp(s->collection, collection) &&
+            (!*s->ns || !strcmp(s->ns, ns)))
             httpd_stream_write(s->stream, line, strlen(line));
 }
 
@@ -145,7 +149,7 @@ static void fake_remove(struct fake_api *a, struct fake_object *o)
 static void fake_merge(cJSON *target, const cJSON *patch)
 {
     const cJSON *p;
-    cJSON_ArrayForEach(p, patch) {
+    cJSON_ArrayForEach (p, patch) {
         cJSON *old = json_get(target, p->string);
         if (cJSON_IsNull(p)) {
             cJSON_DeleteItemFromObjectCaseSensitive(target, p->string);
@@ -216,7 +220,8 @@ static void fake_list(struct fake_api *a, struct httpd_request *r, const struct 
     const char *slash = strrchr(p->collection, '/');
     char kind[160];
     /* Unless an item knows better: "pods" -> "PodList". */
-    snprintf(kind, sizeof(kind), "%c%.*sList", slash[1] - 32, (int)strlen(slash + 2) - 1, slash + 2);
+    snprintf(kind, sizeof(kind), "%c%.*sList", slash[1] - 32, (int)strlen(slash + 2) - 1,
+             slash + 2);
     json_set_str(list, "kind", kind);
     json_set_str(list, "apiVersion", "v1");
     char now[32];
@@ -254,7 +259,8 @@ static void fake_watch(struct fake_api *a, struct httpd_request *r, const struct
     s->stream = httpd_stream_start(r, 200, "application/json", 16 << 20, fake_gone, s);
     for (size_t i = 0; i < a->event_count; i++) {
         struct fake_event *e = &a->events[i];
-        if (e->rv > from && !strcmp(e->collection, s->collection) && (!*s->ns || !strcmp(s->ns, e->ns)))
+        if (e->rv > from && !strcmp(e->collection, s->collection) &&
+            (!*s->ns || !strcmp(s->ns, e->ns)))
             httpd_stream_write(s->stream, e->line, strlen(e->line));
     }
     s->next = a->streams;
@@ -357,8 +363,11 @@ static void fake_listen(struct fake_api *a, int port)
 {
     char address[64];
     snprintf(address, sizeof(address), "127.0.0.1:%d", port);
-    struct httpd_options o = {
-        .address = address, .threads = 2, .max_body = 1 << 20, .handler = fake_handle, .userdata = a};
+    struct httpd_options o = {.address = address,
+                              .threads = 2,
+                              .max_body = 1 << 20,
+                              .handler = fake_handle,
+                              .userdata = a};
     struct error *err = NULL;
     a->httpd = httpd_start(&o, &err);
     if (!a->httpd) {
@@ -412,7 +421,8 @@ __attribute__((unused)) static void fake_send_raw(struct fake_api *a, const char
 }
 
 /* Adds an object given as JSON text. */
-__attribute__((unused)) static void fake_add(struct fake_api *a, const char *collection, const char *text)
+__attribute__((unused)) static void fake_add(struct fake_api *a, const char *collection,
+                                             const char *text)
 {
     struct error *err = NULL;
     cJSON *json = json_parse(text, strlen(text), &err);
@@ -427,9 +437,10 @@ __attribute__((unused)) static void fake_add(struct fake_api *a, const char *col
     pthread_mutex_unlock(&a->lock);
 }
 
-/* Merges a patch into an object; silent ones reach no watch (as changes made while a client was away). */
-__attribute__((unused)) static void fake_change(struct fake_api *a, const char *collection, const char *ns,
-                                                const char *name, const char *patch)
+/* Merges a patch into an object; silent ones reach no watch (as changes made while a client was
+ * away). */
+__attribute__((unused)) static void fake_change(struct fake_api *a, const char *collection,
+                                                const char *ns, const char *name, const char *patch)
 {
     cleanup_json cJSON *json = json_parse(patch, strlen(patch), NULL);
     pthread_mutex_lock(&a->lock);
@@ -442,8 +453,8 @@ __attribute__((unused)) static void fake_change(struct fake_api *a, const char *
     pthread_mutex_unlock(&a->lock);
 }
 
-__attribute__((unused)) static void fake_delete(struct fake_api *a, const char *collection, const char *ns,
-                                                const char *name)
+__attribute__((unused)) static void fake_delete(struct fake_api *a, const char *collection,
+                                                const char *ns, const char *name)
 {
     pthread_mutex_lock(&a->lock);
     struct fake_object *o = fake_find(a, collection, ns, name);
@@ -453,13 +464,15 @@ __attribute__((unused)) static void fake_delete(struct fake_api *a, const char *
 }
 
 /* A copy of the object's field, "" when absent; caller frees. */
-__attribute__((unused)) static char *fake_field(struct fake_api *a, const char *collection, const char *ns,
-                                                const char *name, const char *path)
+__attribute__((unused)) static char *fake_field(struct fake_api *a, const char *collection,
+                                                const char *ns, const char *name, const char *path)
 {
     pthread_mutex_lock(&a->lock);
     struct fake_object *o = fake_find(a, collection, ns, name);
     const cJSON *v = o ? json_path(o->json, path) : NULL;
-    char *text = !v ? mem_strdup("") : cJSON_IsString(v) ? mem_strdup(v->valuestring) : json_text(v);
+    char *text = !v                  ? mem_strdup("")
+                 : cJSON_IsString(v) ? mem_strdup(v->valuestring)
+                                     : json_text(v);
     pthread_mutex_unlock(&a->lock);
     return text;
 }
@@ -514,14 +527,14 @@ __attribute__((unused)) static void fake_api_free(struct fake_api *a)
 enum { FAKE_PATIENCE_MS = 40000 };
 
 /* Does something again and again until a condition holds. To have held once is enough. */
-#define fake_repeat(step, condition)                                 \
-    do {                                                             \
-        int64_t until_ = time_monotonic_ms() + FAKE_PATIENCE_MS;     \
-        while (!(condition)) {                                       \
-            if (time_monotonic_ms() > until_)                        \
-                ck_abort_msg("never became true: %s", #condition);   \
-            step;                                                    \
-            nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL); \
-        }                                                            \
+#define fake_repeat(step, condition)                                                               \
+    do {                                                                                           \
+        int64_t until_ = time_monotonic_ms() + FAKE_PATIENCE_MS;                                   \
+        while (!(condition)) {                                                                     \
+            if (time_monotonic_ms() > until_)                                                      \
+                ck_abort_msg("never became true: %s", #condition);                                 \
+            step;                                                                                  \
+            nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);                               \
+        }                                                                                          \
     } while (0)
 #define fake_eventually(condition) fake_repeat((void)0, condition)

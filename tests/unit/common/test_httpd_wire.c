@@ -195,8 +195,9 @@ END_TEST
 
 START_TEST(test_a_request_may_come_byte_by_byte)
 {
-    static const char request[] = "POST /x%20y?a=b HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked"
-                                  "\r\nConnection: close\r\n\r\n3\r\nabc\r\n2\r\nde\r\n0\r\nX-T: t\r\n\r\n";
+    static const char request[] =
+        "POST /x%20y?a=b HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked"
+        "\r\nConnection: close\r\n\r\n3\r\nabc\r\n2\r\nde\r\n0\r\nX-T: t\r\n\r\n";
     cleanup_buf struct buf out = {0};
     int fd = dial();
     for (const char *p = request; *p; p++)
@@ -242,7 +243,8 @@ START_TEST(test_upgrade_has_what_came_early)
 {
     cleanup_buf struct buf out = {0};
     int fd = dial();
-    say(fd, "GET /upgrade HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\nearly ");
+    say(fd,
+        "GET /upgrade HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\nearly ");
     hear_until(fd, "\r\n\r\nearly ", &out);
     say(fd, "late");
     hear_until(fd, "early late", &out);

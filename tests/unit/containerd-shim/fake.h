@@ -49,7 +49,8 @@ static const char runtime_script[] =
     "esac\n"
     "exit 0\n";
 
-/* Such a script is no runtime that the shim knows. One is "crun" beside it, a link to this test, which becomes the script then. */
+/* Such a script is no runtime that the shim knows. One is "crun" beside it, a link to this test,
+ * which becomes the script then. */
 __attribute__((constructor)) static void become_script(int argc, char **argv)
 {
     char *slash = argc > 0 ? strrchr(argv[0], '/') : NULL;

@@ -255,7 +255,8 @@ START_TEST(an_exec_meets_the_end_of_its_container)
     write_file(f.dir, "hold-delete", "", 0600);
     ck_assert_int_eq(create(&f, ""), 0);
     expect_created(&f, true);
-    Shim__ProcessRequest first = process(""), starting = process("starting"), late = process("late");
+    Shim__ProcessRequest first = process(""), starting = process("starting"),
+                         late = process("late");
     ck_assert_int_eq(fake_call(&f, "Start", &first.base), 0);
     expect_started(&f);
     add_exec(&f, "starting", "exec sleep 100 # it runs before the command has ended");

@@ -45,7 +45,8 @@ static void cluster_discovery(struct httpd_request *r, const char *path)
 {
     cleanup_json cJSON *o = cJSON_CreateObject();
     if (!strcmp(path, "/apis")) {
-        static const char *const groups[] = {"apps", "batch", "policy", "discovery.k8s.io", "coordination.k8s.io"};
+        static const char *const groups[] = {"apps", "batch", "policy", "discovery.k8s.io",
+                                             "coordination.k8s.io"};
         for (size_t i = 0; i < ARRAY_LEN(groups); i++) {
             cJSON *g = cJSON_CreateObject();
             cleanup_free char *version = mem_printf("%s/v1", groups[i]);
@@ -53,9 +54,11 @@ static void cluster_discovery(struct httpd_request *r, const char *path)
             json_set_str(g, "preferredVersion.groupVersion", version);
             cJSON_AddItemToArray(json_ensure_array(o, "groups"), g);
         }
-        static const char museum[] = "{\"name\":\"museum.example\",\"preferredVersion\":{\"groupVersion\":\"museum.example/v2\"},"
-                                     "\"versions\":[{\"groupVersion\":\"museum.example/v2\"},{\"groupVersion\":\"museum.example/v1\"}]}";
-        cJSON_AddItemToArray(json_ensure_array(o, "groups"), json_parse(museum, strlen(museum), NULL));
+        static const char museum[] =
+            "{\"name\":\"museum.example\",\"preferredVersion\":{\"groupVersion\":\"museum.example/v2\"},"
+            "\"versions\":[{\"groupVersion\":\"museum.example/v2\"},{\"groupVersion\":\"museum.example/v1\"}]}";
+        cJSON_AddItemToArray(json_ensure_array(o, "groups"),
+                             json_parse(museum, strlen(museum), NULL));
     } else {
         const char *version = path + (strncmp(path, "/apis/", 6) ? 5 : 6);
         cJSON *list = json_ensure_array(o, "resources");
@@ -99,10 +102,9 @@ static bool cluster_has_dependents(struct fake_api *a, const char *uid)
 {
     for (struct fake_object *o = a->objects; o; o = o->next) {
         const cJSON *ref;
-        cJSON_ArrayForEach(
-            ref,
-            json_path(o->json, "metadata.ownerReferences")) if (!strcmp(json_str_or(ref, "uid", ""),
-                                                                        uid)) return true;
+        cJSON_ArrayForEach (ref, json_path(o->json, "metadata.ownerReferences"))
+            if (!strcmp(json_str_or(ref, "uid", ""), uid))
+                return true;
     }
     return false;
 }
@@ -255,7 +257,8 @@ static void cluster_do_write(struct fake_api *a, struct httpd_request *r, const 
     fake_reply(r, 200, answer);
 }
 
-/* How a controller-manager dies between two writes: after so many more (events do not count) the API takes none. -1: it lives. */
+/* How a controller-manager dies between two writes: after so many more (events do not count) the
+ * API takes none. -1: it lives. */
 static int cluster_writes_left = -1;
 
 static void cluster_write(struct fake_api *a, struct httpd_request *r, const struct fake_path *p)
@@ -377,7 +380,8 @@ __attribute__((unused)) static void cluster_wait_seen(struct cluster *c, const c
 }
 
 /* How many objects of a collection (with a label, unless NULL) there are. */
-__attribute__((unused)) static int cluster_count(struct cluster *c, const char *collection, const char *ns)
+__attribute__((unused)) static int cluster_count(struct cluster *c, const char *collection,
+                                                 const char *ns)
 {
     int n = 0;
     pthread_mutex_lock(&c->api->lock);
@@ -389,7 +393,8 @@ __attribute__((unused)) static int cluster_count(struct cluster *c, const char *
 
 /* A copy of the n-th object of a collection for which test says yes; NULL if there is none. */
 __attribute__((unused)) static cJSON *cluster_find(struct cluster *c, const char *collection,
-                           bool (*test)(const cJSON *, const void *), const void *arg)
+                                                   bool (*test)(const cJSON *, const void *),
+                                                   const void *arg)
 {
     cJSON *found = NULL;
     pthread_mutex_lock(&c->api->lock);
@@ -432,8 +437,8 @@ __attribute__((unused)) static int cluster_kubelets(struct cluster *c, int64_t *
 }
 
 /* As fake_eventually, with the kubelets at work. */
-#define with_kubelets(c, condition)                        \
-    do {                                                   \
-        static int64_t ip_;                                \
-        fake_repeat(cluster_kubelets(c, &ip_), condition); \
+#define with_kubelets(c, condition)                                                                \
+    do {                                                                                           \
+        static int64_t ip_;                                                                        \
+        fake_repeat(cluster_kubelets(c, &ip_), condition);                                         \
     } while (0)

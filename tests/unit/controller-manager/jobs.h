@@ -10,8 +10,8 @@ static void add_number(struct buf *b, const cJSON *status, const char *name)
         buf_printf(b, "%s%s %lld", b->len ? " " : "", name, (long long)json_int(status, name, 0));
 }
 
-/* "active 1 ready 1 failed 2 completed 0,3 failedIndexes=1 uncounted u5 -u7": numbers that are not zero, and the uids that
- * wait to be counted, those of pods that failed after a minus. */
+/* "active 1 ready 1 failed 2 completed 0,3 failedIndexes=1 uncounted u5 -u7": numbers that are not
+ * zero, and the uids that wait to be counted, those of pods that failed after a minus. */
 static char *job_status_words(const cJSON *status)
 {
     struct buf b = {0};
@@ -25,7 +25,9 @@ static char *job_status_words(const cJSON *status)
     const cJSON *uncounted = json_get(status, "uncountedTerminatedPods"), *uid;
     if (uncounted && uncounted->child)
         buf_printf(&b, "%suncounted", b.len ? " " : "");
-    cJSON_ArrayForEach(uid, json_get(uncounted, "succeeded")) buf_printf(&b, " %s", uid->valuestring);
-    cJSON_ArrayForEach(uid, json_get(uncounted, "failed")) buf_printf(&b, " -%s", uid->valuestring);
+    cJSON_ArrayForEach (uid, json_get(uncounted, "succeeded"))
+        buf_printf(&b, " %s", uid->valuestring);
+    cJSON_ArrayForEach (uid, json_get(uncounted, "failed"))
+        buf_printf(&b, " -%s", uid->valuestring);
     return buf_take(&b);
 }

@@ -1,27 +1,32 @@
-/* What the tests of StatefulSets and DaemonSets share: kubelets that know broken images, and questions to the API. */
+/* What the tests of StatefulSets and DaemonSets share: kubelets that know broken images, and
+ * questions to the API. */
 #pragma once
 #include "tests/unit/controller-manager/cluster.h"
 #include "tests/unit/suite.h"
 
-#define POD_TEMPLATE(image) \
-    "{\"metadata\":{\"labels\":{\"app\":\"web\"}},\"spec\":{\"containers\":[{\"name\":\"c\",\"image\":\"" image "\"}]}}"
+#define POD_TEMPLATE(image)                                                                                     \
+    "{\"metadata\":{\"labels\":{\"app\":\"web\"}},\"spec\":{\"containers\":[{\"name\":\"c\",\"image\":\"" image \
+    "\"}]}}"
 
 static struct cluster *begin_sets(const char *controllers)
 {
     struct cluster *c = cluster_new();
-    cluster_add(c, "v1/namespaces",
-                "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{\"name\":\"x\"},\"status\":{\"phase\":\"Active\"}}");
+    cluster_add(
+        c, "v1/namespaces",
+        "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{\"name\":\"x\"},\"status\":{\"phase\":\"Active\"}}");
     cluster_start(c, controllers, NULL);
     return c;
 }
 
-static bool field_is(struct cluster *c, const char *collection, const char *name, const char *path, const char *want)
+static bool field_is(struct cluster *c, const char *collection, const char *name, const char *path,
+                     const char *want)
 {
     cleanup_free char *have = fake_field(c->api, collection, "x", name, path);
     return strcmp(have, want) == 0;
 }
 
-__attribute__((unused)) static cJSON *get_object(struct cluster *c, const char *collection, const char *name)
+__attribute__((unused)) static cJSON *get_object(struct cluster *c, const char *collection,
+                                                 const char *name)
 {
     pthread_mutex_lock(&c->api->lock);
     struct fake_object *o = fake_find(c->api, collection, "x", name);
@@ -37,7 +42,8 @@ struct event_text {
 static bool event_says(const cJSON *event, const void *arg)
 {
     const struct event_text *t = arg;
-    return strcmp(json_str_or(event, "reason", ""), t->reason) == 0 && strstr(json_str_or(event, "message", ""), t->message);
+    return strcmp(json_str_or(event, "reason", ""), t->reason) == 0 &&
+           strstr(json_str_or(event, "message", ""), t->message);
 }
 
 static bool has_event(struct cluster *c, const char *reason, const char *message)
@@ -60,7 +66,9 @@ static void delete_politely(struct cluster *c, const char *collection, const cha
 /* The node that a pod's affinity names, as a DaemonSet's does; otherwise any. */
 static const char *node_for(const cJSON *pod)
 {
-    const cJSON *terms = json_path(pod, "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
+    const cJSON *terms = json_path(
+        pod,
+        "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
     const cJSON *field = terms && terms->child ? json_get(terms->child, "matchFields") : NULL;
     const cJSON *values = field && field->child ? json_get(field->child, "values") : NULL;
     return values && values->child ? values->child->valuestring : "n1";
@@ -78,15 +86,17 @@ static void report_pod(struct fake_api *a, struct fake_object *o, bool starts)
     cJSON *status = json_get(o->json, "status");
     json_set_str(status, "phase", starts ? "Running" : "Pending");
     if (!starts) {
-        static const char waiting[] = "[{\"name\":\"c\",\"state\":{\"waiting\":{\"reason\":\"ErrImagePull\"}}}]";
+        static const char waiting[] =
+            "[{\"name\":\"c\",\"state\":{\"waiting\":{\"reason\":\"ErrImagePull\"}}}]";
         json_set(status, "containerStatuses", json_parse(waiting, strlen(waiting), NULL));
     }
-    condition_set(json_ensure_array(status, "conditions"), "Ready", starts ? "True" : "False", NULL, NULL);
+    condition_set(json_ensure_array(status, "conditions"), "Ready", starts ? "True" : "False", NULL,
+                  NULL);
     cluster_changed(a, o);
 }
 
-/* One round of all kubelets: pods become ready but for those with the image "broken"; those being deleted end. chance: in how
- * many of a hundred cases one does anything; seed: of that. */
+/* One round of all kubelets: pods become ready but for those with the image "broken"; those being
+ * deleted end. chance: in how many of a hundred cases one does anything; seed: of that. */
 static void kubelet_round(struct cluster *c, int chance, unsigned *seed)
 {
     pthread_mutex_lock(&c->api->lock);
@@ -99,7 +109,9 @@ static void kubelet_round(struct cluster *c, int chance, unsigned *seed)
         if (meta_deleting(o->json)) {
             json_remove(o->json, "metadata.deletionGracePeriodSeconds");
             cluster_changed(c->api, o);
-        } else if (!pod_terminal(o->json) && (starts ? !pod_ready(o->json) : !json_path(o->json, "status.containerStatuses"))) {
+        } else if (!pod_terminal(o->json) &&
+                   (starts ? !pod_ready(o->json)
+                           : !json_path(o->json, "status.containerStatuses"))) {
             report_pod(c->api, o, starts);
         }
     }

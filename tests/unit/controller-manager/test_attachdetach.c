@@ -223,7 +223,8 @@ START_TEST(those_of_others_stay)
     struct cluster *c = begin();
     add_volume(c, "v2", DRIVER, "ReadWriteOnce");
     cluster_add(c, ATTACHMENTS,
-                "{\"metadata\":{\"name\":\"by-hand\"},\"spec\":{\"attacher\":\"" DRIVER "\",\"nodeName\":\"n1\",\"source\":{"
+                "{\"metadata\":{\"name\":\"by-hand\"},\"spec\":{\"attacher\":\"" DRIVER
+                "\",\"nodeName\":\"n1\",\"source\":{"
                 "\"persistentVolumeName\":\"v2\"}}}");
     fake_eventually(is_asked(c, "v1", "n1"));
     fake_delete(c->api, "v1/pods", "x", "p1");

@@ -1,21 +1,23 @@
-/* CronJobs against an API in this process. Schedules of once a year, for CronJobs made long ago: their last time is known, and the next one does
- * not come while a test runs. */
+/* CronJobs against an API in this process. Schedules of once a year, for CronJobs made long ago:
+ * their last time is known, and the next one does not come while a test runs. */
 #include <check.h>
 #include <time.h>
 #include "tests/unit/controller-manager/cluster.h"
 #include "tests/unit/suite.h"
 
-#define YEARLY "\"schedule\":\"0 0 1 1 *\""
+#define YEARLY        "\"schedule\":\"0 0 1 1 *\""
 #define CREATED(when) "\"creationTimestamp\":\"" when "\""
 
 static struct cluster *begin(const char *created, const char *spec, const char *status)
 {
     struct cluster *c = cluster_new();
-    cluster_add(c, "v1/namespaces", "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{\"name\":\"x\"}}");
-    cleanup_free char *text = mem_printf("{\"apiVersion\":\"batch/v1\",\"kind\":\"CronJob\",\"metadata\":{\"name\":\"c\",\"namespace\":\"x\",%s},"
-                                         "\"spec\":{%s,\"jobTemplate\":{\"metadata\":{\"labels\":{\"a\":\"b\"}},\"spec\":{\"parallelism\":7}}},"
-                                         "\"status\":{%s}}",
-                                         created, spec, status);
+    cluster_add(c, "v1/namespaces",
+                "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{\"name\":\"x\"}}");
+    cleanup_free char *text = mem_printf(
+        "{\"apiVersion\":\"batch/v1\",\"kind\":\"CronJob\",\"metadata\":{\"name\":\"c\",\"namespace\":\"x\",%s},"
+        "\"spec\":{%s,\"jobTemplate\":{\"metadata\":{\"labels\":{\"a\":\"b\"}},\"spec\":{\"parallelism\":7}}},"
+        "\"status\":{%s}}",
+        created, spec, status);
     cluster_add(c, "batch/v1/cronjobs", text);
     return c;
 }
@@ -38,17 +40,19 @@ static char *name_of_this_year(void)
 static void add_job(struct cluster *c, const char *name, const char *condition, const char *started)
 {
     cleanup_free char *uid = fake_field(c->api, "batch/v1/cronjobs", "x", "c", "metadata.uid");
-    cleanup_free char *text = mem_printf("{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"metadata\":{\"name\":\"%s\",\"namespace\":\"x\","
-                                         "\"ownerReferences\":[{\"apiVersion\":\"batch/v1\",\"kind\":\"CronJob\",\"name\":\"c\",\"uid\":\"%s\","
-                                         "\"controller\":true}]},\"status\":{\"startTime\":\"%s\",\"completionTime\":\"%s\",\"conditions\":["
-                                         "{\"type\":\"%s\",\"status\":\"True\"}]}}",
-                                         name, uid, started, started, condition);
+    cleanup_free char *text = mem_printf(
+        "{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"metadata\":{\"name\":\"%s\",\"namespace\":\"x\","
+        "\"ownerReferences\":[{\"apiVersion\":\"batch/v1\",\"kind\":\"CronJob\",\"name\":\"c\",\"uid\":\"%s\","
+        "\"controller\":true}]},\"status\":{\"startTime\":\"%s\",\"completionTime\":\"%s\",\"conditions\":["
+        "{\"type\":\"%s\",\"status\":\"True\"}]}}",
+        name, uid, started, started, condition);
     cluster_add(c, "batch/v1/jobs", text);
 }
 
 static bool status_is(struct cluster *c, const char *field, const char *want)
 {
-    cleanup_free char *path = mem_printf("status.%s", field), *have = fake_field(c->api, "batch/v1/cronjobs", "x", "c", path);
+    cleanup_free char *path = mem_printf("status.%s", field),
+                      *have = fake_field(c->api, "batch/v1/cronjobs", "x", "c", path);
     return !strcmp(have, want);
 }
 
@@ -61,7 +65,8 @@ static int active_jobs(struct cluster *c)
 
 static bool event_is(const cJSON *event, const void *reason_and_message)
 {
-    cleanup_free char *text = mem_printf("%s: %s", json_str_or(event, "reason", ""), json_str_or(event, "message", ""));
+    cleanup_free char *text =
+        mem_printf("%s: %s", json_str_or(event, "reason", ""), json_str_or(event, "message", ""));
     return !strncmp(text, reason_and_message, strlen(reason_and_message));
 }
 
@@ -82,7 +87,8 @@ static bool has_job(struct cluster *c, const char *name)
     return job != NULL;
 }
 
-/* Until the controller has seen all that happened, and a moment more in which it could do too much. */
+/* Until the controller has seen all that happened, and a moment more in which it could do too much.
+ */
 static void settle(struct cluster *c)
 {
     for (int writes = -1, quiet = 0; quiet < 10; quiet++) {
@@ -95,9 +101,12 @@ static void settle(struct cluster *c)
 
 START_TEST(a_job_when_it_is_time)
 {
-    struct cluster *c = begin(CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"timeZone\":\"Europe/Rome\",\"concurrencyPolicy\":\"Allow\"", "");
+    struct cluster *c =
+        begin(CREATED("2020-05-01T00:00:00Z"),
+              YEARLY ",\"timeZone\":\"Europe/Rome\",\"concurrencyPolicy\":\"Allow\"", "");
     cluster_start(c, "cronjob-controller", NULL);
-    cleanup_free char *name = mem_printf("c-%lld", (long long)(new_year() - 3600) / 60), *created = mem_printf("SuccessfulCreate: Created job %s", name);
+    cleanup_free char *name = mem_printf("c-%lld", (long long)(new_year() - 3600) / 60),
+                      *created = mem_printf("SuccessfulCreate: Created job %s", name);
     fake_eventually(active_jobs(c) == 1);
     settle(c);
     ck_assert_int_eq(cluster_count(c, "batch/v1/jobs", "x"), 1);
@@ -110,10 +119,13 @@ START_TEST(a_job_when_it_is_time)
     ck_assert_msg(strstr(scheduled, "-01-01T00:00:00+01:00") != NULL, "%s", scheduled);
     fake_eventually(has_event(c, created));
     /* It ends well. */
-    fake_change(c->api, "batch/v1/jobs", "x", name,
-                "{\"status\":{\"completionTime\":\"2026-01-01T00:00:07Z\",\"conditions\":[{\"type\":\"Complete\",\"status\":\"True\"}]}}");
-    fake_eventually(active_jobs(c) == 0 && status_is(c, "lastSuccessfulTime", "2026-01-01T00:00:07Z"));
-    cleanup_free char *completed = mem_printf("SawCompletedJob: Saw completed job: %s, condition: Complete", name);
+    fake_change(
+        c->api, "batch/v1/jobs", "x", name,
+        "{\"status\":{\"completionTime\":\"2026-01-01T00:00:07Z\",\"conditions\":[{\"type\":\"Complete\",\"status\":\"True\"}]}}");
+    fake_eventually(active_jobs(c) == 0 &&
+                    status_is(c, "lastSuccessfulTime", "2026-01-01T00:00:07Z"));
+    cleanup_free char *completed =
+        mem_printf("SawCompletedJob: Saw completed job: %s, condition: Complete", name);
     fake_eventually(has_event(c, completed));
     settle(c);
     ck_assert_int_eq(cluster_count(c, "batch/v1/jobs", "x"), 1);
@@ -142,17 +154,25 @@ END_TEST
 static const struct {
     const char *policy, *event;
     bool old_stays, new_starts;
-} policies[] = {{"Allow", "SuccessfulCreate: ", true, true},
-                {"Forbid", "JobAlreadyActive: Not starting job because prior execution is running and concurrency policy is Forbid", true, false},
-                {"Replace", "SuccessfulDelete: Deleted job c-1", false, true}};
+} policies[] = {
+    {"Allow", "SuccessfulCreate: ", true, true},
+    {"Forbid",
+     "JobAlreadyActive: Not starting job because prior execution is running and concurrency policy is Forbid",
+     true, false},
+    {"Replace", "SuccessfulDelete: Deleted job c-1", false, true}};
 
 START_TEST(a_job_that_still_runs)
 {
-    cleanup_free char *spec = mem_printf(YEARLY ",\"concurrencyPolicy\":\"%s\"", policies[_i].policy), *name = name_of_this_year();
-    struct cluster *c = begin(CREATED("2020-05-01T00:00:00Z"), spec, "\"lastScheduleTime\":\"2020-06-01T00:00:00Z\"");
+    cleanup_free char *spec =
+                          mem_printf(YEARLY ",\"concurrencyPolicy\":\"%s\"", policies[_i].policy),
+                      *name = name_of_this_year();
+    struct cluster *c = begin(CREATED("2020-05-01T00:00:00Z"), spec,
+                              "\"lastScheduleTime\":\"2020-06-01T00:00:00Z\"");
     add_job(c, "c-1", "None", "2020-06-01T00:00:00Z");
     cleanup_free char *uid = fake_field(c->api, "batch/v1/jobs", "x", "c-1", "metadata.uid");
-    cleanup_free char *active = mem_printf("{\"status\":{\"active\":[{\"kind\":\"Job\",\"name\":\"c-1\",\"namespace\":\"x\",\"uid\":\"%s\"}]}}", uid);
+    cleanup_free char *active = mem_printf(
+        "{\"status\":{\"active\":[{\"kind\":\"Job\",\"name\":\"c-1\",\"namespace\":\"x\",\"uid\":\"%s\"}]}}",
+        uid);
     fake_change(c->api, "batch/v1/cronjobs", "x", "c", active);
     cluster_start(c, "cronjob-controller", NULL);
     fake_eventually(has_event(c, policies[_i].event));
@@ -163,7 +183,8 @@ START_TEST(a_job_that_still_runs)
     ck_assert_int_eq(has_job(c, name), policies[_i].new_starts);
     ck_assert_int_eq(active_jobs(c), policies[_i].old_stays + policies[_i].new_starts);
     /* What was not allowed begins when the other one has ended. */
-    fake_change(c->api, "batch/v1/jobs", "x", "c-1", "{\"status\":{\"conditions\":[{\"type\":\"Failed\",\"status\":\"True\"}]}}");
+    fake_change(c->api, "batch/v1/jobs", "x", "c-1",
+                "{\"status\":{\"conditions\":[{\"type\":\"Failed\",\"status\":\"True\"}]}}");
     fake_eventually(has_job(c, name) && active_jobs(c) == 1);
     cluster_free(c);
 }
@@ -186,20 +207,26 @@ END_TEST
 
 START_TEST(old_jobs_go)
 {
-    struct cluster *c = begin(CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"suspend\":true,\"successfulJobsHistoryLimit\":2,\"failedJobsHistoryLimit\":1",
-                              "\"active\":[{\"name\":\"lost\",\"uid\":\"u\"}]");
-    static const char *const jobs[][3] = {{"a", "Complete", "2026-01-01T00:00:00Z"}, {"b", "Complete", "2025-01-01T00:00:00Z"},
-                                          {"c", "Complete", "2026-03-01T00:00:00Z"}, {"d", "Failed", "2025-01-01T00:00:00Z"},
-                                          {"e", "Failed", "2026-01-01T00:00:00Z"},   {"f", "None", "2020-01-01T00:00:00Z"}};
+    struct cluster *c = begin(
+        CREATED("2020-05-01T00:00:00Z"),
+        YEARLY ",\"suspend\":true,\"successfulJobsHistoryLimit\":2,\"failedJobsHistoryLimit\":1",
+        "\"active\":[{\"name\":\"lost\",\"uid\":\"u\"}]");
+    static const char *const jobs[][3] = {
+        {"a", "Complete", "2026-01-01T00:00:00Z"}, {"b", "Complete", "2025-01-01T00:00:00Z"},
+        {"c", "Complete", "2026-03-01T00:00:00Z"}, {"d", "Failed", "2025-01-01T00:00:00Z"},
+        {"e", "Failed", "2026-01-01T00:00:00Z"},   {"f", "None", "2020-01-01T00:00:00Z"}};
     for (size_t i = 0; i < ARRAY_LEN(jobs); i++)
         add_job(c, jobs[i][0], jobs[i][1], jobs[i][2]);
     cluster_start(c, "cronjob-controller", NULL);
     fake_eventually(!has_job(c, "b") && !has_job(c, "d"));
-    fake_eventually(active_jobs(c) == 0 && status_is(c, "lastSuccessfulTime", "2026-03-01T00:00:00Z"));
+    fake_eventually(active_jobs(c) == 0 &&
+                    status_is(c, "lastSuccessfulTime", "2026-03-01T00:00:00Z"));
     fake_eventually(has_event(c, "MissingJob: Active job went missing: lost"));
-    fake_eventually(has_event(c, "UnexpectedJob: Saw a job that the controller did not create or forgot: f"));
+    fake_eventually(
+        has_event(c, "UnexpectedJob: Saw a job that the controller did not create or forgot: f"));
     settle(c);
-    ck_assert_int_eq(cluster_count(c, "batch/v1/jobs", "x"), 4); /* and no new one: it is suspended */
+    ck_assert_int_eq(cluster_count(c, "batch/v1/jobs", "x"),
+                     4); /* and no new one: it is suspended */
     cluster_free(c);
 }
 END_TEST
@@ -210,10 +237,15 @@ static const struct {
 } schedules[] = {
     {CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"startingDeadlineSeconds\":200", "", 0},
     {CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"startingDeadlineSeconds\":99999999", "", 1},
-    {CREATED("1820-05-01T00:00:00Z"), YEARLY, "TooManyMissedTimes: too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew", 1},
-    {CREATED("2020-05-01T00:00:00Z"), "\"schedule\":\"x * * * *\"", "UnparseableSchedule: unparseable schedule: \"x * * * *\" : failed to parse int from x", 0},
-    {CREATED("2020-05-01T00:00:00Z"), "\"schedule\":\"0 0 31 2 *\"", "InvalidSchedule: invalid schedule: 0 0 31 2 *", 0},
-    {CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"timeZone\":\"Mars/Olympus\"", "UnknownTimeZone: invalid timeZone: \"Mars/Olympus\": unknown time zone Mars/Olympus", 0},
+    {CREATED("1820-05-01T00:00:00Z"), YEARLY,
+     "TooManyMissedTimes: too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew",
+     1},
+    {CREATED("2020-05-01T00:00:00Z"), "\"schedule\":\"x * * * *\"",
+     "UnparseableSchedule: unparseable schedule: \"x * * * *\" : failed to parse int from x", 0},
+    {CREATED("2020-05-01T00:00:00Z"), "\"schedule\":\"0 0 31 2 *\"",
+     "InvalidSchedule: invalid schedule: 0 0 31 2 *", 0},
+    {CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"timeZone\":\"Mars/Olympus\"",
+     "UnknownTimeZone: invalid timeZone: \"Mars/Olympus\": unknown time zone Mars/Olympus", 0},
     {CREATED("2020-05-01T00:00:00Z"), YEARLY ",\"suspend\":true", "", 0},
 };
 
@@ -240,8 +272,10 @@ START_TEST(changes_and_seconds)
     fake_change(c->api, "batch/v1/cronjobs", "x", "c", "{\"spec\":{" YEARLY "}}");
     settle(c);
     ck_assert_int_eq(cluster_count(c, "batch/v1/jobs", "x"), 0);
-    cluster_add(c, "batch/v1/cronjobs", "{\"apiVersion\":\"batch/v1\",\"kind\":\"CronJob\",\"metadata\":{\"name\":\"s\",\"namespace\":\"x\"},"
-                                        "\"spec\":{\"schedule\":\"@every 2s\",\"jobTemplate\":{\"spec\":{}}}}");
+    cluster_add(
+        c, "batch/v1/cronjobs",
+        "{\"apiVersion\":\"batch/v1\",\"kind\":\"CronJob\",\"metadata\":{\"name\":\"s\",\"namespace\":\"x\"},"
+        "\"spec\":{\"schedule\":\"@every 2s\",\"jobTemplate\":{\"spec\":{}}}}");
     fake_eventually(cluster_count(c, "batch/v1/jobs", "x") >= 1);
     cluster_free(c);
 }

@@ -10,19 +10,23 @@
 #define PODS "v1/pods"
 #define NAME "daemonset-controller"
 
-#define DAEMONSET(image, strategy)                                                                                          \
+#define DAEMONSET(image, strategy)                                                                                             \
     "{\"apiVersion\":\"apps/v1\",\"kind\":\"DaemonSet\",\"metadata\":{\"name\":\"log\",\"namespace\":\"x\",\"generation\":1}," \
-    "\"spec\":{\"updateStrategy\":" strategy ",\"revisionHistoryLimit\":2,\"selector\":{\"matchLabels\":{\"app\":\"web\"}},"  \
+    "\"spec\":{\"updateStrategy\":" strategy                                                                                   \
+    ",\"revisionHistoryLimit\":2,\"selector\":{\"matchLabels\":{\"app\":\"web\"}},"                                            \
     "\"template\":" POD_TEMPLATE(image) "}}"
-#define ONE_BY_ONE "{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"maxUnavailable\":1,\"maxSurge\":0}}"
-#define SURGE      "{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"maxUnavailable\":0,\"maxSurge\":1}}"
-#define ON_DELETE  "{\"type\":\"OnDelete\"}"
+#define ONE_BY_ONE                                                                                 \
+    "{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"maxUnavailable\":1,\"maxSurge\":0}}"
+#define SURGE        "{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"maxUnavailable\":0,\"maxSurge\":1}}"
+#define ON_DELETE    "{\"type\":\"OnDelete\"}"
 #define IMAGE(image) "{\"spec\":{\"template\":" POD_TEMPLATE(image) "}}"
 
 static void add_node(struct cluster *c, const char *name, const char *taints)
 {
-    cleanup_free char *text = mem_printf("{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"metadata\":{\"name\":\"%s\",\"labels\":{\"host\":"
-                                         "\"%s\"}},\"spec\":{\"taints\":%s}}", name, name, taints);
+    cleanup_free char *text = mem_printf(
+        "{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"metadata\":{\"name\":\"%s\",\"labels\":{\"host\":"
+        "\"%s\"}},\"spec\":{\"taints\":%s}}",
+        name, name, taints);
     cluster_add(c, "v1/nodes", text);
 }
 
@@ -39,7 +43,8 @@ static struct cluster *begin_nodes(int count)
 static void change(struct cluster *c, const char *patch)
 {
     cleanup_free char *generation = fake_field(c->api, SETS, "x", "log", "metadata.generation");
-    cleanup_free char *next = mem_printf("{\"metadata\":{\"generation\":%lld}}", atoll(generation) + 1);
+    cleanup_free char *next =
+        mem_printf("{\"metadata\":{\"generation\":%lld}}", atoll(generation) + 1);
     fake_change(c->api, SETS, "x", "log", patch);
     fake_change(c->api, SETS, "x", "log", next);
 }
@@ -54,8 +59,10 @@ static bool status_is(struct cluster *c, const char *field, const char *want)
 static bool settled(struct cluster *c, const char *count)
 {
     cleanup_free char *generation = fake_field(c->api, SETS, "x", "log", "metadata.generation");
-    return status_is(c, "observedGeneration", generation) && status_is(c, "desiredNumberScheduled", count) &&
-           status_is(c, "numberAvailable", count) && status_is(c, "updatedNumberScheduled", count) &&
+    return status_is(c, "observedGeneration", generation) &&
+           status_is(c, "desiredNumberScheduled", count) &&
+           status_is(c, "numberAvailable", count) &&
+           status_is(c, "updatedNumberScheduled", count) &&
            cluster_count(c, PODS, "x") == atoi(count);
 }
 
@@ -99,17 +106,23 @@ START_TEST(each_node_gets_one_pod)
 {
     struct cluster *c = begin_nodes(3);
     cluster_add(c, SETS, DAEMONSET("a:1", ONE_BY_ONE));
-    fake_change(c->api, SETS, "x", "log", "{\"metadata\":{\"annotations\":{\"deprecated.daemonset.template.generation\":\"1\"}}}");
+    fake_change(
+        c->api, SETS, "x", "log",
+        "{\"metadata\":{\"annotations\":{\"deprecated.daemonset.template.generation\":\"1\"}}}");
     reaches(c, settled(c, "3"));
     for (int i = 1; i <= 3; i++) {
         cleanup_free char *node = mem_printf("n%d", i);
         ck_assert_int_eq(pods_of(c, node, NULL).all, 1);
     }
     cleanup_free char *status = fake_field(c->api, SETS, "x", "log", "status");
-    ck_assert_str_eq(status, "{\"currentNumberScheduled\":3,\"numberMisscheduled\":0,\"desiredNumberScheduled\":3,\"numberReady\":3,"
-                             "\"observedGeneration\":1,\"updatedNumberScheduled\":3,\"numberAvailable\":3}");
-    cleanup_json cJSON *pod = cluster_find(c, PODS, NULL, NULL), *revision = cluster_find(c, "apps/v1/controllerrevisions", NULL, NULL);
-    ck_assert_str_eq(json_map_str(meta_labels(pod), DAEMON_HASH_LABEL), json_map_str(meta_labels(revision), DAEMON_HASH_LABEL));
+    ck_assert_str_eq(
+        status,
+        "{\"currentNumberScheduled\":3,\"numberMisscheduled\":0,\"desiredNumberScheduled\":3,\"numberReady\":3,"
+        "\"observedGeneration\":1,\"updatedNumberScheduled\":3,\"numberAvailable\":3}");
+    cleanup_json cJSON *pod = cluster_find(c, PODS, NULL, NULL),
+                       *revision = cluster_find(c, "apps/v1/controllerrevisions", NULL, NULL);
+    ck_assert_str_eq(json_map_str(meta_labels(pod), DAEMON_HASH_LABEL),
+                     json_map_str(meta_labels(revision), DAEMON_HASH_LABEL));
     ck_assert_int_eq(strncmp(meta_name(pod), "log-", 4), 0);
     const struct taint cordoned = {"node.kubernetes.io/unschedulable", "", "NoSchedule", NULL};
     ck_assert(taint_tolerated(json_path(pod, "spec.tolerations"), &cordoned));
@@ -127,16 +140,20 @@ END_TEST
 START_TEST(only_nodes_that_fit)
 {
     struct cluster *c = begin_nodes(2);
-    add_node(c, "cordoned", "[{\"key\":\"node.kubernetes.io/unschedulable\",\"effect\":\"NoSchedule\"}]");
+    add_node(c, "cordoned",
+             "[{\"key\":\"node.kubernetes.io/unschedulable\",\"effect\":\"NoSchedule\"}]");
     add_node(c, "kept", "[{\"key\":\"mine\",\"effect\":\"NoSchedule\"}]");
     cluster_add(c, SETS, DAEMONSET("a:1", ONE_BY_ONE));
     reaches(c, settled(c, "3"));
     ck_assert_int_eq(pods_of(c, "kept", NULL).all, 0);
     /* A new NoSchedule taint lets it stay, NoExecute does not. */
-    fake_change(c->api, "v1/nodes", "", "n1", "{\"spec\":{\"taints\":[{\"key\":\"mine\",\"effect\":\"NoSchedule\"}]}}");
-    fake_eventually(status_is(c, "numberMisscheduled", "1") && status_is(c, "desiredNumberScheduled", "2"));
+    fake_change(c->api, "v1/nodes", "", "n1",
+                "{\"spec\":{\"taints\":[{\"key\":\"mine\",\"effect\":\"NoSchedule\"}]}}");
+    fake_eventually(status_is(c, "numberMisscheduled", "1") &&
+                    status_is(c, "desiredNumberScheduled", "2"));
     ck_assert_int_eq(pods_of(c, "n1", NULL).all, 1);
-    fake_change(c->api, "v1/nodes", "", "n1", "{\"spec\":{\"taints\":[{\"key\":\"mine\",\"effect\":\"NoExecute\"}]}}");
+    fake_change(c->api, "v1/nodes", "", "n1",
+                "{\"spec\":{\"taints\":[{\"key\":\"mine\",\"effect\":\"NoExecute\"}]}}");
     reaches(c, pods_of(c, "n1", NULL).all == 0);
     change(c, "{\"spec\":{\"template\":{\"spec\":{\"nodeSelector\":{\"host\":\"n2\"}}}}}");
     reaches(c, settled(c, "1"));
@@ -158,7 +175,10 @@ START_TEST(a_rollout_keeps_within_max_unavailable)
     let_controllers_work();
     ck_assert_int_eq(pods_of(c, NULL, "a:1").ready, 3);
     /* What is broken is replaced first, and costs nothing. */
-    change(c, "{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"maxUnavailable\":\"50%\"}},\"template\":" POD_TEMPLATE("a:2") "}}");
+    change(
+        c,
+        "{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"maxUnavailable\":\"50%\"}},\"template\":" POD_TEMPLATE(
+            "a:2") "}}");
     reaches(c, settled(c, "4") && pods_of(c, NULL, "a:2").all == 4);
     /* Back to the first template: its revision has the greatest number again. */
     change(c, IMAGE("a:1"));
@@ -166,7 +186,8 @@ START_TEST(a_rollout_keeps_within_max_unavailable)
     ck_assert_int_eq(cluster_count(c, "apps/v1/controllerrevisions", "x"), 3);
     change(c, IMAGE("a:5"));
     reaches(c, settled(c, "4") && pods_of(c, NULL, "a:5").all == 4);
-    fake_eventually(cluster_count(c, "apps/v1/controllerrevisions", "x") == 3); /* the present one and two others */
+    fake_eventually(cluster_count(c, "apps/v1/controllerrevisions", "x") ==
+                    3); /* the present one and two others */
     cluster_free(c);
 }
 END_TEST
@@ -179,7 +200,8 @@ START_TEST(a_rollout_with_surge_leaves_no_node_without)
     change(c, IMAGE("broken"));
     reaches(c, pods_of(c, NULL, "broken").all == 1);
     let_controllers_work();
-    ck_assert(pods_of(c, NULL, "broken").all == 1 && pods_of(c, NULL, "a:1").ready == 3 && pods_of(c, NULL, "a:1").ending == 0);
+    ck_assert(pods_of(c, NULL, "broken").all == 1 && pods_of(c, NULL, "a:1").ready == 3 &&
+              pods_of(c, NULL, "a:1").ending == 0);
     change(c, IMAGE("a:2"));
     int64_t until = time_monotonic_ms() + FAKE_PATIENCE_MS;
     while (!(settled(c, "3") && pods_of(c, NULL, "a:2").all == 3) && time_monotonic_ms() < until) {
@@ -255,14 +277,17 @@ enum { NODES = 5 };
 static void do_anything(struct cluster *c, unsigned *seed)
 {
     cleanup_free char *node = mem_printf("n%d", 1 + rand_r(seed) % NODES);
-    cleanup_free char *template = mem_printf("{\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"n\":\"%d\"}}}}}", rand_r(seed) % 4);
+    cleanup_free char *template =
+        mem_printf("{\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"n\":\"%d\"}}}}}",
+                   rand_r(seed) % 4);
     cleanup_json cJSON *pod = cluster_find(c, PODS, NULL, NULL);
     switch (rand_r(seed) % 12) {
     case 0:
         change(c, template);
         break;
     case 1:
-        fake_change(c->api, "v1/nodes", "", node, "{\"spec\":{\"taints\":[{\"key\":\"mine\",\"effect\":\"NoExecute\"}]}}");
+        fake_change(c->api, "v1/nodes", "", node,
+                    "{\"spec\":{\"taints\":[{\"key\":\"mine\",\"effect\":\"NoExecute\"}]}}");
         break;
     case 2:
         fake_change(c->api, "v1/nodes", "", node, "{\"spec\":{\"taints\":[]}}");

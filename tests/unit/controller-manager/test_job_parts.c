@@ -75,9 +75,11 @@ START_TEST(indexes_like_a_plain_array)
 }
 END_TEST
 
-#define EXIT(name, code) "{\"name\":\"" name "\",\"state\":{\"terminated\":{\"exitCode\":" #code "}}}"
-#define FAILED_POD(statuses) \
-    "{\"metadata\":{\"namespace\":\"x\",\"name\":\"p\"},\"status\":{\"phase\":\"Failed\"," statuses "}}"
+#define EXIT(name, code)                                                                           \
+    "{\"name\":\"" name "\",\"state\":{\"terminated\":{\"exitCode\":" #code "}}}"
+#define FAILED_POD(statuses)                                                                        \
+    "{\"metadata\":{\"namespace\":\"x\",\"name\":\"p\"},\"status\":{\"phase\":\"Failed\"," statuses \
+    "}}"
 
 START_TEST(failure_policies)
 {
@@ -93,13 +95,17 @@ START_TEST(failure_policies)
         {FAILED_POD("\"containerStatuses\":[" EXIT("main", 42) "]"), POD_FAILURE_FAIL_JOB,
          "Container main for pod x/p failed with exit code 42 matching FailJob rule at index 0"},
         {FAILED_POD("\"containerStatuses\":[" EXIT("side", 42) "]"), POD_FAILURE_FAIL_INDEX, NULL},
-        {FAILED_POD("\"initContainerStatuses\":[" EXIT("main", 3) "],\"containerStatuses\":[{\"name\":\"x\",\"state\":{}}]"),
-         POD_FAILURE_FAIL_JOB, "Container main for pod x/p failed with exit code 3 matching FailJob rule at index 0"},
+        {FAILED_POD("\"initContainerStatuses\":[" EXIT(
+             "main", 3) "],\"containerStatuses\":[{\"name\":\"x\",\"state\":{}}]"),
+         POD_FAILURE_FAIL_JOB,
+         "Container main for pod x/p failed with exit code 3 matching FailJob rule at index 0"},
         {FAILED_POD("\"containerStatuses\":[" EXIT("main", 1) "]"), POD_FAILURE_COUNT, NULL},
         {FAILED_POD("\"containerStatuses\":[" EXIT("main", 0) "]"), POD_FAILURE_COUNT, NULL},
-        {FAILED_POD("\"containerStatuses\":[" EXIT("main", 1) "],\"conditions\":[{\"type\":\"DisruptionTarget\",\"status\":\"True\"}]"),
+        {FAILED_POD("\"containerStatuses\":[" EXIT(
+             "main", 1) "],\"conditions\":[{\"type\":\"DisruptionTarget\",\"status\":\"True\"}]"),
          POD_FAILURE_IGNORE, NULL},
-        {FAILED_POD("\"conditions\":[{\"type\":\"DisruptionTarget\",\"status\":\"False\"}]"), POD_FAILURE_COUNT, NULL}};
+        {FAILED_POD("\"conditions\":[{\"type\":\"DisruptionTarget\",\"status\":\"False\"}]"),
+         POD_FAILURE_COUNT, NULL}};
     cleanup_json cJSON *p = parse(policy);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         cleanup_json cJSON *pod = parse(cases[i].pod);
@@ -118,9 +124,11 @@ START_TEST(success_policies)
         const char *rules, *succeeded, *message;
     } cases[] = {{"[{\"succeededIndexes\":\"0-2\"}]", "0,1", NULL},
                  {"[{\"succeededIndexes\":\"0-2\"}]", "0-2,5", "Matched rules at index 0"},
-                 {"[{\"succeededIndexes\":\"0-2\",\"succeededCount\":2}]", "1,2", "Matched rules at index 0"},
+                 {"[{\"succeededIndexes\":\"0-2\",\"succeededCount\":2}]", "1,2",
+                  "Matched rules at index 0"},
                  {"[{\"succeededIndexes\":\"0-2\",\"succeededCount\":2}]", "2-9", NULL},
-                 {"[{\"succeededIndexes\":\"7\"},{\"succeededCount\":3}]", "1,3,5", "Matched rules at index 1"},
+                 {"[{\"succeededIndexes\":\"7\"},{\"succeededCount\":3}]", "1,3,5",
+                  "Matched rules at index 1"},
                  {"[{\"succeededCount\":0}]", "", NULL},
                  {"[{\"succeededIndexes\":\"99\"}]", "1", NULL}};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -146,13 +154,17 @@ START_TEST(backing_off)
         int64_t at;
     } cases[] = {
         {"{\"status\":{\"containerStatuses\":[{\"state\":{\"terminated\":{\"finishedAt\":\"2026-01-01T00:00:05Z\"}}},"
-         "{\"state\":{\"terminated\":{\"finishedAt\":\"2026-01-01T00:00:02Z\"}}}]}}", 5},
+         "{\"state\":{\"terminated\":{\"finishedAt\":\"2026-01-01T00:00:02Z\"}}}]}}",
+         5},
         {"{\"spec\":{\"initContainers\":[{\"name\":\"s\",\"restartPolicy\":\"Always\"},{\"name\":\"i\"}]},\"status\":{"
          "\"initContainerStatuses\":[{\"name\":\"s\",\"state\":{\"terminated\":{\"finishedAt\":\"2026-01-01T00:00:09Z\"}}}],"
-         "\"containerStatuses\":[{\"state\":{\"terminated\":{\"finishedAt\":\"2026-01-01T00:00:05Z\"}}}]}}", 9},
+         "\"containerStatuses\":[{\"state\":{\"terminated\":{\"finishedAt\":\"2026-01-01T00:00:05Z\"}}}]}}",
+         9},
         {"{\"status\":{\"containerStatuses\":[{\"state\":{\"running\":{}}}],\"conditions\":[{\"type\":\"Ready\","
-         "\"status\":\"False\",\"lastTransitionTime\":\"2026-01-01T00:00:07Z\"}]}}", 7},
-        {"{\"metadata\":{\"deletionTimestamp\":\"2026-01-01T00:00:40Z\",\"deletionGracePeriodSeconds\":30}}", 10},
+         "\"status\":\"False\",\"lastTransitionTime\":\"2026-01-01T00:00:07Z\"}]}}",
+         7},
+        {"{\"metadata\":{\"deletionTimestamp\":\"2026-01-01T00:00:40Z\",\"deletionGracePeriodSeconds\":30}}",
+         10},
         {"{\"metadata\":{\"creationTimestamp\":\"2026-01-01T00:00:01Z\"}}", 1}};
     int64_t start;
     ck_assert(time_parse("2026-01-01T00:00:00Z", &start));
@@ -164,8 +176,8 @@ START_TEST(backing_off)
 END_TEST
 
 /* --- a Job and its pods: what the status becomes ---
- * Pods are words: INDEX:PHASE with more behind it: "/t" tracked, "/d" being deleted, "/r" ready, "/eN" exit code, "/fN" failures of the
- * index before. Uids are u0, u1, ... in their order. */
+ * Pods are words: INDEX:PHASE with more behind it: "/t" tracked, "/d" being deleted, "/r" ready,
+ * "/eN" exit code, "/fN" failures of the index before. Uids are u0, u1, ... in their order. */
 
 static cJSON *make_pod(const char *word, int number)
 {
@@ -189,7 +201,8 @@ static cJSON *make_pod(const char *word, int number)
             json_set_str(pod, "status.phase", phases[i].phase);
     for (const char *p = strchr(colon, '/'); p; p = strchr(p + 1, '/')) {
         if (p[1] == 't')
-            cJSON_AddItemToArray(json_ensure_array(pod, "metadata.finalizers"), cJSON_CreateString(JOB_TRACKING));
+            cJSON_AddItemToArray(json_ensure_array(pod, "metadata.finalizers"),
+                                 cJSON_CreateString(JOB_TRACKING));
         else if (p[1] == 'd')
             json_set_str(pod, "metadata.deletionTimestamp", "2026-01-01T00:00:00Z");
         else if (p[1] == 'r')
@@ -217,9 +230,9 @@ static void add_pods(struct kube_object_list *list, const char *words)
 }
 
 #define INDEXED(more) "\"completionMode\":\"Indexed\",\"backoffLimit\":6," more
-#define POLICY                                                                                                                             \
-    "\"podFailurePolicy\":{\"rules\":[{\"action\":\"FailJob\",\"onExitCodes\":{\"operator\":\"In\",\"values\":[42]}},"                      \
-    "{\"action\":\"Ignore\",\"onExitCodes\":{\"operator\":\"In\",\"values\":[7]}},{\"action\":\"FailIndex\",\"onExitCodes\":{"              \
+#define POLICY                                                                                                                 \
+    "\"podFailurePolicy\":{\"rules\":[{\"action\":\"FailJob\",\"onExitCodes\":{\"operator\":\"In\",\"values\":[42]}},"         \
+    "{\"action\":\"Ignore\",\"onExitCodes\":{\"operator\":\"In\",\"values\":[7]}},{\"action\":\"FailIndex\",\"onExitCodes\":{" \
     "\"operator\":\"In\",\"values\":[9]}}]}"
 
 static const struct {
@@ -231,54 +244,89 @@ static const struct {
     /* plain Jobs */
     {"\"completions\":3,\"parallelism\":2", "{}", ":R/t/r :P/t", "active 2 ready 1", "", ""},
     {"\"completions\":3,\"parallelism\":2", "{}", ":S/t :R/t", "active 1 uncounted u0", "", "0"},
-    {"\"completions\":3,\"parallelism\":2", "{\"uncountedTerminatedPods\":{\"succeeded\":[\"u0\"]}}", ":S :R/t", "active 1 succeeded 1", "", ""},
-    {"\"completions\":3,\"parallelism\":2", "{\"uncountedTerminatedPods\":{\"succeeded\":[\"u0\"]}}", ":S/t :R/t", "active 1 uncounted u0", "", "0"},
-    {"\"completions\":3,\"parallelism\":2", "{\"succeeded\":1,\"uncountedTerminatedPods\":{\"failed\":[\"gone\"]}}", ":S :F/t", "succeeded 1 failed 1 uncounted -u1", "", "1"},
-    {"\"completions\":2,\"parallelism\":2", "{\"succeeded\":1}", ":S :S/t", "succeeded 1 uncounted u1", "SuccessCriteriaMet CompletionsReached", "1"},
-    {"\"completions\":1", "{\"succeeded\":0,\"uncountedTerminatedPods\":{\"succeeded\":[\"u0\"]}}", ":S", "succeeded 1", "Complete CompletionsReached", ""},
+    {"\"completions\":3,\"parallelism\":2",
+     "{\"uncountedTerminatedPods\":{\"succeeded\":[\"u0\"]}}", ":S :R/t", "active 1 succeeded 1",
+     "", ""},
+    {"\"completions\":3,\"parallelism\":2",
+     "{\"uncountedTerminatedPods\":{\"succeeded\":[\"u0\"]}}", ":S/t :R/t", "active 1 uncounted u0",
+     "", "0"},
+    {"\"completions\":3,\"parallelism\":2",
+     "{\"succeeded\":1,\"uncountedTerminatedPods\":{\"failed\":[\"gone\"]}}", ":S :F/t",
+     "succeeded 1 failed 1 uncounted -u1", "", "1"},
+    {"\"completions\":2,\"parallelism\":2", "{\"succeeded\":1}", ":S :S/t",
+     "succeeded 1 uncounted u1", "SuccessCriteriaMet CompletionsReached", "1"},
+    {"\"completions\":1", "{\"succeeded\":0,\"uncountedTerminatedPods\":{\"succeeded\":[\"u0\"]}}",
+     ":S", "succeeded 1", "Complete CompletionsReached", ""},
     {"\"completions\":0", "{}", "", "", "Complete CompletionsReached", ""},
     {"\"parallelism\":2", "{}", ":S/t :R/t", "active 1 uncounted u0", "", "0"},
-    {"\"parallelism\":2", "{\"succeeded\":1}", ":S :F/t", "succeeded 1 uncounted -u1", "SuccessCriteriaMet CompletionsReached", "1"},
+    {"\"parallelism\":2", "{\"succeeded\":1}", ":S :F/t", "succeeded 1 uncounted -u1",
+     "SuccessCriteriaMet CompletionsReached", "1"},
     /* pods that are being deleted: failed at once, or when they have ended */
     {"\"completions\":2", "{}", ":R/t/d :R/t", "active 1 terminating 1 uncounted -u0", "", "0"},
-    {"\"completions\":2,\"podReplacementPolicy\":\"Failed\"", "{}", ":R/t/d :R/t", "active 1 terminating 1", "", ""},
-    {"\"completions\":2,\"podReplacementPolicy\":\"Failed\"", "{}", ":F/t/d :R/t", "active 1 uncounted -u0", "", "0"},
-    {"\"completions\":2", "{\"uncountedTerminatedPods\":{\"failed\":[\"u0\"]}}", ":S/t/d :R/t", "active 1 uncounted -u0", "", "0"},
+    {"\"completions\":2,\"podReplacementPolicy\":\"Failed\"", "{}", ":R/t/d :R/t",
+     "active 1 terminating 1", "", ""},
+    {"\"completions\":2,\"podReplacementPolicy\":\"Failed\"", "{}", ":F/t/d :R/t",
+     "active 1 uncounted -u0", "", "0"},
+    {"\"completions\":2", "{\"uncountedTerminatedPods\":{\"failed\":[\"u0\"]}}", ":S/t/d :R/t",
+     "active 1 uncounted -u0", "", "0"},
     /* too many failures */
-    {"\"completions\":2,\"backoffLimit\":1", "{\"failed\":1}", ":F/t :R/t", "active 1 failed 1 uncounted -u0 -u1", "FailureTarget BackoffLimitExceeded", "0 1"},
-    {"\"completions\":2,\"backoffLimit\":1", "{\"failed\":1}", ":F/t", "failed 1 uncounted -u0", "FailureTarget BackoffLimitExceeded", "0"},
-    {"\"completions\":2,\"backoffLimit\":1", "{\"failed\":1,\"uncountedTerminatedPods\":{\"failed\":[\"u0\"]}}", ":F", "failed 2", "Failed BackoffLimitExceeded", ""},
-    {"\"completions\":2,\"backoffLimit\":1", "{\"failed\":2,\"conditions\":[{\"type\":\"FailureTarget\",\"status\":\"True\",\"reason\":\"Because\",\"message\":\"m\"}]}",
+    {"\"completions\":2,\"backoffLimit\":1", "{\"failed\":1}", ":F/t :R/t",
+     "active 1 failed 1 uncounted -u0 -u1", "FailureTarget BackoffLimitExceeded", "0 1"},
+    {"\"completions\":2,\"backoffLimit\":1", "{\"failed\":1}", ":F/t", "failed 1 uncounted -u0",
+     "FailureTarget BackoffLimitExceeded", "0"},
+    {"\"completions\":2,\"backoffLimit\":1",
+     "{\"failed\":1,\"uncountedTerminatedPods\":{\"failed\":[\"u0\"]}}", ":F", "failed 2",
+     "Failed BackoffLimitExceeded", ""},
+    {"\"completions\":2,\"backoffLimit\":1",
+     "{\"failed\":2,\"conditions\":[{\"type\":\"FailureTarget\",\"status\":\"True\",\"reason\":\"Because\",\"message\":\"m\"}]}",
      ":R/d", "terminating 1 failed 2", "FailureTarget Because", ""},
-    {"\"completions\":2,\"backoffLimit\":1", "{\"failed\":2,\"conditions\":[{\"type\":\"FailureTarget\",\"status\":\"True\",\"reason\":\"Because\",\"message\":\"m\"}]}",
+    {"\"completions\":2,\"backoffLimit\":1",
+     "{\"failed\":2,\"conditions\":[{\"type\":\"FailureTarget\",\"status\":\"True\",\"reason\":\"Because\",\"message\":\"m\"}]}",
      ":F", "failed 2", "Failed Because", ""},
-    {"\"completions\":2,\"activeDeadlineSeconds\":10", "{\"startTime\":\"2020-01-01T00:00:00Z\"}", ":R/t", "active 1 uncounted -u0", "FailureTarget DeadlineExceeded", "0"},
+    {"\"completions\":2,\"activeDeadlineSeconds\":10", "{\"startTime\":\"2020-01-01T00:00:00Z\"}",
+     ":R/t", "active 1 uncounted -u0", "FailureTarget DeadlineExceeded", "0"},
     /* policies */
     {"\"completions\":2," POLICY, "{}", ":F/t/e7 :R/t", "active 1", "", "0"},
     {"\"completions\":2," POLICY, "{}", ":F/t/e1 :R/t", "active 1 uncounted -u0", "", "0"},
-    {"\"completions\":2," POLICY, "{}", ":F/t/e42 :R/t", "active 1 uncounted -u0 -u1", "FailureTarget PodFailurePolicy", "0 1"},
+    {"\"completions\":2," POLICY, "{}", ":F/t/e42 :R/t", "active 1 uncounted -u0 -u1",
+     "FailureTarget PodFailurePolicy", "0 1"},
     /* indexes */
-    {INDEXED("\"completions\":4,\"parallelism\":4"), "{}", "0:S/t 1:R/t 3:S/t 9:S/t :S/t", "active 1 succeeded 2 completed 0,3", "", "0 2 3 4"},
-    {INDEXED("\"completions\":4,\"parallelism\":4"), "{\"succeeded\":2,\"completedIndexes\":\"0,3\"}", "0:S 1:F/t 3:S/t", "succeeded 2 completed 0,3 uncounted -u1", "", "1 2"},
-    {INDEXED("\"completions\":2"), "{\"succeeded\":4,\"completedIndexes\":\"0-3\"}", "", "succeeded 2 completed 0,1", "Complete CompletionsReached", ""},
-    {INDEXED("\"completions\":4,\"successPolicy\":{\"rules\":[{\"succeededCount\":1}]}"), "{}", "2:S/t 1:R/t", "active 1 succeeded 1 completed 2", "SuccessCriteriaMet SuccessPolicy", "0 1"},
+    {INDEXED("\"completions\":4,\"parallelism\":4"), "{}", "0:S/t 1:R/t 3:S/t 9:S/t :S/t",
+     "active 1 succeeded 2 completed 0,3", "", "0 2 3 4"},
+    {INDEXED("\"completions\":4,\"parallelism\":4"),
+     "{\"succeeded\":2,\"completedIndexes\":\"0,3\"}", "0:S 1:F/t 3:S/t",
+     "succeeded 2 completed 0,3 uncounted -u1", "", "1 2"},
+    {INDEXED("\"completions\":2"), "{\"succeeded\":4,\"completedIndexes\":\"0-3\"}", "",
+     "succeeded 2 completed 0,1", "Complete CompletionsReached", ""},
+    {INDEXED("\"completions\":4,\"successPolicy\":{\"rules\":[{\"succeededCount\":1}]}"), "{}",
+     "2:S/t 1:R/t", "active 1 succeeded 1 completed 2", "SuccessCriteriaMet SuccessPolicy", "0 1"},
     /* a limit for each index */
-    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":1"), "{}", "0:F/t 1:R/t", "active 1 failedIndexes=", "", ""},
-    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":1"), "{}", "0:F/t 0:R/t/f1 1:R/t", "active 2 failedIndexes= uncounted -u0", "", "0"},
-    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":1"), "{}", "0:F/t/f1 1:R/t", "active 1 failedIndexes=0 uncounted -u0", "", "0"},
-    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":3," POLICY), "{}", "0:F/t/e9 1:R/t", "active 1 failedIndexes=0 uncounted -u0", "", "0"},
-    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":3," POLICY), "{}", "0:F/t/e7/f3 1:R/t", "active 1 failedIndexes=", "", ""},
-    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":0,\"maxFailedIndexes\":1"), "{\"failedIndexes\":\"0\"}", "1:F/t 2:R/t", "active 1 failedIndexes=0,1 uncounted -u0 -u1",
+    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":1"), "{}", "0:F/t 1:R/t",
+     "active 1 failedIndexes=", "", ""},
+    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":1"), "{}", "0:F/t 0:R/t/f1 1:R/t",
+     "active 2 failedIndexes= uncounted -u0", "", "0"},
+    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":1"), "{}", "0:F/t/f1 1:R/t",
+     "active 1 failedIndexes=0 uncounted -u0", "", "0"},
+    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":3," POLICY), "{}", "0:F/t/e9 1:R/t",
+     "active 1 failedIndexes=0 uncounted -u0", "", "0"},
+    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":3," POLICY), "{}", "0:F/t/e7/f3 1:R/t",
+     "active 1 failedIndexes=", "", ""},
+    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":0,\"maxFailedIndexes\":1"),
+     "{\"failedIndexes\":\"0\"}", "1:F/t 2:R/t", "active 1 failedIndexes=0,1 uncounted -u0 -u1",
      "FailureTarget MaxFailedIndexesExceeded", "0 1"},
-    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":0"), "{\"failedIndexes\":\"0\",\"completedIndexes\":\"1\",\"succeeded\":1}", "2:S/t", "succeeded 2 completed 1,2 failedIndexes=0",
-     "FailureTarget FailedIndexes", "0"},
+    {INDEXED("\"completions\":3,\"backoffLimitPerIndex\":0"),
+     "{\"failedIndexes\":\"0\",\"completedIndexes\":\"1\",\"succeeded\":1}", "2:S/t",
+     "succeeded 2 completed 1,2 failedIndexes=0", "FailureTarget FailedIndexes", "0"},
     /* suspended */
-    {"\"completions\":2,\"suspend\":true", "{\"startTime\":\"2020-01-01T00:00:00Z\"}", ":S/t", "uncounted u0", "Suspended JobSuspended", "0"},
+    {"\"completions\":2,\"suspend\":true", "{\"startTime\":\"2020-01-01T00:00:00Z\"}", ":S/t",
+     "uncounted u0", "Suspended JobSuspended", "0"},
 };
 
 START_TEST(a_look_at_a_job)
 {
-    cleanup_free char *text = mem_printf("{\"metadata\":{\"name\":\"j\",\"namespace\":\"x\"},\"spec\":{%s},\"status\":%s}", looks[_i].spec, looks[_i].status);
+    cleanup_free char *text = mem_printf(
+        "{\"metadata\":{\"name\":\"j\",\"namespace\":\"x\"},\"spec\":{%s},\"status\":%s}",
+        looks[_i].spec, looks[_i].status);
     cleanup_json cJSON *job = parse(text);
     cleanup_objects struct kube_object_list pods = {0};
     add_pods(&pods, looks[_i].pods);
@@ -292,8 +340,11 @@ START_TEST(a_look_at_a_job)
     cleanup_json cJSON *status = job_status_new(&s, &end, NOW, settled);
     cleanup_free char *words = job_status_words(status);
     ck_assert_str_eq(words, looks[_i].want);
-    const cJSON *conditions = json_get(status, "conditions"), *last = cJSON_GetArrayItem(conditions, cJSON_GetArraySize(conditions) - 1);
-    cleanup_free char *ends = last ? mem_printf("%s %s", json_str(last, "type"), json_str(last, "reason")) : mem_strdup("");
+    const cJSON *conditions = json_get(status, "conditions"),
+                *last = cJSON_GetArrayItem(conditions, cJSON_GetArraySize(conditions) - 1);
+    cleanup_free char *ends =
+        last ? mem_printf("%s %s", json_str(last, "type"), json_str(last, "reason"))
+             : mem_strdup("");
     ck_assert_str_eq(ends, looks[_i].ends);
     ck_assert_int_eq(json_str(status, "completionTime") != NULL, !strncmp(ends, "Complete ", 9));
     ck_assert_int_eq(json_str(status, "startTime") != NULL, !s.suspended);
@@ -306,7 +357,8 @@ START_TEST(a_look_at_a_job)
 }
 END_TEST
 
-static void read_state(struct job_state *s, const cJSON *job, const char *words, struct kube_object_list *pods)
+static void read_state(struct job_state *s, const cJSON *job, const char *words,
+                       struct kube_object_list *pods)
 {
     add_pods(pods, words);
     job_state_read(s, job, pods);
@@ -324,19 +376,26 @@ START_TEST(pods_wanted_and_too_many)
         {"\"completions\":5,\"parallelism\":3", "{\"succeeded\":4}", ":R/t :R/t :P/t", 1, 2, ""},
         {"\"completions\":5,\"parallelism\":3,\"suspend\":true", "{}", ":R/t :R/t", 0, 2, ""},
         {"\"parallelism\":3", "{\"succeeded\":1}", ":R/t :R/t", 2, 0, ""},
-        {INDEXED("\"completions\":6,\"parallelism\":4"), "{\"completedIndexes\":\"0,3\",\"succeeded\":2}", "1:R/t 2:F/t", 4, 0, "2 4 5"},
-        {INDEXED("\"completions\":6,\"parallelism\":6"), "{}", "1:R/t 1:P/t 7:R/t :R/t 2:R/t", 6, 3, "0 3 4 5"},
-        {INDEXED("\"completions\":4,\"parallelism\":4,\"podReplacementPolicy\":\"Failed\""), "{}", "1:R/t/d", 4, 0, "0 2 3"},
-        {INDEXED("\"completions\":4,\"parallelism\":4,\"backoffLimitPerIndex\":0"), "{\"failedIndexes\":\"2\"}", "1:F/t", 4, 0, "0 3"}};
+        {INDEXED("\"completions\":6,\"parallelism\":4"),
+         "{\"completedIndexes\":\"0,3\",\"succeeded\":2}", "1:R/t 2:F/t", 4, 0, "2 4 5"},
+        {INDEXED("\"completions\":6,\"parallelism\":6"), "{}", "1:R/t 1:P/t 7:R/t :R/t 2:R/t", 6, 3,
+         "0 3 4 5"},
+        {INDEXED("\"completions\":4,\"parallelism\":4,\"podReplacementPolicy\":\"Failed\""), "{}",
+         "1:R/t/d", 4, 0, "0 2 3"},
+        {INDEXED("\"completions\":4,\"parallelism\":4,\"backoffLimitPerIndex\":0"),
+         "{\"failedIndexes\":\"2\"}", "1:F/t", 4, 0, "0 3"}};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        cleanup_free char *text = mem_printf("{\"metadata\":{\"name\":\"j\",\"namespace\":\"x\"},\"spec\":{%s},\"status\":%s}", cases[i].spec, cases[i].status);
+        cleanup_free char *text = mem_printf(
+            "{\"metadata\":{\"name\":\"j\",\"namespace\":\"x\"},\"spec\":{%s},\"status\":%s}",
+            cases[i].spec, cases[i].status);
         cleanup_json cJSON *job = parse(text);
         cleanup_objects struct kube_object_list pods = {0};
         cleanup_job_state struct job_state s;
         read_state(&s, job, cases[i].pods, &pods);
         ck_assert_int_eq(job_wanted_pods(&s), cases[i].wanted);
         const cJSON *surplus[10];
-        ck_assert_int_eq(job_surplus_pods(&s, s.active - cases[i].wanted, NOW, surplus), cases[i].surplus);
+        ck_assert_int_eq(job_surplus_pods(&s, s.active - cases[i].wanted, NOW, surplus),
+                         cases[i].surplus);
         int64_t indexes[10];
         size_t n = s.indexed ? job_pending_indexes(&s, 10, indexes) : 0;
         cleanup_buf struct buf b = {0};
@@ -359,7 +418,8 @@ START_TEST(what_a_pod_of_an_index_gets)
     cleanup_job_state struct job_state s;
     read_state(&s, job, "120:F/t/f1", &pods);
     cleanup_json cJSON *pod = job_pod_new(&s, 120);
-    ck_assert_str_eq(json_str(pod, "metadata.generateName"), "a-name-that-is-so-long-that-nothing-fits-behind-it-an-120-");
+    ck_assert_str_eq(json_str(pod, "metadata.generateName"),
+                     "a-name-that-is-so-long-that-nothing-fits-behind-it-an-120-");
     ck_assert_int_eq(strlen(json_str(pod, "metadata.generateName")), 58);
     ck_assert_str_eq(meta_annotation(pod, JOB_INDEX), "120");
     ck_assert_str_eq(meta_annotation(pod, JOB_INDEX_FAILURES), "2");
@@ -367,10 +427,13 @@ START_TEST(what_a_pod_of_an_index_gets)
     ck_assert_str_eq(json_map_str(meta_labels(pod), "a"), "b");
     ck_assert(meta_has_finalizer(pod, JOB_TRACKING));
     ck_assert_str_eq(controller_uid(pod), "j1");
-    const cJSON *containers = json_path(pod, "spec.containers"), *first = json_get(containers->child, "env")->child;
-    ck_assert_str_eq(json_str(first, "valueFrom.fieldRef.fieldPath"), "metadata.labels['batch.kubernetes.io/job-completion-index']");
+    const cJSON *containers = json_path(pod, "spec.containers"),
+                *first = json_get(containers->child, "env")->child;
+    ck_assert_str_eq(json_str(first, "valueFrom.fieldRef.fieldPath"),
+                     "metadata.labels['batch.kubernetes.io/job-completion-index']");
     ck_assert_int_eq(cJSON_GetArraySize(json_get(containers->child->next, "env")), 1);
-    ck_assert_ptr_null(json_path(job, "spec.template.metadata.annotations")); /* the template is as it was */
+    ck_assert_ptr_null(
+        json_path(job, "spec.template.metadata.annotations")); /* the template is as it was */
 }
 END_TEST
 

@@ -1,4 +1,5 @@
-/* Whole Jobs against an API in this process, whose pods end as each test says; controllers die and come back. */
+/* Whole Jobs against an API in this process, whose pods end as each test says; controllers die and
+ * come back. */
 #include <check.h>
 #include "tests/unit/controller-manager/cluster.h"
 #include "controller-manager/job_state.h"
@@ -9,18 +10,20 @@
 
 static void add_job(struct cluster *c, const char *name, const char *spec)
 {
-    cleanup_free char *text = mem_printf("{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"metadata\":{\"name\":\"%s\",\"namespace\":\"x\","
-                                         "\"generation\":1},\"spec\":{%s,\"selector\":{\"matchLabels\":{\"job\":\"%s\"}},\"template\":{"
-                                         "\"metadata\":{\"labels\":{\"job\":\"%s\"}},\"spec\":{\"restartPolicy\":\"Never\",\"containers\":["
-                                         "{\"name\":\"c\"}]}}}}",
-                                         name, spec, name, name);
+    cleanup_free char *text = mem_printf(
+        "{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"metadata\":{\"name\":\"%s\",\"namespace\":\"x\","
+        "\"generation\":1},\"spec\":{%s,\"selector\":{\"matchLabels\":{\"job\":\"%s\"}},\"template\":{"
+        "\"metadata\":{\"labels\":{\"job\":\"%s\"}},\"spec\":{\"restartPolicy\":\"Never\",\"containers\":["
+        "{\"name\":\"c\"}]}}}}",
+        name, spec, name, name);
     cluster_add(c, "batch/v1/jobs", text);
 }
 
 static struct cluster *begin(const char *controllers, const char *spec)
 {
     struct cluster *c = cluster_new();
-    cluster_add(c, "v1/namespaces", "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{\"name\":\"x\"}}");
+    cluster_add(c, "v1/namespaces",
+                "{\"apiVersion\":\"v1\",\"kind\":\"Namespace\",\"metadata\":{\"name\":\"x\"}}");
     add_job(c, "j", spec);
     cluster_start(c, controllers, NULL);
     return c;
@@ -47,14 +50,16 @@ static bool conditions_are(struct cluster *c, const char *name, const char *want
     cleanup_json cJSON *conditions = json_parse(text, strlen(text), NULL);
     cleanup_buf struct buf b = {0};
     const cJSON *o;
-    cJSON_ArrayForEach(o, conditions)
-        buf_printf(&b, "%s%s=%s/%s", b.len ? " " : "", json_str(o, "type"), json_str(o, "status"), json_str(o, "reason"));
+    cJSON_ArrayForEach (o, conditions)
+        buf_printf(&b, "%s%s=%s/%s", b.len ? " " : "", json_str(o, "type"), json_str(o, "status"),
+                   json_str(o, "reason"));
     return !strcmp(buf_str(&b), want);
 }
 
 static bool event_is(const cJSON *event, const void *reason_and_message)
 {
-    cleanup_free char *text = mem_printf("%s: %s", json_str_or(event, "reason", ""), json_str_or(event, "message", ""));
+    cleanup_free char *text =
+        mem_printf("%s: %s", json_str_or(event, "reason", ""), json_str_or(event, "message", ""));
     return !strncmp(text, reason_and_message, strlen(reason_and_message));
 }
 
@@ -107,7 +112,8 @@ static void meet_fate(struct cluster *c, struct fake_object *o, enum fate fate)
         cluster_delete_object(c->api, o, NULL);
         return;
     } else {
-        end_pod(o->json, fate == SUCCEEDS ? "Succeeded" : "Failed", fate == SUCCEEDS ? 0 : exit_code);
+        end_pod(o->json, fate == SUCCEEDS ? "Succeeded" : "Failed",
+                fate == SUCCEEDS ? 0 : exit_code);
     }
     cluster_changed(c->api, o);
 }
@@ -125,7 +131,8 @@ static void round_of_kubelets(struct cluster *c, fate_fn *fate)
                 meet_fate(c, o, fate(o->json));
             continue;
         }
-        bool ends = !pod_terminal(o->json), waits = json_int(o->json, "metadata.deletionGracePeriodSeconds", 0) != 0;
+        bool ends = !pod_terminal(o->json),
+             waits = json_int(o->json, "metadata.deletionGracePeriodSeconds", 0) != 0;
         if (ends)
             end_pod(o->json, "Failed", 143);
         json_remove(o->json, "metadata.deletionGracePeriodSeconds");
@@ -170,13 +177,15 @@ static int running_pods(struct cluster *c, bool tracked_ones)
 
 START_TEST(a_job_comes_to_its_end)
 {
-    struct cluster *c = begin("job-controller", "\"parallelism\":2,\"completions\":5,\"backoffLimit\":6");
+    struct cluster *c =
+        begin("job-controller", "\"parallelism\":2,\"completions\":5,\"backoffLimit\":6");
     fake_eventually(status_is(c, "j", "active 2"));
     with_fate(c, run_only, status_is(c, "j", "active 2 ready 2"));
     ck_assert(field_is(c, "j", "status.terminating", "0"));
     with_fate(c, run_and_succeed, conditions_are(c, "j", COMPLETE));
     ck_assert(status_is(c, "j", "succeeded 5"));
-    ck_assert(field_is(c, "j", "status.ready", "0") && !field_is(c, "j", "status.completionTime", ""));
+    ck_assert(field_is(c, "j", "status.ready", "0") &&
+              !field_is(c, "j", "status.completionTime", ""));
     ck_assert(field_is(c, "j", "status.uncountedTerminatedPods", "{}"));
     ck_assert_int_eq(cluster_count(c, "v1/pods", "x"), 5);
     ck_assert_int_eq(running_pods(c, true), 0);
@@ -188,7 +197,9 @@ END_TEST
 
 START_TEST(each_index_has_its_pod)
 {
-    struct cluster *c = begin("job-controller", "\"completionMode\":\"Indexed\",\"parallelism\":3,\"completions\":4,\"backoffLimit\":6");
+    struct cluster *c = begin(
+        "job-controller",
+        "\"completionMode\":\"Indexed\",\"parallelism\":3,\"completions\":4,\"backoffLimit\":6");
     fake_eventually(cluster_count(c, "v1/pods", "x") == 3);
     cleanup_json cJSON *pod = cluster_find(c, "v1/pods", pod_is, "j-2");
     ck_assert_ptr_nonnull(pod);
@@ -199,9 +210,12 @@ START_TEST(each_index_has_its_pod)
     ck_assert(status_is(c, "j", "succeeded 4 completed 0-3"));
     ck_assert_int_eq(cluster_count(c, "v1/pods", "x"), 4);
     /* An elastic one. */
-    add_job(c, "e", "\"completionMode\":\"Indexed\",\"parallelism\":5,\"completions\":5,\"backoffLimit\":6");
+    add_job(
+        c, "e",
+        "\"completionMode\":\"Indexed\",\"parallelism\":5,\"completions\":5,\"backoffLimit\":6");
     with_fate(c, run_only, status_is(c, "e", "active 5 ready 5"));
-    fake_change(c->api, "batch/v1/jobs", "x", "e", "{\"spec\":{\"parallelism\":2,\"completions\":2}}");
+    fake_change(c->api, "batch/v1/jobs", "x", "e",
+                "{\"spec\":{\"parallelism\":2,\"completions\":2}}");
     with_fate(c, run_only, status_is(c, "e", "active 2 ready 2") && running_pods(c, false) == 2);
     with_fate(c, run_and_succeed, conditions_are(c, "e", COMPLETE));
     ck_assert(status_is(c, "e", "succeeded 2 completed 0,1"));
@@ -211,18 +225,25 @@ END_TEST
 
 START_TEST(a_job_rests_and_goes_on)
 {
-    struct cluster *c = begin("job-controller", "\"suspend\":true,\"parallelism\":2,\"completions\":2,\"backoffLimit\":0");
+    struct cluster *c =
+        begin("job-controller",
+              "\"suspend\":true,\"parallelism\":2,\"completions\":2,\"backoffLimit\":0");
     fake_eventually(conditions_are(c, "j", "Suspended=True/JobSuspended"));
     ck_assert(field_is(c, "j", "status.startTime", "") && cluster_count(c, "v1/pods", "x") == 0);
     fake_change(c->api, "batch/v1/jobs", "x", "j", "{\"spec\":{\"suspend\":false}}");
     with_fate(c, run_only, status_is(c, "j", "active 2 ready 2"));
-    ck_assert(conditions_are(c, "j", "Suspended=False/JobResumed") && !field_is(c, "j", "status.startTime", ""));
+    ck_assert(conditions_are(c, "j", "Suspended=False/JobResumed") &&
+              !field_is(c, "j", "status.startTime", ""));
     fake_change(c->api, "batch/v1/jobs", "x", "j", "{\"spec\":{\"suspend\":true}}");
-    with_fate(c, run_only, status_is(c, "j", "") && cluster_count(c, "v1/pods", "x") == 0); /* and nothing has failed */
-    ck_assert(conditions_are(c, "j", "Suspended=True/JobSuspended") && field_is(c, "j", "status.startTime", ""));
+    with_fate(c, run_only,
+              status_is(c, "j", "") &&
+                  cluster_count(c, "v1/pods", "x") == 0); /* and nothing has failed */
+    ck_assert(conditions_are(c, "j", "Suspended=True/JobSuspended") &&
+              field_is(c, "j", "status.startTime", ""));
     fake_change(c->api, "batch/v1/jobs", "x", "j", "{\"spec\":{\"suspend\":false}}");
     with_fate(c, run_and_succeed, conditions_are(c, "j", "Suspended=False/JobResumed " COMPLETE));
-    fake_eventually(has_event(c, "Suspended: Job suspended") && has_event(c, "Resumed: Job resumed"));
+    fake_eventually(has_event(c, "Suspended: Job suspended") &&
+                    has_event(c, "Resumed: Job resumed"));
     cluster_free(c);
 }
 END_TEST
@@ -260,7 +281,9 @@ static enum fate succeed_first_index(const cJSON *pod)
 }
 
 #define FAILED(reason) "FailureTarget=True/" reason " Failed=True/" reason
-#define EXIT_POLICY(action) "\"podFailurePolicy\":{\"rules\":[{\"action\":\"" action "\",\"onExitCodes\":{\"operator\":\"In\",\"values\":[42]}}]}"
+#define EXIT_POLICY(action)                                                                        \
+    "\"podFailurePolicy\":{\"rules\":[{\"action\":\"" action                                       \
+    "\",\"onExitCodes\":{\"operator\":\"In\",\"values\":[42]}}]}"
 
 static const struct {
     const char *spec;
@@ -268,27 +291,33 @@ static const struct {
     int exit_code;
     const char *conditions, *status, *event;
 } ends[] = {
-    {"\"parallelism\":1,\"completions\":2,\"backoffLimit\":2", fail_all, 1, FAILED("BackoffLimitExceeded"), "failed 3",
+    {"\"parallelism\":1,\"completions\":2,\"backoffLimit\":2", fail_all, 1,
+     FAILED("BackoffLimitExceeded"), "failed 3",
      "BackoffLimitExceeded: Job has reached the specified backoff limit"},
-    {"\"parallelism\":2,\"completions\":2,\"backoffLimit\":2,\"activeDeadlineSeconds\":1", run_only, 0, FAILED("DeadlineExceeded"), "failed 2",
+    {"\"parallelism\":2,\"completions\":2,\"backoffLimit\":2,\"activeDeadlineSeconds\":1", run_only,
+     0, FAILED("DeadlineExceeded"), "failed 2",
      "DeadlineExceeded: Job was active longer than specified deadline"},
-    {"\"parallelism\":1,\"completions\":2,\"backoffLimit\":2," EXIT_POLICY("FailJob"), fail_all, 42, FAILED("PodFailurePolicy"), "failed 1",
-     "PodFailurePolicy: Container c for pod x/j-"},
-    {"\"completionMode\":\"Indexed\",\"parallelism\":2,\"completions\":3,\"backoffLimit\":99,\"backoffLimitPerIndex\":2", fail_first_succeed_others, 1,
-     FAILED("FailedIndexes"), "succeeded 2 failed 3 completed 1,2 failedIndexes=0", "FailedIndexes: Job has failed indexes"},
+    {"\"parallelism\":1,\"completions\":2,\"backoffLimit\":2," EXIT_POLICY("FailJob"), fail_all, 42,
+     FAILED("PodFailurePolicy"), "failed 1", "PodFailurePolicy: Container c for pod x/j-"},
+    {"\"completionMode\":\"Indexed\",\"parallelism\":2,\"completions\":3,\"backoffLimit\":99,\"backoffLimitPerIndex\":2",
+     fail_first_succeed_others, 1, FAILED("FailedIndexes"),
+     "succeeded 2 failed 3 completed 1,2 failedIndexes=0", "FailedIndexes: Job has failed indexes"},
     {"\"completionMode\":\"Indexed\",\"parallelism\":3,\"completions\":3,\"backoffLimit\":99,\"backoffLimitPerIndex\":0,\"maxFailedIndexes\":0",
-     fail_first_index, 1,
-     FAILED("MaxFailedIndexesExceeded"), "failed 3 failedIndexes=0|failed 3 failedIndexes=0,1|failed 3 failedIndexes=0,2|failed 3 failedIndexes=0-2",
+     fail_first_index, 1, FAILED("MaxFailedIndexesExceeded"),
+     "failed 3 failedIndexes=0|failed 3 failedIndexes=0,1|failed 3 failedIndexes=0,2|failed 3 failedIndexes=0-2",
      "MaxFailedIndexesExceeded: Job has exceeded the specified maximal number of failed indexes"},
-    {"\"completionMode\":\"Indexed\",\"parallelism\":2,\"completions\":3,\"backoffLimit\":99,\"backoffLimitPerIndex\":2," EXIT_POLICY("FailIndex"),
-     fail_first_succeed_others, 42, FAILED("FailedIndexes"), "succeeded 2 failed 1 completed 1,2 failedIndexes=0", "FailedIndexes: "},
+    {"\"completionMode\":\"Indexed\",\"parallelism\":2,\"completions\":3,\"backoffLimit\":99,\"backoffLimitPerIndex\":2," EXIT_POLICY(
+         "FailIndex"),
+     fail_first_succeed_others, 42, FAILED("FailedIndexes"),
+     "succeeded 2 failed 1 completed 1,2 failedIndexes=0", "FailedIndexes: "},
     {"\"completionMode\":\"Indexed\",\"parallelism\":3,\"completions\":3,\"backoffLimit\":0,\"successPolicy\":{\"rules\":[{\"succeededIndexes\":\"0\"}]}",
      succeed_first_index, 0, "SuccessCriteriaMet=True/SuccessPolicy Complete=True/SuccessPolicy",
      "succeeded 1 completed 0|succeeded 1 failed 1 completed 0|succeeded 1 failed 2 completed 0",
      "Completed: Job completed"},
 };
 
-/* Pods that are told to end with the Job may have failed before this is on record: "a|b" are both right. */
+/* Pods that are told to end with the Job may have failed before this is on record: "a|b" are both
+ * right. */
 static bool is_one_of(const char *have, const char *wanted)
 {
     size_t n = strlen(have);
@@ -316,7 +345,9 @@ END_TEST
 
 START_TEST(pods_are_replaced_when_they_have_ended)
 {
-    struct cluster *c = begin("job-controller", "\"parallelism\":2,\"completions\":2,\"backoffLimit\":6,\"podReplacementPolicy\":\"Failed\"");
+    struct cluster *c = begin(
+        "job-controller",
+        "\"parallelism\":2,\"completions\":2,\"backoffLimit\":6,\"podReplacementPolicy\":\"Failed\"");
     with_fate(c, run_only, status_is(c, "j", "active 2 ready 2"));
     pthread_mutex_lock(&c->api->lock);
     for (struct fake_object *o = c->api->objects; o; o = o->next) {
@@ -337,12 +368,18 @@ END_TEST
 
 START_TEST(pods_without_an_owner)
 {
-    struct cluster *c = begin("job-controller", "\"parallelism\":1,\"completions\":1,\"backoffLimit\":6");
+    struct cluster *c =
+        begin("job-controller", "\"parallelism\":1,\"completions\":1,\"backoffLimit\":6");
     fake_eventually(status_is(c, "j", "active 1"));
-    cluster_add(c, "v1/pods", "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"stray\",\"namespace\":\"x\",\"finalizers\":[\"a/b\","
-                              "\"batch.kubernetes.io/job-tracking\"]},\"status\":{\"phase\":\"Running\"}}");
+    cluster_add(
+        c, "v1/pods",
+        "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"stray\",\"namespace\":\"x\",\"finalizers\":[\"a/b\","
+        "\"batch.kubernetes.io/job-tracking\"]},\"status\":{\"phase\":\"Running\"}}");
     cleanup_free char *finalizers = NULL;
-    fake_eventually((free(finalizers), finalizers = fake_field(c->api, "v1/pods", "x", "stray", "metadata.finalizers"), !strcmp(finalizers, "[\"a/b\"]")));
+    fake_eventually(
+        (free(finalizers),
+         finalizers = fake_field(c->api, "v1/pods", "x", "stray", "metadata.finalizers"),
+         !strcmp(finalizers, "[\"a/b\"]")));
     /* One that the selector matches is adopted, and is one too many. */
     fake_change(c->api, "v1/pods", "x", "stray", "{\"metadata\":{\"labels\":{\"job\":\"j\"}}}");
     fake_eventually(running_pods(c, false) == 1);
@@ -356,22 +393,27 @@ END_TEST
 
 START_TEST(jobs_of_others_and_jobs_that_are_over)
 {
-    struct cluster *c = begin("job-controller,ttl-after-finished-controller", "\"parallelism\":1,\"completions\":1,\"backoffLimit\":6,\"managedBy\":\"a.b/c\"");
+    struct cluster *c =
+        begin("job-controller,ttl-after-finished-controller",
+              "\"parallelism\":1,\"completions\":1,\"backoffLimit\":6,\"managedBy\":\"a.b/c\"");
     add_job(c, "k", "\"parallelism\":1,\"completions\":0,\"backoffLimit\":6");
-    add_job(c, "t", "\"parallelism\":1,\"completions\":1,\"backoffLimit\":6,\"ttlSecondsAfterFinished\":1");
+    add_job(c, "t",
+            "\"parallelism\":1,\"completions\":1,\"backoffLimit\":6,\"ttlSecondsAfterFinished\":1");
     fake_eventually(conditions_are(c, "k", COMPLETE));
     ck_assert(!field_is(c, "k", "status.startTime", ""));
     with_fate(c, run_and_succeed, conditions_are(c, "t", COMPLETE));
-    ck_assert(field_is(c, "j", "status.conditions", "") && field_is(c, "j", "status.startTime", ""));
-    fake_eventually(field_is(c, "t", "spec", "") || !field_is(c, "t", "metadata.deletionTimestamp", ""));
+    ck_assert(field_is(c, "j", "status.conditions", "") &&
+              field_is(c, "j", "status.startTime", ""));
+    fake_eventually(field_is(c, "t", "spec", "") ||
+                    !field_is(c, "t", "metadata.deletionTimestamp", ""));
     ck_assert(!field_is(c, "k", "spec", ""));
     cluster_free(c);
 }
 END_TEST
 
 /* --- whatever happens ---
- * Pods succeed, fail and are evicted in any order, and the controller dies between any two of its writes. In the end each pod has been
- * counted once, and none was one too many. */
+ * Pods succeed, fail and are evicted in any order, and the controller dies between any two of its
+ * writes. In the end each pod has been counted once, and none was one too many. */
 
 static int succeeded, failed, most_active;
 
@@ -406,10 +448,11 @@ START_TEST(every_pod_counts_once)
     succeeded = failed = most_active = 0;
     bool indexed = _i % 2;
     int completions = 1 + rand() % 12, parallelism = 1 + rand() % 6;
-    cleanup_free char *spec = mem_printf("\"completionMode\":\"%s\",\"parallelism\":%d,\"completions\":%d,\"backoffLimit\":999%s%s",
-                                         indexed ? "Indexed" : "NonIndexed", parallelism, completions,
-                                         indexed && rand() % 2 ? ",\"backoffLimitPerIndex\":999" : "",
-                                         rand() % 2 ? ",\"podReplacementPolicy\":\"Failed\"" : "");
+    cleanup_free char *spec = mem_printf(
+        "\"completionMode\":\"%s\",\"parallelism\":%d,\"completions\":%d,\"backoffLimit\":999%s%s",
+        indexed ? "Indexed" : "NonIndexed", parallelism, completions,
+        indexed && rand() % 2 ? ",\"backoffLimitPerIndex\":999" : "",
+        rand() % 2 ? ",\"podReplacementPolicy\":\"Failed\"" : "");
     struct cluster *c = begin("job-controller", spec);
     int64_t until = time_monotonic_ms() + 120000;
     while (!conditions_are(c, "j", COMPLETE) && time_monotonic_ms() < until) {
@@ -424,7 +467,8 @@ START_TEST(every_pod_counts_once)
     cleanup_free char *status = fake_field(c->api, "batch/v1/jobs", "x", "j", "status");
     ck_assert_msg(conditions_are(c, "j", COMPLETE), "%s does not end: %s", spec, status);
     cleanup_json cJSON *s = json_parse(status, strlen(status), NULL);
-    ck_assert_msg(succeeded == completions && json_int(s, "succeeded", 0) == succeeded && json_int(s, "failed", 0) == failed,
+    ck_assert_msg(succeeded == completions && json_int(s, "succeeded", 0) == succeeded &&
+                      json_int(s, "failed", 0) == failed,
                   "%s: %d pods succeeded, %d failed: %s", spec, succeeded, failed, status);
     ck_assert_msg(most_active <= parallelism, "%s: %d at once", spec, most_active);
     ck_assert_int_eq(running_pods(c, true), 0);

@@ -5,12 +5,12 @@
 
 #define CIDRS     "networking.k8s.io/v1/servicecidrs"
 #define ADDRESSES "networking.k8s.io/v1/ipaddresses"
-#define ADDRESS(name, created, ns, service)                                                        \
+#define ADDRESS(name, created, ns, service)                                                          \
     "{\"apiVersion\":\"networking.k8s.io/v1\",\"kind\":\"IPAddress\",\"metadata\":{\"name\":\"" name \
-    "\",\"creationTimestamp\":\"" created                                                          \
-    "\",\"labels\":{\"ipaddress.kubernetes.io/managed-by\":\"ipallocator.k8s.io\"}},"              \
-    "\"spec\":{\"parentRef\":{\"resource\":\"services\",\"namespace\":\"" ns "\",\"name\":\"" service \
-    "\"}}}"
+    "\",\"creationTimestamp\":\"" created                                                            \
+    "\",\"labels\":{\"ipaddress.kubernetes.io/managed-by\":\"ipallocator.k8s.io\"}},"                \
+    "\"spec\":{\"parentRef\":{\"resource\":\"services\",\"namespace\":\"" ns                         \
+    "\",\"name\":\"" service "\"}}}"
 #define SERVICE(name, ip)                                                                          \
     "{\"apiVersion\":\"v1\",\"kind\":\"Service\",\"metadata\":{\"name\":\"" name                   \
     "\",\"namespace\":\"x\"},\"spec\":{\"clusterIP\":\"" ip "\",\"clusterIPs\":[\"" ip "\"]}}"
@@ -52,7 +52,8 @@ START_TEST(a_range_stays_while_it_is_needed)
     cluster_add(c, CIDRS,
                 "{\"apiVersion\":\"networking.k8s.io/v1\",\"kind\":\"ServiceCIDR\",\"metadata\":{"
                 "\"name\":\"other\"},\"spec\":{\"cidrs\":[\"10.99.0.0/16\",\"fd00:98::/112\"]}}");
-    fake_eventually(has(c, CIDRS, "other", "status.conditions", "Kubernetes Service CIDR is ready"));
+    fake_eventually(
+        has(c, CIDRS, "other", "status.conditions", "Kubernetes Service CIDR is ready"));
     ck_assert(has(c, CIDRS, "other", "metadata.finalizers", "service-cidr-finalizer"));
     ck_assert(is_there(c, CIDRS, "going"));
     cluster_add(c, CIDRS,
@@ -81,7 +82,8 @@ START_TEST(addresses_are_as_the_services_have_them)
     fake_eventually(!is_there(c, ADDRESSES, "10.96.0.7")); /* the Service has another one */
     ck_assert(is_there(c, ADDRESSES, "10.96.0.8"));
     cleanup_json cJSON *event = NULL;
-    fake_eventually((cJSON_Delete(event), event = cluster_find(c, "v1/events", NULL, NULL)) != NULL);
+    fake_eventually((cJSON_Delete(event), event = cluster_find(c, "v1/events", NULL, NULL)) !=
+                    NULL);
     ck_assert_str_eq(json_str_or(event, "message", ""),
                      "Cluster IP [IPv4]: 10.96.0.5 is not allocated; repairing");
     ck_assert(kube_delete(c->client, "/apis/networking.k8s.io/v1/ipaddresses/10.96.0.5", NULL, -1,

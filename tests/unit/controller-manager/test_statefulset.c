@@ -10,13 +10,15 @@
 #define NAME   "statefulset-controller"
 
 /* more: further members of the spec, each with a comma behind it. */
-#define STATEFULSET(count, image, more)                                                                                  \
+#define STATEFULSET(count, image, more)                                                                                          \
     "{\"apiVersion\":\"apps/v1\",\"kind\":\"StatefulSet\",\"metadata\":{\"name\":\"web\",\"namespace\":\"x\",\"generation\":1}," \
-    "\"spec\":{" more "\"replicas\":" #count ",\"serviceName\":\"web\",\"revisionHistoryLimit\":2,"                       \
+    "\"spec\":{" more "\"replicas\":" #count                                                                                     \
+    ",\"serviceName\":\"web\",\"revisionHistoryLimit\":2,"                                                                       \
     "\"selector\":{\"matchLabels\":{\"app\":\"web\"}},\"template\":" POD_TEMPLATE(image) "}}"
-#define ROLLING  "\"updateStrategy\":{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"partition\":0}},"
+#define ROLLING                                                                                    \
+    "\"updateStrategy\":{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"partition\":0}},"
 #define PARALLEL "\"podManagementPolicy\":\"Parallel\","
-#define CLAIM                                                                                         \
+#define CLAIM                                                                                                    \
     "\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{\"accessModes\":[\"ReadWriteOnce\"]," \
     "\"resources\":{\"requests\":{\"storage\":\"1Gi\"}}}}],"
 #define IMAGE(image) "{\"spec\":{\"template\":" POD_TEMPLATE(image) "}}"
@@ -40,14 +42,15 @@ static bool status_is(struct cluster *c, const char *field, const char *want)
 static bool settled(struct cluster *c, const char *available)
 {
     cleanup_free char *generation = fake_field(c->api, SETS, "x", "web", "metadata.generation");
-    return status_is(c, "observedGeneration", generation) && status_is(c, "availableReplicas", available) &&
-           status_is(c, "replicas", available);
+    return status_is(c, "observedGeneration", generation) &&
+           status_is(c, "availableReplicas", available) && status_is(c, "replicas", available);
 }
 
 /* And do all have the present template? A status may still be of the moment before a pod went. */
 static bool rolled_out(struct cluster *c, const char *count)
 {
-    return settled(c, count) && status_is(c, "updatedReplicas", count) && status_is(c, "readyReplicas", count);
+    return settled(c, count) && status_is(c, "updatedReplicas", count) &&
+           status_is(c, "readyReplicas", count);
 }
 
 static bool has_pod(struct cluster *c, const char *name)
@@ -98,16 +101,19 @@ START_TEST(pods_start_in_order_and_have_an_identity)
     ck_assert_str_eq(json_map_str(meta_labels(claim), "app"), "web");
     ck_assert_ptr_null(json_path(claim, "metadata.ownerReferences"));
     cleanup_json cJSON *revision = cluster_find(c, "apps/v1/controllerrevisions", NULL, NULL);
-    ck_assert_str_eq(json_map_str(meta_labels(pod), "controller-revision-hash"), meta_name(revision));
+    ck_assert_str_eq(json_map_str(meta_labels(pod), "controller-revision-hash"),
+                     meta_name(revision));
     ck_assert_int_eq(json_int(revision, "revision", 0), 1);
     cleanup_free char *status = fake_field(c->api, SETS, "x", "web", "status");
-    cleanup_free char *wanted =
-        mem_printf("{\"observedGeneration\":1,\"replicas\":3,\"readyReplicas\":3,\"currentReplicas\":3,\"updatedReplicas\":3,"
-                   "\"currentRevision\":\"%s\",\"updateRevision\":\"%s\",\"collisionCount\":0,\"availableReplicas\":3}",
-                   meta_name(revision), meta_name(revision));
+    cleanup_free char *wanted = mem_printf(
+        "{\"observedGeneration\":1,\"replicas\":3,\"readyReplicas\":3,\"currentReplicas\":3,\"updatedReplicas\":3,"
+        "\"currentRevision\":\"%s\",\"updateRevision\":\"%s\",\"collisionCount\":0,\"availableReplicas\":3}",
+        meta_name(revision), meta_name(revision));
     ck_assert_str_eq(status, wanted);
-    fake_eventually(has_event(c, "SuccessfulCreate", "create Pod web-2 in StatefulSet web successful"));
-    fake_eventually(has_event(c, "SuccessfulCreate", "create Claim data-web-2 Pod web-2 in StatefulSet web success"));
+    fake_eventually(
+        has_event(c, "SuccessfulCreate", "create Pod web-2 in StatefulSet web successful"));
+    fake_eventually(has_event(c, "SuccessfulCreate",
+                              "create Claim data-web-2 Pod web-2 in StatefulSet web success"));
     cluster_free(c);
 }
 END_TEST
@@ -122,14 +128,16 @@ START_TEST(pods_end_from_the_highest_and_wait_for_the_sick)
     let_controllers_work();
     ck_assert(field_is(c, PODS, "web-2", "metadata.deletionTimestamp", ""));
     /* While the first one is sick nothing more ends. */
-    fake_change(c->api, PODS, "x", "web-0", "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"False\"}]}}");
+    fake_change(c->api, PODS, "x", "web-0",
+                "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"False\"}]}}");
     fake_delete(c->api, PODS, "x", "web-3");
     let_controllers_work();
     ck_assert(has_pod(c, "web-2") && field_is(c, PODS, "web-2", "metadata.deletionTimestamp", ""));
     reaches(c, settled(c, "1"));
     ck_assert(has_pod(c, "web-0"));
     ck_assert_int_eq(cluster_count(c, CLAIMS, "x"), 4);
-    fake_eventually(has_event(c, "SuccessfulDelete", "delete Pod web-1 in StatefulSet web successful"));
+    fake_eventually(
+        has_event(c, "SuccessfulDelete", "delete Pod web-1 in StatefulSet web successful"));
     /* The claims are there when their pods come back. */
     cleanup_free char *uid = fake_field(c->api, CLAIMS, "x", "data-web-3", "metadata.uid");
     change(c, "{\"spec\":{\"replicas\":4}}");
@@ -175,25 +183,31 @@ START_TEST(a_new_template_rolls_down_to_the_partition)
     cluster_add(c, SETS, STATEFULSET(3, "a:1", ROLLING));
     reaches(c, settled(c, "3"));
     cleanup_free char *first = fake_field(c->api, SETS, "x", "web", "status.currentRevision");
-    change(c, "{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":2}},\"template\":" POD_TEMPLATE("a:2") "}}");
+    change(
+        c,
+        "{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":2}},\"template\":" POD_TEMPLATE(
+            "a:2") "}}");
     fake_eventually(!field_is(c, PODS, "web-2", "metadata.deletionTimestamp", ""));
-    reaches(c, images_are(c, "a:1", "a:1", "a:2") && settled(c, "3") && status_is(c, "currentReplicas", "2") &&
-                   status_is(c, "updatedReplicas", "1"));
+    reaches(c, images_are(c, "a:1", "a:1", "a:2") && settled(c, "3") &&
+                   status_is(c, "currentReplicas", "2") && status_is(c, "updatedReplicas", "1"));
     ck_assert(status_is(c, "currentRevision", first) && !status_is(c, "updateRevision", first));
     /* A pod below the partition comes back as it was. */
     cleanup_free char *old = fake_field(c->api, PODS, "x", "web-0", "metadata.uid");
     delete_politely(c, PODS, "web-0");
-    reaches(c, !field_is(c, PODS, "web-0", "metadata.uid", old) && is_ready(c, "web-0") && images_are(c, "a:1", "a:1", "a:2"));
+    reaches(c, !field_is(c, PODS, "web-0", "metadata.uid", old) && is_ready(c, "web-0") &&
+                   images_are(c, "a:1", "a:1", "a:2"));
     change(c, "{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":0}}}}");
     fake_eventually(!field_is(c, PODS, "web-1", "metadata.deletionTimestamp", ""));
     let_controllers_work();
     ck_assert(field_is(c, PODS, "web-0", "metadata.deletionTimestamp", ""));
-    reaches(c, images_are(c, "a:2", "a:2", "a:2") && rolled_out(c, "3") && status_is(c, "currentReplicas", "3"));
+    reaches(c, images_are(c, "a:2", "a:2", "a:2") && rolled_out(c, "3") &&
+                   status_is(c, "currentReplicas", "3"));
     cleanup_free char *second = fake_field(c->api, SETS, "x", "web", "status.updateRevision");
     ck_assert(status_is(c, "currentRevision", second));
     /* Back to the first template: its revision is used again, with the greatest number. */
     change(c, IMAGE("a:1"));
-    reaches(c, images_are(c, "a:1", "a:1", "a:1") && rolled_out(c, "3") && status_is(c, "currentRevision", first));
+    reaches(c, images_are(c, "a:1", "a:1", "a:1") && rolled_out(c, "3") &&
+                   status_is(c, "currentRevision", first));
     ck_assert(field_is(c, "apps/v1/controllerrevisions", first, "revision", "3"));
     ck_assert_int_eq(cluster_count(c, "apps/v1/controllerrevisions", "x"), 2);
     cluster_free(c);
@@ -231,8 +245,11 @@ static int ending(struct cluster *c)
 START_TEST(as_many_as_max_unavailable_are_replaced_at_once)
 {
     struct cluster *c = begin_sets(NAME);
-    cluster_add(c, SETS, STATEFULSET(6, "a:1", PARALLEL "\"updateStrategy\":{\"type\":\"RollingUpdate\",\"rollingUpdate\":"
-                                                "{\"partition\":0,\"maxUnavailable\":\"50%\"}},"));
+    cluster_add(c, SETS,
+                STATEFULSET(6, "a:1",
+                            PARALLEL
+                            "\"updateStrategy\":{\"type\":\"RollingUpdate\",\"rollingUpdate\":"
+                            "{\"partition\":0,\"maxUnavailable\":\"50%\"}},"));
     reaches(c, settled(c, "6"));
     change(c, IMAGE("a:2"));
     fake_eventually(ending(c) == 3);
@@ -259,8 +276,8 @@ START_TEST(on_delete_nothing_is_replaced_unasked)
     let_controllers_work();
     ck_assert(images_are(c, "a:1", "a:1", "a:1"));
     delete_politely(c, PODS, "web-1");
-    reaches(c, images_are(c, "a:1", "a:2", "a:1") && settled(c, "3") && status_is(c, "updatedReplicas", "1") &&
-                   status_is(c, "currentReplicas", "2"));
+    reaches(c, images_are(c, "a:1", "a:2", "a:1") && settled(c, "3") &&
+                   status_is(c, "updatedReplicas", "1") && status_is(c, "currentReplicas", "2"));
     cluster_free(c);
 }
 END_TEST
@@ -277,8 +294,9 @@ START_TEST(a_good_template_mends_a_broken_rollout)
     change(c, IMAGE("a:2"));
     reaches(c, images_are(c, "a:2", "a:2", "a:2") && rolled_out(c, "3"));
     /* A pod that has lost its readiness is waited for: its data may need it. */
-    fake_change(c->api, PODS, "x", "web-0",
-                "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"False\",\"lastTransitionTime\":\"2100-01-01T00:00:00Z\"}]}}");
+    fake_change(
+        c->api, PODS, "x", "web-0",
+        "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"False\",\"lastTransitionTime\":\"2100-01-01T00:00:00Z\"}]}}");
     fake_eventually(status_is(c, "readyReplicas", "2"));
     change(c, IMAGE("a:3"));
     let_controllers_work();
@@ -364,7 +382,8 @@ START_TEST(pods_must_be_ready_for_long_enough)
     int64_t begun = time_monotonic_ms();
     reaches(c, status_is(c, "readyReplicas", "1"));
     /* Times are whole seconds: the first pod waits for one at least, the second for two more. */
-    ck_assert((status_is(c, "availableReplicas", "0") && !has_pod(c, "web-1")) || time_monotonic_ms() - begun >= 1000);
+    ck_assert((status_is(c, "availableReplicas", "0") && !has_pod(c, "web-1")) ||
+              time_monotonic_ms() - begun >= 1000);
     reaches(c, settled(c, "2"));
     ck_assert_int_ge(time_monotonic_ms() - begun, 2900);
     cluster_free(c);
@@ -374,15 +393,21 @@ END_TEST
 START_TEST(failed_pods_are_replaced_and_orphans_adopted)
 {
     struct cluster *c = begin_sets(NAME);
-    cluster_add(c, PODS, "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"web-0\",\"namespace\":\"x\",\"labels\":{\"app\":"
-                         "\"web\"}},\"spec\":{\"containers\":[{\"image\":\"old\"}]},\"status\":{\"phase\":\"Pending\"}}");
-    cluster_add(c, PODS, "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"other-0\",\"namespace\":\"x\",\"labels\":{\"app\":"
-                         "\"web\"}},\"spec\":{\"containers\":[{\"image\":\"old\"}]},\"status\":{\"phase\":\"Pending\"}}");
+    cluster_add(
+        c, PODS,
+        "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"web-0\",\"namespace\":\"x\",\"labels\":{\"app\":"
+        "\"web\"}},\"spec\":{\"containers\":[{\"image\":\"old\"}]},\"status\":{\"phase\":\"Pending\"}}");
+    cluster_add(
+        c, PODS,
+        "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"other-0\",\"namespace\":\"x\",\"labels\":{\"app\":"
+        "\"web\"}},\"spec\":{\"containers\":[{\"image\":\"old\"}]},\"status\":{\"phase\":\"Pending\"}}");
     cluster_add(c, SETS, STATEFULSET(2, "a:1", "\"updateStrategy\":{\"type\":\"OnDelete\"},"));
     reaches(c, settled(c, "2"));
-    cleanup_json cJSON *adopted = get_object(c, PODS, "web-0"), *stranger = get_object(c, PODS, "other-0");
+    cleanup_json cJSON *adopted = get_object(c, PODS, "web-0"),
+                       *stranger = get_object(c, PODS, "other-0");
     ck_assert_str_eq(json_str(controller_ref(adopted), "name"), "web");
-    ck_assert_str_eq(json_map_str(meta_labels(adopted), "statefulset.kubernetes.io/pod-name"), "web-0");
+    ck_assert_str_eq(json_map_str(meta_labels(adopted), "statefulset.kubernetes.io/pod-name"),
+                     "web-0");
     ck_assert_ptr_null(controller_ref(stranger));
     fake_change(c->api, PODS, "x", "web-0", "{\"status\":{\"phase\":\"Failed\"}}");
     reaches(c, settled(c, "2") && !field_is(c, PODS, "web-0", "metadata.uid", meta_uid(adopted)));
@@ -399,8 +424,12 @@ END_TEST
 START_TEST(claims_go_by_the_retention_policy)
 {
     struct cluster *c = begin_sets(NAME ",garbage-collector-controller");
-    cluster_add(c, SETS, STATEFULSET(3, "a:1", ROLLING CLAIM
-                                     "\"persistentVolumeClaimRetentionPolicy\":{\"whenDeleted\":\"Delete\",\"whenScaled\":\"Delete\"},"));
+    cluster_add(
+        c, SETS,
+        STATEFULSET(
+            3, "a:1",
+            ROLLING CLAIM
+            "\"persistentVolumeClaimRetentionPolicy\":{\"whenDeleted\":\"Delete\",\"whenScaled\":\"Delete\"},"));
     reaches(c, settled(c, "3"));
     cleanup_json cJSON *claim = get_object(c, CLAIMS, "data-web-2");
     ck_assert_str_eq(json_str(controller_ref(claim), "kind"), "StatefulSet");
@@ -408,7 +437,9 @@ START_TEST(claims_go_by_the_retention_policy)
     reaches(c, settled(c, "1") && cluster_count(c, CLAIMS, "x") == 1);
     ck_assert(!field_is(c, CLAIMS, "data-web-0", "metadata.uid", ""));
     /* With Retain nobody owns them. */
-    change(c, "{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenDeleted\":\"Retain\",\"whenScaled\":\"Retain\"}}}");
+    change(
+        c,
+        "{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenDeleted\":\"Retain\",\"whenScaled\":\"Retain\"}}}");
     reaches(c, field_is(c, CLAIMS, "data-web-0", "metadata.ownerReferences", "[]"));
     change(c, "{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenDeleted\":\"Delete\"}}}");
     reaches(c, !field_is(c, CLAIMS, "data-web-0", "metadata.ownerReferences", "[]"));
@@ -421,7 +452,11 @@ END_TEST
 START_TEST(a_size_that_comes_back_in_time_saves_the_claims)
 {
     struct cluster *c = begin_sets(NAME);
-    cluster_add(c, SETS, STATEFULSET(2, "a:1", ROLLING CLAIM "\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Delete\"},"));
+    cluster_add(
+        c, SETS,
+        STATEFULSET(2, "a:1",
+                    ROLLING CLAIM
+                    "\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Delete\"},"));
     reaches(c, settled(c, "2"));
     change(c, "{\"spec\":{\"replicas\":1}}");
     fake_eventually(!field_is(c, PODS, "web-1", "metadata.deletionTimestamp", ""));
@@ -466,7 +501,9 @@ static void do_anything(struct cluster *c, unsigned *seed)
 {
     cleanup_free char *pod = mem_printf("web-%d", rand_r(seed) % MOST);
     cleanup_free char *size = mem_printf("{\"spec\":{\"replicas\":%d}}", rand_r(seed) % (MOST + 1));
-    cleanup_free char *image = mem_printf("{\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"n\":\"%d\"}}}}}", rand_r(seed) % 4);
+    cleanup_free char *image =
+        mem_printf("{\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"n\":\"%d\"}}}}}",
+                   rand_r(seed) % 4);
     switch (rand_r(seed) % 12) {
     case 0:
         change(c, size);
@@ -505,14 +542,17 @@ START_TEST(no_claim_is_lost_and_no_pod_there_twice_whatever_happens)
         unsigned seed = getenv("SEED") ? (unsigned)atoi(getenv("SEED")) : n;
         char *uids[MOST] = {0};
         struct cluster *c = begin_sets(NAME);
-        cluster_add(c, SETS, n % 2 ? STATEFULSET(3, "a:1", ROLLING CLAIM) : STATEFULSET(3, "a:1", ROLLING CLAIM PARALLEL));
+        cluster_add(c, SETS,
+                    n % 2 ? STATEFULSET(3, "a:1", ROLLING CLAIM)
+                          : STATEFULSET(3, "a:1", ROLLING CLAIM PARALLEL));
         for (int i = 0; i < 80; i++) {
             do_anything(c, &seed);
             check_claims_and_ordinals(c, uids);
             nanosleep(&(struct timespec){.tv_nsec = rand_r(&seed) % 4 * 1000000L}, NULL);
         }
         change(c, "{\"spec\":{\"replicas\":4}}");
-        reaches(c, settled(c, "4") && status_is(c, "updatedReplicas", "4") && cluster_count(c, PODS, "x") == 4);
+        reaches(c, settled(c, "4") && status_is(c, "updatedReplicas", "4") &&
+                       cluster_count(c, PODS, "x") == 4);
         check_claims_and_ordinals(c, uids);
         for (int i = 0; i < MOST; i++)
             free(uids[i]);

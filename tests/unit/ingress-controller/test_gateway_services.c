@@ -50,8 +50,7 @@ static char *ports(const cJSON *service)
 {
     cleanup_buf struct buf b = {0};
     const cJSON *p;
-    cJSON_ArrayForEach(p, json_path(service, "spec.ports"))
-    {
+    cJSON_ArrayForEach (p, json_path(service, "spec.ports")) {
         buf_printf(&b, "%s%d:%d", b.len ? " " : "", (int)json_int(p, "port", 0),
                    (int)json_int(p, "targetPort", 0));
     }

@@ -1,5 +1,5 @@
-/* A container runtime inside the test: answers CRI calls from a table of sandboxes and containers that the test can
- * change. And an API server that keeps one pod. */
+/* A container runtime inside the test: answers CRI calls from a table of sandboxes and containers
+ * that the test can change. And an API server that keeps one pod. */
 #pragma once
 #include <check.h>
 #include <pthread.h>
@@ -34,14 +34,14 @@ struct fake_runtime {
     int64_t clock; /* ns; each creation is a little later than the one before */
     bool image_present, fail_sandbox, fail_start, down, stop_ignored;
     const char *stream_url; /* where its streaming server waits */
-    const char *log; /* where all containers write; NULL: nowhere */
-    char env[4096];  /* of the container that was created last: "A=1 B=2 " */
-    const char *absent;  /* an image that is not there though others are */
+    const char *log;        /* where all containers write; NULL: nowhere */
+    char env[4096];         /* of the container that was created last: "A=1 B=2 " */
+    const char *absent;     /* an image that is not there though others are */
     const char *pull_error; /* in place of "no such image" */
-    const char *layers;  /* of every image: a folder, or several as overlayfs takes them */
-    char snapshot[128];  /* the one that there is */
-    char mounted[256];   /* images that it was to mount: "sha256:1/folder at /v" */
-    char calls[65536]; /* "RunPodSandbox CreateContainer(app) StartContainer(app) " */
+    const char *layers;     /* of every image: a folder, or several as overlayfs takes them */
+    char snapshot[128];     /* the one that there is */
+    char mounted[256];      /* images that it was to mount: "sha256:1/folder at /v" */
+    char calls[65536];      /* "RunPodSandbox CreateContainer(app) StartContainer(app) " */
 };
 
 static inline void fake_note(struct fake_runtime *f, const char *what, const char *name)
@@ -67,7 +67,8 @@ static inline struct fake_container *fake_newest(struct fake_runtime *f, const c
     return NULL;
 }
 
-static inline ProtobufCMessage *fake_answer(const void *message, const ProtobufCMessageDescriptor *type)
+static inline ProtobufCMessage *fake_answer(const void *message,
+                                            const ProtobufCMessageDescriptor *type)
 {
     size_t n = protobuf_c_message_get_packed_size(message);
     uint8_t *bytes = malloc(n + 1);
@@ -87,7 +88,8 @@ static inline const char *fake_label(void *entries, size_t n, const char *key)
     return "";
 }
 
-static inline ProtobufCMessage *fake_list_sandboxes(struct fake_runtime *f, const ProtobufCMessageDescriptor *type)
+static inline ProtobufCMessage *fake_list_sandboxes(struct fake_runtime *f,
+                                                    const ProtobufCMessageDescriptor *type)
 {
     Runtime__V1__ListPodSandboxResponse r = RUNTIME__V1__LIST_POD_SANDBOX_RESPONSE__INIT;
     Runtime__V1__PodSandbox items[FAKE_MAX], *pointers[FAKE_MAX];
@@ -116,7 +118,8 @@ static inline ProtobufCMessage *fake_list_sandboxes(struct fake_runtime *f, cons
     return fake_answer(&r, type);
 }
 
-static inline ProtobufCMessage *fake_list_containers(struct fake_runtime *f, const ProtobufCMessageDescriptor *type)
+static inline ProtobufCMessage *fake_list_containers(struct fake_runtime *f,
+                                                     const ProtobufCMessageDescriptor *type)
 {
     Runtime__V1__ListContainersResponse r = RUNTIME__V1__LIST_CONTAINERS_RESPONSE__INIT;
     static Runtime__V1__Container items[FAKE_MAX], *pointers[FAKE_MAX];
@@ -127,7 +130,8 @@ static inline ProtobufCMessage *fake_list_containers(struct fake_runtime *f, con
         if (c->removed)
             continue;
         runtime__v1__container__init(&items[i]);
-        const char *const keys[] = {CRI_LABEL_POD_UID, CRI_LABEL_CONTAINER_NAME, CRI_ANNOTATION_HASH, CRI_ANNOTATION_RESTARTS};
+        const char *const keys[] = {CRI_LABEL_POD_UID, CRI_LABEL_CONTAINER_NAME,
+                                    CRI_ANNOTATION_HASH, CRI_ANNOTATION_RESTARTS};
         char *values[] = {c->uid, c->name, c->hash, c->restarts};
         for (int k = 0; k < 2; k++) {
             runtime__v1__container__labels_entry__init(&labels[i][k]);
@@ -164,7 +168,8 @@ static inline void fake_exit(struct fake_runtime *f, struct fake_container *c, i
 }
 
 static inline ProtobufCMessage *fake_container_status(struct fake_runtime *f, const char *id,
-                                                      const ProtobufCMessageDescriptor *type, struct error **err)
+                                                      const ProtobufCMessageDescriptor *type,
+                                                      struct error **err)
 {
     struct fake_container *c = fake_find(f, id);
     if (!c) {
@@ -196,12 +201,15 @@ static inline ProtobufCMessage *fake_container_status(struct fake_runtime *f, co
     return fake_answer(&r, type);
 }
 
-static inline ProtobufCMessage *fake_image_status(const struct fake_runtime *f, const Runtime__V1__ImageStatusRequest *q,
+static inline ProtobufCMessage *fake_image_status(const struct fake_runtime *f,
+                                                  const Runtime__V1__ImageStatusRequest *q,
                                                   const ProtobufCMessageDescriptor *type)
 {
     Runtime__V1__ImageStatusResponse r = RUNTIME__V1__IMAGE_STATUS_RESPONSE__INIT;
     Runtime__V1__Image image = RUNTIME__V1__IMAGE__INIT;
-    Runtime__V1__ImageStatusResponse__InfoEntry info = RUNTIME__V1__IMAGE_STATUS_RESPONSE__INFO_ENTRY__INIT, *all = &info;
+    Runtime__V1__ImageStatusResponse__InfoEntry
+        info = RUNTIME__V1__IMAGE_STATUS_RESPONSE__INFO_ENTRY__INIT,
+        *all = &info;
     info.key = (char *)"info";
     info.value = (char *)"{\"chainID\":\"sha256:2\"}";
     image.id = (char *)"sha256:1";
@@ -214,11 +222,14 @@ static inline ProtobufCMessage *fake_image_status(const struct fake_runtime *f, 
 }
 
 /* As containerd's overlayfs snapshotter: one layer is a bind mount. */
-static inline ProtobufCMessage *fake_view(struct fake_runtime *f, const Containerd__Services__Snapshots__V1__ViewSnapshotRequest *q,
-                                          const ProtobufCMessageDescriptor *type)
+static inline ProtobufCMessage *
+fake_view(struct fake_runtime *f, const Containerd__Services__Snapshots__V1__ViewSnapshotRequest *q,
+          const ProtobufCMessageDescriptor *type)
 {
-    Containerd__Services__Snapshots__V1__ViewSnapshotResponse r = CONTAINERD__SERVICES__SNAPSHOTS__V1__VIEW_SNAPSHOT_RESPONSE__INIT;
-    Containerd__Services__Snapshots__V1__Mount m = CONTAINERD__SERVICES__SNAPSHOTS__V1__MOUNT__INIT, *all = &m;
+    Containerd__Services__Snapshots__V1__ViewSnapshotResponse r =
+        CONTAINERD__SERVICES__SNAPSHOTS__V1__VIEW_SNAPSHOT_RESPONSE__INIT;
+    Containerd__Services__Snapshots__V1__Mount m = CONTAINERD__SERVICES__SNAPSHOTS__V1__MOUNT__INIT,
+                                               *all = &m;
     bool one = !strchr(f->layers, ':');
     cleanup_free char *lower = mem_printf("lowerdir=%s", f->layers);
     char *options[] = {(char *)(one ? "ro" : "index=off"), one ? (char *)"rbind" : lower};
@@ -238,8 +249,8 @@ static inline ProtobufCMessage *fake_view(struct fake_runtime *f, const Containe
 }
 
 static inline bool fake_call(void *userdata, const char *method, const ProtobufCMessage *request,
-                             const ProtobufCMessageDescriptor *type, int64_t timeout_ms, ProtobufCMessage **answer,
-                             struct error **err)
+                             const ProtobufCMessageDescriptor *type, int64_t timeout_ms,
+                             ProtobufCMessage **answer, struct error **err)
 {
     struct fake_runtime *f = userdata;
     (void)timeout_ms;
@@ -254,12 +265,14 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
     } else if (strcmp(method, "ListContainers") == 0) {
         *answer = fake_list_containers(f, type);
     } else if (strcmp(method, "ContainerStatus") == 0) {
-        *answer = fake_container_status(f, ((Runtime__V1__ContainerStatusRequest *)request)->container_id, type, err);
+        *answer = fake_container_status(
+            f, ((Runtime__V1__ContainerStatusRequest *)request)->container_id, type, err);
     } else if (strcmp(method, "PodSandboxStatus") == 0) {
         const char *id = ((Runtime__V1__PodSandboxStatusRequest *)request)->pod_sandbox_id;
         Runtime__V1__PodSandboxStatusResponse r = RUNTIME__V1__POD_SANDBOX_STATUS_RESPONSE__INIT;
         Runtime__V1__PodSandboxStatus s = RUNTIME__V1__POD_SANDBOX_STATUS__INIT;
-        Runtime__V1__PodSandboxNetworkStatus network = RUNTIME__V1__POD_SANDBOX_NETWORK_STATUS__INIT;
+        Runtime__V1__PodSandboxNetworkStatus network =
+            RUNTIME__V1__POD_SANDBOX_NETWORK_STATUS__INIT;
         for (int i = 0; i < f->sandbox_count; i++)
             if (strcmp(f->sandboxes[i].id, id) == 0)
                 s.state = f->sandboxes[i].ready ? RUNTIME__V1__POD_SANDBOX_STATE__SANDBOX_READY
@@ -297,7 +310,9 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
                 if (strcmp(f->containers[n].sandbox, id) == 0)
                     fake_exit(f, &f->containers[n], 137);
         }
-        *answer = fake_answer(&(Runtime__V1__StopPodSandboxResponse)RUNTIME__V1__STOP_POD_SANDBOX_RESPONSE__INIT, type);
+        *answer = fake_answer(
+            &(Runtime__V1__StopPodSandboxResponse)RUNTIME__V1__STOP_POD_SANDBOX_RESPONSE__INIT,
+            type);
     } else if (strcmp(method, "CreateContainer") == 0) {
         Runtime__V1__CreateContainerRequest *q = (void *)request;
         int i = f->container_count++;
@@ -306,40 +321,53 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
         snprintf(c->id, 32, "container-%d", i);
         snprintf(c->name, 64, "%s", q->config->metadata->name);
         snprintf(c->sandbox, 32, "%s", q->pod_sandbox_id);
-        snprintf(c->uid, 64, "%s", fake_label(q->config->labels, q->config->n_labels, CRI_LABEL_POD_UID));
-        snprintf(c->hash, 32, "%s", fake_label(q->config->annotations, q->config->n_annotations, CRI_ANNOTATION_HASH));
-        snprintf(c->restarts, 16, "%s", fake_label(q->config->annotations, q->config->n_annotations, CRI_ANNOTATION_RESTARTS));
+        snprintf(c->uid, 64, "%s",
+                 fake_label(q->config->labels, q->config->n_labels, CRI_LABEL_POD_UID));
+        snprintf(c->hash, 32, "%s",
+                 fake_label(q->config->annotations, q->config->n_annotations, CRI_ANNOTATION_HASH));
+        snprintf(
+            c->restarts, 16, "%s",
+            fake_label(q->config->annotations, q->config->n_annotations, CRI_ANNOTATION_RESTARTS));
         snprintf(c->image, 64, "%s", q->config->image->image);
-        for (int n = 0; n < i; n++) { /* containerd's names are made of these, and free when the container is removed */
+        for (int n = 0; n < i; n++) { /* containerd's names are made of these, and free when the
+                                         container is removed */
             const struct fake_container *o = &f->containers[n];
-            ck_assert(o->removed || strcmp(o->uid, c->uid) != 0 || strcmp(o->name, c->name) != 0 || strcmp(o->restarts, c->restarts) != 0);
+            ck_assert(o->removed || strcmp(o->uid, c->uid) != 0 || strcmp(o->name, c->name) != 0 ||
+                      strcmp(o->restarts, c->restarts) != 0);
         }
         f->env[0] = '\0';
         for (size_t e = 0; e < q->config->n_envs; e++) {
             size_t used = strlen(f->env);
             const ProtobufCBinaryData *value = &q->config->envs[e]->value;
-            snprintf(f->env + used, sizeof(f->env) - used, "%s=%.*s ", q->config->envs[e]->key, (int)value->len, (const char *)value->data);
+            snprintf(f->env + used, sizeof(f->env) - used, "%s=%.*s ", q->config->envs[e]->key,
+                     (int)value->len, (const char *)value->data);
         }
         c->state = CONTAINER_CREATED;
         c->created = now;
         for (size_t m = 0; m < q->config->n_mounts; m++)
             if (q->config->mounts[m]->image)
-                snprintf(f->mounted, sizeof(f->mounted), "%s/%s at %s", q->config->mounts[m]->image->image,
-                         q->config->mounts[m]->image_sub_path, q->config->mounts[m]->container_path);
+                snprintf(f->mounted, sizeof(f->mounted), "%s/%s at %s",
+                         q->config->mounts[m]->image->image, q->config->mounts[m]->image_sub_path,
+                         q->config->mounts[m]->container_path);
         fake_note(f, "Create", c->name);
         Runtime__V1__CreateContainerResponse r = RUNTIME__V1__CREATE_CONTAINER_RESPONSE__INIT;
         r.container_id = c->id;
         *answer = fake_answer(&r, type);
     } else if (strcmp(method, "StartContainer") == 0) {
-        struct fake_container *c = fake_find(f, ((Runtime__V1__StartContainerRequest *)request)->container_id);
+        struct fake_container *c =
+            fake_find(f, ((Runtime__V1__StartContainerRequest *)request)->container_id);
         fake_note(f, "Start", c->name);
         c->state = CONTAINER_RUNNING;
         c->started = now;
         if (f->fail_start) { /* containerd keeps it as one that ended */
             fake_exit(f, c, 128);
-            error_set(err, 500, "Unknown", "exec: \"/no/such\": stat /no/such: no such file or directory");
+            error_set(err, 500, "Unknown",
+                      "exec: \"/no/such\": stat /no/such: no such file or directory");
         }
-        *answer = f->fail_start ? NULL : fake_answer(&(Runtime__V1__StartContainerResponse)RUNTIME__V1__START_CONTAINER_RESPONSE__INIT, type);
+        *answer = f->fail_start ? NULL
+                                : fake_answer(&(Runtime__V1__StartContainerResponse)
+                                                  RUNTIME__V1__START_CONTAINER_RESPONSE__INIT,
+                                              type);
     } else if (strcmp(method, "StopContainer") == 0) {
         Runtime__V1__StopContainerRequest *q = (void *)request;
         struct fake_container *c = fake_find(f, q->container_id);
@@ -351,15 +379,20 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
         } else {
             if (c)
                 fake_exit(f, c, 143);
-            *answer = fake_answer(&(Runtime__V1__StopContainerResponse)RUNTIME__V1__STOP_CONTAINER_RESPONSE__INIT, type);
+            *answer = fake_answer(
+                &(Runtime__V1__StopContainerResponse)RUNTIME__V1__STOP_CONTAINER_RESPONSE__INIT,
+                type);
         }
     } else if (strcmp(method, "RemoveContainer") == 0) {
-        struct fake_container *c = fake_find(f, ((Runtime__V1__RemoveContainerRequest *)request)->container_id);
+        struct fake_container *c =
+            fake_find(f, ((Runtime__V1__RemoveContainerRequest *)request)->container_id);
         if (c) {
             fake_note(f, "Remove", c->name);
             c->removed = true;
         }
-        *answer = fake_answer(&(Runtime__V1__RemoveContainerResponse)RUNTIME__V1__REMOVE_CONTAINER_RESPONSE__INIT, type);
+        *answer = fake_answer(
+            &(Runtime__V1__RemoveContainerResponse)RUNTIME__V1__REMOVE_CONTAINER_RESPONSE__INIT,
+            type);
     } else if (strcmp(method, "ImageStatus") == 0) {
         *answer = fake_image_status(f, (void *)request, type);
     } else if (strcmp(method, "ImageFsInfo") == 0) {
@@ -374,18 +407,22 @@ static inline bool fake_call(void *userdata, const char *method, const ProtobufC
     } else if (strcmp(method, "View") == 0) {
         *answer = fake_view(f, (void *)request, type);
     } else if (strcmp(method, "Remove") == 0) {
-        const char *key = ((Containerd__Services__Snapshots__V1__RemoveSnapshotRequest *)request)->key;
+        const char *key =
+            ((Containerd__Services__Snapshots__V1__RemoveSnapshotRequest *)request)->key;
         if (strcmp(f->snapshot, key) != 0) {
             error_set(err, 404, "NotFound", "no snapshot %s", key);
         } else {
             fake_note(f, "RemoveView", key);
             f->snapshot[0] = '\0';
-            *answer = fake_answer(&(Containerd__Services__Snapshots__V1__RemoveSnapshotResponse)
-                                      CONTAINERD__SERVICES__SNAPSHOTS__V1__REMOVE_SNAPSHOT_RESPONSE__INIT, type);
+            *answer =
+                fake_answer(&(Containerd__Services__Snapshots__V1__RemoveSnapshotResponse)
+                                CONTAINERD__SERVICES__SNAPSHOTS__V1__REMOVE_SNAPSHOT_RESPONSE__INIT,
+                            type);
         }
     } else if (strcmp(method, "PullImage") == 0) {
         fake_note(f, "Pull", ((Runtime__V1__PullImageRequest *)request)->image->image);
-        error_set(err, 404, "NotFound", "rpc error: code = NotFound desc = %s", f->pull_error ? f->pull_error : "no such image");
+        error_set(err, 404, "NotFound", "rpc error: code = NotFound desc = %s",
+                  f->pull_error ? f->pull_error : "no such image");
     } else if (strcmp(method, "Exec") == 0) {
         Runtime__V1__ExecResponse r = RUNTIME__V1__EXEC_RESPONSE__INIT;
         r.url = (char *)f->stream_url;

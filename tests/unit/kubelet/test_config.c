@@ -30,7 +30,8 @@ static const struct flag flags[] = {
 static void reset(void)
 {
     char **const texts[] = {&values.domain,   &values.dns,         &values.hard,
-                            &values.reserved, &values.resolv_conf, &values.priorities, &values.taints};
+                            &values.reserved, &values.resolv_conf, &values.priorities,
+                            &values.taints};
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         free(*texts[i]);
         *texts[i] = mem_strdup("default");
@@ -51,16 +52,16 @@ static void apply(const char *text, int argc, char **argv, struct buf *strict, s
 
 START_TEST(sets_flags)
 {
-    static const char *const text =
-        HEAD "authentication:\n  anonymous: {enabled: true}\n  webhook: {enabled: true}\n"
-             "clusterDomain: example.org\nclusterDNS: [10.0.0.10, 'fd00::a']\nmaxPods: 7\n"
-             "podPidsLimit: 100\nresolvConf: ''\nevictionPressureTransitionPeriod: 1m30s\n"
-             "evictionHard: {memory.available: 200Mi, nodefs.available: '5%'}\n"
-             "systemReserved: {cpu: 100m, memory: 1Gi}\nsyncFrequency: 0s\n"
-             "shutdownGracePeriodByPodPriority:\n- {priority: 0, shutdownGracePeriodSeconds: 30}\n"
-             "- {priority: 2000000000, shutdownGracePeriodSeconds: 10}\n"
-             "registerWithTaints:\n- {key: dedicated, value: db, effect: NoSchedule}\n- {key: new, effect: NoExecute}\n"
-             "logging: {flushFrequency: 0, format: text, options: {json: {infoBufferSize: '0'}}}\n";
+    static const char *const text = HEAD
+        "authentication:\n  anonymous: {enabled: true}\n  webhook: {enabled: true}\n"
+        "clusterDomain: example.org\nclusterDNS: [10.0.0.10, 'fd00::a']\nmaxPods: 7\n"
+        "podPidsLimit: 100\nresolvConf: ''\nevictionPressureTransitionPeriod: 1m30s\n"
+        "evictionHard: {memory.available: 200Mi, nodefs.available: '5%'}\n"
+        "systemReserved: {cpu: 100m, memory: 1Gi}\nsyncFrequency: 0s\n"
+        "shutdownGracePeriodByPodPriority:\n- {priority: 0, shutdownGracePeriodSeconds: 30}\n"
+        "- {priority: 2000000000, shutdownGracePeriodSeconds: 10}\n"
+        "registerWithTaints:\n- {key: dedicated, value: db, effect: NoSchedule}\n- {key: new, effect: NoExecute}\n"
+        "logging: {flushFrequency: 0, format: text, options: {json: {infoBufferSize: '0'}}}\n";
     cleanup_buf struct buf strict = {0}, others = {0};
     apply(text, 1, (char *[]){"kubelet", NULL}, &strict, &others);
     ck_assert_str_eq(values.domain, "example.org");
