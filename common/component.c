@@ -94,8 +94,6 @@ static void release(struct rest *r)
     bool heap = r->looks++ % HEAP_PERIOD == 0 &&
                 (calm || resident_memory() > r->resident + r->resident / 2);
     r->processor_ms = now;
-    if (calm)
-        mem_release_clean();
     if (heap) {
         tls_memory_release();
         mem_release_heap();
@@ -103,9 +101,8 @@ static void release(struct rest *r)
     }
 }
 
-/* The main thread has nothing else to do while the others work, so that it is the one that gives
- * back what the start took (half of every library is read for symbols, relocations and self-tests),
- * and later what a burst of work left behind. */
+/* The main thread has nothing else to do while the others work, so it is the one that returns the
+ * heap memory freed after startup, and later after a burst of work. */
 void component_wait(void)
 {
     component_init_signals();

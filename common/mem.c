@@ -101,3 +101,8 @@ void mem_tune(char **argv, enum mem_use use)
     mallopt(M_TOP_PAD, 512 * 1024);
     mallopt(M_MMAP_THRESHOLD, 2 * 1024 * 1024);
 }
+
+void mem_release_heap(void)
+{
+    malloc_trim(0);
+}

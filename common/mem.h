@@ -19,11 +19,8 @@ char *mem_printf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
  * same argv). */
 enum mem_use { MEM_CALM, MEM_BUSY };
 void mem_tune(char **argv, enum mem_use use);
-/* For long-running processes, when things have calmed down; component_wait() calls both. */
-void mem_release_heap(void); /* gives free heap back to the kernel */
-/* Lets go of pages of programs and libraries that are mapped but clean: what is used again comes
- * back from the page cache at its next use. */
-void mem_release_clean(void);
+/* Returns free heap memory to the kernel. component_wait() calls it when the process is idle. */
+void mem_release_heap(void);
 
 static inline void mem_cleanup_free(void *p)
 {

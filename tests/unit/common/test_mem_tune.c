@@ -55,7 +55,6 @@ static int child(char **argv)
         return 6;
 #endif
     mem_release_heap();
-    mem_release_clean();
     return kept == (size_t)-1;
 }
 
