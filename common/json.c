@@ -467,6 +467,27 @@ void json_cleanup(cJSON **o)
     *o = NULL;
 }
 
+void json_array_insert(cJSON *array, int index, cJSON *item)
+{
+    if (!cJSON_IsArray(array)) {
+        cJSON_Delete(item);
+        return;
+    }
+    cJSON *next = cJSON_GetArrayItem(array, index);
+    if (!next) {
+        cJSON_AddItemToArray(array, item);
+        return;
+    }
+    /* The first element's prev is the last element, whose next is NULL. */
+    item->next = next;
+    item->prev = next->prev;
+    if (next == array->child)
+        array->child = item;
+    else
+        next->prev->next = item;
+    next->prev = item;
+}
+
 void json_append_str(cJSON *array, const char *text)
 {
     cJSON_AddItemToArray(array, cJSON_CreateString(text));

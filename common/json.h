@@ -44,6 +44,10 @@ cJSON *json_ensure_array(cJSON *o, const char *dotted);
 /* Is one of an array's members this string? */
 bool json_has_str(const cJSON *array, const char *text);
 void json_append_str(cJSON *array, const char *text);
+/* Inserts the item before the element at index, or appends it if there is no such element. The
+ * array takes the item; if it is not an array, the item is freed. Use this instead of cJSON's own
+ * function, which in Debian 12 refuses every index but 0. */
+void json_array_insert(cJSON *array, int index, cJSON *item);
 /* A new array of the non-empty parts of "a,b,c"; NULL has none. */
 cJSON *json_split_commas(const char *text);
 /* Drops the members of an object that are "", [] or {}, as Go's omitempty does. */

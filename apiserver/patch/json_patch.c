@@ -85,17 +85,6 @@ static cJSON *find_by_pointer(cJSON *doc, const char *pointer)
     return parent ? child_by_token(parent, last) : NULL;
 }
 
-/* i is at least 1 and names an element. Debian's cJSON_InsertItemInArray (1.7.15-1+deb12u4) refuses every i
- * but 0. */
-static void insert_before(cJSON *array, int i, cJSON *value)
-{
-    cJSON *after = cJSON_GetArrayItem(array, i);
-    value->next = after;
-    value->prev = after->prev;
-    after->prev->next = value;
-    after->prev = value;
-}
-
 /* Takes value, also on failure. */
 static bool add_at_pointer(cJSON **doc, const char *pointer, cJSON *value)
 {
@@ -115,12 +104,7 @@ static bool add_at_pointer(cJSON **doc, const char *pointer, cJSON *value)
         cJSON_Delete(value);
         return false;
     }
-    if (i == cJSON_GetArraySize(parent))
-        cJSON_AddItemToArray(parent, value);
-    else if (i == 0)
-        return cJSON_InsertItemInArray(parent, 0, value);
-    else
-        insert_before(parent, i, value);
+    json_array_insert(parent, i, value);
     return true;
 }
 

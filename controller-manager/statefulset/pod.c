@@ -99,7 +99,7 @@ static void use_claims(const cJSON *set, cJSON *pod, int64_t ordinal)
         if (have)
             cJSON_ReplaceItemViaPointer(volumes, have, volume);
         else
-            cJSON_InsertItemInArray(volumes, at++, volume);
+            json_array_insert(volumes, at++, volume);
     }
 }
 

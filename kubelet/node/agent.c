@@ -395,7 +395,7 @@ static bool report_status(struct node_agent *a, struct error **err)
     /* Addresses are merged by their type, and a node may have two of one type: the list is replaced as a whole. */
     cJSON *directive = cJSON_CreateObject();
     json_map_set_str(directive, "$patch", "replace");
-    cJSON_InsertItemInArray(json_path(patch, "status.addresses"), 0, directive);
+    json_array_insert(json_path(patch, "status.addresses"), 0, directive);
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, k->node_name, "status");
     cleanup_json cJSON *answer =
         k->api.request(k->api.userdata, "PATCH", path, "application/strategic-merge-patch+json", patch, err);

@@ -153,7 +153,7 @@ static cJSON *patch_of(const char *uid, const cJSON *api_status, const cJSON *st
         if (a && (strcmp(name, "podIPs") == 0 || strcmp(name, "hostIPs") == 0)) {
             cJSON *replace = cJSON_CreateObject();
             json_map_set_str(replace, "$patch", "replace");
-            cJSON_InsertItemInArray(copy, 0, replace);
+            json_array_insert(copy, 0, replace);
         }
         json_map_set(out, name, copy);
     }

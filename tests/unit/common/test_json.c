@@ -330,6 +330,30 @@ START_TEST(watch_events_lose_only_managed_fields)
 }
 END_TEST
 
+START_TEST(inserts_at_every_index)
+{
+    static const struct {
+        const char *before;
+        int index;
+        const char *after; /* with 9 appended, which needs the link to the last element */
+    } cases[] = {
+        {"[]", 0, "[0,9]"},        {"[1]", 0, "[0,1,9]"},         {"[1,2]", 0, "[0,1,2,9]"},
+        {"[1,2]", 1, "[1,0,2,9]"}, {"[1,2,3]", 2, "[1,2,0,3,9]"}, {"[1,2]", 2, "[1,2,0,9]"},
+        {"[1,2]", 7, "[1,2,0,9]"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        cleanup_json cJSON *array = json_parse(cases[i].before, strlen(cases[i].before), NULL);
+        json_array_insert(array, cases[i].index, json_create_number(0));
+        cJSON_AddItemToArray(array, json_create_number(9));
+        cleanup_free char *text = json_text(array);
+        ck_assert_str_eq(text, cases[i].after);
+        for (const cJSON *item = array->child; item->next; item = item->next)
+            ck_assert_ptr_eq(item->next->prev, item);
+    }
+    json_array_insert(NULL, 0, cJSON_CreateObject()); /* freed, or the sanitized run fails */
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("json");
@@ -346,6 +370,7 @@ int main(void)
     tcase_add_test(t, whole_numbers_are_exact);
     tcase_add_test(t, text_keeps_what_is_in_it);
     tcase_add_test(t, paths);
+    tcase_add_test(t, inserts_at_every_index);
     tcase_add_test(t, equality_ignores_member_order);
     tcase_add_test(t, printing);
     tcase_add_test(t, read_in_place);

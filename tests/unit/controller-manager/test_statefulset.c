@@ -561,12 +561,36 @@ START_TEST(no_claim_is_lost_and_no_pod_there_twice_whatever_happens)
 }
 END_TEST
 
+START_TEST(every_claim_gets_a_volume_beside_those_of_the_template)
+{
+    static const char *const wanted[] = {"data", "log", "wal", "config"};
+    struct cluster *c = begin_sets(NAME);
+    cluster_add(c, SETS,
+                "{\"apiVersion\":\"apps/v1\",\"kind\":\"StatefulSet\","
+                "\"metadata\":{\"name\":\"web\",\"namespace\":\"x\",\"generation\":1},"
+                "\"spec\":{\"replicas\":1,\"selector\":{\"matchLabels\":{\"app\":\"web\"}},"
+                "\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"}},"
+                "{\"metadata\":{\"name\":\"log\"}},{\"metadata\":{\"name\":\"wal\"}}],"
+                "\"template\":{\"metadata\":{\"labels\":{\"app\":\"web\"}},"
+                "\"spec\":{\"volumes\":[{\"name\":\"config\",\"emptyDir\":{}}],"
+                "\"containers\":[{\"name\":\"c\",\"image\":\"a:1\"}]}}}}");
+    fake_eventually(has_pod(c, "web-0"));
+    cleanup_json cJSON *pod = get_object(c, PODS, "web-0");
+    const cJSON *volumes = json_path(pod, "spec.volumes");
+    ck_assert_int_eq(cJSON_GetArraySize(volumes), ARRAY_LEN(wanted));
+    for (int i = 0; i < (int)ARRAY_LEN(wanted); i++)
+        ck_assert_str_eq(json_str(cJSON_GetArrayItem(volumes, i), "name"), wanted[i]);
+    cluster_free(c);
+}
+END_TEST
+
 extern int log_verbosity;
 int main(void)
 {
     log_verbosity = getenv("V") ? atoi(getenv("V")) : 0;
     Suite *s = suite_create("statefulset");
     ADD(s, pods_start_in_order_and_have_an_identity);
+    ADD(s, every_claim_gets_a_volume_beside_those_of_the_template);
     ADD(s, pods_end_from_the_highest_and_wait_for_the_sick);
     ADD(s, parallel_pods_start_and_end_at_once);
     ADD(s, ordinals_may_start_anywhere);
