@@ -26,6 +26,7 @@
 #include "common/component.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/service_notify.h"
 
 enum { INFLIGHT_MAX = 1000000000 }; /* seats times shares must fit 64 bits */
 
@@ -226,6 +227,12 @@ static bool start_controllers(const struct api_config *config, struct storage *s
            crd_start(storage, err);
 }
 
+/* For the watchdog: takes the lock of the storage layer. */
+static void probe_storage(void *storage)
+{
+    storage_wait_ready(storage, 0);
+}
+
 static bool run_apiserver(struct options *o, struct error **err)
 {
     if (!authentication_configure(&o->authentication, o->config.service_account_issuer, err) ||
@@ -248,9 +255,12 @@ static bool run_apiserver(struct options *o, struct error **err)
     server.storage = storage_start(&storage, err);
     if (!server.storage)
         return false;
-    while (!storage_wait_ready(server.storage, 200))
+    for (int round = 1; !storage_wait_ready(server.storage, 200); round++) {
         if (component_stopping())
             return true;
+        if (round == 10) /* the other members may be switched off */
+            service_notify_ready("Waiting for the store");
+    }
     if (!auth_start(&server.config, server.storage, err) ||
         !start_controllers(&server.config, server.storage, err) ||
         !aggregator_start(&server.config, server.storage, err))
@@ -269,6 +279,7 @@ static bool run_apiserver(struct options *o, struct error **err)
     if (!server_start(&server, &options, err))
         return false;
     log_info("Serving the API", "address", o->bind_address, "port", log_int(o->config.secure_port));
+    service_watchdog_set_probe(probe_storage, server.storage);
     component_wait();
     log_info("Stopping");
     server_stop(&server);

@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/mem.h"
+#include "common/service_notify.h"
 #include "common/tls_memory.h"
 
 /* Process-wide because signals are: set by component_init_signals(), written by the handler. */
@@ -44,6 +45,7 @@ void component_init_signals(void)
 {
     if (stop_fd >= 0)
         return;
+    service_notify_init();
     stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (stop_fd < 0)
         abort();
@@ -106,15 +108,19 @@ static void release(struct rest *r)
 void component_wait(void)
 {
     component_init_signals();
+    service_notify_ready("Running");
     struct rest rest = {0};
     while (!atomic_load(&stopping)) {
         struct pollfd p = {.fd = stop_fd, .events = POLLIN};
         int rc = poll(&p, 1, rest.looks == 0 ? SETTLED_MS : REST_PERIOD_MS);
         if (rc < 0 && errno != EINTR)
-            return;
-        if (rc == 0)
+            break;
+        if (rc == 0) {
+            service_watchdog_run_probe();
             release(&rest);
+        }
     }
+    service_notify("STOPPING=1");
 }
 
 void component_request_stop(void)

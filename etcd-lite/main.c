@@ -4,6 +4,7 @@
  * get an answer. */
 #include <errno.h>
 #include <fcntl.h>
+#include <semaphore.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -12,6 +13,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/service_notify.h"
 #include "common/text.h"
 #include "common/timefmt.h"
 #include "etcd-lite/cluster.h"
@@ -95,6 +97,25 @@ static struct cluster_options cluster_options(const struct config *c)
                                     .tls = c->peer};
 }
 
+static void on_probe_done(struct server *s, struct op *op, enum kv_status status)
+{
+    (void)s;
+    (void)status;
+    sem_post(op->data);
+}
+
+/* For the watchdog: one turn of the raft thread's event loop, which needs no other member. */
+static void probe_raft_thread(void *server)
+{
+    sem_t done;
+    sem_init(&done, 0, 0);
+    struct op op = {.kind = OP_CALL, .done = on_probe_done, .data = &done};
+    server_submit(server, &op);
+    while (sem_wait(&done) != 0 && errno == EINTR)
+        continue;
+    sem_destroy(&done);
+}
+
 static bool run_member(const struct config *c, struct error **err)
 {
     struct cluster cluster = {0};
@@ -136,6 +157,7 @@ static bool run_member(const struct config *c, struct error **err)
              (!server_check_initially(server) || start_gateways(server, c, gateways, err));
     }
     if (ok) {
+        service_watchdog_set_probe(probe_raft_thread, server);
         component_wait();
         log_info("Stopping");
     }

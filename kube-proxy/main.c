@@ -7,6 +7,7 @@
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/service_notify.h"
 #include "kube-proxy/bridge.h"
 #include "kube-proxy/proxy.h"
 
@@ -114,6 +115,12 @@ static bool serve_metrics(struct proxy *p, struct error **err)
                err);
 }
 
+/* For the watchdog: takes the proxy's lock. */
+static void probe_proxy(void *proxy)
+{
+    proxy_ready(proxy, NULL);
+}
+
 static bool run_proxy(struct error **err)
 {
     const struct settings settings = {
@@ -153,6 +160,7 @@ static bool run_proxy(struct error **err)
     if (!p || !serve_health(p, err) || !serve_metrics(p, err))
         return false;
     log_info("Running", "node", node_name, "version", SKIFF_VERSION);
+    service_watchdog_set_probe(probe_proxy, p);
     component_wait();
     proxy_stop(p);
     kube_client_free(client);

@@ -9,6 +9,7 @@
 #include "common/mem.h"
 #include "common/quantity.h"
 #include "common/recorder.h"
+#include "common/service_notify.h"
 #include "common/timefmt.h"
 #include "kubelet/config.h"
 #include "kubelet/cri/rpc.h"
@@ -261,7 +262,7 @@ static bool check_flags(struct error **err)
 /* Until it answers: its version is part of what the node reports. */
 static char *runtime_version(struct kubelet *k)
 {
-    for (;;) {
+    for (int round = 1;; round++) {
         cleanup_error struct error *failure = NULL;
         cleanup_free char *name = NULL, *version = NULL;
         if (cri_version(&k->cri, &name, &version, &failure)) {
@@ -272,6 +273,8 @@ static char *runtime_version(struct kubelet *k)
         log_warn("The container runtime does not answer yet", "endpoint", flags.runtime, "err", error_message(failure));
         if (component_stopping())
             return NULL;
+        if (round == 10)
+            service_notify_ready("Waiting for the container runtime");
         time_sleep_ms(200);
     }
 }
@@ -317,9 +320,11 @@ static bool settle_node_ip(void)
         return true;
     char *found;
     for (bool told = false; !(found = node_find_address(flags.hostname, ipv6)); told = true) {
-        if (!told)
+        if (!told) {
             log_warn("This node has no address yet, neither by its name nor by a default route; --node-ip can give it", "node",
                      flags.hostname);
+            service_notify_ready("Waiting for a network address");
+        }
         if (component_stopping())
             return false;
         time_sleep_ms(500);
@@ -371,6 +376,14 @@ static bool is_ready(void *userdata, struct error **why)
         return true;
     error_setf(why, "%s", reason);
     return false;
+}
+
+/* For the watchdog: takes the lock that all work on pods needs. */
+static void probe_pods(void *kubelet)
+{
+    struct kubelet *k = kubelet;
+    pthread_mutex_lock(&k->lock);
+    pthread_mutex_unlock(&k->lock);
 }
 
 static bool run_kubelet(struct error **err)
@@ -491,6 +504,7 @@ static bool run_kubelet(struct error **err)
     shutdown_start(&k, &flags.shutdown, agent);
     log_info("Running", "node", k.node_name, "runtime", version, "version", SKIFF_VERSION);
 
+    service_watchdog_set_probe(probe_pods, &k);
     component_wait();
     /* Containers go on without us. What we were about to do, the next kubelet does. */
     atomic_store(&k.stopping, true);

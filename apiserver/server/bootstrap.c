@@ -21,6 +21,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/names.h"
+#include "common/service_notify.h"
 #include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
@@ -326,7 +327,10 @@ bool bootstrap_start(const struct api_config *config, struct storage *storage, s
     self.reachable = address && is_ip(address, 0) && strcmp(address, "0.0.0.0") &&
                      strcmp(address, "::") && strncmp(address, "127.", 4);
     /* Whoever finds this apiserver ready finds the namespaces too. */
-    if (!retry_until_done(ensure_objects) || !retry_until_done(ensure_roles))
-        return true;
+    if (!ensure_objects(NULL) || !ensure_roles(NULL)) {
+        service_notify_ready("Waiting for the store");
+        if (!retry_until_done(ensure_objects) || !retry_until_done(ensure_roles))
+            return true;
+    }
     return thread_start_detached(keep_bootstrap_objects, NULL, err);
 }
