@@ -1,255 +1,259 @@
-/* JSON patch, RFC 6902, over JSON pointers, RFC 6901. Operations change the document in place and
- * in order; if one fails, the whole document is discarded. As in Kubernetes, and against the RFC,
- * "replace" adds a missing member and "test" takes a missing value for null. */
-#include "apiserver/patch/kinds.h"
-#include <stdbool.h>
-#include <stdlib.h>
+/* JSON patch, RFC 6902, as Kubernetes' library applies it. Unlike in the RFC, a missing "value" is
+ * null, "replace" adds a missing member, "test" and "copy" take a missing member for null, and only
+ * "replace" and "test" work on the whole document. "move" can nest the document to any depth, so
+ * nothing here recurses through it without a bound; the result is checked against the limits once,
+ * because a check after each operation would be quadratic. */
 #include <string.h>
+#include "apiserver/patch/json_pointer.h"
+#include "apiserver/patch/kinds.h"
 #include "apiserver/patch/patch.h"
-#include "common/buf.h"
-#include "common/json.h"
+#include "common/json_limits.h"
 #include "common/mem.h"
-#include "common/text.h"
 
-enum {
-    OPERATIONS_MAX = 10000,
-    COPIED_BYTES_MAX = 3 * 1024 * 1024, /* "copy" may not blow a document up */
+enum { OPERATIONS_MAX = 10000, ARRAY_STEPS_MAX = 50000000 };
+
+struct patcher {
+    struct pointer_document doc;
+    struct json_size copied; /* by all "copy" operations */
+    struct error **err;
 };
 
-/* The next token of a pointer, unescaped (malloc'd); NULL at its end or when it is malformed. */
-static char *next_token(const char **pointer)
+struct operation {
+    const char *name, *path, *from; /* path and from: NULL if they are missing */
+    const cJSON *value;             /* NULL if it is missing */
+};
+
+static cJSON *copy_or_null(const cJSON *value)
 {
-    const char *p = *pointer;
-    if (*p != '/')
-        return NULL;
-    p++;
-    size_t n = strcspn(p, "/");
-    char *token = mem_strndup(p, n), *w = token;
-    for (const char *r = token; *r; r++) {
-        if (*r == '~' && (r[1] == '0' || r[1] == '1'))
-            *w++ = *++r == '0' ? '~' : '/';
-        else
-            *w++ = *r;
-    }
-    *w = '\0';
-    *pointer = p + n;
-    return token;
+    return value ? json_dup(value) : cJSON_CreateNull();
 }
 
-/* An array index; -1 when it is none. "-" is the place after the last when `end` allows it. */
-static int array_index(const cJSON *array, const char *token, bool end)
+static bool missing_path(struct patcher *p, const struct operation *op, const char *which,
+                         const char *path)
 {
-    int size = cJSON_GetArraySize(array);
-    if (end && !strcmp(token, "-"))
-        return size;
-    if (!*token || strlen(token) > 9 || strspn(token, "0123456789") != strlen(token) ||
-        (token[0] == '0' && token[1]))
-        return -1;
-    int i = atoi(token);
-    return i < size + (end ? 1 : 0) ? i : -1;
-}
-
-static cJSON *child_by_token(cJSON *at, const char *token)
-{
-    if (cJSON_IsObject(at))
-        return json_get(at, token);
-    if (cJSON_IsArray(at)) {
-        int i = array_index(at, token, false);
-        return i < 0 ? NULL : cJSON_GetArrayItem(at, i);
-    }
-    return NULL;
-}
-
-/* Follows all but the last token; that one goes to *last (malloc'd). NULL when the way breaks off. */
-static cJSON *parent_of(cJSON *doc, const char *pointer, char **last)
-{
-    cJSON *at = doc;
-    char *token = next_token(&pointer);
-    while (token && *pointer) {
-        at = child_by_token(at, token);
-        free(token);
-        token = at ? next_token(&pointer) : NULL;
-    }
-    if (!token)
-        return NULL;
-    *last = token;
-    return at;
-}
-
-static cJSON *find_by_pointer(cJSON *doc, const char *pointer)
-{
-    if (!*pointer)
-        return doc;
-    cleanup_free char *last = NULL;
-    cJSON *parent = parent_of(doc, pointer, &last);
-    return parent ? child_by_token(parent, last) : NULL;
-}
-
-/* Takes value, also on failure. */
-static bool add_at_pointer(cJSON **doc, const char *pointer, cJSON *value)
-{
-    if (!*pointer) {
-        cJSON_Delete(*doc);
-        *doc = value;
-        return true;
-    }
-    cleanup_free char *last = NULL;
-    cJSON *parent = parent_of(*doc, pointer, &last);
-    if (cJSON_IsObject(parent)) {
-        json_map_set(parent, last, value);
-        return true;
-    }
-    int i = cJSON_IsArray(parent) ? array_index(parent, last, true) : -1;
-    if (i < 0) {
-        cJSON_Delete(value);
-        return false;
-    }
-    json_array_insert(parent, i, value);
-    return true;
-}
-
-/* Takes the value out; NULL when there is none. */
-static cJSON *detach_at_pointer(cJSON *doc, const char *pointer)
-{
-    cleanup_free char *last = NULL;
-    cJSON *parent = parent_of(doc, pointer, &last);
-    cJSON *v = parent ? child_by_token(parent, last) : NULL;
-    if (!v)
-        return NULL;
-    cJSON_DetachItemViaPointer(parent, v);
-    json_set_key(v, NULL);
-    return v;
-}
-
-/* copied: how many bytes operations have copied so far. */
-static bool json_patch_apply_one(cJSON **doc, const cJSON *op, size_t *copied)
-{
-    const char *name = json_str(op, "op"), *path = json_str(op, "path"), *from = json_str(op, "from");
-    const cJSON *value = json_get(op, "value");
-    if (!name || !path)
-        return false;
-    if (!strcmp(name, "add"))
-        return value && add_at_pointer(doc, path, json_dup(value));
-    if (!strcmp(name, "remove")) {
-        cJSON *v = detach_at_pointer(*doc, path);
-        cJSON_Delete(v);
-        return v != NULL;
-    }
-    if (!strcmp(name, "replace")) {
-        if (!value)
-            return false;
-        if (!*path)
-            return add_at_pointer(doc, path, json_dup(value));
-        cleanup_free char *last = NULL;
-        cJSON *parent = parent_of(*doc, path, &last);
-        cJSON *old = parent ? child_by_token(parent, last) : NULL;
-        if (!old) /* against the RFC, Kubernetes adds a member that is missing */
-            return cJSON_IsObject(parent) && add_at_pointer(doc, path, json_dup(value));
-        cJSON *fresh = json_dup(value);
-        json_set_key(fresh, old->string);
-        return cJSON_ReplaceItemViaPointer(parent, old, fresh);
-    }
-    if (!strcmp(name, "test")) {
-        const cJSON *v = find_by_pointer(*doc, path);
-        if (!v || cJSON_IsNull(v))
-            return !value || cJSON_IsNull(value);
-        return value && json_equal(v, value);
-    }
-    if (!from)
-        return false;
-    if (!strcmp(name, "move")) {
-        size_t n = strlen(from);
-        if (!strncmp(path, from, n) && path[n] == '/')
-            return false; /* into itself */
-        cJSON *v = detach_at_pointer(*doc, from);
-        return v && add_at_pointer(doc, path, v);
-    }
-    if (!strcmp(name, "copy")) {
-        const cJSON *v = find_by_pointer(*doc, from);
-        if (!v)
-            return false;
-        cleanup_free char *text = json_text(v);
-        *copied += strlen(text);
-        if (*copied > COPIED_BYTES_MAX)
-            return false;
-        cJSON *dup = json_dup(v);
-        json_set_key(dup, NULL);
-        return add_at_pointer(doc, path, dup);
-    }
+    const char *quote = !strcmp(op->name, "add") || !strcmp(op->name, "remove") ? "\"" : "";
+    error_setf(p->err, "%s operation does not apply: %sis missing %s: %s%.200s%s: missing value",
+               op->name, strcmp(op->name, "test") != 0 ? "doc " : "", which, quote, path, quote);
     return false;
 }
 
-cJSON *json_patch_apply(cJSON *doc, const cJSON *patch, struct error **err)
+static bool missing_value(struct patcher *p, const struct operation *op, const char *path,
+                          const struct pointer_place *place)
 {
-    size_t copied = 0;
-    if (!cJSON_IsArray(patch)) {
-        const char *what = cJSON_IsObject(patch)   ? "object"
-                           : cJSON_IsString(patch) ? "string"
-                           : cJSON_IsNumber(patch) ? "number"
-                                                   : "bool";
-        error_set(err, 400, "BadRequest",
-                  "error decoding patch: json: cannot unmarshal %s into Go value of type jsonpatch.Patch",
-                  what);
-        cJSON_Delete(doc);
-        return NULL;
+    if (cJSON_IsArray(place->parent))
+        error_setf(p->err,
+                   "error in %s for path: '%.200s': Unable to access invalid index: %.200s: "
+                   "invalid index referenced",
+                   op->name, path, place->token);
+    else
+        error_setf(p->err,
+                   "error in %s for path: '%.200s': Unable to remove nonexistent key: %.200s: "
+                   "missing value",
+                   op->name, path, place->token);
+    return false;
+}
+
+/* Takes the value. `which` is what the message calls the path. */
+static bool add_value(struct patcher *p, const struct operation *op, const char *which,
+                      cJSON *value)
+{
+    cleanup_pointer_place struct pointer_place to = pointer_resolve(&p->doc, op->path);
+    if (!to.parent) {
+        pointer_discard(&p->doc, value);
+        return missing_path(p, op, which, op->path);
     }
-    int n = cJSON_GetArraySize(patch);
-    if (n > OPERATIONS_MAX) {
-        error_set(err, 413, "RequestEntityTooLarge",
-                  "Request entity too large: The allowed maximum operations in a JSON patch is %d, got %d",
-                  OPERATIONS_MAX, n);
-        cJSON_Delete(doc);
-        return NULL;
+    return pointer_add(&p->doc, &to, value) || missing_value(p, op, op->path, &to);
+}
+
+static bool apply_add(struct patcher *p, const struct operation *op)
+{
+    return add_value(p, op, "path", copy_or_null(op->value));
+}
+
+static bool apply_remove(struct patcher *p, const struct operation *op)
+{
+    cleanup_pointer_place struct pointer_place at = pointer_resolve(&p->doc, op->path);
+    if (!at.parent)
+        return missing_path(p, op, "path", op->path);
+    cJSON *removed = pointer_detach(&p->doc, &at);
+    if (!removed)
+        return missing_value(p, op, op->path, &at);
+    pointer_discard(&p->doc, removed);
+    return true;
+}
+
+static bool replace_root(struct patcher *p, const cJSON *value)
+{
+    if (!cJSON_IsObject(value) && !cJSON_IsArray(value)) {
+        error_setf(p->err, "replace operation value must be object or array");
+        return false;
     }
+    pointer_discard(&p->doc, p->doc.root);
+    p->doc.root = json_dup(value);
+    json_set_key(p->doc.root, NULL);
+    return true;
+}
+
+static bool apply_replace(struct patcher *p, const struct operation *op)
+{
+    if (!*op->path)
+        return replace_root(p, op->value);
+    cleanup_pointer_place struct pointer_place at = pointer_resolve(&p->doc, op->path);
+    if (!at.parent)
+        return missing_path(p, op, "path", op->path);
+    if (cJSON_IsArray(at.parent)) {
+        cJSON *old = pointer_detach(&p->doc, &at);
+        if (!old)
+            return missing_path(p, op, "key", op->path);
+        pointer_discard(&p->doc, old);
+    }
+    return pointer_add(&p->doc, &at, copy_or_null(op->value));
+}
+
+static bool apply_move(struct patcher *p, const struct operation *op)
+{
+    cleanup_pointer_place struct pointer_place from = pointer_resolve(&p->doc, op->from);
+    if (!from.parent)
+        return missing_path(p, op, "from path", op->from);
+    cJSON *value = pointer_detach(&p->doc, &from);
+    return value ? add_value(p, op, "destination path", value)
+                 : missing_value(p, op, from.token, &from);
+}
+
+static bool apply_copy(struct patcher *p, const struct operation *op)
+{
+    cleanup_pointer_place struct pointer_place from = pointer_resolve(&p->doc, op->from);
+    if (!from.parent)
+        return missing_path(p, op, "from path", op->from);
+    const cJSON *value = pointer_get(&p->doc, &from);
+    if (!value && cJSON_IsArray(from.parent))
+        return missing_value(p, op, op->from, &from);
+    if (value)
+        json_size_add(&p->copied, value, 0);
+    if (!json_size_check(&p->copied, NULL)) {
+        error_setf(p->err,
+                   "Unable to copy the value because the accumulated size exceeds the limit");
+        return false;
+    }
+    return add_value(p, op, "destination path", copy_or_null(value));
+}
+
+static bool apply_test(struct patcher *p, const struct operation *op)
+{
+    const cJSON *value = p->doc.root;
+    if (*op->path) {
+        cleanup_pointer_place struct pointer_place at = pointer_resolve(&p->doc, op->path);
+        if (!at.parent)
+            return missing_path(p, op, "path", op->path);
+        value = pointer_get(&p->doc, &at);
+        if (!value && cJSON_IsArray(at.parent))
+            return missing_value(p, op, op->path, &at);
+    }
+    if (!value || cJSON_IsNull(value) ? !op->value || cJSON_IsNull(op->value)
+                                      : json_equal(op->value, value))
+        return true;
+    error_set(p->err, 0, PATCH_TEST_FAILED, "testing value %.200s failed: test failed", op->path);
+    return false;
+}
+
+static bool apply_operation(struct patcher *p, const cJSON *json)
+{
+    static const struct {
+        const char *name;
+        bool (*apply)(struct patcher *p, const struct operation *op);
+        bool has_from;
+    } kinds[] = {{"add", apply_add, false},         {"remove", apply_remove, false},
+                 {"replace", apply_replace, false}, {"move", apply_move, true},
+                 {"copy", apply_copy, true},        {"test", apply_test, false}};
+    const struct operation op = {json_str_or(json, "op", "unknown"), json_map_str(json, "path"),
+                                 json_map_str(json, "from"), json_get(json, "value")};
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        if (strcmp(op.name, kinds[i].name) != 0)
+            continue;
+        if (op.path && (op.from || !kinds[i].has_from))
+            return kinds[i].apply(p, &op);
+        error_setf(p->err, "%s operation failed to decode %s: missing value", op.name,
+                   op.path ? "from" : "path");
+        return false;
+    }
+    error_setf(p->err, "Unexpected kind: %.200s", op.name);
+    return false;
+}
+
+static bool apply_operations(struct patcher *p, const cJSON *patch)
+{
     for (const cJSON *op = patch->child; op; op = op->next) {
-        if (!json_patch_apply_one(&doc, op, &copied)) {
-            patch_error_unprocessable(err);
-            cJSON_Delete(doc);
-            return NULL;
+        if (!apply_operation(p, op))
+            return false;
+        if (p->doc.steps > ARRAY_STEPS_MAX) {
+            error_set(p->err, 413, "RequestEntityTooLarge",
+                      "Request entity too large: the operations of a JSON patch may skip at most "
+                      "%d array elements in total",
+                      ARRAY_STEPS_MAX);
+            return false;
         }
     }
-    return doc;
+    return true;
 }
 
-static bool has_parent(cJSON *doc, const char *pointer)
+/* The error has the code 413 if a limit is exceeded, and otherwise none. */
+static cJSON *patched_copy(const cJSON *target, const cJSON *patch, struct error **err)
 {
-    cleanup_free char *last = NULL;
-    return !*pointer || parent_of(doc, pointer, &last);
+    struct patcher p = {.doc.root = json_dup(target), .err = err};
+    cJSON *result = NULL;
+    if (apply_operations(&p, patch) && json_check_limits(p.doc.root, target, err)) {
+        result = p.doc.root;
+        p.doc.root = NULL;
+    }
+    pointer_document_clear(&p.doc);
+    return result;
 }
 
-static void explain_failure(cJSON *doc, const cJSON *operation, struct error **err)
+/* The value that keeps the patch from being a list of operations, or NULL. Go reads null as empty.
+ */
+static const cJSON *malformed_part(const cJSON *patch)
 {
-    const char *op = json_str_or(operation, "op", ""), *path = json_str_or(operation, "path", "");
-    bool parent = has_parent(doc, path);
-    if (!one_of(op, "add,remove,replace,move,copy,test"))
-        error_setf(err, "Unexpected kind: %.200s", op);
-    else if (!strcmp(op, "test") && parent)
-        error_set(err, 0, PATCH_TEST_FAILED, "testing value %.200s failed: test failed", path);
-    else if (!strcmp(op, "test"))
-        error_setf(err, "test operation does not apply: is missing path: %.200s: missing value", path);
-    else if (!strcmp(op, "remove") && parent && *path)
-        error_setf(err, "error in remove for path: '%.200s': Unable to remove nonexistent key: %.200s: missing value", path,
-                   strrchr(path, '/') + 1);
-    else if (!strcmp(op, "replace"))
-        error_setf(err, "replace operation does not apply: doc is missing %s: %.200s: missing value", parent ? "key" : "path", path);
-    else
-        error_setf(err, "%s operation does not apply: doc is missing path: \"%.200s\": missing value", op, path);
+    if (!cJSON_IsArray(patch))
+        return cJSON_IsNull(patch) ? NULL : patch;
+    const cJSON *op = patch->child;
+    while (cJSON_IsObject(op) || cJSON_IsNull(op))
+        op = op->next;
+    return op;
+}
+
+cJSON *json_patch_apply(const cJSON *target, const cJSON *patch, struct error **err)
+{
+    const cJSON *malformed = malformed_part(patch);
+    if (malformed) {
+        error_set(err, 400, "BadRequest",
+                  "error decoding patch: json: cannot unmarshal %s into Go value of type %s",
+                  patch_value_kind(malformed),
+                  malformed == patch ? "jsonpatch.Patch" : "jsonpatch.Operation");
+        return NULL;
+    }
+    int count = cJSON_GetArraySize(patch);
+    if (count > OPERATIONS_MAX) {
+        error_set(
+            err, 413, "RequestEntityTooLarge",
+            "Request entity too large: The allowed maximum operations in a JSON patch is %d, got %d",
+            OPERATIONS_MAX, count);
+        return NULL;
+    }
+    struct error *why = NULL;
+    cJSON *result = patched_copy(target, patch, &why);
+    if (why && !why->code) {
+        error_free(why);
+        patch_error_unprocessable(err);
+    } else if (why) {
+        error_move(err, why);
+    }
+    return result;
 }
 
 cJSON *json_patch_explained(const cJSON *target, const cJSON *patch, struct error **err)
 {
-    if (!cJSON_IsArray(patch)) {
-        error_setf(err, "json: cannot unmarshal the patch into Go value of type jsonpatch.Patch");
-        return NULL;
-    }
-    cJSON *doc = json_dup(target);
-    size_t copied = 0;
-    for (const cJSON *op = patch->child; op; op = op->next) {
-        if (!json_patch_apply_one(&doc, op, &copied)) {
-            explain_failure(doc, op, err);
-            cJSON_Delete(doc);
-            return NULL;
-        }
-    }
-    return doc;
+    if (!malformed_part(patch))
+        return patched_copy(target, patch, err);
+    error_setf(err, "json: cannot unmarshal the patch into Go value of type jsonpatch.Patch");
+    return NULL;
 }

@@ -4,10 +4,13 @@
 #include "apiserver/schema/schema.h"
 #include "common/error.h"
 
+/* Returns a patched copy of the target, or NULL on failure. */
+cJSON *json_patch_apply(const cJSON *target, const cJSON *patch, struct error **err);
 /* Each changes doc in place or gives a new one; doc is taken, also on failure. NULL on failure. */
-cJSON *json_patch_apply(cJSON *doc, const cJSON *patch, struct error **err);
 cJSON *merge_patch_apply(cJSON *doc, const cJSON *patch);
 cJSON *strategic_patch_apply(const struct schema_type *type, cJSON *doc, const cJSON *patch,
                              struct error **err);
+/* The kind of a value, as Go's JSON decoder names it in errors. */
+const char *patch_value_kind(const cJSON *value);
 /* 422 as Kubernetes answers to a patch that is well-formed but does not apply. */
 void patch_error_unprocessable(struct error **err);

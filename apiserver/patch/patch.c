@@ -59,20 +59,25 @@ char *patch_shown(enum patch_kind kind, const cJSON *patched, const char *patch,
     return buf_take(&b);
 }
 
+const char *patch_value_kind(const cJSON *value)
+{
+    return cJSON_IsObject(value)   ? "object"
+           : cJSON_IsArray(value)  ? "array"
+           : cJSON_IsString(value) ? "string"
+           : cJSON_IsNumber(value) ? "number"
+                                   : "bool";
+}
+
 cJSON *patch_apply(enum patch_kind kind, const struct schema_type *type, const cJSON *target,
                    const cJSON *patch, struct error **err)
 {
     if (kind == PATCH_JSON)
-        return json_patch_apply(json_dup(target), patch, err);
+        return json_patch_apply(target, patch, err);
     if (!cJSON_IsObject(patch)) {
-        const char *what = cJSON_IsArray(patch)    ? "array"
-                           : cJSON_IsString(patch) ? "string"
-                           : cJSON_IsNumber(patch) ? "number"
-                                                   : "bool";
         error_set(err, 400, "BadRequest",
                   "error decoding patch: json: cannot unmarshal %s into Go value of type "
                   "map[string]interface {}",
-                  what);
+                  patch_value_kind(patch));
         return NULL;
     }
     if (kind == PATCH_MERGE)

@@ -85,7 +85,15 @@ static const struct test_case json_cases[] = {
      "[{\"op\":\"remove\",\"path\":\"/a~1b\"},{\"op\":\"replace\",\"path\":\"/m~0n\",\"value\":3}]",
      "{\"m~n\":3}", 0, NULL},
     {"{\"a\":1}", "[{\"op\":\"dance\",\"path\":\"/a\"}]", NULL, 422, NULL},
-    {"{\"a\":1}", "[1]", NULL, 422, NULL},
+    {"{\"a\":1}", "[1]", NULL, 400, NULL},
+    {"{\"a\":1}", "null", "{\"a\":1}", 0, NULL},
+    {"{\"a\":1}", "[{\"op\":\"add\",\"path\":\"/b\"}]", "{\"a\":1,\"b\":null}", 0, NULL},
+    {"{\"a\":1}", "[{\"op\":\"copy\",\"from\":\"/x\",\"path\":\"/a\"}]", "{\"a\":null}", 0, NULL},
+    {"{\"a\":[1,2]}", "[{\"op\":\"add\",\"path\":\"/a/-1\",\"value\":3}]", "{\"a\":[1,2,3]}", 0, NULL},
+    {"{\"a\":[1,2]}", "[{\"op\":\"add\",\"path\":\"/a/-3\",\"value\":3}]", "{\"a\":[3,1,2]}", 0, NULL},
+    {"{\"a\":[1,2]}", "[{\"op\":\"replace\",\"path\":\"/a/-2\",\"value\":3}]", "{\"a\":[3,2]}", 0, NULL},
+    {"{\"a\":[1,2]}", "[{\"op\":\"remove\",\"path\":\"/a/-1\"}]", "{\"a\":[1]}", 0, NULL},
+    {"{\"a\":[1,2]}", "[{\"op\":\"remove\",\"path\":\"/a/-3\"}]", NULL, 422, NULL},
     {"{\"a\":1}", "{\"op\":\"add\"}", NULL, 400,
      "error decoding patch: json: cannot unmarshal object into Go value of type jsonpatch.Patch"},
     {"{\"a\":1}", "[]", "{\"a\":1}", 0, NULL},
@@ -104,11 +112,59 @@ START_TEST(json_patch_copies_are_bounded)
     struct buf b = {0};
     buf_adds(&b, "[");
     for (int i = 0; i < 60; i++)
-        buf_adds(&b, "{\"op\":\"copy\",\"from\":\"\",\"path\":\"/a/-\"},");
+        buf_adds(&b, "{\"op\":\"copy\",\"from\":\"/a\",\"path\":\"/a/-\"},");
     buf_adds(&b, "{\"op\":\"test\",\"path\":\"/x\",\"value\":null}]");
     struct test_case c = {"{\"a\":[]}", b.data, NULL, 422, UNPROCESSABLE};
     run(PATCH_JSON, NULL, &c);
     buf_free(&b);
+}
+END_TEST
+
+START_TEST(json_patch_cannot_nest_without_end)
+{
+    cleanup_buf struct buf b = {0};
+    buf_adds(&b, "[");
+    for (int i = 0; i < 3000; i++)
+        buf_adds(&b, "{\"op\":\"add\",\"path\":\"/y\",\"value\":{}},"
+                     "{\"op\":\"move\",\"from\":\"/x\",\"path\":\"/y/a\"},"
+                     "{\"op\":\"move\",\"from\":\"/y\",\"path\":\"/x\"},");
+    b.data[b.len - 1] = ']';
+    struct test_case c = {"{\"x\":{}}", b.data, NULL, 413,
+                          "Request entity too large: the object has more than 990 levels of nesting"};
+    run(PATCH_JSON, NULL, &c);
+}
+END_TEST
+
+/* Large arrays and objects are indexed. The same seeded changes are made to an array, an object and
+ * a model of both, while they grow past the size at which the index is used and shrink again. */
+START_TEST(json_patch_in_large_values)
+{
+    unsigned seed = (unsigned)_i;
+    cleanup_json cJSON *model = cJSON_Parse("{\"a\":[],\"o\":{}}");
+    cJSON *array = json_get(model, "a"), *object = json_get(model, "o");
+    cleanup_buf struct buf b = {0};
+    buf_adds(&b, "[");
+    for (int i = 0; i < 3000; i++) {
+        int length = cJSON_GetArraySize(array), growing = i / 300 % 2 == 0;
+        bool add = !length || rand_r(&seed) % 4 < (growing ? 3 : 1);
+        int at = rand_r(&seed) % (length + add), shown = i % 2 ? at : at - length - add;
+        char key[16];
+        snprintf(key, sizeof key, "k%d", rand_r(&seed) % 90);
+        bool remove = !add && json_get(object, key);
+        buf_printf(&b, "{\"op\":\"%s\",\"path\":\"/a/%d\",\"value\":%d},", add ? "add" : "remove", shown, i);
+        buf_printf(&b, "{\"op\":\"%s\",\"path\":\"/o/%s\",\"value\":%d},", remove ? "remove" : "add", key, i);
+        if (add)
+            json_array_insert(array, at, json_create_number(i));
+        else
+            cJSON_DeleteItemFromArray(array, at);
+        if (remove)
+            json_remove(object, key);
+        else
+            json_set_int(object, key, i);
+    }
+    b.data[b.len - 1] = ']';
+    cleanup_free char *result = json_text(model);
+    run(PATCH_JSON, NULL, &(struct test_case){"{\"a\":[],\"o\":{}}", b.data, result, 0, NULL});
 }
 END_TEST
 
@@ -308,6 +364,8 @@ int main(void)
     tcase_add_loop_test(t, merge_patch, 0, (int)ARRAY_LEN(merge_cases));
     tcase_add_loop_test(t, json_patch, 0, (int)ARRAY_LEN(json_cases));
     tcase_add_test(t, json_patch_copies_are_bounded);
+    tcase_add_test(t, json_patch_cannot_nest_without_end);
+    tcase_add_loop_test(t, json_patch_in_large_values, 0, 5);
     tcase_add_loop_test(t, strategic_patch_of_pods, 0, (int)ARRAY_LEN(pod_cases));
     tcase_add_loop_test(t, strategic_patch_of_deployments, 0, (int)ARRAY_LEN(deployment_cases));
     tcase_add_test(t, service_ports_merge_by_port);

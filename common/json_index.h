@@ -1,0 +1,28 @@
+/* Lookups in constant time in large arrays and objects. cJSON keeps both as linked lists, so a loop
+ * that searches one for each element of another is quadratic. An index builds a hash table for each
+ * large array or object at its first lookup; small ones are searched and cost no memory.
+ *
+ * Tables are found by the address of the array or object. While the index is in use, that value
+ * must not be freed, and it may change only if its table is changed too. */
+#pragma once
+#include <cjson/cJSON.h>
+#include "common/strmap.h"
+
+/* Zero-initialized is empty. */
+struct json_index {
+    struct strmap tables;
+};
+void json_index_clear(struct json_index *index);
+#define cleanup_json_index __attribute__((cleanup(json_index_clear)))
+
+/* Like json_get(). */
+cJSON *json_index_get(struct json_index *index, const cJSON *object, const char *key);
+
+/* Whether an array or object is large enough for a table. NULL is not. */
+bool json_index_is_large(const cJSON *container);
+/* The table of a value, for callers that have keys of their own. It is empty at first. */
+struct strmap *json_index_table(struct json_index *index, const cJSON *container);
+/* Updates the object's table, if it has one, after a member was added, replaced or (NULL) removed.
+ */
+void json_index_update(struct json_index *index, const cJSON *object, const char *key,
+                       const cJSON *member);
