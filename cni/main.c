@@ -85,7 +85,7 @@ int main(int argc, char **argv)
     bool help = argc == 2 && strcmp(argv[1], "--help") == 0;
     if (!command || help) {
         fputs(
-            "A CNI plugin, for container runtimes: CNI_COMMAND (ADD, DEL, CHECK, VERSION) tells what to do.\n",
+            "A CNI plugin, run by the container runtime. CNI_COMMAND selects ADD, DEL, CHECK or VERSION.\n",
             help ? stdout : stderr);
         return help ? 0 : 2;
     }

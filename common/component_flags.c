@@ -199,6 +199,22 @@ static void print_default(const struct flag *f)
     }
 }
 
+static void print_ignored(const struct flag *flags)
+{
+    const char *heading = "\nKubernetes flags that are accepted and ignored, with a warning:\n";
+    for (const struct flag *f = flags; f->name; f++) {
+        if (!is_meaningless(f))
+            continue;
+        fputs(heading, stdout);
+        heading = "";
+        for (const char *name = f->name; *name;) {
+            size_t n = strcspn(name, ",");
+            printf("      --%.*s\n", (int)n, name);
+            name += n + (name[n] == ',');
+        }
+    }
+}
+
 static void print_usage(const char *program, const struct flag *flags, const char *description)
 {
     const char *slash = strrchr(program, '/');
@@ -210,9 +226,10 @@ static void print_usage(const char *program, const struct flag *flags, const cha
         print_default(f);
         putchar('\n');
     }
-    printf("  -v, --v int\n            number for the log level verbosity\n"
-           "      --help\n            print this help\n"
-           "      --version\n            print the version\n");
+    printf("  -v, --v int\n            Log verbosity; higher numbers log more\n"
+           "      --help\n            Print this help\n"
+           "      --version\n            Print the version\n");
+    print_ignored(flags);
 }
 
 bool component_parse_flags(int argc, char **argv, const struct flag *flags, const char *description,
@@ -272,7 +289,7 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
         verbosity = 0;
     log_verbosity = (int)verbosity;
     if (meaningless.len)
-        log_warn("Flags without a meaning here are ignored", "flags", buf_str(&meaningless));
+        log_warn("Ignoring flags that Skiff does not implement", "flags", buf_str(&meaningless));
     return true;
 }
 
@@ -306,9 +323,9 @@ bool component_read_environment(int argc, char **argv, const struct flag *flags,
             f++;
         cleanup_free char *name = mem_strndup(*e, (size_t)(value - *e));
         if (!f->name) {
-            log_warn("An environment variable is not known, and has no effect", "name", name);
+            log_warn("Ignoring an unknown environment variable", "name", name);
         } else if (component_flag_given(argc, argv, f->name)) {
-            log_warn("An environment variable has no effect beside the flag", "name", name);
+            log_warn("Ignoring an environment variable that a flag overrides", "name", name);
         } else if (!component_set_flag(f, value + 1, err)) {
             error_wrap(err, "environment variable %s", name);
             return false;

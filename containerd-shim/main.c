@@ -162,7 +162,7 @@ static int clean_up(const struct flags *flags)
 int main(int argc, char **argv)
 {
     if (argc == 2 && strcmp(argv[1], "--help") == 0) {
-        puts("Stands between containerd, which starts it, and the containers of one pod.\n\n"
+        puts("Runs the containers of one pod for containerd, which starts this program.\n\n"
              "Usage:\n"
              "  containerd-shim -namespace NS -address SOCKET -id ID [-bundle DIR] start|delete");
         return 0;

@@ -20,28 +20,31 @@ static int64_t port = 53, ttl = 30, cache_ttl = 3600, threads = 1, metrics_port 
 
 static const struct flag flags[] = {
     {"kubeconfig", FLAG_STRING, &kubeconfig,
-     "Path to a kubeconfig; without it, the pod's service account is used"},
-    {"bind-address", FLAG_STRING, &address, "Address to serve DNS on; :: is IPv4 too"},
-    {"port", FLAG_INT, &port, "UDP and TCP port"},
-    {"cluster-domain", FLAG_STRING, &domain, "Domain of the cluster's names"},
-    {"ttl", FLAG_INT, &ttl, "How long clients may remember the cluster's names, in seconds"},
+     "Kubeconfig file for connecting to the API server (default: the pod's ServiceAccount)"},
+    {"bind-address", FLAG_STRING, &address, "IP address to listen on; :: includes IPv4"},
+    {"port", FLAG_INT, &port, "UDP and TCP port to listen on"},
+    {"cluster-domain", FLAG_STRING, &domain, "DNS domain of the cluster"},
+    {"ttl", FLAG_INT, &ttl, "TTL of the cluster's records in seconds"},
     {"pods", FLAG_STRING, &pods,
-     "Names of pods (10-244-1-2.namespace.pod): \"insecure\" for any address, \"verified\" for "
-     "those of running pods, or \"disabled\""},
+     "Which pod names (10-244-1-2.namespace.pod) resolve: \"insecure\" for any address, "
+     "\"verified\" for those of running pods, or \"disabled\""},
     {"dns-service", FLAG_STRING, &own_service,
      "namespace/name of the Service in front of this server"},
     {"upstream", FLAG_STRINGS, &upstream,
-     "Name servers for all other names, ADDRESS[:PORT]; default: those of --resolv-conf"},
+     "Name servers for names outside the cluster, as ADDRESS[:PORT] (default: those in "
+     "--resolv-conf)"},
     {"resolv-conf", FLAG_STRING, &resolv_conf,
-     "File with the name servers for all other names; empty for none"},
+     "File that lists the name servers for names outside the cluster; empty for none"},
     {"cache-max-ttl", FLAG_INT, &cache_ttl,
-     "Longest time to remember what other servers answered, in seconds"},
-    {"threads", FLAG_INT, &threads, "Threads that answer; each can fill a core"},
+     "Maximum time in seconds to cache an upstream server's response"},
+    {"threads", FLAG_INT, &threads,
+     "Number of threads that answer queries; each can use a whole core"},
     {"lameduck", FLAG_DURATION_MS, &lameduck_ms,
-     "How long to go on answering after SIGTERM, until no node sends questions here any more"},
+     "How long to keep answering after SIGTERM, so that nodes can stop sending queries here"},
     {"metrics-bind-address", FLAG_STRING, &metrics_address,
-     "Address of /healthz, /readyz and /metrics"},
-    {"metrics-port", FLAG_INT, &metrics_port, "Port of /healthz, /readyz and /metrics; 0 for none"},
+     "IP address for /healthz, /readyz and /metrics"},
+    {"metrics-port", FLAG_INT, &metrics_port,
+     "Port for /healthz, /readyz and /metrics; 0 disables it"},
     {0},
 };
 
@@ -64,7 +67,7 @@ static bool synced(void *userdata)
 static bool configure(struct answer_config *c, struct forward_servers *servers, struct error **err)
 {
     if ((c->domain_len = dns_name_from_text(c->domain, domain)) < 2) {
-        error_setf(err, "--cluster-domain: \"%s\" is no domain name", domain);
+        error_setf(err, "--cluster-domain: \"%s\" is not a domain name", domain);
         return false;
     }
     static const char *const modes[] = {"disabled", "insecure", "verified"};
@@ -167,6 +170,6 @@ int main(int argc, char **argv)
     upstream = mem_strdup("");
     resolv_conf = mem_strdup("/etc/resolv.conf");
     metrics_address = mem_strdup("0.0.0.0");
-    return component_main(argc, argv, flags, "Answers for the names of Services and pods.",
+    return component_main(argc, argv, flags, "Serves DNS records for Services and pods.",
                           serve_dns);
 }

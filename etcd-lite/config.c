@@ -42,83 +42,89 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                          .compact_check = true,
                          .compact_check_ms = 60000};
     const struct flag flags[] = {
-        {"name", FLAG_STRING, &c->name, "this member's name in --initial-cluster"},
+        {"name", FLAG_STRING, &c->name, "Name of this member in --initial-cluster"},
         {"data-dir", FLAG_STRING, &c->data_dir,
-         "where the log and snapshots are kept (default <name>.etcd)"},
-        {"listen-client-urls", FLAG_STRING, &c->listen_client_urls, "where clients connect to"},
+         "Directory for the log and snapshots (default <name>.etcd)"},
+        {"listen-client-urls", FLAG_STRING, &c->listen_client_urls,
+         "URLs to listen on for clients: http://, https:// or unix://"},
         {"advertise-client-urls", FLAG_STRING, &c->advertise_client_urls,
-         "what clients are told (default: where it listens)"},
-        {"listen-peer-urls", FLAG_STRING, &c->listen_peer_urls, "where other members connect to"},
+         "Client URLs to publish in the member list (default: --listen-client-urls)"},
+        {"listen-peer-urls", FLAG_STRING, &c->listen_peer_urls,
+         "URLs to listen on for other members"},
         {"initial-advertise-peer-urls", FLAG_STRING, &c->initial_advertise_peer_urls,
-         "what other members are told (default: where it listens)"},
+         "URL at which other members reach this one (default: --listen-peer-urls)"},
         {"initial-cluster", FLAG_STRING, &c->initial_cluster,
-         "name=peer-URL of each member of a new cluster, comma-separated"},
+         "Comma-separated name=peer-URL pairs of all members of a new cluster"},
         {"initial-cluster-state", FLAG_STRING, &c->initial_cluster_state,
-         "\"new\" or \"existing\""},
+         "\"new\" to create a cluster, \"existing\" to join one"},
         {"initial-cluster-token", FLAG_STRING, &c->initial_cluster_token,
-         "tells apart clusters of the same members"},
-        {"cert-file", FLAG_STRING, &c->cert_file, "server certificate for clients (PEM)"},
-        {"key-file", FLAG_STRING, &c->key_file, "its key"},
+         "Token that distinguishes clusters that have the same members"},
+        {"cert-file", FLAG_STRING, &c->cert_file,
+         "Serving certificate file for client connections (PEM)"},
+        {"key-file", FLAG_STRING, &c->key_file, "Private key file for --cert-file"},
         {"trusted-ca-file", FLAG_STRING, &c->trusted_ca_file,
-         "CA of clients' certificates, without which nobody gets in then"},
+         "CA file for verifying clients; when set, every client needs a certificate"},
         {"client-cert-auth", FLAG_BOOL, &c->client_cert_auth,
-         "clients must show a certificate (without --trusted-ca-file: of an authority that the "
-         "system trusts)"},
+         "Require client certificates (verified with the system's CAs if --trusted-ca-file is "
+         "not set)"},
         {"client-crl-file", FLAG_STRING, &c->client_crl_file,
-         "clients' certificates that are revoked"},
+         "Certificate revocation list for clients"},
         {"client-cert-allowed-hostname", FLAG_STRING, &c->client_allowed_hostname,
-         "clients' certificates must be good for one of these names, comma-separated"},
+         "Comma-separated host names; a client's certificate must be valid for one of them"},
         {"peer-cert-file", FLAG_STRING, &c->peer_cert_file,
-         "certificate between members (server and client)"},
-        {"peer-key-file", FLAG_STRING, &c->peer_key_file, "its key"},
+         "Certificate file for connections between members, as server and as client"},
+        {"peer-key-file", FLAG_STRING, &c->peer_key_file, "Private key file for --peer-cert-file"},
         {"peer-trusted-ca-file", FLAG_STRING, &c->peer_trusted_ca_file,
-         "CA of members' certificates"},
-        {"peer-crl-file", FLAG_STRING, &c->peer_crl_file, "members' certificates that are revoked"},
+         "CA file for verifying other members"},
+        {"peer-crl-file", FLAG_STRING, &c->peer_crl_file,
+         "Certificate revocation list for members"},
         {"peer-cert-allowed-cn", FLAG_STRING, &c->peer_allowed_cn,
-         "members' certificates must have one of these common names, comma-separated"},
+         "Comma-separated common names; a member's certificate must have one of them"},
         {"peer-cert-allowed-hostname", FLAG_STRING, &c->peer_allowed_hostname,
-         "members' certificates must be good for one of these names, comma-separated"},
+         "Comma-separated host names; a member's certificate must be valid for one of them"},
         {"peer-client-cert-auth", FLAG_BOOL, &c->peer_client_cert_auth,
-         "always so with https peer URLs"},
+         "Require certificates from other members; always on with https peer URLs"},
         {"heartbeat-interval", FLAG_INT, &c->heartbeat_ms,
-         "milliseconds between a leader's heartbeats"},
+         "Milliseconds between the leader's heartbeats"},
         {"election-timeout", FLAG_INT, &c->election_ms,
-         "milliseconds without a heartbeat until an election"},
-        {"max-request-bytes", FLAG_INT, &c->max_request_bytes, "largest request"},
+         "Milliseconds without a heartbeat before a member starts an election"},
+        {"max-request-bytes", FLAG_INT, &c->max_request_bytes,
+         "Maximum size of a request in bytes"},
         {"quota-backend-bytes", FLAG_INT, &c->quota_bytes,
-         "bytes of memory that the store may take before it refuses to grow (0: 2 GB; negative: "
-         "any)"},
+         "Bytes of memory that the store may use before it refuses to grow; 0 means 2 GB, a "
+         "negative value no limit"},
         {"snapshot-count", FLAG_INT, &c->snapshot_count,
-         "log entries after which what has changed is saved to disk and the log made shorter (0: "
-         "after some megabytes)"},
+         "Number of log entries after which changes are saved to a snapshot and the log is "
+         "truncated; 0 decides by size"},
         {"experimental-initial-corrupt-check", FLAG_BOOL, &c->initial_check,
-         "compare this member's data with others' before clients are served; end if they differ"},
+         "Compare this member's data with the other members' before serving clients, and exit if "
+         "it differs"},
         {"experimental-corrupt-check-time", FLAG_DURATION_MS, &c->corrupt_check_ms,
-         "between comparisons of all members' data by the leader (0: never)"},
+         "How often the leader compares all members' data; 0 disables the check"},
         {"experimental-compact-hash-check-enabled", FLAG_BOOL, &c->compact_check,
-         "the leader compares all members' data after a compaction"},
+         "Have the leader compare all members' data after a compaction"},
         {"experimental-compact-hash-check-time", FLAG_DURATION_MS, &c->compact_check_ms,
-         "between two such comparisons, at least"},
+         "Minimum time between two comparisons after compactions"},
         {"skip-hash-check", FLAG_BOOL, &c->skip_hash_check,
-         "restore: also from a database file without a hash"},
+         "For restore: accept a database file that has no hash"},
         {"bump-revision", FLAG_INT, &c->bump_revision,
-         "restore: by how much revisions go on after the backup's last, so that no client that saw "
-         "later ones takes new ones for them"},
+         "For restore: add this much to the backup's revision, so that no client sees a revision "
+         "number twice"},
         {"mark-compacted", FLAG_BOOL, &c->mark_compacted,
-         "restore: what was before counts as compacted, so that watches begin anew; with "
-         "--bump-revision"},
+         "For restore with --bump-revision: mark all earlier revisions as compacted, so that "
+         "watchers list again"},
         {0}};
     if (!component_parse_flags(
             argc, argv, flags,
             "A replicated key-value store that speaks etcd's v3 API.\n\n"
-            "As `etcd-lite restore FILE [flags]` it makes the data directory of a "
-            "member of a new cluster from a backup of etcd-lite or etcd (etcdctl "
-            "snapshot save) or from the data directory of a member that is stopped, and ends. "
+            "`etcd-lite restore FILE [flags]` creates the data directory for a "
+            "member of a new cluster and exits. FILE is a backup of etcd-lite or etcd (etcdctl "
+            "snapshot save) or the data directory of a stopped member. "
             "Flags: --name, --data-dir, --initial-cluster, "
             "--initial-cluster-token, --initial-advertise-peer-urls, --bump-revision, "
             "--mark-compacted.\n\n"
-            "A flag that is not given may stand in the environment, as with etcd: ETCD_DATA_DIR "
-            "is --data-dir.",
+            "As with etcd, environment variables can set flags: ETCD_DATA_DIR "
+            "sets --data-dir.",
             err) ||
         !component_read_environment(argc, argv, flags, "ETCD_", err))
         return false;
@@ -132,12 +138,13 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
         c->initial_cluster = mem_printf("%s=%s", c->name, c->initial_advertise_peer_urls);
     describe_tls(c);
     if (c->peer_allowed_cn && c->peer_allowed_hostname) {
-        error_setf(err,
-                   "--peer-cert-allowed-cn and --peer-cert-allowed-hostname exclude each other");
+        error_setf(
+            err, "--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive");
         return false;
     }
     if (c->bump_revision < 0 || (c->bump_revision > 0) != c->mark_compacted) {
-        error_setf(err, "--bump-revision (a positive number) and --mark-compacted go together");
+        error_setf(
+            err, "--bump-revision (a positive number) and --mark-compacted must be used together");
         return false;
     }
     if (c->heartbeat_ms < 10 || c->election_ms < 5 * c->heartbeat_ms || c->election_ms > 50000) {

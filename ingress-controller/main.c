@@ -20,33 +20,36 @@ static int64_t workers, health_port = 10254, shutdown_grace_ms = 5000, drain_ms 
 
 static const struct flag flags[] = {
     {"kubeconfig", FLAG_STRING, &kubeconfig,
-     "Path to a kubeconfig; without it, the pod's service account is used"},
+     "Kubeconfig file for connecting to the API server (default: the pod's ServiceAccount)"},
     {"controller-class", FLAG_STRING, &controller_class,
-     "The controller that IngressClasses name for this one"},
+     "Serve the IngressClasses that have this spec.controller"},
     {"gateway-controller-name", FLAG_STRING, &gateway_controller,
-     "The controller that GatewayClasses name for this one"},
+     "Serve the GatewayClasses that have this spec.controllerName"},
     {"ingress-class", FLAG_STRING, &ingress_class,
-     "Value of the annotation kubernetes.io/ingress.class for this controller"},
+     "Serve the Ingresses that have this kubernetes.io/ingress.class annotation"},
     {"watch-ingress-without-class", FLAG_BOOL, &without_class,
-     "Serve Ingresses too that name no class"},
+     "Also serve Ingresses that have no class"},
     {"publish-service", FLAG_STRING, &publish_service,
-     "namespace/name of the Service whose addresses Ingresses get as theirs"},
+     "namespace/name of the Service whose addresses are written to the status of Ingresses"},
     {"default-ssl-certificate", FLAG_STRING, &default_certificate,
-     "namespace/name of a Secret: the certificate of all other hosts"},
+     "namespace/name of the Secret with the certificate for hosts that have none"},
     {"configmap", FLAG_STRING, &config_map,
-     "namespace/name of the ConfigMap with the settings of all Ingresses; else "
-     "ingress-nginx-controller in the pod's namespace"},
+     "namespace/name of the ConfigMap with global settings (default: ingress-nginx-controller in "
+     "the pod's namespace)"},
     {"default-backend-service", FLAG_STRING, &default_backend,
-     "namespace/name of a Service: answers what no rule has, and custom-http-errors"},
-    {"nginx", FLAG_STRING, &nginx, "Path of nginx"},
+     "namespace/name of the Service for requests that match no rule, and for custom-http-errors"},
+    {"nginx", FLAG_STRING, &nginx, "Path of the nginx program"},
     {"nginx-configuration", FLAG_STRING, &nginx_conf, "Path of nginx.conf"},
-    {"run-dir", FLAG_STRING, &run_dir, "Folder for the control socket; best in memory"},
-    {"worker-processes", FLAG_INT, &workers, "nginx' worker processes; 0: one a CPU, at most 4"},
-    {"healthz-port", FLAG_INT, &health_port, "Port of /healthz, /readyz and /metrics"},
+    {"run-dir", FLAG_STRING, &run_dir,
+     "Directory for the control socket, preferably on a tmpfs"},
+    {"worker-processes", FLAG_INT, &workers,
+     "Number of nginx worker processes; 0 means one per CPU, at most 4"},
+    {"healthz-port", FLAG_INT, &health_port, "Port for /healthz, /readyz and /metrics"},
     {"shutdown-grace-period", FLAG_DURATION_MS, &shutdown_grace_ms,
-     "How long to go on after SIGTERM, until no node sends connections here any more"},
+     "How long to keep accepting connections after SIGTERM, so that nodes can stop sending them "
+     "here"},
     {"drain-timeout", FLAG_DURATION_MS, &drain_ms,
-     "How long requests under way may take after that"},
+     "How long requests in progress may take after --shutdown-grace-period"},
     {0},
 };
 
@@ -133,6 +136,6 @@ int main(int argc, char **argv)
     nginx = mem_strdup("/usr/sbin/nginx");
     nginx_conf = mem_strdup("/etc/nginx/nginx.conf");
     run_dir = mem_strdup("/run/ingress");
-    return component_main(argc, argv, flags, "Serves Ingresses and Gateways by nginx.",
+    return component_main(argc, argv, flags, "Serves Ingresses and Gateways with nginx.",
                           run_controller);
 }

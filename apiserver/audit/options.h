@@ -23,30 +23,47 @@ extern const struct audit_options audit_default_options;
 /* Rows for a table of flags; name is "log" or "webhook". */
 /* clang-format off */
 #define AUDIT_BACKEND_FLAGS(name, o)                                                               \
-    {"audit-" name "-mode", FLAG_STRING, &(o).mode, "batch, blocking or blocking-strict"},         \
-    {"audit-" name "-version", FLAG_STRING, &(o).version, "of the events: audit.k8s.io/v1"},       \
-    {"audit-" name "-batch-buffer-size", FLAG_INT, &(o).buffer_size, "events that may wait"},      \
-    {"audit-" name "-batch-max-size", FLAG_INT, &(o).max_size, "events in a batch"},               \
-    {"audit-" name "-batch-max-wait", FLAG_DURATION_MS, &(o).max_wait_ms, "for a batch to fill"},  \
-    {"audit-" name "-batch-throttle-enable", FLAG_BOOL, &(o).throttle, "limit the batches' rate"}, \
-    {"audit-" name "-batch-throttle-qps", FLAG_STRING, &(o).throttle_qps, "batches a second"},     \
-    {"audit-" name "-batch-throttle-burst", FLAG_INT, &(o).throttle_burst, "batches in a burst"},  \
-    {"audit-" name "-truncate-enabled", FLAG_BOOL, &(o).truncate, "drop bodies of long events"},   \
-    {"audit-" name "-truncate-max-batch-size", FLAG_INT, &(o).max_batch_bytes, "in bytes"},        \
-    {"audit-" name "-truncate-max-event-size", FLAG_INT, &(o).max_event_bytes, "in bytes"}
+    {"audit-" name "-mode", FLAG_STRING, &(o).mode,                                                \
+     "How to deliver audit events: batch, blocking or blocking-strict"},                           \
+    {"audit-" name "-version", FLAG_STRING, &(o).version,                                          \
+     "API version of audit events; only audit.k8s.io/v1"},                                         \
+    {"audit-" name "-batch-buffer-size", FLAG_INT, &(o).buffer_size,                               \
+     "Number of events to buffer in batch mode"},                                                  \
+    {"audit-" name "-batch-max-size", FLAG_INT, &(o).max_size,                                     \
+     "Maximum number of events in a batch"},                                                       \
+    {"audit-" name "-batch-max-wait", FLAG_DURATION_MS, &(o).max_wait_ms,                          \
+     "How long to wait for a batch to fill"},                                                      \
+    {"audit-" name "-batch-throttle-enable", FLAG_BOOL, &(o).throttle,                             \
+     "Limit the rate of batches"},                                                                 \
+    {"audit-" name "-batch-throttle-qps", FLAG_STRING, &(o).throttle_qps,                          \
+     "Average number of batches per second when the rate is limited"},                             \
+    {"audit-" name "-batch-throttle-burst", FLAG_INT, &(o).throttle_burst,                         \
+     "Largest burst of batches when the rate is limited"},                                         \
+    {"audit-" name "-truncate-enabled", FLAG_BOOL, &(o).truncate,                                  \
+     "Drop the request and response bodies of events that are too large"},                         \
+    {"audit-" name "-truncate-max-batch-size", FLAG_INT, &(o).max_batch_bytes,                     \
+     "Maximum size of a batch in bytes, when truncation is enabled"},                              \
+    {"audit-" name "-truncate-max-event-size", FLAG_INT, &(o).max_event_bytes,                     \
+     "Maximum size of an event in bytes, when truncation is enabled"}
 #define AUDIT_FLAGS(o)                                                                             \
-    {"audit-policy-file", FLAG_STRING, &(o).policy_file, "Policy: which requests are audited"},    \
-    {"audit-log-path", FLAG_STRING, &(o).log_path, "file for audit events; -: standard output"},   \
-    {"audit-log-format", FLAG_STRING, &(o).log_format, "json or legacy"},                          \
+    {"audit-policy-file", FLAG_STRING, &(o).policy_file,                                           \
+     "Audit policy file: which requests to record"},                                               \
+    {"audit-log-path", FLAG_STRING, &(o).log_path,                                                 \
+     "File to write audit events to, or - for standard output"},                                   \
+    {"audit-log-format", FLAG_STRING, &(o).log_format,                                             \
+     "Format of the audit log: json or legacy"},                                                   \
     {"audit-log-maxsize", FLAG_INT, &(o).log_max_megabytes,                                        \
-     "megabytes before rotation; 0: never"},                                                       \
-    {"audit-log-maxage", FLAG_INT, &(o).log_max_days, "days to keep old files; 0: for ever"},      \
-    {"audit-log-maxbackup", FLAG_INT, &(o).log_max_backups, "old files to keep; 0: all"},          \
-    {"audit-log-compress", FLAG_BOOL, &(o).log_compress, "gzip old files"},                        \
+     "Size in megabytes at which the audit log is rotated; 0 disables rotation"},                  \
+    {"audit-log-maxage", FLAG_INT, &(o).log_max_days,                                              \
+     "Days to keep rotated audit logs; 0 means no limit"},                                         \
+    {"audit-log-maxbackup", FLAG_INT, &(o).log_max_backups,                                        \
+     "Number of rotated audit logs to keep; 0 keeps all"},                                         \
+    {"audit-log-compress", FLAG_BOOL, &(o).log_compress,                                           \
+     "Compress rotated audit logs with gzip"},                                                     \
     {"audit-webhook-config-file", FLAG_STRING, &(o).webhook_file,                                  \
-     "kubeconfig of a webhook for audit events"},                                                  \
+     "Kubeconfig file of a webhook that receives audit events"},                                   \
     {"audit-webhook-initial-backoff", FLAG_DURATION_MS, &(o).webhook_backoff_ms,                   \
-     "pause before a batch is sent again"},                                                        \
+     "How long to wait before the first retry of a failed batch"},                                 \
     AUDIT_BACKEND_FLAGS("log", (o).log),                                                           \
     AUDIT_BACKEND_FLAGS("webhook", (o).webhook)
 /* clang-format on */

@@ -29,41 +29,50 @@ bool authorization_configure(const struct authorization_options *o, struct error
 /* clang-format off */
 #define AUTHENTICATION_FLAGS(o)                                                                    \
     {"anonymous-auth", FLAG_BOOL, &(o).anonymous,                                                  \
-     "let requests without credentials read health and version"},                                  \
+     "Treat requests without credentials as the user system:anonymous"},                           \
     {"token-auth-file", FLAG_STRING, &(o).token_file,                                              \
-     "CSV file of fixed bearer tokens: token,user,uid,\"groups\""},                                \
+     "CSV file of static bearer tokens: token,user,uid,\"groups\""},                               \
     {"enable-bootstrap-token-auth", FLAG_BOOL, &(o).bootstrap_tokens,                              \
-     "accept the tokens of bootstrap-token-* Secrets in kube-system"},                             \
+     "Accept the tokens in the bootstrap-token-* Secrets of kube-system"},                         \
     {"authentication-config", FLAG_STRING, &(o).config_file,                                       \
-     "AuthenticationConfiguration: OIDC issuers, anonymous paths; reloaded when it changes"},      \
-    {"oidc-issuer-url", FLAG_STRING, &(o).oidc.issuer_url, "issuer of ID tokens"},                 \
-    {"oidc-client-id", FLAG_STRING, &(o).oidc.client_id, "audience that they must name"},          \
-    {"oidc-ca-file", FLAG_STRING, &(o).oidc.ca_file, "CA of the issuer; the system's by default"}, \
-    {"oidc-signing-algs", FLAG_STRINGS, &(o).oidc.signing_algs, "RS256 by default"},               \
+     "AuthenticationConfiguration file with OIDC issuers and anonymous paths; reloaded when it "   \
+     "changes"},                                                                                   \
+    {"oidc-issuer-url", FLAG_STRING, &(o).oidc.issuer_url, "HTTPS URL of the OIDC issuer"},        \
+    {"oidc-client-id", FLAG_STRING, &(o).oidc.client_id,                                           \
+     "Client ID that ID tokens must have as their audience"},                                      \
+    {"oidc-ca-file", FLAG_STRING, &(o).oidc.ca_file,                                               \
+     "CA file for verifying the OIDC issuer (default: the system's CAs)"},                         \
+    {"oidc-signing-algs", FLAG_STRINGS, &(o).oidc.signing_algs,                                    \
+     "Accepted signing algorithms of ID tokens (default RS256)"},                                  \
     {"oidc-required-claim", FLAG_STRINGS, &(o).oidc.required_claims,                               \
-     "claim=value; may be repeated"},                                                              \
-    {"oidc-username-claim", FLAG_STRING, &(o).oidc.username_claim, "sub by default"},              \
+     "A claim=value pair that ID tokens must contain; may be repeated"},                           \
+    {"oidc-username-claim", FLAG_STRING, &(o).oidc.username_claim,                                 \
+     "Claim to use as the user name (default sub)"},                                               \
     {"oidc-username-prefix", FLAG_STRING, &(o).oidc.username_prefix,                               \
-     "the issuer and # by default, unless the claim is email; -: none"},                           \
-    {"oidc-groups-claim", FLAG_STRING, &(o).oidc.groups_claim, "claim that lists the groups"},     \
-    {"oidc-groups-prefix", FLAG_STRING, &(o).oidc.groups_prefix, "put before each group"},         \
+     "Prefix for OIDC user names, or - for none (default: the issuer URL and #, unless the "       \
+     "claim is email)"},                                                                           \
+    {"oidc-groups-claim", FLAG_STRING, &(o).oidc.groups_claim,                                     \
+     "Claim that lists the user's groups"},                                                        \
+    {"oidc-groups-prefix", FLAG_STRING, &(o).oidc.groups_prefix, "Prefix for OIDC group names"},   \
     {"authentication-token-webhook-config-file", FLAG_STRING, &(o).webhook_file,                   \
-     "kubeconfig of a webhook that answers TokenReviews"},                                         \
+     "Kubeconfig file of a webhook that answers TokenReviews"},                                    \
     {"authentication-token-webhook-version", FLAG_STRING, &(o).webhook_version,                    \
-     "v1, or v1beta1 by default"},                                                                 \
+     "TokenReview version to send: v1 or v1beta1 (default v1beta1)"},                              \
     {"authentication-token-webhook-cache-ttl", FLAG_DURATION_MS, &(o).webhook_ttl_ms,              \
-     "how long its answers hold"}
+     "How long to cache the token webhook's responses"}
 #define AUTHORIZATION_FLAGS(o)                                                                     \
     {"authorization-mode", FLAG_STRINGS, &(o).modes,                                               \
-     "who decides, in order: Node, RBAC, Webhook, AlwaysAllow, AlwaysDeny; default Node,RBAC"},    \
+     "Authorizers to consult, in order: Node, RBAC, Webhook, AlwaysAllow, AlwaysDeny (default "    \
+     "Node,RBAC)"},                                                                                \
     {"authorization-config", FLAG_STRING, &(o).config_file,                                        \
-     "AuthorizationConfiguration, in place of these flags; reloaded when it changes"},             \
+     "AuthorizationConfiguration file, instead of the other --authorization-* flags; reloaded "    \
+     "when it changes"},                                                                           \
     {"authorization-webhook-config-file", FLAG_STRING, &(o).webhook_file,                          \
-     "kubeconfig of a webhook that answers SubjectAccessReviews"},                                 \
+     "Kubeconfig file of a webhook that answers SubjectAccessReviews"},                            \
     {"authorization-webhook-version", FLAG_STRING, &(o).webhook_version,                           \
-     "v1, or v1beta1 by default"},                                                                 \
+     "SubjectAccessReview version to send: v1 or v1beta1 (default v1beta1)"},                      \
     {"authorization-webhook-cache-authorized-ttl", FLAG_DURATION_MS, &(o).authorized_ttl_ms,       \
-     "how long its yes holds"},                                                                    \
+     "How long to cache the authorization webhook's \"allowed\" responses"},                       \
     {"authorization-webhook-cache-unauthorized-ttl", FLAG_DURATION_MS, &(o).unauthorized_ttl_ms,   \
-     "how long its no holds"}
+     "How long to cache the authorization webhook's \"not allowed\" responses"}
 /* clang-format on */

@@ -389,7 +389,7 @@ events() { event_list | k2 create -f -; }
 check_output "EventRateLimit" 'limit reached on type Namespace' events
 check_output "PodSecurity's defaults" 'violates PodSecurity "baseline:latest": host namespaces' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"flags"},"spec":{"hostNetwork":true,"containers":[{"name":"c","image":"i"}]}}'
 check_output "... and exemptions" 'created' apply2 '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"exempt"},"spec":{"hostNetwork":true,"containers":[{"name":"c","image":"i"}]}}'
-check_output "flags without a meaning: one line" 'Flags without a meaning here are ignored.*--profiling, --feature-gates' cat "$work/cp/apiserver1.log"
+check_output "flags without a meaning: one line" 'Ignoring flags that Skiff does not implement.*--profiling, --feature-gates' cat "$work/cp/apiserver1.log"
 check_output "an unknown plug-in" 'enable-admission-plugins: plugin .*Nope.* is unknown' build/bin/apiserver --etcd-servers=unix:///none --tls-cert-file=x --tls-private-key-file=x --enable-admission-plugins=Nope
 
 check_output "still alive after all that" '^ok$' "${CURL[@]}" "$API/healthz"

@@ -89,8 +89,8 @@ served() { curl -sf -m 2 "http://127.0.0.1:$((STORE_PORT + 2))/health"; }
 check "variables are flags" eventually 10 served
 check "the data is where they say" test -e "$DIR/by-environment/member/identity.json"
 check_fails "and nowhere else" test -e "$DIR/default.etcd"
-check_output "a flag wins, and says so" "has no effect beside the flag.*ETCD_LISTEN_PEER_URLS" cat "$DIR/env.log"
-check_output "what is not known is told" "is not known.*ETCD_LOG_LEVEL" cat "$DIR/env.log"
+check_output "a flag wins, and says so" "that a flag overrides.*ETCD_LISTEN_PEER_URLS" cat "$DIR/env.log"
+check_output "what is not known is told" "unknown environment variable.*ETCD_LOG_LEVEL" cat "$DIR/env.log"
 check_output "a bad value names the variable" "ETCD_HEARTBEAT_INTERVAL.*must be an integer" env ETCD_HEARTBEAT_INTERVAL=soon "$lite" --data-dir "$DIR/none"
 
 # --- etcd's own data directory ---
