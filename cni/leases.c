@@ -233,7 +233,7 @@ bool leases_release(struct leases *l, const char *container, const char *interfa
 {
     if (sweep(l->dir, is_owners, &(struct owner){container, interface}))
         return true;
-    error_set_errno(err, errno, "giving back addresses in %s", l->dir);
+    error_set_errno(err, errno, "releasing addresses in %s", l->dir);
     return false;
 }
 

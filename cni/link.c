@@ -156,7 +156,7 @@ bool link_switch_on(struct netlink *n, unsigned index, struct error **err)
     info->ifi_flags = info->ifi_change = IFF_UP;
     if (netlink_exchange(n, m.header, NULL, NULL))
         return true;
-    error_set_errno(err, errno, "switching an interface on");
+    error_set_errno(err, errno, "bringing an interface up");
     return false;
 }
 

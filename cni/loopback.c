@@ -24,7 +24,7 @@ static int enter(const struct cni_call *call, struct ifreq *request, struct erro
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd >= 0 && ioctl(fd, SIOCGIFFLAGS, request) == 0)
         return fd;
-    error_set_errno(err, errno, "looking at the loopback interface");
+    error_set_errno(err, errno, "checking the loopback interface");
     if (fd >= 0)
         close(fd);
     return -1;
@@ -38,7 +38,7 @@ cJSON *loopback_add(const struct cni_config *c, const struct cni_call *call, str
         return NULL;
     request.ifr_flags |= IFF_UP;
     if (ioctl(fd, SIOCSIFFLAGS, &request) != 0) {
-        error_set_errno(err, errno, "switching the loopback interface on");
+        error_set_errno(err, errno, "bringing the loopback interface up");
         return NULL;
     }
     if (c->previous)
@@ -56,6 +56,6 @@ bool loopback_check(const struct cni_call *call, struct error **err)
     if (fd < 0)
         return false;
     if (!(request.ifr_flags & IFF_UP))
-        error_setf(err, "the loopback interface is off");
+        error_setf(err, "the loopback interface is down");
     return request.ifr_flags & IFF_UP;
 }

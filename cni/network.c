@@ -233,7 +233,7 @@ bool network_delete(const struct cni_config *c, const struct cni_call *call, str
 
 static bool missing(struct error **err, const char *what, const char *name)
 {
-    error_setf(err, "%s %s is not as it was made", what, name);
+    error_setf(err, "%s %s has changed since it was created", what, name);
     return false;
 }
 

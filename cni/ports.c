@@ -87,7 +87,7 @@ static bool run_nft_commands(const char *commands, struct error **err)
 {
     void *library = dlopen("libnftables.so.1", RTLD_NOW);
     if (!library) {
-        error_setf(err, "ports of the host need libnftables: %s", dlerror());
+        error_setf(err, "host ports need libnftables: %s", dlerror());
         return false;
     }
     __typeof__(nft_ctx_new) *create = (__typeof__(create))dlsym(library, "nft_ctx_new");

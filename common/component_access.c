@@ -15,7 +15,8 @@ static cJSON *review(struct kube_client *client, const char *api, const char *ki
     cleanup_error struct error *err = NULL;
     cJSON *answer = kube_request_timeout(client, "POST", path, NULL, body, TIMEOUT_MS, &err);
     if (!answer)
-        log_warn("Could not ask who may read metrics", "review", kind, "err", error_message(err));
+        log_warn("Could not authorize a request for metrics", "review", kind, "err",
+                 error_message(err));
     return answer;
 }
 

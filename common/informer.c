@@ -225,7 +225,7 @@ static bool list(struct informer *i, struct error **err)
     if (!answer)
         return false;
     if (!cJSON_IsArray(json_get(answer, "items")) && !cJSON_IsNull(json_get(answer, "items"))) {
-        error_setf(err, "listing %s: the answer is no list", i->resource);
+        error_setf(err, "listing %s: the response is not a list", i->resource);
         return false;
     }
     replace_store(i, answer);

@@ -156,7 +156,7 @@ static bool read_response(struct stream *s, struct connection *from, const volat
             int64_t now = time_monotonic_ms(), until = now + poll_ms,
                     silent = s->last_data_ms + idle_timeout_ms;
             if (idle_timeout_ms > 0 && now >= silent) {
-                error_setf(err, "nothing heard for %d ms", idle_timeout_ms);
+                error_setf(err, "no data received for %d ms", idle_timeout_ms);
                 return false;
             }
             if (now - released > RELEASE_MS) {

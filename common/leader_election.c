@@ -244,7 +244,7 @@ void leader_election_release(struct leader_election *e)
         cleanup_error struct error *err = NULL;
         cleanup_json cJSON *answer = kube_request_timeout(e->client, "PUT", e->path, NULL, lease, 3000, &err);
         if (!answer)
-            log_warn("Cannot give the lease up", "lease", e->name, "error", error_message(err));
+            log_warn("Cannot release the lease", "lease", e->name, "error", error_message(err));
         record_leader_event(e, "stopped leading");
         if (e->recorder)
             recorder_flush(e->recorder, 1000);

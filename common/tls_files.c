@@ -139,7 +139,7 @@ struct tls_credentials *tls_files_read(struct tls_files *f, struct error **err)
             tls_credentials_release(fresh);
             memset(f->seen, 0, sizeof f->seen); /* half-written, perhaps: again next time */
             if (f->current && !f->warned)
-                log_warn("Changed certificates cannot be read: the former ones stay in use", "err",
+                log_warn("Cannot read the changed certificates; keeping the previous ones", "err",
                          error_message(why));
         }
         f->warned = !ok;

@@ -214,10 +214,10 @@ static bool clean(struct controller *c, const char *key, struct error **err)
         cleanup_free char *path =
             kube_path_new(API, "certificatesigningrequests", NULL, all.items[i]->name, NULL);
         cleanup_error struct error *e = NULL;
-        log_info("Removing a request for a certificate", "request", all.items[i]->name);
+        log_info("Removing a CertificateSigningRequest", "request", all.items[i]->name);
         if (!kube_delete(c->client, path, all.items[i]->uid, -1, NULL, &e) &&
             !kube_error_is(e, "NotFound"))
-            log_warn("Cannot remove a request for a certificate", "request", all.items[i]->name,
+            log_warn("Cannot remove a CertificateSigningRequest", "request", all.items[i]->name,
                      "err", error_message(e));
     }
     workqueue_add_after(c->queue, key, CLEAN_MS);

@@ -383,7 +383,7 @@ static bool reconcile_stale(struct controller *c, const char *key, struct error 
         workqueue_add_after(c->queue, key, left * 1000);
         return true;
     }
-    log_info("A disruption did not come about", "pod", key);
+    log_info("Resetting a stale DisruptionTarget condition", "pod", key);
     return patch_pod_condition(c->client, pod->json, NULL, "DisruptionTarget", "False", NULL, NULL,
                                err);
 }

@@ -217,7 +217,7 @@ static bool remove_orphan(struct controller *c, const struct kube_object *addres
         return false;
     if (has)
         return true;
-    log_info("Removing the address of no Service", "ip", address->name);
+    log_info("Removing an IPAddress that no Service uses", "ip", address->name);
     return write_settled(kube_delete(c->client, path, meta_uid(now), -1, NULL, &e), &e, "NotFound",
                          err);
 }

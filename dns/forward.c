@@ -97,7 +97,7 @@ void forward_servers_read(struct forward_servers *s, const char *path)
     char line[512], address[128];
     while (f && fgets(line, sizeof(line), f))
         if (sscanf(line, " nameserver %127s", address) == 1 && !forward_servers_add(s, address))
-            log_warn("Name server left out", "file", path, "address", address);
+            log_warn("Ignoring a name server", "file", path, "address", address);
 }
 
 struct forwarder *forwarder_new(struct loop *l, const struct forward_servers *servers,

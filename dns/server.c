@@ -169,7 +169,7 @@ int server_socket(struct server *s, int type, struct error **err)
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons((uint16_t)s->port)};
     bool is_v6 = inet_pton(AF_INET6, s->options.address, &v6.sin6_addr) == 1;
     if (!is_v6 && inet_pton(AF_INET, s->options.address, &v4.sin_addr) != 1) {
-        error_setf(err, "\"%s\" is no address", s->options.address);
+        error_setf(err, "\"%s\" is not an IP address", s->options.address);
         return -1;
     }
     int one = 1, zero = 0,

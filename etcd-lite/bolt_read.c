@@ -132,7 +132,7 @@ bool bolt_read(const uint8_t *data, size_t len, const char *bucket,
     struct database d = {.data = data, .len = len, .item = on_bucket, .userdata = &s};
     uint64_t root = find_root(&d);
     if (!root) {
-        error_setf(err, "this is no database file of etcd");
+        error_setf(err, "this is not an etcd database file");
         return false;
     }
     d.pages_left = len / d.page_size;

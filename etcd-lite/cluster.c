@@ -238,13 +238,13 @@ static bool join(struct cluster *c, const struct cluster_options *o, struct erro
             "%s --peer-urls=%s)",
             o->advertise_peer_url, o->name, o->advertise_peer_url);
     else if (!found)
-        error_setf(err, "cannot ask the members of the cluster, at the peer URLs of "
-                        "--initial-cluster, who belongs to it: none answers");
+        error_setf(err, "cannot get the member list: no member answers at the peer URLs in "
+                        "--initial-cluster");
     else if (j.started)
         error_setf(err,
                    "member %016" PRIx64
                    " of the cluster has been started before, and its data is not "
-                   "in %s: take that data directory, or remove the member, add it anew (etcdctl "
+                   "in %s: take that data directory, or remove the member, add it again (etcdctl "
                    "member remove, member add), and start it then",
                    c->self, o->data_dir);
     return found && !j.started;
@@ -301,7 +301,7 @@ static bool check_identity(struct cluster *c, const struct cluster_options *o, s
             "that cluster, start with an empty data directory after `etcdctl member add`",
             o->data_dir, c->self, c->id, flags.self, o->name);
     else
-        log_info("The data directory knows its cluster: --initial-cluster is not looked at");
+        log_info("The data directory already belongs to a cluster: ignoring --initial-cluster");
     clear_members(&flags);
     return !other;
 }
@@ -319,7 +319,7 @@ static bool check_new(struct cluster *c, const struct cluster_options *o, struct
         error_setf(
             err,
             "member %s has already been bootstrapped, and its data is not in %s: take that "
-            "data directory, or remove the member, add it anew (etcdctl member remove, member "
+            "data directory, or remove the member, add it again (etcdctl member remove, member "
             "add), and start it with --initial-cluster-state=existing",
             o->name, o->data_dir);
     bool ok = !e && !j.started;
@@ -373,7 +373,7 @@ bool cluster_create(struct cluster *c, const struct cluster_options *o, struct e
         return false;
     if (access(c->identity_file, F_OK) == 0 || !is_empty(raft)) {
         error_setf(err,
-                   "the data directory %s has a member's data already: give another, or remove it",
+                   "the data directory %s already holds a member's data: choose another directory, or remove it",
                    o->data_dir);
         return false;
     }

@@ -218,7 +218,7 @@ static void raise_alarm(struct corruption *c, uint64_t member)
 static void log_initial_check(const struct corruption *c)
 {
     if (c->n > 1)
-        log_info("This member's data are what others have", "members", log_int((long long)c->n - 1),
+        log_info("This member's data matches the other members'", "members", log_int((long long)c->n - 1),
                  "revision", log_int(c->revision), "ms", log_int(c->checked_ms - c->began_ms));
     else if (c->server->raft.configuration.n > 1)
         log_warn("This member's data could not be compared with any other's", "reason",

@@ -116,7 +116,7 @@ void data_ids_keep(struct data_ids *d, uint64_t member)
     k->kept = k->heard;
     cleanup_error struct error *e = NULL;
     if (!save(d, &e))
-        log_warn("Cannot note which data the members have", "err", error_message(e));
+        log_warn("Cannot record the IDs of the members' data directories", "err", error_message(e));
 }
 
 void data_ids_free(struct data_ids *d)

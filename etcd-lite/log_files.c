@@ -113,7 +113,7 @@ static bool check_file(int dir, const char *name, struct error **err)
     cleanup_close int fd = openat(dir, name, O_RDWR | O_CLOEXEC);
     struct stat st;
     if (fd < 0 || fstat(fd, &st) < 0) {
-        error_set_errno(err, errno, "cannot look into %s", name);
+        error_set_errno(err, errno, "cannot open %s", name);
         return false;
     }
     if (st.st_size == 0) /* libraft removes it */
@@ -133,7 +133,7 @@ static bool check_file(int dir, const char *name, struct error **err)
     }
     if (len >= SEGMENT_BYTES)
         return true;
-    log_warn("A segment of the log lacks its end", "file", name, "bytes", log_int((long long)len));
+    log_warn("A log segment is truncated", "file", name, "bytes", log_int((long long)len));
     if (ftruncate(fd, SEGMENT_BYTES) == 0 && fsync(fd) == 0)
         return true;
     error_set_errno(err, errno, "cannot fill up %s", name);
@@ -150,7 +150,7 @@ bool log_files_check(const char *path, struct error **err)
 {
     __attribute__((cleanup(close_dir))) DIR *d = opendir(path);
     if (!d) {
-        error_set_errno(err, errno, "cannot list %s", path);
+        error_set_errno(err, errno, "cannot open %s", path);
         return false;
     }
     for (struct dirent *e; (e = readdir(d));)

@@ -76,7 +76,7 @@ void node_tick(struct server *s, int64_t now)
     if (s->appends == 0 || s->appends_stall || now - s->appended_ms < STALL_MS || s->stopping)
         return;
     s->appends_stall = true;
-    log_warn("The disk does not take the log: writes wait", "advice",
+    log_warn("Cannot append to the log on disk: writes are waiting", "advice",
              "make room on the disk (or check it)");
 }
 
@@ -85,7 +85,7 @@ static void note_appended(struct server *s)
     s->appends--;
     s->appended_ms = server_now_ms();
     if (s->appends_stall)
-        log_info("The disk takes the log again");
+        log_info("Appending to the log on disk works again");
     s->appends_stall = false;
 }
 
@@ -606,7 +606,7 @@ bool node_init(struct server *s, struct error **err)
     raft_guard_started(&s->guard);
     if (s->raft.configuration.n == 0 && !s->o.joining) {
         error_setf(
-            err, "the data directory %s has lost its log: remove it and let this member join anew",
+            err, "the data directory %s has lost its log: remove it and let this member join again",
             s->o.data_dir);
         return false;
     }

@@ -313,7 +313,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         close_receiver(r);
         return;
     }
-    log_error("A member sends what is no message of raft: closing its connection", "member",
+    log_error("A member sent an invalid Raft message: closing its connection", "member",
               r->address, "type", log_int(r->preamble[0]), "bytes",
               log_int((long long)get64(r->preamble + 8)));
     close_receiver(r);

@@ -220,7 +220,7 @@ static void save_changes(uv_work_t *work)
     if (sn->may_sweep)
         snapshot_files_sweep(sn->dir, sn->raft_dir, &sn->kept);
     if (!snapshot_changes_write(sn->changes, sn->dir, &sn->taken, &e)) {
-        log_warn("Cannot save what has changed; trying again later", "err", error_message(e));
+        log_warn("Cannot save a snapshot; will retry", "err", error_message(e));
         return;
     }
     snapshot_list_add(&sn->taking, &sn->taken);

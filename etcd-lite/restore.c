@@ -214,13 +214,13 @@ static bool check_hash(const struct mapping *m, size_t *len, bool skip, struct e
     if (skip)
         return true;
     if (!has) {
-        error_setf(err, "the backup has no hash: it was not made by `etcdctl snapshot save`, or is "
-                        "cut short (--skip-hash-check restores it all the same)");
+        error_setf(err, "the backup has no hash: it was not made by `etcdctl snapshot save`, or "
+                        "is truncated (--skip-hash-check restores it anyway)");
         return false;
     }
     if (gnutls_hash_fast(GNUTLS_DIG_SHA256, m->data, *len, digest) < 0 ||
         memcmp(digest, (const uint8_t *)m->data + *len, SHA256) != 0) {
-        error_setf(err, "the backup is damaged: its hash is another than it should be");
+        error_setf(err, "the backup is damaged: its hash does not match");
         return false;
     }
     return true;

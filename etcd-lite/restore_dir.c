@@ -175,7 +175,7 @@ int restore_lock_dir(const char *data_dir, struct error **err)
     if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
         return fd;
     if (fd < 0)
-        error_set_errno(err, errno, "%s is no data directory of etcd-lite", data_dir);
+        error_set_errno(err, errno, "%s is not an etcd-lite data directory", data_dir);
     else
         error_setf(err, "a member runs on the data directory %s: stop it first", data_dir);
     if (fd >= 0)

@@ -84,7 +84,7 @@ bool snapshot_list_decode(struct snapshot_list *l, const void *data, size_t len,
     struct list_header h;
     *l = (struct snapshot_list){NULL, 0};
     if (len < sizeof(h) || memcmp(data, LIST_MAGIC, 8) != 0) {
-        error_setf(err, "this is no snapshot of etcd-lite");
+        error_setf(err, "this is not an etcd-lite snapshot");
         return false;
     }
     memcpy(&h, data, sizeof(h));

@@ -82,7 +82,7 @@ bool url_parse(const char *text, struct url *out, struct error **err)
     } else if (strncmp(p, "http://", 7) == 0) {
         p += 7;
     } else {
-        error_setf(err, "\"%s\" is no http:// or https:// URL", text);
+        error_setf(err, "\"%s\" is not an http:// or https:// URL", text);
         return false;
     }
     const char *host = p, *end;
@@ -98,7 +98,7 @@ bool url_parse(const char *text, struct url *out, struct error **err)
     if (!end || end == host || (size_t)(end - host) >= sizeof(out->host) || port_len == 0 ||
         port_len >= sizeof(out->port) || strspn(port, "0123456789") < port_len ||
         (port[port_len] && port[port_len + 1])) {
-        error_setf(err, "\"%s\" is no URL with host and port", text);
+        error_setf(err, "\"%s\" is not a URL with a host and a port", text);
         return false;
     }
     memcpy(out->host, host, (size_t)(end - host));
@@ -259,7 +259,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
                   "cluster's?",
                   "peer", h->url.host, "port", h->url.port);
     else if (answer == REFUSED_OTHER_MEMBER)
-        log_error("A member refuses us: it has another id than we expect", "peer", h->url.host,
+        log_error("A member refuses us: its member ID is not the expected one", "peer", h->url.host,
                   "port", h->url.port);
     struct transport *t = h->t;
     uint64_t peer = h->peer;

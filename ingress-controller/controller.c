@@ -348,7 +348,7 @@ static void read_global_settings(struct controller *c)
     free(c->global_version);
     c->global_version = mem_strdup(version);
     if (warnings.len)
-        log_warn("Settings are not as the ConfigMap says", "configmap", c->options.config_map,
+        log_warn("Some settings of the ConfigMap could not be applied", "configmap", c->options.config_map,
                  "why", warnings.data);
     if (warnings.len && config)
         report(c, config->json, "Warning", "Ignored", warnings.data);

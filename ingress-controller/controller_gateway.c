@@ -65,8 +65,9 @@ void round_write_gateways(struct round *r)
         c->options.client, c->options.ns, r->gateway.wanted, &r->gateway_services, like->json);
     if (done == GATEWAY_SERVICES_FORBIDDEN) {
         c->shares_address = true;
-        log_warn("Gateways share the controller's address: it may not make Services for them",
-                 "namespace", c->options.ns);
+        log_warn(
+            "Gateways share the controller's address: it is not allowed to create Services for them",
+            "namespace", c->options.ns);
     }
     if (done != GATEWAY_SERVICES_COMPLETE)
         workqueue_add_after(c->queue, "sync", 50);

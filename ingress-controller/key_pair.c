@@ -37,7 +37,7 @@ cJSON *model_key_pair(const cJSON *secret, struct error **err)
         gnutls_certificate_free_credentials(credentials);
     cJSON *pair = NULL;
     if (rc < 0) {
-        error_setf(err, "tls.crt and tls.key are no certificate with its key: %s",
+        error_setf(err, "tls.crt and tls.key are not a certificate and its key: %s",
                    gnutls_strerror(rc));
     } else {
         pair = cJSON_CreateObject();

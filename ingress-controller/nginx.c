@@ -179,7 +179,7 @@ bool nginx_configure(struct nginx *n, const char *http, const char *server, stru
         return false;
     pthread_mutex_lock(&n->lock);
     if (changed && n->pid) {
-        log_info("nginx reads its settings again");
+        log_info("Reloading the nginx configuration");
         kill(n->pid, SIGHUP);
     }
     pthread_mutex_unlock(&n->lock);

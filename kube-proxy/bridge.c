@@ -23,11 +23,11 @@ void bridge_see_to_netfilter(void)
     if (access(SETTING, F_OK) != 0)
         load_module();
     if (!buf_read_file(&value, SETTING, NULL))
-        log_warn("The kernel module br_netfilter is not loaded and could not be: a Service does "
-                 "not answer the pods of a node on which it has a "
-                 "pod itself. Load it with `modprobe br_netfilter`");
+        log_warn("The kernel module br_netfilter could not be loaded: pods cannot reach a "
+                 "Service whose endpoint is on their own node. Load it with `modprobe "
+                 "br_netfilter`");
     else if (*buf_str(&value) == '0')
-        log_warn("net.bridge.bridge-nf-call-iptables is 0: a Service does not answer the pods of a "
-                 "node on which it has a pod itself, unless their "
-                 "bridge has a setting of its own, as skiff's network plugin gives it");
+        log_warn("net.bridge.bridge-nf-call-iptables is 0: pods cannot reach a Service whose "
+                 "endpoint is on their own node, unless their bridge sets nf_call_iptables, as "
+                 "Skiff's CNI plugin does");
 }

@@ -268,7 +268,7 @@ static void clean_flows(struct proxy *p)
             cleanup_error struct error *err = NULL;
             int deleted = conntrack_clean(p->families[i].family, &udp, &err);
             if (deleted < 0)
-                log_error("Could not forget stale UDP flows", "err", error_message(err));
+                log_error("Could not delete stale UDP conntrack entries", "err", error_message(err));
             else if (deleted > 0)
                 log_debug(2, "Forgot stale UDP flows", "count", log_int(deleted));
         }

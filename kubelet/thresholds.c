@@ -79,7 +79,7 @@ static bool each_pair(const char *flag, const char *list, char between, struct t
         char *at = strchr(e, between);
         enum eviction_signal s;
         if (!at) {
-            error_setf(err, "--%s: \"%s\" is malformed: signal%cvalue is wanted", flag, e, between);
+            error_setf(err, "--%s: \"%s\" is malformed: expected signal%cvalue", flag, e, between);
             return false;
         }
         *at = '\0';
@@ -88,7 +88,7 @@ static bool each_pair(const char *flag, const char *list, char between, struct t
             return false;
         }
         if (!take(out, s, at + 1)) {
-            error_setf(err, "--%s: the value \"%s\" of %s makes no sense", flag, at + 1, e);
+            error_setf(err, "--%s: the value \"%s\" of %s is invalid", flag, at + 1, e);
             return false;
         }
     }

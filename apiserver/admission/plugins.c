@@ -55,15 +55,14 @@ static bool switch_plugins(const char *list, bool on, struct error **err)
         while (i < PLUGINS_COUNT && strcmp(names[i], name) != 0)
             i++;
         if (i == NAMESPACE_LIFECYCLE && !on) {
-            error_setf(err,
-                       "--disable-admission-plugins: what is made in a namespace that ends would "
-                       "stay for ever without NamespaceLifecycle");
+            error_setf(err, "--disable-admission-plugins: NamespaceLifecycle cannot be disabled: "
+                            "objects created in a terminating namespace would never be deleted");
             return false;
         }
         if (i < PLUGINS_COUNT) {
             off[i] = !on;
         } else if (one_of(name, idle)) {
-            log_warn("An admission plug-in has no meaning here", "plugin", name);
+            log_warn("Ignoring an admission plugin that is not implemented", "plugin", name);
         } else {
             error_setf(err, "--%s-admission-plugins: plugin \"%s\" is unknown",
                        on ? "enable" : "disable", name);
@@ -106,7 +105,7 @@ static bool configure_from_file(const char *path, struct error **err)
     if (!document)
         return false;
     if (strcmp(json_str_or(document, "kind", ""), "AdmissionConfiguration") != 0) {
-        error_setf(err, "%s is no AdmissionConfiguration", path);
+        error_setf(err, "%s is not an AdmissionConfiguration", path);
         return false;
     }
     cJSON_ArrayForEach (plugin, json_get(document, "plugins")) {
@@ -118,7 +117,7 @@ static bool configure_from_file(const char *path, struct error **err)
         else if (ok && !strcmp(name, names[POD_SECURITY]))
             ok = pod_security_configure(configuration, err);
         else if (ok)
-            log_warn("An admission plug-in takes no configuration here", "plugin", name);
+            log_warn("Ignoring the configuration of an admission plugin", "plugin", name);
         if (!ok) {
             error_wrap(err, "%s: plugin \"%s\"", path, name);
             return false;

@@ -89,7 +89,7 @@ static bool sync_apiservices(void)
 
     cleanup_error struct error *err = NULL;
     if (!local_apiservices_sync(self.storage, &err))
-        log_warn("Cannot register what is served; trying again", "err", error_message(err));
+        log_warn("Cannot register the local APIServices; will retry", "err", error_message(err));
     return !err;
 }
 

@@ -170,7 +170,7 @@ bool audit_start(const struct audit_options *o, struct error **err)
     }
     if (!policy || !has_backend) {
         if (policy || has_backend)
-            log_warn("Nothing is audited: that takes --audit-policy-file and a log or a webhook");
+            log_warn("Auditing is off: it needs --audit-policy-file and a log or a webhook");
         return true;
     }
     audit.policy = json_dup(policy);

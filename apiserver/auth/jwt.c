@@ -180,7 +180,7 @@ struct jwt_keys *jwt_keys_of_set(const cJSON *set, struct error **err)
 {
     const cJSON *list = json_get(set, "keys"), *jwk;
     if (!cJSON_IsArray(list)) {
-        error_setf(err, "that is no JSON Web Key Set");
+        error_setf(err, "this is not a JSON Web Key Set");
         return NULL;
     }
     struct jwt_keys *k = mem_alloc(sizeof *k);

@@ -71,7 +71,7 @@ char *issuer_fetch(const cJSON *issuer, const char *url, const char *bearer_toke
                    struct error **err)
 {
     if (strncmp(url, "https://", 8) != 0) {
-        error_setf(err, "\"%s\" is no https URL", url);
+        error_setf(err, "\"%s\" is not an https URL", url);
         return NULL;
     }
     const char *authority = json_str_or(issuer, "certificateAuthority", "");

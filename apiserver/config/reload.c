@@ -46,8 +46,8 @@ static void report_reload(const struct followed_file *f, const struct error *fai
     metric_set(metric_new(METRIC_GAUGE, last, "Time of the last reload.", "status", NULL), status,
                (double)time_now_seconds());
     if (failed)
-        log_error("Failed to reload the configuration; the one before stays in force", "file",
-                  f->path, "err", error_message(failed));
+        log_error("Failed to reload the configuration; keeping the previous one", "file", f->path,
+                  "err", error_message(failed));
     else
         log_info("Reloaded the configuration", "file", f->path);
 }

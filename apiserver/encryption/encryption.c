@@ -158,7 +158,7 @@ static void *keep_up_to_date(void *arg)
             load_file(self.file, &err);
         refresh_plugins(self.current, err ? NULL : &err);
         if (err && (!said || strcmp(said, err->message) != 0))
-            log_error("Encryption goes on with the keys that it has", "err", err->message);
+            log_error("Keeping the previous encryption configuration", "err", err->message);
         free(said);
         said = err ? mem_strdup(err->message) : NULL;
     }

@@ -205,7 +205,7 @@ enum opened kms_open(struct kms *k, const char *context, struct bytes sealed, bo
     cleanup_message Kms__Envelope *envelope = kms__envelope__unpack(NULL, sealed.len, sealed.at);
     if (!envelope || !envelope->wrapped_source.len ||
         envelope->wrapped_source.len > WRAPPED_BYTES_MAX) {
-        error_setf(err, "it is no envelope of KMS v2");
+        error_setf(err, "the value is not a KMS v2 envelope");
         return OPEN_FAILED;
     }
     cleanup_buf struct buf source = {0};

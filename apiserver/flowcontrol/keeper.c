@@ -199,7 +199,7 @@ static void reconcile_objects(void)
         keeper.unapplied = !obey_objects(&obeying);
     const struct error *failed = restoring ? restoring : obeying;
     if (failed)
-        log_warn("Cannot keep the objects of flow control; trying again", "err",
+        log_warn("Cannot update the default flow control objects; will retry", "err",
                  error_message(failed));
     keeper.due_ms = failed ? time_monotonic_ms() + RETRY_MS : keeper.restore_ms;
 }

@@ -130,7 +130,7 @@ static bool send_batch(struct batcher *b, const struct item *batch)
             return true;
         bool refused = err->code / 100 == 4 && err->code != 429;
         if (refused || attempt >= o->attempts || !back_off(b, pause)) {
-            log_error("A batch is lost", "to", o->name, "err", error_message(err));
+            log_error("Dropped a batch", "to", o->name, "err", error_message(err));
             return false;
         }
     }

@@ -51,8 +51,7 @@ const struct libcurl *libcurl_load(struct error **err)
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, load_libcurl);
     if (!loaded)
-        error_setf(err,
-                   "libcurl.so.4 is not to be had on this machine (Debian's package libcurl4)");
+        error_setf(err, "libcurl.so.4 is not installed (Debian's package libcurl4)");
     return loaded ? &library : NULL;
 }
 

@@ -273,7 +273,7 @@ static bool start_transfer_thread(const struct libcurl *curl, struct error **err
     if (!thread_start(&thread, drive_transfers, (void *)(uintptr_t)curl)) {
         curl->multi_cleanup(loop.multi);
         loop.multi = NULL;
-        error_setf(err, "no thread to be had");
+        error_setf(err, "cannot start a thread");
         return false;
     }
     pthread_detach(thread);

@@ -88,6 +88,6 @@ cJSON *remote_review(const struct remote *r, const char *api_version, const char
     if (cJSON_IsObject(review) && !strcmp(json_str_or(review, "kind", kind), kind) &&
         (!status || cJSON_IsObject(status)))
         return status ? json_dup(status) : cJSON_CreateObject();
-    error_setf(err, "the webhook's answer is no %s", kind);
+    error_setf(err, "the webhook's response is not a %s", kind);
     return NULL;
 }

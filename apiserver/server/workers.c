@@ -69,7 +69,7 @@ static bool start_thread(void *(*fn)(void *), void *arg)
     int rc = pthread_create(&t, &attr, fn, arg);
     pthread_attr_destroy(&attr);
     if (rc)
-        log_error("No thread to be had", "errno", log_int(rc));
+        log_error("Cannot start a thread", "errno", log_int(rc));
     return !rc;
 }
 

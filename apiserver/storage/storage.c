@@ -690,7 +690,7 @@ bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, st
     *object =
         stored_new(c->resource, key, etcd_uint(kv, "mod_revision"), buf_str(&value), value.len, NULL);
     if (!*object)
-        log_warn("Ignored a stored value that is no object", "key", key);
+        log_warn("Ignored a stored value that is not an object", "key", key);
     return true;
 }
 

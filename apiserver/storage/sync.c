@@ -511,7 +511,7 @@ static bool on_result(void *userdata, struct json_slice result)
             revision = apply_all(s, member);
     }
     if (canceled && compacted) {
-        log_warn("What we last saw was compacted away, loading all objects again");
+        log_warn("The last revision seen was compacted, loading all objects again");
         atomic_store(&s->reload, true);
     }
     if (revision > storage_revision(s))

@@ -122,7 +122,7 @@ static void update_policy(struct enforcer *e, const char *key)
     cleanup_error struct error *err = NULL;
     struct policy *policy = o ? policy_parse(o->json, &err) : NULL;
     if (err)
-        log_error("A NetworkPolicy makes no sense and is ignored", "networkPolicy", key, "err",
+        log_error("Ignoring an invalid NetworkPolicy", "networkPolicy", key, "err",
                   error_message(err));
     policies_set_policy(e->state, key, policy);
 }

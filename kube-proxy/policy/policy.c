@@ -17,7 +17,7 @@ static bool parse_block(struct policy_rule *rule, const cJSON *block, struct err
     struct range range, except;
     int family, except_family;
     if (!range_of_cidr(json_str(block, "cidr"), &family, &range)) {
-        error_setf(err, "ipBlock: \"%s\" is no range of addresses", json_str_or(block, "cidr", ""));
+        error_setf(err, "ipBlock: \"%s\" is not a CIDR", json_str_or(block, "cidr", ""));
         return false;
     }
     struct ranges left = {0};
@@ -47,7 +47,7 @@ static bool parse_peer(struct policy_rule *rule, const cJSON *json, struct error
     if (cJSON_IsObject(block))
         return parse_block(rule, block, err);
     if (!cJSON_IsObject(pods) && !cJSON_IsObject(namespaces)) {
-        error_setf(err, "a peer names nobody");
+        error_setf(err, "a peer has no selector and no ipBlock");
         return false;
     }
     ARRAY_GROW(rule->peers, rule->peer_count);

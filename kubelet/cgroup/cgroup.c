@@ -489,7 +489,7 @@ void cgroups_set_burstable(struct cgroups *g, int64_t cpu_milli)
     struct cgroup_limits l = {.cpu_shares = cpu_shares(cpu_milli), .cpu_quota = -1, .memory = -1, .pids = -1};
     cleanup_error struct error *failure = NULL;
     if (g->systemd && !tell_systemd(g, path, &l, &failure))
-        log_warn("Could not weigh the class of burstable pods", "err", error_message(failure));
+        log_warn("Could not set the CPU weight of the Burstable QoS class", "err", error_message(failure));
     for (size_t i = 0; i < g->managed; i++) {
         cleanup_free char *dir = mem_printf("%s%s%s%s", g->mount_point, *g->hierarchies[i] ? "/" : "", g->hierarchies[i], path);
         if (g->v2)

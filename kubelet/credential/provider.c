@@ -73,7 +73,7 @@ struct credential_providers *credential_providers_parse(const char *text, size_t
         return NULL;
     if (strcmp(json_str_or(config, "kind", ""), "CredentialProviderConfig") != 0 ||
         strncmp(json_str_or(config, "apiVersion", ""), "kubelet.config.k8s.io/", 22) != 0) {
-        error_setf(err, "a CredentialProviderConfig of kubelet.config.k8s.io is wanted");
+        error_setf(err, "a CredentialProviderConfig of kubelet.config.k8s.io is required");
         return NULL;
     }
     const cJSON *p;
@@ -273,7 +273,7 @@ static cJSON *exec_provider(struct credential_providers *p, const cJSON *provide
         strcmp(json_str_or(response, "apiVersion", ""), version) != 0) {
         error_setf(
             err,
-            "the answer of credential provider plugin %s is no CredentialProviderResponse of %s",
+            "the answer of credential provider plugin %s is not a CredentialProviderResponse of %s",
             name, version);
         cJSON_Delete(response);
         return NULL;

@@ -700,7 +700,7 @@ static char *chain_of(const struct cri *c, const char *image, struct error **err
     cleanup_json cJSON *details = info ? json_parse(info, strlen(info), NULL) : NULL;
     const char *chain = json_str(details, "chainID");
     if (!chain)
-        error_setf(err, "the runtime does not tell the layers of image %s", image);
+        error_setf(err, "the runtime does not report the layers of image %s", image);
     return mem_strdup(chain);
 }
 

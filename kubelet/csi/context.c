@@ -73,7 +73,7 @@ bool csi_attached(struct csi *c, const cJSON *volume, const struct csi_driver *d
     if (va)
         error_setf(err, "volume attachment is being waited for: %s", name);
     else
-        error_setf(err, "volumeattachments.storage.k8s.io \"%s\" is not to be had: %s", name,
+        error_setf(err, "volumeattachments.storage.k8s.io \"%s\" cannot be read: %s", name,
                    error_message(failure));
     return false;
 }

@@ -158,7 +158,7 @@ void cni_remove_torn_results(const char *dir)
             continue;
         cleanup_json cJSON *result = json_parse(buf_str(&text), text.len, NULL);
         if (!result && unlink(path) == 0)
-            log_warn("Removed what a power loss left of a network's result", "path", path);
+            log_warn("Removed a cached CNI result that a power loss left incomplete", "path", path);
     }
     if (d)
         closedir(d);

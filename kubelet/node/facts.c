@@ -64,7 +64,7 @@ bool node_read_facts(const struct node_config *c, const char *root_dir, int64_t 
         int64_t system = reserved(c->system_reserved, resources[i].name);
         int64_t kube = reserved(c->kube_reserved, resources[i].name);
         if (system < 0 || kube < 0) {
-            error_setf(err, "--%s-reserved is malformed: resource=quantity,... is wanted", system < 0 ? "system" : "kube");
+            error_setf(err, "--%s-reserved is malformed: expected resource=quantity,...", system < 0 ? "system" : "kube");
             return false;
         }
         *resources[i].allocatable = resources[i].capacity - system - kube;

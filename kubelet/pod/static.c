@@ -104,7 +104,7 @@ cJSON *static_pod_parse(const char *text, size_t len, const char *file, const ch
         return NULL;
     if (!cJSON_IsObject(pod) || strcmp(json_str_or(pod, "kind", ""), "Pod") != 0 ||
         strcmp(json_str_or(pod, "apiVersion", ""), "v1") != 0) {
-        error_setf(err, "it is no v1 Pod");
+        error_setf(err, "it is not a v1 Pod");
         return NULL;
     }
     const char *given = json_str_or(pod, "metadata.name", "");
@@ -170,7 +170,7 @@ static void add_file(struct static_pods *s, const char *file, struct kube_object
     struct kube_object *o = kube_object_new(pod);
     for (size_t i = 0; i < *count; i++) {
         if (strcmp((*list)[i]->key, o->key) == 0 || strcmp((*list)[i]->uid, o->uid) == 0) {
-            log_error("Two manifest files make the same pod", "path", file, "pod", o->key);
+            log_error("Two manifest files define the same pod", "path", file, "pod", o->key);
             kube_object_unref(o);
             return;
         }
@@ -273,7 +273,7 @@ struct static_pods *static_pods_start(struct kubelet *k, const char *path)
     s->stop = eventfd(0, EFD_CLOEXEC);
     sync_static_pods(s);
     if (s->stop < 0 || !thread_start(&s->thread, watch_manifests, s)) {
-        log_error("Cannot follow manifest files", "path", path);
+        log_error("Cannot watch manifest files", "path", path);
         free(s->path);
         free(s);
         return NULL;

@@ -234,7 +234,7 @@ static enum server_verdict authorize_subresource(struct server_auth *a, const cJ
         k->api.userdata, "POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", NULL, review,
         &failure);
     if (!answer) {
-        log_warn("Could not review an access", "err", error_message(failure));
+        log_warn("Could not authorize a request", "err", error_message(failure));
         return SERVER_FORBIDDEN; /* not remembered: the next may be luckier */
     }
     bool ok = json_bool(answer, "status.allowed", false);

@@ -45,7 +45,7 @@ for cipher in aescbc:32 aesgcm:16 aesgcm:24 secretbox:32; do
 done
 check_equal "what has today's key is not written again" "$(stored secrets/default/old)" "$(secret_rewrite old)"
 echo 'kind: [' >"$WORK/0.yaml"
-comes_to "a broken file is told of" 'goes on with the keys that it has' cat "$CP_DIR/apiserver0.log"
+comes_to "a broken file is told of" 'Keeping the previous encryption configuration' cat "$CP_DIR/apiserver0.log"
 secret_make new
 check_output "and changes nothing" '^k8s:enc:secretbox' stored secrets/default/new
 api_apply /apis/apiextensions.k8s.io/v1/customresourcedefinitions/nets.boat.example '{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition,

@@ -129,7 +129,7 @@ check "it starts" eventually 30 healthy "$victim"
 store_endpoints 1 2 3
 same() { [ "$(hashes)" = 1 ]; }
 check "all have the same data" eventually 20 same
-comes_to "it has compared them itself" "data are what others have" cat "$DIR/m$victim.log"
+comes_to "it has compared them itself" "data matches the other members" cat "$DIR/m$victim.log"
 check_equal "the value is right" $secret "$(ctl "$victim" get precious --consistency=s --print-value-only)"
 compact >/dev/null
 check_equal "no alarm" "" "$(E alarm list)"

@@ -116,16 +116,16 @@ compare 4 8 "$saved"
 # --- what is refused ---
 store_stop 8
 check_fails "a directory that has data" restore 8 "$DIR/lite.db" "m8=$(peer 8)" eight
-check_output "says so" "has a member's data already" echo "$LAST_OUTPUT"
+check_output "says so" "already holds a member's data" echo "$LAST_OUTPUT"
 head -c 100000 "$DIR/lite.db" >"$DIR/short.db"
 check_fails "a backup cut short" restore 9 "$DIR/short.db" "m9=$(peer 9)" nine
 check_output "says so" "the backup has no hash" echo "$LAST_OUTPUT"
 cp "$DIR/lite.db" "$DIR/bad.db"
 printf '\xaa\x55' | dd of="$DIR/bad.db" bs=1 seek=30000 conv=notrunc status=none
 check_fails "a damaged backup" restore 9 "$DIR/bad.db" "m9=$(peer 9)" nine
-check_output "says so" "its hash is another" echo "$LAST_OUTPUT"
+check_output "says so" "its hash does not match" echo "$LAST_OUTPUT"
 check_fails "no backup at all" restore 9 /bin/true "m9=$(peer 9)" nine --skip-hash-check
-check_output "says so" "no database file of etcd" echo "$LAST_OUTPUT"
+check_output "says so" "not an etcd database file" echo "$LAST_OUTPUT"
 check_fails "what was not finished does not start" timeout 10 "$BIN" --name m9 --data-dir "$DIR/m9" --initial-cluster "m9=$(peer 9)" \
     --listen-peer-urls "$(peer 9)" --initial-advertise-peer-urls "$(peer 9)" --listen-client-urls "$(client 9)"
 check_output "says so" "that was not finished" echo "$LAST_OUTPUT"

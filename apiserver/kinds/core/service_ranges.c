@@ -59,7 +59,7 @@ bool services_start(const struct api_config *config, struct error **err)
     long long first, last;
     if (sscanf(ports, "%lld-%lld%c", &first, &last, &end) != 2 || first < 1 || last < first ||
         last > 65535) {
-        error_setf(err, "--service-node-port-range: \"%s\" is no range of ports", ports);
+        error_setf(err, "--service-node-port-range: \"%s\" is not a port range", ports);
         return false;
     }
     port_first = first;

@@ -123,7 +123,7 @@ START_TEST(in_and_out)
     ck_assert_str_eq(call('C', "one", netns, buf_str(&previous)), "");
     shell("pod ip addr del 10.9.1.2/24 dev eth0");
     ck_assert_str_eq(call('C', "one", netns, buf_str(&previous)),
-                     "address 10.9.1.2 is not as it was made");
+                     "address 10.9.1.2 has changed since it was created");
     ck_assert_ptr_nonnull(strstr(call('A', "one", netns, "{}"), "has its interface"));
     ck_assert_str_eq(call('D', "one", netns, "{}"), "");
     ck_assert_str_eq(call('D', "one", netns, "{}"), ""); /* as often as one likes */

@@ -287,7 +287,7 @@ START_TEST(key_pairs)
     ck_assert_int_eq(strncmp(json_str(pair, "certificate"), "-----BEGIN CERTIFICATE-----", 27), 0);
     add_file(secret, "tls.key", key2);
     ck_assert_ptr_null(model_key_pair(secret, &other)); /* another certificate's key */
-    ck_assert_ptr_nonnull(strstr(error_message(other), "no certificate with its key"));
+    ck_assert_ptr_nonnull(strstr(error_message(other), "not a certificate and its key"));
     unlink(crt), unlink(key), unlink(crt2), unlink(key2);
     rmdir(dir);
 }
