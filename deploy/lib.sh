@@ -30,6 +30,7 @@ else # as `make install` lays it out
 fi
 PKI=$CLUSTER/pki
 HOSTS_DIR=$CLUSTER/hosts
+USER_IMAGES=$CLUSTER/images    # one archive for each image that the user has added, for workers that start later
 export KUBECACHEDIR=$CLUSTER/kubectl-cache # not in the home directory, where it would stay
 RUN=$CLUSTER/run
 SERVICE=$CLUSTER/service       # what the supervisor outside of the hosts runs: the hosts and the load balancer
@@ -133,6 +134,9 @@ on_host() {
     nsenter --target "$pid" --mount --cgroup --uts --ipc --net --pid --root --wd="/proc/$pid/root" -- "$@"
 }
 
+# ctr_on HOST ARGUMENT...: runs ctr against the images and containers of a worker's pods.
+ctr_on() { on_host "$1" ctr --address /run/containerd/containerd.sock --namespace k8s.io "${@:2}"; }
+
 # Is the host up, so that commands can be run on it? Virtual machines take a while.
 host_up() { host_pid "$1" && { [[ $(kind_of "$1") != vm ]] || on_host "$1" true; }; }
 
@@ -150,14 +154,14 @@ is_off() {
 # Of the cluster's folder a host sees its own part alone: whoever reads its disk, a pod with a hostPath for one, finds neither an authority's
 # key nor the operator's. Runs on a host that shares this machine's files.
 hide_cluster_from() {
-    local dir=$HOSTS_DIR/$1 kept=/run/skiff-host
+    local dir=$HOSTS_DIR/$1 kept
     [[ -e $PKI ]] || return 0
-    mkdir -p "$kept"
-    mount --bind "$dir" "$kept"
+    # A descriptor keeps the directory reachable. A temporary mount would not do: pods' mounts propagate into it and keep it busy.
+    exec {kept}<"$dir"
     mount -t tmpfs -o size=1m,mode=755,nosuid,nodev skiff "$CLUSTER"
     mkdir -p "$dir"
-    mount --bind "$kept" "$dir"
-    umount "$kept"
+    mount --no-canonicalize --bind "/proc/self/fd/$kept" "$dir"
+    exec {kept}<&-
     mount -o remount,ro "$CLUSTER"
 }
 

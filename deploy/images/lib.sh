@@ -8,17 +8,27 @@ full_image_name() {
     path=${name%:*}
     [[ ${name##*/} == *:* ]] || path=$name
     first=${path%%/*}
-    if [[ $path != */* ]]; then
-        path=docker.io/library/$path
-    elif [[ $first != *[.:]* && $first != localhost ]]; then
+    if [[ $path != */* || ($first != *[.:]* && $first != localhost) ]]; then
         path=docker.io/$path
+    elif [[ $first == index.docker.io ]]; then
+        path=${path#index.}
     fi
+    [[ $path != docker.io/* || $path == */*/* ]] || path=docker.io/library/${path#*/}
     [[ ${name##*/} == *:* ]] && name=$path:${name##*:} || name=$path:latest
     if [[ ! $name =~ ^[A-Za-z0-9.-]+(:[0-9]+)?(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)+:[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$ ]]; then
         echo "\"$1\" is no name of an image: small letters, digits and single . _ - / between them, then a colon and a tag, as in web:1" >&2
         return 1
     fi
     echo "$name"
+}
+
+# short_image_name FULL_NAME: the shortest name that means the same image.
+short_image_name() {
+    local short
+    for short in "${1#docker.io/library/}" "${1#docker.io/}" "$1"; do
+        [[ $short == docker.io/* || $(full_image_name "$short") != "$1" ]] || break
+    done
+    echo "$short"
 }
 
 # fresh_rootfs FOLDER: an empty root with what nearly every program expects; $rootfs names it from now on.
@@ -77,6 +87,43 @@ copy_libraries_of() {
         { ldd "$file" 2>/dev/null || true; } | { grep -oE '/[^ ]+' || true; }
     done | sort -u | while read -r library; do
         [[ -e $1$library ]] || install -D -m 755 "$library" "$1$library"
+    done
+}
+
+# elf_files: reads paths, each ended by a null byte. For each 64-bit ELF program or shared library it prints the path and the dynamic loader
+# that the file names (PT_INTERP; empty if none), each ended by a null byte.
+elf_files() {
+    perl -0 -ne '
+        chomp;
+        open(my $file, "<:raw", $_) or next;
+        read($file, my $header, 64) == 64 or next;
+        my ($magic, $type, $table, $entry_size, $entries) = unpack("a6 x10 v x14 Q< x14 v v", $header);
+        next unless $magic eq "\x7fELF\2\1" && ($type == 2 || $type == 3);
+        my $loader = "";
+        for my $i (0 .. $entries - 1) {
+            seek($file, $table + $i * $entry_size, 0) && read($file, my $entry, 40) == 40 or last;
+            my ($kind, $offset, $size) = unpack("V x4 Q< x16 Q<", $entry);
+            next unless $kind == 3 && $size <= 4096;
+            seek($file, $offset, 0) && read($file, $loader, $size);
+        }
+        print $_, "\0", unpack("Z*", $loader), "\0";'
+}
+
+# copy_dependencies ROOTFS PATH...: the loaders and libraries of all programs and shared libraries at or below these paths. ldd alone is not
+# enough: it calls a program that needs a loader but no library "statically linked".
+copy_dependencies() {
+    local file loader
+    find -H "${@:2}" -type f -print0 | elf_files | while IFS= read -r -d '' file && IFS= read -r -d '' loader; do
+        copy_libraries_of "$1" "$file"
+        [[ $loader == /* ]] || continue
+        loader=$(realpath -ms "$loader")
+        if [[ -e $1$loader || $loader == /app/* ]]; then
+            continue
+        elif [[ -f $loader ]]; then
+            install -D -m 755 "$loader" "$1$loader"
+        else
+            echo "Warning: $file needs the loader $loader, which this machine does not have. It will not start in the image." >&2
+        fi
     done
 }
 
