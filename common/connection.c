@@ -85,6 +85,14 @@ const char *connection_authority(const struct connection *c)
     return c->authority;
 }
 
+void connection_peer_certificate(const struct connection *c, struct buf *out)
+{
+    unsigned count = 0;
+    const gnutls_datum_t *chain = c->tls ? gnutls_certificate_get_peers(c->tls, &count) : NULL;
+    if (chain && count)
+        buf_add(out, chain[0].data, chain[0].size);
+}
+
 int connection_fd(const struct connection *c)
 {
     return c->fd;

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
+#include "common/buf.h"
 #include "common/error.h"
 
 /* What connections to one server trust and show. Thread-safe. The files are read again when they
@@ -31,6 +32,8 @@ struct connection *connection_open_unix(const char *path, int timeout_ms, int wa
                                         struct error **err);
 /* "host:port" as in the url; a Unix socket's path. */
 const char *connection_authority(const struct connection *c);
+/* Appends the server's certificate (DER); nothing for a connection without TLS. */
+void connection_peer_certificate(const struct connection *c, struct buf *out);
 /* To be polled beside others, once reading or writing said "wait first"; nothing else. */
 int connection_fd(const struct connection *c);
 /* Bytes taken; 0: wait first; -1: the connection is broken. */

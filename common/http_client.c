@@ -3,6 +3,7 @@
  * back to it only after a complete answer that allows keep-alive, with no bytes left over. */
 #include "common/http_client.h"
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -33,6 +34,7 @@ struct http_client {
     pthread_mutex_t lock; /* of what follows */
     struct idle *idle;    /* the oldest first */
     unsigned idle_count;
+    atomic_uint generation; /* connections of an earlier one are not kept */
 };
 
 struct http_client *http_client_new(struct tls_client *tls, unsigned idle_max, int idle_ms)
@@ -69,6 +71,15 @@ static struct idle idle_remove(struct http_client *c, unsigned at)
     return i;
 }
 
+void http_client_drop_connections(struct http_client *c)
+{
+    pthread_mutex_lock(&c->lock);
+    c->generation++;
+    while (c->idle_count)
+        idle_clear(&c->idle[--c->idle_count]);
+    pthread_mutex_unlock(&c->lock);
+}
+
 /* The one used last is the likeliest to be alive. */
 static struct connection *take_idle(struct http_client *c, const char *origin)
 {
@@ -93,7 +104,8 @@ static struct connection *take_idle(struct http_client *c, const char *origin)
     }
 }
 
-static void give_idle(struct http_client *c, struct connection *connection, const char *origin)
+static void give_idle(struct http_client *c, struct connection *connection, const char *origin,
+                      unsigned generation)
 {
     int64_t now = time_monotonic_ms();
     struct idle give = {connection, mem_strdup(origin), now};
@@ -101,7 +113,10 @@ static void give_idle(struct http_client *c, struct connection *connection, cons
                   without the lock */
         struct idle old = {0};
         pthread_mutex_lock(&c->lock);
-        if (c->idle_count && now - c->idle[0].since_ms >= c->idle_ms)
+        if (give.connection && generation != c->generation) {
+            old = give;
+            give.connection = NULL;
+        } else if (c->idle_count && now - c->idle[0].since_ms >= c->idle_ms)
             old = idle_remove(c, 0);
         else if (give.connection) {
             c->idle[c->idle_count++] = give;
@@ -461,6 +476,7 @@ bool http_exchange(struct http_client *c, const struct http_request *q, struct h
         q->unix_socket ? mem_strdup(q->unix_socket) : mem_strndup(q->url, origin_length(q->url));
     cleanup_buf struct buf head = {0};
     bool ok = false, again = false;
+    unsigned generation = c->generation;
     do {
         http_response_clear(r);
         struct exchange x = {.q = q,
@@ -487,7 +503,7 @@ bool http_exchange(struct http_client *c, const struct http_request *q, struct h
         if (head.data)
             explicit_bzero(head.data, head.len); /* there may be a token in it */
         if (ok && x.keep)
-            give_idle(c, x.to, origin);
+            give_idle(c, x.to, origin, generation);
         else
             connection_close(x.to);
         if (again)

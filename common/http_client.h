@@ -14,6 +14,8 @@ struct http_client;
  * at most idle_ms long. */
 struct http_client *http_client_new(struct tls_client *tls, unsigned idle_max, int idle_ms);
 void http_client_free(struct http_client *c); /* NULL: none */
+/* Closes the idle connections. Those in use are closed when their request is over. */
+void http_client_drop_connections(struct http_client *c);
 
 struct http_response;
 struct http_request {

@@ -14,8 +14,10 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 
 #define REQUEST_TIMEOUT_MS 30000
+#define READY_TIMEOUT_MS   3000
 #define IDLE_MAX           6
 #define IDLE_MS            30000
 
@@ -34,6 +36,8 @@ static bool memory_file(const char *name, const char *data, int *fd, char **path
     *path = mem_printf("/proc/self/fd/%d", *fd);
     return true;
 }
+
+static bool server_is_ready(void *client, const char *server, int stop_fd);
 
 struct kube_client *kube_client_new(const struct kube_client_config *config, struct error **err)
 {
@@ -65,6 +69,12 @@ struct kube_client *kube_client_new(const struct kube_client_config *config, str
     }
     c->tls = tls_client_new(k->ca_file, k->cert_file, k->key_file, k->insecure);
     c->http = http_client_new(c->tls, IDLE_MAX, IDLE_MS);
+    bool has_file = config->servers_file && *config->servers_file;
+    c->servers = kube_servers_new(&(struct kube_servers_options){.first_url = k->server,
+                                                                 .file = has_file ? config->servers_file : NULL,
+                                                                 .is_ready = server_is_ready,
+                                                                 .moved = kube_client_wake_streams,
+                                                                 .userdata = c});
     return c;
 }
 
@@ -72,6 +82,7 @@ void kube_client_free(struct kube_client *c)
 {
     if (!c)
         return;
+    kube_servers_free(c->servers);
     http_client_free(c->http);
     tls_client_free(c->tls);
     int fds[] = {c->ca_fd, c->cert_fd, c->key_fd};
@@ -82,6 +93,20 @@ void kube_client_free(struct kube_client *c)
     free(c->token);
     kube_client_config_clear(&c->config);
     free(c);
+}
+
+void kube_client_reconnect(struct kube_client *c)
+{
+    http_client_drop_connections(c->http);
+}
+
+bool kube_client_server_certificate(struct kube_client *c, struct buf *out, struct error **err)
+{
+    cleanup_kube_server struct kube_server *server = kube_servers_current(c->servers);
+    cleanup_connection struct connection *to = connection_open(server->url, c->tls, CONNECT_TIMEOUT_MS, -1, err);
+    if (to)
+        connection_peer_certificate(to, out);
+    return to != NULL;
 }
 
 /* --- paths --- */
@@ -213,13 +238,59 @@ static void add_headers(struct kube_client *c, const char *accept, const char *c
     }
 }
 
+/* A server that rejects our credentials counts as ready: the others would reject them too. */
+static bool server_is_ready(void *client, const char *server, int stop_fd)
+{
+    struct kube_client *c = client;
+    cleanup_buf struct buf headers = {0};
+    cleanup_http_response struct http_response answer = {0};
+    cleanup_free char *url = mem_printf("%s/readyz", server);
+    buf_reserve(&headers, 4096);
+    add_headers(c, "*/*", NULL, &headers);
+    const struct http_request q = {
+        .method = "GET", .url = url, .headers = buf_str(&headers), .timeout_ms = READY_TIMEOUT_MS, .wake_fd = stop_fd};
+    bool answered = http_exchange(c->http, &q, &answer, NULL);
+    explicit_bzero(headers.data, headers.len);
+    return answered && answer.status < 500;
+}
+
+/* Sends the request to the current server. If that fails and the client moves to another server,
+ * it is sent there too, provided that it cannot take effect twice. */
+static bool send_with_failover(struct kube_client *c, struct http_request q, const char *path_and_query,
+                               struct http_response *answer, struct error **err)
+{
+    int64_t deadline_ms = q.timeout_ms ? time_monotonic_ms() + q.timeout_ms : 0;
+    for (;;) {
+        cleanup_kube_server struct kube_server *server = kube_servers_current(c->servers);
+        cleanup_free char *url = mem_printf("%s%s", server->url, path_and_query);
+        struct error *why = NULL;
+        q.url = url;
+        q.wake_fd = server->abandoned_fd;
+        bool answered = http_exchange(c->http, &q, answer, &why);
+        if (answered && answer->status < 500)
+            return true;
+        bool repeatable = !answer->sent || !strcmp(q.method, "GET");
+        int64_t wait_until_ms = deadline_ms ? deadline_ms : time_monotonic_ms() + REQUEST_TIMEOUT_MS;
+        bool moved = kube_servers_fail_over(c->servers, server, repeatable ? wait_until_ms : 0);
+        int64_t left_ms = wait_until_ms - time_monotonic_ms();
+        if (!moved || !repeatable || left_ms <= 0) {
+            error_wrap(&why, "%s %s", q.method, url);
+            if (why)
+                error_move(err, why);
+            return answered;
+        }
+        error_free(why);
+        if (deadline_ms)
+            q.timeout_ms = (int)left_ms;
+    }
+}
+
 static cJSON *exchange(struct kube_client *c, const char *method, const char *path_and_query, const char *accept,
                        const char *content_type, const cJSON *body, int timeout_ms, struct error **err)
 {
     cleanup_buf struct buf sent = {0}, headers = {0};
     cleanup_http_response struct http_response answer = {0};
-    cleanup_free char *url = mem_printf("%s%s", c->config.server, path_and_query);
-    struct http_request q = {.method = method, .url = url, .connect_timeout_ms = CONNECT_TIMEOUT_MS};
+    struct http_request q = {.method = method, .connect_timeout_ms = CONNECT_TIMEOUT_MS};
     if (body) {
         json_print(body, &sent);
         q.body = buf_str(&sent);
@@ -231,13 +302,11 @@ static cJSON *exchange(struct kube_client *c, const char *method, const char *pa
     add_headers(c, accept, !body ? NULL : content_type ? content_type : "application/json", &headers);
     q.headers = buf_str(&headers);
     q.timeout_ms = timeout_ms;
-    bool ok = http_exchange(c->http, &q, &answer, err);
+    bool ok = send_with_failover(c, q, path_and_query, &answer, err);
     explicit_bzero(headers.data, headers.len);
     log_debug(6, "Request", "method", method, "path", path_and_query, "status", log_int(answer.status));
-    if (!ok) {
-        error_wrap(err, "%s %s", method, url);
+    if (!ok)
         return NULL;
-    }
     if (answer.status >= 400) {
         kube_client_status_error(answer.status, buf_str(&answer.body), answer.body.len, err);
         return NULL;

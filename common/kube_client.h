@@ -20,6 +20,11 @@ struct kube_client_config {
     /* Inline forms of the above (PEM; the token itself); they win over the files. */
     char *ca_data, *cert_data, *key_data, *token;
     bool insecure; /* insecure-skip-tls-verify */
+    /* A file with the URLs of the cluster's other API servers, one per line; may be NULL, and the
+     * file may be missing. When the server in use refuses connections, hangs or is not ready, the
+     * client moves to one that is ready. Watches then end with an error, and a request is repeated
+     * there only if it is a GET or if none of it was sent. */
+    char *servers_file;
 };
 /* Reads a kubeconfig (current context; file paths and inline *-data). Free with ..._clear. */
 bool kube_client_config_load(const char *kubeconfig_path, struct kube_client_config *out,
@@ -34,6 +39,10 @@ bool kube_client_config_find(const char *kubeconfig_path, struct kube_client_con
 void kube_client_config_clear(struct kube_client_config *c);
 struct kube_client *kube_client_new(const struct kube_client_config *c, struct error **err);
 void kube_client_free(struct kube_client *c);
+/* Makes later requests use new connections, which present the client certificate as it is now. */
+void kube_client_reconnect(struct kube_client *c);
+/* Connects to the API server and appends its certificate (DER); nothing if it uses no TLS. */
+bool kube_client_server_certificate(struct kube_client *c, struct buf *out, struct error **err);
 
 /* Where an object lives: kube_path(&b, "apps/v1", "deployments", "default", "web", "status").
  * api_version "v1" goes under /api, all others under /apis. ns, name and subresource may be NULL.

@@ -198,6 +198,7 @@ void kube_client_config_clear(struct kube_client_config *c)
     free(c->key_file);
     free(c->token_file);
     free(c->user_agent);
+    free(c->servers_file);
     free(c->ca_data);
     free(c->cert_data);
     free_secret(c->key_data);

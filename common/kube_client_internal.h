@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <time.h>
 #include "common/kube_client.h"
+#include "common/kube_client_servers.h"
 
 #define CONNECT_TIMEOUT_MS 5000
 
@@ -17,12 +18,15 @@ struct kube_client {
     int ca_fd, cert_fd, key_fd; /* memory files of inline credentials; -1 */
     struct tls_client *tls;
     struct http_client *http;
+    struct kube_servers *servers;
     pthread_mutex_t lock; /* of what follows */
     struct stream_wake *streams;
     char *token;
     struct timespec token_mtime;
 };
 
+/* Interrupts the waits of all watches, which then see whether their server has been abandoned. */
+void kube_client_wake_streams(void *client);
 /* Turns an answer of 400 and more into an error. */
 void kube_client_status_error(long http_status, const char *body, size_t len, struct error **err);
 /* The bearer token as an Authorization header, or NULL. Service account tokens are rotated in

@@ -23,6 +23,7 @@
 struct stream {
     bool (*on_line)(void *userdata, const char *line, size_t len);
     void *userdata;
+    const struct kube_server *server;
     http_reader parser;
     struct buf pending; /* an unfinished line, or the body of an error */
     bool stopped, too_long, complete;
@@ -99,6 +100,15 @@ void kube_stream_wake(struct kube_client *c, const volatile bool *stop)
     pthread_mutex_unlock(&c->lock);
 }
 
+void kube_client_wake_streams(void *client)
+{
+    struct kube_client *c = client;
+    pthread_mutex_lock(&c->lock);
+    for (struct stream_wake *w = c->streams; w; w = w->next)
+        eventfd_write(w->event_fd, 1);
+    pthread_mutex_unlock(&c->lock);
+}
+
 /* --- one exchange --- */
 
 static bool is_set(const volatile bool *stop)
@@ -113,9 +123,10 @@ static void clear_wake(int event_fd)
     eventfd_read(event_fd, &n);
 }
 
-static char *request_text(struct kube_client *c, const char *authority, const char *path_and_query)
+static char *request_text(struct kube_client *c, const char *server, const char *authority,
+                          const char *path_and_query)
 {
-    const char *prefix = strchr(strstr(c->config.server, "://") + 3, '/');
+    const char *prefix = strchr(strstr(server, "://") + 3, '/');
     char *auth = kube_client_authorization(c);
     char *text = mem_printf(
         "GET %s%s HTTP/1.1\r\nHost: %s\r\nUser-Agent: %s\r\nAccept: application/json\r\n%s%s\r\n",
@@ -150,6 +161,10 @@ static bool read_response(struct stream *s, struct connection *from, const volat
         if (is_set(stop)) {
             s->stopped = true;
             return true;
+        }
+        if (atomic_load(&s->server->abandoned)) {
+            error_setf(err, "%s is not ready", s->server->url);
+            return false;
         }
         ssize_t n = connection_read(from, bytes, sizeof bytes);
         if (n == 0) {
@@ -201,12 +216,14 @@ static bool stream(struct kube_client *c, const char *path_and_query,
         return false;
     }
     register_stream(c, &wake);
+    cleanup_kube_server struct kube_server *server = kube_servers_current(c->servers);
+    s.server = server;
     struct error *why = NULL;
     cleanup_connection struct connection *to =
-        connection_open(c->config.server, c->tls, CONNECT_TIMEOUT_MS, wake.event_fd, &why);
+        connection_open(server->url, c->tls, CONNECT_TIMEOUT_MS, wake.event_fd, &why);
     bool ok = to != NULL;
     if (ok) {
-        cleanup_free char *text = request_text(c, connection_authority(to), path_and_query);
+        cleanup_free char *text = request_text(c, server->url, connection_authority(to), path_and_query);
         ok = send_all(to, text, wake.event_fd, time_monotonic_ms() + CONNECT_TIMEOUT_MS);
         if (!ok)
             error_setf(&why, "the request could not be sent");
@@ -220,9 +237,12 @@ static bool stream(struct kube_client *c, const char *path_and_query,
         error_free(why); /* asked for */
         ok = true;
     } else if (!ok) {
+        kube_servers_fail_over(c->servers, server, 0);
         error_wrap(&why, "watching %s", path_and_query);
         error_move(err, why);
     } else if (s.parser.status_code >= 400) {
+        if (s.parser.status_code >= 500)
+            kube_servers_fail_over(c->servers, server, 0);
         kube_client_status_error(s.parser.status_code, buf_str(&s.pending), s.pending.len, err);
         ok = false;
     } else if (s.pending.len) {

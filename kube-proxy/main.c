@@ -8,16 +8,20 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/service_notify.h"
+#include "kube-proxy/api_servers.h"
 #include "kube-proxy/bridge.h"
 #include "kube-proxy/proxy.h"
 
-static char *kubeconfig, *node_name, *healthz_address, *metrics_address;
+static char *kubeconfig, *node_name, *healthz_address, *metrics_address, *api_servers_file;
 static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface, *interface_prefix,
     *node_port_addresses, *bind_address;
 static int64_t min_sync_ms = 10, sync_ms = 30000, masquerade_bit = 14;
 static bool network_policy = true, configure_routes = true, masquerade_all;
 
 static const struct flag flags[] = {
+    {"api-servers-file", FLAG_STRING, &api_servers_file,
+     "File with the URLs of all API servers, one per line, to fail over to; kube-proxy keeps it "
+     "up to date"},
     {"kubeconfig", FLAG_STRING, &kubeconfig,
      "Path to the kubeconfig that tells how to reach the API server"},
     {"hostname-override", FLAG_STRING, &node_name, "Name of this node; the host's name if empty"},
@@ -143,6 +147,7 @@ static bool run_proxy(struct error **err)
             error_setf(err, "--kubeconfig is required");
         return false;
     }
+    config.servers_file = mem_strdup(api_servers_file);
     struct kube_client *client = component_connect(&config, "kube-proxy", err);
     if (!client)
         return false;
@@ -159,9 +164,11 @@ static bool run_proxy(struct error **err)
         err);
     if (!p || !serve_health(p, err) || !serve_metrics(p, err))
         return false;
+    struct api_servers *api_servers = api_servers_start(client, api_servers_file);
     log_info("Running", "node", node_name, "version", SKIFF_VERSION);
     service_watchdog_set_probe(probe_proxy, p);
     component_wait();
+    api_servers_stop(api_servers);
     proxy_stop(p);
     kube_client_free(client);
     return true;

@@ -40,7 +40,7 @@ static struct {
     char *kubeconfig, *hostname, *node_ip, *runtime, *root_dir, *cert_file, *key_file, *client_ca, *cgroup_root,
         *cgroup_driver, *pause_image, *labels, *system_reserved, *kube_reserved, *cluster_dns, *cluster_domain,
         *cni_conf_dir, *cni_bin_dir, *address, *resolv_conf, *manifests, *config, *cert_dir, *healthz_address, *taints,
-        *provider_id;
+        *provider_id, *api_servers_file;
     bool anonymous_auth, register_node, seccomp_default;
     int64_t images_max, pods_per_core;
     int64_t volume_stats_ms;
@@ -56,6 +56,8 @@ static const struct flag flag_table[] = {
     {"config", FLAG_STRING, &flags.config,
      "File with a KubeletConfiguration (kubelet.config.k8s.io/v1beta1); flags that are given win over it"},
     {"kubeconfig", FLAG_STRING, &flags.kubeconfig, "Path to the kubeconfig that tells how to reach the API server"},
+    {"api-servers-file", FLAG_STRING, &flags.api_servers_file,
+     "File with the URLs of all API servers, one per line, to fail over to when the kubeconfig's server is not ready"},
     {"hostname-override", FLAG_STRING, &flags.hostname, "Name of this node; the host's name if empty"},
     {"node-ip", FLAG_STRING, &flags.node_ip,
      "Address of this node, or one of each IP family joined by a comma; by default what its name or its default route tells, "
@@ -396,6 +398,7 @@ static bool run_kubelet(struct error **err)
     struct kube_client_config config = {0};
     if (!kube_client_config_load(flags.kubeconfig, &config, err))
         return false;
+    config.servers_file = mem_strdup(flags.api_servers_file);
     static struct api_clients clients;
     clients.client = component_connect(&config, "kubelet", err);
     if (!clients.client)
