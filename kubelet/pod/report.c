@@ -299,9 +299,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
             .terminal = false,
             .now = time_now_seconds(),
         };
-        bool running = false;
-        for (size_t i = 0; i < p->containers.count; i++)
-            running = running || p->containers.items[i].state == CONTAINER_RUNNING;
+        bool running = status_may_have_running(&p->containers);
         in.terminal = p->terminating && !running;
         if (p->end_phase && running)
             in.end_phase = NULL; /* it fails when it has ended */

@@ -226,6 +226,30 @@ const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJS
     return "Pending";
 }
 
+bool status_may_have_running(const struct runtime_containers *containers)
+{
+    for (size_t i = 0; i < containers->count; i++)
+        if (containers->items[i].state == CONTAINER_RUNNING || containers->items[i].state == CONTAINER_UNKNOWN)
+            return true;
+    return false;
+}
+
+/* A terminal phase tells controllers that the pod may be deleted at once and that its resources are free. So it is
+ * withheld until every container has exited, sidecars and ephemeral containers included. */
+static void withhold_terminal_phase(const struct status_input *in, cJSON *status)
+{
+    const char *phase = json_str(status, "phase");
+    if ((strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0) || !status_may_have_running(in->containers))
+        return;
+    bool started = false;
+    const cJSON *s;
+    cJSON_ArrayForEach(s, json_get(status, "containerStatuses"))
+    {
+        started = started || json_str(s, "containerID");
+    }
+    json_set_str(status, "phase", started ? "Running" : "Pending");
+}
+
 /* --- conditions --- */
 
 struct condition {
@@ -385,6 +409,7 @@ cJSON *status_compute(const struct status_input *in)
     if (in->end_phase && !in->containers->count && !json_get(in->old_status, "containerStatuses"))
         json_remove(status, "containerStatuses"); /* rejected: its containers never were */
     add_conditions(in, status, &all);
+    withhold_terminal_phase(in, status); /* after the conditions, which say that the pod has completed */
     if (in->host_ip && *in->host_ip)
         add_ips(status, "hostIP", "hostIPs", in->host_ip);
     /* A pod that ended keeps the address that it had. */

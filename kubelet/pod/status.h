@@ -19,6 +19,8 @@ struct status_input {
     int64_t now;    /* seconds */
 };
 cJSON *status_compute(const struct status_input *in);
+/* Is any of the containers running, or in a state that the runtime does not know? */
+bool status_may_have_running(const struct runtime_containers *containers);
 /* The phase alone, from container statuses. */
 const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJSON *statuses,
                          bool terminal);

@@ -85,6 +85,40 @@ static struct runtime_container instance(const char *name, enum container_state 
     return c;
 }
 
+START_TEST(no_terminal_phase_before_all_containers_have_exited)
+{
+    static const struct {
+        const char *exited; /* the container whose exit ends the pod */
+        int exit_code;
+        const char *remaining;
+        enum container_state state;
+        const char *meanwhile, *finally;
+    } cases[] = {
+        {"main", 0, "sidecar", CONTAINER_RUNNING, "Running", "Succeeded"},
+        {"main", 1, "sidecar", CONTAINER_RUNNING, "Running", "Failed"},
+        {"main", 0, "sidecar", CONTAINER_UNKNOWN, "Running", "Succeeded"},
+        {"main", 0, "debugger", CONTAINER_RUNNING, "Running", "Succeeded"},
+        {"init", 1, "sidecar", CONTAINER_RUNNING, "Pending", "Failed"},
+    };
+    cleanup_json cJSON *pod = parse("{\"spec\":{\"restartPolicy\":\"Never\",\"containers\":[{\"name\":\"main\"}],"
+                                    "\"initContainers\":[{\"name\":\"sidecar\",\"restartPolicy\":\"Always\"},{\"name\":\"init\"}],"
+                                    "\"ephemeralContainers\":[{\"name\":\"debugger\"}]}}");
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct runtime_container items[] = {instance(cases[i].exited, CONTAINER_EXITED, cases[i].exit_code, 0),
+                                            instance(cases[i].remaining, cases[i].state, 0, 0)};
+        struct status_input in = {.pod = pod, .sandboxes = &(struct runtime_sandboxes){0},
+                                  .containers = &(struct runtime_containers){items, 2}};
+        cleanup_json cJSON *meanwhile = status_compute(&in);
+        ck_assert_str_eq(json_str(meanwhile, "phase"), cases[i].meanwhile);
+        ck_assert_str_eq(json_str(condition(meanwhile, "Ready"), "status"), "False");
+        items[1] = instance(cases[i].remaining, CONTAINER_EXITED, 137, 0); /* its exit code does not count */
+        in.terminal = true;
+        cleanup_json cJSON *finally = status_compute(&in);
+        ck_assert_str_eq(json_str(finally, "phase"), cases[i].finally);
+    }
+}
+END_TEST
+
 START_TEST(status_of_a_running_pod)
 {
     cleanup_json cJSON *pod = parse("{\"metadata\":{\"generation\":2},\"spec\":{\"containers\":[{\"name\":\"a\",\"image\":\"i:1\","
@@ -337,6 +371,7 @@ int main(void)
     Suite *s = suite_create("kubelet status");
     TCase *t = tcase_create("all");
     tcase_add_test(t, phases);
+    tcase_add_test(t, no_terminal_phase_before_all_containers_have_exited);
     tcase_add_test(t, status_of_a_running_pod);
     tcase_add_test(t, status_while_initializing);
     tcase_add_test(t, status_of_a_rejected_pod);
