@@ -1,6 +1,6 @@
 /* The systemd cgroup driver: maps cgroup paths to slice names, and starts, limits and stops slices
  * over D-Bus. All threads share one connection under a lock; it is opened on first use, and again
- * after a failure of the bus itself. */
+ * after any failure that is not an answer from systemd, such as a restart of the bus. */
 #include "kubelet/cgroup/slices.h"
 #include <errno.h>
 #include <pthread.h>
@@ -62,6 +62,7 @@ static struct {
     pthread_mutex_t lock;
     struct bus_library library;
     void *bus;
+    bool timed_out;                              /* the last call that failed */
 } systemd = {.lock = PTHREAD_MUTEX_INITIALIZER}; /* one connection a process, guarded by its lock */
 
 static bool connected(struct error **err)
@@ -76,7 +77,7 @@ static bool connected(struct error **err)
     return true;
 }
 
-/* Result of a call: an error of that name is none. The connection is made anew after any other. */
+/* Checks the result of a call; the error named `harmless` counts as success. */
 static bool check_bus_result(int result, struct bus_error *e, const char *harmless,
                              const char *what, const char *slice, struct error **err)
 {
@@ -84,7 +85,9 @@ static bool check_bus_result(int result, struct bus_error *e, const char *harmle
     if (!ok) {
         error_setf(err, "systemd: %s %s: %s", what, slice,
                    e->message ? e->message : strerror(-result));
-        if (!e->name) { /* not an answer of systemd's */
+        systemd.timed_out = result == -ETIMEDOUT;
+        /* libsystemd also gives names to its own errors, for example to a lost connection. */
+        if (!e->name || strncmp(e->name, SERVICE ".", strlen(SERVICE ".")) != 0) {
             systemd.library.close(systemd.bus);
             systemd.bus = NULL;
         }
@@ -124,28 +127,50 @@ static bool set_limits(const char *slice, const struct slice_limits *l, struct e
     return check_bus_result(result, &e, NULL, "set the limits of", slice, err);
 }
 
-bool slice_ensure(const char *path, const struct slice_limits *l, struct error **err)
+static bool ensure_slice(const char *path, const struct slice_limits *l, struct error **err)
 {
     const char *slice = last_part(path);
     cleanup_free char *above = mem_strndup(path, (size_t)(slice - path) - (slice > path));
     const char *parent = *above ? last_part(above) : "-.slice";
+    return start_slice(slice, parent, l, err) && set_limits(slice, l, err);
+}
+
+static bool stop_slice(const char *path, const struct slice_limits *unused, struct error **err)
+{
+    (void)unused;
+    const char *slice = last_part(path);
+    struct bus_error e = {0};
+    int result = systemd.library.call(systemd.bus, SERVICE, OBJECT, MANAGER, "StopUnit", &e, NULL,
+                                      "ss", slice, "replace");
+    return check_bus_result(result, &e, SERVICE ".NoSuchUnit", "stop", slice, err);
+}
+
+/* Runs an idempotent operation. A connection that was lost while idle is only noticed by using it,
+ * so the operation is then repeated once on a new connection. */
+static bool run_on_bus(bool (*operation)(const char *, const struct slice_limits *,
+                                         struct error **),
+                       const char *path, const struct slice_limits *l, struct error **err)
+{
+    struct error *failure = NULL;
     pthread_mutex_lock(&systemd.lock);
-    bool ok = connected(err) && start_slice(slice, parent, l, err) && set_limits(slice, l, err);
+    bool reused = systemd.bus != NULL, ok = connected(&failure) && operation(path, l, &failure);
+    if (!ok && reused && !systemd.bus && !systemd.timed_out) {
+        error_free(failure);
+        failure = NULL;
+        ok = connected(&failure) && operation(path, l, &failure);
+    }
     pthread_mutex_unlock(&systemd.lock);
+    if (!ok)
+        error_move(err, failure);
     return ok;
+}
+
+bool slice_ensure(const char *path, const struct slice_limits *l, struct error **err)
+{
+    return run_on_bus(ensure_slice, path, l, err);
 }
 
 bool slice_stop(const char *path, struct error **err)
 {
-    const char *slice = last_part(path);
-    pthread_mutex_lock(&systemd.lock);
-    bool ok = connected(err);
-    if (ok) {
-        struct bus_error e = {0};
-        int result = systemd.library.call(systemd.bus, SERVICE, OBJECT, MANAGER, "StopUnit", &e,
-                                          NULL, "ss", slice, "replace");
-        ok = check_bus_result(result, &e, SERVICE ".NoSuchUnit", "stop", slice, err);
-    }
-    pthread_mutex_unlock(&systemd.lock);
-    return ok;
+    return run_on_bus(stop_slice, path, NULL, err);
 }

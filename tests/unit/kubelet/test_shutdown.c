@@ -1,5 +1,5 @@
-/* Which pods end when, and the talk with logind: a bus of the test's own, and on it who answers as
- * logind does. */
+/* Which pods end when, and the calls to logind and systemd: the test runs a dbus-daemon of its own,
+ * and answers on it as they do. */
 #include <check.h>
 #include <dlfcn.h>
 #include <poll.h>
@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/mem.h"
+#include "kubelet/cgroup/slices.h"
 #include "kubelet/files/remove.h"
 #include "kubelet/shutdown/logind.h"
 #include "kubelet/shutdown/shutdown.h"
@@ -70,6 +71,7 @@ static int (*bus_open)(void **), (*bus_name)(void *, const char *, uint64_t),
 static void *(*bus_close)(void *);
 static _Atomic uint64_t delay_us = 5000000;
 static atomic_int locks, lock_fd = -1, signal_due = -1, over, ready, began, cancelled, may_end;
+static atomic_int units_started, units_stopped;
 
 static void *symbol(const char *name)
 {
@@ -111,6 +113,11 @@ static int filter(void *m, void *userdata, void *error)
         locks++;
         return result;
     }
+    if (is_call(m, "org.freedesktop.systemd1.Manager", NULL) > 0) {
+        units_started += is_call(m, NULL, "StartUnit") > 0;
+        units_stopped += is_call(m, NULL, "StopUnit") > 0;
+        return answer(m, "");
+    }
     return 0;
 }
 
@@ -136,7 +143,6 @@ static void *logind(void *arg)
 
 static void start_daemon(void)
 {
-    ck_assert_ptr_nonnull(mkdtemp(dir));
     cleanup_free char *path = mem_printf("%s/bus.conf", dir);
     cleanup_free char *address = mem_printf("unix:path=%s/bus", dir);
     FILE *f = fopen(path, "w");
@@ -198,7 +204,7 @@ static bool released(int wait_ms)
     return poll(&p, 1, wait_ms) == 1 && (p.revents & POLLHUP);
 }
 
-START_TEST(holds_a_shutdown_back)
+static void begin_bus(void)
 {
     bus_open = symbol("sd_bus_open_system");
     bus_name = symbol("sd_bus_request_name");
@@ -210,7 +216,23 @@ START_TEST(holds_a_shutdown_back)
     answer = symbol("sd_bus_reply_method_return");
     message_read = symbol("sd_bus_message_read");
     emit = symbol("sd_bus_emit_signal");
+    memset(dir + strlen(dir) - 6, 'X', 6);
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    over = ready = 0;
     start_daemon();
+}
+
+static void end_bus(pthread_t server)
+{
+    over = 1;
+    pthread_join(server, NULL);
+    kill(daemon_pid, SIGKILL);
+    waitpid(daemon_pid, NULL, 0);
+}
+
+START_TEST(holds_a_shutdown_back)
+{
+    begin_bus();
     cleanup_free char *conf = mem_printf("%s/conf", dir);
     struct logind_options o = {.delay_ms = 20000,
                                .conf_dir = conf,
@@ -233,10 +255,7 @@ START_TEST(holds_a_shutdown_back)
     ck_assert(becomes(&cancelled, 1));
     ck_assert(becomes(&locks, 2)); /* held anew */
     ck_assert(!released(0));
-    over = 1;
-    pthread_join(server, NULL);
-    kill(daemon_pid, SIGKILL);
-    waitpid(daemon_pid, NULL, 0);
+    end_bus(server);
     pthread_join(kubelet, NULL); /* it says so when the bus is gone */
     ck_assert_ptr_nonnull(outcome);
     ck_assert(released(20000));
@@ -248,6 +267,30 @@ START_TEST(holds_a_shutdown_back)
 }
 END_TEST
 
+START_TEST(slices_are_managed_after_the_bus_restarts)
+{
+    const struct slice_limits limits = {100, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    for (int round = 1; round <= 3; round++) {
+        pthread_t server;
+        begin_bus();
+        ck_assert_int_eq(pthread_create(&server, NULL, logind, NULL), 0);
+        ck_assert(becomes(&ready, 1));
+        /* Each of the two is once the first to use the lost connection. */
+        cleanup_error struct error *err = NULL;
+        if (round == 3)
+            ck_assert_msg(slice_stop("/kubepods.slice", &err), "%s", error_message(err));
+        else
+            ck_assert_msg(slice_ensure("/kubepods.slice", &limits, &err), "%s", error_message(err));
+        ck_assert_int_eq(units_started + units_stopped, round);
+        end_bus(server);
+        remove_tree(dir, NULL);
+    }
+    cleanup_error struct error *down = NULL;
+    ck_assert(!slice_stop("/kubepods.slice", &down));
+    ck_assert_ptr_nonnull(strstr(error_message(down), "connect to the system's bus"));
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("node shutdown");
@@ -255,6 +298,7 @@ int main(void)
     tcase_set_timeout(t, 120);
     tcase_add_test(t, groups);
     tcase_add_test(t, holds_a_shutdown_back);
+    tcase_add_test(t, slices_are_managed_after_the_bus_restarts);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
