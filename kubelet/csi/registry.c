@@ -352,7 +352,7 @@ static void *watch_plugin_registry(void *arg)
                           IN_CREATE | IN_MOVED_TO | IN_DELETE | IN_MOVED_FROM);
     scan(c, NULL);
     c->node_due = true;
-    for (;;) {
+    for (int64_t scanned_ms = time_monotonic_ms();;) {
         cleanup_error struct error *failure = NULL;
         if (c->node_due && write_csinode(c, &failure))
             c->node_due = false;
@@ -360,10 +360,13 @@ static void *watch_plugin_registry(void *arg)
             log_debug(1, "Could not write the CSINode", "err", error_message(failure));
         struct pollfd fds[] = {{.fd = c->stop, .events = POLLIN},
                                {.fd = notify_fd, .events = POLLIN}};
-        bool expiring = dra_drivers_expire(c->o.dra_drivers);
+        bool expiring = dra_drivers_expire(c->o.dra_drivers, time_monotonic_ms());
         int n = poll(fds, 2, c->node_due || expiring ? RETRY_MS : CALM_MS);
         if ((n < 0 && errno != EINTR) || fds[0].revents)
             return NULL;
+        if (n == 0 && !c->node_due && time_monotonic_ms() - scanned_ms < CALM_MS)
+            continue; /* only the DRA drivers were due */
+        scanned_ms = time_monotonic_ms();
         char events[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
         cleanup_free char *made = NULL;
         for (ssize_t len; notify_fd >= 0 && (len = read(notify_fd, events, sizeof(events))) > 0;)

@@ -1,16 +1,20 @@
 /* A driver registers by a socket in plugins_registry. During a rolling update it has two, and the
- * newer one is called. Calls are rare, so each has a connection of its own. When a driver has been
- * gone for a while, its ResourceSlices of this node are deleted, so that no more pods are sent here
- * for it. */
+ * newer one is called. Calls are rare, so each has a connection of its own. A driver that crashes
+ * leaves its socket behind, so its endpoint is probed regularly. When a driver has been unavailable
+ * for a while, its ResourceSlices of this node are deleted, so that no more pods are sent here for
+ * it. At startup the same is done at once for all drivers that have not registered. */
 #include "kubelet/dra/drivers.h"
+#include <errno.h>
 #include <pthread.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
+#include "common/buf.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/names.h"
-#include "common/timefmt.h"
 #include "kubelet/cri/rpc_message.h"
 #include "kubelet/dra/dra.pb-c.h"
 
@@ -20,7 +24,9 @@ struct registration {
     struct registration *next;
     char *driver, *socket, *endpoint;
     const char *service;
-    _Atomic int64_t gone_ms; /* monotonic; 0: it is there */
+    _Atomic bool gone;       /* its socket was removed or replaced: it will not come back */
+    _Atomic int64_t down_ms; /* since when it is gone or does not answer, monotonic; 0: it is up */
+    bool expired;            /* it has been down for WIPE_DELAY_MS, and that was acted on */
 };
 
 struct dra_drivers {
@@ -30,6 +36,7 @@ struct dra_drivers {
     void *userdata;
     pthread_mutex_t lock; /* the registering thread alone changes the list, and reads it without */
     struct registration *newest;
+    bool swept; /* the slices of drivers that were absent at startup are deleted */
 };
 
 struct dra_drivers *dra_drivers_new(const struct kubelet_api *api, const char *node_name,
@@ -47,7 +54,7 @@ struct dra_drivers *dra_drivers_new(const struct kubelet_api *api, const char *n
 static struct registration *find_socket(const struct dra_drivers *all, const char *socket)
 {
     struct registration *r = all->newest;
-    while (r && (r->gone_ms || strcmp(r->socket, socket) != 0))
+    while (r && (r->gone || strcmp(r->socket, socket) != 0))
         r = r->next;
     return r;
 }
@@ -86,40 +93,85 @@ bool dra_drivers_register(struct dra_drivers *all, const Pluginregistration__Plu
     all->newest = r;
     pthread_mutex_unlock(&all->lock);
     if (replaced)
-        replaced->gone_ms = time_monotonic_ms();
+        replaced->gone = true;
     log_info("Registered a DRA driver", "driver", r->driver, "service", service);
     all->on_registered(all->userdata);
     return true;
 }
 
-/* Deletes the slices of a driver unless it has another registration. */
-static bool wipe_slices(const struct dra_drivers *all, const struct registration *gone)
+/* --- drivers that are gone --- */
+
+/* Only a clear refusal counts: a full backlog or a lack of descriptors says nothing about it. */
+static bool refuses_connections(const char *endpoint)
 {
-    for (const struct registration *r = all->newest; r; r = r->next)
-        if (r != gone && !strcmp(r->driver, gone->driver))
-            return true;
+    struct sockaddr_un to = {.sun_family = AF_UNIX};
+    cleanup_close int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0 || strlen(endpoint) >= sizeof to.sun_path)
+        return false;
+    memcpy(to.sun_path, endpoint, strlen(endpoint));
+    return connect(fd, (struct sockaddr *)&to, sizeof to) != 0 &&
+           (errno == ECONNREFUSED || errno == ENOENT);
+}
+
+static void probe(struct dra_drivers *all, struct registration *r, int64_t now_ms)
+{
+    if (!r->gone && access(r->socket, F_OK) != 0)
+        r->gone = true;
+    bool down = r->gone || refuses_connections(r->endpoint);
+    if (down && !r->down_ms) {
+        log_info("A DRA driver's endpoint is down", "driver", r->driver, "endpoint", r->endpoint);
+        r->down_ms = now_ms;
+    } else if (!down && r->down_ms) {
+        r->down_ms = 0;
+        r->expired = false;
+        all->on_registered(all->userdata);
+    }
+}
+
+/* Deletes this node's slices that also match the terms, each of which begins with a comma. False:
+ * it must be tried again. */
+static bool delete_slices(const struct dra_drivers *all, const char *terms)
+{
     cleanup_free char *path =
-        mem_printf("/apis/resource.k8s.io/v1/"
-                   "resourceslices?fieldSelector=spec.nodeName%%3D%s,spec.driver%%3D%s",
-                   all->node_name, gone->driver);
+        mem_printf("/apis/resource.k8s.io/v1/resourceslices?fieldSelector=spec.nodeName%%3D%s%s",
+                   all->node_name, terms);
     cleanup_error struct error *why = NULL;
     cleanup_json cJSON *answer =
         all->api->request(all->api->userdata, "DELETE", path, NULL, NULL, &why);
-    if (!answer)
-        log_warn("Could not delete the ResourceSlices of a driver that is gone", "driver",
-                 gone->driver, "err", error_message(why));
-    return answer != NULL;
+    if (answer || why->code == 404) /* 404: the cluster does not serve this API */
+        return true;
+    log_debug(1, "Could not delete the ResourceSlices of absent drivers", "err",
+              error_message(why));
+    return false;
 }
 
-bool dra_drivers_expire(struct dra_drivers *all)
+static bool wipe_unregistered(const struct dra_drivers *all)
 {
-    bool pending = false;
+    cleanup_buf struct buf terms = {0};
+    for (const struct registration *r = all->newest; r; r = r->next)
+        buf_printf(&terms, ",spec.driver%%21%%3D%s", r->driver);
+    return delete_slices(all, buf_str(&terms));
+}
+
+/* Of a driver's registrations, the last one to expire deletes the slices. */
+static bool wipe_if_last(const struct dra_drivers *all, const struct registration *down)
+{
+    for (const struct registration *r = all->newest; r; r = r->next)
+        if (r != down && !r->expired && !strcmp(r->driver, down->driver))
+            return true;
+    cleanup_free char *term = mem_printf(",spec.driver%%3D%s", down->driver);
+    return delete_slices(all, term);
+}
+
+bool dra_drivers_expire(struct dra_drivers *all, int64_t now_ms)
+{
+    all->swept = all->swept || wipe_unregistered(all);
+    for (struct registration *r = all->newest; r; r = r->next)
+        probe(all, r, now_ms);
     for (struct registration **link = &all->newest, *r; (r = *link);) {
-        if (!r->gone_ms && access(r->socket, F_OK) != 0)
-            r->gone_ms = time_monotonic_ms();
-        if (!r->gone_ms || time_monotonic_ms() - r->gone_ms < WIPE_DELAY_MS ||
-            !wipe_slices(all, r)) {
-            pending |= r->gone_ms != 0;
+        if (r->down_ms && !r->expired && now_ms - r->down_ms >= WIPE_DELAY_MS)
+            r->expired = wipe_if_last(all, r);
+        if (!r->expired || !r->gone) {
             link = &r->next;
             continue;
         }
@@ -131,7 +183,7 @@ bool dra_drivers_expire(struct dra_drivers *all)
         free(r->endpoint);
         free(r);
     }
-    return pending;
+    return !all->swept || all->newest;
 }
 
 /* --- calls --- */
@@ -140,14 +192,14 @@ bool dra_drivers_expire(struct dra_drivers *all)
 static char *find_endpoint(struct dra_drivers *all, const char *driver, const char **service,
                            struct error **err)
 {
-    char *endpoint = NULL;
+    const struct registration *best = NULL; /* the newest that is up, or else the newest */
     pthread_mutex_lock(&all->lock);
-    for (const struct registration *r = all->newest; r && !endpoint; r = r->next) {
-        if (!r->gone_ms && !strcmp(r->driver, driver)) {
-            endpoint = mem_strdup(r->endpoint);
-            *service = r->service;
-        }
-    }
+    for (const struct registration *r = all->newest; r; r = r->next)
+        if (!r->gone && !strcmp(r->driver, driver) && (!best || (best->down_ms && !r->down_ms)))
+            best = r;
+    char *endpoint = best ? mem_strdup(best->endpoint) : NULL;
+    if (best)
+        *service = best->service;
     pthread_mutex_unlock(&all->lock);
     if (!endpoint)
         error_setf(err, "DRA driver %s is not registered", driver);

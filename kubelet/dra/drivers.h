@@ -12,9 +12,10 @@ struct dra_drivers *dra_drivers_new(const struct kubelet_api *api, const char *n
 bool dra_drivers_register(struct dra_drivers *all, const Pluginregistration__PluginInfo *info,
                           const char *socket, struct error **err);
 bool dra_drivers_have_socket(struct dra_drivers *all, const char *socket);
-/* Notes whose sockets are gone, and deletes the ResourceSlices of drivers that stay away. True when
- * it must be called again soon. */
-bool dra_drivers_expire(struct dra_drivers *all);
+/* Probes the drivers, and deletes the ResourceSlices of those that stay unavailable. The first call
+ * must follow the registration of the sockets that were there at startup. now_ms is monotonic.
+ * Returns true if it must be called again within a few seconds. */
+bool dra_drivers_expire(struct dra_drivers *all, int64_t now_ms);
 
 /* --- calls; they block. claim: {namespace, name, uid} --- */
 bool dra_driver_is_registered(struct dra_drivers *all, const char *driver, struct error **err);

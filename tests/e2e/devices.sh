@@ -60,9 +60,17 @@ on worker-1 rm "$DATA/broken"
 shows "a container has the devices of its claim" "^has 1,2,3$" kn logs both
 shows "or of the request that it names" "^has ,2,0$" kn logs one
 
+k create -f - >/dev/null <<YAML
+apiVersion: resource.k8s.io/v1
+kind: ResourceSlice
+metadata: {name: absent.$DRIVER}
+spec: {driver: absent.$DRIVER, nodeName: worker-1, pool: {name: worker-1, generation: 1, resourceSliceCount: 1}, devices: [{name: a}]}
+YAML
 old=$(component_pid worker-1 kubelet)
 on worker-1 kill -9 "$old"
 check "the kubelet is killed and back" eventually 30 component_restarted worker-1 kubelet "$old"
+check "it deletes the slice of a driver that is not there" k wait --for=delete "resourceslice/absent.$DRIVER" --timeout=60s
+check "and keeps that of the running one" k get "resourceslice/$DRIVER"
 check "one pod ends" kn delete pod one --timeout=60s
 check_equal "the claim stays prepared for the other" 0 "$(unprepared)"
 check "that ends too" kn delete pod both --timeout=60s

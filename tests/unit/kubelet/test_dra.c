@@ -1,10 +1,14 @@
 /* Claimed devices: who may use a claim, which runtimes know CDI, and what is done for the others.
  */
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/yaml.h"
 #include "kubelet/dra/cdi.h"
 #include "kubelet/dra/claims.h"
+#include "kubelet/files/remove.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parsed(const char *text)
@@ -50,6 +54,119 @@ START_TEST(no_pod_starts_without_its_devices)
     ck_assert(!dra_prepare_pod(claims[_i], pod, &err));
     ck_assert_msg(strstr(error_message(err), unusable[_i][2]), "%s", error_message(err));
     ck_assert(dra_unprepare_pod(claims[_i], "p1", NULL));
+}
+END_TEST
+
+/* --- ResourceSlices of drivers that are gone --- */
+
+static struct {
+    char dir[32];
+    struct dra_drivers *drivers;
+    char deleted[200]; /* the selector of the last deletion */
+    bool api_down;
+    int64_t now_ms;
+} node;
+
+static cJSON *note_deletion(void *unused, const char *method, const char *path, const char *type,
+                            const cJSON *body, struct error **err)
+{
+    (void)unused, (void)type, (void)body;
+    ck_assert_str_eq(method, "DELETE");
+    if (node.api_down) {
+        error_setf(err, "connection refused");
+        return NULL;
+    }
+    snprintf(node.deleted, sizeof node.deleted, "%s", strchr(path, '=') + 1);
+    return cJSON_CreateObject();
+}
+
+static void ignore_registration(void *unused)
+{
+    (void)unused;
+}
+
+static void begin_node(void)
+{
+    static const struct kubelet_api api = {.request = note_deletion};
+    snprintf(node.dir, sizeof node.dir, "/tmp/test-dra.XXXXXX");
+    ck_assert_ptr_nonnull(mkdtemp(node.dir));
+    node.drivers = dra_drivers_new(&api, "n", ignore_registration, NULL);
+}
+
+static void end_node(void)
+{
+    remove_tree(node.dir, NULL);
+}
+
+/* Starts an instance of the driver "d". Closing the result is a crash: the socket file stays. */
+static int start_driver(const char *name)
+{
+    struct sockaddr_un at = {.sun_family = AF_UNIX};
+    snprintf(at.sun_path, sizeof at.sun_path, "%s/%s", node.dir, name);
+    unlink(at.sun_path);
+    int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+    ck_assert(fd >= 0 && bind(fd, (struct sockaddr *)&at, sizeof at) == 0 && listen(fd, 1) == 0);
+    Pluginregistration__PluginInfo info = PLUGINREGISTRATION__PLUGIN_INFO__INIT;
+    info.name = "d";
+    info.n_supported_versions = 1;
+    info.supported_versions = (char *[]){"v1.DRAPlugin"};
+    ck_assert(dra_drivers_register(node.drivers, &info, at.sun_path, NULL));
+    return fd;
+}
+
+/* What is deleted when that many seconds have passed; "" for nothing. */
+static const char *deleted_after(int64_t seconds)
+{
+    *node.deleted = 0;
+    node.now_ms += seconds * 1000;
+    dra_drivers_expire(node.drivers, node.now_ms);
+    return node.deleted;
+}
+
+#define ALL_BUT_D "spec.nodeName%3Dn,spec.driver%21%3Dd"
+#define ONLY_D    "spec.nodeName%3Dn,spec.driver%3Dd"
+
+START_TEST(slices_of_a_crashed_driver_are_deleted_once)
+{
+    int driver = start_driver("a");
+    ck_assert_str_eq(deleted_after(1), ALL_BUT_D);
+    for (int i = 0; i < 5; i++) /* its backlog fills up, which is not a crash */
+        ck_assert_str_eq(deleted_after(60), "");
+    close(driver);
+    ck_assert_str_eq(deleted_after(1), "");
+    ck_assert_str_eq(deleted_after(29), "");
+    node.api_down = true;
+    ck_assert_str_eq(deleted_after(1), "");
+    node.api_down = false;
+    ck_assert_str_eq(deleted_after(1), ONLY_D);
+    ck_assert_str_eq(deleted_after(60), "");
+}
+END_TEST
+
+START_TEST(slices_stay_while_any_instance_runs)
+{
+    int first = start_driver("a");
+    ck_assert_str_eq(deleted_after(1), ALL_BUT_D);
+    close(first);
+    ck_assert_str_eq(deleted_after(1), "");
+    int restarted = start_driver("a"), updated = start_driver("b");
+    ck_assert_str_eq(deleted_after(60), "");
+    close(restarted);
+    ck_assert_str_eq(deleted_after(1), "");
+    ck_assert_str_eq(deleted_after(60), "");
+    close(updated);
+    ck_assert_str_eq(deleted_after(1), "");
+    ck_assert_str_eq(deleted_after(30), ONLY_D);
+}
+END_TEST
+
+START_TEST(slices_of_drivers_that_are_absent_at_startup_are_deleted)
+{
+    node.api_down = true;
+    ck_assert(dra_drivers_expire(node.drivers, 1));
+    node.api_down = false;
+    ck_assert_str_eq(deleted_after(1), "spec.nodeName%3Dn");
+    ck_assert(!dra_drivers_expire(node.drivers, 2000));
 }
 END_TEST
 
@@ -134,6 +251,12 @@ int main(void)
     tcase_add_loop_test(t, runtimes_that_know_cdi, 0, ARRAY_LEN(runtimes));
     tcase_add_test(t, they_are_told_the_names);
     tcase_add_test(t, others_get_the_edits_or_no_container);
+    suite_add_tcase(s, t);
+    t = tcase_create("slices");
+    tcase_add_checked_fixture(t, begin_node, end_node);
+    tcase_add_test(t, slices_of_a_crashed_driver_are_deleted_once);
+    tcase_add_test(t, slices_stay_while_any_instance_runs);
+    tcase_add_test(t, slices_of_drivers_that_are_absent_at_startup_are_deleted);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
