@@ -82,6 +82,20 @@ bool outcome_unknown(const struct error *e)
     return e && (e->code == 0 || e->code == 500 || e->code == 503 || e->code == 504);
 }
 
+/* Puts the pod's generateName in the place of its random name. Equal failures then have equal
+ * messages, so that one event counts them. */
+static void hide_random_name(struct error *e, const cJSON *pod)
+{
+    const char *name = meta_name(pod), *rest = e->message;
+    struct buf message = {0};
+    for (const char *at; (at = strstr(rest, name)); rest = at + strlen(name))
+        buf_printf(&message, "%.*s%s", (int)(at - rest), rest,
+                   json_str_or(pod, "metadata.generateName", ""));
+    buf_adds(&message, rest);
+    free(e->message);
+    e->message = buf_take(&message);
+}
+
 cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err)
 {
     enum { ATTEMPTS = 5 };
@@ -110,6 +124,7 @@ cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err)
             continue;
         }
         if (!outcome_unknown(e) || attempt == ATTEMPTS) {
+            hide_random_name(e, pod);
             error_move(err, e);
             e = NULL;
             return NULL;
