@@ -422,6 +422,7 @@ static void want_ports(struct translation *t, const struct gateway *g)
     }
     cJSON *wanted = cJSON_CreateObject();
     json_map_set(wanted, "ports", ports);
+    json_map_set_str(wanted, "class", json_str(g->object, "spec.gatewayClassName"));
     if (g->asked_count == 1)
         json_map_set_str(wanted, "address", g->asked_address);
     static const char *const taken_over[] = {"labels", "annotations"};

@@ -8,6 +8,7 @@
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/names.h"
 #include "common/volumes.h"
 #include "ingress-controller/relay.h"
 
@@ -133,6 +134,14 @@ static void take_over(cJSON *metadata, const char *field, const cJSON *from)
     }
 }
 
+/* The labels by which tools find what was generated for a Gateway (GEP-1762). A name may be longer
+ * than a label's value; the Service then goes without that label. */
+static void add_name_label(cJSON *labels, const char *key, const char *name)
+{
+    if (name && !name_label_value(name))
+        json_map_set_str(labels, key, name);
+}
+
 cJSON *gateway_service_make(const char *gateway, const cJSON *wanted, const cJSON *existing,
                             const struct kube_object_list *all, const cJSON *like)
 {
@@ -144,7 +153,11 @@ cJSON *gateway_service_make(const char *gateway, const cJSON *wanted, const cJSO
     json_map_set_str(metadata, "name", name);
     take_over(metadata, "labels", wanted);
     take_over(metadata, "annotations", wanted);
-    json_map_set_str(json_get(metadata, "labels"), LABEL, VALUE);
+    cJSON *labels = json_get(metadata, "labels");
+    json_map_set_str(labels, LABEL, VALUE);
+    add_name_label(labels, "gateway.networking.k8s.io/gateway-name", strchr(gateway, '/') + 1);
+    add_name_label(labels, "gateway.networking.k8s.io/gateway-class-name",
+                   json_str(wanted, "class"));
     json_map_set_str(json_get(metadata, "annotations"), GATEWAY, gateway);
     const char *address = json_str(wanted, "address");
     json_set_str(service, "spec.type",

@@ -76,6 +76,8 @@ START_TEST(ports_of_their_own)
 }
 END_TEST
 
+#define NAME_LABEL "gateway.networking.k8s.io/gateway-name"
+
 START_TEST(labels_of_the_gateway)
 {
     const cJSON *s = write_for(
@@ -88,6 +90,17 @@ START_TEST(labels_of_the_gateway)
     ck_assert_str_eq(json_map_str(json_path(s, "metadata.annotations"), "skiff.local/gateway"),
                      "n/a");
     ck_assert_str_eq(json_str(s, "metadata.annotations.a"), "b");
+    ck_assert_str_eq(json_map_str(json_path(s, "metadata.labels"), NAME_LABEL), "a");
+}
+END_TEST
+
+START_TEST(names_too_long_for_a_label_are_left_out)
+{
+    cleanup_free char *gateway = mem_printf("n/%064d", 0);
+    const cJSON *s = write_for(gateway, "{\"ports\":[80],\"class\":\"skiff\"}");
+    const cJSON *labels = json_path(s, "metadata.labels");
+    ck_assert_ptr_null(json_get(labels, NAME_LABEL));
+    ck_assert_str_eq(json_map_str(labels, "gateway.networking.k8s.io/gateway-class-name"), "skiff");
 }
 END_TEST
 
@@ -126,6 +139,7 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, ports_of_their_own);
     tcase_add_test(t, labels_of_the_gateway);
+    tcase_add_test(t, names_too_long_for_a_label_are_left_out);
     tcase_add_test(t, read_back);
     tcase_add_test(t, no_more_ports);
     suite_add_tcase(s, t);
