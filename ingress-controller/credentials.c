@@ -42,12 +42,15 @@ static bool add_user(const cJSON *entry, struct buf *out, struct error **err)
 {
     cleanup_buf struct buf password = {0};
     const char *value = cJSON_IsString(entry) ? entry->valuestring : "";
-    if (!buf_add_base64_decoded(&password, value, strlen(value)) ||
-        memchr(buf_str(&password), '\n', password.len)) {
+    bool decoded = buf_add_base64_decoded(&password, value, strlen(value));
+    /* `openssl passwd | base64` and YAML's blocks of text end with a newline. */
+    const char *hash = buf_str(&password);
+    size_t length = strcspn(hash, "\r\n");
+    if (!decoded || length + strspn(hash + length, "\r\n") != password.len) {
         error_setf(err, "the password of %.100s is not one line", entry->string);
         return false;
     }
-    buf_printf(out, "%s:%s\n", entry->string, buf_str(&password));
+    buf_printf(out, "%s:%.*s\n", entry->string, (int)length, hash);
     return true;
 }
 
