@@ -196,9 +196,29 @@ static cJSON *read_url(const char *text)
 
 static cJSON *read_target(const char *text)
 {
+    static const char own_scheme[] = "$scheme://";
+    if (!strncmp(text, own_scheme, strlen(own_scheme))) {
+        cleanup_free char *url = mem_printf("http://%s", text + strlen(own_scheme));
+        cleanup_json cJSON *checked = read_url(url);
+        return checked ? cJSON_CreateString(text) : NULL;
+    }
     if (text[0] == '/' && text[1] != '/' && ingress_path_valid(text))
         return cJSON_CreateString(text);
     return read_url(text);
+}
+
+bool rewrite_target_is_url(const char *target)
+{
+    return !strncmp(target, "http://", 7) || !strncmp(target, "https://", 8) ||
+           !strncmp(target, "$scheme", 7);
+}
+
+static cJSON *read_rewrite(const char *text)
+{
+    if (*text != '/' && *text != '$')
+        return read_url(text);
+    cleanup_free char *path = mem_printf("%s%s", *text == '/' ? "" : "/", text);
+    return ingress_path_valid(path) ? cJSON_CreateString(text) : NULL;
 }
 
 static cJSON *read_pattern(const char *text)
@@ -282,6 +302,8 @@ cJSON *annotation_value(const struct value_form *form, const char *text)
         return read_url(text);
     case VALUE_TARGET:
         return read_target(text);
+    case VALUE_REWRITE:
+        return read_rewrite(text);
     case VALUE_REGEX:
         return ingress_text_valid(text) && ingress_regex_valid(text, NULL)
                    ? cJSON_CreateString(text)
@@ -312,6 +334,7 @@ const char *value_form_text(const struct value_form *form, char *out, size_t siz
         [VALUE_ORIGINS] = "a list of origins such as https://example.com",
         [VALUE_URL] = "a URL",
         [VALUE_TARGET] = "a URL or a path",
+        [VALUE_REWRITE] = "a path or a URL",
         [VALUE_REGEX] = "a regular expression",
         [VALUE_PATH] = "a path",
         [VALUE_PATTERN] = "text, or ~ and a regular expression",

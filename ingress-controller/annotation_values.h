@@ -12,6 +12,8 @@
 bool ingress_path_valid(const char *path);
 /* Text that may stand in a header: printable ASCII. */
 bool ingress_text_valid(const char *text);
+/* Is a VALUE_REWRITE a redirect? nginx decides that by how it begins. */
+bool rewrite_target_is_url(const char *target);
 
 enum value_kind {
     VALUE_FLAG,    /* true, false, in the spellings of Go's ParseBool; on and off */
@@ -28,7 +30,8 @@ enum value_kind {
     VALUE_ORIGINS, /* origins such as https://example.com, joined by commas: a list */
     VALUE_URL, /* http:// or https://, a host, anything; may name variables: "https://$host/check"
                 */
-    VALUE_TARGET, /* VALUE_URL, or a path */
+    VALUE_TARGET,  /* VALUE_URL, or a path */
+    VALUE_REWRITE, /* a URL or a path, either of which may begin with a variable */
     VALUE_REGEX,
     VALUE_PATH, /* ingress_path_valid() */
     /* What nginx compares with an application's text: a text that may name variables; or "~" or

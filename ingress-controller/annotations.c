@@ -3,6 +3,7 @@
  * searched by bisection and must stay sorted by name. What is understood goes on to nginx' Lua as
  * data. */
 #include "ingress-controller/annotations.h"
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
@@ -135,7 +136,7 @@ static const struct annotation annotations[] = {
     {"proxy-ssl-server-name", NEEDLESS, {.kind = VALUE_FLAG}},
     {"proxy-ssl-verify", TRAFFIC, CHOICE("off,false")},
     {"proxy-ssl-verify-depth", NEEDLESS, {.kind = VALUE_TEXT}},
-    {"rewrite-target", ROUTE, {.kind = VALUE_PATH}},
+    {"rewrite-target", ROUTE, {.kind = VALUE_REWRITE}},
     {"satisfy", ACCESS, CHOICE("all,any")},
     {"server-alias", TRAFFIC, {.kind = VALUE_TEXT}},
     {"service-upstream", NEEDLESS, {.kind = VALUE_FLAG}},
@@ -184,13 +185,14 @@ static void close_ingress(struct ingress_settings *s, const char *why)
         s->closed = mem_strdup(why);
 }
 
-/* $1 to $9 are the only variables of a rewrite's target. */
-static bool captures_only(const char *target, bool *found)
+/* Each "$" of a rewrite's target must begin one of $1 to $9, which sets found, or a variable. */
+static bool variables_valid(const char *target, bool *found)
 {
     for (const char *c = strchr(target, '$'); c; c = strchr(c + 1, '$')) {
-        if (c[1] < '1' || c[1] > '9')
+        if (c[1] >= '1' && c[1] <= '9')
+            *found = true;
+        else if (!isalpha((unsigned char)c[1]) && c[1] != '{')
             return false;
-        *found = true;
     }
     return true;
 }
@@ -251,8 +253,8 @@ static bool read_setting(struct ingress_settings *s, const char *name, const cha
     char buffer[160];
     if (!value)
         wanted = value_form_text(&a->form, buffer, sizeof(buffer));
-    else if (!strcmp(name, "rewrite-target") && !captures_only(text, &s->use_regex))
-        wanted = "a path with $1 to $9 as the only variables";
+    else if (!strcmp(name, "rewrite-target") && !variables_valid(text, &s->use_regex))
+        wanted = "a path with $1 to $9 or a variable's name after each $";
     if (!wanted) {
         json_map_set(s->document, name, value);
         return true;

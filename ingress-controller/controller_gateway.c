@@ -85,7 +85,7 @@ static cJSON *passthrough(const struct round *r, const cJSON *backends)
                            ingress_setting_flag(&ingress->settings, "ssl-passthrough");
              n++) {
             const struct ingress_location *l = &ingress->locations[n];
-            const cJSON *endpoints = json_get(backends, l->backend);
+            const cJSON *endpoints = l->backend ? json_get(backends, l->backend) : NULL;
             if (*l->host && !strcmp(l->path, "/") && !ingress->settings.closed &&
                 cJSON_IsArray(endpoints) && !json_get(hosts, l->host))
                 json_map_set(hosts, l->host, json_dup(endpoints));

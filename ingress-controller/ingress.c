@@ -8,8 +8,9 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 
-/* What makes a path of type Prefix an expression, where use-regex allows one. */
+/* What makes a path of type Prefix or Exact an expression, where the host allows one. */
 #define REGEX_SIGNS "()[]*+?|^$\\"
 
 static bool regex_characters_valid(const char *path)
@@ -39,52 +40,85 @@ static char *backend_key(const struct ingress *i, const cJSON *backend, struct e
                  : mem_printf("%s/%s/%d", ns, service, (int)number);
 }
 
-static bool add_location(struct ingress *i, const char *host, const char *path, enum path_kind kind,
-                         const cJSON *backend, struct error **err)
+static struct ingress_location *add_location(struct ingress *i, const char *host, const char *path,
+                                             enum path_kind kind)
 {
-    char *key = backend_key(i, backend, err);
-    if (!key)
-        return false;
-    i->locations = mem_realloc(i->locations, (i->location_count + 1) * sizeof(*i->locations));
+    ARRAY_GROW(i->locations, i->location_count);
     struct ingress_location *l = &i->locations[i->location_count++];
-    *l = (struct ingress_location){
-        .host = mem_strdup(host), .path = mem_strdup(path), .kind = kind, .backend = key, .of = i};
-    if (kind == PATH_PREFIX)
-        for (size_t n = strlen(l->path); n > 1 && l->path[n - 1] == '/'; n--)
-            l->path[n - 1] = 0;
-    return true;
+    *l = (struct ingress_location){.host = mem_strdup(host),
+                                   .path = mem_strdup(path),
+                                   .length = strlen(path),
+                                   .kind = kind,
+                                   .of = i};
+    while (kind == PATH_PREFIX && l->length > 1 && path[l->length - 1] == '/')
+        l->length--;
+    return l;
+}
+
+static bool add_default(struct ingress *i, const char *host, const cJSON *backend,
+                        struct error **err)
+{
+    struct ingress_location *l = add_location(i, host, "/", PATH_DEFAULT);
+    l->backend = backend_key(i, backend, err);
+    return l->backend != NULL;
+}
+
+/* A plain path of type Exact or Prefix keeps the end that the Ingress API gives it, and only loses
+ * its case. ingress-nginx lets such a path match any continuation. */
+static char *expression_of(const struct ingress_location *l, bool plain, struct error **err)
+{
+    if (plain && l->kind == PATH_PREFIX && l->length == 1)
+        return mem_strdup("^/");
+    if (plain)
+        return mem_printf("^\\Q%.*s\\E%s", (int)l->length, l->path,
+                          l->kind == PATH_EXACT ? "\\z" : "(?:/|\\z)");
+    char *anchored = mem_printf("^%s", l->path);
+    if (ingress_regex_valid(anchored, err))
+        return anchored;
+    free(anchored);
+    return NULL;
 }
 
 static bool add_path(struct ingress *i, const char *host, const cJSON *p, struct error **err)
 {
     const char *path = json_str_or(p, "path", "/"),
                *type = json_str_or(p, "pathType", "ImplementationSpecific");
-    enum path_kind kind = PATH_PREFIX;
-    if (!*path)
-        path = "/";
-    if (!strcmp(type, "Exact"))
-        kind = PATH_EXACT;
-    else if (i->settings.use_regex && (!strcmp(type, "ImplementationSpecific") ||
-                                       (!strcmp(type, "Prefix") && strpbrk(path, REGEX_SIGNS))))
-        kind = PATH_REGEX;
-    else if (strcmp(type, "Prefix") && strcmp(type, "ImplementationSpecific")) {
+    if (!one_of(type, "Exact,Prefix,ImplementationSpecific")) {
         error_setf(err, "pathType \"%.50s\" is not known", type);
         return false;
     }
-    if (kind != PATH_REGEX && !ingress_path_valid(path)) {
+    if (!*path)
+        path = "/";
+    bool exact = !strcmp(type, "Exact"),
+         plain = strcmp(type, "ImplementationSpecific") && !strpbrk(path, REGEX_SIGNS) &&
+                 ingress_path_valid(path);
+    enum path_kind kind = exact                             ? PATH_EXACT
+                          : i->settings.use_regex && !plain ? PATH_REGEX
+                                                            : PATH_PREFIX;
+    /* Another Ingress may make this path an expression, so backslashes and braces are allowed. */
+    bool valid = ingress_path_valid(path) ||
+                 (!exact && regex_characters_valid(path) &&
+                  (kind == PATH_REGEX ||
+                   (!strpbrk(path, "\"'`;") && strlen(path) <= INGRESS_PATH_MAX)));
+    if (!valid) {
         error_setf(err, "\"%.200s\" is not a path", path);
         return false;
     }
-    if (kind == PATH_REGEX) {
-        if (!regex_characters_valid(path)) {
-            error_setf(err, "\"%.200s\" is not a path", path);
-            return false;
-        }
-        cleanup_free char *anchored = mem_printf("^%s", path);
-        return ingress_regex_valid(anchored, err) &&
-               add_location(i, host, anchored, kind, json_get(p, "backend"), err);
-    }
-    return add_location(i, host, path, kind, json_get(p, "backend"), err);
+    struct ingress_location *l = add_location(i, host, path, kind);
+    l->expression = expression_of(l, plain, kind == PATH_REGEX ? err : NULL);
+    if (kind == PATH_REGEX && !l->expression)
+        return false;
+    l->backend = backend_key(i, json_get(p, "backend"), err);
+    return l->backend != NULL;
+}
+
+/* Does the Ingress answer requests by itself, so that it needs no path? */
+static bool redirects(const struct ingress_settings *s)
+{
+    const char *target = ingress_setting_text(s, "rewrite-target");
+    return ingress_setting_text(s, "permanent-redirect") ||
+           ingress_setting_text(s, "temporal-redirect") || ingress_setting_text(s, "app-root") ||
+           (target && rewrite_target_is_url(target));
 }
 
 static bool add_rule(struct ingress *i, const cJSON *rule, struct error **err)
@@ -94,10 +128,18 @@ static bool add_rule(struct ingress *i, const cJSON *rule, struct error **err)
         error_setf(err, "host \"%.260s\" is not a DNS name", host);
         return false;
     }
-    const cJSON *p, *fallback = json_path(i->object, "spec.defaultBackend");
-    cJSON_ArrayForEach(p,
-                       json_path(rule, "http.paths")) if (!add_path(i, host, p, err)) return false;
-    return !fallback || add_location(i, host, "/", PATH_DEFAULT, fallback, err);
+    const cJSON *p, *paths = json_path(rule, "http.paths"),
+                    *fallback = json_path(i->object, "spec.defaultBackend");
+    cJSON_ArrayForEach(p, paths) if (!add_path(i, host, p, err)) return false;
+    if (!i->canary && (cJSON_GetArraySize(paths) || redirects(&i->settings)))
+        add_location(i, host, "/", PATH_HOST);
+    return !fallback || add_default(i, host, fallback, err);
+}
+
+bool ingress_location_rewrites(const struct ingress_location *l)
+{
+    const char *target = ingress_setting_text(&l->of->settings, "rewrite-target");
+    return target && strcmp(target, l->path) != 0;
 }
 
 static void add_tls(struct ingress *i, const char *host, const char *secret)
@@ -214,17 +256,14 @@ static void add_alias(struct ingress *i, const char *alias, struct buf *warnings
     }
     if (serves(i, alias))
         return;
-    i->locations = mem_realloc(i->locations, 2 * count * sizeof(*i->locations));
     for (size_t n = 0; n < count; n++) {
-        const struct ingress_location *l = &i->locations[n];
-        if (strcmp(l->host, i->locations[0].host))
+        const struct ingress_location l = i->locations[n];
+        if (strcmp(l.host, i->locations[0].host))
             continue; /* the first host's; the others' are the same paths or would conflict */
-        i->locations[i->location_count++] =
-            (struct ingress_location){.host = mem_strdup(alias),
-                                      .path = mem_strdup(l->path),
-                                      .kind = l->kind,
-                                      .backend = mem_strdup(l->backend),
-                                      .of = i};
+        struct ingress_location *copy = add_location(i, alias, l.path, l.kind);
+        copy->expression = mem_strdup(l.expression);
+        copy->backend = mem_strdup(l.backend);
+        copy->alias = true;
     }
     for (size_t n = 0; n < tls_count; n++)
         if (!strcmp(i->tls[n].host, i->locations[0].host)) {
@@ -260,7 +299,7 @@ static bool read_ingress(struct ingress *i, const struct ingress_settings *defau
     add_aliases(i, warnings);
     const cJSON *fallback = json_get(spec, "defaultBackend");
     if (fallback && !cJSON_GetArraySize(rules))
-        return add_location(i, "", "/", PATH_DEFAULT, fallback, err);
+        return add_default(i, "", fallback, err);
     return true;
 }
 
@@ -268,7 +307,8 @@ void ingress_each_backend(const struct ingress *i, void (*add)(void *ctx, const 
                           void *ctx)
 {
     for (size_t n = 0; n < i->location_count; n++)
-        add(ctx, i->locations[n].backend);
+        if (i->locations[n].backend)
+            add(ctx, i->locations[n].backend);
     if (i->default_backend)
         add(ctx, i->default_backend);
     if (i->auth_backend)
@@ -310,6 +350,7 @@ void ingress_free(struct ingress *i)
     for (size_t n = 0; n < i->location_count; n++) {
         free(i->locations[n].host);
         free(i->locations[n].path);
+        free(i->locations[n].expression);
         free(i->locations[n].backend);
     }
     for (size_t n = 0; n < i->tls_count; n++) {

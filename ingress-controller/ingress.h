@@ -13,13 +13,19 @@ enum path_kind {
     PATH_EXACT,
     PATH_PREFIX,
     PATH_REGEX,
-    PATH_DEFAULT /* where no path of the host matches */
+    PATH_DEFAULT, /* where no path of the host matches */
+    PATH_HOST     /* no backend: the oldest Ingress' annotations apply where nothing else matches */
 };
 struct ingress_location {
-    char *host; /* lower case; "*.example.com" has a wildcard; "" is any host */
-    char *path; /* PATH_PREFIX: without a slash at the end */
+    char *host;    /* lower case; "*.example.com" has a wildcard; "" is any host */
+    char *path;    /* as written */
+    size_t length; /* of the path; PATH_PREFIX: without the slashes at its end */
     enum path_kind kind;
-    char *backend; /* "namespace/service/port", the port as the Ingress names it */
+    /* What the path matches on a host whose paths are regular expressions; NULL: it is not a valid
+     * expression. A PATH_REGEX always has one. */
+    char *expression;
+    char *backend; /* "namespace/service/port", the port as the Ingress names it; or NULL */
+    bool alias;    /* a copy for a server-alias of the Ingress' first host */
     const struct ingress *of;
 };
 struct ingress_tls {
@@ -51,6 +57,8 @@ void ingress_free(struct ingress *i);
 /* Says so where nothing has the pages that the Ingress wants instead of an application's errors.
  * others: somebody has pages for all Ingresses. */
 void ingress_warn_without_pages(const struct ingress *i, bool others, struct buf *warnings);
+/* Does rewrite-target apply? As in ingress-nginx, a target that equals the path has no effect. */
+bool ingress_location_rewrites(const struct ingress_location *l);
 /* Calls add for each backend that requests may go to. */
 void ingress_each_backend(const struct ingress *i, void (*add)(void *ctx, const char *backend),
                           void *ctx);

@@ -1,12 +1,14 @@
 /* Merges all Ingresses into nginx' routes, and finds a backend's ready endpoints in its
  * EndpointSlices. All locations are sorted once, into the order in which nginx tries them. That
- * puts equal ones side by side: the first is served, those behind it are canaries or conflicts. */
+ * puts equal ones side by side: the first is served, those behind it are conflicts. Canaries are
+ * then attached to the served locations by their host and path. */
 #include "ingress-controller/model.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
+#include "ingress-controller/annotation_values.h"
 
 static int compare_ages(const void *a, const void *b)
 {
@@ -23,51 +25,62 @@ void model_sort(struct ingress **ingresses, size_t count)
 
 struct ordered {
     const struct ingress_location *location;
-    size_t age;
+    size_t number; /* of its Ingress, from 1 on: lower is older */
+    cJSON *json;   /* the location in the document, once it is served */
 };
 
-/* By host; then the longer path first, an exact one before a prefix; then canaries behind what they
- * share; then the older Ingress. */
-static int compare_locations(const void *a, const void *b)
+/* Exact, prefix and regex paths share a group and are ordered by their length. */
+static int group_of(enum path_kind kind)
 {
-    const struct ordered *x = a, *y = b;
-    const struct ingress_location *l = x->location, *m = y->location;
+    return kind < PATH_DEFAULT ? 0 : (int)kind;
+}
+
+/* By host; then the longer path first, paths of one length in descending order as in ingress-nginx,
+ * and an exact one before the others. Equal locations compete for the same requests. */
+static int compare_places(const void *a, const void *b)
+{
+    const struct ingress_location *l = ((const struct ordered *)a)->location,
+                                  *m = ((const struct ordered *)b)->location;
     int c = strcmp(l->host, m->host);
     if (c)
         return c;
-    if ((l->kind == PATH_DEFAULT) != (m->kind == PATH_DEFAULT))
-        return l->kind == PATH_DEFAULT ? 1 : -1;
-    size_t n = strlen(l->path), k = strlen(m->path);
-    if (n != k)
-        return n > k ? -1 : 1;
-    if (l->kind != m->kind)
-        return l->kind < m->kind ? -1 : 1;
-    c = strcmp(l->path, m->path);
+    if (group_of(l->kind) != group_of(m->kind))
+        return group_of(l->kind) - group_of(m->kind);
+    if (l->length != m->length)
+        return l->length > m->length ? -1 : 1;
+    c = strncmp(m->path, l->path, l->length);
+    return c ? c : (m->kind == PATH_EXACT) - (l->kind == PATH_EXACT);
+}
+
+/* Of equal locations, the older Ingress' comes first, and within an Ingress the earlier one. */
+static int compare_locations(const void *a, const void *b)
+{
+    const struct ordered *x = a, *y = b;
+    int c = compare_places(x, y);
     if (c)
         return c;
-    if (l->of->canary != m->of->canary)
-        return l->of->canary ? 1 : -1;
-    return x->age < y->age ? -1 : x->age > y->age;
+    if (x->number != y->number)
+        return x->number < y->number ? -1 : 1;
+    return x->location < y->location ? -1 : x->location > y->location;
 }
 
-static cJSON *location_json(const struct ingress_location *l, size_t number)
+static cJSON *location_json(const struct ingress_location *l, size_t number, bool regex_host)
 {
-    static const char *const kinds[] = {"exact", "prefix", "regex", "prefix"};
+    static const char *const kinds[] = {"exact", "prefix", "regex", "prefix", "host"};
+    cleanup_free char *path = mem_strndup(l->path, l->length);
     cJSON *o = cJSON_CreateObject();
-    json_map_set_str(o, "path", l->path);
+    json_map_set_str(o, "path", path);
     json_map_set_str(o, "type", kinds[l->kind]);
-    json_set_int(o, "length", (int64_t)strlen(l->path));
+    json_set_int(o, "length", (int64_t)l->length);
     json_map_set_str(o, "backend", l->backend);
     json_set_int(o, "of", (int64_t)number);
+    if (regex_host)
+        json_map_set_str(o, "expression", l->expression);
+    if (ingress_location_rewrites(l)) {
+        const char *target = ingress_setting_text(&l->of->settings, "rewrite-target");
+        json_map_set_str(o, rewrite_target_is_url(target) ? "redirect" : "rewrite", target);
+    }
     return o;
-}
-
-static void add_canary(cJSON *location, const struct ingress_location *l, size_t number)
-{
-    cJSON *canary = cJSON_CreateObject();
-    json_map_set_str(canary, "backend", l->backend);
-    json_set_int(canary, "of", (int64_t)number);
-    cJSON_AddItemToArray(json_ensure_array(location, "canaries"), canary);
 }
 
 /* What nginx gets of an Ingress beside its locations. */
@@ -131,69 +144,148 @@ static void add_patterns(cJSON *patterns, const struct ingress *i)
     }
 }
 
-/* Without an Ingress beside it a canary has nothing to take a share of. */
-static void report_lonely_canary(const struct ingress_location *l, model_conflict *conflict,
-                                 void *ctx)
+struct merge {
+    struct ordered *served; /* sorted by compare_places */
+    size_t count;
+    model_conflict *conflict;
+    void *ctx;
+};
+
+static void report(const struct merge *m, const struct ingress_location *l,
+                   const struct ingress *holder)
 {
     cleanup_free char *what = mem_printf("%s%s", l->host, l->path);
-    if (conflict)
-        conflict(ctx, l->of, what, NULL);
+    if (m->conflict)
+        m->conflict(m->ctx, l->of, what, holder);
+}
+
+/* Sorts the locations and keeps the first of those that are equal. */
+static void resolve_conflicts(struct merge *m)
+{
+    qsort(m->served, m->count, sizeof(*m->served), compare_locations);
+    size_t kept = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        const struct ingress_location *l = m->served[i].location;
+        if (!kept || compare_places(&m->served[kept - 1], &m->served[i]))
+            m->served[kept++] = m->served[i];
+        else if (l->kind != PATH_HOST && m->served[kept - 1].location->of != l->of)
+            report(m, l, m->served[kept - 1].location->of);
+    }
+    m->count = kept;
+}
+
+/* As in ingress-nginx, one Ingress with use-regex or a rewrite makes all paths of its host regular
+ * expressions, and one with app-root redirects the host's "/". */
+static cJSON *server_json(struct ordered *of_host, size_t count)
+{
+    bool regex = false;
+    for (size_t i = 0; i < count; i++)
+        regex = regex || of_host[i].location->of->settings.use_regex ||
+                (of_host[i].location->kind < PATH_DEFAULT &&
+                 ingress_location_rewrites(of_host[i].location));
+    cJSON *server = cJSON_CreateObject(), *locations = cJSON_AddArrayToObject(server, "locations");
+    for (size_t i = 0; i < count; i++) {
+        const struct ingress_location *l = of_host[i].location;
+        int64_t number = (int64_t)of_host[i].number;
+        of_host[i].json = location_json(l, of_host[i].number, regex);
+        if (!json_get(server, "app-root"))
+            json_map_set_str(server, "app-root", ingress_setting_text(&l->of->settings, "app-root"));
+        if (l->kind == PATH_HOST) {
+            json_map_set(server, "root", of_host[i].json);
+            continue;
+        }
+        cJSON_AddItemToArray(locations, of_host[i].json);
+        /* The oldest that asks for clients' certificates does so for the whole host. */
+        if (ingress_setting_text(&l->of->settings, "auth-tls-secret") &&
+            number < json_int(server, "client", INT64_MAX))
+            json_set_int(server, "client", number);
+    }
+    return server;
+}
+
+static void add_servers(struct merge *m, cJSON *servers, const char *const *tls, size_t tls_count)
+{
+    for (size_t first = 0, end = 0; first < m->count; first = end) {
+        const char *host = m->served[first].location->host;
+        while (end < m->count && !strcmp(m->served[end].location->host, host))
+            end++;
+        cJSON *server = server_json(m->served + first, end - first);
+        json_set_bool(server, "tls", has_tls(tls, tls_count, host));
+        cJSON_AddItemToObject(servers, host, server);
+    }
+}
+
+/* The served location with l's path on that host, whichever of the two is an expression: first as
+ * the path is written, then without slashes at its end. NULL: there is none. */
+static cJSON *find_served(const struct merge *m, const struct ingress_location *l, char *host)
+{
+    struct ingress_location key = *l;
+    key.host = host;
+    key.length = strlen(l->path);
+    for (;; key.length--) {
+        const struct ordered *found = bsearch(&(struct ordered){.location = &key}, m->served,
+                                              m->count, sizeof(*m->served), compare_places);
+        if (found)
+            return found->json;
+        if (l->kind == PATH_EXACT || key.length == 1 || key.path[key.length - 1] != '/')
+            return NULL;
+    }
+}
+
+/* Without an Ingress beside it a canary has nothing to take a share of. */
+static void add_canary(const struct merge *m, const struct ingress_location *l, size_t number)
+{
+    cJSON *location = find_served(m, l, l->host);
+    if (!location) {
+        report(m, l, NULL);
+        return;
+    }
+    cJSON *canary = cJSON_CreateObject();
+    json_map_set_str(canary, "backend", l->backend);
+    json_set_int(canary, "of", (int64_t)number);
+    cJSON_AddItemToArray(json_ensure_array(location, "canaries"), canary);
+}
+
+/* An alias is another name of its host, so it has that host's canaries. */
+static void share_canaries(const struct merge *m, const struct ordered *alias)
+{
+    const struct ingress_location *l = alias->location;
+    const cJSON *canaries = json_get(find_served(m, l, l->of->locations[0].host), "canaries");
+    if (canaries && !json_get(alias->json, "canaries"))
+        json_map_set(alias->json, "canaries", json_dup(canaries));
 }
 
 cJSON *model_routes(struct ingress *const *ingresses, size_t count, model_conflict *conflict,
                     void *ctx)
 {
-    size_t total = 0, tls_count, n = 0;
+    size_t total = 0, tls_count;
     for (size_t i = 0; i < count; i++)
         total += ingresses[i]->location_count;
-    cleanup_free struct ordered *all = mem_alloc((total + 1) * sizeof(*all));
+    cleanup_free struct ordered *served = mem_alloc((total + 1) * sizeof(*served));
+    struct merge m = {.served = served, .conflict = conflict, .ctx = ctx};
     cleanup_free const char **tls = tls_hosts(ingresses, count, &tls_count);
     cJSON *routes = cJSON_CreateObject(), *servers = cJSON_AddObjectToObject(routes, "servers"),
           *list = cJSON_AddArrayToObject(routes, "ingresses"),
           *redirects = cJSON_AddObjectToObject(routes, "redirects"),
-          *patterns = cJSON_AddArrayToObject(routes, "patterns"), *server = NULL, *location = NULL;
+          *patterns = cJSON_AddArrayToObject(routes, "patterns");
     for (size_t i = 0; i < count; i++) {
         cJSON_AddItemToArray(list, ingress_json(ingresses[i]));
         add_patterns(patterns, ingresses[i]);
-        for (size_t j = 0; j < ingresses[i]->location_count; j++)
-            all[n++] = (struct ordered){&ingresses[i]->locations[j], i};
+        for (size_t j = 0; !ingresses[i]->canary && j < ingresses[i]->location_count; j++)
+            served[m.count++] = (struct ordered){&ingresses[i]->locations[j], i + 1, NULL};
     }
-    qsort(all, n, sizeof(*all), compare_locations);
-
-    const struct ingress_location *last = NULL;
-    for (size_t i = 0; i < n; i++) {
-        const struct ingress_location *l = all[i].location;
-        size_t number = all[i].age + 1;
-        bool same_host = last && !strcmp(last->host, l->host);
-        if (same_host && last->kind == l->kind && !strcmp(last->path, l->path)) {
-            if (l->of->canary) {
-                add_canary(location, l, number);
-            } else if (conflict && last->of != l->of) {
-                cleanup_free char *what = mem_printf("%s%s", l->host, l->path);
-                conflict(ctx, l->of, what, last->of);
-            }
-            continue;
+    resolve_conflicts(&m);
+    add_servers(&m, servers, tls, tls_count);
+    for (size_t i = 0; i < count; i++) {
+        for (size_t j = 0; j < ingresses[i]->location_count; j++) {
+            if (ingresses[i]->canary)
+                add_canary(&m, &ingresses[i]->locations[j], i + 1);
+            add_redirect(redirects, servers, &ingresses[i]->locations[j]);
         }
-        if (l->of->canary) {
-            report_lonely_canary(l, conflict, ctx);
-            continue;
-        }
-        if (!same_host) {
-            server = cJSON_CreateObject();
-            json_set_bool(server, "tls", has_tls(tls, tls_count, l->host));
-            cJSON_AddArrayToObject(server, "locations");
-            cJSON_AddItemToObject(servers, l->host, server);
-        }
-        location = location_json(l, number);
-        cJSON_AddItemToArray(json_get(server, "locations"), location);
-        /* The oldest that asks for clients' certificates does so for the whole host. */
-        if (ingress_setting_text(&l->of->settings, "auth-tls-secret") &&
-            (int64_t)number < json_int(server, "client", INT64_MAX))
-            json_set_int(server, "client", (int64_t)number);
-        last = l;
     }
-    for (size_t i = 0; i < n; i++)
-        add_redirect(redirects, servers, all[i].location);
+    for (size_t i = 0; i < m.count; i++)
+        if (served[i].location->alias)
+            share_canaries(&m, &served[i]);
     return routes;
 }
 

@@ -12,7 +12,8 @@ void model_sort(struct ingress **ingresses, size_t count);
 /* {"servers": {HOST: {"tls": bool, "locations": [...], "client": number}}, "ingresses": [...],
  * "redirects": {HOST: HOST}}: locations in the order in which they are tried, each with the number
  * (from 1 on) of its Ingress; likewise "client" tells whose auth-tls-... hold for the host. A
- * canary has no locations: those of the others name it. */
+ * canary has no locations: those of the others name it. A server may also have an "app-root", and a
+ * "root": a location without a backend, for requests that no other location matches. */
 cJSON *model_routes(struct ingress *const *ingresses, size_t count, model_conflict *conflict,
                     void *ctx);
 

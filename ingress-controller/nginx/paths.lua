@@ -40,23 +40,6 @@ function paths.ask_for(path, query)
     ngx.var.ingress_uri = paths.escape(path) .. (query and query ~= "" and "?" .. query or "")
 end
 
--- A rewrite's target with the captures of the path's expression. A query in it comes before the client's.
-function paths.rewrite(target, captures)
-    local path, query = string.match(target, "^([^?]*)%??(.*)$")
-    local function fill(text, escape)
-        return (gsub(text, "%$(%d)", function(digit)
-            local value = captures and captures[tonumber(digit)]
-            return value and (escape and ngx.escape_uri((gsub(value, "%z", "/")), 2) or value) or ""
-        end))
-    end
-    local own = ngx.var.args
-    query = fill(query, true)
-    if query ~= "" and own and own ~= "" then
-        query = query .. "&" .. own
-    end
-    paths.ask_for(fill(path), query ~= "" and query or nil)
-end
-
 -- The variables that annotations may name: nginx' own, and those that ingress-nginx has beside them.
 local variables = {}
 for name in string.gmatch("host http_host scheme request_uri uri document_uri args is_args query_string remote_addr binary_remote_addr " ..
@@ -74,7 +57,8 @@ local function of_ingress(name)
     if not location then
         return
     end
-    local backend = ngx.var.ingress_backend ~= "" and ngx.var.ingress_backend or location.backend
+    local backend = ngx.var.ingress_backend ~= "" and ngx.var.ingress_backend or location.backend or
+        string.match(location.settings.ingress, "^[^/]*") .. "//"
     local ns, service, port = string.match(backend, "^([^/]*)/([^/]*)/(.*)$")
     if name == "namespace" then
         return ns
@@ -104,25 +88,76 @@ local function hexadecimal(character)
     return string.format("%%%02X", string.byte(character))
 end
 
--- The same in a text that may have blanks, such as a header: only what variables stand for is one word. captures: for $1 to $9.
-function paths.fill(text, captures)
-    if not find(text, "$", 1, true) then
-        return text
-    end
-    local function value(name)
-        local digit = captures and string.match(name, "^%d$")
-        return (gsub(digit and captures[tonumber(digit)] or variable(name), "[%c%s\127-\255]", hexadecimal))
-    end
-    return (gsub(gsub(text, "%${([%w_]+)}", value), "%$([%w_]+)", value))
+-- Replaces $name, ${name} and $1 to $9 in one pass, so that nothing a client wrote is read as a variable. As in nginx, "$1st" is a capture
+-- and two letters. of_capture and of_variable turn the values into what stands in the result.
+local function substitute(text, captures, of_capture, of_variable)
+    return (gsub(text, "%$({?)([%w_]+)(}?)", function(open, name, close)
+        local rest = open == "" and close or ""
+        if find(name, "^%d") then
+            local value = captures and captures[tonumber(sub(name, 1, 1))]
+            return (value and of_capture(value) or "") .. sub(name, 2) .. rest
+        end
+        local named = captures and captures[name]
+        return (named and of_capture(named) or of_variable(variable(name))) .. rest
+    end))
 end
 
--- Whatever a client has written, the result is one word of one line.
-function paths.expand(text)
-    if not find(text, "$", 1, true) then
-        return text
-    end
-    text = gsub(gsub(text, "%${([%w_]+)}", variable), "%$([%w_]+)", variable)
+local function one_word(text)
     return (gsub(text, "[%c%s\127-\255]", hexadecimal))
+end
+
+local function unchanged(text)
+    return text
+end
+
+local function query_value(text)
+    return ngx.escape_uri((gsub(text, "%z", "/")), 2)
+end
+
+-- A text that may have blanks, such as a header: only what variables stand for is one word. captures: for $1 to $9.
+function paths.fill(text, captures)
+    return find(text, "$", 1, true) and substitute(text, captures, one_word, one_word) or text
+end
+
+-- The same with the captures of the request's path, which are escaped as a path is.
+function paths.fill_from_path(text, captures)
+    return find(text, "$", 1, true) and substitute(text, captures, paths.escape, one_word) or text
+end
+
+-- Whatever a client has written, the result is one word of one line. captures: of the request's path.
+function paths.expand(text, captures)
+    return find(text, "$", 1, true) and one_word(paths.fill_from_path(text, captures)) or text
+end
+
+-- Where a redirect leads. A capture never turns a path into another host's URL ("//host").
+function paths.url(target, captures)
+    local path, query = string.match(target, "^([^?]*)(.*)$")
+    return gsub(paths.expand(path, captures), "^/[/\\]+", "/") .. substitute(query, captures, query_value, one_word)
+end
+
+-- Splits a rewrite's target into its path and the query to send: the target's own, then the client's unless the target ends with "?".
+local function split_target(target, captures)
+    local path, query = string.match(target, "^([^?]*)%??(.-)%??$")
+    local own = sub(target, -1) ~= "?" and ngx.var.args or ""
+    query = substitute(query, captures, query_value, one_word)
+    return path, query .. (query ~= "" and own ~= "" and "&" or "") .. own
+end
+
+-- rewrite-target with a path.
+function paths.rewrite(target, captures)
+    local path, query = split_target(target, captures)
+    path = substitute(path, captures, unchanged, unchanged)
+    paths.ask_for(sub(path, 1, 1) == "/" and path or "/" .. path, query)
+end
+
+-- rewrite-target with a URL: where the client is sent.
+function paths.rewritten_url(target, captures)
+    local url, query = split_target(target, captures)
+    url = paths.expand(url, captures)
+    if query == "" or find(url, "?", 1, true) then -- $request_uri has brought the client's query already
+        return url
+    end
+    return url .. "?" .. query
 end
 
 return paths

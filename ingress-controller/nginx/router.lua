@@ -51,6 +51,16 @@ local function hsts_of(global)
         (global["hsts-include-subdomains"] and "; includeSubDomains" or "") .. (global["hsts-preload"] and "; preload" or "")
 end
 
+local function prepare_location(location, server, ingresses, global)
+    location.settings = ingresses[location.of]
+    location.app_root = server["app-root"]
+    location.no_tls_redirect = listed(location.path, global["no-tls-redirect-locations"])
+    location.no_auth = listed(location.path, global["no-auth-locations"])
+    for _, canary in ipairs(location.canaries or {}) do
+        canary.settings = ingresses[canary.of]
+    end
+end
+
 local function build(document)
     local global, ingresses = document.global or {}, document.ingresses or {}
     local by_name = {}
@@ -58,18 +68,18 @@ local function build(document)
         prepare_settings(settings)
         by_name[settings.ingress] = settings
     end
-    for _, server in pairs(document.servers or {}) do
+    for host, server in pairs(document.servers or {}) do
         server.client = server.client and ingresses[server.client]
         if server.client and server.client["auth-tls-verify-client"] == "off" then
             server.client = nil
         end
         for _, location in ipairs(server.locations) do
-            location.settings = ingresses[location.of]
-            location.no_tls_redirect = listed(location.path, global["no-tls-redirect-locations"])
-            location.no_auth = listed(location.path, global["no-auth-locations"])
-            for _, canary in ipairs(location.canaries or {}) do
-                canary.settings = ingresses[canary.of]
-            end
+            prepare_location(location, server, ingresses, global)
+        end
+        local root = server.root
+        if root then
+            prepare_location(root, server, ingresses, global)
+            root.redirects = host ~= "" and (root.redirect or root.settings["temporal-redirect"] or root.settings["permanent-redirect"])
         end
     end
     global.blocked = access.compile_ranges(global["block-cidrs"])
@@ -99,25 +109,23 @@ local function matches_prefix(uri, path, length)
     return #uri == length or byte(uri, length + 1) == SLASH
 end
 
--- Returns the location, and an expression's captures.
+-- Returns the location, and an expression's captures. A path that another Ingress has made an expression still matches as it is written.
 local function match(server, uri)
     for _, location in ipairs(server.locations) do
         local kind, path = location.type, location.path
-        if kind == "exact" then
-            if uri == path then
-                return location
-            end
-        elseif kind == "prefix" then
-            if matches_prefix(uri, path, location.length) then
-                return location
-            end
-        else
-            local captures = ngx.re.match(uri, path, "ijo")
-            if captures then
-                return location, captures
-            end
+        local captures = location.expression and ngx.re.match(uri, location.expression, "ijo")
+        if captures then
+            return location, captures
+        elseif (kind == "exact" and uri == path) or (kind == "prefix" and matches_prefix(uri, path, location.length)) then
+            return location
         end
     end
+end
+
+-- The host's root location, if it redirects this request.
+local function redirecting_root(server, uri)
+    local root = server and server.root
+    return root and (root.redirects or (root.app_root and uri == "/")) and root or nil
 end
 
 -- The host's own rules, those of a wildcard for it, then those for all hosts. HTTPRoutes come after the rules of Ingresses for as
@@ -143,10 +151,12 @@ local function find_location(servers, patterns, host, uri)
     end
     if not location then
         gateway.route(host)
+        location = redirecting_root(server, uri)
     end
     if not location and servers[""] then
         server = server or servers[""]
         location, captures = match(servers[""], uri)
+        location = location or redirecting_root(servers[""], uri)
     end
     return server, location, captures
 end
@@ -162,14 +172,16 @@ local function redirect_to_tls(server, location, settings)
 end
 
 -- Where an annotation sends the client; nil: nowhere.
-local function redirect_of(settings)
-    local var = ngx.var
-    if settings["app-root"] and var.uri == "/" then
-        return var.ingress_proto .. "://" .. var.ingress_client_host .. settings["app-root"], 302
+local function redirect_of(location, captures)
+    local var, settings = ngx.var, location.settings
+    if location.app_root and var.uri == "/" then
+        return var.ingress_proto .. "://" .. var.ingress_client_host .. location.app_root, 302
     elseif settings["temporal-redirect"] then
-        return paths.expand(settings["temporal-redirect"]), settings["temporal-redirect-code"] or 302
+        return paths.url(settings["temporal-redirect"], captures), settings["temporal-redirect-code"] or 302
     elseif settings["permanent-redirect"] then
-        return paths.expand(settings["permanent-redirect"]), settings["permanent-redirect-code"] or 301
+        return paths.url(settings["permanent-redirect"], captures), settings["permanent-redirect-code"] or 301
+    elseif location.redirect then
+        return paths.rewritten_url(location.redirect, captures), 302
     end
 end
 
@@ -235,16 +247,6 @@ end
 
 local schemes = {HTTPS = "https", GRPC = "grpc", GRPCS = "grpcs"}
 
-local function rewrite(location, settings, captures)
-    if not settings["rewrite-target"] then
-        return
-    end
-    if captures then
-        captures = ngx.re.match(paths.of_request(), location.path, "ijo") or captures
-    end
-    paths.rewrite(settings["rewrite-target"], captures)
-end
-
 -- Somebody else gets the request as well (mirror-target).
 local function mirror(settings)
     local var = ngx.var
@@ -261,13 +263,13 @@ local function mirror(settings)
 end
 
 -- What the application's server is told, and how the connection to it is made.
-local function prepare_connection(settings, global)
+local function prepare_connection(settings, global, captures)
     local var = ngx.var
     for name, value in pairs(global["proxy-set-headers"] or {}) do
-        ngx.req.set_header(name, paths.fill(value))
+        ngx.req.set_header(name, paths.fill_from_path(value, captures))
     end
     if settings["x-forwarded-prefix"] then
-        ngx.req.set_header("X-Forwarded-Prefix", settings["x-forwarded-prefix"])
+        ngx.req.set_header("X-Forwarded-Prefix", paths.fill_from_path(settings["x-forwarded-prefix"], captures))
     end
     if settings["connection-proxy-header"] then
         var.ingress_connection = settings["connection-proxy-header"]
@@ -313,14 +315,17 @@ local function serve(document, location, captures, request)
     var.ingress_scheme = settings["backend-protocol"] == "AUTO_HTTP" and var.scheme or schemes[settings["backend-protocol"]] or "http"
     var.ingress_timeouts = settings.timeouts
     if settings["upstream-vhost"] then
-        var.ingress_host = paths.expand(settings["upstream-vhost"])
+        var.ingress_host = paths.expand(settings["upstream-vhost"], captures)
     elseif var.ingress_server ~= "backend" then
         var.ingress_ssl_name = string.gsub(var.ingress_server, ":%d+$", "")
     end
-    prepare_connection(settings, document.global)
-    request.hash = settings["upstream-hash-by"] and paths.expand(settings["upstream-hash-by"])
-    request.path = location.type ~= "regex" and location.path or "/"
-    rewrite(location, settings, captures)
+    prepare_connection(settings, document.global, captures)
+    request.hash = settings["upstream-hash-by"] and paths.expand(settings["upstream-hash-by"], captures)
+    -- The affinity cookie's path: a browser must send it with this request's path again.
+    request.path = location.type ~= "regex" and sub(var.uri, 1, location.length) == location.path and location.path or "/"
+    if location.rewrite then
+        paths.rewrite(location.rewrite, captures)
+    end
     local next = location_for(settings, limit, length)
     if next == "@grpc" and var.ingress_server == "backend" then
         var.ingress_server = "grpc"
@@ -356,6 +361,10 @@ function router.route()
         if other then
             return redirect(var.ingress_proto .. "://" .. other .. var.request_uri, tonumber(document.global["http-redirect-code"]))
         end
+        local root = server and server ~= document.servers[""] and server.root
+        if root and redirect_to_tls(server, root, root.settings) then
+            return redirect("https://" .. var.host .. var.request_uri, tonumber(document.global["http-redirect-code"]))
+        end
         local fallback = document.global["default-backend"]
         if fallback and balancer.has_endpoints(fallback) then
             return require("error_pages").show(404, requests.new(), fallback)
@@ -382,7 +391,11 @@ function router.route()
         ngx.status = ngx.HTTP_NO_CONTENT
         return ngx.exit(ngx.HTTP_NO_CONTENT) -- answer.headers() adds the rest
     end
-    local target, status = redirect_of(settings)
+    if captures and captures[1] ~= nil then -- in what is made of them, %2F must not become a slash
+        local path = paths.of_request()
+        captures = path ~= var.uri and ngx.re.match(path, location.expression, "ijo") or captures
+    end
+    local target, status = redirect_of(location, captures)
     if target then
         return redirect(target, status)
     end
