@@ -41,7 +41,8 @@ struct gateway_outcome {
     cJSON *certificates; /* [{"host": ..., "secret": "namespace/name", "port": in the pod, where it
                             is one Gateway's own}, ...] */
     /* The ports that Gateways want at addresses of their own: {"namespace/name": {"ports": [80,
-     * ...], "address": the one asked for, "labels": ..., "annotations": ...}} */
+     * ...], "class": its GatewayClass, "address": the one asked for, "labels": ...,
+     * "annotations": ...}} */
     cJSON *wanted;
     struct gateway_status *statuses;
     size_t status_count;
