@@ -189,14 +189,14 @@ START_TEST(test_refusals)
 }
 END_TEST
 
-START_TEST(test_depth_is_bounded)
+/* Decodes a CustomResourceDefinition whose schema nests "not" so many times. */
+static cJSON *decode_nested(int levels, struct error **err)
 {
-    /* JSONSchemaProps nests without end: not (17 or so); any self-nesting message will do. */
     cleanup_buf struct buf b = {0};
     struct buf inner = {0};
-    for (int i = 0; i < 3000; i++) {
+    for (int i = 0; i < levels; i++) {
         struct buf outer = {0};
-        message(&outer, 29, &inner); /* "not" */
+        message(&outer, 28, &inner); /* "not" */
         inner = outer;
     }
     struct buf schema = {0}, version = {0}, spec = {0}, object = {0};
@@ -205,18 +205,45 @@ START_TEST(test_depth_is_bounded)
     message(&spec, 7, &version);
     message(&object, 2, &spec);
     envelope(&b, "apiextensions.k8s.io/v1", "CustomResourceDefinition", &object);
-    cJSON_Delete(protobuf_decode(b.data, b.len, NULL));
+    return protobuf_decode(b.data, b.len, err);
+}
+
+START_TEST(test_depth_is_bounded)
+{
+    cleanup_json cJSON *shallow = decode_nested(50, NULL);
+    const cJSON *version = cJSON_GetArrayItem(json_get(json_get(shallow, "spec"), "versions"), 0);
+    const cJSON *root = json_get(json_get(version, "schema"), "openAPIV3Schema");
+    int levels = 0;
+    for (const cJSON *s = json_get(root, "not"); s; s = json_get(s, "not"))
+        levels++;
+    ck_assert_int_eq(levels, 50);
+
+    cleanup_error struct error *err = NULL;
+    ck_assert_ptr_null(decode_nested(3000, &err));
+    ck_assert_int_eq(err->code, 400);
 }
 END_TEST
+
+/* Any input gives either an object with its kind or a 400 error. Returns true for an object. */
+static bool decodes(const char *body, size_t len)
+{
+    cleanup_error struct error *err = NULL;
+    cleanup_json cJSON *object = protobuf_decode(body, len, &err);
+    if (object ? err || !json_get(object, "kind") : !err || err->code != 400)
+        ck_abort_msg("neither an object nor a 400 error: %s", error_message(err));
+    return object != NULL;
+}
 
 START_TEST(test_damage_harms_nothing)
 {
     cleanup_buf struct buf b = {0};
     deployment(&b);
+    ck_assert(decodes(b.data, b.len));
+    ck_assert(!decodes(b.data, b.len / 2));
     for (size_t n = 0; n < b.len; n++) { /* every truncation, in memory of exactly that size */
         char *copy = malloc(n ? n : 1);
         memcpy(copy, b.data, n);
-        cJSON_Delete(protobuf_decode(copy, n, NULL));
+        decodes(copy, n);
         free(copy);
     }
     srand(3);
@@ -224,7 +251,7 @@ START_TEST(test_damage_harms_nothing)
         char *copy = mem_dup(b.data, b.len);
         for (int k = rand() % 4; k >= 0; k--)
             copy[4 + (size_t)rand() % (b.len - 4)] = (char)rand();
-        cJSON_Delete(protobuf_decode(copy, b.len, NULL));
+        decodes(copy, b.len);
         free(copy);
     }
 }

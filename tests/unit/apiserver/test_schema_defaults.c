@@ -161,6 +161,11 @@ START_TEST(odd_documents_are_survived)
             cleanup_json cJSON *o = cJSON_Parse(odd[k]);
             fn(o);
             schema_default(t, o);
+            /* A second pass finds nothing to add. */
+            cleanup_json cJSON *again = cJSON_Duplicate(o, true);
+            fn(again);
+            schema_default(t, again);
+            ck_assert_msg(json_equal(o, again), "%s of %s", t->name, odd[k]);
         }
     }
 }

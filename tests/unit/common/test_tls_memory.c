@@ -1,6 +1,7 @@
 /* What GnuTLS takes for a record is kept and handed on; all else is malloc's. */
 #include <check.h>
 #include <gnutls/gnutls.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <string.h>
 #include "common/mem.h"
@@ -33,10 +34,18 @@ START_TEST(others_are_not)
     tls_memory_init();
     static const size_t sizes[] = {0, 1, 100, 16000, 17409, 100000};
     for (size_t i = 0; i < ARRAY_LEN(sizes); i++) {
+        tls_memory_release();
+        void *kept = gnutls_malloc(RECORD);
+        gnutls_free(kept);
         char *p = gnutls_malloc(sizes[i]);
-        memset(p, 1, sizes[i]);
+        ck_assert_ptr_ne(p, kept); /* a kept record is only used for a record */
+        ck_assert_uint_ge(malloc_usable_size(p), sizes[i]);
+        ck_assert_ptr_eq(gnutls_malloc(RECORD), kept);
         gnutls_free(p);
-        char *record = gnutls_malloc(RECORD); /* none of those, unless it is as large */
+        char *record = gnutls_malloc(RECORD); /* not p, unless that has a record's size */
+        ck_assert_uint_ge(malloc_usable_size(record), RECORD);
+        ck_assert_uint_lt(malloc_usable_size(record), 2 * RECORD);
+        gnutls_free(kept);
         memset(record, 2, RECORD);
         gnutls_free(record);
     }
