@@ -1,6 +1,11 @@
 # Sourced by every test script. A script's last line is "N passed, N failed".
 #   check "what must be true" COMMAND...        passes when COMMAND succeeds; shows its output otherwise
 #   check_output "what" 'REGEX' COMMAND...      passes when COMMAND's output (both streams) matches REGEX
+#   check_fails "what" 'REGEX' COMMAND...       passes when COMMAND fails and its output (both streams) matches REGEX
+#   check_empty "what" COMMAND...               passes when COMMAND succeeds and prints nothing on standard output
+#   check_lacks "what" 'REGEX' COMMAND...       passes when COMMAND succeeds and no line of its standard output matches REGEX
+#   fails_with, prints_nothing, lacks           the last three as conditions, without "what": for `eventually`
+#   not_found COMMAND...                        a condition: kubectl fails because the object does not exist
 #   eventually SECONDS COMMAND...               repeats COMMAND until it succeeds; false after SECONDS * PATIENCE
 #   up_to SECONDS 'REGEX' COMMAND...            prints the output of a program that goes on by itself up to the line that matches, and ends it
 #   finish                                      prints the sums; the script's exit status
@@ -39,19 +44,49 @@ $LAST_OUTPUT"
     fi
 }
 
-check_fails() {
-    local what=$1
-    shift
-    if LAST_OUTPUT=$("$@" 2>&1 </dev/null); then
-        fail "$what" "\$ $*   (succeeded, must not)
-$LAST_OUTPUT"
-        return 1
-    fi
-    pass "$what"
-}
-
 # has_line REGEX TEXT: as grep, which need not be started for most of the thousands of short answers.
 has_line() { [[ $2 != *$'\n'* && $2 =~ $1 ]] || grep -qE -- "$1" <<<"$2"; }
+
+# The conditions below say why when they are false.
+fails_with() {
+    local output status=0
+    output=$("${@:2}" 2>&1) || status=$?
+    printf '%s\n' "$output"
+    if [ $# -lt 2 ] || [ -z "$1" ]; then
+        echo "(needs the expected message and a command)"
+    elif [ $status -eq 0 ]; then
+        echo "(succeeded, but must fail with: $1)"
+    elif ! has_line "$1" "$output"; then
+        echo "(failed with status $status, but not with: $1)"
+    else
+        return 0
+    fi
+    return 1
+}
+
+not_found() { fails_with '^Error from server \(NotFound\): .*" not found' "$@"; }
+
+# lacks REGEX COMMAND...: in a pipeline inside COMMAND, every part must succeed.
+lacks() {
+    local output status=0
+    output=$(set -o pipefail && "${@:2}") || status=$?
+    if [ $# -lt 2 ] || [ $status -ne 0 ]; then
+        printf '%s\n(failed with status %d, but must succeed)\n' "$output" $status
+        return 1
+    fi
+    [ -n "$output" ] || return 0
+    grep -aE -- "$1" <<<"$output"
+    status=$? # 2 for an invalid expression
+    [ $status -ne 1 ] || return 0
+    echo "(must print nothing that matches: $1)"
+    return 1
+}
+
+prints_nothing() { lacks '^' "$@"; }
+
+check_fails() { check "$1" fails_with "${@:2}"; }
+check_empty() { check "$1" prints_nothing "${@:2}"; }
+check_lacks() { check "$1" lacks "${@:2}"; }
 
 check_output() {
     local what=$1 regex=$2

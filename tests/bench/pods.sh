@@ -16,7 +16,7 @@ measure() { # replicas
         runs+=($(($(now_ms) - t)))
         kn delete deployment d --wait=true >/dev/null
         kn delete pods --all --grace-period=1 --wait=true >/dev/null 2>&1
-        eventually 60 bash -c "[ -z \"\$('$KUBECTL' -n $NS get pods -o name)\" ]"
+        eventually 60 prints_nothing k -n "$NS" get pods -o name
     done
     median "${runs[@]}"
 }

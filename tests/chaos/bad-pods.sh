@@ -117,7 +117,7 @@ check "all of them can be deleted" kn delete pods -l bad=yes --grace-period=0 --
 no_groups() { # only the good pod's is left on the host, of this namespace
     local uid
     for uid in $uids; do
-        ! on $HOST sh -c "find /sys/fs/cgroup -type d -name pod$uid | grep -F skiff/$HOST/" | grep -q . || return 1
+        lacks "skiff/$HOST/" on $HOST find /sys/fs/cgroup -ignore_readdir_race -type d -name "pod$uid" || return 1
     done
 }
 check "none of their control groups is left" eventually 20 no_groups

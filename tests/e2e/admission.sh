@@ -35,7 +35,7 @@ seen() { claim "$1" && [ "$(class "$1")" = e2e-new ] || { kn delete pvc "$1" --w
 check "the newest default class is taken" eventually 10 seen default
 check_output "by kubectl's columns" 'Pending.* e2e-new ' kn get pvc default
 claim none 'storageClassName: ""' >/dev/null
-check_equal "none is a choice, too" "" "$(class none)"
+check_empty "none is a choice, too" class none
 claim named 'storageClassName: e2e-old' >/dev/null
 check_equal "and so is a name" e2e-old "$(class named)"
 check_equal "claims are protected" '["kubernetes.io/pvc-protection"]' "$(kn get pvc default -o jsonpath='{.metadata.finalizers}')"

@@ -61,7 +61,7 @@ check_output "deny" 'denied' k certificate deny e2e-denied
 check_output "it stays so" 'Denied' k get csr e2e-denied
 check_output "both is not possible" 'Approved and Denied conditions are mutually exclusive' k patch csr e2e-denied --subresource=approval --type=json -p '[{"op":"add","path":"/status/conditions/-","value":{"type":"Approved","status":"True","reason":"r"}}]'
 check_output "what was decided stays" 'may not remove a condition of type "Denied"' k patch csr e2e-denied --subresource=approval --type=merge -p '{"status":{"conditions":null}}'
-check_fails "and nothing is signed" issued e2e-denied
+check_empty "and nothing is signed" k get csr e2e-denied -o jsonpath='{.status.certificate}'
 check_output "spec never changes" 'unchanged|no change|patched' k patch csr e2e-denied --type=merge -p '{"spec":{"signerName":"a.b/c"}}'
 check_equal "as said" $CLIENT "$(k get csr e2e-denied -o jsonpath='{.spec.signerName}')"
 
@@ -78,7 +78,7 @@ node e2e-node-2 /O=system:nodes/CN=system:node:e2e-node-2 $KUBELET '[client auth
 k create clusterrolebinding e2e-selfnodeclient --clusterrole=system:certificates.k8s.io:certificatesigningrequests:selfnodeclient --user=system:node:e2e-node-2 >/dev/null
 check "a kubelet gets its client certificate by itself, once it may" eventually 30 issued e2e-node-2
 check_output "approved after asking" 'self kubelet client certificate after SubjectAccessReview' condition e2e-node-2 Approved message
-check_fails "one that might not, did not" has_condition e2e-node Approved
+check_empty "one that might not, did not" condition e2e-node Approved
 node e2e-serving /O=system:nodes/CN=system:node:e2e-node $SERVING '[server auth, digital signature]' '' DNS:e2e-node,IP:10.9.9.9 >/dev/null
 k certificate approve e2e-serving >/dev/null
 check "a kubelet's serving certificate, once approved" eventually 10 issued e2e-serving
@@ -95,7 +95,7 @@ check_output "other signers sign themselves" 'patched' k patch csr e2e-other --s
 check_output "once" 'updates may not modify existing certificate content' k patch csr e2e-other --subresource=status --type=merge -p "{\"status\":{\"certificate\":\"$(base64 -w0 <"$WORK/e2e-serving.crt")\"}}"
 k create clusterrole e2e-csr --verb=get,update,patch --resource=csr,csr/status,csr/approval >/dev/null
 k create clusterrolebinding e2e-csr --clusterrole=e2e-csr --user=eve >/dev/null
-refused() { ! k "$@"; }
+refused() { fails_with Forbidden k "$@"; }
 comes_to "to approve takes a right for the signer" "user not permitted to approve requests with signerName \"$KUBELET\"" refused certificate approve e2e-node --as=eve
 comes_to "and so does to sign" 'user not permitted to sign requests with signerName' refused patch csr e2e-denied --as=eve --subresource=status --type=merge --patch-file="$WORK/status.json"
 finish

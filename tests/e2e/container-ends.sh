@@ -50,7 +50,7 @@ check_equal "those beside them were never disturbed" 0 \
 running() { pods_path app=ends '{range .items[*]}{.status.containerStatuses[?(@.name=="steady")].state}{"\n"}{end}' | grep -c running; }
 comes_to "and run" "^$PODS\$" running
 check_output "they can be asked" '^alive$' kn exec end-3 -c steady -- echo alive
-check_equal "no sandbox was made anew" 0 "$(kn get events --field-selector reason=SandboxChanged -o name | wc -l)"
+check_empty "no sandbox was made anew" kn get events --field-selector reason=SandboxChanged -o name
 kn delete pod -l app=ends --wait=false >/dev/null
 
 # --- the last words
@@ -96,7 +96,7 @@ comes_to "and fails" '^Failed long=0,terminated$' runs never
 check "the third loses its sandbox" kill_processes half '^/pause'
 comes_to "and only its unfinished container runs again" '^Running done=0,terminated long=1,running$' runs half
 address=$(field unseen '{.status.podIP}')
-check_fails "a running pod holds its address" address_is_free "$address"
+check "a running pod holds its address" on $HOST test -e "/var/lib/cni/networks/skiff/$address"
 on $HOST pkill -STOP -x kubelet
 check "all its processes die while the kubelet does not look" kill_processes unseen '^(/pause|sleep)'
 sleep 1 # for containerd to notice: the kubelet must not find the sandbox ready
@@ -121,7 +121,7 @@ comes_to "a container has ended" '^Running done=0,terminated long=0,running$' ru
 id=$(field forgotten '{.status.containerStatuses[0].containerID}')
 check "and has a task again" on $HOST ctr -n k8s.io tasks start --detach --null-io "${id#*://}"
 check "its pod can be deleted" kn delete pod forgotten --timeout=30s
-check_fails "and nothing of it stays" on $HOST ctr -n k8s.io containers info "${id#*://}"
+check_fails "and nothing of it stays" 'container .*not found' on $HOST ctr -n k8s.io containers info "${id#*://}"
 # The same with one that runs on, though its start has failed.
 pod_of ghost Never "volumes: [{name: late, emptyDir: {}}], containers: [{name: ghost, image: $BUSYBOX, command: [/late/sleep, '54321'],
     volumeMounts: [{name: late, mountPath: /late}]}, {name: long, image: $BUSYBOX, command: [sleep, '100000'], volumeMounts: [{name: late, mountPath: /late}]}]"

@@ -139,7 +139,7 @@ kn patch pvc e2e-csi-grow --subresource=status --type=merge -p '{"status":{"cond
 grown() { kn annotate pod grow --overwrite "look=$SECONDS" >/dev/null && capacity; }
 check_output "the claim has it when the driver has made the file system larger" '^2Gi$' eventually_output 75 2Gi grown
 check_output "the driver was told how large" '^2147483648$' on worker-1 sh -c "jq -r 'select(.method==\"NodeExpandVolume\") | .capacityRange.requiredBytes' $LOG | tail -n 1"
-check_output "nothing is pending" '^$' kn get pvc e2e-csi-grow -o jsonpath='{.status.conditions[*].type}'
+check_empty "nothing is pending" kn get pvc e2e-csi-grow -o jsonpath='{.status.conditions[*].type}'
 check_output "and the pod has its event" FileSystemResizeSuccessful event pod grow FileSystemResizeSuccessful
 kn delete pod grow --wait=false >/dev/null
 
@@ -265,9 +265,9 @@ on worker-1 rm -f "$REGISTRY"
 start_driver
 detached() { [ "$(attachment .spec.nodeName)" = worker-2 ]; }
 check "unmounted, it is detached, and the other node's turn" eventually 40 detached
-comes_to "the node tells no more of it" '^$' k get node worker-1 -o jsonpath='{.status.volumesInUse[*]}{.status.volumesAttached[*].name}'
+check "the node tells no more of it" eventually 20 prints_nothing k get node worker-1 -o jsonpath='{.status.volumesInUse[*]}{.status.volumesAttached[*].name}'
 kn delete pod elsewhere --force >/dev/null 2>&1
-no_attachment() { [ -z "$(attachment .metadata.name)" ]; }
+no_attachment() { prints_nothing attachment .metadata.name; }
 check "without pods there is no attachment" eventually 20 no_attachment
 k patch csidriver $DRIVER --type=merge -p '{"spec":{"attachRequired":false}}' >/dev/null 2>&1 || k delete csidriver $DRIVER >/dev/null
 k get csidriver $DRIVER >/dev/null 2>&1 || k apply -f - >/dev/null <<YAML
@@ -283,5 +283,5 @@ check_output "the driver's errors are events" 'FailedMount.*this volume is broke
 kn delete pod broken --wait=false >/dev/null
 check "such a pod can be deleted" kn wait pod/broken --for=delete --timeout=20s
 stop_driver
-comes_to "the driver leaves the CSINode" '^$' csinode '{.spec.drivers[*].name}'
+check "the driver leaves the CSINode" eventually 20 prints_nothing csinode '{.spec.drivers[*].name}'
 finish

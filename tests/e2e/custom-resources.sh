@@ -88,7 +88,7 @@ kn apply -f - >/dev/null <<END
 {apiVersion: v1, kind: ConfigMap, metadata: {name: owned, ownerReferences: [{apiVersion: garden.example.com/v1, kind: Plant, name: owner, uid: $uid, blockOwnerDeletion: true}]}}
 END
 check_output "foreground: owner after owned" 'deleted' kn delete plant owner --cascade=foreground --timeout=15s
-check_equal "both are gone" '' "$(kn get cm/owned plant/owner --ignore-not-found -o name)"
+check_empty "both are gone" kn get cm/owned plant/owner --ignore-not-found -o name
 
 # Who may.
 kn create sa gardener >/dev/null
@@ -106,11 +106,11 @@ k patch crd plants.garden.example.com --type=json -p "$(jq -nc --argjson v "$(k 
 check_output "another one is added" '^garden.example.com/v2 1$' eventually_output 10 v2 kn get plants.v2.garden.example.com mine -o jsonpath='{.apiVersion} {.spec.height}'
 check_output "and explained" 'VERSION: +v2' eventually_output 10 v2 k explain plants --api-version=garden.example.com/v2
 k patch crd plants.garden.example.com --type=json -p '[{"op":"replace","path":"/spec/versions/1/served","value":false}]' >/dev/null
-check "one no longer served is gone" eventually 10 bash -c "! '$KUBECTL' get --raw /apis/garden.example.com/v2"
+check "one no longer served is gone" eventually 10 fails_with NotFound k get --raw /apis/garden.example.com/v2
 undescribed() { k get --raw /openapi/v2 >"$work/openapi" && ! grep -c 'com.example.garden.v2.Plant' "$work/openapi"; }
 comes_to "from OpenAPI too" '^0$' undescribed
 k create ns "$NS-2" >/dev/null
 plant last '{height: 1}' | k -n "$NS-2" apply -f - >/dev/null
 check "a namespace goes with its custom objects" k delete ns "$NS-2" --timeout=20s
-check_equal "none is left of them" '' "$(k get plants.v1.garden.example.com -A -o name | grep last)"
+check_lacks "none is left of them" last k get plants.v1.garden.example.com -A -o name
 finish

@@ -29,7 +29,7 @@ answer=$(curl -s -H 'Content-Type: application/json' --data @build/cluster/evict
 check_equal "an eviction is refused with 429" "429 TooManyRequests" "$(jq -r '"\(.code) \(.reason)"' <<<"$answer")"
 check_equal "in Kubernetes' words" "Cannot evict pod as it would violate the pod's disruption budget." "$(jq -r .message <<<"$answer")"
 check_equal "with the budget as the cause" "DisruptionBudget: The disruption budget whole needs 3 healthy pods and has 3 currently" "$(jq -r '.details.causes[0]|"\(.reason): \(.message)"' <<<"$answer")"
-check_fails "drain does not get by" k drain worker-2 --ignore-daemonsets --force --delete-emptydir-data --pod-selector=app=web --timeout=2s
+check_fails "drain does not get by" "would violate the pod's disruption budget" k drain worker-2 --ignore-daemonsets --force --delete-emptydir-data --pod-selector=app=web --timeout=2s
 
 kn create pdb second --selector=app=web --max-unavailable=1 >/dev/null
 check_output "two budgets are one too many" 'more than one PodDisruptionBudget' evict "$pod"
@@ -50,7 +50,7 @@ check_output "a pod that has not begun may go" '"status":"Success"' evict "$wait
 k uncordon worker-1 worker-2 >/dev/null
 check "all are back" eventually 60 pdb_is part currentHealthy 3
 check "drain waits for the budget and gets done" k drain worker-2 --ignore-daemonsets --force --delete-emptydir-data --pod-selector=app=web --timeout=60s
-check_equal "the node is empty" "" "$(kn get pods -l app=web --field-selector spec.nodeName=worker-2 -o name)"
+check_empty "the node is empty" kn get pods -l app=web --field-selector spec.nodeName=worker-2 -o name
 k uncordon worker-2 >/dev/null
 check "never fewer than two" eventually 60 pdb_is part currentHealthy 3
 kn scale deployment web --replicas=4 >/dev/null

@@ -158,7 +158,7 @@ check_equal "over TCP too" "$ip" "$(other +tcp "web.$NS.$ZONE")"
 check_output "what does not exist there does not exist here" NXDOMAIN on worker-1 dig "@$forwarder" "none.$NS.$ZONE"
 check_equal "a CNAME of its own leads to the other's address" "web.$NS.$ZONE. $ip" "$(other "alias.$NS.svc.other.test" | tr '\n' ' ' | sed 's/ $//')"
 check_equal "verified pods: one that exists" "$pet0" "$(other "$(dashes "$pet0").$NS.pod.other.test")"
-check_equal "and none that does not" "" "$(other "10-244-0-250.$NS.pod.other.test")"
+check_empty "and none that does not" other "10-244-0-250.$NS.pod.other.test"
 check_output "it remembers" '^coredns_cache_hits_total [1-9]' on worker-1 curl -s "http://$forwarder:9153/metrics"
 kn delete service web >/dev/null
 gone() { header "web.$NS.$ZONE" | grep -q NXDOMAIN; }
@@ -183,7 +183,7 @@ ask_until "$asking" >"$asking.lost" &
 pod=$(k -n kube-system get pods -l k8s-app=kube-dns -o jsonpath='{.items[0].metadata.name}')
 check "a server's pod is deleted" k -n kube-system delete pod "$pod" --wait=true
 check "another one takes its place" eventually 30 both_ready
-check_equal "no question was lost" "" "$(cat "$asking.lost")"
+check_empty "no question was lost" cat "$asking.lost"
 : >"$asking.lost"
 check "a server is killed" on worker-2 pkill -9 -x dns
 restarted() { [ "$(k -n kube-system get pods -l k8s-app=kube-dns -o jsonpath='{.items[*].status.containerStatuses[0].restartCount}' | tr -d ' ')" != 00 ]; }

@@ -28,7 +28,7 @@ done
 pod=$(pods_path app=web '{.items[0].metadata.name}')
 check_output "pods reach the Service" 'web-' on worker-1 sh -c "curl -sf --max-time $((3 * PATIENCE)) http://$ip/cgi-bin/who"
 
-check_output "logs" 'GET|response|connection|^$' kn logs "$pod"
+comes_to "logs" 'url:|response:' kn logs "$pod"
 kn run talker --image="$BUSYBOX" --restart=Never --command -- sh -c 'until [ -e /tmp/go ]; do sleep 0.2; done; for i in 1 2 3; do echo line-$i; sleep 1; done; echo done' >/dev/null
 check "a pod runs" kn wait pod/talker --for=condition=Ready --timeout=30s
 kn exec talker -- touch /tmp/go
@@ -63,7 +63,7 @@ kn delete pod big --wait=true >/dev/null
 owner=$(kn get rs -l app=web -o jsonpath='{.items[0].metadata.ownerReferences[0].kind}')
 check_equal "the ReplicaSet is owned by the Deployment" Deployment "$owner"
 check "delete --cascade=foreground" kn delete deployment web --cascade=foreground --timeout=60s
-check "ReplicaSets and Pods are gone" eventually 30 bash -c "[ -z \"\$('$KUBECTL' -n $NS get rs,pods -l app=web -o name)\" ]"
+check "ReplicaSets and Pods are gone" eventually 30 prints_nothing kn get rs,pods -l app=web -o name
 check "delete the namespace" k delete ns "$NS" --timeout=60s
-check_output "it is gone" 'not found' k get ns "$NS"
+check "it is gone" not_found k get ns "$NS"
 finish

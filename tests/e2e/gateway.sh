@@ -116,7 +116,7 @@ route order '[order.test]' "
 check "the backends are ready" kn wait deployment/{a,b,c} --for=condition=Available --timeout=90s
 
 check_output "a class is accepted" '^True Accepted ' eventually_output 20 True condition gatewayclass skiff Accepted
-check_equal "another controller's is left alone" "" "$(kn get gatewayclass foreign -o jsonpath='{.status}')"
+check_empty "another controller's is left alone" kn get gatewayclass foreign -o jsonpath='{.status}'
 check_output "a request goes by its route" '^a GET / ' eventually_output 20 '^a ' get order.test /
 address() { k -n "${2:-$NS}" get gateway "$1" -o jsonpath='{.status.addresses[0].value}'; }
 check_output "a Gateway has an address" '^10[.]' eventually_output 10 . address gate
@@ -126,7 +126,7 @@ POD_PORT=$(k -n ingress-nginx get service -o json | jq --arg ip "$IP" '.items[].
 check_output "where it is served, too" '^a GET / ' by_each '^a ' get order.test /
 check_output "a Gateway is accepted, with listeners that are not valid" '^True ListenersNotValid' eventually_output 20 True condition gateway gate Accepted
 comes_to "and programmed" '^True Programmed' condition gateway gate Programmed
-check_equal "another class' Gateway is left alone" "" "$(kn get gateway not-ours -o jsonpath='{.status}')"
+check_empty "another class' Gateway is left alone" kn get gateway not-ours -o jsonpath='{.status}'
 check_output "a listener that is programmed" '^True Programmed' listener gate http Programmed
 check_output "a protocol that is not supported" '^False UnsupportedProtocol' listener gate tcp Accepted
 check_output "any port" '^a GET / .*"x-forwarded-port":"8888"' on worker-1 curl -s --max-time $((5 * PATIENCE)) --resolve "order.test:8888:$IP" http://order.test:8888/
@@ -174,7 +174,7 @@ route filters '[filters.test]' "
   - {matches: [{$(path PathPrefix /mirror)}], $(to a), filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: x-mirrored, value: 'yes'}]}}, {type: RequestMirror, requestMirror: {backendRef: {name: c, port: 80}}}]}
   - {matches: [{$(path PathPrefix /extension)}], $(to a), filters: [{type: ExtensionRef, extensionRef: {group: x.y, kind: Z, name: z}}]}"
 check_output "request headers are set, added and removed" '"x-set":"gate".*"x-add":"one, more"' by_each '^a' get filters.test /request -H 'X-Set: mine' -H 'X-Add: one' -H 'X-Away: gone'
-check_equal "what was removed did not arrive" 0 "$(get filters.test /request -H 'X-Away: gone' | grep -c x-away)"
+check_lacks "what was removed did not arrive" x-away get filters.test /request -f -H 'X-Away: gone'
 headers=$(get filters.test /response -o /dev/null -D -)
 check_equal "response headers are set, added and removed" "X-Add: more X-Set: gate" "$(tr -d '\r' <<<"$headers" | grep -iE '^X-(set|add|server)' | sort | tr '\n' ' ' | sed 's/ $//')"
 check_output "a prefix is replaced, and the host" '^a GET /new/x%20y\?q=1 .*"host":"other.test".*"x-forwarded-host":"filters.test"' get filters.test '/rewrite/prefix/x%20y?q=1'
@@ -192,7 +192,7 @@ question=(-X OPTIONS -H 'Origin: https://www.app.test' -H 'Access-Control-Reques
 check_equal "CORS: a question before a request" "access-control-allow-credentials: true access-control-allow-headers: x-one access-control-allow-methods: GET, PUT access-control-allow-origin: https://www.app.test access-control-max-age: 60" \
     "$(by_each Allow-Origin get cors.test / "${question[@]}" | tr -d '\r' | grep -i ^access | sed 's/^[^:]*/\L&/' | sort | paste -sd' ')"
 check_output "and the request" '^Access-Control-Allow-Origin: https://www.app.test' get cors.test / -H 'Origin: https://www.app.test' -D -
-check_equal "not of others" 0 "$(get cors.test / -H 'Origin: https://evil.test' -D - | grep -ci access-control)"
+check_lacks "not of others" '[Aa]ccess-[Cc]ontrol' get cors.test / -f -H 'Origin: https://evil.test' -D -
 route parts '[parts.test]' "
   - {matches: [{$(path PathPrefix /header)}], backendRefs: [{name: a, port: 80, filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: to, value: a}]}}]}, {name: b, port: 80, filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: to, value: b}]}}]}]}
   - {matches: [{$(path PathPrefix /go)}], backendRefs: [{name: a, port: 80, filters: [{type: RequestRedirect, requestRedirect: {hostname: away.test}}]}]}

@@ -107,7 +107,7 @@ check_equal "to one replica" 1 "$(kn get deploy shop -o jsonpath='{.spec.replica
 check "and the old greeting" eventually 20 index_is hello
 check_output "history tells all three" '^3\s.*deployed.*Rollback to 1' h history shop
 check_output "uninstall removes it" 'release "shop" uninstalled' h uninstall shop --wait --timeout=60s
-check_output "nothing is left of it" '^$' kn get deploy,svc,cm shop --ignore-not-found -o name
+check_empty "nothing is left of it" kn get deploy,svc,cm shop --ignore-not-found -o name
 for mode in true false; do
     check_output "install with --server-side=$mode" 'STATUS: deployed' h install "side-$mode" "$chart" --server-side=$mode --wait --timeout=60s
     check_output "upgrade with --server-side=$mode" 'STATUS: deployed' h upgrade "side-$mode" "$chart" --server-side=$mode --set greeting=other
@@ -166,8 +166,8 @@ for mode in true false; do
     check_output "and rolled back" 'Rollback was a success' h rollback "zoo-$mode" 1 --wait
     check_equal "to what was" 4 "$(kn get animal "zoo-$mode" -o jsonpath='{.spec.legs}')"
     check_output "uninstalled" 'uninstalled' h uninstall "zoo-$mode" --wait --timeout=60s
-    check_equal "its objects are gone" '' "$(kn get animals -o name)"
-    check "and the definition among its templates" eventually 10 bash -c "! '$KUBECTL' get crd keepers.zoo.example.com"
+    check_empty "its objects are gone" kn get animals -o name
+    check "and the definition among its templates" eventually 10 not_found k get crd keepers.zoo.example.com
     check_equal "the one in crds/ stays" customresourcedefinition.apiextensions.k8s.io/animals.zoo.example.com "$(k get crd animals.zoo.example.com -o name)"
 done
 check "until it is deleted" k delete crd animals.zoo.example.com --timeout=20s

@@ -23,7 +23,7 @@ check_output "each copy of the demo answers through port-forward, ingress and Se
 check_equal "the containers are the hosts" "cp-1 cp-2 cp-3 worker-1 worker-2" "$(docker_ ps --format '{{.Names}}' | sed 's/^skiff-//' | sort | xargs)"
 check_output "nodes are Ready at their containers' addresses" '^worker-1=10.89.0.21=True worker-2=10.89.0.22=True' k get nodes \
     -o 'jsonpath={range .items[*]}{.metadata.name}={.status.addresses[0].address}={.status.conditions[?(@.type=="Ready")].status} {end}'
-check_fails "no host has a way out" on worker-1 ip route get 192.0.2.1
+check_fails "no host has a way out" 'Network is unreachable' on worker-1 ip route get 192.0.2.1
 
 # Pods across such hosts: each answers with its name and who asks, or with a megabyte.
 test_namespace hosts-docker
@@ -72,19 +72,20 @@ check_equal "a megabyte passes between nodes" 1048576 "$(in_one curl -s --max-ti
 # A host that dies comes back with its disk.
 uid=$(pod_uids -l app=web)
 check "the plug of worker-1 is pulled" deploy/host-stop --power-off worker-1
-check_fails "it is off" on worker-1 true
+check_fails "it is off" 'host worker-1 is not running' on worker-1 true
 check "it is switched on again" deploy/host-start worker-1
 check "its pod runs again" eventually 60 all worker-2 "$ip"
 check_equal "and is the same" "$uid" "$(pod_uids -l app=web)"
 
 trap - EXIT
 check "down" deploy/down
-check_equal "no process is left" "" "$(pgrep -af 'host-init|runsv|dockerd|containerd|haproxy|kubectl|kube')"
-check_equal "no mount" "" "$(grep -E ' [^ ]*/build/cluster/' /proc/mounts)"
+check_lacks "no process is left" 'host-init|runsv|dockerd|containerd|haproxy|kubectl|kube' ps -ww -eo pid=,args=
+check_lacks "no mount" ' [^ ]*/build/cluster/' cat /proc/mounts
 check_equal "no network but loopback" lo "$(ip -o link | awk -F': ' '{print $2}')"
-check_equal "no network namespace" "" "$(ls /run/netns)"
-check_equal "no route" "" "$(ip route; ip -6 route show table main | grep -vE '^(::1|fe80)')"
-check_equal "no nftables" "" "$(nft list tables)"
-check_equal "no cgroup" "" "$(find /sys/fs/cgroup -name skiff)"
-check_equal "nothing in build/cluster" "" "$(ls -A build/cluster)"
+check_empty "no network namespace" ls /run/netns
+routes() { ip route && ip -6 route show table main | sed -E '/^(::1|fe80)/d'; }
+check_empty "no route" routes
+check_empty "no nftables" nft list tables
+check_empty "no cgroup" find /sys/fs/cgroup -name skiff
+check_empty "nothing in build/cluster" ls -A build/cluster
 finish

@@ -91,7 +91,7 @@ check_output "with what is in it" '^here$' in_pod late 'cat /v/file'
 # --- garbage collection
 uid=$(uid_of late)
 check "a kubelet that finds the disk full" kubelet_flags $HOST --image-gc-period=1s --minimum-image-ttl-duration=1s --image-gc-high-threshold=1 --image-gc-low-threshold=0
-gone() { ! ctr images ls -q | grep -q "$1"; }
+gone() { lacks "$1" ctr images ls -q; }
 kn delete pod shows >/dev/null
 check "removes the images of volumes that were" eventually 15 gone e2e-one
 check_output "not those of volumes that are" 'e2e-late' ctr images ls -q

@@ -16,7 +16,7 @@ status() { kn get job "$1" -o jsonpath="{.status.$2}"; }
 status_is() { [ "$(status "$1" "$2")" = "$3" ]; }
 reasons() { status "$1" 'conditions[?(@.status=="True")].reason'; }
 held_pods() { kn get pods -o json | jq '[.items[]|select(.metadata.finalizers)]|length'; }
-no_pods() { [ -z "$(kn get pods "$@" -o name)" ]; }
+no_pods() { prints_nothing kn get pods "$@" -o name; }
 
 {
     job squares 'completions: 5, parallelism: 3, completionMode: Indexed' 'echo $(hostname) $((JOB_COMPLETION_INDEX * JOB_COMPLETION_INDEX))'
@@ -46,12 +46,12 @@ check_equal "the others are ended" "SuccessPolicy SuccessPolicy 1" "$(reasons fi
 check "a suspended job has no pods" no_pods -l job-name=patient
 kn patch job patient -p '{"spec":{"suspend":false}}' >/dev/null
 check "until it goes on" kn wait --for=condition=complete job/patient --timeout=60s
-check "a job whose time is up goes" eventually 30 sh -c "! '$KUBECTL' -n $NS get job brief"
+check "a job whose time is up goes" eventually 30 not_found kn get job brief
 check "that by hand completes" kn wait --for=condition=complete job/now --timeout=60s
 check_output "a schedule makes jobs" '^often-[0-9]+' eventually_output 20 '^often-[0-9]+' kn get jobs --no-headers
 check_output "and tells of it" 'SuccessfulCreate .*Created job often-' eventually_output 10 'Created job often-' kn describe cronjob often
 kn delete cronjob often >/dev/null
-check "what it made goes with it" eventually 30 sh -c "! '$KUBECTL' -n $NS get jobs --no-headers | grep often"
+check "what it made goes with it" eventually 30 lacks often kn get jobs -o name
 comes_to "nothing holds pods that have ended" '^0$' held_pods
 
 # The examples, with their data.

@@ -60,7 +60,7 @@ for version in "${KUBECTL_VERSIONS[@]}"; do
     comes_to "logs --all-containers --prefix" '^\[pod/app/reader\] reads' kn logs app --all-containers --prefix
     check_output "logs by selector, too many at once" 'attempting to follow [0-9]+ log streams, but maximum allowed concurrency is 1' kn logs -l app=app --all-containers -f --max-log-requests=1
     check_equal "logs since a time" "one two three" "$(lines app -c main --since-time=2020-01-01T00:00:00Z)"
-    nothing_since() { [ -z "$(lines app -c main --since=1s)" ]; }
+    nothing_since() { prints_nothing kn logs app -c main --since=1s; }
     check "logs --since" eventually 5 nothing_since
     check_output "logs of a container that is none" 'container nope is not valid for pod app' kn logs app -c nope
     follow followed logs -f app -c reader --tail=0 --pod-running-timeout=5s
@@ -83,7 +83,7 @@ for version in "${KUBECTL_VERSIONS[@]}"; do
     with_line follow attached attach app -i -c reader
     check "attach -i" eventually 10 typed_and_seen
     check_output "run -it --rm" '^here: typed on /dev/pts/0' in_terminal run "once-$id" -it --rm --restart=Never --image="$BUSYBOX" --command -- sh -c "'$(answering 'here: $x on $(tty)')'"
-    check_fails "and the pod is gone" kn get pod "once-$id"
+    check "and the pod is gone" not_found kn get pod "once-$id"
     kn delete pod "copy-$id" --wait=false >/dev/null
 done
 finish

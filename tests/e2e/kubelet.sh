@@ -118,7 +118,7 @@ eventually 20 grep -qx up "${TMPDIR:-/tmp}/skiff-graceful" # the trap is set, an
 kn delete pod graceful --grace-period=10 >/dev/null || kill $follower # else it follows for ever
 wait $follower
 check_output "SIGTERM reached the process before the end" 'bye' cat "${TMPDIR:-/tmp}/skiff-graceful"
-check_output "the pod is gone" 'not found' kn get pod graceful
+check "the pod is gone" not_found kn get pod graceful
 
 before=$(kn get pods -l tier=test -o jsonpath='{range .items[?(@.status.phase=="Running")]}{.metadata.name}={.status.containerStatuses[0].containerID} {end}' | tr ' ' '\n' | grep -vE '^(crash|live)=')
 for host in "${WORKERS[@]}"; do
@@ -135,9 +135,10 @@ check_equal "no container was restarted" "$before" "$after"
 check_equal "the adopted pod still has its process" "$pid" "$(container_pid "$node" "$container")"
 check "deleting everything" kn delete pods --all --timeout=60s
 no_cgroup_of_gone_pods() { # host
-    local groups
-    groups=$(on "$1" find /sys/fs/cgroup -type d -path "*/$1/*kubepods*" -name 'pod*' 2>/dev/null)
-    ! grep -vE "$(k get pods -A -o jsonpath='{range .items[*]}{.metadata.uid}|{end}^$')" <<<"$groups"
+    local groups uids
+    groups=$(on "$1" find /sys/fs/cgroup -ignore_readdir_race -type d -path "*/$1/*kubepods*" -name 'pod*') &&
+        uids=$(k get pods -A -o jsonpath='{range .items[*]}{.metadata.uid}|{end}') &&
+        ! grep -vE "$uids^\$" <<<"$groups"
 }
 for host in "${WORKERS[@]}"; do
     check "no pod cgroup is left on $host" eventually 40 no_cgroup_of_gone_pods "$host"

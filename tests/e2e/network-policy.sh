@@ -9,7 +9,7 @@ trap 'k delete ns "$NS" "$OTHER" --wait=false >/dev/null 2>&1' EXIT
 check "the other namespace" eventually 10 k get serviceaccount default -n $OTHER
 
 # A policy of another suite may live on for as long as its namespace takes to end.
-no_policies() { [ -z "$(k get networkpolicies -A -o name)" ]; }
+no_policies() { prints_nothing k get networkpolicies -A -o name; }
 check "no other suite's policies are left" eventually 90 no_policies
 
 pod() { # namespace, name, node, labels, more of the spec
@@ -99,7 +99,7 @@ spec: $2
 EOF
 }
 table_there() { on worker-1 nft list table inet network-policy >/dev/null 2>&1; }
-no_table() { ! table_there; }
+no_table() { lacks 'inet network-policy$' on worker-1 nft list tables; }
 
 for p in friend far stranger other; do allowed $p; done
 check "without policies there is no table" eventually 5 no_table
@@ -165,8 +165,8 @@ check "no policies, no table" eventually 5 no_table
 policy egress '{podSelector: {matchLabels: {role: stranger}}, policyTypes: [Egress]}'
 denied stranger "" "egress denied"
 allowed friend "" "not selected"
-apiserver() { in_pod "$1" curl -sk -o /dev/null --connect-timeout 0.5 --max-time 2 https://10.89.0.11:6443/version; }
-no_apiserver() { ! apiserver "$1"; }
+apiserver() { in_pod "$1" curl -sSk -o /dev/null --connect-timeout 0.5 --max-time 2 https://10.89.0.11:6443/version; }
+no_apiserver() { fails_with '^curl: \(28\)' apiserver "$1"; }
 check "stranger cannot reach the API either" no_apiserver stranger
 policy egress '{podSelector: {matchLabels: {role: stranger}}, policyTypes: [Egress], egress: [{to: [{podSelector: {matchLabels: {app: server}}}], ports: [{port: http}]}, {to: [{ipBlock: {cidr: 10.89.0.0/24}}], ports: [{port: 6443}]}]}'
 allowed stranger "" "egress to pods, named port"
@@ -193,7 +193,7 @@ denied other "$second:8080" "a new pod"
 allowed friend "$second:8080" "a new pod"
 allowed other "10.89.0.22:8080" "pods with the node's network are the node"
 kn delete pod second --wait=true >/dev/null
-gone() { ! on worker-2 nft list map inet network-policy ingress-pods4 2>/dev/null | grep -q "$second"; }
+gone() { lacks "$second\\b" on worker-2 nft list map inet network-policy ingress-pods4; }
 check "a deleted pod leaves nothing behind" eventually 5 gone
 check_equal "kubelet's probes always passed" "True $since" "$(ready) $(transition)"
 check "the connection from before all this still goes on" echoed last

@@ -37,7 +37,7 @@ id=$(pods_path app=web '{.items[0].status.containerStatuses[0].containerID}')
 pid=$(container_pid "$node" "${id#containerd://}")
 comes_to "hairpin: a pod reaches itself through its Service" "^$pod" on "$node" nsenter -n -t "$pid" curl -sf --max-time 3 "http://$ip/cgi-bin/who"
 kn scale deployment web --replicas=0 >/dev/null
-check "no endpoints" eventually 20 bash -c "[ -z \"\$('$KUBECTL' -n $NS get endpoints web -o jsonpath='{.subsets[*].addresses[*].ip}')\" ]"
+check "no endpoints" eventually 20 prints_nothing kn get endpoints web -o jsonpath='{.subsets[*].addresses[*].ip}'
 refused() { on worker-1 curl -s --max-time 3 "http://$1/"; [ $? -eq 7 ]; }
 check "a Service without endpoints refuses at once" eventually 10 refused "$ip"
 
@@ -92,9 +92,9 @@ check "on the node itself" hosted worker-1 10.89.0.21:18080
 check "by its loopback address" hosted worker-1 127.0.0.1:18080
 [ ! -e /proc/net/if_inet6 ] || check "by IPv6" hosted cp-1 "[fd00:89::21]:18080"
 check "a host port of one address" hosted worker-1 127.0.0.1:18081
-check "is none of others" bash -c "! deploy/host cp-1 curl -s --max-time 3 http://10.89.0.21:18081/name"
+check_fails "is none of others" '^curl: \((7|28)\)' on cp-1 curl -sS --max-time 3 http://10.89.0.21:18081/name
 check_output "a pod reaches itself through its host port" '^hosted$' kn exec hosted -- sh -c 'printf "GET /name HTTP/1.0\r\n\r\n" | nc -w 12 10.89.0.21 18080'
-check_equal "a host port of UDP" "" "$(eventually 10 echo_udp cp-1 "$(kn get pod udp -o jsonpath='{.status.hostIP}')" 15353 2>&1 || echo no answer)"
+check "a host port of UDP" eventually 10 echo_udp cp-1 "$(kn get pod udp -o jsonpath='{.status.hostIP}')" 15353
 kn delete pod hosted --wait=true >/dev/null
 check "gone with its pod" eventually 10 refused 10.89.0.21:18080
 
@@ -103,7 +103,7 @@ check_equal "but endpoints" 1 "$(kn get endpoints headless -o jsonpath='{.subset
 kn delete pod udp --wait=true >/dev/null
 no_way_in() { for host in "${WORKERS[@]}"; do [ "$(on "$host" cat /proc/sys/net/ipv4/conf/cni0/route_localnet)" = 0 ] || return; done; }
 check "after the last host port pods have no way to a node's loopback addresses" eventually 10 no_way_in
-check_output "an address of the Service range without a Service goes nowhere" '^$' on worker-1 bash -c "curl -s --max-time 1 http://10.96.250.250/; true"
+check_fails "an address of the Service range without a Service goes nowhere" '^curl: \((7|28)\)' on worker-1 curl -sS --max-time 1 http://10.96.250.250/
 for host in "${WORKERS[@]}"; do
     check_output "routes to the other node's pods on $host" '10\.244\.[0-9]+\.0/24 via 10\.89\.0\.2[12]' on "$host" ip route
 done
@@ -117,7 +117,7 @@ check_output "a host that is no node is healthy too" "$healthy" health http://10
 check_output "/livez" '^\{"lastUpdated":"[^"]+","currentTime":"[^"]+","healthy":true,' health http://10.89.0.21:10256/livez
 check_equal "no metrics for everybody" "404 " "$(health -o /dev/null -w '%{http_code} ' http://10.89.0.21:10256/metrics)"
 check "they are for the node" on worker-1 bash -c 'curl -s http://127.0.0.1:10249/metrics | grep -q ^kubeproxy_sync_proxy_rules'
-check "but not from elsewhere" bash -c '! deploy/host cp-1 curl -s --max-time 3 http://10.89.0.21:10249/metrics'
+check_fails "but not from elsewhere" '^curl: \((7|28)\)' on cp-1 curl -sS --max-time 3 http://10.89.0.21:10249/metrics
 # A sync of kube-proxy's own may mend them before it is asked.
 flushed() { on worker-2 nft flush table ip kube-proxy && health -o /dev/null -w '%{http_code}' http://10.89.0.22:10256/healthz; }
 check_equal "rules that somebody has flushed: 503" 503 "$(eventually_output 3 503 flushed)"
@@ -144,7 +144,7 @@ for _ in 1 2; do
 done
 wait $(jobs -p)
 check_output "many requests meanwhile" 'requests in' cat "$load/new"
-check "none of them failed" bash -c "! grep -E 'Socket errors|Non-2xx' '$load/new'"
+check_lacks "none of them failed" 'Socket errors|Non-2xx' cat "$load/new"
 check_output "a connection from before still answers" '200 OK' cat "$load/kept"
 rm -rf "$load"
 

@@ -263,7 +263,7 @@ check_output "says what was answered" 'Liveness probe failed: HTTP probe failed 
 check_output "a probe that takes too long" 'Readiness probe failed: command timed out|Readiness probe failed: command .* timed out' event slow-probe 'timed out'
 check "a startup probe that fails restarts" eventually 60 sh -c "[ \"\$('$KUBECTL' -n $NS get pod startup-fails -o jsonpath='{.status.containerStatuses[0].restartCount}')\" -ge 1 ]"
 check_output "by its own event" 'Startup probe failed' event startup-fails 'Startup probe failed'
-check_output "and no other probe ran" '^0$' sh -c "'$KUBECTL' -n $NS describe pod startup-fails | grep -c 'Liveness probe'"
+check_lacks "and no other probe ran" 'Liveness probe' kn describe pod startup-fails
 check_equal "never ready, never restarted" "false 0" "$(field never-ready '{.status.containerStatuses[0].ready} {.status.containerStatuses[0].restartCount}')"
 
 # --- how they end ---
@@ -273,7 +273,7 @@ check_equal "of a file that the user may write" "DONE" "$(terminated message-fil
 check "a failure" becomes message-log '{.status.phase}' Failed
 check_equal "has the end of the log" "FROM-LOG" "$(terminated message-log message)"
 check "success" becomes message-none '{.status.phase}' Succeeded
-check_equal "does not" "" "$(terminated message-none message)"
+check_empty "does not" terminated message-none message
 check "a file" becomes message-both '{.status.phase}' Failed
 check_equal "comes first" "FROM-FILE" "$(terminated message-both message)"
 check "a long message" becomes message-long '{.status.phase}' Failed

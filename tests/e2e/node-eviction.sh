@@ -81,9 +81,15 @@ pod wanted 'command: [sleep, "1000"]
 check "one that requested memory starts" eventually 40 field_is wanted '{.status.phase}' Running
 check "the pressure ends" kubelet_flags $HOST --housekeeping-interval=1s
 check "MemoryPressure is over" eventually 20 node_condition_is $HOST MemoryPressure False
-untainted() { [ -z "$(k get node $HOST -o jsonpath='{.spec.taints}')" ]; }
+untainted() { prints_nothing k get node $HOST -o jsonpath='{.spec.taints}'; }
 check "the taint goes" eventually 15 untainted
-check_equal "evicted before the one that is important" "0" "$(kn get events --field-selector involvedObject.name=important,reason=Evicted -o jsonpath='{.items[*].firstTimestamp}' | awk -v g="$(kn get events --field-selector involvedObject.name=greedy,reason=Evicted -o jsonpath='{.items[0].firstTimestamp}')" '{print ($1 < g)}' | grep -c 1)"
+evicted_at() { kn get events --field-selector "involvedObject.name=$1,reason=Evicted" -o jsonpath='{.items[*].firstTimestamp}'; }
+greedy_first() { # the important one may not have been evicted at all
+    local greedy important
+    greedy=$(evicted_at greedy) && important=$(evicted_at important) && [ -n "$greedy" ] || return
+    [[ -z $important || ! ${important%% *} < ${greedy%% *} ]]
+}
+check "evicted before the one that is important" eventually 5 greedy_first
 kn delete pods --all --wait=false >/dev/null
 
 # --- processes and disk: a soft threshold waits for its grace period

@@ -60,7 +60,7 @@ check_equal "--tail" 5 "$(kn logs talker --tail=5 | wc -l)"
 check_output "--timestamps" '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z line 3005,' kn logs talker --tail=1 --timestamps
 check_equal "--limit-bytes" "line" "$(kn logs talker --limit-bytes=4)"
 check_equal "--since: long ago there is more than nothing" 1 "$(($(kn logs talker --since=1h | wc -l) > 0))"
-check_equal "--since-time in the future" 0 "$(kn logs talker --since-time=2099-01-01T00:00:00Z | wc -l)"
+check_empty "--since-time in the future" kn logs talker --since-time=2099-01-01T00:00:00Z
 check_output "no previous container" 'previous terminated container "main" in pod "talker" not found' kn logs talker --previous
 
 # --- images
@@ -74,7 +74,7 @@ check "a kubelet that finds the disk full" kubelet_flags $HOST --image-gc-period
 check_output "an event tells that it was not enough" 'FreeDiskSpaceFailed.*Failed to garbage collect required amount of images. Attempted to free [0-9]+ bytes, but only found [0-9]+ bytes eligible to free' eventually_output 10 FreeDiskSpaceFailed k get events -n default --field-selector involvedObject.name=$HOST
 check_output "a young one stays" 'garbage:unused' ctr images ls -q
 kubelet_flags $HOST --image-gc-period=1s --minimum-image-ttl-duration=1s --image-gc-high-threshold=1 --image-gc-low-threshold=0
-gone() { ! ctr images ls -q | grep -q garbage:unused; }
+gone() { lacks garbage:unused ctr images ls -q; }
 check "then it is removed" eventually 15 gone
 check_output "images of running containers stay" "^$BUSYBOX\$" ctr images ls -q
 check_output "and that of sandboxes" '^skiff.local/pause:1$' ctr images ls -q

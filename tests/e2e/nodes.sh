@@ -21,7 +21,7 @@ answers_all() { for _ in $(seq 1 20); do who worker-1 "$ip" || return 1; done; }
 check "and the Service answers from those only" eventually 15 answers_all
 check "the host is switched on again" deploy/host-start worker-2
 check "the node is Ready by itself" eventually 60 ready_is worker-2 True
-untainted() { [ "$(k get node worker-2 -o jsonpath='{.spec.taints}')" = "" ]; }
+untainted() { prints_nothing k get node worker-2 -o jsonpath='{.spec.taints}'; }
 check "its taints are gone" eventually 20 untainted
 only_four() { [ "$(kn get pods -l app=web --no-headers | wc -l)" = 4 ]; }
 check "the pods that were evicted are gone" eventually 60 only_four
@@ -29,6 +29,6 @@ kn scale deployment web --replicas=8 >/dev/null
 check "new pods run on the returned node" eventually 60 bash -c "'$KUBECTL' -n $NS get pods -l app=web -o wide | grep -E '1/1 +Running.*worker-2'"
 check "all are ready" kn rollout status deployment/web --timeout=60s
 check "drain" k drain worker-2 --ignore-daemonsets --force --delete-emptydir-data --timeout=90s --pod-selector="app=web"
-check_equal "nothing of it is left there" 0 "$(kn get pods -l app=web --field-selector spec.nodeName=worker-2 --no-headers 2>/dev/null | wc -l)"
+check_empty "nothing of it is left there" kn get pods -l app=web --field-selector spec.nodeName=worker-2 -o name
 k uncordon worker-2 >/dev/null
 finish

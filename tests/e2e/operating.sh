@@ -43,17 +43,17 @@ k create ns e2e-late >/dev/null
 k -n e2e-late create deployment late --image="$BUSYBOX" --replicas=2 -- sleep 100000 >/dev/null
 check "another application comes after it" k -n e2e-late rollout status deployment/late --timeout=60s
 kn delete deployment early --wait >/dev/null
-check "and the first one goes" eventually 30 bash -c "[ -z \"\$('$KUBECTL' -n $NS get pods -l app=early -o name)\" ]"
+check "and the first one goes" eventually 30 prints_nothing kn get pods -l app=early -o name
 kubelet=$(component_pid worker-1 kubelet)
 check "Restore" typed Restore
 check_output "the first is back in the API" 'early' kn get deployment early
 check "its pods run again" eventually 60 kn wait pods -l app=early --for=condition=Ready --timeout=1s
 check "its Service leads to them, by each worker" eventually 30 bash -c "for w in worker-1 worker-2; do deploy/host \$w curl -sf --max-time 3 http://$ip/cgi-bin/who || exit 1; done"
-check_fails "the API does not know the later one" k get ns e2e-late
+check "the API does not know the later one" not_found k get ns e2e-late
 none_left() {
     local worker
     for worker in "${WORKERS[@]}"; do
-        [ -z "$(on "$worker" ctr -n k8s.io containers ls -q 'labels."io.kubernetes.pod.namespace"==e2e-late')" ] || return 1
+        prints_nothing on "$worker" ctr -n k8s.io containers ls -q 'labels."io.kubernetes.pod.namespace"==e2e-late' || return 1
     done
 }
 check "and no worker runs anything of it" eventually 60 none_left
@@ -71,7 +71,7 @@ check_equal "tokens stay good" 200 "$(with_token)"
 check "and so do users' certificates" "$KUBECTL" --kubeconfig "$work/admin.kubeconfig" get nodes
 
 # --- a host that is off, a namespace that is being deleted ---
-check_fails "a host that runs is not replaced" typed "Replacing a host"
+check_fails "a host that runs is not replaced" 'cp-2 is running' typed "Replacing a host"
 check "cp-2 is gone" deploy/host-stop --power-off cp-2
 k delete namespace my-nest-app --wait=false >/dev/null
 check "make up goes on without it, and deploys the demo whose namespace was being deleted" env NO_BUILD=1 deploy/up

@@ -14,7 +14,7 @@ cleanup() {
 trap cleanup EXIT
 field() { kn get pod "$1" -o jsonpath="$2"; }
 field_becomes() { [ "$(field "$1" "$2")" = "$3" ]; }
-gone() { ! kn get pod "$1" >/dev/null 2>&1; }
+gone() { not_found kn get pod "$1"; }
 
 # --- static pods ---
 manifest() { # COMMAND: writes the file as an editor does, by renaming

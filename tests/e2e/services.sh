@@ -67,8 +67,8 @@ has_lb() { [ -n "$(lb_ip)" ]; }
 check "a LoadBalancer gets an address" eventually 10 has_lb
 LB=$(lb_ip)
 check_output "out of the pool" '^10\.89\.1\.' echo "$LB"
-check_equal "without node ports if so wanted" "" "$(jsonpath svc/lb '{.spec.ports[0].nodePort}')"
-check_equal "another class is left alone" "" "$(jsonpath svc/classy '{.status.loadBalancer.ingress}')"
+check_empty "without node ports if so wanted" jsonpath svc/lb '{.spec.ports[0].nodePort}'
+check_empty "another class is left alone" jsonpath svc/classy '{.status.loadBalancer.ingress}'
 check "it is told in an event" eventually 5 bash -c "'$KUBECTL' -n $NS get events | grep -q EnsuredLoadBalancer"
 check "answers from outside" eventually 10 both outside "$LB"
 check "and to a node" eventually 10 both worker-1 "$LB"
@@ -96,8 +96,8 @@ check "a node without endpoints still reaches the others'" only worker-1 "$LB" t
 at outside ip route del "$LB/32"
 kn label pod one app=web --overwrite >/dev/null
 kn patch svc lb --type=merge -p '{"spec":{"type":"ClusterIP","externalTrafficPolicy":null,"allocateLoadBalancerNodePorts":null}}' >/dev/null
-check "no LoadBalancer any more, no address any more" eventually 5 bash -c "[ -z \"\$('$KUBECTL' -n $NS get svc lb -o jsonpath='{.status.loadBalancer.ingress}')\" ]"
-no_health_port() { ! on cp-1 curl -s -o /dev/null --max-time 2 "http://10.89.0.21:$HEALTH/"; }
+check "no LoadBalancer any more, no address any more" eventually 5 prints_nothing kn get svc lb -o jsonpath='{.status.loadBalancer.ingress}'
+no_health_port() { fails_with '^curl: \(7\)' on cp-1 curl -sS -o /dev/null --max-time 2 "http://10.89.0.21:$HEALTH/"; }
 check "nor a health-check port" eventually 5 no_health_port
 
 kn patch svc lb -p '{"spec":{"externalIPs":["10.89.1.200"]}}' >/dev/null
@@ -118,7 +118,7 @@ zoned() { jsonpath endpointslices '{.items[*].endpoints[*].hints.forZones[*].nam
 check "PreferSameZone: endpoints say for which zone they are" eventually 10 zoned
 check "and are asked in their zone" eventually 5 only worker-2 "$IP" two
 kn patch svc lb -p '{"spec":{"trafficDistribution":null}}' >/dev/null
-unhinted() { ! zoned; }
+unhinted() { lacks zone-worker-1 jsonpath endpointslices '{.items[*].endpoints[*].hints.forZones[*].name}'; }
 check "without it they say it no more" eventually 10 unhinted
 kn annotate svc lb service.kubernetes.io/topology-mode=Auto >/dev/null
 check "topology-mode Auto: endpoints are shared out among zones" eventually 10 zoned
@@ -170,7 +170,7 @@ spec: {type: ExternalName, externalName: example.com}
 EOF
 check "a Service without selector, with a slice of the user's" eventually 10 only worker-2 "$(service_ip byslice)" one
 check "Endpoints of the user's are mirrored" eventually 10 only worker-2 "$(service_ip byendpoints)" one
-check_equal "an ExternalName has no address" "" "$(service_ip elsewhere)"
+check_empty "an ExternalName has no address" service_ip elsewhere
 
 # Terminating pods serve as the last resort.
 kn delete pod two --wait=false >/dev/null

@@ -145,7 +145,7 @@ for version in 1.27 1.33 1.35; do
     # containerd passes input on a moment before it joins the output.
     check_output "run --rm -i" '^from run: typed$' \
         sh -c "echo typed | timeout $((60 * PATIENCE)) $KUBECTL -n $NS run once-$port --pod-running-timeout=$((30 * PATIENCE))s --rm -i --restart=Never --image=$BUSYBOX --command -- sh -c 'read x; sleep 1; echo from run: \$x'"
-    check_fails "and the pod is gone" kn get pod once-$port
+    check "and the pod is gone" not_found kn get pod once-$port
     if command -v script >/dev/null; then
         check_output "a terminal, with its size" '^24 80' in_terminal
         check_output "and its new size, when that changes" '^33 99' resized
@@ -153,7 +153,7 @@ for version in 1.27 1.33 1.35; do
     if [ $version != 1.27 ]; then
         check_output "exec goes over a WebSocket" 'Protocol: v5.channel.k8s.io' over_websocket exec one -- echo through
         check_equal "and prints" through "$(cat "$WORK/printed")"
-        check_fails "it did not fall back" grep -qi fallback "$WORK/verbose"
+        check_lacks "it did not fall back" '[Ff]all[Bb]ack' cat "$WORK/verbose"
         check_output "stdin ends, and the answer still comes" 'Protocol: v5.channel.k8s.io' over_websocket_with_data exec -i one -- sha256sum
         check_equal "it was all of it" "$(sha256sum <"$WORK/data")" "$(cat "$WORK/printed")"
         kn run soon-$port --image="$BUSYBOX" --restart=Never --command -- sh -c 'while [ ! -e /go ]; do echo waits; sleep 0.1; done; exit 5' >/dev/null
@@ -169,7 +169,7 @@ for version in 1.27 1.33 1.35; do
     check "port-forward to a pod" forward $port pod/one $port:8080
     if [ $version != 1.27 ]; then
         check_output "over a WebSocket" 'SPDY/3.1\+portforward.k8s.io' websocket_forward $((port + 2))
-        check_fails "without falling back" grep -qi fallback "$WORK/verbose"
+        check_lacks "without falling back" '[Ff]all[Bb]ack' cat "$WORK/verbose"
     fi
     check_equal "a request through it" small "$(curl -sf --max-time $((5 * PATIENCE)) http://127.0.0.1:$port/small)"
     check "four large answers at once" four_at_once $port
@@ -187,7 +187,7 @@ check_output "discovery" '"name": *"pods/exec".*"kind": *"PodExecOptions"' \
 kn create serviceaccount reader >/dev/null
 kn create role reader --verb=get --resource=pods,pods/exec >/dev/null
 kn create rolebinding reader --role=reader --serviceaccount="$NS:reader" >/dev/null
-reader_refused() { ! kn --as="system:serviceaccount:$NS:reader" exec one -- true; }
+reader_refused() { fails_with '[Ff]orbidden' kn --as="system:serviceaccount:$NS:reader" exec one -- true; }
 comes_to "who may only get may not exec" 'cannot create resource "pods/exec"' reader_refused
 
 echo "-- nothing stays behind"

@@ -144,6 +144,6 @@ check "all pods are ready again" kn rollout status deployment/lines --timeout=12
 for deployment in my-nest-app/my-nest-app ingress-nginx/ingress-nginx-controller kube-system/dns; do
     check "${deployment#*/} too" k -n "${deployment%/*}" rollout status deployment/"${deployment#*/}" --timeout=120s
 done
-none_empty() { [ -z "$(find $results -size 0)" ]; }
+none_empty() { prints_nothing find $results -size 0; }
 check "the runtime has its networks' results again" eventually 20 none_empty
 finish

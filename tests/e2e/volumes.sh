@@ -117,9 +117,9 @@ kn delete pvc data --wait=false >/dev/null
 check_output "a claim in use is protected" 'kubernetes.io/pvc-protection.*Terminating|Terminating' kn get pvc data
 check_output "and says so" 'Finalizers: *\[kubernetes.io/pvc-protection\]' kn describe pvc data
 kn delete pod user >/dev/null
-check "it goes with its last pod" eventually 15 sh -c "! '$KUBECTL' -n $NS get pvc data"
-check "so does the volume (Delete)" eventually 30 sh -c "! '$KUBECTL' get pv $volume"
-check_fails "and the directory" on "$node" test -e "/var/lib/skiff/volumes/$volume"
+check "it goes with its last pod" eventually 15 not_found kn get pvc data
+check "so does the volume (Delete)" eventually 30 not_found k get pv "$volume"
+check "and the directory" on "$node" test ! -e "/var/lib/skiff/volumes/$volume"
 
 check "a claim for two pods, one after the other" claim twice 100Mi
 pod first '[{name: d, persistentVolumeClaim: {claimName: twice}}]' "$user" >/dev/null
@@ -149,7 +149,7 @@ check "a pod with an ephemeral volume" pod eph '[{name: d, ephemeral: {volumeCla
 check "runs" ready eph
 check_equal "its claim is the pod's own" "Pod eph" "$(get pvc eph-d '{.metadata.ownerReferences[0].kind} {.metadata.ownerReferences[0].name}')"
 kn delete pod eph >/dev/null
-check "and goes with it" eventually 15 sh -c "! '$KUBECTL' -n $NS get pvc eph-d"
+check "and goes with it" eventually 15 not_found kn get pvc eph-d
 
 # --- volumes that the administrator made ---
 on worker-1 mkdir -p /var/lib/skiff/e2e-static

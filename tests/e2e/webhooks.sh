@@ -84,7 +84,7 @@ check_equal "a webhook changes what is made" yes "$(label cm/one hooked)"
 check_equal "it is asked in Kubernetes' words" "CREATE v1/ConfigMap configmaps one $NS system:masters CreateOptions false null" \
     "$(last label '.request | [.operation, .kind.version + "/" + .kind.kind, .resource.resource, .name, .namespace, .userInfo.groups[0], .options.kind, .dryRun, .oldObject] | map(tostring) | join(" ")')"
 k -n default create configmap e2e-other >/dev/null
-check_equal "other namespaces are not selected" "" "$(k -n default get cm e2e-other -o jsonpath='{.metadata.labels}')"
+check_empty "other namespaces are not selected" k -n default get cm e2e-other -o jsonpath='{.metadata.labels}'
 k -n default delete cm e2e-other >/dev/null
 
 hook Mutating count configmaps CREATE 'reinvocationPolicy: IfNeeded'

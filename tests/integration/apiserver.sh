@@ -129,8 +129,9 @@ two=$!
 wait $one $two
 services=$(k get svc -o json)
 check_equal "50 services from two apiservers" 50 "$(jq '[.items[]|select(.metadata.name|test("^s[ab]-"))]|length' <<<"$services")"
-check_equal "no cluster IP twice" 0 "$(jq -r '.items[].spec.clusterIP' <<<"$services" | sort | uniq -d | wc -l)"
-check_equal "no node port twice" 0 "$(jq -r '.items[].spec.ports[].nodePort // empty' <<<"$services" | sort | uniq -d | wc -l)"
+duplicates() { jq -er "$1" <<<"$services" | sort | uniq -d; }
+check_empty "no cluster IP twice" duplicates '.items[].spec.clusterIP'
+check_empty "no node port twice" duplicates '.items[].spec.ports[].nodePort // empty'
 ip=$(jq -r '.items[]|select(.metadata.name=="sa-1").spec.clusterIP' <<<"$services")
 check_output "an address in use is refused" 'provided IP is already allocated' k create service clusterip taken --clusterip="$ip" --tcp=80
 check "a deleted service gives its address back" bash -c "'$KUBECTL' delete svc sa-1 && '$KUBECTL' create service clusterip taken --clusterip=$ip --tcp=80"
@@ -205,7 +206,7 @@ for i in 0 1 2; do control_plane_member $i; done
 for i in 0 1; do control_plane_apiserver $i; done
 check "everything killed at once comes back" eventually 20 "${CURL[@]}" -f "$API/readyz"
 "${CURL[@]}" "$API$CM" | jq -r '.items[].metadata.name' | sort >"$work/present"
-check_equal "and has all that was acknowledged" "" "$(sort "$work/acknowledged" | comm -23 - "$work/present" | head)"
+check_empty "and has all that was acknowledged" comm -23 <(sort "$work/acknowledged") "$work/present"
 [ "$FAILED" -eq 0 ] || tail -n 5 "$work"/cp/*.log
 rm -rf "$work"
 finish

@@ -151,7 +151,7 @@ uid=$(k get pod p -n team -o jsonpath='{.metadata.uid}')
 check_output "a pod gets its token's volume" '^kube-api-access-.{5} 3607 kube-root-ca.crt metadata.namespace$' k get pod p -n team -o jsonpath='{.spec.volumes[0].name} {.spec.volumes[0].projected.sources[0].serviceAccountToken.expirationSeconds} {.spec.volumes[0].projected.sources[1].configMap.name} {.spec.volumes[0].projected.sources[2].downwardAPI.items[0].fieldRef.fieldPath}'
 check_output "... and its mount" '^/var/run/secrets/kubernetes.io/serviceaccount true$' k get pod p -n team -o jsonpath='{.spec.containers[0].volumeMounts[0].mountPath} {.spec.containers[0].volumeMounts[0].readOnly}'
 apply '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"none","namespace":"team"},"spec":{"automountServiceAccountToken":false,"containers":[{"name":"c","image":"i"}]}}' >/dev/null
-check_equal "... unless it wants none" "" "$(k get pod none -n team -o jsonpath='{.spec.volumes}')"
+check_empty "... unless it wants none" k get pod none -n team -o jsonpath='{.spec.volumes}'
 bound=$(k create token robot -n team --bound-object-kind=Pod --bound-object-name=p --bound-object-uid="$uid")
 check_equal "a bound token names its pod" "p $uid" "$(claims "$bound" | jq -r '.["kubernetes.io"].pod|.name+" "+.uid')"
 check_output "... and logs in" ' 200$' bearer "$bound" /api

@@ -71,7 +71,7 @@ after=$(rss_mb)
 touch "$work/stop"
 wait "${readers[@]}"
 for name in read table write clear watch discover openapi; do
-    check_equal "$name: every request was answered well" "" "$(grep -vE '^20[01]$' "$work/$name.codes" | sort | uniq -c)"
+    check_empty "$name: every request was answered well" awk '!/^20[01]$/; END {exit NR == 0}' "$work/$name.codes"
 done
 echo "  $(cat "$work"/*.codes | wc -l) requests meanwhile; memory $before MB, then $after MB; a definition has $(($(stat -c %s "$work/definition") / 1024)) KB"
 [[ -n ${CP_APISERVER_PROGRAM:-} ]] || check "memory stays as it is" test $((after - before)) -lt 24
@@ -85,5 +85,5 @@ check_output "forty more are served" '^41$' eventually_output 20 '^41$' served
 "${CURL[@]}" -o /dev/null -X DELETE "$CRDS/bigs.big.example.com"
 check_output "and none when they are deleted" '^404$' eventually_output 20 404 "${CURL[@]}" -o /dev/null -w '%{http_code}\n' "$API/apis/big.example.com/v1"
 check "the apiserver has lived through it" kill -0 "${CP_APISERVER[0]}"
-check_equal "and has nothing to complain of" "" "$(grep -E 'Sanitizer|runtime error' "$CP_DIR/apiserver0.log" | head -n 5)"
+check_lacks "and has nothing to complain of" 'Sanitizer|runtime error' cat "$CP_DIR/apiserver0.log"
 finish

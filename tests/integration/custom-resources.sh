@@ -96,7 +96,7 @@ check_equal "what apply no longer says is gone" '60 ' "$(k -n t get shelf a -o j
 check_output "an unknown field is refused" 'unknown field "spec.colour"' apply '{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: b}, spec: {width: 4, colour: red}}' k
 LAST=$(k -n t create --validate=warn -f - <<<'{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: pruned}, spec: {width: 4, colour: red}}' 2>&1)
 check_output "an unknown field is warned of" 'Warning: unknown field "spec.colour"' printf '%s\n' "$LAST"
-check_equal "and pruned" '' "$(k -n t get shelf pruned -o jsonpath='{.spec.colour}')"
+check_empty "and pruned" k -n t get shelf pruned -o jsonpath='{.spec.colour}'
 refused() { check_output "$1" "$2" apply "{apiVersion: stable.example.com/v1, kind: Shelf, metadata: {name: bad}, spec: $3}" k; }
 refused "a missing field" 'spec.width: Required value' '{wood: oak}'
 refused "a wrong type" 'spec.width: Invalid value: "string": spec.width in body must be of type integer: "string"' '{width: wide}'
@@ -219,7 +219,7 @@ apply "$(definition firsts Thing dup.example.com '{type: object}')" k >/dev/null
 k wait crd/firsts.dup.example.com --for=condition=established --timeout=10s >/dev/null
 apply "$(definition seconds Thing dup.example.com '{type: object}' ', shortNames: [sec]')" k >/dev/null
 check_output "a kind belongs to one resource" 'False ListKindConflict "ThingList" is already in use False' eventually_output 5 ListKindConflict k get crd seconds.dup.example.com -o jsonpath='{range .status.conditions[*]}{.status} {.reason} {.message} {end}'
-check_fails "the other is not served" k get seconds.dup.example.com
+check_fails "the other is not served" "doesn't have a resource type|could not find the requested resource" k get seconds.dup.example.com
 k delete crd firsts.dup.example.com >/dev/null
 check "until the name is free" k wait crd/seconds.dup.example.com --for=condition=established --timeout=10s
 served dup.example.com/v1/seconds
@@ -227,13 +227,13 @@ check "then it is" k get sec
 k delete crd seconds.dup.example.com >/dev/null
 check_output "a definition must fit its name" 'must be spec.names.plural\+"."\+spec.group' apply '{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: x.y.z}, spec: {group: g.h, scope: Cluster, names: {plural: p, kind: P}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}' k
 k -n t patch shelf a --type=merge -p '{"metadata":{"finalizers":["example.com/hold"]}}' >/dev/null
-check_equal "a definition has no finalizer of its own while it lives" '' "$(k get crd shelves.stable.example.com -o jsonpath='{.metadata.finalizers}')"
+check_empty "a definition has no finalizer of its own while it lives" k get crd shelves.stable.example.com -o jsonpath='{.metadata.finalizers}'
 k delete crd shelves.stable.example.com --wait=false >/dev/null
 check_output "a definition waits for its objects' finalizers" 'Terminating|True' eventually_output 5 True k get crd shelves.stable.example.com -o jsonpath='{.status.conditions[?(@.type=="Terminating")].status}'
 k -n t patch shelf a --type=merge -p '{"metadata":{"finalizers":null}}' >/dev/null
 check "then it goes, and its objects with it" k wait crd/shelves.stable.example.com --for=delete --timeout=15s
 for server in k k2; do
-    check "it is served no more ($server)" eventually 5 bash -c "! '$KUBECTL' --server=$([ $server = k ] && echo "$API" || echo "$API2") get --raw /apis/stable.example.com/v1 2>/dev/null"
+    check "it is served no more ($server)" eventually 5 fails_with NotFound $server get --raw /apis/stable.example.com/v1
 done
 check_output "it can come again" 'created' apply "$CRD" k
 check "and is established again" k wait crd/shelves.stable.example.com --for=condition=established --timeout=10s

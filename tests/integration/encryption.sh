@@ -85,5 +85,6 @@ control_plane_member 0
 restart 0
 comes_to "all is there" '^swordfish000$' secret_read old
 check "more is written" eventually 10 secret_make last
-check_fails "and no file holds a plain Secret" grep -r swordfish000 "$CP_DIR/m0" "$WORK/backup"
+no_plain_secret() { grep -r swordfish000 "$@"; [ $? -eq 1 ]; } # 2 if a file cannot be read
+check "and no file holds a plain Secret" no_plain_secret "$CP_DIR/m0" "$WORK/backup"
 finish

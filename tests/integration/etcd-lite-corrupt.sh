@@ -54,7 +54,7 @@ E del t/1 >/dev/null
 check_like_etcd "after a compaction"
 check_output "a compacted revision has no sum" "required revision has been compacted" ctl 1 endpoint hashkv --rev=5
 check_output "nor has one to come" "required revision is a future revision" ctl 1 endpoint hashkv --rev=100000
-check_equal "no alarm" "" "$(E alarm list)"
+check_empty "no alarm" E alarm list
 
 # --- a follower is damaged ---
 leader=$(leader)
@@ -109,7 +109,7 @@ check_start_fails() { # WHEN
     check_equal "$1: the damaged member does not stay" 1 $?
     unset "pid[$victim]"
     check_output "$1: it says why, and what to do" "differ from those of other members.*replace this member" cat "$DIR/m$victim.log"
-    check_fails "$1: it has served nobody" grep -q "Serving clients" "$DIR/m$victim.log"
+    check_lacks "$1: it has served nobody" "Serving clients" cat "$DIR/m$victim.log"
 }
 check_start_fails "at the others' revision"
 store_endpoints "$leader" "$other"
@@ -132,7 +132,7 @@ check "all have the same data" eventually 20 same
 comes_to "it has compared them itself" "data matches the other members" cat "$DIR/m$victim.log"
 check_equal "the value is right" $secret "$(ctl "$victim" get precious --consistency=s --print-value-only)"
 compact >/dev/null
-check_equal "no alarm" "" "$(E alarm list)"
+check_empty "no alarm" E alarm list
 
 # --- the leader is damaged ---
 leader=$(leader)

@@ -32,6 +32,9 @@ asked() {
     [ "$1" = - ] || show=(--cert "$DIR/$1.crt" --key "$DIR/$1.key")
     curl -sSf -m $((10 * PATIENCE)) --cacert "$DIR/ca.crt" "${show[@]}" "$(client 1)/v3/kv/range" -d '{"key":"YQ=="}'
 }
+# The server refuses the handshake. Under TLS 1.3 the client may only see the connection close; etcdctl retries until its deadline.
+GRPC_REFUSED='TransientFailure|tls: |connection (closed|reset)'
+JSON_REFUSED='^curl: \((35|52|55|56)\)'
 refusals() { grep -c "TLS handshake with a member failed" "$DIR/m1.log"; }
 more_refusals() { [ "$(refusals)" -gt "$1" ]; }
 knock() { { sleep 0.3; } | openssl s_client -connect "127.0.0.1:$((STORE_PORT + 21))" -cert "$DIR/$1.crt" -key "$DIR/$1.key" -quiet >/dev/null 2>&1; } # at the members' port
@@ -46,8 +49,8 @@ check "and by JSON" asked app
 for who in - shop stranger; do
     what="certificate of \"$who\""
     [ $who != - ] || what="no certificate"
-    LIMIT=2 check_fails "$what: not by gRPC" as $who get a
-    check_fails "$what: not by JSON" asked $who
+    LIMIT=2 check_fails "$what: not by gRPC" "$GRPC_REFUSED" as $who get a
+    check_fails "$what: not by JSON" "$JSON_REFUSED" asked $who
 done
 knock server
 check_equal "a member's certificate is good for the members' port" 0 "$(refusals)"
@@ -73,8 +76,8 @@ store_stop 1
 store_start 1 --client-cert-allowed-hostname=other.example,app.example --peer-cert-allowed-cn=server
 check "a client of an allowed name, by gRPC" eventually 10 as app get a
 check "and by JSON" asked app
-LIMIT=2 check_fails "another is refused by gRPC" as client get a
-check_fails "and by JSON" asked client
+LIMIT=2 check_fails "another is refused by gRPC" "$GRPC_REFUSED" as client get a
+check_fails "and by JSON" "$JSON_REFUSED" asked client
 knock app
 check "a member of another common name is refused" eventually 5 grep -q "is of nobody who is allowed" "$DIR/m1.log"
 store_stop 1
@@ -88,7 +91,7 @@ others+=($!)
 served() { curl -sf -m 2 "http://127.0.0.1:$((STORE_PORT + 2))/health"; }
 check "variables are flags" eventually 10 served
 check "the data is where they say" test -e "$DIR/by-environment/member/identity.json"
-check_fails "and nowhere else" test -e "$DIR/default.etcd"
+check "and nowhere else" test ! -e "$DIR/default.etcd"
 check_output "a flag wins, and says so" "that a flag overrides.*ETCD_LISTEN_PEER_URLS" cat "$DIR/env.log"
 check_output "what is not known is told" "unknown environment variable.*ETCD_LOG_LEVEL" cat "$DIR/env.log"
 check_output "a bad value names the variable" "ETCD_HEARTBEAT_INTERVAL.*must be an integer" env ETCD_HEARTBEAT_INTERVAL=soon "$lite" --data-dir "$DIR/none"
@@ -101,7 +104,7 @@ STORE_PROGRAM=etcd store_start 3
 check "etcd starts" eventually 10 ctl 3 put from etcd
 store_stop 3
 store_command 3
-check_fails "its data directory is refused" timeout 10 "${STORE_COMMAND[@]}"
+check_fails "its data directory is refused" "the data directory .* is etcd's" timeout 10 "${STORE_COMMAND[@]}"
 takes_over=$(grep -o 'mv .* --initial-advertise-peer-urls [^ ]*' <<<"$LAST_OUTPUT" | sed "s|etcd-lite restore|$lite restore|")
 check "with the command that takes it over" bash -c "$takes_over"
 store_start 3

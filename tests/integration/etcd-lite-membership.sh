@@ -69,11 +69,10 @@ check_output "another while it has not started" "re-configuration failed due to 
 check_output "a URL that is none" "given member URLs are invalid" post 1 cluster/member/add '{"peerURLs":["nonsense"]}'
 check_output "no URL" "given member URLs are invalid" post 1 cluster/member/add '{}'
 check "until it starts it is needed for nothing" writes_go_on 5
-check_fails "one that was not added cannot join" timeout $((20 * PATIENCE)) "${BUILD:-build}/bin/etcd-lite" --name m3 --data-dir "$DIR/none" --initial-cluster "$(cluster 1 3)" --initial-cluster-state existing \
+check_fails "one that was not added cannot join" 'add it first' timeout $((20 * PATIENCE)) "${BUILD:-build}/bin/etcd-lite" --name m3 --data-dir "$DIR/none" --initial-cluster "$(cluster 1 3)" --initial-cluster-state existing \
     --listen-peer-urls "$(peer 3)" --initial-advertise-peer-urls "$(peer 3)" --listen-client-urls "$(client 3)" \
     --peer-cert-file "$DIR/server.crt" --peer-key-file "$DIR/server.key" --peer-trusted-ca-file "$DIR/ca.crt" \
     --cert-file "$DIR/server.crt" --key-file "$DIR/server.key"
-check_output "it says what to do" "add it first" echo "$LAST_OUTPUT"
 store_start 2 --initial-cluster "$(cluster 1 2)" --initial-cluster-state existing
 check "it joins" eventually 10 healthy 2
 endpoints 1 2
@@ -145,8 +144,7 @@ victim=$(($(leader) % 5 + 1))
 store_kill $victim
 rm -rf "$DIR/m$victim"
 check "writes go on without it" writes_go_on 10
-check_fails "its disk is lost: it is not taken back with an empty one" try $victim --initial-cluster "$(cluster 1 2 3 4 5)" --initial-cluster-state existing
-check_output "and told why" "has been started before" echo "$LAST_OUTPUT"
+check_fails "its disk is lost: it is not taken back with an empty one" 'has been started before' try $victim --initial-cluster "$(cluster 1 2 3 4 5)" --initial-cluster-state existing
 check_output "the dead member is removed" "removed from cluster" etcdctl member remove "$(id m$victim)"
 added6() { etcdctl member add m6 --peer-urls "$(peer 6)"; }
 check "a fresh one is added" eventually 10 added6
@@ -216,7 +214,6 @@ store_kill "$last"
 mv "$DIR/m$last" "$DIR/m8"
 store_start 9 --initial-cluster "$(cluster 9)" --initial-cluster-token two
 check "another cluster" eventually 10 healthy 9
-check_fails "a member with another cluster's data refuses to start" try 8 --initial-cluster "$(cluster 8 9)" --initial-cluster-state existing
-check_output "it names the mismatch, and what to do" "cluster ID mismatch.*member add" echo "$LAST_OUTPUT"
+check_fails "a member with another cluster's data refuses to start" 'cluster ID mismatch.*member add' try 8 --initial-cluster "$(cluster 8 9)" --initial-cluster-state existing
 
 finish

@@ -115,20 +115,15 @@ compare 4 8 "$saved"
 
 # --- what is refused ---
 store_stop 8
-check_fails "a directory that has data" restore 8 "$DIR/lite.db" "m8=$(peer 8)" eight
-check_output "says so" "already holds a member's data" echo "$LAST_OUTPUT"
+check_fails "a directory that has data" "already holds a member's data" restore 8 "$DIR/lite.db" "m8=$(peer 8)" eight
 head -c 100000 "$DIR/lite.db" >"$DIR/short.db"
-check_fails "a backup cut short" restore 9 "$DIR/short.db" "m9=$(peer 9)" nine
-check_output "says so" "the backup has no hash" echo "$LAST_OUTPUT"
+check_fails "a backup cut short" 'the backup has no hash' restore 9 "$DIR/short.db" "m9=$(peer 9)" nine
 cp "$DIR/lite.db" "$DIR/bad.db"
 printf '\xaa\x55' | dd of="$DIR/bad.db" bs=1 seek=30000 conv=notrunc status=none
-check_fails "a damaged backup" restore 9 "$DIR/bad.db" "m9=$(peer 9)" nine
-check_output "says so" "its hash does not match" echo "$LAST_OUTPUT"
-check_fails "no backup at all" restore 9 /bin/true "m9=$(peer 9)" nine --skip-hash-check
-check_output "says so" "not an etcd database file" echo "$LAST_OUTPUT"
-check_fails "what was not finished does not start" timeout 10 "$BIN" --name m9 --data-dir "$DIR/m9" --initial-cluster "m9=$(peer 9)" \
+check_fails "a damaged backup" 'its hash does not match' restore 9 "$DIR/bad.db" "m9=$(peer 9)" nine
+check_fails "no backup at all" 'not an etcd database file' restore 9 /bin/true "m9=$(peer 9)" nine --skip-hash-check
+check_fails "what was not finished does not start" 'that was not finished' timeout 10 "$BIN" --name m9 --data-dir "$DIR/m9" --initial-cluster "m9=$(peer 9)" \
     --listen-peer-urls "$(peer 9)" --initial-advertise-peer-urls "$(peer 9)" --listen-client-urls "$(client 9)"
-check_output "says so" "that was not finished" echo "$LAST_OUTPUT"
 store_stop 7
 check "a database file without a hash, if one insists" restore 10 "$DIR/m7/member/snap/db" "m10=$(peer 10)" ten --skip-hash-check
 
@@ -147,8 +142,7 @@ run_member 11 "$BIN" --initial-cluster "m11=$(peer 11)" --initial-cluster-token 
 check "data of format 1 is opened" eventually 10 answers 11
 stored 11 "format 1"
 check_output "and written to" OK at 11 put new x
-check_fails "the directory of a member that runs is not restored" restore 13 "$DIR/m11" "m13=$(peer 13)" thirteen
-check_output "says so" "stop it first" echo "$LAST_OUTPUT"
+check_fails "the directory of a member that runs is not restored" 'stop it first' restore 13 "$DIR/m11" "m13=$(peer 13)" thirteen
 check "the directory of one that does not run is" restore 13 "$DIR/m12" "m13=$(peer 13)" thirteen
 run_member 13 "$BIN" --initial-cluster "m13=$(peer 13)" --initial-cluster-token thirteen
 check "a new cluster begins with it" eventually 10 answers 13

@@ -48,7 +48,7 @@ check_equal "prev_kv" 2 "$(post $follow kv/put "{\"key\":\"$(b64 a)\",\"value\":
 check_equal "an empty key" "etcdserver: key is not provided" "$(post $follow kv/put '{"value":"YQ=="}' | jq -r .message)"
 check_equal "malformed JSON" 400 "$("${CURL[@]}" -o /dev/null -w '%{http_code}' "$(client 1)/v3/kv/put" -d '{"key":"YQ=="')"
 check_equal "no path" 404 "$("${CURL[@]}" -o /dev/null -w '%{http_code}' "$(client 1)/v3/nothing" -d '{}')"
-check_equal "without a client certificate" 0 "$(curl -s --cacert "$DIR/ca.crt" -m 5 "$(client 1)/v3/kv/range" -d '{"key":"YQ=="}' | grep -c kvs)"
+check_fails "without a client certificate" '^curl: \((35|52|55|56)\)' curl -sS --cacert "$DIR/ca.crt" -m $LONG "$(client 1)/v3/kv/range" -d '{"key":"YQ=="}'
 head -c 4000000 /dev/zero | tr '\0' A >"$DIR/big"
 check_equal "too large" "etcdserver: request is too large" "$(printf '{"key":"YQ==","value":"%s"}' "$(cat "$DIR/big")" | "${CURL[@]}" "$(client 1)/v3/kv/put" -d @- | jq -r .error)"
 
@@ -110,14 +110,15 @@ leased_briefly() { # false if the lease is over before the key has it
     post $third kv/put "{\"key\":\"$(b64 leased)\",\"value\":\"$(b64 x)\",\"lease\":\"$id\"}" | grep -q '"revision"'
 }
 eventually 10 leased_briefly
-expired() { [ -z "$(get $third leased)" ]; }
+absent() { post "$1" kv/range "{\"key\":\"$(b64 "$2")\"}" | jq -en 'input | .header.revision and (.kvs // [] | length == 0)'; }
+expired() { absent $third leased; }
 check "the lease expires" eventually 6 expired
 check_equal "an expired lease" -1 "$(post $follow lease/timetolive "{\"ID\":\"$id\"}" | jq -r .TTL)"
 id=$(post "$lead" lease/grant '{"TTL":"100","ID":"77"}' | jq -r .ID)
 post "$lead" kv/put "{\"key\":\"$(b64 leased)\",\"value\":\"$(b64 x)\",\"lease\":77}" >/dev/null
 check_equal "grant of a number in use" "etcdserver: lease already exists" "$(post $follow lease/grant '{"TTL":"100","ID":"77"}' | jq -r .error)"
 post $third kv/lease/revoke '{"ID":"77"}' >/dev/null
-check_equal "revoking deletes the keys" "" "$(get $follow leased)"
+check "revoking deletes the keys" absent $follow leased
 check_equal "an unknown lease" '[5,"etcdserver: requested lease not found"]' "$(post $follow kv/put '{"key":"YQ==","lease":"5"}' | jq -c '[.code,.error]')"
 check_equal "members" '["m11","m21","m31"]' "$(post $follow cluster/member/list | jq -c '[.members[] | .name + (.clientURLs|length|tostring)] | sort')"
 has_leader() { "${CURL[@]}" "$(client 1)/metrics" | grep '^etcd_server_has_leader 1'; }
@@ -152,9 +153,9 @@ dump() { post "$1" kv/range "{\"key\":\"$(b64 w)\",\"range_end\":\"$(b64 x)\"}" 
 cat "$DIR"/acked* | sort >"$DIR/want"
 for i in 1 2 3; do
     dump $i >"$DIR/have$i"
-    check_equal "acknowledged writes missing on member $i (of $total)" 0 "$(comm -23 "$DIR/want" "$DIR/have$i" | wc -l)"
+    check_empty "acknowledged writes missing on member $i (of $total)" comm -23 "$DIR/want" "$DIR/have$i"
 done
-check_equal "writes applied more than once" 0 "$(grep -c times "$DIR/have1")"
+check_lacks "writes applied more than once" times cat "$DIR/have1"
 check_equal "a lease survives leaders" 60 "$(post 2 lease/timetolive "{\"ID\":\"$lease\"}" | jq -r .grantedTTL)"
 
 # --- all members lose power at once ---
@@ -167,7 +168,7 @@ echo "all three healthy again after $((($(date +%s%N) - started) / 1000000)) ms;
 check_equal "the last word" word "$(get 2 last)"
 for i in 1 2 3; do
     dump $i >"$DIR/have$i"
-    check_equal "after power loss, missing on member $i" 0 "$(comm -23 "$DIR/want" "$DIR/have$i" | wc -l)"
+    check_empty "after power loss, missing on member $i" comm -23 "$DIR/want" "$DIR/have$i"
 done
 revision=$(post 1 kv/range '{"key":"YQ=="}' | jq -r .header.revision)
 for i in 2 3; do
@@ -177,10 +178,9 @@ done
 
 # --- another cluster's data ---
 store_kill 3
-check_fails "does not start with another cluster's data" timeout $LONG "$BIN" --name m3 --data-dir "$DIR/m3" --initial-cluster "m3=http://127.0.0.1:$((STORE_PORT + 40))" \
+check_fails "does not start with another cluster's data" "refusing to start with another cluster's data" timeout $LONG "$BIN" --name m3 --data-dir "$DIR/m3" --initial-cluster "m3=http://127.0.0.1:$((STORE_PORT + 40))" \
     --initial-advertise-peer-urls "http://127.0.0.1:$((STORE_PORT + 40))" --listen-peer-urls "http://127.0.0.1:$((STORE_PORT + 40))" \
     --listen-client-urls "http://127.0.0.1:$((STORE_PORT + 41))"
-check_equal "says why" 1 "$(grep -c "refusing to start with another cluster's data" <<<"$LAST_OUTPUT")"
 for i in 1 2; do kill -TERM "${pid[$i]}"; done
 for i in 1 2; do wait "${pid[$i]}"; check_equal "exit status at SIGTERM" 0 $?; done
 

@@ -222,7 +222,7 @@ check_equal "a password is asked for" 401 "$(status basic /)"
 check_output "with its realm" 'WWW-Authenticate: Basic realm="Staff only"' get basic / -I
 check_equal "a wrong one" 401 "$(status basic / -u alice:wrong)"
 check_output "the right one" '^a' get basic / -u alice:secret
-check_equal "which the application does not see" 0 "$(get basic / -u alice:secret | grep -c authorization)"
+check_lacks "which the application does not see" authorization get basic / -f -u alice:secret
 check_output "a Secret with a key for each user" '^a' get map / -u carol:secret
 check_equal "where others stay out" 401 "$(status map / -u alice:secret)"
 for name in lost wrong digest unknown badlist; do check_equal "a rule that can't be kept closes: $name" 503 "$(status $name / -u alice:secret)"; done
@@ -304,9 +304,9 @@ check_equal "www" "308 http://plain.test/x" "$(where www.plain /x)"
 check_equal "TLS where there is a certificate" "308 https://safe.test/x" "$(where safe /x)"
 check_output "but for ACME" '^b' get safe /.well-known/acme-challenge/token
 check_output "browsers are told to stay with TLS" 'strict-transport-security: max-age=31536000; includeSubDomains' get_tls safe / -D -
-check_equal "not for other hosts" 0 "$(get_tls main / -D - | grep -ci strict-transport)"
+check_lacks "not for other hosts" '[Ss]trict-[Tt]ransport' get_tls main / -f -D -
 check_output "CORS: an origin by its domain" 'Access-Control-Allow-Origin: https://a.example.com' get cors / -D - -H 'Origin: https://a.example.com'
-check_equal "no other" 0 "$(get cors / -D - -H 'Origin: https://a.example.com.evil.test' | grep -c Access-Control)"
+check_lacks "no other" Access-Control get cors / -f -D - -H 'Origin: https://a.example.com.evil.test'
 check_equal "a question before" "204 GET" "$(get cors / -X OPTIONS -H 'Origin: http://one.test:8080' -D - -o /dev/null -w '%{http_code}' | tr -d '\r' | awk '/Methods/ {m = $2} END {print $0, m}')"
 check_output "any origin" 'Access-Control-Allow-Origin: \*' get corsany / -D -
 
@@ -345,17 +345,17 @@ check_output "a certificate for the application" '^tls inner.test true alice' ge
 check_output "only where it is asked for" '^tls .* false undefined' get strict-tls /
 check_output "what can't be checked is told" 'proxy-ssl-verify: "on" is not' told strict-tls
 check_output "headers for the question whether a client may enter" '^a' get ask /
-check_equal "which the application does not see" 0 "$(get ask / | grep -c x-key)"
+check_lacks "which the application does not see" x-key get ask / -f
 get quiet /unheard >/dev/null
 get main /heard >/dev/null
 check_output "the log has a request" /heard eventually_output 5 /heard cat "$work/nginx.log"
-check_equal "but for an Ingress without one" 0 "$(grep -c /unheard "$work/nginx.log")"
+check_lacks "but for an Ingress without one" /unheard cat "$work/nginx.log"
 check_output "pages of errors that nobody has are told" 'custom-http-errors has no effect without' told pageless
 check_equal "and the application's own are shown" 404 "$(status pageless '/?status=404')"
 
 echo "# headers"
 check_output "underscores are no way to write the controller's" '"x-forwarded-for":"127.0.0.1"' get main / -H 'X_Forwarded_For: 6.6.6.6'
-check_equal "they are gone" 0 "$(get main / -H 'X_Forwarded_For: 6.6.6.6' | grep -cF 6.6.6.6)"
+check_lacks "they are gone" '6\.6\.6\.6' get main / -f -H 'X_Forwarded_For: 6.6.6.6'
 check_output "the port that clients see" '"x-forwarded-port":"80"' get main /
 check_output "and with TLS" '"x-forwarded-port":"443"' get_tls main /
 

@@ -80,6 +80,6 @@ check_output "skiff up goes on with it" '^deployment.apps/my-nest-app$' answer s
 check_output "removing the package ends the cluster" '^status 0$' answer remove
 check_output "and keeps its data" '^worker-1$' answer data
 check_output "purging" '^status 0$' answer purge
-check_equal "leaves no file" "" "$(diff "$work/root/answers/before" "$work/root/answers/after")"
+check_empty "leaves no file" diff "$work/root/answers/before" "$work/root/answers/after"
 check_equal "nor a process, network, route, table or cgroup" "lo status 1" "$(answer left | xargs)"
 finish

@@ -31,7 +31,7 @@ for kind in "$MERGE" "$STRATEGIC"; do
     check_output "Strict minds a patch's unknown and duplicate fields (${kind##*/})" 'strict decoding error: duplicate field \\"data.z\\", unknown field \\"foo\\"' \
         c PATCH "$N/c1?fieldValidation=Strict" -H "$kind" -d '{"data":{"z":"1","z":"2"},"foo":1}'
     check_output "Warn warns of them (${kind##*/})" 'Warning: 299 - "duplicate field \\"data.z\\""' c PATCH "$N/c1?dryRun=All" -D - -H "$kind" -d '{"data":{"z":"1","z":"2"}}'
-    check_output "Ignore does not (${kind##*/})" '^0$' bash -c "$(declare -f c); $(declare -p CURL); API=$API; c PATCH '$N/c1?dryRun=All&fieldValidation=Ignore' -D - -H '$kind' -d '{\"data\":{\"z\":\"1\",\"z\":\"2\"}}' | grep -c Warning"
+    check_lacks "Ignore does not (${kind##*/})" Warning c PATCH "$N/c1?dryRun=All&fieldValidation=Ignore" -f -D - -H "$kind" -d '{"data":{"z":"1","z":"2"}}'
 done
 check_output "a patch that is no JSON" 'error decoding patch: unexpected end of JSON input' c PATCH $N/c1 -H "$MERGE" -d '{'
 check_output "other patches are named" 'strategic-merge-patch\+json, application/apply-patch\+yaml' c PATCH $N/c1 -H 'Content-Type: text/plain' -d '{}'

@@ -109,7 +109,7 @@ slice=$(slice_of first)
 check_output "in a slice of systemd's, with its limit" '^33554432$' inside cat "$slice/memory.max"
 check_output "of which systemd knows" '^MemoryMax=33554432$' inside systemctl show -p MemoryMax "${slice##*/}"
 check_output "asks the name server that systemd-resolved asks" '^nameserver 192\.0\.2\.53' kn exec first -- cat /etc/resolv.conf
-check_output "and hears of nothing that is systemd's" '^0$' kn exec first -- sh -c 'env | grep -cE "NOTIFY_SOCKET|INVOCATION_ID"'
+check_lacks "and hears of nothing that is systemd's" 'NOTIFY_SOCKET|INVOCATION_ID' kn exec first -- env
 check_output "br_netfilter was loaded" '^1$' inside cat /proc/sys/net/bridge/bridge-nf-call-iptables
 kn expose pod first --port=80 --target-port=8080 >/dev/null
 pod second >/dev/null
@@ -120,7 +120,7 @@ summary() { k get --raw /api/v1/nodes/worker-2/proxy/stats/summary; }
 stalled() { summary | jq -e '.node.cpu.psi.some.total > 0 and ([.pods[] | select(.podRef.name == "first")][0].containers[0] | .cpu.psi.some.total >= 0 and .io.psi != null)'; }
 check "the statistics have pressure" eventually 30 stalled
 check "it goes" kn delete pod first second --timeout=100s
-check_fails "and its slice" inside test -e "$slice"
+check "and its slice" inside test ! -e "$slice"
 
 echo "-- containerd's own shim, and groups that the kubelet makes"
 inside systemctl stop kubelet

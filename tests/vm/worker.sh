@@ -129,13 +129,13 @@ YAML
 }
 kn label pod "${pod[worker-2]}" guarded=yes >/dev/null
 reaches() { in_pod worker-1 timeout 5 wget -qO- "http://${address[worker-2]}:8080/ready"; }
-kept_out() { ! reaches; }
+kept_out() { fails_with 'command terminated with exit code (124|143)' reaches; } # by timeout
 policy ""
 check "a pod that nobody may reach is not reached" eventually 60 kept_out
 check "its probes and its own requests go on" ask worker-2 "${address[worker-1]}:8080"
 policy '{from: [{podSelector: {matchLabels: {app: web}}}]}'
 check "whom the policy names reaches it" eventually 60 reaches
-check_fails "others do not" outside "http://${address[worker-2]}:8080/ready"
+check_fails "others do not" '^curl: \(28\)' outside -S "http://${address[worker-2]}:8080/ready"
 kn delete networkpolicy guard >/dev/null
 check "without the policy they do" eventually 60 outside "http://${address[worker-2]}:8080/ready"
 
