@@ -25,7 +25,8 @@ static char *subject_part(gnutls_x509_crq_t request, const char *oid, unsigned i
         GNUTLS_E_SHORT_MEMORY_BUFFER)
         return NULL;
     char *text = mem_alloc(size + 1);
-    if (gnutls_x509_crq_get_dn_by_oid(request, oid, i, 0, text, &size) == GNUTLS_E_SUCCESS)
+    if (gnutls_x509_crq_get_dn_by_oid(request, oid, i, 0, text, &size) == GNUTLS_E_SUCCESS &&
+        strlen(text) == size)
         return text;
     free(text);
     return NULL;
@@ -44,6 +45,26 @@ static void count_names(struct csr *c)
         c->emails += type == GNUTLS_SAN_RFC822NAME;
         c->uris += type == GNUTLS_SAN_URI;
     }
+}
+
+/* TLS libraries disagree on which of several common names counts. */
+static void count_subject_attributes(struct csr *c)
+{
+    unsigned common_names = 0, organizations = 0, organizations_read = 0;
+    for (;; c->subject_attributes++) {
+        char oid[128] = "";
+        size_t size = sizeof oid;
+        int rc = gnutls_x509_crq_get_dn_oid(c->request, c->subject_attributes, oid, &size);
+        if (rc < 0 || c->subject_attributes == NAMES_MAX) {
+            c->ambiguous_subject = rc != GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE;
+            break;
+        }
+        common_names += strcmp(oid, GNUTLS_OID_X520_COMMON_NAME) == 0;
+        organizations += strcmp(oid, GNUTLS_OID_X520_ORGANIZATION_NAME) == 0;
+    }
+    while (c->organizations[organizations_read])
+        organizations_read++;
+    c->ambiguous_subject |= common_names > 1 || organizations != organizations_read;
 }
 
 bool csr_parse(const char *pem, size_t len, struct csr *out, struct error **err)
@@ -75,6 +96,7 @@ bool csr_parse(const char *pem, size_t len, struct csr *out, struct error **err)
             break;
     }
     count_names(out);
+    count_subject_attributes(out);
     return true;
 }
 

@@ -10,6 +10,8 @@ struct csr {
     char *common_name;                           /* "" when none */
     char **organizations;                        /* ended by NULL */
     unsigned dns_names, addresses, emails, uris; /* alternative names of each kind */
+    unsigned subject_attributes;                 /* how many the subject has, of any type */
+    bool ambiguous_subject; /* it has a second common name, or a name that could not be read */
 };
 /* From PEM; the signature is checked. Zero-initialized is empty; free with csr_clear. */
 bool csr_parse(const char *pem, size_t len, struct csr *out, struct error **err);

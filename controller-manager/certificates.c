@@ -1,14 +1,14 @@
 /* Three controllers of CertificateSigningRequests: one approves kubelets' client certificates after
  * a SubjectAccessReview, one signs what is approved (see signer.c), and one removes old requests
- * every hour. Kubelets' serving certificates are never approved here.
+ * every hour. Kubelets' serving certificates are approved in node_certificates.c.
  * https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/ */
+#include "controller-manager/certificates.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
-#include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
 #include "controller-manager/signer.h"
@@ -26,8 +26,13 @@ static bool has_certificate(const cJSON *request)
     return *json_str_or(request, "status.certificate", "") != 0;
 }
 
-/* The usages as a list ended by NULL; the caller frees the list alone. */
-static const char **usages_of(const cJSON *request)
+bool csr_is_pending(const cJSON *request)
+{
+    return !has_certificate(request) && !condition_of(request, "Approved") &&
+           !condition_of(request, "Denied");
+}
+
+const char **csr_usages(const cJSON *request)
 {
     const cJSON *list = json_path(request, "spec.usages"), *u;
     const char **usages = mem_alloc(((size_t)cJSON_GetArraySize(list) + 1) * sizeof *usages);
@@ -66,7 +71,7 @@ static int64_t seconds_for(struct controller *c, const cJSON *request)
 {
     int64_t most = manager_config(c->manager)->cluster_signing_duration_ms / 1000,
             wanted = json_int(request, "spec.expirationSeconds", most);
-    return wanted > most ? most : wanted < LEAST_S ? LEAST_S : wanted;
+    return wanted >= most ? most : wanted < LEAST_S ? LEAST_S : wanted;
 }
 
 static bool sign(struct controller *c, const char *key, struct error **err)
@@ -86,7 +91,7 @@ static bool sign(struct controller *c, const char *key, struct error **err)
         return false;
     }
     cleanup_json cJSON *request = json_dup(cached->json);
-    cleanup_free const char **usages = usages_of(request);
+    cleanup_free const char **usages = csr_usages(request);
     cleanup_free char *why = NULL, *pem = NULL;
     if (signer_accepts(signer, &csr, usages, &why)) {
         const struct signer_terms terms = {.ca_cert_file = o->cluster_signing_cert_file,
@@ -135,6 +140,14 @@ static bool allowed(struct controller *c, const cJSON *request, const char *subr
     return answer != NULL;
 }
 
+bool csr_approve(struct controller *c, const cJSON *request, const char *message,
+                 struct error **err)
+{
+    cleanup_json cJSON *approved = json_dup(request);
+    add_condition(approved, "Approved", "AutoApproved", message);
+    return update_subresource(c, approved, "approval", err);
+}
+
 static bool approve(struct controller *c, const char *key, struct error **err)
 {
     static const struct {
@@ -146,8 +159,7 @@ static bool approve(struct controller *c, const char *key, struct error **err)
     };
     struct requests *r = c->state;
     cleanup_object struct kube_object *cached = informer_get(r->requests, key);
-    if (!cached || has_certificate(cached->json) || condition_of(cached->json, "Approved") ||
-        condition_of(cached->json, "Denied") ||
+    if (!cached || !csr_is_pending(cached->json) ||
         strcmp(json_str_or(cached->json, "spec.signerName", ""), SIGNER_KUBELET_CLIENT) != 0)
         return true;
     cleanup_csr struct csr csr = {0};
@@ -155,7 +167,7 @@ static bool approve(struct controller *c, const char *key, struct error **err)
         error_wrap(err, "unable to parse csr \"%s\"", key);
         return false;
     }
-    cleanup_free const char **usages = usages_of(cached->json);
+    cleanup_free const char **usages = csr_usages(cached->json);
     cleanup_free char *why = NULL;
     if (!signer_accepts(SIGNER_KUBELET_CLIENT, &csr, usages, &why))
         return true;
@@ -164,11 +176,8 @@ static bool approve(struct controller *c, const char *key, struct error **err)
         bool yes = false;
         if (!allowed(c, cached->json, ways[i].subresource, &yes, err))
             return false;
-        if (!yes)
-            continue;
-        cleanup_json cJSON *request = json_dup(cached->json);
-        add_condition(request, "Approved", "AutoApproved", ways[i].message);
-        return update_subresource(c, request, "approval", err);
+        if (yes)
+            return csr_approve(c, cached->json, ways[i].message, err);
     }
     log_debug(2, "A kubelet's request was not approved", "request", key);
     return false; /* the right may be granted later */

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/thread.h"
+#include "controller-manager/certificates.h"
 #include "controller-manager/names.h"
 #include "controller-manager/objects.h"
 
@@ -45,6 +46,7 @@ static const struct controller_type *const controller_types[] = {
     &csr_signing_controller,
     &csr_approving_controller,
     &csr_cleaner_controller,
+    &node_certificate_approver_controller,
     &persistent_volume_binder,
     &ephemeral_volume_controller,
     &attach_detach_controller,

@@ -42,6 +42,8 @@ static const char *kubelet_fault(const struct csr *csr)
     if (!csr->organizations[0] || csr->organizations[1] ||
         strcmp(csr->organizations[0], "system:nodes") != 0)
         return "subject organization is not system:nodes";
+    if (csr->ambiguous_subject)
+        return "subject has several common names or an unreadable attribute";
     if (csr->emails)
         return "no email SAN allowed";
     if (csr->uris)

@@ -286,6 +286,15 @@ RULES(certificate) = {
     EVENTS,
     RULES_END,
 };
+/* Kubernetes has no such controller. */
+RULES(node_certificate_approver) = {
+    RULE(READ, "certificates.k8s.io", "certificatesigningrequests"),
+    RULE("update", "certificates.k8s.io", "certificatesigningrequests/approval"),
+    NAMED("approve", "certificates.k8s.io", "signers",
+          "kubernetes.io/kube-apiserver-client,kubernetes.io/kubelet-serving"),
+    EVENTS,
+    RULES_END,
+};
 
 const struct rbac_role_text policy_controllers[] = {
     {.name = "attachdetach-controller", .rules = attachdetach},
@@ -305,6 +314,7 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "job-controller", .rules = job},
     {.name = "legacy-service-account-token-cleaner", .rules = legacy_token_cleaner},
     {.name = "namespace-controller", .rules = namespace},
+    {.name = "node-certificate-approver", .rules = node_certificate_approver},
     {.name = "node-controller", .rules = node},
     {.name = "persistent-volume-binder", .rules = persistent_volume_binder},
     {.name = "pod-garbage-collector", .rules = pod_garbage_collector},
