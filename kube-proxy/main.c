@@ -1,6 +1,7 @@
 /* kube-proxy: Services on one node, by nftables; also the routes to other nodes' pods, and
  * NetworkPolicies. Here are the flags and the start; the sync loop stands in proxy.c. Flags of
  * Kubernetes' kube-proxy that mean nothing here (IPVS, conntrack) are accepted and ignored. */
+#include <ctype.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/component.h"
@@ -141,6 +142,8 @@ static bool run_proxy(struct error **err)
     };
     if (!settings_check(&settings, err))
         return false;
+    for (char *p = node_name; *p; p++) /* as the kubelet does */
+        *p = (char)tolower((unsigned char)*p);
     struct kube_client_config config = {0};
     if (!kubeconfig || !kube_client_config_load(kubeconfig, &config, err)) {
         if (!kubeconfig)
