@@ -17,6 +17,7 @@ struct garbage_options {
     int64_t image_max_age_ms;      /* unused for so long they go, whatever the disk has; 0: never */
     int64_t image_interval_ms;     /* 5 minutes */
     const char *sandbox_image;     /* never removed */
+    const char *pinned_images;     /* never removed either; joined by commas */
 };
 void garbage_start(struct kubelet *k, const struct garbage_options *o);
 

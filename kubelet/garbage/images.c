@@ -2,11 +2,13 @@
  * images are removed, longest unused first. Ages are kept in memory and restart with the kubelet.
  * https://kubernetes.io/docs/concepts/architecture/garbage-collection/#container-image-lifecycle */
 #include <string.h>
+#include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "kubelet/cgroup/usage.h"
 #include "kubelet/garbage/garbage.h"
+#include "kubelet/garbage/pinned.h"
 #include "kubelet/node/node.h"
 
 /* What is known of images beyond what the runtime tells. */
@@ -14,7 +16,7 @@ static struct {
     pthread_mutex_t lock;
     struct image_seen *items;
     size_t count;
-    char *sandbox_image;
+    char *sandbox_image, *pinned_images;
     int64_t min_age_ms;
 } seen = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -51,6 +53,8 @@ void images_setup(const struct garbage_options *o)
     pthread_mutex_lock(&seen.lock);
     free(seen.sandbox_image);
     seen.sandbox_image = mem_strdup(o->sandbox_image);
+    free(seen.pinned_images);
+    seen.pinned_images = mem_strdup(o->pinned_images);
     seen.min_age_ms = o->image_min_age_ms;
     pthread_mutex_unlock(&seen.lock);
 }
@@ -83,6 +87,15 @@ static bool is_used(const Runtime__V1__Image *m, const struct runtime_containers
     return false;
 }
 
+static bool is_pinned(const Runtime__V1__Image *m, const cJSON *names)
+{
+    const cJSON *name;
+    cJSON_ArrayForEach (name, names)
+        if (same_image(m, name->valuestring))
+            return true;
+    return m->pinned || same_image(m, seen.sandbox_image);
+}
+
 static const struct image_seen *known(const char *id)
 {
     for (size_t i = 0; i < seen.count; i++)
@@ -100,13 +113,18 @@ static bool refresh_seen_images(struct kubelet *k, struct error **err)
     Runtime__V1__ListImagesResponse *list = cri_list_images(&k->cri, err);
     if (!list)
         return false;
+    cleanup_json cJSON *pinned = pinned_images_list(k, seen.pinned_images, err);
+    if (!pinned) {
+        runtime__v1__list_images_response__free_unpacked(list, NULL);
+        return false;
+    }
     char **volumes = image_volumes_in_use(&k->volumes);
     int64_t now = time_monotonic_ms();
     struct image_seen *fresh = mem_alloc((list->n_images + 1) * sizeof(*fresh));
     for (size_t i = 0; i < list->n_images; i++) {
         const Runtime__V1__Image *m = list->images[i];
         const struct image_seen *old = known(m->id);
-        bool used = m->pinned || is_used(m, &containers, volumes) || same_image(m, seen.sandbox_image);
+        bool used = is_pinned(m, pinned) || is_used(m, &containers, volumes);
         fresh[i] =
             (struct image_seen){mem_strdup(m->id), (int64_t)m->size, old ? old->detected_ms : now,
                                 used  ? now
