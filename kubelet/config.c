@@ -77,7 +77,9 @@ static const struct field {
     {"registerNode", "register-node", TRUTH, true},
     {"registerWithTaints", "register-with-taints", TAINTS, false},
     {"resolvConf", "resolv-conf", TEXT, true},
+    {"rotateCertificates", "rotate-certificates", TRUTH, true},
     {"seccompDefault", "seccomp-default", TRUTH, true},
+    {"serverTLSBootstrap", "rotate-server-certificates", TRUTH, true},
     {"shutdownGracePeriod", "shutdown-grace-period", DURATION, false},
     {"shutdownGracePeriodByPodPriority", "shutdown-grace-period-by-pod-priority", PRIORITIES,
      false},
@@ -107,8 +109,8 @@ static const char *const others_known =
     " oomScoreAdj podCIDR podLogsDir"
     " preloadedImagesVerificationAllowlist protectKernelDefaults qosReserved"
     " readOnlyPort registryBurst registryPullQPS reservedMemory"
-    " reservedSystemCPUs rotateCertificates runOnce runtimeRequestTimeout"
-    " serializeImagePulls serverTLSBootstrap showHiddenMetricsForVersion singleProcessOOMKill"
+    " reservedSystemCPUs runOnce runtimeRequestTimeout"
+    " serializeImagePulls showHiddenMetricsForVersion singleProcessOOMKill"
     " staticPodURL staticPodURLHeader streamingConnectionIdleTimeout syncFrequency systemCgroups"
     " systemReservedCgroup tlsCipherSuites tlsCurvePreferences tlsMinVersion"
     " topologyManagerPolicy topologyManagerPolicyOptions topologyManagerScope tracing"
@@ -269,8 +271,7 @@ static bool asks_for_nothing(const cJSON *v, const char *path)
                                           {"cgroupsPerQOS", "true"},
                                           {"enableControllerAttachDetach", "true"},
                                           {"enableServer", "true"},
-                                          {"failSwapOn", "false"},
-                                          {"rotateCertificates", "true"}};
+                                          {"failSwapOn", "false"}};
     const cJSON *m;
     int64_t ms;
     if (cJSON_IsString(v) &&

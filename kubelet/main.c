@@ -11,6 +11,8 @@
 #include "common/recorder.h"
 #include "common/service_notify.h"
 #include "common/timefmt.h"
+#include "kubelet/certificate/client.h"
+#include "kubelet/certificate/serving.h"
 #include "kubelet/config.h"
 #include "kubelet/cri/rpc.h"
 #include "kubelet/credential/credential.h"
@@ -40,7 +42,8 @@ static struct {
     char *kubeconfig, *hostname, *node_ip, *runtime, *root_dir, *cert_file, *key_file, *client_ca, *cgroup_root,
         *cgroup_driver, *pause_image, *labels, *system_reserved, *kube_reserved, *cluster_dns, *cluster_domain,
         *cni_conf_dir, *cni_bin_dir, *address, *resolv_conf, *manifests, *config, *cert_dir, *healthz_address, *taints,
-        *provider_id, *api_servers_file;
+        *provider_id, *api_servers_file, *bootstrap_kubeconfig, *pinned_images;
+    bool rotate_certificates, rotate_server_certificates;
     bool anonymous_auth, register_node, seccomp_default;
     int64_t images_max, pods_per_core;
     int64_t volume_stats_ms;
@@ -56,6 +59,11 @@ static const struct flag flag_table[] = {
     {"config", FLAG_STRING, &flags.config,
      "File with a KubeletConfiguration (kubelet.config.k8s.io/v1beta1); flags that are given win over it"},
     {"kubeconfig", FLAG_STRING, &flags.kubeconfig, "Path to the kubeconfig that tells how to reach the API server"},
+    {"bootstrap-kubeconfig", FLAG_STRING, &flags.bootstrap_kubeconfig,
+     "Kubeconfig with which to request a client certificate when there is no valid one; --kubeconfig is then written"},
+    {"rotate-certificates", FLAG_BOOL, &flags.rotate_certificates, "Request a new client certificate before the current one expires"},
+    {"rotate-server-certificates", FLAG_BOOL, &flags.rotate_server_certificates,
+     "Request the serving certificate from the API, and a new one before it expires or when the node's addresses change"},
     {"api-servers-file", FLAG_STRING, &flags.api_servers_file,
      "File with the URLs of all API servers, one per line, to fail over to when the kubeconfig's server is not ready"},
     {"hostname-override", FLAG_STRING, &flags.hostname, "Name of this node; the host's name if empty"},
@@ -70,7 +78,7 @@ static const struct flag flag_table[] = {
     {"healthz-bind-address", FLAG_STRING, &flags.healthz_address, "Address of the health check"},
     {"tls-cert-file", FLAG_STRING, &flags.cert_file, "Certificate of the server; without one it makes its own"},
     {"tls-private-key-file", FLAG_STRING, &flags.key_file, "Its private key"},
-    {"cert-dir", FLAG_STRING, &flags.cert_dir, "Where the certificate is that it made; by default pki in --root-dir"},
+    {"cert-dir", FLAG_STRING, &flags.cert_dir, "Directory of the certificates that the kubelet requests or generates; by default pki in --root-dir"},
     {"client-ca-file", FLAG_STRING, &flags.client_ca, "Certificate authority of clients"},
     {"anonymous-auth", FLAG_BOOL, &flags.anonymous_auth,
      "Requests without credentials are those of system:anonymous instead of being refused"},
@@ -119,6 +127,7 @@ static const struct flag flag_table[] = {
     {"minimum-image-ttl-duration", FLAG_DURATION_MS, &flags.garbage.image_min_age_ms, "Unused images younger than that stay"},
     {"image-maximum-gc-age", FLAG_DURATION_MS, &flags.garbage.image_max_age_ms,
      "Images that were not used for so long are removed; 0 for never"},
+    {"pinned-images", FLAG_STRINGS, &flags.pinned_images, "Images that are never garbage collected: name,..."},
     {"image-credential-provider-config", FLAG_STRING, &flags.provider_config,
      "A CredentialProviderConfig: which plug-ins give credentials for which images"},
     {"image-credential-provider-bin-dir", FLAG_STRING, &flags.provider_bin_dir, "Where those plug-ins are"},
@@ -136,7 +145,7 @@ static const struct flag flag_table[] = {
      "How often drivers are asked how full and how well their volumes are; 0 for never"},
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
-     "rotate-certificates,serialize-image-pulls",
+     "serialize-image-pulls",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
     {"authentication-token-webhook-cache-ttl,authorization-mode,"
      "authorization-webhook-cache-authorized-ttl,authorization-webhook-cache-unauthorized-ttl,"
@@ -221,6 +230,13 @@ static void local_volumes_changed(void *userdata)
         node_agent_report(k->agent);
 }
 
+/* A new client certificate is in use: registration need not wait for its next retry. */
+static void wake_node_agent(void *kubelet)
+{
+    const struct kubelet *k = kubelet;
+    node_agent_report(__atomic_load_n(&k->agent, __ATOMIC_ACQUIRE));
+}
+
 static void dra_driver_registered(void *kubelet)
 {
     pods_retry_all(kubelet);
@@ -254,8 +270,13 @@ static bool check_flags(struct error **err)
     if (!shutdown_options_settle(&flags.shutdown, err))
         return false;
     flags.garbage.sandbox_image = flags.pause_image;
+    flags.garbage.pinned_images = flags.pinned_images;
     if (!thresholds_parse(&flags.eviction, &flags.evict.thresholds, err))
         return false;
+    if (!flags.cert_dir || !*flags.cert_dir) {
+        free(flags.cert_dir);
+        flags.cert_dir = mem_printf("%s/pki", flags.root_dir);
+    }
     for (char *p = flags.hostname; *p; p++)
         *p = (char)tolower((unsigned char)*p);
     return true;
@@ -321,8 +342,14 @@ static bool settle_node_ip(void)
     if (*given && !ipv6 && strcmp(given, "0.0.0.0") != 0)
         return true;
     char *found;
-    for (bool told = false; !(found = node_find_address(flags.hostname, ipv6)); told = true) {
-        if (!told) {
+    /* At boot, the default route may still be on its way from DHCP. */
+    enum { ROUNDS_FOR_DEFAULT_ROUTE = 6 };
+    for (int round = 0; !(found = node_find_address(flags.hostname, ipv6)); round++) {
+        if (round >= ROUNDS_FOR_DEFAULT_ROUTE && (found = node_find_any_address(ipv6))) {
+            log_warn("There is no default route; using the first interface's address. --node-ip chooses another", "address", found);
+            break;
+        }
+        if (round == 0) {
             log_warn("This node has no address yet, neither by its name nor by a default route; --node-ip can give it", "node",
                      flags.hostname);
             service_notify_ready("Waiting for a network address");
@@ -338,35 +365,45 @@ static bool settle_node_ip(void)
 
 /* --- the server --- */
 
-static char *own_cert_dir(void)
-{
-    return flags.cert_dir && *flags.cert_dir ? mem_strdup(flags.cert_dir) : mem_printf("%s/pki", flags.root_dir);
-}
+static struct serving_certificate *serving_certificate; /* with --rotate-server-certificates */
 
 /* The server reads it again when it has changed. */
 static void renew_certificate(void *arg)
 {
     enum { DAY_MS = 24 * 3600 * 1000 };
     struct kubelet *k = arg;
-    cleanup_free char *dir = own_cert_dir(), *cert = NULL, *key = NULL;
+    cleanup_free char *cert = NULL, *key = NULL;
     cleanup_error struct error *failure = NULL;
-    if (!certificate_ensure(dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, &failure))
+    if (!certificate_ensure(flags.cert_dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, &failure))
         log_error("Could not renew the server's certificate", "err", error_message(failure));
     if (!atomic_load(&k->stopping))
         pool_run_after(k->pool, DAY_MS, renew_certificate, k);
 }
 
-static bool start_server(struct kubelet *k, struct error **err)
+static bool start_server(struct kubelet *k, struct kube_client *client, struct error **err)
 {
     struct server_options o = {flags.address,  (int)flags.port,  flags.cert_file,
                                flags.key_file, flags.client_ca, flags.anonymous_auth};
-    cleanup_free char *dir = own_cert_dir(), *cert = NULL, *key = NULL;
+    cleanup_free char *cert = NULL, *key = NULL;
     if (!o.cert_file || !*o.cert_file) {
-        if (!certificate_ensure(dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, err))
+        if (!certificate_ensure(flags.cert_dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, err))
             return false;
         o.cert_file = cert;
         o.key_file = key;
         pool_run(k->pool, renew_certificate, k);
+    }
+    cleanup_free char *rotated_cert = NULL, *rotated_key = NULL;
+    if (flags.rotate_server_certificates) {
+        const struct serving_certificate_options rotation = {.client = client,
+                                                             .cert_dir = flags.cert_dir,
+                                                             .node_name = k->node_name,
+                                                             .interim_cert_file = o.cert_file,
+                                                             .interim_key_file = o.key_file ? o.key_file : o.cert_file};
+        serving_certificate = serving_certificate_start(&rotation, &rotated_cert, &rotated_key, err);
+        if (!serving_certificate)
+            return false;
+        o.cert_file = rotated_cert;
+        o.key_file = rotated_key;
     }
     return server_start(k, &o, err) != NULL;
 }
@@ -395,12 +432,16 @@ static bool run_kubelet(struct error **err)
         return false;
     if (!settle_node_ip())
         return true;
-    struct kube_client_config config = {0};
-    if (!kube_client_config_load(flags.kubeconfig, &config, err))
-        return false;
-    config.servers_file = mem_strdup(flags.api_servers_file);
     static struct api_clients clients;
-    clients.client = component_connect(&config, "kubelet", err);
+    clients.client = client_certificate_connect(&(struct client_certificate_options){.kubeconfig = flags.kubeconfig,
+                                                                                     .bootstrap_kubeconfig = flags.bootstrap_kubeconfig,
+                                                                                     .servers_file = flags.api_servers_file,
+                                                                                     .cert_dir = flags.cert_dir,
+                                                                                     .node_name = flags.hostname,
+                                                                                     .rotate = flags.rotate_certificates,
+                                                                                     .installed = wake_node_agent,
+                                                                                     .userdata = &k},
+                                                err);
     if (!clients.client)
         return false;
     clients.recorder = recorder_new(clients.client, "kubelet", flags.hostname);
@@ -460,12 +501,12 @@ static bool run_kubelet(struct error **err)
     if (!setup_node(&k, &node, &facts, err))
         return false;
     volume_stats_start(&k, flags.volume_stats_ms);
-    if (!start_server(&k, err))
+    if (!start_server(&k, clients.client, err))
         return false;
     k.rates = rates_new();
     struct node_agent *agent = node_agent_start(&k, &node, &facts);
     k.node_object = node_agent_object;
-    k.agent = agent;
+    __atomic_store_n(&k.agent, agent, __ATOMIC_RELEASE);
     if (!csi_start(k.volumes.csi, err))
         return false;
     if (flags.healthz_port &&
@@ -483,6 +524,8 @@ static bool run_kubelet(struct error **err)
                                                                      .resource = "nodes",
                                                                      .field_selector = own_node});
     informer_add_handler(nodes, node_agent_changed, agent);
+    if (serving_certificate)
+        informer_add_handler(nodes, serving_certificate_node_changed, serving_certificate);
     pods = informer_new(&(struct informer_options){.client = clients.client,
                                                    .api_version = "v1",
                                                    .resource = "pods",

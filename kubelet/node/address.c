@@ -135,3 +135,30 @@ char *node_find_address(const char *hostname, bool prefer_ipv6)
     freeifaddrs(all);
     return found;
 }
+
+static bool is_for_guests(const char *interface)
+{
+    static const char *const prefixes[] = {"br-",     "cali",  "cilium", "cni",   "docker",
+                                           "flannel", "kube-", "lxcbr",  "lxdbr", "podman",
+                                           "skiff",   "veth",  "virbr"};
+    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
+        if (strncmp(interface, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    return false;
+}
+
+char *node_find_any_address(bool prefer_ipv6)
+{
+    const int families[] = {prefer_ipv6 ? AF_INET6 : AF_INET, prefer_ipv6 ? AF_INET : AF_INET6};
+    struct ifaddrs *all = NULL;
+    char *found = NULL;
+    if (getifaddrs(&all) != 0)
+        return NULL;
+    for (size_t f = 0; f < ARRAY_LEN(families); f++)
+        for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next)
+            if ((i->ifa_flags & IFF_RUNNING) && !(i->ifa_flags & IFF_LOOPBACK) &&
+                !is_for_guests(i->ifa_name))
+                found = own_address(all, i->ifa_name, families[f], NULL);
+    freeifaddrs(all);
+    return found;
+}

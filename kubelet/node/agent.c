@@ -34,6 +34,7 @@ struct node_agent {
     cJSON *images;
     int64_t images_at, lease_due, status_due, runtime_due, reported_at, cni_due;
     char *cni_cidrs; /* what was configured last */
+    char *registration_failure; /* what was logged last */
     int lease_failures;
     bool started_told;
     int told_ready; /* what the last event said: -1 none, 0, 1 */
@@ -574,8 +575,9 @@ static void *agent_main(void *arg)
                 a->lease_due = a->status_due = 0;
                 registered = true;
             } else {
-                log_warn("Unable to register node with API server", "node", k->node_name, "err",
-                         error_message(failure));
+                if (replace(&a->registration_failure, mem_strdup(error_message(failure))))
+                    log_warn("Unable to register node with API server", "node", k->node_name, "err",
+                             error_message(failure));
                 next = now + retry;
                 retry = smaller(2 * retry, 5000);
             }
