@@ -23,11 +23,13 @@
 #include "common/read_ahead.h"
 #include "common/timefmt.h"
 #include "common/tls_files.h"
+#include "common/tls_verify.h"
 
 struct tls_client {
     struct tls_files *files;
     char *server_name; /* NULL: the host that is dialled */
     bool insecure;
+    char *bundle; /* with a server_name: the trusted CAs as PEM; NULL: the system's */
 };
 
 struct tls_client *tls_client_new(const char *ca_file, const char *cert_file, const char *key_file,
@@ -46,9 +48,9 @@ struct tls_client *tls_client_new(const char *ca_file, const char *cert_file, co
 struct tls_client *tls_client_new_named(const char *server_name, const char *ca_text,
                                         const char *cert_file, const char *key_file, bool insecure)
 {
-    struct tls_files_options files = {
-        .ca_text = ca_text, .cert_file = cert_file, .key_file = key_file, .system_trust = !insecure};
-    struct tls_client t = {tls_files_new(&files), mem_strdup(server_name), insecure};
+    struct tls_files_options files = {.cert_file = cert_file, .key_file = key_file};
+    struct tls_client t = {tls_files_new(&files), mem_strdup(server_name), insecure,
+                           mem_strdup(ca_text)};
     return mem_dup(&t, sizeof t);
 }
 
@@ -58,6 +60,7 @@ void tls_client_free(struct tls_client *t)
         return;
     tls_files_free(t->files);
     free(t->server_name);
+    free(t->bundle);
     free(t);
 }
 
@@ -231,6 +234,15 @@ static ssize_t read_tls(struct connection *c, void *bytes, size_t len)
     return rc;
 }
 
+static bool verify_named_server(const struct connection *c, const struct tls_client *t,
+                                struct error **err)
+{
+    unsigned length = 0;
+    const gnutls_datum_t *chain = gnutls_certificate_get_peers(c->tls, &length);
+    return t->insecure ||
+           tls_verify_chain(chain, chain ? length : 0, t->bundle, t->server_name, err);
+}
+
 static bool start_tls(struct connection *c, struct tls_client *t, const char *host,
                       int64_t deadline_ms, int wake_fd, struct error **err)
 {
@@ -250,9 +262,11 @@ static bool start_tls(struct connection *c, struct tls_client *t, const char *ho
     gnutls_typed_vdata_st wanted[] = {
         {GNUTLS_DT_DNS_HOSTNAME, (unsigned char *)(uintptr_t)host, 0},
         {GNUTLS_DT_KEY_PURPOSE_OID, (unsigned char *)GNUTLS_KP_TLS_WWW_SERVER, 0}};
-    if (!t->insecure)
+    if (!t->insecure && !t->server_name)
         gnutls_session_set_verify_cert2(c->tls, wanted, ARRAY_LEN(wanted), 0);
     rc = gnutls_priority_set(c->tls, c->credentials->priority);
+    if (t->server_name) /* Go ignores the keyUsage of a server's certificate */
+        gnutls_session_enable_compatibility_mode(c->tls);
     if (rc >= 0)
         rc = gnutls_credentials_set(c->tls, GNUTLS_CRD_CERTIFICATE, c->credentials->x509);
     if (rc >= 0 && !numeric)
@@ -283,6 +297,8 @@ static bool start_tls(struct connection *c, struct tls_client *t, const char *ho
         gnutls_free(text.data);
         return false;
     }
+    if (t->server_name && !verify_named_server(c, t, err))
+        return false;
     if (!t->insecure)
         gnutls_session_set_verify_cert2(c->tls, NULL, 0, 0); /* it ends with this function */
     gnutls_transport_set_ptr2(c->tls, c, (gnutls_transport_ptr_t)(intptr_t)c->fd);

@@ -15,7 +15,8 @@ struct tls_client;
  * insecure: the server is not checked. */
 struct tls_client *tls_client_new(const char *ca_file, const char *cert_file, const char *key_file,
                                   bool insecure);
-/* For a server that must prove this name whatever address is dialled. ca_text: PEM, or NULL. */
+/* For a server that is not ours, and must prove this name whatever address is dialled. It is
+ * verified as tls_verify.h describes. ca_text: PEM, or NULL. */
 struct tls_client *tls_client_new_named(const char *server_name, const char *ca_text,
                                         const char *cert_file, const char *key_file, bool insecure);
 /* Connections that are open stay good. */

@@ -21,7 +21,7 @@ struct seen {
 };
 
 struct tls_files {
-    char *paths[FILES], *ca_text, *priorities;
+    char *paths[FILES], *priorities;
     bool system_trust;
     pthread_mutex_t mutex; /* of what follows */
     struct tls_credentials *current;
@@ -56,7 +56,6 @@ struct tls_files *tls_files_new(const struct tls_files_options *o)
                                       [KEY] = mem_strdup(o->key_file ? o->key_file : o->cert_file),
                                       [CA] = mem_strdup(o->ca_file),
                                       [CRL] = mem_strdup(o->crl_file)},
-                            .ca_text = mem_strdup(o->ca_text),
                             .priorities = mem_strdup(o->priorities),
                             .system_trust = o->system_trust,
                             .mutex = PTHREAD_MUTEX_INITIALIZER};
@@ -71,7 +70,6 @@ void tls_files_free(struct tls_files *f)
     pthread_mutex_destroy(&f->mutex);
     for (size_t i = 0; i < FILES; i++)
         free(f->paths[i]);
-    free(f->ca_text);
     free(f->priorities);
     free(f);
 }
@@ -83,12 +81,7 @@ static bool load_credentials(const struct tls_files *f, struct tls_credentials *
     int rc = gnutls_certificate_allocate_credentials(&c->x509);
     if (rc >= 0)
         rc = gnutls_priority_init(&c->priority, f->priorities, NULL);
-    if (rc >= 0 && f->ca_text) {
-        gnutls_datum_t text = {(unsigned char *)f->ca_text, (unsigned)strlen(f->ca_text)};
-        what = "the bundle of authorities";
-        rc = gnutls_certificate_set_x509_trust_mem(c->x509, &text, GNUTLS_X509_FMT_PEM);
-        rc = rc ? rc : GNUTLS_E_NO_CERTIFICATE_FOUND;
-    } else if (rc >= 0 && (ca || f->system_trust)) {
+    if (rc >= 0 && (ca || f->system_trust)) {
         what = ca ? ca : "the system's authorities";
         rc = ca ? gnutls_certificate_set_x509_trust_file(c->x509, ca, GNUTLS_X509_FMT_PEM)
                 : gnutls_certificate_set_x509_system_trust(c->x509);

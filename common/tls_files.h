@@ -16,7 +16,6 @@ struct tls_files_options {  /* strings are copied; NULL: none */
     const char *cert_file;  /* what the other side is shown */
     const char *key_file;   /* NULL: in cert_file */
     const char *ca_file;    /* whose certificates are good */
-    const char *ca_text;    /* the same as PEM text, where there is no file */
     const char *crl_file;   /* which of them are revoked */
     bool system_trust;      /* without a ca_file: the system's authorities */
     const char *priorities; /* GnuTLS' words for versions and ciphers; NULL: its own choice */

@@ -1,11 +1,11 @@
 /* Where webhooks are: clientConfig of admission webhooks, and of the conversion of custom
  * resources. */
-#include <gnutls/x509.h>
 #include <string.h>
 #include "apiserver/validation/common.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/strmap.h"
+#include "common/tls_verify.h"
 
 static void check_url(const char *url, const struct field_path *p, struct field_errors *e)
 {
@@ -79,18 +79,12 @@ void check_client_config(const cJSON *config, const struct field_path *p, struct
 void check_ca_bundle(const char *base64, const struct field_path *p, struct field_errors *e)
 {
     cleanup_buf struct buf pem = {0};
-    gnutls_x509_crt_t *list = NULL;
-    unsigned count = 0;
+    cleanup_error struct error *why = NULL;
     if (!*base64)
         return;
     buf_add_base64_decoded(&pem, base64, strlen(base64));
-    const gnutls_datum_t text = {(unsigned char *)(uintptr_t)buf_str(&pem), (unsigned)pem.len};
-    if (gnutls_x509_crt_list_import2(&list, &count, &text, GNUTLS_X509_FMT_PEM, 0) < 0)
-        field_invalid_str(e, p, base64,
-                          "unable to load root certificates: unable to parse bytes as PEM block");
-    for (unsigned i = 0; list && i < count; i++)
-        gnutls_x509_crt_deinit(list[i]);
-    gnutls_free(list);
+    if (!tls_check_bundle(buf_str(&pem), &why))
+        field_invalid_str(e, p, base64, "%s", error_message(why));
 }
 
 void check_review_versions(const cJSON *list, const char *when_empty, const struct field_path *p,
