@@ -84,8 +84,19 @@ bool admission_mutate(struct admission_request *a, struct error **err)
     return mutate_once(a, err);
 }
 
+/* A name that the server has generated, or that a mutating step has chosen, is known by now. */
+static void adopt_object_name(struct admission_request *a)
+{
+    if (*a->name || a->operation != ADMISSION_CREATE)
+        return;
+    free(a->object_name);
+    a->object_name = mem_strdup(json_str_or(a->object, "metadata.name", ""));
+    a->name = a->object_name;
+}
+
 bool admission_validate(struct admission_request *a, struct error **err)
 {
+    adopt_object_name(a);
     if (!policy_params_authorize(a, err) ||
         !admin_access_authorize(a, err)) /* no plug-ins: they cannot be disabled */
         return false;

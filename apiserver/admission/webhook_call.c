@@ -71,6 +71,7 @@ static void prepare_call(struct webhook_question *q, struct admission_request *a
                                    .url = t->url,
                                    .dial = t->dial,
                                    .authority = h->authority,
+                                   .honours_retry_after = true,
                                    .body = buf_str(&t->body),
                                    .body_len = t->body.len,
                                    .timeout_ms = timeout,

@@ -50,7 +50,7 @@ static void note_change(struct webhook_rounds *r)
 static bool take_patch(struct admission_request *a, const struct webhook_question *q,
                        const cJSON *patch, bool *changed, struct error **err)
 {
-    if (!patch || (cJSON_IsArray(patch) && !patch->child))
+    if (!patch || !patch->child)
         return true;
     if (!a->object) {
         error_setf(

@@ -56,61 +56,116 @@ static bool check_identity(const struct webhook_question *q, const struct webhoo
     return true;
 }
 
-static bool read_patch(const struct webhook_question *q, struct webhook_answer *w,
-                       struct error **err)
+/* Validates which of patch and patchType are present. `type` is NULL when there is none. */
+static bool check_patch_fields(const struct webhook *h, const char *patch, const char *type,
+                               struct error **err)
 {
-    const char *patch = json_str_or(w->response, "patch", ""),
-               *type = json_str(w->response, "patchType");
-    bool old = !strcmp(q->hook->version, "v1beta1");
-    if (!q->hook->mutating) {
-        if ((*patch || type) && !old)
-            return invalid(err, mem_printf("validating webhook may not return response.%s",
-                                           *patch ? "patch" : "patchType"));
+    if (!strcmp(h->version, "v1beta1"))
         return true;
-    }
-    if (!old && *patch && !type)
+    if (!h->mutating && (*patch || type))
+        return invalid(err, mem_printf("validating webhook may not return response.%s",
+                                       *patch ? "patch" : "patchType"));
+    if (*patch && !type)
         return invalid(err,
                        mem_strdup("webhook returned response.patch but not response.patchType"));
-    if (!old && !*patch && type)
+    if (!*patch && type)
         return invalid(err,
                        mem_strdup("webhook returned response.patchType but not response.patch"));
-    if (!*patch)
-        return true;
-    if (!old && !*type)
+    if (type && !*type)
         return invalid(err, mem_strdup("webhook returned invalid response.patchType of \"\""));
-    if (!old && strcmp(type, "JSONPatch") != 0) {
-        error_setf(err, "unsupported patch type \"%.100s\"", type);
-        return false;
-    }
+    return true;
+}
+
+static const char *json_type_name(const cJSON *value)
+{
+    return cJSON_IsObject(value)   ? "object"
+           : cJSON_IsArray(value)  ? "array"
+           : cJSON_IsString(value) ? "string"
+           : cJSON_IsNumber(value) ? "number"
+                                   : "bool";
+}
+
+/* Returns a list of operations; null stands for the empty list, as it does in Go. */
+static cJSON *decode_patch(const char *base64, struct error **err)
+{
     cleanup_buf struct buf text = {0};
-    if (!buf_add_base64_decoded(&text, patch, strlen(patch))) {
-        error_setf(err, "failed to call webhook: illegal base64 data in response.patch");
+    buf_add_base64_decoded(&text, base64, strlen(base64)); /* validated with the review */
+    cleanup_json cJSON *patch = json_parse(buf_str(&text), text.len, err);
+    if (!patch)
+        return NULL;
+    if (cJSON_IsNull(patch))
+        return cJSON_CreateArray();
+    if (!cJSON_IsArray(patch)) {
+        error_setf(err, "json: cannot unmarshal %s into Go value of type jsonpatch.Patch",
+                   json_type_name(patch));
+        return NULL;
+    }
+    for (const cJSON *operation = patch->child; operation; operation = operation->next)
+        if (!cJSON_IsObject(operation) && !cJSON_IsNull(operation)) {
+            error_setf(err, "json: cannot unmarshal %s into Go value of type jsonpatch.Operation",
+                       json_type_name(operation));
+            return NULL;
+        }
+    cJSON *decoded = patch;
+    patch = NULL;
+    return decoded;
+}
+
+static bool read_patch(const struct webhook *h, const char *type, struct webhook_answer *w,
+                       struct error **err)
+{
+    const char *base64 = json_str_or(w->response, "patch", "");
+    if (!check_patch_fields(h, base64, type, err))
+        return false;
+    if (!h->mutating || !w->allowed || !*base64)
+        return true;
+    w->patch = decode_patch(base64, err);
+    if (!w->patch) {
+        error_wrap(err, "received undecodable patch in webhook response");
         return false;
     }
-    struct error *why = NULL;
-    w->patch = json_parse(buf_str(&text), text.len, &why);
-    if (!w->patch)
-        error_setf(err, "response.patch: %s", error_message(why));
-    error_free(why);
-    return w->patch != NULL;
+    if (!w->patch->child || !strcmp(h->version, "v1beta1") || !strcmp(type, "JSONPatch"))
+        return true;
+    error_setf(err, "unsupported patch type \"%.100s\"", type);
+    json_cleanup(&w->patch);
+    return false;
+}
+
+/* Go also decodes bytes from an array of numbers, which is how webhooks written with kube-rs send
+ * their patch. Anything else is left for the decoder to refuse. */
+static void encode_byte_array(cJSON *response)
+{
+    const cJSON *patch = json_get(response, "patch"), *item;
+    if (!cJSON_IsArray(patch))
+        return;
+    cleanup_buf struct buf bytes = {0}, base64 = {0};
+    cJSON_ArrayForEach (item, patch) {
+        if (!cJSON_IsNumber(item) || item->valuedouble != (unsigned char)item->valueint)
+            return;
+        buf_addc(&bytes, (char)item->valueint);
+    }
+    buf_add_base64(&base64, buf_str(&bytes), bytes.len);
+    json_map_set_str(response, "patch", buf_str(&base64));
 }
 
 bool webhook_review_read(const struct webhook_question *q, const struct outbound_call *call,
                          struct webhook_answer *w, struct error **err)
 {
-    struct error *why = NULL;
+    cleanup_error struct error *why = NULL;
     if (outbound_succeeded(call, &why))
         w->review = json_parse(buf_str(&call->answer), call->answer.len, &why);
-    if (!w->review) {
+    /* Decoding drops an empty patchType, which is not the same as none. */
+    cleanup_free char *type = mem_strdup(json_str(w->review, "response.patchType"));
+    encode_byte_array(json_get(w->review, "response"));
+    if (!w->review || !outbound_decode(w->review, "admission.k8s.io", "AdmissionReview", &why)) {
         error_setf(err, "failed to call webhook: %s", error_message(why));
-        error_free(why);
         return false;
     }
     w->response = json_get(w->review, "response");
-    if (!cJSON_IsObject(w->response))
+    if (!w->response)
         return invalid(err, mem_strdup("webhook response was absent"));
     w->allowed = json_bool(w->response, "allowed", false);
-    return check_identity(q, w, err) && (!w->allowed || read_patch(q, w, err));
+    return check_identity(q, w, err) && read_patch(q->hook, type, w, err);
 }
 
 void webhook_denial(const struct webhook *h, const struct webhook_answer *answer,

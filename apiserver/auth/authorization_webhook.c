@@ -86,11 +86,6 @@ static bool conditions_match(const struct webhook_authorizer *w, const cJSON *sp
     return !first;
 }
 
-static bool is_boolean_or_absent(const cJSON *value)
-{
-    return !value || cJSON_IsBool(value) || cJSON_IsNull(value);
-}
-
 static cJSON *call_webhook(const struct webhook_authorizer *w, cJSON *spec, struct error **err)
 {
     json_omit_empty(spec);
@@ -100,12 +95,6 @@ static cJSON *call_webhook(const struct webhook_authorizer *w, cJSON *spec, stru
     cJSON *status = remote_review(
         &w->remote, w->beta ? "authorization.k8s.io/v1beta1" : "authorization.k8s.io/v1",
         "SubjectAccessReview", spec, err);
-    if (!is_boolean_or_absent(json_get(status, "allowed")) ||
-        !is_boolean_or_absent(json_get(status, "denied"))) {
-        error_setf(err, "the webhook's status.allowed and status.denied must be booleans");
-        cJSON_Delete(status);
-        status = NULL;
-    }
     if (!status)
         log_error("Failed to make webhook authorizer request", "name", w->name, "err",
                   error_message(*err));

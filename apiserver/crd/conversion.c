@@ -136,6 +136,7 @@ static cJSON *call_conversion_webhook(struct conversion *c, const struct buf *qu
                                  .url = url,
                                  .dial = dial,
                                  .authority = c->authority,
+                                 .honours_retry_after = true,
                                  .body = buf_str(question),
                                  .body_len = question->len,
                                  .timeout_ms = TIMEOUT_MS,
@@ -148,6 +149,8 @@ static cJSON *call_conversion_webhook(struct conversion *c, const struct buf *qu
     atomic_fetch_sub(&c->under_way, 1);
     if (outbound_succeeded(&call, err))
         review = json_parse(buf_str(&call.answer), call.answer.len, err);
+    if (review && !outbound_decode(review, "apiextensions.k8s.io", "ConversionReview", err))
+        json_cleanup(&review);
     outbound_call_clear(&call);
     return review;
 }

@@ -1,6 +1,7 @@
 /* Whether an answer is one, in the words of client-go. */
 #include <string.h>
 #include "apiserver/outbound/outbound.h"
+#include "apiserver/schema/decode.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -60,5 +61,13 @@ bool outbound_succeeded(const struct outbound_call *call, struct error **err)
                    call->content_type ? call->content_type : "");
     else
         return true;
+    return false;
+}
+
+bool outbound_decode(cJSON *answer, const char *group, const char *kind, struct error **err)
+{
+    if (cJSON_IsObject(answer))
+        return schema_decode(schema_find(group, "v1", kind), answer, NULL, err);
+    error_setf(err, "couldn't get version/kind; json parse error: the answer is not an object");
     return false;
 }

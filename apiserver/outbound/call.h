@@ -15,14 +15,17 @@ struct outbound_call {
     const char *token;                /* a bearer token; NULL: none */
     bool insecure;                    /* the server's certificate is not verified */
     bool grpc;                        /* HTTP/2 without TLS; body and answer are gRPC's frames */
-    const char *body;                 /* JSON; NULL: none */
+    bool honours_retry_after; /* a 429 or 5xx with Retry-After is repeated, up to ten times */
+    const char *body;         /* JSON; NULL: none */
     size_t body_len;
-    int64_t timeout_ms; /* for the whole */
+    int64_t timeout_ms; /* for the whole, with redirects and retries */
     size_t answer_max;  /* a longer answer fails */
 
     /* The outcome; to be cleared. */
     int status; /* 0: no answer, and error says why, in the words of Go's net/http */
     struct buf answer;
     char *content_type; /* or NULL */
+    int retry_after;    /* with an answer: the seconds of its Retry-After header, or -1 */
     struct error *error;
+    bool was_reset; /* the error is a connection reset */
 };

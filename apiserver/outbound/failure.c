@@ -1,77 +1,71 @@
-#include "apiserver/outbound/failure.h"
+/* Why a call got no answer, in the words of Go's net/http, which people know and search for. */
+#include <errno.h>
 #include <string.h>
+#include "apiserver/outbound/transfer.h"
 #include "common/mem.h"
 
-/* X509_V_ERR_* of OpenSSL, which keeps these numbers. */
-enum { NOT_YET_VALID = 9, HAS_EXPIRED = 10 };
-
-static char *host_of(const char *url)
-{
-    const char *host = strstr(url, "://");
-    host = host ? host + 3 : url;
-    return mem_strndup(host, strcspn(host, "/?"));
-}
-
-static char *no_connection(const struct libcurl *curl, CURL *easy, const struct outbound_call *c,
-                           const char *host)
+static int system_error(const struct transfer *t)
 {
     long number = 0;
+    t->curl->easy_getinfo(t->attempt.easy, CURLINFO_OS_ERRNO, &number);
+    return (int)number;
+}
+
+static char *describe_connect_error(const struct transfer *t, const char *host)
+{
+    int number = system_error(t);
     char text[128];
-    curl->easy_getinfo(easy, CURLINFO_OS_ERRNO, &number);
     cleanup_free char *why =
-        mem_strdup(number ? strerror_r((int)number, text, sizeof text) : "connection refused");
+        mem_strdup(strerror_r(number ? number : ECONNREFUSED, text, sizeof text));
     if (*why >= 'A' && *why <= 'Z')
         *why = (char)(*why | 0x20);
-    return mem_printf("dial tcp %s: connect: %s", c->dial ? c->dial : host, why);
+    cleanup_free char *port = transfer_url_part(t, t->url, CURLUPART_PORT);
+    if (t->call->dial && !t->redirects)
+        return mem_printf("dial tcp %s: connect: %s", t->call->dial, why);
+    return mem_printf("dial tcp %s:%s: connect: %s", host, port, why);
 }
 
-static char *not_trusted(const struct libcurl *curl, CURL *easy, const char *message,
-                         const char *host)
+static char *describe_failure(const struct transfer *t, CURLcode result)
 {
-    long verified = 0;
-    curl->easy_getinfo(easy, CURLINFO_SSL_VERIFYRESULT, &verified);
-    if (strstr(message, "subject name"))
-        return mem_printf(
-            "tls: failed to verify certificate: x509: certificate is not valid for %.*s",
-            (int)strcspn(host, ":"), host);
-    return mem_strdup(
-        verified == HAS_EXPIRED || verified == NOT_YET_VALID
-            ? "tls: failed to verify certificate: x509: certificate has expired or is not yet valid"
-            : "tls: failed to verify certificate: x509: certificate signed by unknown authority");
-}
-
-static char *reason_of(const struct libcurl *curl, CURL *easy, CURLcode result, const char *message,
-                       const struct outbound_call *c)
-{
-    cleanup_free char *host = host_of(c->url);
+    const struct attempt *a = &t->attempt;
+    cleanup_free char *host = transfer_url_part(t, t->url, CURLUPART_HOST);
+    if (a->refusal)
+        return mem_strdup(a->refusal->message);
+    if (t->call->was_reset)
+        return mem_strdup("read: connection reset by peer");
     switch (result) {
     case CURLE_OPERATION_TIMEDOUT:
         return mem_strdup("context deadline exceeded");
     case CURLE_COULDNT_RESOLVE_HOST:
-        return mem_printf("dial tcp: lookup %.*s: no such host", (int)strcspn(host, ":"), host);
+        return mem_printf("dial tcp: lookup %s: no such host", host);
     case CURLE_COULDNT_CONNECT:
-        return no_connection(curl, easy, c, host);
-    case CURLE_PEER_FAILED_VERIFICATION:
-        return not_trusted(curl, easy, message, host);
-    case CURLE_SSL_CACERT_BADFILE:
-        return mem_strdup("unable to load root certificates: unable to parse bytes as PEM block");
+        return describe_connect_error(t, host);
     case CURLE_GOT_NOTHING:
+        return mem_strdup("EOF");
     case CURLE_PARTIAL_FILE:
-        return mem_strdup(result == CURLE_GOT_NOTHING ? "EOF" : "unexpected EOF");
+        return mem_strdup("unexpected EOF");
     case CURLE_WRITE_ERROR:
-        return mem_printf("the answer is longer than %zu bytes", c->answer_max);
+        return mem_printf("the answer is longer than %zu bytes", t->call->answer_max);
     default:
-        return mem_strdup(*message ? message : curl->easy_strerror(result));
+        return mem_strdup(*a->message ? a->message : t->curl->easy_strerror(result));
     }
 }
 
-void outbound_failure(const struct libcurl *curl, CURL *easy, CURLcode result, const char *message,
-                      struct outbound_call *c)
+void transfer_fail(struct transfer *t, const char *reason)
 {
-    cleanup_free char *why = reason_of(curl, easy, result, message, c);
     /* As Go writes the method: "Post". */
-    cleanup_free char *method = mem_strdup(c->method);
+    cleanup_free char *method = mem_strdup(t->call->method);
     for (char *m = method + (*method != 0); *m; m++)
         *m = (char)(*m | 0x20);
-    error_setf(&c->error, "%s \"%s\": %s", method, c->url, why);
+    error_setf(&t->call->error, "%s \"%s\": %s", method, t->url, reason);
+}
+
+void attempt_explain_failure(struct transfer *t, CURLcode result)
+{
+    bool broken = result == CURLE_RECV_ERROR || result == CURLE_SEND_ERROR ||
+                  result == CURLE_SSL_CONNECT_ERROR;
+    int number = system_error(t);
+    t->call->was_reset = broken && (number == ECONNRESET || number == EPIPE);
+    cleanup_free char *reason = describe_failure(t, result);
+    transfer_fail(t, reason);
 }

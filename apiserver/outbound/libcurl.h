@@ -1,6 +1,6 @@
 /* The functions of libcurl that are used here, found when they are first needed: libcurl and the
  * twenty libraries that it brings take 3 MB of resident memory, which a server without webhooks
- * does without. Debian's curl, which every host has, depends on the library. */
+ * does without. It is the build that uses GnuTLS, like the rest of the process. */
 #pragma once
 #include <curl/curl.h>
 #include "common/error.h"
@@ -24,10 +24,11 @@ struct libcurl {
     CURLMcode (*multi_wakeup)(CURLM *multi);
     CURLMsg *(*multi_info_read)(CURLM *multi, int *left);
     CURLMcode (*multi_cleanup)(CURLM *multi);
+    CURLU *(*url)(void);
+    CURLUcode (*url_set)(CURLU *url, CURLUPart part, const char *text, unsigned flags);
+    CURLUcode (*url_get)(CURLU *url, CURLUPart part, char **text, unsigned flags);
+    void (*url_cleanup)(CURLU *url);
+    void (*free)(void *text);
 };
 /* NULL with an error when this machine has none. Any thread. */
 const struct libcurl *libcurl_load(struct error **err);
-/* A server that closes without TLS's close_notify has ended its answer, as for Go's client:
- * Python's http.server does so, and gives no length. An answer that is shorter than it said still
- * fails. */
-void libcurl_allow_abrupt_close(const struct libcurl *curl, CURL *easy);

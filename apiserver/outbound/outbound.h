@@ -2,6 +2,7 @@
  * other, by libcurl, and keeps connections; who calls waits, and a server that hangs holds up
  * nobody but him. */
 #pragma once
+#include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,6 +15,9 @@ void outbound_exchange(struct outbound_call *calls, size_t count);
 void outbound_call_clear(struct outbound_call *c);
 /* Is there an answer, and a good one? Else false with the reason. */
 bool outbound_succeeded(const struct outbound_call *call, struct error **err);
+/* Decodes the parsed answer in place as this built-in kind of version v1. A value of the wrong type
+ * is an error, as it is for Go's decoder; unknown fields are dropped. */
+bool outbound_decode(cJSON *answer, const char *group, const char *kind, struct error **err);
 
 /* Told around every wait, on the waiting thread, so that its work can be given to others; begin may
  * refuse (too many wait), with an error that all calls then end with. Once, at the start; without

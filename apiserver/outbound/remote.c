@@ -6,6 +6,7 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 
+#define TRANSIENT "Transient" /* the reason of an error after which another attempt may succeed */
 enum { ANSWER_MAX = 1 << 20, ATTEMPTS = 5, FIRST_PAUSE_MS = 500 };
 
 bool remote_load(struct remote *r, const char *kubeconfig, struct error **err)
@@ -19,6 +20,13 @@ bool remote_load(struct remote *r, const char *kubeconfig, struct error **err)
         return false;
     r->config.ca_data = buf_take(&authority);
     return true;
+}
+
+/* Kubernetes repeats a review after these failures. */
+static bool is_transient(const struct outbound_call *call)
+{
+    return call->was_reset || call->status == 429 || (call->status >= 500 && call->status != 503) ||
+           (call->status >= 400 && call->retry_after > 0);
 }
 
 bool remote_post(const struct remote *r, const struct buf *body, int64_t timeout_ms,
@@ -36,6 +44,7 @@ bool remote_post(const struct remote *r, const struct buf *body, int64_t timeout
                                  .key_file = c->key_file,
                                  .cert_pem = c->cert_data,
                                  .key_pem = c->key_data,
+                                 .honours_retry_after = true,
                                  .body = body->data,
                                  .body_len = body->len,
                                  .timeout_ms = timeout_ms,
@@ -46,8 +55,10 @@ bool remote_post(const struct remote *r, const struct buf *body, int64_t timeout
     bool ok = (!answer && call.status / 100 == 2) || outbound_succeeded(&call, err);
     if (ok && answer)
         buf_add(answer, call.answer.data, call.answer.len);
-    if (!ok && err)
+    if (!ok && err) {
         (*err)->code = call.status;
+        (*err)->reason = is_transient(&call) ? TRANSIENT : "";
+    }
     outbound_call_clear(&call);
     return ok;
 }
@@ -60,8 +71,8 @@ static bool post_with_retries(const struct remote *r, const struct buf *body, st
         cleanup_error struct error *why = NULL;
         if (remote_post(r, body, deadline - time_monotonic_ms(), answer, &why))
             return true;
-        bool busy = why->code == 429 || why->code == 500 || why->code == 504;
-        if (!busy || attempt == ATTEMPTS || time_monotonic_ms() + pause >= deadline) {
+        if (!error_is(why, TRANSIENT) || attempt == ATTEMPTS ||
+            time_monotonic_ms() + pause >= deadline) {
             error_setf(err, "%s", why->message);
             return false;
         }
@@ -84,10 +95,13 @@ cJSON *remote_review(const struct remote *r, const char *api_version, const char
     if (!answered)
         return NULL;
     cleanup_json cJSON *review = json_parse(answer.data, answer.len, NULL);
+    if (!cJSON_IsObject(review) || strcmp(json_str_or(review, "kind", kind), kind) != 0) {
+        error_setf(err, "the webhook's response is not a %s", kind);
+        return NULL;
+    }
+    cleanup_free char *group = mem_strndup(api_version, strcspn(api_version, "/"));
+    if (!outbound_decode(review, group, kind, err))
+        return NULL;
     const cJSON *status = json_get(review, "status");
-    if (cJSON_IsObject(review) && !strcmp(json_str_or(review, "kind", kind), kind) &&
-        (!status || cJSON_IsObject(status)))
-        return status ? json_dup(status) : cJSON_CreateObject();
-    error_setf(err, "the webhook's response is not a %s", kind);
-    return NULL;
+    return status ? json_dup(status) : cJSON_CreateObject();
 }

@@ -8,11 +8,12 @@ struct remote {
 };
 /* Clear with kube_client_config_clear(&r->config), also after a failure. */
 bool remote_load(struct remote *r, const char *kubeconfig, struct error **err);
-/* Posts JSON once and waits. The error's code is the answer's status, 0 without an answer. `answer`
- * may be NULL. */
+/* Posts JSON and waits; only Retry-After makes it post again. The error's code is the answer's
+ * status, 0 without an answer. `answer` may be NULL. */
 bool remote_post(const struct remote *r, const struct buf *body, int64_t timeout_ms,
                  struct buf *answer, struct error **err);
 /* Posts a TokenReview or SubjectAccessReview with this spec; the status of the answer, a new
- * object. A server that is busy (429, 500, 504) is asked up to five times. */
+ * object. After a connection reset, a 429 or a 5xx other than 503 it is posted again, up to five
+ * times in all. */
 cJSON *remote_review(const struct remote *r, const char *api_version, const char *kind,
                      const cJSON *spec, struct error **err);

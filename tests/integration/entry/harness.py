@@ -99,14 +99,15 @@ def command(flags):
 
 
 @contextlib.contextmanager
-def apiserver(*flags):
+def apiserver(*flags, wrapper=()):
+    """wrapper: a command that ends by executing its arguments."""
     def is_ready():
         assert process.poll() is None, "the apiserver has ended"
         with contextlib.suppress(OSError):
             return ask("/readyz").status == 200
 
     with open(FOLDER / "log", "w") as log:
-        process = subprocess.Popen(command(flags), stderr=log)
+        process = subprocess.Popen([*wrapper, *command(flags)], stderr=log)
     try:
         wait_for(is_ready)
         yield

@@ -199,7 +199,7 @@ static const struct {
      "received invalid webhook response: webhook returned response.patchType but not response.patch"},
     {true, 200,
      REVIEW("\"uid\":\"u\",\"allowed\":true,\"patchType\":\"JSONPatch\",\"patch\":\"W10=\""), NULL},
-    {true, 200, REVIEW("\"uid\":\"u\",\"allowed\":true,\"patchType\":\"Merge\",\"patch\":\"W10=\""),
+    {true, 200, REVIEW("\"uid\":\"u\",\"allowed\":true,\"patchType\":\"Merge\",\"patch\":\"W3t9XQ==\""),
      "unsupported patch type \"Merge\""},
     {false, 503, "busy",
      "failed to call webhook: the server is currently unable to handle the request"},
