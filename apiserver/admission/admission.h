@@ -41,9 +41,11 @@ struct admission_request {
     cJSON *reinvoked; /* names of the policies' invocations that want a second time, or NULL */
 
     char *object_name;   /* a new object's; name points to it */
+    bool name_is_late;   /* the request had none: it was generated, or a mutating step chose it */
     struct stored *home; /* the namespace, once somebody has looked at it; held */
     cJSON *options;      /* once somebody has asked for them */
     cJSON *(*make_options)(void *ctx, enum admission_operation operation);
+    void (*complete_user)(void *ctx); /* adds what only webhooks and policies see; may be NULL */
     void (*warn)(void *ctx, const char *text);
     void (*annotate)(void *ctx, const char *key, const char *value); /* for the audit log */
     int64_t (*deadline_ms)(void *ctx); /* monotonic: when the client must have his answer */

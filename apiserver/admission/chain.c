@@ -92,6 +92,7 @@ static void adopt_object_name(struct admission_request *a)
     free(a->object_name);
     a->object_name = mem_strdup(json_str_or(a->object, "metadata.name", ""));
     a->name = a->object_name;
+    a->name_is_late = true;
 }
 
 bool admission_validate(struct admission_request *a, struct error **err)

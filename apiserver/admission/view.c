@@ -55,7 +55,7 @@ bool view_write_back(struct admission_request *a, const struct resource *shown, 
 
 const char *view_namespace(const struct admission_request *a)
 {
-    return a->r->is_namespace ? a->name : a->ns;
+    return a->r->is_namespace && !a->name_is_late ? a->name : a->ns;
 }
 
 static void add_text(struct buf *b, const char *before, const char *text)
@@ -121,6 +121,8 @@ void view_print_request(struct admission_request *a, const struct resource *show
     if (*ns)
         add_text(b, ",\"namespace\":", ns);
     buf_printf(b, ",\"operation\":\"%s\"", operation);
+    if (a->complete_user)
+        a->complete_user(a->ctx);
     add_user(b, a->user);
     add_json(b, "object", object);
     add_json(b, "oldObject", old);

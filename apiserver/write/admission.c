@@ -51,6 +51,12 @@ static cJSON *make_options(void *ctx, enum admission_operation operation)
     return o;
 }
 
+static void complete_user(void *ctx)
+{
+    const struct write *w = ctx;
+    api_note_credential(w->req);
+}
+
 static void warn(void *ctx, const char *text)
 {
     const struct write *w = ctx;
@@ -93,6 +99,7 @@ void write_admission(struct write *w, enum admission_operation operation,
         .user = &w->req->user,
         .storage = w->req->storage,
         .make_options = make_options,
+        .complete_user = complete_user,
         .warn = warn,
         .annotate = annotate,
         .deadline_ms = deadline_ms,

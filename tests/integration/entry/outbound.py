@@ -146,6 +146,7 @@ def check_request():
             metadata = request["object"]["metadata"]
             check(f"the name that a {kind} webhook gets", [request.get("name"), metadata.get("name")], [name if kind == "validating" else None] * 2)
             check("... and managedFields", [entry["manager"] for entry in metadata.get("managedFields", [])], ["entry"])
+            check("... and the ID of the client's certificate", list(request["userInfo"]["extra"]), ["authentication.kubernetes.io/credential-id"])
             observe(f"the metadata that a {kind} webhook gets", sorted(key for key, value in metadata.items() if value))
 
 
