@@ -16,6 +16,8 @@ admission_step limit_ranger_mutate, limit_ranger_validate;
 admission_step service_account_mutate;
 /* What a kubelet may write. */
 admission_step node_restriction_mutate;
+bool node_restriction_admit_token(struct admission_request *a, const char *node,
+                                  struct error **err);
 admission_step taint_new_nodes_mutate, default_tolerations_mutate;
 admission_step always_pull_images_mutate, deny_external_ips_validate;
 /* Pods, what makes pods (warnings only), and the labels of namespaces. */

@@ -316,6 +316,7 @@ static const struct {
     {"pods/eviction", admit_eviction},
     {"pods/*", admit_pod},
     {"nodes/*", admit_node},
+    {"serviceaccounts/token", node_restriction_admit_token},
     {"persistentvolumeclaims/*", admit_claim_status},
     {"csinodes.storage.k8s.io,leases.coordination.k8s.io", admit_lease_or_csinode},
     {"resourceslices.resource.k8s.io", admit_resource_slice},

@@ -289,32 +289,14 @@ static void name_node(struct api_request *req, cJSON *own, const char *node)
         json_set_str(own, "node.uid", s->uid);
 }
 
-/* NodeRestriction: a kubelet gets tokens for the pods that it runs. */
-static bool check_node(struct api_request *req, const char *node, const char *account,
-                       bool pod_bound, const char *uid, const char *pods_node, struct error **err)
-{
-    const char *why = !node        ? NULL
-                      : !pod_bound ? "node requested token not bound to a pod"
-                      : !*uid      ? "node requested token with a pod binding without a uid"
-                      : strcmp(node, pods_node) != 0
-                          ? "node requested token bound to a pod scheduled on a "
-                            "different node"
-                          : NULL;
-    if (!why)
-        return true;
-    cleanup_free char *text = mem_strdup(why);
-    api_error_forbidden(err, req->resource, account, text);
-    return false;
-}
-
-static bool bind_object(struct api_request *req, const char *asking_node, const cJSON *request,
-                        const char *account, cJSON *own, struct error **err)
+static bool bind_object(struct api_request *req, const cJSON *request, const char *account,
+                        cJSON *own, struct error **err)
 {
     const cJSON *ref = json_path(request, "spec.boundObjectRef");
     const char *kind = json_str_or(ref, "kind", ""), *api = json_str_or(ref, "apiVersion", "");
     const char *name = json_str_or(ref, "name", ""), *uid = json_str_or(ref, "uid", "");
     if (!ref)
-        return check_node(req, asking_node, account, false, "", "", err);
+        return true;
     bool pod = !strcmp(kind, "Pod"), secret = !strcmp(kind, "Secret"), node = !strcmp(kind, "Node");
     if (strcmp(api, "v1") != 0 || (!pod && !secret && !node)) {
         api_error_bad_request(err, "cannot bind token to object of type %s, Kind=%s",
@@ -338,8 +320,6 @@ static bool bind_object(struct api_request *req, const char *asking_node, const 
         return false;
     }
     const char *pods_node = json_str_or(object, "spec.nodeName", "");
-    if (!check_node(req, asking_node, account, pod, uid, pods_node, err))
-        return false;
     if (pod && strcmp(json_str_or(object, "spec.serviceAccountName", ""), account) != 0) {
         api_error_bad_request(err,
                               "cannot bind token for serviceaccount \"%s\" to pod running with "
@@ -353,8 +333,7 @@ static bool bind_object(struct api_request *req, const char *asking_node, const 
     return true;
 }
 
-bool token_request(struct api_request *req, const char *asking_node, cJSON *request,
-                   struct error **err)
+bool token_request(struct api_request *req, cJSON *request, struct error **err)
 {
     const char *ns = req->info.ns, *name = req->info.name;
     cleanup_stored struct stored *account = storage_get(req->storage, req->resource, ns, name, err);
@@ -392,7 +371,7 @@ bool token_request(struct api_request *req, const char *asking_node, cJSON *requ
     cJSON *own = cJSON_CreateObject();
     json_map_set(claims, "kubernetes.io", own);
     json_map_set_str(own, "namespace", ns);
-    if (!bind_object(req, asking_node, request, name, own, err))
+    if (!bind_object(req, request, name, own, err))
         return false;
     name_object(own, "serviceaccount", name, account->uid);
     json_set_int(claims, "nbf", now);

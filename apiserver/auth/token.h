@@ -14,10 +14,8 @@ bool token_authenticate(const char *token, const cJSON *audiences, struct api_us
 const cJSON *token_api_audiences(void);
 /* Those of `wanted` that are `named` (a string or an array); a new array. */
 cJSON *token_common_audiences(const cJSON *wanted, const cJSON *named);
-/* serviceaccounts/token: request is a decoded TokenRequest, filled in. Worker thread. asking_node:
- * of a kubelet that NodeRestriction applies to, else NULL. */
-bool token_request(struct api_request *req, const char *asking_node, cJSON *request,
-                   struct error **err);
+/* serviceaccounts/token: request is a decoded TokenRequest, filled in. Worker thread. */
+bool token_request(struct api_request *req, cJSON *request, struct error **err);
 /* Writes down when tokens of Secrets were used. Now and again, on a thread that may wait. */
 bool token_keep_usage(struct storage *storage, struct error **err);
 /* /openid/v1/jwks and /.well-known/openid-configuration; true when it was one of them. */

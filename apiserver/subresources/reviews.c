@@ -1,5 +1,4 @@
 /* Questions that are answered and never stored: reviews, and requests for tokens. */
-#include "apiserver/admission/plugins.h"
 #include "apiserver/auth/auth.h"
 #include "apiserver/auth/token.h"
 #include "apiserver/schema/protobuf.h"
@@ -27,9 +26,7 @@ void give_token(struct write *w)
     const struct schema_type *type = schema_find("authentication.k8s.io", "v1", "TokenRequest");
     cleanup_json cJSON *object = write_decode(w, type, &err);
     if (!object || !write_admit(w, ADMISSION_CREATE, type, object, &err) ||
-        !token_request(w->req,
-                       admission_runs(NODE_RESTRICTION) ? auth_node_name(&w->req->user) : NULL,
-                       object, &err))
+        !token_request(w->req, object, &err))
         api_reply_error(w->req, err);
     else
         api_reply_json(w->req, 201, object);
