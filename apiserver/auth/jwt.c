@@ -10,8 +10,9 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/pem.h"
 
-enum { SHA256_SIZE = 32, P256_SIZE = 32, TOKEN_MAX = 65536 };
+enum { SHA256_SIZE = 32, CURVE_SIZE_MAX = 66, TOKEN_MAX = 65536 };
 
 static const struct algorithm {
     const char *name;
@@ -65,16 +66,26 @@ static char *key_id(gnutls_pubkey_t key)
     return rc ? NULL : base64url(hash, sizeof hash);
 }
 
+/* What we sign with such a key: RS256 for the curve 0. NULL: the curve is not supported. */
+static const struct algorithm *algorithm_of(gnutls_ecc_curve_t curve)
+{
+    for (size_t i = 0; i < ARRAY_LEN(algorithms); i++)
+        if (algorithms[i].curve == curve)
+            return &algorithms[i];
+    return NULL;
+}
+
 /* Takes the key. A key that is there already is kept once; gives its index. */
 static bool add_key(struct jwt_keys *k, gnutls_pubkey_t key, size_t *at, struct error **err)
 {
-    unsigned bits;
-    int algorithm = gnutls_pubkey_get_pk_algorithm(key, &bits);
-    bool ec = algorithm == GNUTLS_PK_ECDSA && bits == 256;
-    char *id = ec || algorithm == GNUTLS_PK_RSA ? key_id(key) : NULL;
+    gnutls_ecc_curve_t curve = 0;
+    int type = gnutls_pubkey_get_pk_algorithm(key, NULL);
+    bool ec = type == GNUTLS_PK_ECDSA && !gnutls_pubkey_export_ecc_raw(key, &curve, NULL, NULL) &&
+              algorithm_of(curve);
+    char *id = ec || type == GNUTLS_PK_RSA ? key_id(key) : NULL;
     if (!id) {
         gnutls_pubkey_deinit(key);
-        error_setf(err, "keys must be RSA or ECDSA on the curve P-256");
+        error_setf(err, "keys must be RSA or ECDSA on the curve P-256, P-384 or P-521");
         return false;
     }
     for (size_t i = 0; i < k->count; i++)
@@ -85,47 +96,42 @@ static bool add_key(struct jwt_keys *k, gnutls_pubkey_t key, size_t *at, struct 
             return true;
         }
     ARRAY_GROW(k->items, k->count);
-    k->items[k->count] = (struct key){key, ec ? GNUTLS_ECC_CURVE_SECP256R1 : 0, id};
+    k->items[k->count] = (struct key){key, curve, id};
     *at = k->count++;
     return true;
 }
 
 /* NULL when the text holds no private key. */
-static gnutls_privkey_t private_key(const struct buf *pem)
+static gnutls_privkey_t private_key(const gnutls_datum_t *pem)
 {
     gnutls_privkey_t key;
-    gnutls_datum_t data = {(unsigned char *)pem->data, (unsigned)pem->len};
     if (gnutls_privkey_init(&key))
         return NULL;
-    if (!gnutls_privkey_import_x509_raw(key, &data, GNUTLS_X509_FMT_PEM, NULL, 0))
+    if (!gnutls_privkey_import_x509_raw(key, pem, GNUTLS_X509_FMT_PEM, NULL, 0))
         return key;
     gnutls_privkey_deinit(key);
     return NULL;
 }
 
-static bool load_key_file(struct jwt_keys *k, const char *file, bool sign, struct error **err)
+/* Adds the key of a block that holds a private key, a public key or a certificate. With `sign`,
+ * only a private key counts, and becomes the one that signs. */
+static bool load_key_block(struct jwt_keys *k, const struct pem_block *block, bool sign,
+                           struct error **err)
 {
-    cleanup_buf struct buf pem = {0};
-    if (!buf_read_file(&pem, file, err))
-        return false;
-    gnutls_datum_t data = {(unsigned char *)pem.data, (unsigned)pem.len};
     gnutls_pubkey_t key;
-    gnutls_pubkey_init(&key);
-    gnutls_privkey_t secret = private_key(&pem);
+    if (gnutls_pubkey_init(&key))
+        return false;
+    gnutls_privkey_t secret = private_key(&block->text);
     int rc = secret ? gnutls_pubkey_import_privkey(key, secret, 0, 0)
-                    : gnutls_pubkey_import(key, &data, GNUTLS_X509_FMT_PEM);
-    if (pem.data) /* it may hold a private key */
-        gnutls_memset(pem.data, 0, pem.len);
+             : pem_has_label(block, "CERTIFICATE")
+                 ? gnutls_pubkey_import_x509_raw(key, &block->text, GNUTLS_X509_FMT_PEM, 0)
+                 : gnutls_pubkey_import(key, &block->text, GNUTLS_X509_FMT_PEM);
     size_t at = 0;
     bool ok = false;
-    if (rc || (sign && !secret)) {
+    if (rc || (sign && !secret))
         gnutls_pubkey_deinit(key);
-        error_setf(err, "%s holds no %s key", file, sign ? "private" : "public or private");
-    } else if (add_key(k, key, &at, err)) {
-        ok = true;
-    } else {
-        error_wrap(err, "%s", file);
-    }
+    else
+        ok = add_key(k, key, &at, err);
     if (ok && sign) {
         k->private_key = secret;
         k->signer = at;
@@ -133,6 +139,27 @@ static bool load_key_file(struct jwt_keys *k, const char *file, bool sign, struc
         gnutls_privkey_deinit(secret);
     }
     return ok;
+}
+
+/* As in Kubernetes, every key of a file verifies tokens, the first private key of the signing file
+ * signs them, and blocks that hold no usable key are skipped. */
+static bool load_key_file(struct jwt_keys *k, const char *file, bool sign, struct error **err)
+{
+    cleanup_buf struct buf pem = {0};
+    if (!buf_read_file(&pem, file, err))
+        return false;
+    cleanup_error struct error *why = NULL;
+    struct pem_block block;
+    bool found = false;
+    for (const char *rest = buf_str(&pem); !(found && sign) && pem_next_block(&rest, &block);)
+        found |= load_key_block(k, &block, sign, why ? NULL : &why);
+    if (pem.data) /* it may hold a private key */
+        gnutls_memset(pem.data, 0, pem.len);
+    if (!found && why)
+        error_setf(err, "%s: %s", file, why->message);
+    else if (!found)
+        error_setf(err, "%s holds no %s key", file, sign ? "private" : "public or private");
+    return found;
 }
 
 struct jwt_keys *jwt_keys_load(const char *const *verify_files, const char *sign_file,
@@ -213,37 +240,36 @@ bool jwt_can_sign(const struct jwt_keys *k)
 
 /* --- signing --- */
 
-/* ECDSA's r and s as 32 bytes each, big-endian. */
-static bool put_fixed(const gnutls_datum_t *n, unsigned char out[P256_SIZE])
+/* ECDSA's r and s in the size of the curve, big-endian. */
+static bool put_fixed(const gnutls_datum_t *n, unsigned char *out, size_t out_size)
 {
     const unsigned char *p = n->data;
     size_t size = n->size;
-    for (; size > P256_SIZE && !*p; p++)
+    for (; size > out_size && !*p; p++)
         size--;
-    if (size > P256_SIZE)
+    if (size > out_size)
         return false;
-    memset(out, 0, P256_SIZE);
-    memcpy(out + P256_SIZE - size, p, size);
+    memset(out, 0, out_size);
+    memcpy(out + out_size - size, p, size);
     return true;
 }
 
 static bool add_signature(const struct jwt_keys *k, struct buf *b)
 {
-    bool ec = k->items[k->signer].curve;
+    gnutls_ecc_curve_t curve = k->items[k->signer].curve;
     gnutls_datum_t data = {(unsigned char *)b->data, (unsigned)b->len}, signature = {0};
-    if (gnutls_privkey_sign_data2(k->private_key,
-                                  ec ? GNUTLS_SIGN_ECDSA_SHA256 : GNUTLS_SIGN_RSA_SHA256, 0, &data,
-                                  &signature))
+    if (gnutls_privkey_sign_data2(k->private_key, algorithm_of(curve)->sign, 0, &data, &signature))
         return false;
     bool ok = true;
     buf_addc(b, '.');
-    if (ec) {
+    if (curve) {
         gnutls_datum_t r = {0}, s = {0};
-        unsigned char raw[2 * P256_SIZE];
-        ok = !gnutls_decode_rs_value(&signature, &r, &s) && put_fixed(&r, raw) &&
-             put_fixed(&s, raw + P256_SIZE);
+        unsigned char raw[2 * CURVE_SIZE_MAX];
+        size_t size = (size_t)gnutls_ecc_curve_get_size(curve);
+        ok = !gnutls_decode_rs_value(&signature, &r, &s) && put_fixed(&r, raw, size) &&
+             put_fixed(&s, raw + size, size);
         if (ok)
-            buf_add_base64_url(b, raw, sizeof raw);
+            buf_add_base64_url(b, raw, 2 * size);
         gnutls_free(r.data);
         gnutls_free(s.data);
     } else {
@@ -261,7 +287,7 @@ char *jwt_sign(const struct jwt_keys *k, const cJSON *claims, struct error **err
     }
     const struct key *key = &k->items[k->signer];
     cleanup_json cJSON *header = cJSON_CreateObject();
-    json_map_set_str(header, "alg", key->curve ? "ES256" : "RS256");
+    json_map_set_str(header, "alg", algorithm_of(key->curve)->name);
     json_map_set_str(header, "kid", key->id);
     cleanup_free char *head = json_text(header), *body = json_text(claims);
     struct buf b = {0};
@@ -387,10 +413,11 @@ static cJSON *key_json(const struct key *key)
     json_map_set_str(out, "kty", key->curve ? "EC" : "RSA");
     json_map_set_str(out, "kid", key->id);
     if (key->curve)
-        json_map_set_str(out, "crv", "P-256");
-    json_map_set_str(out, "alg", key->curve ? "ES256" : "RS256");
-    set_number(out, key->curve ? "x" : "n", &a, key->curve ? P256_SIZE : 0);
-    set_number(out, key->curve ? "y" : "e", &b, key->curve ? P256_SIZE : 0);
+        json_map_set_str(out, "crv", algorithm_of(key->curve)->curve_name);
+    json_map_set_str(out, "alg", algorithm_of(key->curve)->name);
+    size_t size = key->curve ? (size_t)gnutls_ecc_curve_get_size(key->curve) : 0;
+    set_number(out, key->curve ? "x" : "n", &a, size);
+    set_number(out, key->curve ? "y" : "e", &b, size);
     gnutls_free(a.data);
     gnutls_free(b.data);
     return out;
@@ -409,15 +436,11 @@ cJSON *jwt_key_set(const struct jwt_keys *k)
 
 cJSON *jwt_algorithms(const struct jwt_keys *k)
 {
-    bool ec = false, rsa = false;
-    for (size_t i = 0; k && i < k->count; i++) {
-        ec |= k->items[i].curve != 0;
-        rsa |= !k->items[i].curve;
-    }
+    static const char *const sorted[] = {"ES256", "ES384", "ES512", "RS256"};
     cJSON *out = cJSON_CreateArray();
-    if (ec)
-        cJSON_AddItemToArray(out, cJSON_CreateString("ES256"));
-    if (rsa)
-        cJSON_AddItemToArray(out, cJSON_CreateString("RS256"));
+    for (size_t n = 0; k && n < ARRAY_LEN(sorted); n++)
+        for (size_t i = 0; i < k->count && !json_has_str(out, sorted[n]); i++)
+            if (!strcmp(algorithm_of(k->items[i].curve)->name, sorted[n]))
+                json_append_str(out, sorted[n]);
     return out;
 }
