@@ -125,6 +125,18 @@ static bool refresh_plugins(const struct encryption_config *c, struct error **er
     return ok;
 }
 
+enum kms_health encryption_kms_health(void)
+{
+    cleanup_encryption_config struct encryption_config *c = hold_config();
+    bool used = c && self.reload;
+    for (size_t i = 0; c && i < c->count; i++) {
+        if (c->items[i].kms && !kms_is_healthy(c->items[i].kms))
+            return KMS_FAILING;
+        used |= c->items[i].kms != NULL;
+    }
+    return used ? KMS_HEALTHY : KMS_UNUSED;
+}
+
 static bool load_file(const char *file, struct error **err)
 {
     cleanup_buf struct buf text = {0};

@@ -15,3 +15,8 @@ bool encryption_seal(const char *resource, const char *key, struct buf *value, s
  * with `insist`, also for one that the plugin has failed to give before. */
 enum opened encryption_open(const char *resource, const char *key, struct buf *value, bool insist,
                             struct error **err);
+
+enum kms_health { KMS_UNUSED, KMS_HEALTHY, KMS_FAILING };
+/* How the KMS plugins answered when they were last asked. A configuration that is reloaded may gain
+ * a plugin at any time, so it is never KMS_UNUSED. Never waits. */
+enum kms_health encryption_kms_health(void);

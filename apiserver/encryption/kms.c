@@ -5,6 +5,7 @@
 #include <gnutls/gnutls.h>
 #include <gnutls/crypto.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 #include "apiserver/encryption/grpc_call.h"
 #include "apiserver/encryption/kms.pb-c.h"
@@ -24,6 +25,7 @@ struct source {
 struct kms {
     struct grpc_target plugin;
     int64_t status_due_ms;
+    atomic_bool healthy;    /* when it was last asked */
     pthread_mutex_t mutex;  /* guards what follows */
     Kms__Response *wrapped; /* of the seed that is written with; NULL: none yet */
     unsigned char seed[SEED_BYTES];
@@ -121,10 +123,8 @@ static bool rotate_seed(struct kms *k, const char *key_id, struct error **err)
     return true;
 }
 
-bool kms_refresh(struct kms *k, struct error **err)
+static bool follow_status(struct kms *k, struct error **err)
 {
-    if (time_monotonic_ms() < k->status_due_ms)
-        return true;
     cleanup_message Kms__StatusResponse *status =
         grpc_call_unary(&k->plugin, SERVICE "Status", NULL, &kms__status_response__descriptor, err);
     if (!status)
@@ -145,6 +145,18 @@ bool kms_refresh(struct kms *k, struct error **err)
     k->valid_until_ms = time_monotonic_ms() + SEED_VALID_MS;
     pthread_mutex_unlock(&k->mutex);
     return true;
+}
+
+bool kms_refresh(struct kms *k, struct error **err)
+{
+    if (time_monotonic_ms() >= k->status_due_ms)
+        atomic_store(&k->healthy, follow_status(k, err));
+    return atomic_load(&k->healthy);
+}
+
+bool kms_is_healthy(const struct kms *k)
+{
+    return atomic_load(&k->healthy);
 }
 
 bool kms_seal(struct kms *k, const char *context, struct bytes plain, struct buf *out,

@@ -8,6 +8,8 @@ void kms_free(struct kms *k); /* may be NULL */
 /* When it is due, asks the plugin for its status, and makes a new seed if its key is another. One
  * thread at a time. */
 bool kms_refresh(struct kms *k, struct error **err);
+/* Did the last refresh succeed? Never waits. */
+bool kms_is_healthy(const struct kms *k);
 /* These two append to out; the rest is as in encryption.h. */
 bool kms_seal(struct kms *k, const char *context, struct bytes plain, struct buf *out,
               struct error **err);

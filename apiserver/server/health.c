@@ -1,9 +1,10 @@
 /* What the server tells about itself: /healthz, /livez, /readyz, /version, /metrics,
  * /debug/api_priority_and_fairness and the index at /. Requests are counted for the metrics here
- * too. Of the health checks only those of etcd can fail; they are answered in a callback, once the
- * store has been asked. */
+ * too. Of the health checks only those of etcd and KMS can fail; they are answered in a callback,
+ * once the store has been asked. */
 #include <string.h>
 
+#include "apiserver/encryption/encryption.h"
 #include "apiserver/server/server.h"
 #include "common/component.h"
 #include "common/json.h"
@@ -95,9 +96,9 @@ static void reply_plain(struct server_request *q, int status, const char *text)
     request_done(q);
 }
 
-/* What is looked at, under which paths. All but the store hold by themselves: requests are answered
- * only when the start-up is through and the caches are filled. */
-enum { LIVE = 1, READY = 2, ASKS_STORE = 4 };
+/* What is looked at, under which paths. All but the store and KMS hold by themselves: requests are
+ * answered only when the start-up is through and the caches are filled. */
+enum { LIVE = 1, READY = 2, ASKS_STORE = 4, HEALTHZ = 8, ASKS_KMS = 16 };
 static const struct {
     const char *name;
     unsigned where;
@@ -106,6 +107,7 @@ static const struct {
     {"log", LIVE | READY},
     {"etcd", LIVE | READY | ASKS_STORE},
     {"etcd-readiness", READY | ASKS_STORE},
+    {"kms-providers", READY | HEALTHZ | ASKS_KMS},
     {"informer-sync", READY},
     {"poststarthook/start-system-namespaces-controller", LIVE | READY},
     {"poststarthook/rbac/bootstrap-roles", LIVE | READY},
@@ -113,6 +115,18 @@ static const struct {
     {"poststarthook/crd-informer-synced", LIVE | READY},
     {"poststarthook/bootstrap-controller", LIVE | READY},
 };
+
+static bool is_check_offered(size_t i, unsigned where)
+{
+    return (checks[i].where & where) &&
+           (!(checks[i].where & ASKS_KMS) || encryption_kms_health() != KMS_UNUSED);
+}
+
+static bool has_check_failed(size_t i, const struct error *store)
+{
+    return (store && (checks[i].where & ASKS_STORE)) ||
+           ((checks[i].where & ASKS_KMS) && encryption_kms_health() == KMS_FAILING);
+}
 
 static bool excluded(struct server_request *q, const char *name)
 {
@@ -138,7 +152,7 @@ static const char *endpoint_of(const char *path, const char **check, unsigned *w
     static const char *const endpoints[] = {"/livez", "/readyz", "/healthz"};
     for (size_t i = 0; i < ARRAY_LEN(endpoints); i++) {
         *check = check_of(path, endpoints[i]);
-        *where = i == 1 ? READY : LIVE;
+        *where = i == 0 ? LIVE : i == 1 ? READY : LIVE | HEALTHZ;
         if (*check)
             return endpoints[i] + 1;
     }
@@ -159,9 +173,9 @@ static void reply_checks(struct server_request *q, const struct error *store)
     cleanup_buf struct buf b = {0};
     bool failed = false;
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
-        if (!(checks[i].where & where) || (*only && strcmp(checks[i].name, only) != 0))
+        if (!is_check_offered(i, where) || (*only && strcmp(checks[i].name, only) != 0))
             continue;
-        bool bad = store && (checks[i].where & ASKS_STORE);
+        bool bad = has_check_failed(i, store);
         if (excluded(q, checks[i].name)) {
             buf_printf(&b, "[+]%s excluded: ok\n", checks[i].name);
             continue;
@@ -270,11 +284,11 @@ static void reply_slis(void *userdata, const struct error *store)
     buf_adds(&b, "# HELP kubernetes_healthcheck [STABLE] This metric records the result of a single "
                  "healthcheck.\n# TYPE kubernetes_healthcheck gauge\n");
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
-        int good = !(store && (checks[i].where & ASKS_STORE));
+        int good = !has_check_failed(i, store);
         if (checks[i].where & LIVE)
             buf_printf(&b, "kubernetes_healthcheck{name=\"%s\",type=\"livez\"} %d\n", checks[i].name,
                        good);
-        if (checks[i].where & READY)
+        if (is_check_offered(i, READY))
             buf_printf(&b, "kubernetes_healthcheck{name=\"%s\",type=\"readyz\"} %d\n", checks[i].name,
                        good);
     }
@@ -293,7 +307,7 @@ static bool serve_checks(struct server_request *q)
         return false;
     bool known = !*only, asks = false;
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
-        known |= (checks[i].where & where) && !strcmp(checks[i].name, only);
+        known |= is_check_offered(i, where) && !strcmp(checks[i].name, only);
         asks |= is_check_selected(q, i, only, where) && (checks[i].where & ASKS_STORE);
     }
     if (!known) {
