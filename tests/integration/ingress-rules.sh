@@ -193,6 +193,8 @@ ingress strict-tls 'backend-protocol=HTTPS|proxy-ssl-verify=on' "$(path / tls)"
 ingress ask 'auth-url=http://auth.n.svc.cluster.local/check|auth-proxy-set-headers=n/question' "$(path / a)"
 ingress quiet 'enable-access-log=false' "$(path / a)"
 ingress pageless 'custom-http-errors=404,415' "$(path / a)"
+. tests/integration/ingress/rewrites.sh
+add_rewriting_ingresses
 apply >/dev/null
 
 : >"$work/nginx.log" && chmod 666 "$work/nginx.log"
@@ -309,6 +311,8 @@ check_output "CORS: an origin by its domain" 'Access-Control-Allow-Origin: https
 check_lacks "no other" Access-Control get cors / -f -D - -H 'Origin: https://a.example.com.evil.test'
 check_equal "a question before" "204 GET" "$(get cors / -X OPTIONS -H 'Origin: http://one.test:8080' -D - -o /dev/null -w '%{http_code}' | tr -d '\r' | awk '/Methods/ {m = $2} END {print $0, m}')"
 check_output "any origin" 'Access-Control-Allow-Origin: \*' get corsany / -D -
+
+check_rewrites
 
 echo "# what applications say of themselves"
 location() { get "$1" "$2" -o /dev/null -D - | tr -d '\r' | sed -n 's/^Location: //p'; }
