@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Every command that README.md, deploy/README.md and deploy/your-application.md show works as typed. They are read from there: those in blocks
-# (```sh), and those in `...` that begin with a program below.
+# The commands in the manual work as typed and print what it shows (tests/tools/documented-commands.sh says which are found), every
+# program answers --help, and `skiff image` takes what the manual says.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 . "$(dirname "$0")/../tools/cluster.sh"
+. tests/tools/documented-commands.sh
 unset KUBECONFIG
 work=$(mktemp -d)
 documents_folder=$work/documents
@@ -11,6 +12,8 @@ cleanup() {
         cd "$work" || exit
         export HOME=$work KUBECONFIG=$top/build/cluster/admin.kubeconfig
         "$KUBECTL" delete ingress,service,deployment hello clock shop --ignore-not-found --wait=false
+        "$KUBECTL" delete pod/picky pod/writer pvc/notes crd/boats.example.com --ignore-not-found --wait=false
+        "$KUBECTL" -n my-nest-app delete ingress/shop service/public rolebinding/reader --ignore-not-found --wait=false
         "$KUBECTL" delete -f "$top/deploy/examples/postgresql.yaml" --wait=false
         "$KUBECTL" delete secret,pvc postgresql data-postgresql-0 data-postgresql-1 --ignore-not-found --wait=false
     ) >/dev/null 2>&1
@@ -53,63 +56,20 @@ cp "$documents_folder/shop.tar" "$work/saved.tar"
 export -f docker
 export work
 
-# commands FILE: in their order, each ended by a zero byte; a here-document belongs to its command. Mere names of commands, as in `kubectl exec`,
-# and those with a word to fill in are none.
-commands() {
-    local line block='' statement=
-    while IFS= read -r line; do
-        case $line in
-        '```sh') block='sh' ;;
-        '```') [ -n "$block" ] && block='' || block=other ;;
-        *)
-            if [ "$block" = sh ]; then
-                statement+=$line$'\n'
-                [ -z "$(bash -n <<<"$statement" 2>&1)" ] || continue
-                printf '%s\0' "$statement"
-                statement=
-            elif [ -z "$block" ]; then
-                grep -oP '(?<!`)`\K((kubectl|skiff|curl|docker|deploy/host) [^\s`]+ |make |\. build/\S+ )[^`]+(?=`)' <<<"$line" |
-                    grep -vP '\.\.\.|…|(^|[ /_])[A-Z]{4,}(?![A-Z_]*=)|^kubectl create deployment$' | tr '\n' '\0'
-            fi
-            ;;
-        esac
-    done <"$1"
-}
-# As the reader does, who waits a moment when something isn't there yet.
-attempt() {
-    local command=$1 shell=(bash -c) input=/dev/null
-    if [[ $command == *"exec -it"* ]]; then # wants a terminal, and somebody who types
-        printf 'echo typed-%s\nexit\n' by-hand >"$work/typed"
-        shell=(script -qec) input=$work/typed
-        set -- "$command" /dev/null
-    fi
-    "${shell[@]}" "$@" <"$input" 2>&1
-}
-check_command() {
-    local command=$1 end=$((SECONDS + 30 * ${PATIENCE:-4})) output status tries=0
-    until output=$(attempt "$command") && status=0 && [[ $command != curl* || $output == *[Hh]ello* || $output == *"Good morning"* ]]; do
-        status=1
-        if [ $SECONDS -ge $end ] || [[ $command == *" create "* || $command == *" expose "* ]]; then break; fi
-        pause $((tries++))
-    done
-    command=${command%%$'\n'*}
-    if [ $status = 0 ]; then pass "${command%% # *}"; else fail "$command" "$output"; fi
-}
-check_document() {
-    local command
-    echo "$1"
-    while IFS= read -r -d '' command <&3; do
-        case $command in
-        export\ *) eval "$command" ;;
-        [[:space:]]*) ;;
-        *) check_command "$command" ;;
-        esac
-    done 3< <(commands "$top/$1")
-}
-check_document README.md
-check_document deploy/README.md
+# README.md comes first, because it sets KUBECONFIG and PATH. sandbox.md switches a host off, so it runs at the very end.
+pages=(README.md docs/{installing,how-it-works,troubleshooting,networking,ingress,storage,security,workloads,nodes}.md
+    docs/{certificates,extending,api-server,store,architecture,compatibility,performance}.md)
+other_pages=(docs/first-application.md docs/sandbox.md
+    docs/operating.md # tests/e2e/operating.sh
+    docs/machines.md  # needs real machines
+    docs/flags.md)    # generated; has no commands
+unlisted_pages() { printf '%s\n' docs/*.md | sort | comm -23 - <(printf '%s\n' "${pages[@]}" "${other_pages[@]}" | sort); }
+check_empty "every page of the manual is listed here" unlisted_pages
+for page in "${pages[@]}"; do
+    check_document "$page"
+done
 cd "$documents_folder" || exit 1
-check_document deploy/your-application.md
+check_document "$top/docs/first-application.md"
 cd "$top" || exit 1
 
 # Programs and scripts tell what they are. A script that doesn't know --help would do its work: it isn't tried.
@@ -139,4 +99,7 @@ says() { # by its log: who attaches may come after the output
 check_output "it runs" '^shopped' says shop shop:2
 check_output "a compiled program runs with its libraries" '^served' says server server:1
 check_output "a program in Python with its standard library" '^"reported"' says report report:1
+
+check_document docs/sandbox.md
+check "the host that it switched off serves the API again" eventually 30 api_ready_on cp-3
 finish

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# An operator's second day: the commands of deploy/operating.md, typed one after the other, and `make up` with a host off and a
+# An operator's second day: the commands of docs/operating.md, typed one after the other, and `make up` with a host off and a
 # namespace being deleted.
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-operating
@@ -11,7 +11,7 @@ clean_up() {
 }
 trap clean_up EXIT
 # The commands under a heading of the page.
-typed() { bash -ec "$(awk -v heading="## $1" '/^## / {on = $0 == heading} /^```/ {code = !code; next} on && code' deploy/operating.md)"; }
+typed() { bash -ec "$(awk -v heading="## $1" '/^## / {on = $0 == heading} /^```/ {code = !code; next} on && code' docs/operating.md)"; }
 
 web early 2 >/dev/null
 check "an application runs" kn rollout status deployment/early --timeout=60s
