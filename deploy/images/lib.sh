@@ -16,7 +16,7 @@ full_image_name() {
     [[ $path != docker.io/* || $path == */*/* ]] || path=docker.io/library/${path#*/}
     [[ ${name##*/} == *:* ]] && name=$path:${name##*:} || name=$path:latest
     if [[ ! $name =~ ^[A-Za-z0-9.-]+(:[0-9]+)?(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)+:[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$ ]]; then
-        echo "\"$1\" is no name of an image: small letters, digits and single . _ - / between them, then a colon and a tag, as in web:1" >&2
+        echo "\"$1\" is not a valid image name. Use lowercase letters and digits separated by . _ - or /, then a colon and a tag, as in web:1" >&2
         return 1
     fi
     echo "$name"
@@ -138,7 +138,7 @@ unpack_packages() {
         apt-get update -qq >/dev/null
         packages=$(packages_with_libraries "${@:2}")
         if [[ -z $packages ]]; then
-            echo "Debian has no package of such a name: ${*:2}" >&2
+            echo "No such Debian package: ${*:2}" >&2
             return 1
         fi
         (cd "$folder" && xargs apt-get download -qq <<<"$packages")

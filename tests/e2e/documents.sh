@@ -84,7 +84,7 @@ check_equal "--help answers in every program and script" "" "${silent:-}"
 # --- what else comes as an image
 image() { skiff image "$@"; }
 check_fails "a folder that isn't there is refused" 'There is no file or folder' image ./nowhere nowhere:1 -- true
-check_output "a name that cannot be one, too" 'is no name of an image' image "$documents_folder/clock" 'Web App' -- true
+check_output "a name that cannot be one, too" 'is not a valid image name' image "$documents_folder/clock" 'Web App' -- true
 mkdir "$work/empty" && tar -C "$work/empty" -cf "$work/empty.tar" .
 check_output "an archive that holds no image" 'holds no image' image "$work/empty.tar"
 head -c 100000 "$work/saved.tar" >"$work/half.tar"
