@@ -83,7 +83,7 @@ static void on_note(void *data, bool removed)
     cluster->joining = false;
     cluster->removed |= removed;
     if (!cluster_note(cluster, &e))
-        log_error("Cannot note what this member is", "err", error_message(e));
+        log_error("Cannot record this member's identity", "err", error_message(e));
 }
 
 static struct cluster_options cluster_options(const struct config *c)
@@ -125,7 +125,7 @@ static bool run_member(const struct config *c, struct error **err)
     struct cluster_options co = cluster_options(c);
     bool ok = cluster_open(&cluster, &co, err);
     if (ok && cluster.removed) {
-        log_warn("This member was removed from the cluster, and ends", "advice", REMOVED_ADVICE);
+        log_warn("This member was removed from the cluster and is exiting", "advice", REMOVED_ADVICE);
         cluster_close(&cluster);
         return true;
     }

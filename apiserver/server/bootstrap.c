@@ -304,7 +304,7 @@ static bool retry_until_done(bool (*what)(struct error **err))
         if (what(&err))
             return true;
         if (!said)
-            log_warn("Cannot keep the Service kubernetes and the system namespaces; trying again",
+            log_warn("Cannot update the kubernetes Service and the system namespaces; will retry",
                      "err", error_message(err));
         time_sleep_ms(RETRY_MS);
     }
