@@ -47,12 +47,12 @@ def program_section(program: str) -> str:
     usage = subprocess.run([f"build/bin/{program}", "--help"], check=True, capture_output=True, text=True).stdout
     description, _, flags = usage.partition("\n\nUsage:")
     implemented, _, ignored = flags.partition("accepted and ignored")
-    rows = [flag_row(*flag) for flag in re.findall(r"^ {6}--(\S+) ?(\w*)\n {12}(.*)", implemented, re.M)
+    rows = [flag_row(*flag) for flag in sorted(re.findall(r"^ {6}--(\S+) ?(\w*)\n {12}(.*)", implemented, re.M))
             if flag[0] not in ("help", "version")]
     if not rows:
         raise ValueError(f"found no flags in the --help of {program}")
     parts = [f"## {program}\n", escaped(description) + "\n",
-             "\n".join(["| Flag | Type | Default | Description |", "|---|---|---|---|", *sorted(rows)]) + "\n"]
+             "\n".join(["| Flag | Type | Default | Description |", "|---|---|---|---|", *rows]) + "\n"]
     if names := re.findall(r"^ {6}(--\S+)$", ignored, re.M):
         parts += ["**Accepted and ignored**, with a warning in the log:\n", wrapped(f"`{name}`" for name in sorted(names))]
     return "\n".join(parts)
