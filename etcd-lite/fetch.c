@@ -220,7 +220,7 @@ static void on_answer(struct fetch *f, uint64_t from, const uint8_t *p, size_t l
     size_t n = len - 9;
     uint64_t left = f->missing.files[f->at].bytes - f->offset;
     if (p[8] != 1 || n == 0 || n > left) {
-        abandon(f, "the sender has it no more");
+        abandon(f, "the sender no longer has it");
         return;
     }
     buf_clear(&f->piece);

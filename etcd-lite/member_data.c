@@ -53,7 +53,7 @@ void members_on_other_data(void *userdata, uint64_t peer, uint64_t lost)
     }
     if (lost != s->o.member_id && left <= voters / 2)
         server_fail_advised(s, "Most members have lost their data, and this one has it still",
-                            "what they begin anew must not replace it", LAST_COPY_ADVICE);
+                            "their new, empty cluster must not overwrite it", LAST_COPY_ADVICE);
 }
 
 void members_keep_data(struct server *s)

@@ -215,7 +215,7 @@ static void tell_failure(const struct pump *p, int rc)
     gnutls_datum_t text = {0};
     unsigned verdict = gnutls_session_get_verify_cert_status(p->session);
     if (rc >= 0)
-        p->on_failed("the client's certificate is of nobody who is allowed");
+        p->on_failed("the client's certificate does not have an allowed name");
     else if (rc == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR &&
              gnutls_certificate_verification_status_print(verdict, GNUTLS_CRT_X509, &text, 0) == 0)
         p->on_failed((const char *)text.data);

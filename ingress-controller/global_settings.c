@@ -138,7 +138,7 @@ static void add_tls(struct buf *http, const cJSON *values, struct buf *warnings)
         return;
     if (ciphers[strspn(ciphers,
                        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_+!:@=")])
-        buf_printf(warnings, "ssl-ciphers: \"%.100s\" is no list of ciphers and has no effect\n",
+        buf_printf(warnings, "ssl-ciphers: \"%.100s\" is not a list of ciphers and has no effect\n",
                    ciphers);
     else
         buf_printf(http, "ssl_ciphers %s;\n", ciphers);
@@ -162,7 +162,7 @@ static void add_trusted(struct buf *http, const cJSON *values, struct buf *warni
         if (address_parse_cidr(whole, &first, &bits))
             buf_printf(http, "set_real_ip_from %s/%d;\n", address_text(&first, range), bits);
         else
-            buf_printf(warnings, "proxy-real-ip-cidr: \"%.100s\" is no range and has no effect\n",
+            buf_printf(warnings, "proxy-real-ip-cidr: \"%.100s\" is not a CIDR and has no effect\n",
                        part);
     }
 }

@@ -434,7 +434,7 @@ static struct stored *as_stored(const struct resource *r, const char *key, uint6
 {
     struct stored *s = stored_new(resource_stored(r), key, revision, value->data, value->len, dom);
     if (!s)
-        error_set(err, 500, "InternalError", "the stored value of %s is no object", key);
+        error_set(err, 500, "InternalError", "the stored value of %s is not an object", key);
     return s;
 }
 

@@ -477,7 +477,7 @@ static void apply(struct storage *s, const struct change_seen *seen, struct buf 
     if (object)
         cache_change(c, key->data, object, seen->revision);
     else
-        log_warn("Ignored a stored value that is no object", "key", key->data);
+        log_warn("Ignored a stored value that is not an object", "key", key->data);
 }
 
 /* The latest revision among them. */

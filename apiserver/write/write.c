@@ -28,7 +28,7 @@ cJSON *write_parse_yaml(const char *body, size_t len, struct buf *duplicates, st
     if (object && cJSON_IsObject(object))
         return object;
     api_error_bad_request(err, "error decoding YAML: %s",
-                          why ? error_message(why) : "the document is no object");
+                          why ? error_message(why) : "the document is not an object");
     error_free(why);
     cJSON_Delete(object);
     return NULL;

@@ -299,7 +299,7 @@ static void register_socket(struct csi *c, const char *socket)
         notify(client, ok, ok ? "" : error_message(failure));
     }
     if (failure)
-        log_warn("Could not register a plug-in", "socket", socket, "err", error_message(failure));
+        log_warn("Could not register a plugin", "socket", socket, "err", error_message(failure));
     rpc_client_free(client);
 }
 

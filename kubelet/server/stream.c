@@ -270,7 +270,7 @@ bool stream_serve(struct kubelet *k, struct httpd_request *r)
     if (!start_thread(s)) {
         atomic_fetch_sub(&running, 1);
         log_error("No thread for a stream");
-        reply_text(r, 500, "no thread to be had");
+        reply_text(r, 500, "cannot start a thread");
         stream_free(s);
     }
     return true;
