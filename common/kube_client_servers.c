@@ -89,10 +89,10 @@ static cJSON *list_alternatives(const struct kube_servers *s)
         const char *url = url_on_line(s, strsep(&rest, "\r\n"));
         if (url && strcmp(url, s->first_url) != 0 && strcmp(url, s->current->url) != 0 &&
             !json_has_str(urls, url))
-            cJSON_InsertItemInArray(urls, rand_r(&seed) % ++count, cJSON_CreateString(url));
+            json_array_insert(urls, rand_r(&seed) % ++count, cJSON_CreateString(url));
     }
     if (strcmp(s->first_url, s->current->url) != 0)
-        cJSON_InsertItemInArray(urls, 0, cJSON_CreateString(s->first_url));
+        json_array_insert(urls, 0, cJSON_CreateString(s->first_url));
     return urls;
 }
 

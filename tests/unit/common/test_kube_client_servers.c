@@ -143,10 +143,23 @@ START_TEST(a_write_that_was_sent_is_not_repeated)
 }
 END_TEST
 
+START_TEST(every_listed_server_is_tried)
+{
+    cleanup_buf struct buf text = {0};
+    first.unready = true;
+    for (int i = 0; i < 20; i++)
+        buf_printf(&text, "%s/prefix-%d\n%s\n", first.url, i, i == 10 ? second.url : "");
+    ck_assert(buf_write_file_atomic(file, text.data, text.len, 0600, NULL));
+    connect_to(first.url);
+    assert_answered_by("GET", "second");
+}
+END_TEST
+
 START_TEST(a_server_that_hangs_is_left)
 {
     int port = 0;
     cleanup_close int never_accepts = httpd_listen("127.0.0.1:0", &port, NULL);
+    ck_assert_int_ge(never_accepts, 0);
     cleanup_free char *url = mem_printf("http://127.0.0.1:%d", port);
     connect_to(url);
     assert_answered_by("GET", "second");
@@ -191,6 +204,7 @@ int main(void)
     tcase_add_test(t, the_kubeconfigs_server_comes_first);
     tcase_add_test(t, a_refused_write_goes_to_another_server);
     tcase_add_test(t, a_write_that_was_sent_is_not_repeated);
+    tcase_add_test(t, every_listed_server_is_tried);
     tcase_add_test(t, a_server_that_hangs_is_left);
     tcase_add_test(t, an_idle_watch_ends_when_its_server_is_not_ready);
     tcase_add_test(t, a_single_server_is_not_checked);
