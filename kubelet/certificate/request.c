@@ -1,4 +1,5 @@
-/* The request is named after its public key, so creating it twice is harmless. The answer is
+/* Generates a P-256 key and its CertificateSigningRequest, submits it and awaits the certificate.
+ * The request is named after its public key, so creating it twice is harmless. The answer is
  * awaited with a watch, whose first event is the request's current state. */
 #include "kubelet/certificate/request.h"
 #include <string.h>

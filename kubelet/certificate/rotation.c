@@ -1,4 +1,5 @@
-/* Deadlines are wall-clock times, which can jump, so the thread compares them with the clock at
+/* The thread that renews one certificate: it requests, stores and installs it, with back-off.
+ * Deadlines are wall-clock times, which can jump, so the thread compares them with the clock at
  * least once a minute instead of sleeping until they come. */
 #include "kubelet/certificate/rotation.h"
 #include <gnutls/crypto.h>

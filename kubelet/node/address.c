@@ -1,3 +1,6 @@
+/* Chooses the node's address when --node-ip does not give it: the address of the host name, or that
+ * of the interface with the default route, or as a last resort that of any connected interface.
+ * Only global addresses that this machine really has are considered. */
 #include "kubelet/node/address.h"
 #include "common/address.h"
 #include "common/buf.h"
