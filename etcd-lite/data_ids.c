@@ -103,6 +103,14 @@ uint64_t data_ids_of(const struct data_ids *d, uint64_t member)
     return k ? k->kept : 0;
 }
 
+bool data_ids_knows_others(const struct data_ids *d)
+{
+    for (size_t i = 0; i < d->n; i++)
+        if (d->members[i].kept)
+            return true;
+    return false;
+}
+
 void data_ids_heard(struct data_ids *d, uint64_t member, uint64_t id)
 {
     find_or_add(d, member)->heard = id;

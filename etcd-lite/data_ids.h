@@ -10,6 +10,7 @@ struct data_ids;
 struct data_ids *data_ids_open(const char *data_dir, struct error **err);
 uint64_t data_ids_own(const struct data_ids *d);
 uint64_t data_ids_of(const struct data_ids *d, uint64_t member); /* as remembered; 0: not known */
+bool data_ids_knows_others(const struct data_ids *d); /* has it ever met another member? */
 /* What a member said of itself; remembered only when data_ids_keep is called for it. */
 void data_ids_heard(struct data_ids *d, uint64_t member, uint64_t id);
 void data_ids_keep(struct data_ids *d, uint64_t member); /* durably, once and for all */

@@ -15,9 +15,22 @@
  * libraft cuts at the first batch whose checksum is wrong, though intact and acknowledged ones may
  * follow. That is right for what a power loss leaves of a write, wrong for a disk that forgets. As
  * etcd does, the two are told apart by a sector of zeros: a torn write has one, where nothing was
- * written yet. Else, if an intact batch follows, this fails. */
-bool log_files_check(const char *dir, struct error **err);
+ * written yet. Else, if an intact batch follows, this fails. It also fails if a later segment is
+ * in use, or if the member is `alone` (has never had peers) and more batches follow than one write
+ * can hold. Whatever is cut off is logged.
+ *
+ * libraft refuses a segment whose first write was torn so that it has no format version. Nothing in
+ * such a segment was acknowledged, and it is emptied. */
+bool log_files_check(const char *dir, bool alone, struct error **err);
 
-/* The same for the bytes of one open segment: where the damage is that must not be cut off; -1 when
- * there is none. */
-int64_t log_segment_damage(const uint8_t *data, size_t len);
+/* What the bytes of one open segment hold. */
+struct segment_scan {
+    size_t intact_end;     /* of the unbroken run of batches at the start */
+    bool broken;           /* what follows that run is not all zeros */
+    bool no_format;        /* the segment has content, but no format version */
+    unsigned intact_after; /* batches behind the break, counting stops at a small limit */
+    bool unwritten_sector; /* between the break and the first of those */
+};
+struct segment_scan log_segment_scan(const uint8_t *data, size_t len);
+/* The offset of damage that an interrupted write cannot explain; -1 when there is none. */
+int64_t log_segment_damage(const struct segment_scan *scan, bool later_in_use, bool alone);

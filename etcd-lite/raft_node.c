@@ -28,6 +28,7 @@
 #define FIRST_ELECTION_MS 60
 #define CATCH_UP_MS       2000 /* a member that is to vote lacks little by then, or is gone */
 #define TICK_MS           25
+#define LEADER_STALL_MS   2000 /* how long a leader waits for its disk before it hands over */
 #define STALL_MS          5000 /* for so long a write may take without a word */
 
 /* libraft refuses to append at once more than a segment holds (8 MB), yet a leader sends all that a
@@ -70,9 +71,43 @@ static void cancel_failed_appends(struct server *s)
     }
 }
 
+static void on_stall_handed_over(struct server *s, bool moved, void *data)
+{
+    (void)s;
+    (void)moved; /* if not, node_tick() tries again */
+    (void)data;
+}
+
+/* A leader commits nothing that its own disk lacks, yet its heartbeats prevent an election. It
+ * hands over only if the others are a majority whose disks have what it is waiting for: when all
+ * disks stall, another leader would do no better. */
+static void hand_over_for_stall(struct server *s)
+{
+    raft_id best = 0;
+    raft_index best_match = s->raft.commit_index;
+    unsigned ahead = 0;
+    for (unsigned i = 0; i < s->raft.configuration.n; i++) {
+        const struct raft_server *other = &s->raft.configuration.servers[i];
+        raft_index match = libraft_match_index(&s->raft, other->id);
+        if (other->id == s->o.member_id || other->role != RAFT_VOTER ||
+            match <= s->raft.commit_index || !peers_is_up(s->peers, other->id))
+            continue;
+        ahead++;
+        if (match > best_match) {
+            best = other->id;
+            best_match = match;
+        }
+    }
+    if (ahead > node_voters(s) / 2 && server_move_leader(s, best, on_stall_handed_over, NULL) == KV_OK)
+        log_warn("The disk does not complete writes; handing leadership to another member");
+}
+
 /* libraft 0.22 waits for a full disk rather than fail. */
 void node_tick(struct server *s, int64_t now)
 {
+    if (s->appends > 0 && now - s->appended_ms >= LEADER_STALL_MS && !s->stopping &&
+        !atomic_load(&s->failed) && node_is_leader(s))
+        hand_over_for_stall(s);
     if (s->appends == 0 || s->appends_stall || now - s->appended_ms < STALL_MS || s->stopping)
         return;
     s->appends_stall = true;
@@ -507,6 +542,29 @@ static bool check_rc(struct server *s, int rc, const char *what, struct error **
     return false;
 }
 
+/* A term is on disk before any entry of that term. If the log is ahead, a metadata file was lost,
+ * and with it perhaps a vote: the member takes the log's term, and votes for nobody else in it. */
+static int load_with_term_check(struct raft_io *io, raft_term *term, raft_id *voted_for,
+                                struct raft_snapshot **snapshot, raft_index *start_index,
+                                struct raft_entry *entries[], size_t *n_entries)
+{
+    struct server *s = ((struct raft *)io->data)->data;
+    int rc = s->uv_load(io, term, voted_for, snapshot, start_index, entries, n_entries);
+    if (rc != 0)
+        return rc;
+    raft_term of_log = *n_entries ? (*entries)[*n_entries - 1].term : 0;
+    if (*snapshot && (*snapshot)->term > of_log)
+        of_log = (*snapshot)->term;
+    if (of_log <= *term)
+        return 0;
+    log_warn("The raft metadata files are damaged or missing; restoring the term from the log",
+             "found", log_int((long long)*term), "term", log_int((long long)of_log));
+    *term = of_log;
+    *voted_for = s->o.member_id;
+    rc = io->set_term(io, *term);
+    return rc != 0 ? rc : io->set_vote(io, *voted_for);
+}
+
 static bool bootstrap(struct server *s, struct error **err)
 {
     struct raft_configuration conf;
@@ -572,6 +630,8 @@ bool node_init(struct server *s, struct error **err)
     raft_uv_set_auto_recovery(&s->io, false);
     s->uv_append = s->io.append;
     s->io.append = split_append;
+    s->uv_load = s->io.load;
+    s->io.load = load_with_term_check;
     s->uv_start = s->io.start;
     s->io.start = capture_start;
     snapshots_set_up(s->snapshots, &s->fsm, &s->io);
@@ -596,7 +656,8 @@ bool node_init(struct server *s, struct error **err)
     raft_set_install_snapshot_timeout(&s->raft, 3000);
     raft_set_max_catch_up_round_duration(&s->raft, CATCH_UP_MS);
     cleanup_error struct error *damage = NULL;
-    if (!log_files_check(dir, &damage)) {
+    bool alone = !s->o.joining && s->o.n_members < 2 && !data_ids_knows_others(s->data_ids);
+    if (!log_files_check(dir, alone, &damage)) {
         error_setf(err, "cannot start from the log on disk: %s; " DAMAGE_ADVICE,
                    error_message(damage));
         return false;

@@ -189,7 +189,7 @@ bool restore_read_dir(const char *data_dir, const char *scratch, struct state *s
     cleanup_free char *raft = mem_printf("%s/member/raft", data_dir),
                       *snapshots = mem_printf("%s/member/snap", data_dir);
     struct log l = {0};
-    bool ok = copy_dir(raft, scratch, err) && log_files_check(scratch, err);
+    bool ok = copy_dir(raft, scratch, err) && log_files_check(scratch, false, err);
     if (ok) {
         ok = load_log(&l, scratch, err) && apply_log(&l, snapshots, s, err);
         free_log(&l);

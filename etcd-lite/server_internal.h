@@ -61,6 +61,9 @@ struct server {
     int64_t news_after;
     int (*uv_append)(struct raft_io *io, struct raft_io_append *req,
                      const struct raft_entry entries[], unsigned n, raft_io_append_cb cb);
+    int (*uv_load)(struct raft_io *io, raft_term *term, raft_id *voted_for,
+                   struct raft_snapshot **snapshot, raft_index *start_index,
+                   struct raft_entry *entries[], size_t *n_entries);
     int (*uv_start)(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, raft_io_recv_cb recv);
     raft_index told[MAX_MEMBERS]; /* as the leader: what each member knows to be committed */
     bool raft_inited, stopping, closing;

@@ -6,8 +6,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    int64_t at = log_segment_damage(data, size);
-    if (at != -1 && (at < 8 || (size_t)at >= size))
+    struct segment_scan scan = log_segment_scan(data, size);
+    int64_t at = log_segment_damage(&scan, false, true);
+    if (at != -1 && (size_t)at >= size)
         abort();
     return 0;
 }

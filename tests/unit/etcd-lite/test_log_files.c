@@ -64,6 +64,12 @@ static void three(struct segment *s)
     add_batch(s, 1, 2000);
 }
 
+static int64_t damage_in(const uint8_t *data, size_t len)
+{
+    struct segment_scan scan = log_segment_scan(data, len);
+    return log_segment_damage(&scan, false, true);
+}
+
 /* What libraft 0.15 wrote. */
 START_TEST(written_by_libraft)
 {
@@ -77,12 +83,12 @@ START_TEST(intact)
 {
     struct segment s;
     begin(&s);
-    ck_assert_int_eq(log_segment_damage(s.data, 0), -1);
-    ck_assert_int_eq(log_segment_damage(s.data, s.len), -1);
-    ck_assert_int_eq(log_segment_damage(s.data, SEGMENT), -1);
+    ck_assert_int_eq(damage_in(s.data, 0), -1);
+    ck_assert_int_eq(damage_in(s.data, s.len), -1);
+    ck_assert_int_eq(damage_in(s.data, SEGMENT), -1);
     three(&s);
-    ck_assert_int_eq(log_segment_damage(s.data, SEGMENT), -1);
-    ck_assert_int_eq(log_segment_damage(s.data, s.len), -1);
+    ck_assert_int_eq(damage_in(s.data, SEGMENT), -1);
+    ck_assert_int_eq(damage_in(s.data, s.len), -1);
 }
 END_TEST
 
@@ -92,18 +98,18 @@ START_TEST(torn_tails)
     for (size_t keep = 0; keep < 2000; keep += 37) {
         three(&s);
         memset(s.data + s.batches[2] + keep, 0, s.len - s.batches[2] - keep);
-        ck_assert_int_eq(log_segment_damage(s.data, SEGMENT), -1);
-        ck_assert_int_eq(log_segment_damage(s.data, s.batches[2] + keep), -1);
+        ck_assert_int_eq(damage_in(s.data, SEGMENT), -1);
+        ck_assert_int_eq(damage_in(s.data, s.batches[2] + keep), -1);
     }
     three(&s);
     s.data[s.len - 100] ^= 1;
-    ck_assert_int_eq(log_segment_damage(s.data, SEGMENT), -1);
+    ck_assert_int_eq(damage_in(s.data, SEGMENT), -1);
     /* A write of two batches of which the later part reached the disk first. */
     three(&s);
     memset(s.data + 4096, 0, 512);
     ck_assert_uint_gt(4096, s.batches[1]);
     ck_assert_uint_lt(4608, s.batches[2]);
-    ck_assert_int_eq(log_segment_damage(s.data, SEGMENT), -1);
+    ck_assert_int_eq(damage_in(s.data, SEGMENT), -1);
 }
 END_TEST
 
@@ -113,9 +119,47 @@ START_TEST(damaged_middles)
     /* Any byte of the first two batches: checksums, headers, data. */
     for (size_t at = 8; three(&s), at < s.batches[2]; at += at < s.batches[0] + 40 ? 1 : 13) {
         s.data[at] ^= 0x10;
-        ck_assert_int_eq(log_segment_damage(s.data, SEGMENT),
+        ck_assert_int_eq(damage_in(s.data, SEGMENT),
                          (int64_t)(at < s.batches[1] ? s.batches[0] : s.batches[1]));
     }
+}
+END_TEST
+
+/* A power cut may leave any subset of a write's sectors, here those of a segment's first write. */
+START_TEST(any_sectors_of_the_first_write_missing)
+{
+    for (unsigned missing = 0; missing < 1u << 7; missing++) {
+        struct segment s;
+        begin(&s);
+        for (int i = 0; i < 5; i++)
+            add_batch(&s, 1, 640);
+        for (size_t sector = 0; sector < 7; sector++)
+            if (missing >> sector & 1)
+                memset(s.data + 512 * sector, 0, 512);
+        ck_assert_int_eq(damage_in(s.data, SEGMENT), -1);
+        memset(s.data, 0xa5, 512);
+        ck_assert_int_eq(damage_in(s.data, SEGMENT), -1);
+    }
+}
+END_TEST
+
+START_TEST(zeroed_sectors_of_synced_data)
+{
+    struct segment s;
+    for (size_t sector = 0; sector < 8; sector++) {
+        begin(&s);
+        for (int i = 0; i < 16; i++)
+            add_batch(&s, 1, 1000);
+        memset(s.data + 512 * sector, 0, 512);
+        ck_assert_int_ge(damage_in(s.data, SEGMENT), 0);
+    }
+    /* A follower may have written all of that at once, unless it went on to another segment. */
+    struct segment_scan scan = log_segment_scan(s.data, SEGMENT);
+    ck_assert_int_eq(log_segment_damage(&scan, false, false), -1);
+    ck_assert_int_ge(log_segment_damage(&scan, true, false), 0);
+    three(&s);
+    s.data[5] ^= 1; /* the format version alone */
+    ck_assert_int_eq(damage_in(s.data, SEGMENT), 0);
 }
 END_TEST
 
@@ -128,6 +172,8 @@ int main(void)
     tcase_add_test(t, intact);
     tcase_add_test(t, torn_tails);
     tcase_add_test(t, damaged_middles);
+    tcase_add_test(t, any_sectors_of_the_first_write_missing);
+    tcase_add_test(t, zeroed_sectors_of_synced_data);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
