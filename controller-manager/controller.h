@@ -67,6 +67,8 @@ struct manager_options {
     int node_cidr_mask_size;      /* IPv4; 24 */
     int node_cidr_mask_size_ipv6; /* 64 */
     const char *load_balancer_ranges; /* as cluster_cidr; NULL or "": load balancers stay pending */
+    bool load_balancer_node_addresses; /* instead of ranges: the addresses of the ready nodes */
+    const char *load_balancer_reserved_ports; /* with those: "22,53/UDP"; may be NULL */
     const char *root_ca_file;         /* PEM; NULL: no kube-root-ca.crt */
     const char *cluster_signing_cert_file,
         *cluster_signing_key_file;       /* PEM; NULL: nothing is signed */
@@ -138,7 +140,7 @@ extern const struct controller_type replicaset_controller, replication_controlle
     endpointslice_controller, namespace_controller, serviceaccount_controller,
     clusterrole_aggregation_controller, root_ca_publisher, node_lifecycle_controller,
     node_monitor_controller, node_pods_controller, resource_quota_controller,
-    taint_eviction_controller, pod_gc_controller, node_ipam_controller, service_lb_controller,
+    taint_eviction_controller, pod_gc_controller, node_ipam_controller, service_lb_controller, node_lb_controller,
     endpointslice_mirroring_controller, garbage_collector, garbage_collector_orphan,
     garbage_collector_discovery, disruption_controller, stale_disruption_controller,
     csr_signing_controller, csr_approving_controller, csr_cleaner_controller,

@@ -14,6 +14,7 @@
 #include "common/mem.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/names.h"
+#include "controller-manager/servicelb_ports.h"
 
 enum { STOP_LIMIT_S = 6 };
 
@@ -22,7 +23,8 @@ struct flags {
         *controllers;
     char *cluster_cidr, *service_cidr, *root_ca_file, *elect_namespace, *elect_name;
     int64_t secure_port, node_cidr_mask_size, node_cidr_mask_size_ipv6, terminated_pod_gc_threshold;
-    char *load_balancer_ranges;
+    char *load_balancer_ranges, *load_balancer_reserved_ports;
+    bool load_balancer_node_addresses;
     int64_t node_monitor_period_ms, node_monitor_grace_period_ms, node_startup_grace_period_ms;
     int64_t lease_duration_ms, renew_deadline_ms, retry_period_ms;
     struct autoscaler_options autoscaler;
@@ -125,6 +127,12 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "Prefix length of a node's IPv6 pod CIDR"},
         {"load-balancer-ip-range", FLAG_STRINGS, &f->load_balancer_ranges,
          "CIDR from which LoadBalancer Services get addresses, or one for each IP family"},
+        {"load-balancer-node-addresses", FLAG_BOOL, &f->load_balancer_node_addresses,
+         "Publish Services of type LoadBalancer on the addresses of the ready nodes, instead of "
+         "--load-balancer-ip-range"},
+        {"load-balancer-reserved-ports", FLAG_STRING, &f->load_balancer_reserved_ports,
+         "Ports of the nodes that no such Service gets, besides those of the cluster's components: "
+         "a list such as 22,53/UDP"},
         {"service-cluster-ip-range", FLAG_STRING, &f->service_cidr,
          "CIDR of the cluster's Services, or one for each IP family"},
         {"root-ca-file", FLAG_STRING, &f->root_ca_file,
@@ -209,6 +217,11 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         error_setf(err, "--kubeconfig is required");
     else if (!controller_names_are_known(f->controllers, err))
         error_wrap(err, "--controllers");
+    else if (f->load_balancer_node_addresses && f->load_balancer_ranges && *f->load_balancer_ranges)
+        error_setf(err, "--load-balancer-node-addresses and --load-balancer-ip-range cannot be "
+                        "used together");
+    else if (!lb_ports_check_list(f->load_balancer_reserved_ports, err))
+        error_wrap(err, "--load-balancer-reserved-ports");
     else if (f->legacy_token_clean_up_ms <= 0)
         error_setf(err, "--legacy-service-account-token-clean-up-period must be positive");
     else if (f->node_monitor_period_ms <= 0 || f->node_monitor_grace_period_ms <= 0 ||
@@ -238,6 +251,8 @@ static void use_flags(const struct flags *f, struct manager_options *o)
     o->node_cidr_mask_size = (int)f->node_cidr_mask_size;
     o->node_cidr_mask_size_ipv6 = (int)f->node_cidr_mask_size_ipv6;
     o->load_balancer_ranges = f->load_balancer_ranges;
+    o->load_balancer_node_addresses = f->load_balancer_node_addresses;
+    o->load_balancer_reserved_ports = f->load_balancer_reserved_ports;
     o->root_ca_file = f->root_ca_file;
     o->cluster_signing_cert_file = f->signing_cert_file;
     o->cluster_signing_key_file = f->signing_key_file;
@@ -280,6 +295,7 @@ int main(int argc, char **argv)
     manager_default_options(&p.options);
     struct flags f = {.bind_address = mem_strdup("0.0.0.0"),
                       .secure_port = 10257,
+                      .load_balancer_reserved_ports = mem_strdup("22"),
                       .elect_namespace = mem_strdup("kube-system"),
                       .elect_name = mem_strdup("kube-controller-manager"),
                       .node_eviction_rate = mem_strdup("0.1"),

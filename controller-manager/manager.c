@@ -35,6 +35,7 @@ static const struct controller_type *const controller_types[] = {
     &daemonset_controller,
     &endpointslice_mirroring_controller,
     &service_lb_controller,
+    &node_lb_controller,
     &service_cidr_controller,
     &service_ip_controller,
     &pod_gc_controller,

@@ -14,6 +14,7 @@
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
 #include "controller-manager/service_pods.h"
+#include "controller-manager/servicelb_ports.h"
 
 enum { MAX_RANGES = 2 };
 
@@ -25,12 +26,6 @@ struct service_lb {
     int pool_count;       /* 0: LoadBalancers stay pending, as without a cloud */
     struct strmap owners; /* address -> key of the Service that has it */
 };
-
-static bool is_ours(const cJSON *service)
-{
-    return strcmp(json_str_or(service, "spec.type", ""), "LoadBalancer") == 0 &&
-           !json_str(service, "spec.loadBalancerClass");
-}
 
 static char *as_cidr(const char *ip)
 {
@@ -210,7 +205,7 @@ static bool sync_load_balancer(struct controller *c, const char *key, struct err
     cleanup_object struct kube_object *service = informer_get(s->services, key);
     if (!s->pool_count || !service || meta_deleting(service->json))
         return true;
-    if (!is_ours(service->json))
+    if (!lb_is_ours(service->json))
         return json_str(service->json, "spec.loadBalancerClass") || clean_up(c, service, err);
     cleanup_error struct error *e = NULL;
     if (ensure_load_balancer(c, service, &e))
@@ -247,9 +242,9 @@ static void on_service(void *userdata, enum informer_event event, const struct k
         give_all_back(s, old->json, old->key);
         return;
     }
-    if (is_ours(new_object->json))
+    if (lb_is_ours(new_object->json))
         occupy_shown(s, new_object);
-    if (is_ours(new_object->json) ||
+    if (lb_is_ours(new_object->json) ||
         cJSON_GetArraySize(json_path(new_object->json, "status.loadBalancer.ingress")) > 0)
         workqueue_add(c->queue, new_object->key);
 }

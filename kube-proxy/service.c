@@ -226,6 +226,20 @@ static void read_source_ranges(const struct builder *b, struct proxy_frontend *f
     }
 }
 
+/* An address that lists its ports has no others. On a node's own address, this keeps a port that
+ * was just added to the Service from being taken from the node before the controller allows it. */
+static bool ingress_has_port(const cJSON *ingress, uint16_t number, uint8_t protocol)
+{
+    const cJSON *ports = json_get(ingress, "ports"), *port;
+    cJSON_ArrayForEach (port, ports) {
+        uint8_t listed;
+        if (json_int(port, "port", 0) == number &&
+            proxy_protocol_parse(json_str(port, "protocol"), &listed) && listed == protocol)
+            return true;
+    }
+    return cJSON_GetArraySize(ports) == 0;
+}
+
 static void add_load_balancers(struct builder *b, const cJSON *ingress, struct proxy_frontend f)
 {
     const cJSON *item;
@@ -234,6 +248,7 @@ static void add_load_balancers(struct builder *b, const cJSON *ingress, struct p
         /* Proxy: the load balancer itself hands connections to node ports; packets to its address
          * are not ours. */
         if (strcmp(json_str_or(item, "ipMode", "VIP"), "Proxy") == 0 ||
+            !ingress_has_port(item, f.port, b->out->groups[f.group].protocol) ||
             !parse_ip(json_str(item, "ip"), b->family, &f.ip))
             continue;
         f.firewalled = false;
