@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 #include "common/mem.h"
+#include "common/pod_bridge.h"
 
 const char *const cni_versions[] = {"0.3.0", "0.3.1", "0.4.0", "1.0.0", NULL};
 
@@ -132,14 +133,18 @@ static bool parse_config(struct cni_config *c, struct error **err)
     c->previous = cJSON_IsObject(previous) ? previous : NULL;
     if (strcmp(c->type, "loopback") == 0) /* needs nothing else */
         return true;
-    c->bridge = json_str_or(c->json, "bridge", "cni0");
+    c->bridge = json_str_or(c->json, "bridge", POD_BRIDGE_DEFAULT_NAME);
     if (!cni_valid_interface(c->bridge))
         return invalid(err, "bridge", "must be the name of an interface");
-    c->data_dir = json_str_or(c->json, "dataDir", "/var/lib/cni/networks");
+    c->data_dir = json_str_or(c->json, "dataDir", POD_BRIDGE_DEFAULT_DATA_DIR);
     int64_t mtu = json_int(c->json, "mtu", 0);
     if (mtu < 0 || mtu > 65536)
         return invalid(err, "mtu", "must be from 0 to 65536");
     c->mtu = (uint32_t)mtu;
+    int64_t route_mtu = json_int(c->json, "routeMTU", 0);
+    if (route_mtu < 0 || route_mtu > 65536)
+        return invalid(err, "routeMTU", "must be from 0 to 65536");
+    c->route_mtu = (uint32_t)route_mtu;
     return parse_ranges(c, err) && parse_ports(c, err);
 }
 

@@ -36,6 +36,7 @@ struct cni_config {
     const char *bridge;   /* the interface that joins the pods */
     const char *data_dir; /* leases are in a folder below it, named as the network */
     uint32_t mtu;         /* 0: the kernel's choice */
+    uint32_t route_mtu;   /* of the pod's default routes; 0: the interface's */
     struct cni_range ranges[CNI_MAX_RANGES];
     size_t range_count;
     struct cni_port *ports;

@@ -12,6 +12,7 @@
 #include <time.h>
 #include "common/buf.h"
 #include "common/mem.h"
+#include "common/pod_bridge.h"
 
 /* Longer than any ADD: a lease so old whose container has no interface will never get one. */
 enum { SETTLED_SECONDS = 60 };
@@ -67,8 +68,7 @@ static bool in_range(const struct cni_range *range, const struct address *a)
 
 void leases_gateway(const struct cni_range *range, struct address *out)
 {
-    *out = range->network;
-    next_address(out);
+    *out = pod_bridge_gateway(&range->network);
 }
 
 /* May a container have it? Not the network's address, the gateway's and IPv4's broadcast address,

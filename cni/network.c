@@ -9,10 +9,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include "cni/leases.h"
-#include "cni/link.h"
 #include "cni/ports.h"
 #include "cni/result.h"
 #include "common/mem.h"
+#include "common/pod_bridge.h"
 
 /* Where the runtime's library keeps the results of what it added and has not deleted. */
 #define RESULTS "/var/lib/cni/results"
@@ -30,7 +30,7 @@ static void name_outside(const struct cni_config *c, const char *container, cons
             if (!*p)
                 break;
         }
-    snprintf(out, 16, "veth%011llx", (unsigned long long)(hash >> 20));
+    pod_bridge_port_name(hash, out);
 }
 
 static int open_netns(const struct cni_call *call, struct error **err)
@@ -56,22 +56,9 @@ static bool prepare_bridge(struct netlink *n, const struct cni_config *c, struct
 {
     if (!link_ensure_bridge(n, c->bridge, c->mtu, bridge, err))
         return false;
-    for (size_t i = 0; i < c->range_count; i++) {
-        struct address gateway;
-        bool added;
-        leases_gateway(&c->ranges[i], &gateway);
-        if (!link_add_address(n, bridge->index, &gateway, c->ranges[i].prefix, &added, err))
+    for (size_t i = 0; i < c->range_count; i++)
+        if (!pod_bridge_set_range(n, bridge, &c->ranges[i].network, c->ranges[i].prefix, err))
             return false;
-        if (!added)
-            continue;
-        /* A new bridge, or a node that came back with another range. */
-        if (!link_keep_only_address(n, bridge->index, &gateway, err))
-            return false;
-        if (gateway.family == AF_INET)
-            link_set("ipv4", "all", "forwarding", "1");
-        else
-            link_set("ipv6", "all", "forwarding", "1");
-    }
     return true;
 }
 
@@ -99,6 +86,13 @@ static void choose_mac(const struct address *ip, link_mac out)
     memcpy(out + 2, ip->bytes + (ip->family == AF_INET ? 0 : 12), 4);
 }
 
+static uint32_t route_mtu(const struct cni_config *c, int family)
+{
+    enum { IPV6_MIN_MTU = 1280 };
+    return family == AF_INET6 && c->route_mtu && c->route_mtu < IPV6_MIN_MTU ? IPV6_MIN_MTU
+                                                                             : c->route_mtu;
+}
+
 /* Inside the pod's namespace. */
 static bool configure_inside(const struct cni_config *c, const char *interface,
                              const struct address *ips, struct error **err)
@@ -117,7 +111,7 @@ static bool configure_inside(const struct cni_config *c, const char *interface,
         bool added;
         leases_gateway(&c->ranges[i], &gateway);
         if (!link_add_address(&n, link.index, &ips[i], c->ranges[i].prefix, &added, err) ||
-            !link_add_default_route(&n, link.index, &gateway, err))
+            !link_add_default_route(&n, link.index, &gateway, route_mtu(c, gateway.family), err))
             return false;
     }
     return true;

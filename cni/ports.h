@@ -10,9 +10,6 @@
 /* Appends the rules for one pod: commands that fill the chain `to-pods`. ips: the pod's, one a
  * range. Pure. */
 void ports_print_rules(struct buf *out, const struct cni_config *c, const struct address *ips);
-/* Appends the transaction that makes the tables have these rules, or be gone when there are none.
- * Pure. */
-void ports_print_tables(struct buf *out, const char *rules);
 
 /* dir: the leases' folder. Does nothing for a pod without mappings. */
 bool ports_open(const char *dir, const struct cni_config *c, const char *container,

@@ -1,5 +1,6 @@
 #include "common/netlink.h"
 #include <errno.h>
+#include <string.h>
 
 bool netlink_open(struct netlink *n, int bus, struct error **err)
 {
@@ -16,6 +17,15 @@ void netlink_close(struct netlink *n)
     if (n->socket)
         mnl_socket_close(n->socket);
     n->socket = NULL;
+}
+
+void *netlink_request_begin(struct netlink_request *m, uint16_t type, uint16_t flags, size_t size)
+{
+    memset(m->bytes, 0, sizeof m->bytes);
+    m->header = mnl_nlmsg_put_header(m->bytes);
+    m->header->nlmsg_type = type;
+    m->header->nlmsg_flags = NLM_F_REQUEST | flags;
+    return mnl_nlmsg_put_extra_header(m->header, size);
 }
 
 bool netlink_exchange(struct netlink *n, struct nlmsghdr *request, mnl_cb_t cb, void *data)

@@ -69,7 +69,7 @@ struct manager_options {
     const char *load_balancer_ranges; /* as cluster_cidr; NULL or "": load balancers stay pending */
     bool load_balancer_node_addresses; /* instead of ranges: the addresses of the ready nodes */
     const char *load_balancer_reserved_ports; /* with those: "22,53/UDP"; may be NULL */
-    const char *root_ca_file;         /* PEM; NULL: no kube-root-ca.crt */
+    const char *root_ca_file;                 /* PEM; NULL: no kube-root-ca.crt */
     const char *cluster_signing_cert_file,
         *cluster_signing_key_file;       /* PEM; NULL: nothing is signed */
     int64_t cluster_signing_duration_ms; /* the longest life of what is signed */
@@ -140,14 +140,14 @@ extern const struct controller_type replicaset_controller, replication_controlle
     endpointslice_controller, namespace_controller, serviceaccount_controller,
     clusterrole_aggregation_controller, root_ca_publisher, node_lifecycle_controller,
     node_monitor_controller, node_pods_controller, resource_quota_controller,
-    taint_eviction_controller, pod_gc_controller, node_ipam_controller, service_lb_controller, node_lb_controller,
-    endpointslice_mirroring_controller, garbage_collector, garbage_collector_orphan,
-    garbage_collector_discovery, disruption_controller, stale_disruption_controller,
-    csr_signing_controller, csr_approving_controller, csr_cleaner_controller,
-    pvc_protection_controller, pv_protection_controller, persistent_volume_binder,
-    ephemeral_volume_controller, attach_detach_controller, service_cidr_controller,
-    service_ip_controller, horizontal_pod_autoscaler, job_controller, job_orphan_controller,
-    ttl_after_finished_controller, cronjob_controller, volume_expand_controller,
-    vac_protection_controller, resource_claim_controller, device_taint_eviction_controller,
-    storage_version_migrator, node_ttl_controller, bootstrap_signer_controller,
-    token_cleaner_controller, legacy_token_cleaner_controller;
+    taint_eviction_controller, pod_gc_controller, node_ipam_controller, service_lb_controller,
+    node_lb_controller, endpointslice_mirroring_controller, garbage_collector,
+    garbage_collector_orphan, garbage_collector_discovery, disruption_controller,
+    stale_disruption_controller, csr_signing_controller, csr_approving_controller,
+    csr_cleaner_controller, pvc_protection_controller, pv_protection_controller,
+    persistent_volume_binder, ephemeral_volume_controller, attach_detach_controller,
+    service_cidr_controller, service_ip_controller, horizontal_pod_autoscaler, job_controller,
+    job_orphan_controller, ttl_after_finished_controller, cronjob_controller,
+    volume_expand_controller, vac_protection_controller, resource_claim_controller,
+    device_taint_eviction_controller, storage_version_migrator, node_ttl_controller,
+    bootstrap_signer_controller, token_cleaner_controller, legacy_token_cleaner_controller;

@@ -11,11 +11,14 @@
 #include "common/service_notify.h"
 #include "kube-proxy/api_servers.h"
 #include "kube-proxy/bridge.h"
+#include "kube-proxy/cleanup.h"
 #include "kube-proxy/proxy.h"
 
 static char *kubeconfig, *node_name, *healthz_address, *metrics_address, *api_servers_file;
 static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface, *interface_prefix,
     *node_port_addresses, *bind_address;
+static char *backend, *cni_conf_dir;
+static bool cleanup;
 static int64_t min_sync_ms = 10, sync_ms = 30000, masquerade_bit = 14;
 static bool network_policy = true, configure_routes = true, masquerade_all;
 
@@ -53,6 +56,15 @@ static const struct flag flags[] = {
     {"configure-routes", FLAG_BOOL, &configure_routes,
      "Connect the pods of all nodes: keep routes to them, and masquerade what pods send out of "
      "--cluster-cidr; false where the network plugin does both"},
+    {"pod-network-backend", FLAG_STRING, &backend,
+     "How to reach the pods of other nodes: direct (routes, for nodes on one link), vxlan (UDP "
+     "port 8472), or auto (routes where possible, VXLAN otherwise)"},
+    {"cni-conf-dir", FLAG_STRING, &cni_conf_dir,
+     "Directory of the CNI configuration. If that is Skiff's, its bridge and hostPort rules are "
+     "kept in place; empty to leave them alone"},
+    {"cleanup", FLAG_BOOL, &cleanup,
+     "Remove the nftables tables, routes and interfaces of kube-proxy and Skiff's CNI plugin, and "
+     "exit"},
     {"healthz-bind-address", FLAG_STRING, &healthz_address,
      "Address and port of /healthz and /livez; empty for none"},
     {"metrics-bind-address", FLAG_STRING, &metrics_address,
@@ -128,6 +140,8 @@ static void probe_proxy(void *proxy)
 
 static bool run_proxy(struct error **err)
 {
+    if (cleanup)
+        return cleanup_node_network(cni_conf_dir, err);
     const struct settings settings = {
         .cluster_cidr = cluster_cidr,
         .service_cidr = service_cidr,
@@ -136,6 +150,7 @@ static bool run_proxy(struct error **err)
         .interface_prefix = interface_prefix,
         .node_port_addresses = node_port_addresses,
         .bind_address = bind_address,
+        .backend = backend,
         .masquerade_bit = masquerade_bit,
         .masquerade_all = masquerade_all,
         .configure_routes = configure_routes,
@@ -160,6 +175,7 @@ static bool run_proxy(struct error **err)
             .client = client,
             .node_name = node_name,
             .settings = &settings,
+            .cni_conf_dir = cni_conf_dir,
             .min_sync_ms = min_sync_ms,
             .sync_ms = sync_ms,
             .network_policy = network_policy,
@@ -189,6 +205,8 @@ int main(int argc, char **argv)
                             &interface_prefix, &node_port_addresses, &bind_address};
     for (size_t i = 0; i < ARRAY_LEN(empty); i++)
         *empty[i] = mem_strdup("");
+    backend = mem_strdup("auto");
+    cni_conf_dir = mem_strdup("/etc/cni/net.d");
     healthz_address = mem_strdup("0.0.0.0:10256");
     metrics_address = mem_strdup("127.0.0.1:10249");
     return component_main(argc, argv, flags, "Programs the node's Services and routes.", run_proxy);

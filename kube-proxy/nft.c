@@ -52,6 +52,11 @@ bool nft_run(struct nft *n, const char *commands, struct error **err)
     return ok;
 }
 
+void nft_print_removal(struct buf *out, const char *table)
+{
+    buf_printf(out, "add table %s\ndelete table %s\n", table, table);
+}
+
 bool nft_run_parts(struct nft *n, const char *commands, struct error **err)
 {
     bool ok = true;

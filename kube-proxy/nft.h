@@ -1,6 +1,7 @@
 /* Runs nftables transactions in this process, through libnftables. */
 #pragma once
 #include <stdbool.h>
+#include "common/buf.h"
 #include "common/error.h"
 
 /* A packet's protocol within the key of a set that has ranges. For `meta l4proto` nftables 1.0.6
@@ -12,6 +13,8 @@ struct nft *nft_new(struct error **err);
 void nft_free(struct nft *n);
 /* All of the commands or none of them. */
 bool nft_run(struct nft *n, const char *commands, struct error **err);
+/* Appends the commands that remove a table, such as "ip kube-proxy", if it exists. */
+void nft_print_removal(struct buf *out, const char *table);
 /* In several transactions, each with a part of the elements: in a third less time and a tenth of
  * the memory. Only for a table that nothing leads to before its last commands. */
 bool nft_run_parts(struct nft *n, const char *commands, struct error **err);

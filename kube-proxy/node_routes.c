@@ -1,11 +1,23 @@
+/* Both ends of a path decide on their own whether to use the tunnel, so every rule here must give
+ * the same answer on both. */
 #include "kube-proxy/node_routes.h"
-#include <netinet/in.h>
 #include <string.h>
-#include <sys/socket.h>
 #include "common/json.h"
-#include "common/log.h"
 #include "common/mem.h"
-#include "kube-proxy/settings.h"
+#include "common/pod_bridge.h"
+#include "kube-proxy/path.h"
+
+struct planner {
+    struct netlink *netlink;
+    const struct topology *topology;
+    enum pod_network_backend backend;
+    const cJSON *own_node; /* NULL if this machine is not a node */
+    int families[2];
+    size_t family_count;
+    int tunnel_family; /* of the outer packets */
+    struct route_list *routes;
+    struct vxlan *tunnel;
+};
 
 static void add_route(struct route_list *l, struct route route)
 {
@@ -19,113 +31,182 @@ void route_list_clear(struct route_list *l)
     *l = (struct route_list){0};
 }
 
-static void route_to_pods(struct route_list *l, int family, const cJSON *node, const char *pod_cidr,
-                          const struct cidr_range *pods)
+/* Returns no address if the node is NULL or has none of the family. */
+static struct address internal_ip(const cJSON *node, int family)
 {
-    struct route r = {.network_prefix = pods->prefix};
-    if (address_parse_cidr(pod_cidr, &r.destination, &r.prefix) && r.destination.family == family &&
-        node_address(node, "InternalIP", family, &r.gateway))
-        add_route(l, r);
+    struct address ip;
+    return node_address(node, "InternalIP", family, &ip) ? ip : (struct address){0};
 }
 
-/* The address that this host has for a node: hosts of the control plane need not be nodes
- * themselves. */
-static bool address_towards(const cJSON *node, int family, struct address *out)
+/* IPv4 has the smaller headers. IPv6 is used if more nodes have it. */
+static int choose_tunnel_family(const struct topology *t)
 {
-    struct address to;
-    if (!node_address(node, "InternalIP", family, &to))
-        return false;
-    union {
-        struct sockaddr any;
-        struct sockaddr_in v4;
-        struct sockaddr_in6 v6;
-    } a = {.any.sa_family = (sa_family_t)family};
-    bool v4 = family == AF_INET;
-    void *bytes = v4 ? (void *)&a.v4.sin_addr : (void *)&a.v6.sin6_addr;
-    size_t size = v4 ? sizeof a.v4.sin_addr : sizeof a.v6.sin6_addr;
-    socklen_t len = v4 ? sizeof a.v4 : sizeof a.v6;
-    *(v4 ? &a.v4.sin_port : &a.v6.sin6_port) = htons(9); /* nothing is sent */
-    memcpy(bytes, to.bytes, size);
-    cleanup_close int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || connect(fd, &a.any, len) != 0 || getsockname(fd, &a.any, &len) != 0)
-        return false;
-    *out = (struct address){.family = (uint8_t)family};
-    memcpy(out->bytes, bytes, size);
-    return true;
-}
-
-void node_routes_add(struct route_list *l, int family, const cJSON *const *nodes, size_t count,
-                     const char *self, const struct cidr_range *pods,
-                     const struct service_ranges *services)
-{
-    struct address own = {0};
-    bool is_node = false;
-    for (size_t i = 0; i < count; i++) {
-        const cJSON *cidrs = json_path(nodes[i], "spec.podCIDRs"), *cidr;
-        if (strcmp(json_str_or(nodes[i], "metadata.name", ""), self) == 0) {
-            is_node = true;
-            node_address(nodes[i], "InternalIP", family, &own);
-            continue;
-        }
-        cJSON_ArrayForEach (cidr, cidrs) {
-            if (cJSON_IsString(cidr))
-                route_to_pods(l, family, nodes[i], cidr->valuestring, pods);
-        }
-        if (cJSON_GetArraySize(cidrs) == 0)
-            route_to_pods(l, family, nodes[i], json_str(nodes[i], "spec.podCIDR"), pods);
+    size_t ipv4 = 0, ipv6 = 0;
+    for (size_t i = 0; i < t->node_count; i++) {
+        ipv4 += internal_ip(t->nodes[i], AF_INET).family != 0;
+        ipv6 += internal_ip(t->nodes[i], AF_INET6).family != 0;
     }
-    if (!is_node && count > 0)
-        address_towards(nodes[0], family, &own);
-    for (size_t i = 0; own.family == family && i < services->count; i++)
-        add_route(l, (struct route){.source = own,
-                                    .destination = services->items[i].start,
-                                    .prefix = services->items[i].prefix});
+    return ipv6 > ipv4 ? AF_INET6 : AF_INET;
 }
 
-struct node_routes {
-    struct routes *kernel;
-    char *unreachable; /* as the log was told */
-};
+/* --- the tunnel --- */
 
-struct node_routes *node_routes_new(struct error **err)
+static void set_up_tunnel(struct planner *p, const struct path *first_path)
 {
-    struct routes *kernel = routes_new(err);
-    if (!kernel)
-        return NULL;
-    struct node_routes *r = mem_alloc(sizeof *r);
-    *r = (struct node_routes){kernel, mem_strdup("")};
-    return r;
+    struct vxlan *v = p->tunnel;
+    v->local = internal_ip(p->own_node, p->tunnel_family);
+    if (!v->local.family)
+        v->local = first_path->source;
+    v->path_mtu = first_path->mtu;
+    v->family_count = p->family_count;
+    for (size_t i = 0; i < p->family_count; i++) {
+        struct cidr_range own = node_pod_range(p->own_node, p->families[i]);
+        v->inner[i] = own.prefix ? pod_bridge_gateway(&own.start)
+                                 : vxlan_guest_address(&v->local, p->families[i]);
+        v->pods[i] = settings_range(p->topology->settings->cluster_cidr, p->families[i]);
+    }
 }
 
-void node_routes_free(struct node_routes *r)
+static void add_tunnel_route(struct planner *p, struct route route, const struct address *peer,
+                             const struct path *path)
 {
-    if (!r)
-        return;
-    routes_free(r->kernel);
-    free(r->unreachable);
-    free(r);
+    if (!p->tunnel->local.family)
+        set_up_tunnel(p, path);
+    if (path->mtu < p->tunnel->path_mtu)
+        p->tunnel->path_mtu = path->mtu;
+    route.tunnel_peer = *peer;
+    route.source = p->tunnel->inner[route.destination.family == p->families[0] ? 0 : 1];
+    add_route(p->routes, route);
 }
 
-/* Only the network's own routers know the way to pods of nodes that are no neighbours. */
-static void tell_unreachable(struct node_routes *r, const char *routes)
+/* --- pods of other nodes --- */
+
+/* gateway: the other node's address in the pods' family. path: to its address for the tunnel. */
+static bool needs_tunnel(struct planner *p, const struct address *gateway, const struct path *path)
 {
-    if (strcmp(routes, r->unreachable) == 0)
-        return;
-    if (*routes)
-        log_warn("No routes to pods of nodes in other subnets: the network's routers must know the "
-                 "way",
-                 "routes", routes);
-    free(r->unreachable);
-    r->unreachable = mem_strdup(routes);
+    if (p->backend == BACKEND_DIRECT || !path->remote || !path->source.family)
+        return false;
+    /* Nodes expect a tunnel from a machine that is not a node only if it is on another link. */
+    if (!path->on_link || !p->own_node)
+        return !path->on_link;
+    if (p->backend == BACKEND_VXLAN || !gateway->family ||
+        !internal_ip(p->own_node, gateway->family).family)
+        return true;
+    return gateway->family != p->tunnel_family && !path_to(p->netlink, gateway).on_link;
 }
 
-bool node_routes_program(struct node_routes *r, const struct route_list *wanted)
+static void add_routes_to_node(struct planner *p, const cJSON *node)
 {
-    cleanup_error struct error *err = NULL;
-    cleanup_buf struct buf unreachable = {0};
-    bool ok = routes_sync(r->kernel, wanted->items, wanted->count, &unreachable, &err);
-    if (!ok)
-        log_error("Could not program the routes", "err", error_message(err));
-    tell_unreachable(r, buf_str(&unreachable));
-    return ok;
+    struct address peer = internal_ip(node, p->tunnel_family);
+    struct path path = path_to(p->netlink, &peer);
+    for (size_t i = 0; i < p->family_count; i++) {
+        int family = p->families[i];
+        struct cidr_range range = node_pod_range(node, family);
+        if (!range.prefix)
+            continue;
+        struct route route = {
+            .destination = range.start,
+            .prefix = range.prefix,
+            .network_prefix = settings_range(p->topology->settings->cluster_cidr, family).prefix,
+            .gateway = internal_ip(node, family),
+        };
+        if (needs_tunnel(p, &route.gateway, &path))
+            add_tunnel_route(p, route, &peer, &path);
+        else if (route.gateway.family)
+            add_route(p->routes, route);
+    }
+}
+
+/* --- control planes that are not nodes --- */
+
+static bool is_node_address(const struct topology *t, const struct address *ip)
+{
+    for (size_t i = 0; i < t->node_count; i++) {
+        struct address other = internal_ip(t->nodes[i], ip->family);
+        if (address_equal(&other, ip))
+            return true;
+    }
+    return false;
+}
+
+/* An apiserver calls webhooks in pods. On another link, it gets their answers by the tunnel. */
+static void add_routes_to_control_planes(struct planner *p)
+{
+    const cJSON *endpoint;
+    cJSON_ArrayForEach (endpoint, json_get(p->topology->apiservers, "endpoints")) {
+        const cJSON *first = cJSON_GetArrayItem(json_get(endpoint, "addresses"), 0);
+        struct address peer;
+        if (!address_parse(cJSON_GetStringValue(first), &peer) || peer.family != p->tunnel_family ||
+            is_node_address(p->topology, &peer))
+            continue;
+        struct path path = path_to(p->netlink, &peer);
+        for (size_t i = 0; path.remote && !path.on_link && i < p->family_count; i++) {
+            struct route route = {.destination = vxlan_guest_address(&peer, p->families[i])};
+            route.prefix = (uint8_t)(8 * address_size(&route.destination));
+            add_tunnel_route(p, route, &peer, &path);
+        }
+    }
+}
+
+/* --- Services --- */
+
+static bool can_reach_pods_from(const struct address *ip)
+{
+    static const struct address ipv6_loopback = {AF_INET6, {[15] = 1}};
+    bool loopback = ip->family == AF_INET ? ip->bytes[0] == 127 : address_equal(ip, &ipv6_loopback);
+    return ip->family && !loopback && routes_interface_of(ip);
+}
+
+/* Returns the address from which this machine's processes connect to Services, or none. */
+static struct address find_service_source(struct planner *p, int family)
+{
+    struct address ip = internal_ip(p->own_node, family);
+    if (can_reach_pods_from(&ip))
+        return ip;
+    /* A node that has lost its network still has the address of its pods' bridge. */
+    struct cidr_range own = node_pod_range(p->own_node, family);
+    ip = pod_bridge_gateway(&own.start);
+    if (own.prefix && can_reach_pods_from(&ip))
+        return ip;
+    for (size_t i = 0; i < p->topology->node_count; i++) {
+        struct address other = internal_ip(p->topology->nodes[i], family);
+        ip = path_to(p->netlink, &other).source;
+        if (can_reach_pods_from(&ip))
+            return ip;
+    }
+    return (struct address){0};
+}
+
+static void add_routes_to_services(struct planner *p, int family,
+                                   const struct service_ranges *ranges)
+{
+    struct address source = find_service_source(p, family);
+    for (size_t i = 0; source.family && i < ranges->count; i++)
+        add_route(p->routes, (struct route){.source = source,
+                                            .destination = ranges->items[i].start,
+                                            .prefix = ranges->items[i].prefix});
+}
+
+void node_routes_plan(struct netlink *n, const struct topology *t, struct route_list *routes,
+                      struct vxlan *tunnel)
+{
+    *routes = (struct route_list){0};
+    *tunnel = (struct vxlan){0};
+    struct planner p = {.netlink = n,
+                        .topology = t,
+                        .backend = settings_backend(t->settings),
+                        .tunnel_family = choose_tunnel_family(t),
+                        .routes = routes,
+                        .tunnel = tunnel};
+    p.family_count = settings_families(t->settings, p.families);
+    for (size_t i = 0; i < t->node_count; i++)
+        if (strcmp(json_str_or(t->nodes[i], "metadata.name", ""), t->self) == 0)
+            p.own_node = t->nodes[i];
+    for (size_t i = 0; i < t->node_count; i++)
+        if (t->nodes[i] != p.own_node)
+            add_routes_to_node(&p, t->nodes[i]);
+    if (p.own_node && p.backend != BACKEND_DIRECT)
+        add_routes_to_control_planes(&p);
+    for (size_t i = 0; i < p.family_count; i++)
+        add_routes_to_services(&p, p.families[i], t->services[i]);
 }

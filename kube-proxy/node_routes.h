@@ -1,25 +1,24 @@
-/* Which routes a host needs: to the pods of other nodes, and to the Services' ranges. */
+/* Decides which routes a machine needs: to the pods of other nodes, directly or through the VXLAN
+ * tunnel, and to the Services' ranges. It reads the kernel's routes and changes nothing. */
 #pragma once
 #include <cjson/cJSON.h>
 #include <stddef.h>
 #include "kube-proxy/route.h"
 #include "kube-proxy/service_ranges.h"
+#include "kube-proxy/settings.h"
+#include "kube-proxy/vxlan.h"
 
-struct route_list { /* zero-initialized is empty */
-    struct route *items;
-    size_t count;
+struct topology {
+    const struct settings *settings;
+    const char *self; /* this machine's name; it need not be a node */
+    const cJSON *const *nodes;
+    size_t node_count;
+    const cJSON *apiservers; /* the EndpointSlice of the kubernetes Service; may be NULL */
+    const struct service_ranges *services[2]; /* in the order of settings_families() */
 };
-/* By an address of this family, from these nodes; self: this host's name. pods: the range of all
- * pods, without a prefix when it is not known. */
-void node_routes_add(struct route_list *l, int family, const cJSON *const *nodes, size_t count,
-                     const char *self, const struct cidr_range *pods,
-                     const struct service_ranges *services);
-void route_list_clear(struct route_list *l);
 
-struct node_routes; /* what of them is in the kernel */
-struct node_routes *node_routes_new(struct error **err);
-void node_routes_free(struct node_routes *r);
-/* Makes these the only routes of ours there. The log tells what could not be done; false: try
- * again.
- */
-bool node_routes_program(struct node_routes *r, const struct route_list *wanted);
+/* n is a NETLINK_ROUTE socket. Routes with a tunnel_peer still lack their gateway and interface.
+ * The caller clears the list. */
+void node_routes_plan(struct netlink *n, const struct topology *t, struct route_list *routes,
+                      struct vxlan *tunnel);
+void route_list_clear(struct route_list *l);

@@ -14,13 +14,17 @@
 #include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
+#include "kube-proxy/cni_repair.h"
 #include "kube-proxy/conntrack.h"
 #include "kube-proxy/health.h"
+#include "kube-proxy/kernel_watch.h"
 #include "kube-proxy/nft.h"
-#include "kube-proxy/node_routes.h"
+#include "kube-proxy/pod_network.h"
 #include "kube-proxy/policy/enforcer.h"
 #include "kube-proxy/rules.h"
 #include "kube-proxy/table_query.h"
+
+#define APISERVER_SERVICE "default/kubernetes" /* also the key of its EndpointSlice */
 
 /* The Services as one IP family sees them. */
 struct family {
@@ -38,7 +42,10 @@ struct proxy {
     struct informer *services, *slices, *nodes, *cidrs;
     struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
     struct health_checks *health;
-    struct node_routes *routes;
+    struct pod_network *network;
+    struct cni_repair *cni;
+    struct kernel_watch *kernel;
+    int64_t check_kernel_at_ms;
     struct enforcer *enforcer; /* NULL: NetworkPolicies are somebody else's */
     bool everything;           /* the whole table must be written */
     pthread_t thread;
@@ -90,6 +97,14 @@ static const char *service_of(const struct kube_object *slice)
                  : NULL;
 }
 
+static void wake_for_nodes(struct proxy *p)
+{
+    pthread_mutex_lock(&p->lock);
+    p->nodes_dirty = true;
+    wake(p);
+    pthread_mutex_unlock(&p->lock);
+}
+
 static void on_slice(void *userdata, enum informer_event event, const struct kube_object *old,
                      const struct kube_object *now)
 {
@@ -101,6 +116,9 @@ static void on_slice(void *userdata, enum informer_event event, const struct kub
         mark_service(p, old->ns, before);
     if (after)
         mark_service(p, now->ns, after);
+    /* Its endpoints are the control planes, which may need a tunnel. */
+    if (strcmp((now ? now : old)->key, APISERVER_SERVICE) == 0)
+        wake_for_nodes(p);
 }
 
 static const char *zone_of(const cJSON *node)
@@ -108,14 +126,6 @@ static const char *zone_of(const cJSON *node)
     const char *zone =
         json_map_str(json_path(node, "metadata.labels"), "topology.kubernetes.io/zone");
     return zone ? zone : "";
-}
-
-static void wake_for_nodes(struct proxy *p)
-{
-    pthread_mutex_lock(&p->lock);
-    p->nodes_dirty = true;
-    wake(p);
-    pthread_mutex_unlock(&p->lock);
 }
 
 /* Ranges have routes, as nodes have. */
@@ -296,18 +306,18 @@ static void remove_garbage(struct proxy *p)
 static bool program_routes(struct proxy *p)
 {
     cleanup_objects struct kube_object_list nodes = {0};
-    struct route_list routes = {0};
+    cleanup_object struct kube_object *apiservers = informer_get(p->slices, APISERVER_SERVICE);
     if (p->settings->configure_routes)
         informer_list(p->nodes, &nodes);
     cleanup_free const cJSON **json = json_of(&nodes);
-    for (size_t i = 0; i < p->family_count; i++) {
-        const struct family *f = &p->families[i];
-        struct cidr_range pods = settings_range(p->settings->cluster_cidr, f->family);
-        node_routes_add(&routes, f->family, json, nodes.count, p->node_name, &pods, &f->ranges);
-    }
-    bool ok = node_routes_program(p->routes, &routes);
-    route_list_clear(&routes);
-    return ok;
+    struct topology topology = {.settings = p->settings,
+                                .self = p->node_name,
+                                .nodes = json,
+                                .node_count = nodes.count,
+                                .apiservers = apiservers ? apiservers->json : NULL};
+    for (size_t i = 0; i < p->family_count; i++)
+        topology.services[i] = &p->families[i].ranges;
+    return pod_network_program(p->network, &topology);
 }
 
 /* Which endpoints are meant for this node may depend on its zone. */
@@ -358,12 +368,33 @@ static void sync_services(struct proxy *p, char **names, size_t count)
     free(names);
 }
 
+/* Finds out whether somebody has changed what is ours in the kernel. Under the lock, which it
+ * releases meanwhile. */
+static void check_kernel(struct proxy *p)
+{
+    bool programmed = p->updated_micros != 0;
+    pthread_mutex_unlock(&p->lock);
+    struct kernel_changes changed = kernel_watch_poll(p->kernel);
+    cni_repair_run(p->cni, changed);
+    bool missing = changed.ruleset && programmed &&
+                   !(tables_are_there(p) && pod_network_has_rules(p->network));
+    p->check_kernel_at_ms = time_monotonic_ms() + KERNEL_WATCH_PERIOD_MS;
+    pthread_mutex_lock(&p->lock);
+    p->tables_missing |= missing;
+    p->nodes_dirty |= changed.network;
+}
+
 /* Waits until there is something to do or it is time to look; false when stopping. */
 static bool wait_for_changes(struct proxy *p, int64_t until_ms)
 {
-    while (!p->stopping && p->dirty_count == 0 && !p->nodes_dirty && !p->tables_missing)
-        if (!thread_cond_wait_until(&p->changed, &p->lock, until_ms))
+    while (!p->stopping) {
+        if (time_monotonic_ms() >= p->check_kernel_at_ms)
+            check_kernel(p);
+        if (p->dirty_count || p->nodes_dirty || p->tables_missing || time_monotonic_ms() >= until_ms)
             break;
+        thread_cond_wait_until(&p->changed, &p->lock,
+                               until_ms < p->check_kernel_at_ms ? until_ms : p->check_kernel_at_ms);
+    }
     return !p->stopping;
 }
 
@@ -414,7 +445,10 @@ static void *sync_thread(void *arg)
         bool looking = began >= look;
         if (looking) {
             nodes = true;
-            p->everything |= last != 0 && !tables_are_there(p);
+            bool missing = last != 0 && !tables_are_there(p);
+            for (size_t i = 0; missing && i < p->family_count; i++)
+                rules_recheck_udp(p->families[i].rules);
+            p->everything |= missing;
             look = began + p->sync_ms;
         }
         if (nodes) {
@@ -469,8 +503,10 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     struct nft *nft = nft_new(err);
     if (!nft)
         return NULL;
-    struct node_routes *routes = node_routes_new(err);
-    if (!routes) {
+    struct pod_network *network = pod_network_new(nft, err);
+    struct kernel_watch *kernel = network ? kernel_watch_new(err) : NULL;
+    if (!kernel) {
+        pod_network_free(network);
         nft_free(nft);
         return NULL;
     }
@@ -486,7 +522,9 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->min_sync_ms = o->min_sync_ms;
     p->sync_ms = o->sync_ms;
     p->nft = nft;
-    p->routes = routes;
+    p->network = network;
+    p->kernel = kernel;
+    p->cni = cni_repair_new(o->cni_conf_dir, nft);
     p->duration = metric_new(METRIC_HISTOGRAM, "kubeproxy_sync_proxy_rules_duration_seconds",
                              "SyncProxyRules latency in seconds", "", NULL);
     p->last_sync = metric_new(METRIC_GAUGE, "kubeproxy_sync_proxy_rules_last_timestamp_seconds",
@@ -581,7 +619,9 @@ void proxy_stop(struct proxy *p)
     free(p->dirty);
     free_families(p);
     health_checks_free(p->health);
-    node_routes_free(p->routes);
+    pod_network_free(p->network);
+    kernel_watch_free(p->kernel);
+    cni_repair_free(p->cni);
     nft_free(p->nft);
     pthread_cond_destroy(&p->changed);
     pthread_mutex_destroy(&p->lock);

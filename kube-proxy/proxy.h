@@ -13,6 +13,7 @@ struct proxy_options {
     struct kube_client *client;
     const char *node_name;
     const struct settings *settings; /* checked; outlives the proxy, as its strings do */
+    const char *cni_conf_dir;        /* where the container runtime finds the CNI configuration */
     int64_t min_sync_ms;             /* changes that come within it are brought together */
     int64_t sync_ms;                 /* how often to look whether all is still there */
     bool network_policy;             /* enforce NetworkPolicies too */

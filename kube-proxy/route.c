@@ -37,15 +37,14 @@ void routes_free(struct routes *r)
     free(r);
 }
 
-/* The interface that has this address; 0 if none. */
-static unsigned interface_of(const struct address *ip)
+unsigned routes_interface_of(const struct address *ip)
 {
     struct ifaddrs *list = NULL;
     unsigned index = 0;
     if (getifaddrs(&list) != 0)
         return 0;
     for (struct ifaddrs *a = list; a && !index; a = a->ifa_next) {
-        if (!a->ifa_addr || a->ifa_addr->sa_family != ip->family)
+        if (!a->ifa_addr || a->ifa_addr->sa_family != ip->family || !(a->ifa_flags & IFF_UP))
             continue;
         const void *bytes =
             ip->family == AF_INET
@@ -88,8 +87,13 @@ static bool add_or_delete_route(struct routes *r, bool add, const struct route *
         put_address(h, RTA_GATEWAY, &route->gateway);
         put_address(h, RTA_PREFSRC, &route->source);
     }
+    if (add && route->interface) {
+        mnl_attr_put_u32(h, RTA_OIF, route->interface);
+        if (route->destination.family == AF_INET) /* IPv6 gateways are link-local there */
+            m->rtm_flags |= RTNH_F_ONLINK;
+    }
     if (add && !route->gateway.family) {
-        unsigned index = interface_of(&route->source);
+        unsigned index = routes_interface_of(&route->source);
         if (index == 0) {
             errno = ENODEV;
             return false;
@@ -126,6 +130,8 @@ static int on_route(const struct nlmsghdr *h, void *data)
         struct address ip = {.family = m->rtm_family};
         if (mnl_attr_get_type(a) == RTA_PRIORITY)
             f.metric = mnl_attr_get_u32(a);
+        if (mnl_attr_get_type(a) == RTA_OIF)
+            f.route.interface = mnl_attr_get_u32(a);
         if (mnl_attr_get_payload_len(a) != address_size(&ip))
             continue;
         memcpy(ip.bytes, mnl_attr_get_payload(a), address_size(&ip));
@@ -185,6 +191,7 @@ static bool is_there(const struct route *wanted, const struct found_list *l)
     for (size_t i = 0; i < l->count; i++) {
         const struct found *f = &l->items[i];
         if (f->ours && f->metric == ROUTE_METRIC && same_destination(&f->route, wanted) &&
+            (!wanted->interface || f->route.interface == wanted->interface) &&
             address_equal(&f->route.gateway, &wanted->gateway) &&
             address_equal(&f->route.source, &wanted->source))
             return true;
@@ -217,6 +224,21 @@ static void tell_first(struct error **err, bool *ok, const char *verb, const str
     if (*ok)
         error_set_errno(err, errno_value, "%s the route to %s", verb, buf_str(&text));
     *ok = false;
+}
+
+bool routes_omit_foreign(struct routes *r, struct route_list *l, struct error **err)
+{
+    struct found_list have = {0};
+    bool ok = list_routes(r, &have);
+    if (!ok)
+        error_set_errno(err, errno, "listing routes");
+    size_t kept = 0;
+    for (size_t i = 0; i < l->count; i++)
+        if (!ok || !is_others(&l->items[i], &have))
+            l->items[kept++] = l->items[i];
+    l->count = kept;
+    free(have.items);
+    return ok;
 }
 
 bool routes_sync(struct routes *r, const struct route *wanted, size_t count, struct buf *far,

@@ -16,8 +16,14 @@ struct route {
     /* Somebody else's route leads there if its range is at least so small: the pods' network. A
      * wider one is the site's own. 0: only one for the destination or a part of it does. */
     uint8_t network_prefix;
-    struct address gateway; /* none: directly at the interface of `source` */
-    struct address source;  /* none: the kernel's choice */
+    struct address gateway;     /* none: directly at the interface of `source` */
+    struct address source;      /* none: the kernel's choice */
+    struct address tunnel_peer; /* the machine at the other end of the tunnel; none: no tunnel */
+    unsigned interface; /* on which the gateway is a neighbour, whatever its address; 0: any */
+};
+struct route_list { /* zero-initialized is empty */
+    struct route *items;
+    size_t count;
 };
 
 struct routes;
@@ -29,3 +35,7 @@ void routes_free(struct routes *r);
  * are set all the same. */
 bool routes_sync(struct routes *r, const struct route *wanted, size_t count, struct buf *far,
                  struct error **err);
+/* Removes from the list the routes that routes_sync would leave to somebody else. */
+bool routes_omit_foreign(struct routes *r, struct route_list *l, struct error **err);
+/* Returns the index of the interface that is up and has this address, or 0. */
+unsigned routes_interface_of(const struct address *ip);

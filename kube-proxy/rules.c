@@ -578,3 +578,11 @@ struct rules_udp_list rules_take_udp(struct rules *r)
     r->udp = (struct rules_udp_list){0};
     return taken;
 }
+
+void rules_recheck_udp(struct rules *r)
+{
+    STRMAP_EACH (e, &r->services) {
+        const struct applied *a = e->value;
+        rules_udp_add(&r->udp, a->service, a->service);
+    }
+}

@@ -53,3 +53,5 @@ void rules_print_garbage(struct rules *r, const struct element_list *chains,
 
 /* What changed since the last call; the caller clears it. */
 struct rules_udp_list rules_take_udp(struct rules *r);
+/* Counts all UDP Services as changed: flows that began while the table was missing lead nowhere. */
+void rules_recheck_udp(struct rules *r);

@@ -9,6 +9,7 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "kube-proxy/ranges.h"
 
 /* The next item of a list joined by commas, without spaces around it; NULL at its end. */
@@ -102,6 +103,29 @@ static bool check_node_port_addresses(const char *list, struct error **err)
     return true;
 }
 
+static bool check_backend(const struct settings *s, struct error **err)
+{
+    if (s->backend && strcmp(s->backend, "wireguard") == 0)
+        error_setf(
+            err,
+            "--pod-network-backend: wireguard is not supported yet. To encrypt pod traffic, connect the machines with WireGuard and give the nodes their addresses on that network");
+    else if (s->backend && !one_of(s->backend, "auto,direct,vxlan"))
+        error_setf(err, "--pod-network-backend: \"%s\" is none of auto, direct and vxlan",
+                   s->backend);
+    else if (settings_backend(s) != BACKEND_AUTO && !s->configure_routes)
+        error_setf(err, "--pod-network-backend has no effect with --configure-routes=false");
+    else
+        return true;
+    return false;
+}
+
+enum pod_network_backend settings_backend(const struct settings *s)
+{
+    if (s->backend && strcmp(s->backend, "direct") == 0)
+        return BACKEND_DIRECT;
+    return s->backend && strcmp(s->backend, "vxlan") == 0 ? BACKEND_VXLAN : BACKEND_AUTO;
+}
+
 bool settings_check(const struct settings *s, struct error **err)
 {
     struct address ip;
@@ -114,7 +138,7 @@ bool settings_check(const struct settings *s, struct error **err)
         error_setf(err, "--bind-address: \"%s\" is not an IP address", s->bind_address);
         return false;
     }
-    return check_ranges("cluster-cidr", s->cluster_cidr, err) &&
+    return check_backend(s, err) && check_ranges("cluster-cidr", s->cluster_cidr, err) &&
            check_ranges("service-cluster-ip-range", s->service_cidr, err) &&
            check_detection(s, err) && check_node_port_addresses(s->node_port_addresses, err);
 }
@@ -205,7 +229,7 @@ static char *range_text(struct cidr_range r)
     return r.prefix ? mem_printf("%s/%d", address_text(&r.start, start), r.prefix) : NULL;
 }
 
-static struct cidr_range node_range(const cJSON *node, int family)
+struct cidr_range node_pod_range(const cJSON *node, int family)
 {
     const cJSON *cidr;
     cJSON_ArrayForEach (cidr, json_path(node, "spec.podCIDRs")) {
@@ -235,7 +259,7 @@ struct rules_options settings_table_options(const struct settings *s, int family
     } else {
         by_interface = false;
         pods = range_text(strcmp(s->detect_local_mode, "NodeCIDR") == 0
-                              ? node_range(node, family)
+                              ? node_pod_range(node, family)
                               : settings_range(s->cluster_cidr, family));
     }
     if (pods) {

@@ -18,11 +18,14 @@ struct settings {
     const char *interface_prefix;    /* for InterfaceNamePrefix */
     const char *node_port_addresses; /* ranges, or "primary"; "": all addresses of the node */
     const char *bind_address;        /* the node's primary address where its Node tells another */
+    const char *backend;             /* --pod-network-backend; NULL is "auto" */
     int64_t masquerade_bit;
     bool masquerade_all;
     bool configure_routes; /* connecting the nodes' pods is this program's task */
 };
 bool settings_check(const struct settings *s, struct error **err);
+enum pod_network_backend { BACKEND_AUTO, BACKEND_DIRECT, BACKEND_VXLAN };
+enum pod_network_backend settings_backend(const struct settings *s);
 /* Which IP families there are Services or pods in: AF_INET, AF_INET6. Returns how many. */
 size_t settings_families(const struct settings *s, int families[2]);
 /* The list's range of the family; its prefix is 0 when there is none. */
@@ -32,5 +35,7 @@ bool settings_has_node_ports(const struct settings *s, const cJSON *node, const 
 /* For the family's table; the caller clears it. */
 struct rules_options settings_table_options(const struct settings *s, int family, const cJSON *node,
                                             const struct service_ranges *services);
+/* A node's pod range of the family; its prefix is 0 when there is none. */
+struct cidr_range node_pod_range(const cJSON *node, int family);
 /* A node's address of the family and type, such as "InternalIP". */
 bool node_address(const cJSON *node, const char *type, int family, struct address *out);

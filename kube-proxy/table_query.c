@@ -46,7 +46,9 @@ static bool dump_table_objects(int family, struct query *q)
     h->nlmsg_type = (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | q->type);
     h->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
     struct nfgenmsg *m = mnl_nlmsg_put_extra_header(h, sizeof *m);
-    m->nfgen_family = family == AF_INET ? NFPROTO_IPV4 : NFPROTO_IPV6;
+    m->nfgen_family = family == AF_INET    ? NFPROTO_IPV4
+                      : family == AF_INET6 ? NFPROTO_IPV6
+                                           : NFPROTO_INET;
     m->version = NFNETLINK_V0;
     mnl_attr_put_strz(h, q->table_attribute, q->table);
     if (q->name)

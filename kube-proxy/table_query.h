@@ -4,8 +4,8 @@
 #include <stdbool.h>
 #include "kube-proxy/element_list.h"
 
-/* Has the chain any rules? Also true when the kernel cannot be asked. family: AF_INET, AF_INET6.
- * Any thread. */
+/* Has the chain any rules? Also true when the kernel cannot be asked. family: AF_INET, AF_INET6,
+ * or AF_UNSPEC for an inet table. Any thread. */
 bool table_has_rules(int family, const char *table, const char *chain);
 /* Adds the names of the table's chains, and those of its sets. False when they are not all of them.
  */

@@ -15,8 +15,9 @@
 #include "common/timefmt.h"
 #include "kube-proxy/nft.h"
 #include "kube-proxy/policy/table.h"
+#include "kube-proxy/table_query.h"
 
-enum { MIN_SYNC_MS = 10, RETRY_MS = 1000, LOOK_MS = 30000 };
+enum { MIN_SYNC_MS = 10, RETRY_MS = 1000, LOOK_MS = 1000, IDLE_MS = 3600000 };
 enum kind { POLICY, POD, NAMESPACE, KINDS };
 
 struct enforcer {
@@ -166,7 +167,7 @@ static bool program(struct enforcer *e, bool everything)
 
 static bool table_was_removed(struct enforcer *e)
 {
-    return e->table_there && !nft_run(e->nft, "list chain " POLICY_TABLE " always\n", NULL);
+    return e->table_there && !table_has_rules(AF_UNSPEC, POLICY_TABLE_NAME, "always");
 }
 
 static bool anything_dirty(const struct enforcer *e)
@@ -185,6 +186,10 @@ static void *enforce(void *arg)
     while (!e->stopping) {
         if (!anything_dirty(e) && time_monotonic_ms() < look) {
             thread_cond_wait_until(&e->changed, &e->lock, look);
+            continue;
+        }
+        if (!anything_dirty(e) && !everything && !table_was_removed(e)) {
+            look = time_monotonic_ms() + (e->table_there ? LOOK_MS : IDLE_MS);
             continue;
         }
         struct strmap changed[KINDS];

@@ -73,4 +73,5 @@ bool policy_selects(const struct policy *p, const struct policy_pod *pod);
 bool policy_rule_names(const struct policy *p, const struct policy_rule *rule,
                        const struct policy_pod *pod, const cJSON *namespace_labels);
 
-#define POLICY_TABLE "inet network-policy"
+#define POLICY_TABLE_NAME "network-policy"
+#define POLICY_TABLE      "inet " POLICY_TABLE_NAME

@@ -103,7 +103,7 @@ static char *bridge_plugins(int mtu, const char *pod_cidrs)
 }
 
 /* cni/README.md */
-static char *own_plugin(int mtu, const char *pod_cidrs)
+static char *own_plugin(int mtu, int route_mtu, const char *pod_cidrs)
 {
     cleanup_buf struct buf ranges = {0};
     for (const char *p = pod_cidrs; *p; p += strcspn(p, ","), p += *p == ',')
@@ -112,10 +112,18 @@ static char *own_plugin(int mtu, const char *pod_cidrs)
                       "      \"type\": \"skiff\",\n"
                       "      \"bridge\": \"cni0\",\n"
                       "      \"mtu\": %d,\n"
+                      "      \"routeMTU\": %d,\n"
                       "      \"ranges\": [%s],\n"
                       "      \"capabilities\": {\"portMappings\": true}\n"
                       "    }\n",
-                      mtu, buf_str(&ranges));
+                      mtu, route_mtu, buf_str(&ranges));
+}
+
+/* What leaves a pod's node must have room for VXLAN's headers, because a node in another subnet may join at any time. */
+static int route_mtu_of(int mtu, const char *node_ips)
+{
+    int overhead = strchr(node_ips, '.') ? 50 : 70; /* the tunnel prefers IPv4 */
+    return mtu > overhead ? mtu - overhead : 0;
 }
 
 bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs, const char *node_ips, bool *changed, struct error **err)
@@ -131,7 +139,9 @@ bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
         return false;
     if (others_file(dir))
         return true;
-    cleanup_free char *plugins = (has_own_plugin(bin_dirs) ? own_plugin : bridge_plugins)(mtu_of(node_ips), pod_cidrs);
+    int mtu = mtu_of(node_ips);
+    cleanup_free char *plugins =
+        has_own_plugin(bin_dirs) ? own_plugin(mtu, route_mtu_of(mtu, node_ips), pod_cidrs) : bridge_plugins(mtu, pod_cidrs);
     cleanup_free char *text = mem_printf("{\n"
                                          "  \"cniVersion\": \"1.0.0\",\n"
                                          "  \"name\": \"skiff\",\n"

@@ -4,6 +4,7 @@
 #include "cni/config.h"
 #include "cni/ports.h"
 #include "cni/result.h"
+#include "common/host_port_tables.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -18,6 +19,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         ips[i] = c.ranges[i].network;
     cleanup_buf struct buf rules = {0}, tables = {0};
     ports_print_rules(&rules, &c, ips);
-    ports_print_tables(&tables, buf_str(&rules));
+    host_port_tables_print(&tables, buf_str(&rules));
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "cni/config.h"
 #include "cni/ports.h"
 #include "cni/result.h"
+#include "common/host_port_tables.h"
 #include "common/mem.h"
 #include "tests/unit/suite.h"
 
@@ -124,9 +125,9 @@ START_TEST(ports)
         "add rule ip host-ports to-pods ip daddr 127.0.0.1 tcp dport 1 dnat to 10.9.1.2:2\n"));
     ck_assert_ptr_null(
         strstr(buf_str(&rules), "[fd00:9::2]:2\n")); /* hostIP is of the other family */
-    ports_print_tables(&tables, buf_str(&rules));
+    host_port_tables_print(&tables, buf_str(&rules));
     ck_assert_ptr_nonnull(strstr(buf_str(&tables), "table ip6 host-ports {"));
-    ports_print_tables(&none, "");
+    host_port_tables_print(&none, "");
     ck_assert_str_eq(buf_str(&none), "add table ip host-ports\ndelete table ip host-ports\nadd "
                                      "table ip6 host-ports\ndelete table ip6 host-ports\n");
 }

@@ -157,7 +157,7 @@ static cJSON *parse(const char *text)
 
 START_TEST(routes_that_nodes_need)
 {
-    shell("ip addr add 10.89.0.11/32 dev lo && ip route add 10.89.0.0/24 dev lo src 10.89.0.11");
+    shell("ip link add br0 type bridge && ip addr add 10.89.0.21/24 dev br0 && ip link set br0 up");
     cleanup_json cJSON *
         one =
            parse("{\"metadata\":{\"name\":\"one\"},\"spec\":{\"podCIDRs\":[\"10.244.1.0/24\","
@@ -171,30 +171,51 @@ START_TEST(routes_that_nodes_need)
        *none = parse("{\"metadata\":{\"name\":\"none\"}}"),
        *range = parse("{\"spec\":{\"cidrs\":[\"10.96.0.0/16\",\"fd00:96::/112\"]}}");
     const cJSON *const nodes[] = {one, two, none};
-    struct cidr_range pods, no_setting = {0};
-    ck_assert(address_parse_cidr("10.244.0.0/16", &pods.start, &pods.prefix));
+    struct cidr_range no_setting = {0};
     struct service_ranges services = {0};
     ck_assert(service_ranges_set(&services, AF_INET, &no_setting, (const cJSON *[]){range}, 1));
     ck_assert(!service_ranges_set(&services, AF_INET, &no_setting, (const cJSON *[]){range}, 1));
-    struct route_list l = {0};
+    struct settings settings = {.cluster_cidr = "10.244.0.0/16", .service_cidr = ""};
+    struct topology t = {.settings = &settings,
+                         .self = "one",
+                         .nodes = nodes,
+                         .node_count = 3,
+                         .services = {&services}};
+    cleanup_netlink struct netlink n = {0};
+    ck_assert(netlink_open(&n, NETLINK_ROUTE, NULL));
+    struct route_list l;
+    struct vxlan tunnel;
     char text[ADDRESS_TEXT_MAX];
-    node_routes_add(&l, AF_INET, nodes, 3, "one", &pods, &services);
+    node_routes_plan(&n, &t, &l, &tunnel);
     ck_assert_uint_eq(l.count, 2);
     ck_assert_str_eq(address_text(&l.items[0].destination, text), "10.244.2.0");
     ck_assert_str_eq(address_text(&l.items[0].gateway, text), "10.89.0.22");
     ck_assert_uint_eq(l.items[0].network_prefix, 16);
     ck_assert_str_eq(address_text(&l.items[1].destination, text), "10.96.0.0");
     ck_assert_str_eq(address_text(&l.items[1].source, text), "10.89.0.21");
+    ck_assert_uint_eq(tunnel.local.family, 0);
     route_list_clear(&l);
     /* A host that is no node has the address by which it reaches one. */
-    node_routes_add(&l, AF_INET, nodes, 3, "cp-1", &pods, &services);
+    shell("ip addr del 10.89.0.21/24 dev br0 && ip addr add 10.89.0.11/24 dev br0");
+    t.self = "cp-1";
+    node_routes_plan(&n, &t, &l, &tunnel);
     ck_assert_uint_eq(l.count, 3);
     ck_assert_str_eq(address_text(&l.items[2].source, text), "10.89.0.11");
     route_list_clear(&l);
     service_ranges_clear(&services);
-    node_routes_add(&l, AF_INET6, nodes, 3, "two", &pods, &services);
+    t.self = "two";
+    settings.cluster_cidr = "fd00:244::/48";
+    settings.backend = "direct";
+    node_routes_plan(&n, &t, &l, &tunnel);
     ck_assert_uint_eq(l.count, 1);
     ck_assert_str_eq(address_text(&l.items[0].gateway, text), "fd00:89::21");
+    route_list_clear(&l);
+    /* Node two has no IPv6 address to which node one could route, so both use the tunnel. */
+    settings.backend = "auto";
+    node_routes_plan(&n, &t, &l, &tunnel);
+    ck_assert_uint_eq(l.count, 1);
+    ck_assert_str_eq(address_text(&l.items[0].tunnel_peer, text), "10.89.0.21");
+    ck_assert_str_eq(address_text(&tunnel.local, text), "10.89.0.22");
     route_list_clear(&l);
 }
 END_TEST

@@ -2,7 +2,7 @@
  * libmnl in a buffer on the stack, and the kernel's answer is awaited. Ensuring the bridge, adding
  * an address and deleting an interface may be repeated; a veth pair or a default route that exists
  * already is an error. */
-#include "cni/link.h"
+#include "common/netlink_link.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/if_addr.h>
@@ -11,23 +11,24 @@
 #include <linux/rtnetlink.h>
 #include <linux/veth.h>
 #include <net/if.h>
+#include <net/if_arp.h>
 #include <string.h>
 #include <sys/random.h>
 #include "common/mem.h"
 
-struct message {
-    _Alignas(struct nlmsghdr) char bytes[1024];
-    struct nlmsghdr *header;
-};
-
-/* Begins a request with `size` bytes of its own kind of header, which it returns, zeroed. */
-static void *begin_request(struct message *m, uint16_t type, uint16_t flags, size_t size)
+static void copy_name(const struct nlattr *a, char out[LINK_NAME_MAX])
 {
-    memset(m->bytes, 0, sizeof m->bytes);
-    m->header = mnl_nlmsg_put_header(m->bytes);
-    m->header->nlmsg_type = type;
-    m->header->nlmsg_flags = NLM_F_REQUEST | flags;
-    return mnl_nlmsg_put_extra_header(m->header, size);
+    snprintf(out, LINK_NAME_MAX, "%.*s", (int)mnl_attr_get_payload_len(a), mnl_attr_get_str(a));
+}
+
+static void read_kind(const struct nlattr *info, struct link *out)
+{
+    const struct nlattr *a;
+    mnl_attr_for_each_nested(a, info)
+    {
+        if (mnl_attr_get_type(a) == IFLA_INFO_KIND)
+            copy_name(a, out->kind);
+    }
 }
 
 static int on_link(const struct nlmsghdr *h, void *data)
@@ -36,6 +37,8 @@ static int on_link(const struct nlmsghdr *h, void *data)
     const struct ifinfomsg *info = mnl_nlmsg_get_payload(h);
     out->index = (unsigned)info->ifi_index;
     out->up = info->ifi_flags & IFF_UP;
+    out->ethernet =
+        info->ifi_type == ARPHRD_ETHER && !(info->ifi_flags & (IFF_NOARP | IFF_POINTOPOINT));
     const struct nlattr *a;
     mnl_attr_for_each(a, h, sizeof *info)
     {
@@ -44,20 +47,68 @@ static int on_link(const struct nlmsghdr *h, void *data)
         else if (mnl_attr_get_type(a) == IFLA_MASTER &&
                  mnl_attr_get_payload_len(a) == sizeof(uint32_t))
             out->master = mnl_attr_get_u32(a);
+        else if (mnl_attr_get_type(a) == IFLA_MTU)
+            out->mtu = mnl_attr_get_u32(a);
+        else if (mnl_attr_get_type(a) == IFLA_IFNAME)
+            copy_name(a, out->name);
+        else if (mnl_attr_get_type(a) == IFLA_IFALIAS)
+            copy_name(a, out->alias);
+        else if (mnl_attr_get_type(a) == IFLA_LINKINFO)
+            read_kind(a, out);
     }
     return MNL_CB_OK;
 }
 
 bool link_find(struct netlink *n, const char *name, struct link *out, struct error **err)
 {
-    struct message m;
+    struct netlink_request m;
     *out = (struct link){0};
-    begin_request(&m, RTM_GETLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
+    netlink_request_begin(&m, RTM_GETLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
     mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
     if (netlink_exchange(n, m.header, on_link, out) || errno == ENODEV)
         return true;
     error_set_errno(err, errno, "looking for interface %s", name);
     return false;
+}
+
+bool link_find_index(struct netlink *n, unsigned index, struct link *out)
+{
+    struct netlink_request m;
+    *out = (struct link){0};
+    struct ifinfomsg *info = netlink_request_begin(&m, RTM_GETLINK, NLM_F_ACK, sizeof *info);
+    info->ifi_index = (int)index;
+    return netlink_exchange(n, m.header, on_link, out);
+}
+
+static int on_listed_link(const struct nlmsghdr *h, void *data)
+{
+    struct link_list *list = data;
+    ARRAY_GROW(list->items, list->count);
+    list->items[list->count] = (struct link){0};
+    return on_link(h, &list->items[list->count++]);
+}
+
+bool link_list_all(struct netlink *n, struct link_list *out, struct error **err)
+{
+    struct netlink_request m;
+    *out = (struct link_list){0};
+    netlink_request_begin(&m, RTM_GETLINK, NLM_F_DUMP, sizeof(struct ifinfomsg));
+    if (netlink_exchange(n, m.header, on_listed_link, out))
+        return true;
+    error_set_errno(err, errno, "listing interfaces");
+    free(out->items);
+    *out = (struct link_list){0};
+    return false;
+}
+
+/* The kernel ignores an alias in the request that creates an interface. */
+static bool mark_as_ours(struct netlink *n, const char *name)
+{
+    struct netlink_request m;
+    netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
+    mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
+    mnl_attr_put_str(m.header, IFLA_IFALIAS, LINK_BRIDGE_ALIAS);
+    return netlink_exchange(n, m.header, NULL, NULL);
 }
 
 bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struct link *out,
@@ -67,9 +118,9 @@ bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struc
         return false;
     if (out->index && out->up)
         return true;
-    struct message m;
+    struct netlink_request m;
     bool make = out->index == 0;
-    struct ifinfomsg *info = begin_request(
+    struct ifinfomsg *info = netlink_request_begin(
         &m, RTM_NEWLINK, NLM_F_ACK | (make ? NLM_F_CREATE | NLM_F_EXCL : 0), sizeof *info);
     info->ifi_index = (int)out->index;
     info->ifi_flags = info->ifi_change = IFF_UP;
@@ -93,20 +144,50 @@ bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struc
         mnl_attr_nest_end(m.header, data);
         mnl_attr_nest_end(m.header, kind);
     }
-    if (!netlink_exchange(n, m.header, NULL, NULL)) {
+    /* The plugin and kube-proxy may create it at the same time. */
+    if ((!netlink_exchange(n, m.header, NULL, NULL) && errno != EEXIST) ||
+        (make && !mark_as_ours(n, name))) {
         error_set_errno(err, errno, "making bridge %s", name);
         return false;
     }
     return link_find(n, name, out, err);
 }
 
+/* Switches a port of a bridge on, in hairpin mode. On failure errno is set. */
+static bool start_port(struct netlink *n, const char *name)
+{
+    struct netlink_request m;
+    struct ifinfomsg *info = netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
+    info->ifi_flags = info->ifi_change = IFF_UP;
+    mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
+    struct nlattr *kind = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
+    mnl_attr_put_strz(m.header, IFLA_INFO_SLAVE_KIND, "bridge");
+    struct nlattr *data = mnl_attr_nest_start(m.header, IFLA_INFO_SLAVE_DATA);
+    mnl_attr_put_u8(m.header, IFLA_BRPORT_MODE, 1);
+    mnl_attr_nest_end(m.header, data);
+    mnl_attr_nest_end(m.header, kind);
+    return netlink_exchange(n, m.header, NULL, NULL);
+}
+
+bool link_attach(struct netlink *n, const char *name, const struct link *bridge, struct error **err)
+{
+    struct netlink_request m;
+    netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
+    mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
+    mnl_attr_put_u32(m.header, IFLA_MASTER, bridge->index);
+    if (netlink_exchange(n, m.header, NULL, NULL) && start_port(n, name))
+        return true;
+    error_set_errno(err, errno, "attaching %s to bridge %s", name, bridge->name);
+    return false;
+}
+
 bool link_make_pair(struct netlink *n, const char *outside, const struct link *bridge,
                     const char *inside, int netns, const link_mac mac, uint32_t mtu,
                     struct error **err)
 {
-    struct message m;
+    struct netlink_request m;
     struct ifinfomsg *info =
-        begin_request(&m, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
+        netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
     mnl_attr_put_strz(m.header, IFLA_IFNAME, outside);
     mnl_attr_put_u32(m.header, IFLA_MASTER, bridge->index);
     if (mtu)
@@ -132,16 +213,7 @@ bool link_make_pair(struct netlink *n, const char *outside, const struct link *b
      * it is up sooner. */
     link_set("ipv6", outside, "disable_ipv6", "1");
 
-    info = begin_request(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
-    info->ifi_flags = info->ifi_change = IFF_UP;
-    mnl_attr_put_strz(m.header, IFLA_IFNAME, outside);
-    kind = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
-    mnl_attr_put_strz(m.header, IFLA_INFO_SLAVE_KIND, "bridge");
-    data = mnl_attr_nest_start(m.header, IFLA_INFO_SLAVE_DATA);
-    mnl_attr_put_u8(m.header, IFLA_BRPORT_MODE, 1);
-    mnl_attr_nest_end(m.header, data);
-    mnl_attr_nest_end(m.header, kind);
-    if (netlink_exchange(n, m.header, NULL, NULL))
+    if (start_port(n, outside))
         return true;
     error_set_errno(err, errno, "switching %s on", outside);
     link_delete(n, outside, NULL);
@@ -150,8 +222,8 @@ bool link_make_pair(struct netlink *n, const char *outside, const struct link *b
 
 bool link_switch_on(struct netlink *n, unsigned index, struct error **err)
 {
-    struct message m;
-    struct ifinfomsg *info = begin_request(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
+    struct netlink_request m;
+    struct ifinfomsg *info = netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
     info->ifi_index = (int)index;
     info->ifi_flags = info->ifi_change = IFF_UP;
     if (netlink_exchange(n, m.header, NULL, NULL))
@@ -162,8 +234,8 @@ bool link_switch_on(struct netlink *n, unsigned index, struct error **err)
 
 bool link_delete(struct netlink *n, const char *name, struct error **err)
 {
-    struct message m;
-    begin_request(&m, RTM_DELLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
+    struct netlink_request m;
+    netlink_request_begin(&m, RTM_DELLINK, NLM_F_ACK, sizeof(struct ifinfomsg));
     mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
     if (netlink_exchange(n, m.header, NULL, NULL) || errno == ENODEV)
         return true;
@@ -171,7 +243,7 @@ bool link_delete(struct netlink *n, const char *name, struct error **err)
     return false;
 }
 
-static void put_address(struct message *m, const struct address *ip)
+static void put_address(struct netlink_request *m, const struct address *ip)
 {
     mnl_attr_put(m->header, IFA_LOCAL, address_size(ip), ip->bytes);
     mnl_attr_put(m->header, IFA_ADDRESS, address_size(ip), ip->bytes);
@@ -180,9 +252,9 @@ static void put_address(struct message *m, const struct address *ip)
 bool link_add_address(struct netlink *n, unsigned index, const struct address *ip, uint8_t prefix,
                       bool *added, struct error **err)
 {
-    struct message m;
+    struct netlink_request m;
     struct ifaddrmsg *info =
-        begin_request(&m, RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
+        netlink_request_begin(&m, RTM_NEWADDR, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
     info->ifa_family = ip->family;
     info->ifa_prefixlen = prefix;
     info->ifa_flags = ip->family == AF_INET6 ? IFA_F_NODAD : 0;
@@ -239,23 +311,23 @@ static int on_address(const struct nlmsghdr *h, void *data)
 
 static bool list_addresses(struct netlink *n, unsigned index, uint8_t family, struct addresses *out)
 {
-    struct message m;
+    struct netlink_request m;
     *out = (struct addresses){.index = index, .family = family};
-    struct ifaddrmsg *info = begin_request(&m, RTM_GETADDR, NLM_F_DUMP, sizeof *info);
+    struct ifaddrmsg *info = netlink_request_begin(&m, RTM_GETADDR, NLM_F_DUMP, sizeof *info);
     info->ifa_family = family;
     return netlink_exchange(n, m.header, on_address, out);
 }
 
-bool link_keep_only_address(struct netlink *n, unsigned index, const struct address *ip,
-                            struct error **err)
+static bool keep_only_address(struct netlink *n, unsigned index, const struct address *ip,
+                              struct error **err)
 {
     struct addresses list;
     bool ok = list_addresses(n, index, ip->family, &list);
     for (size_t i = 0; ok && i < list.count; i++) {
         if (address_equal(&list.items[i].ip, ip))
             continue;
-        struct message m;
-        struct ifaddrmsg *info = begin_request(&m, RTM_DELADDR, NLM_F_ACK, sizeof *info);
+        struct netlink_request m;
+        struct ifaddrmsg *info = netlink_request_begin(&m, RTM_DELADDR, NLM_F_ACK, sizeof *info);
         info->ifa_family = ip->family;
         info->ifa_prefixlen = list.items[i].prefix;
         info->ifa_index = index;
@@ -263,8 +335,16 @@ bool link_keep_only_address(struct netlink *n, unsigned index, const struct addr
         ok = netlink_exchange(n, m.header, NULL, NULL) || errno == EADDRNOTAVAIL;
     }
     if (!ok)
-        error_set_errno(err, errno, "removing the bridge's former addresses");
+        error_set_errno(err, errno, "removing an interface's former addresses");
     return ok;
+}
+
+bool link_set_address(struct netlink *n, unsigned index, const struct address *ip, uint8_t prefix,
+                      struct error **err)
+{
+    bool added;
+    return link_add_address(n, index, ip, prefix, &added, err) &&
+           (!added || keep_only_address(n, index, ip, err));
 }
 
 bool link_has_address(struct netlink *n, unsigned index, const struct address *ip)
@@ -279,11 +359,11 @@ bool link_has_address(struct netlink *n, unsigned index, const struct address *i
 }
 
 bool link_add_default_route(struct netlink *n, unsigned index, const struct address *gateway,
-                            struct error **err)
+                            uint32_t mtu, struct error **err)
 {
-    struct message m;
-    struct rtmsg *info =
-        begin_request(&m, RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
+    struct netlink_request m;
+    struct rtmsg *info = netlink_request_begin(&m, RTM_NEWROUTE,
+                                               NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
     info->rtm_family = gateway->family;
     info->rtm_table = RT_TABLE_MAIN;
     info->rtm_protocol = RTPROT_BOOT;
@@ -291,6 +371,11 @@ bool link_add_default_route(struct netlink *n, unsigned index, const struct addr
     info->rtm_type = RTN_UNICAST;
     mnl_attr_put(m.header, RTA_GATEWAY, address_size(gateway), gateway->bytes);
     mnl_attr_put_u32(m.header, RTA_OIF, index);
+    if (mtu) {
+        struct nlattr *metrics = mnl_attr_nest_start(m.header, RTA_METRICS);
+        mnl_attr_put_u32(m.header, RTAX_MTU, mtu);
+        mnl_attr_nest_end(m.header, metrics);
+    }
     if (netlink_exchange(n, m.header, NULL, NULL))
         return true;
     char text[ADDRESS_TEXT_MAX];

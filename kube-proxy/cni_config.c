@@ -1,0 +1,76 @@
+#include "kube-proxy/cni_config.h"
+#include <dirent.h>
+#include <string.h>
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/pod_bridge.h"
+#include "common/text.h"
+
+/* The kubelet writes this file. Without Skiff's plugin, it names the standard bridge plugin. */
+#define KUBELET_FILE "10-skiff.conflist"
+
+/* The caller frees the name. */
+static char *first_configuration(const char *conf_dir)
+{
+    char *first = NULL;
+    DIR *dir = opendir(conf_dir);
+    if (!dir)
+        return NULL;
+    for (const struct dirent *e; (e = readdir(dir));) {
+        const char *dot = strrchr(e->d_name, '.');
+        if (dot && one_of(dot, ".conf,.conflist,.json") &&
+            (!first || strcmp(e->d_name, first) < 0)) {
+            free(first);
+            first = mem_strdup(e->d_name);
+        }
+    }
+    closedir(dir);
+    return first;
+}
+
+static void add_range(struct cni_network *network, const char *text)
+{
+    struct cidr_range range;
+    if (network->range_count < ARRAY_LEN(network->ranges) &&
+        address_parse_cidr(text, &range.start, &range.prefix))
+        network->ranges[network->range_count++] = range;
+}
+
+bool cni_network_read(const char *conf_dir, struct cni_network *out)
+{
+    *out = (struct cni_network){0};
+    cleanup_free char *name = first_configuration(conf_dir);
+    if (!name)
+        return false;
+    cleanup_free char *path = mem_printf("%s/%s", conf_dir, name);
+    cleanup_buf struct buf text = {0};
+    if (!buf_read_file(&text, path, NULL))
+        return false;
+    cleanup_json cJSON *config = json_parse(buf_str(&text), text.len, NULL);
+    const cJSON *plugins = json_get(config, "plugins"), *range;
+    const cJSON *plugin = plugins ? cJSON_GetArrayItem(plugins, 0) : config;
+    const char *type = json_str_or(plugin, "type", "");
+    if (strcmp(type, "skiff") == 0) {
+        out->data_dir =
+            mem_printf("%s/%s", json_str_or(plugin, "dataDir", POD_BRIDGE_DEFAULT_DATA_DIR),
+                       json_str_or(config, "name", ""));
+        cJSON_ArrayForEach (range, json_get(plugin, "ranges"))
+            add_range(out, cJSON_GetStringValue(range));
+    } else if (strcmp(type, "bridge") == 0 && strcmp(name, KUBELET_FILE) == 0) {
+        cJSON_ArrayForEach (range, json_path(plugin, "ipam.ranges"))
+            add_range(out, json_str(cJSON_GetArrayItem(range, 0), "subnet"));
+    } else {
+        return false;
+    }
+    out->bridge =
+        mem_strndup(json_str_or(plugin, "bridge", POD_BRIDGE_DEFAULT_NAME), LINK_NAME_MAX);
+    out->mtu = (uint32_t)json_int(plugin, "mtu", 0);
+    return true;
+}
+
+void cni_network_clear(struct cni_network *network)
+{
+    free(network->bridge);
+    free(network->data_dir);
+    *network = (struct cni_network){0};
+}
