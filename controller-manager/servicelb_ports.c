@@ -1,5 +1,6 @@
 /* A port on the nodes' addresses belongs to the first Service that asks for it, until that Service
- * no longer lists it. The record that survives a restart is status.loadBalancer.ingress[].ports. */
+ * no longer lists it. The record that survives a restart is status.loadBalancer.ingress[].ports.
+ * The ports of the cluster's own components are never given out. */
 #include "controller-manager/servicelb_ports.h"
 #include <string.h>
 #include "common/json.h"

@@ -1,5 +1,6 @@
 /* Both ends of a path decide on their own whether to use the tunnel, so every rule here must give
- * the same answer on both. */
+ * the same answer on both. A node is reached directly if its address is on one of this machine's
+ * links, and through the tunnel otherwise. */
 #include "kube-proxy/node_routes.h"
 #include <string.h>
 #include "common/json.h"

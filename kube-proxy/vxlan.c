@@ -1,5 +1,6 @@
 /* Sets up the VXLAN device over rtnetlink. Nothing is remembered between calls: each one compares
- * the kernel's state with the wanted one and writes the difference. */
+ * the kernel's state with the wanted one and writes the difference. The nftables table that
+ * guards the device is only printed here. */
 #include "kube-proxy/vxlan.h"
 #include <errno.h>
 #include <linux/ethtool.h>
