@@ -79,7 +79,7 @@ check "and by JSON" asked app
 LIMIT=2 check_fails "another is refused by gRPC" "$GRPC_REFUSED" as client get a
 check_fails "and by JSON" "$JSON_REFUSED" asked client
 knock app
-check "a member of another common name is refused" eventually 5 grep -q "is of nobody who is allowed" "$DIR/m1.log"
+check "a member of another common name is refused" eventually 5 grep -q "does not have an allowed name" "$DIR/m1.log"
 store_stop 1
 
 # --- the environment ---
