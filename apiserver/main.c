@@ -27,6 +27,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/service_notify.h"
+#include "common/tls_policy.h"
 
 enum { INFLIGHT_MAX = 1000000000 }; /* seats times shares must fit 64 bits */
 
@@ -115,6 +116,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "address by which others reach this server"},
         {"tls-cert-file", FLAG_STRING, &o->tls_cert, "serving certificate"},
         {"tls-private-key-file", FLAG_STRING, &o->tls_key, "key of the serving certificate"},
+        TLS_POLICY_FLAGS,
         {"client-ca-file", FLAG_STRING, &c->client_ca_file, "CA of client certificates"},
         {"proxy-client-cert-file", FLAG_STRING, &c->front_proxy.cert_file,
          "client certificate for extension servers"},
@@ -181,7 +183,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "http2-max-streams-per-connection,kubelet-preferred-address-types,kubelet-timeout,"
          "livez-grace-period,min-request-timeout,"
          "runtime-config,shutdown-delay-duration,storage-backend,storage-media-type,"
-         "tls-cipher-suites,tls-min-version,watch-cache-sizes",
+         "watch-cache-sizes",
          FLAG_MEANINGLESS, NULL, NULL},
         {0},
     };
@@ -196,6 +198,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         error_setf(err, "--tls-cert-file and --tls-private-key-file are needed");
         return false;
     }
+    if (!tls_policy_validate(err))
+        return false;
     if (o->request_timeout_ms <= 0 || o->max_requests < 0 || o->max_mutating < 0) {
         error_setf(err, "--request-timeout must be positive, --max-requests-inflight and "
                         "--max-mutating-requests-inflight must not be negative");

@@ -46,7 +46,7 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
     {"permit-port-sharing,permit-address-sharing,authentication-skip-lookup,authentication-tolerate-lookup-failure",               \
      FLAG_MEANINGLESS_BOOL, NULL, NULL},                                                                                           \
     {                                                                                                                              \
-        "master,kube-api-qps,kube-api-burst,kube-api-content-type,cert-dir,tls-cipher-suites,tls-min-version,tls-sni-cert-key,"    \
+        "master,kube-api-qps,kube-api-burst,kube-api-content-type,cert-dir,tls-sni-cert-key,"                                      \
         "http2-max-streams-per-connection,authentication-kubeconfig,authorization-kubeconfig,"                                     \
         "authentication-token-webhook-cache-ttl,authorization-always-allow-paths,authorization-webhook-cache-authorized-ttl,"      \
         "authorization-webhook-cache-unauthorized-ttl,requestheader-allowed-names,requestheader-client-ca-file,"                   \
@@ -97,10 +97,11 @@ struct component_server;
 struct component_server_options {
     const char *bind_address; /* "0.0.0.0" */
     int port;                 /* 0: no server */
-    const char *cert_file, *key_file,
-        *client_ca_file; /* NULL cert: plain HTTP (only sensible on loopback) */
-    /* Whose token may read /metrics is asked by it; NULL: with a client CA, only who has a
-     * certificate may. */
+    /* Serve HTTPS, and /metrics only to authenticated clients. Without a cert_file, a self-signed
+     * certificate is generated. A cert_file implies this. */
+    bool secure;
+    const char *cert_file, *key_file, *client_ca_file;
+    /* Reviews the tokens of those who read /metrics; NULL: only client certificates count. */
     struct kube_client *client;
     bool (*ready)(void *userdata, struct error **why); /* /readyz; NULL: ready once started */
     void *userdata;

@@ -12,8 +12,10 @@
 #include "common/httpd.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/self_signed.h"
 #include "common/thread.h"
 #include "common/tls_files.h"
+#include "common/tls_policy.h"
 
 enum { ASKING_MAX = 8 }; /* questions to the API at once */
 enum { IDLE_SECONDS = 60, CONNECTIONS_MAX = 4096 };
@@ -25,7 +27,7 @@ struct component_server {
     atomic_int asking;
     bool (*ready)(void *userdata, struct error **why);
     void *userdata;
-    bool authenticated; /* /metrics wants a client certificate */
+    bool has_client_ca;
 };
 
 struct page_request {
@@ -99,7 +101,7 @@ static enum MHD_Result serve_metrics(struct page_request *r)
     struct component_server *s = r->server;
     if (r->token)
         return reply_metrics(r, atomic_load(&r->status), "");
-    if (!s->authenticated || tls_client_is_allowed(session_of(r->connection), NULL))
+    if (!s->tls || (s->has_client_ca && tls_client_is_allowed(session_of(r->connection), NULL)))
         return reply_metrics(r, 200, "");
     const char *authorization =
         MHD_lookup_connection_value(r->connection, MHD_HEADER_KIND, "Authorization");
@@ -176,28 +178,40 @@ static void lend_credentials(void *server, struct MHD_Connection *connection, vo
     if (!c)
         return;
     gnutls_credentials_set(session_of(connection), GNUTLS_CRD_CERTIFICATE, c->x509);
-    if (s->authenticated)
+    tls_policy_attach(session_of(connection));
+    if (s->has_client_ca)
         gnutls_certificate_server_set_request(session_of(connection), GNUTLS_CERT_REQUEST);
 }
 
 static bool load_credentials(struct component_server *s, const struct component_server_options *o,
                              struct buf *cert, struct buf *key, struct error **err)
 {
-    s->tls = tls_files_new(&(struct tls_files_options){
-        .cert_file = o->cert_file, .key_file = o->key_file, .ca_file = o->client_ca_file});
+    static const struct self_signed_names names = {"localhost", "localhost", "127.0.0.1"};
+    struct tls_files_options files = {.ca_file = o->client_ca_file};
+    cleanup_free char *pair = NULL;
+    if (o->cert_file && *o->cert_file) {
+        files.cert_file = o->cert_file;
+        files.key_file = o->key_file ? o->key_file : o->cert_file;
+        if (!buf_read_file(cert, files.cert_file, err) || !buf_read_file(key, files.key_file, err))
+            return false;
+    } else {
+        if (!self_signed_generate(&names, cert, key, err))
+            return false;
+        log_info("Generated a self-signed serving certificate in memory");
+        files.pair_text = pair = mem_printf("%s%s", cert->data, key->data);
+    }
+    s->tls = tls_files_new(&files);
     struct tls_credentials *c = tls_files_read(s->tls, err);
-    if (!c)
-        return false;
     tls_credentials_release(c);
-    return buf_read_file(cert, o->cert_file, err) &&
-           buf_read_file(key, o->key_file ? o->key_file : o->cert_file, err);
+    return c != NULL;
 }
 
 static bool start_daemon(struct component_server *s, const struct component_server_options *o,
                          const char *address, struct error **err)
 {
     cleanup_buf struct buf cert = {0}, key = {0};
-    if (o->cert_file && !load_credentials(s, o, &cert, &key, err))
+    cleanup_free char *priorities = tls_policy_priorities(err);
+    if (!priorities || ((o->secure || o->cert_file) && !load_credentials(s, o, &cert, &key, err)))
         return false;
     int port, listener = httpd_listen(address, &port, err);
     if (listener < 0)
@@ -209,7 +223,7 @@ static bool start_daemon(struct component_server *s, const struct component_serv
         {MHD_OPTION_THREAD_STACK_SIZE, THREAD_STACK_SIZE, NULL},
         {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)free_request, s},
         {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)lend_credentials, s},
-        {s->tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, 0, TLS_SERVER_PRIORITIES},
+        {s->tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, 0, priorities},
         {MHD_OPTION_HTTPS_MEM_CERT, 0, cert.data},
         {MHD_OPTION_HTTPS_MEM_KEY, 0, key.data},
         {MHD_OPTION_END, 0, NULL},
@@ -232,7 +246,7 @@ struct component_server *component_serve(const struct component_server_options *
     s->ready = o->ready;
     s->client = o->client;
     s->userdata = o->userdata;
-    s->authenticated = o->cert_file && o->client_ca_file;
+    s->has_client_ca = o->client_ca_file != NULL;
     if (o->port == 0)
         return s;
     const char *host = o->bind_address && *o->bind_address ? o->bind_address : "0.0.0.0";

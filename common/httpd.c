@@ -16,6 +16,7 @@
 #include "common/httpd_internal.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "common/tls_policy.h"
 
 #define CONNECTION_LIMIT 16384U
 #define ACCEPTS_MAX      64    /* at one go */
@@ -276,12 +277,15 @@ static void *serve_connections(void *arg)
 static bool load_credentials(struct httpd *h, struct error **err)
 {
     const struct httpd_options *o = &h->options;
+    cleanup_free char *priorities = tls_policy_priorities(err);
+    if (!priorities)
+        return false;
     h->files = tls_files_new(&(struct tls_files_options){.cert_file = o->cert_file,
                                                          .key_file = o->key_file,
                                                          .ca_file = o->client_ca_file,
                                                          .crl_file = o->client_crl_file,
                                                          .system_trust = o->require_client_cert,
-                                                         .priorities = TLS_SERVER_PRIORITIES});
+                                                         .priorities = priorities});
     struct tls_credentials *c = tls_files_read(h->files, err);
     tls_credentials_release(c);
     return c != NULL;

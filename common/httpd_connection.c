@@ -14,6 +14,7 @@
 #include "common/httpd_internal.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "common/tls_policy.h"
 
 /* A read that got less than it asked for has emptied the socket (epoll(7)). */
 static bool is_drained(const struct httpd_connection *c, ssize_t got, size_t asked)
@@ -80,6 +81,7 @@ static bool start_tls(struct httpd_connection *c)
         return false;
     const gnutls_datum_t protocol = {(unsigned char *)"http/1.1", 8};
     gnutls_priority_set(c->tls, c->credentials->priority);
+    tls_policy_attach(c->tls);
     gnutls_credentials_set(c->tls, GNUTLS_CRD_CERTIFICATE, c->credentials->x509);
     gnutls_alpn_set_protocols(c->tls, &protocol, 1, 0);
     if (h->asks_certificate)

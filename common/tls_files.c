@@ -21,7 +21,7 @@ struct seen {
 };
 
 struct tls_files {
-    char *paths[FILES], *priorities;
+    char *paths[FILES], *pair_text, *priorities;
     bool system_trust;
     pthread_mutex_t mutex; /* of what follows */
     struct tls_credentials *current;
@@ -56,6 +56,7 @@ struct tls_files *tls_files_new(const struct tls_files_options *o)
                                       [KEY] = mem_strdup(o->key_file ? o->key_file : o->cert_file),
                                       [CA] = mem_strdup(o->ca_file),
                                       [CRL] = mem_strdup(o->crl_file)},
+                            .pair_text = mem_strdup(o->pair_text),
                             .priorities = mem_strdup(o->priorities),
                             .system_trust = o->system_trust,
                             .mutex = PTHREAD_MUTEX_INITIALIZER};
@@ -70,6 +71,7 @@ void tls_files_free(struct tls_files *f)
     pthread_mutex_destroy(&f->mutex);
     for (size_t i = 0; i < FILES; i++)
         free(f->paths[i]);
+    free(f->pair_text);
     free(f->priorities);
     free(f);
 }
@@ -95,6 +97,10 @@ static bool load_credentials(const struct tls_files *f, struct tls_credentials *
         what = cert;
         rc =
             gnutls_certificate_set_x509_key_file(c->x509, cert, f->paths[KEY], GNUTLS_X509_FMT_PEM);
+    } else if (rc >= 0 && f->pair_text) {
+        gnutls_datum_t text = {(unsigned char *)f->pair_text, (unsigned)strlen(f->pair_text)};
+        what = "the certificate and its key";
+        rc = gnutls_certificate_set_x509_key_mem(c->x509, &text, &text, GNUTLS_X509_FMT_PEM);
     }
     if (rc < 0)
         error_setf(err, "cannot load %s: %s", what, gnutls_strerror(rc));

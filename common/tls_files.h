@@ -5,16 +5,10 @@
 #include <stdbool.h>
 #include "common/error.h"
 
-/* What our HTTP servers offer. X25519 comes first: it is the one key that Go and OpenSSL send
- * unasked, and any other would take a second hello. */
-#define TLS_SERVER_PRIORITIES                                                                      \
-    "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:"                                                  \
-    "-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"                                    \
-    "-GROUP-ALL:+GROUP-X25519:+GROUP-ALL:%SERVER_PRECEDENCE"
-
 struct tls_files_options {  /* strings are copied; NULL: none */
     const char *cert_file;  /* what the other side is shown */
     const char *key_file;   /* NULL: in cert_file */
+    const char *pair_text;  /* certificate and key as PEM, where there is no cert_file */
     const char *ca_file;    /* whose certificates are good */
     const char *crl_file;   /* which of them are revoked */
     bool system_trust;      /* without a ca_file: the system's authorities */

@@ -12,6 +12,7 @@
 #include "common/leader_election.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/tls_policy.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/names.h"
 #include "controller-manager/servicelb_ports.h"
@@ -109,7 +110,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         {"secure-port", FLAG_INT, &f->secure_port,
          "Port for /healthz, /readyz and /metrics; 0 disables it"},
         {"tls-cert-file", FLAG_STRING, &f->tls_cert_file,
-         "Serving certificate file for --secure-port"},
+         "Serving certificate file for --secure-port; by default a self-signed one is generated"},
         {"tls-private-key-file", FLAG_STRING, &f->tls_private_key_file,
          "Private key file for --tls-cert-file"},
         {"client-ca-file", FLAG_STRING, &f->client_ca_file,
@@ -195,6 +196,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "Number of DaemonSets reconciled concurrently"},
         {"concurrent-cron-job-syncs", FLAG_INT, &worker_counts[12].count,
          "Number of CronJobs reconciled concurrently"},
+        TLS_POLICY_FLAGS,
         FLAGS_MEANINGLESS_EVERYWHERE,
         FLAGS_MEANINGLESS_FOR_CLIENTS,
         {"use-service-account-credentials,configure-cloud-routes,enable-garbage-collector,"
@@ -325,6 +327,7 @@ int main(int argc, char **argv)
     p.client = p.options.client = make_client(f.kubeconfig, &e);
     const struct component_server_options server = {.bind_address = f.bind_address,
                                                     .port = (int)f.secure_port,
+                                                    .secure = true,
                                                     .cert_file = f.tls_cert_file,
                                                     .key_file = f.tls_private_key_file,
                                                     .client_ca_file = f.client_ca_file,

@@ -9,6 +9,7 @@
 #include "common/leader_election.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/tls_policy.h"
 #include "scheduler/scheduler.h"
 
 struct process {
@@ -67,12 +68,14 @@ int main(int argc, char **argv)
          "IP address for /healthz, /readyz and /metrics"},
         {"secure-port", FLAG_INT, &port,
          "Port for /healthz, /readyz and /metrics; 0 disables it"},
-        {"tls-cert-file", FLAG_STRING, &cert, "Serving certificate file for --secure-port"},
+        {"tls-cert-file", FLAG_STRING, &cert,
+         "Serving certificate file for --secure-port; by default a self-signed one is generated"},
         {"tls-private-key-file", FLAG_STRING, &key, "Private key file for --tls-cert-file"},
         {"client-ca-file", FLAG_STRING, &client_ca,
          "CA file for verifying clients that read /metrics"},
         {"pod-max-in-unschedulable-pods-duration", FLAG_DURATION_MS, &unschedulable_ms,
          "How long an unschedulable pod waits before it is retried even though nothing changed"},
+        TLS_POLICY_FLAGS,
         FLAGS_MEANINGLESS_EVERYWHERE,
         FLAGS_MEANINGLESS_FOR_CLIENTS,
         {NULL, 0, NULL, NULL},
@@ -115,6 +118,7 @@ int main(int argc, char **argv)
     const struct component_server_options serve = {
         .bind_address = bind_address,
         .port = (int)port,
+        .secure = true,
         .cert_file = cert,
         .key_file = key,
         .client_ca_file = client_ca,

@@ -36,7 +36,11 @@ def web_key(name):
 def token(of, alg="RS256", kid=None, **claims):
     kid = kid or (alg if alg in KEYS else "rsa")
     claims = {"iss": f"{MOCK}/{of}", "aud": "skiff", "sub": "jane", "tier": "gold", "exp": int(time.time()) + 3600, **claims}
-    text = encode({"alg": alg, "kid": kid}) + "." + encode({k: v for k, v in claims.items() if v is not None})
+    return sign({"alg": alg, "kid": kid}, {k: v for k, v in claims.items() if v is not None}, kid)
+
+
+def sign(header, claims, kid):
+    text, alg = encode(header) + "." + encode(claims), header["alg"]
     key, digest = KEYS[kid], getattr(hashes, "SHA" + alg[2:])()
     if isinstance(key, rsa.RSAPrivateKey):
         signature = key.sign(text.encode(), padding.PSS(padding.MGF1(digest), digest.digest_size) if alg[0] == "P" else padding.PKCS1v15(), digest)

@@ -39,6 +39,12 @@ def issue(common_name, by=None, names=(), ca=False, days=(-1, 2), key=None, exte
     return Issued(certificate, key, certificate.public_bytes(serialization.Encoding.PEM).decode())
 
 
+def load(name):
+    """A certificate of the control plane's PKI."""
+    pem = (PKI / f"{name}.crt").read_text()
+    return Issued(x509.load_pem_x509_certificate(pem.encode()), serialization.load_pem_private_key((PKI / f"{name}.key").read_bytes(), None), pem)
+
+
 def private_pem(key):
     return key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()).decode()
 
