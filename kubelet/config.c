@@ -87,6 +87,8 @@ static const struct field {
     {"staticPodPath", "pod-manifest-path", TEXT, false},
     {"systemReserved", "system-reserved", AMOUNTS, false},
     {"tlsCertFile", "tls-cert-file", TEXT, false},
+    {"tlsCipherSuites", "tls-cipher-suites", LIST, false},
+    {"tlsMinVersion", "tls-min-version", TEXT, false},
     {"tlsPrivateKeyFile", "tls-private-key-file", TEXT, false},
     {"volumeStatsAggPeriod", "volume-stats-agg-period", DURATION, false},
 };
@@ -112,7 +114,7 @@ static const char *const others_known =
     " reservedSystemCPUs runOnce runtimeRequestTimeout"
     " serializeImagePulls showHiddenMetricsForVersion singleProcessOOMKill"
     " staticPodURL staticPodURLHeader streamingConnectionIdleTimeout syncFrequency systemCgroups"
-    " systemReservedCgroup tlsCipherSuites tlsCurvePreferences tlsMinVersion"
+    " systemReservedCgroup tlsCurvePreferences"
     " topologyManagerPolicy topologyManagerPolicyOptions topologyManagerScope tracing"
     " userNamespaces volumePluginDir ";
 

@@ -11,6 +11,7 @@
 #include "common/recorder.h"
 #include "common/service_notify.h"
 #include "common/timefmt.h"
+#include "common/tls_policy.h"
 #include "kubelet/certificate/client.h"
 #include "kubelet/certificate/serving.h"
 #include "kubelet/config.h"
@@ -83,6 +84,7 @@ static const struct flag flag_table[] = {
      "Serving certificate file; without one, a self-signed certificate is generated"},
     {"tls-private-key-file", FLAG_STRING, &flags.key_file,
      "Private key file for --tls-cert-file"},
+    TLS_POLICY_FLAGS,
     {"cert-dir", FLAG_STRING, &flags.cert_dir,
      "Directory for requested or generated certificates (default: pki in --root-dir)"},
     {"client-ca-file", FLAG_STRING, &flags.client_ca,
@@ -185,8 +187,7 @@ static const struct flag flag_table[] = {
      "authorization-webhook-cache-authorized-ttl,authorization-webhook-cache-unauthorized-ttl,"
      "container-runtime,event-burst,event-qps,file-check-frequency,kube-api-burst,"
      "kube-api-content-type,kube-api-qps,kubelet-cgroups,max-open-files,oom-score-adj,registry-burst,"
-     "registry-qps,runtime-cgroups,runtime-request-timeout,sync-frequency,system-cgroups,"
-     "tls-cipher-suites,tls-min-version",
+     "registry-qps,runtime-cgroups,runtime-request-timeout,sync-frequency,system-cgroups",
      FLAG_MEANINGLESS, NULL, NULL},
     {"image-gc-period", FLAG_DURATION_MS, &flags.garbage.image_interval_ms,
      "How often to run image garbage collection"},
@@ -649,7 +650,7 @@ int main(int argc, char **argv)
         log_error("Bad configuration", "err", error_message(err));
         return 2;
     }
-    if (!run_kubelet(&err)) {
+    if (!tls_policy_validate(&err) || !run_kubelet(&err)) {
         log_error("Could not start", "err", error_message(err));
         return 1;
     }

@@ -98,6 +98,8 @@ kind: KubeletConfiguration
 rotateCertificates: true
 serverTLSBootstrap: true
 nodeLeaseDurationSeconds: 4
+tlsMinVersion: VersionTLS12
+tlsCipherSuites: [TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384]
 EOF
 start_kubelet() {
     as_unit kubelet spawn kubelet build/bin/kubelet --config="$dir/kubelet.yaml" --hostname-override=Worker --root-dir="$dir/kubelet" --cni-conf-dir= \
@@ -153,6 +155,9 @@ check_output "kubectl is the node with that kubeconfig" '^system:node:worker$' \
 check_output "only root can read the key" '^600$' stat -Lc %a "$certs/kubelet-client-current.pem"
 kubelet_health() { "${CURL[@]}" "https://$1:10250/healthz"; }
 comes_to "the kubelet serves with a certificate from the cluster's CA" '^ok$' kubelet_health 192.0.2.10
+kubelet_tls12() { "${CURL[@]}" --tls-max 1.2 --ciphers "ECDHE-ECDSA-$1:ECDHE-RSA-$1" "https://$2:10250/healthz"; }
+check_output "with a suite of tlsCipherSuites" '^ok$' kubelet_tls12 AES256-GCM-SHA384 192.0.2.10
+check_output "and with no other" '^curl: \(35\)' kubelet_tls12 AES128-GCM-SHA256 192.0.2.10
 
 requests_by() { api_get $CSRS "[.items[].spec | select(.username == \"$1\" and (.signerName | endswith(\"$2\")))] | length"; }
 renew_time() { api_get /apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/worker .spec.renewTime; }
@@ -174,9 +179,10 @@ ctr images label docker.io/library/labelled:latest io.cri-containerd.pinned=pinn
 images() { ctr images list -q | sed -n 's|^docker.io/library/\(.*\):latest$|\1|p' | xargs; }
 stop $kubelet
 start_kubelet --node-ip=192.0.2.11 --pinned-images=other,listed --image-gc-period=100ms --image-gc-high-threshold=0 --image-gc-low-threshold=0 \
-    --minimum-image-ttl-duration=0s
+    --minimum-image-ttl-duration=0s --tls-min-version=VersionTLS13
 comes_to "garbage collection removes only the image that is not pinned" '^labelled listed$' images
 comes_to "a new address gets a new serving certificate" '^ok$' kubelet_health 192.0.2.11
+check_output "--tls-min-version overrides tlsMinVersion" '^curl: \(35\)' kubelet_tls12 AES256-GCM-SHA384 192.0.2.11
 check_output "the pinned images are still there" '^labelled listed$' images
 check_output "a restart needs no new client certificate" '^1$' requests_by system:bootstrap:abcdef client-kubelet
 
