@@ -26,36 +26,34 @@ static const struct flag flags[] = {
     {"api-servers-file", FLAG_STRING, &api_servers_file,
      "File with the URLs of all API servers, one per line, to fail over to; kube-proxy keeps it "
      "up to date"},
-    {"kubeconfig", FLAG_STRING, &kubeconfig,
-     "Path to the kubeconfig that tells how to reach the API server"},
-    {"hostname-override", FLAG_STRING, &node_name, "Name of this node; the host's name if empty"},
+    {"kubeconfig", FLAG_STRING, &kubeconfig, "Kubeconfig file for connecting to the API server"},
+    {"hostname-override", FLAG_STRING, &node_name,
+     "Name of this node, if it differs from the host name"},
     {"bind-address", FLAG_STRING, &bind_address,
-     "The node's primary address, in the place of the one that its Node tells"},
+     "Primary IP address of this node (default: the one in its Node object)"},
     {"cluster-cidr", FLAG_STRING, &cluster_cidr,
-     "Range of the pods' addresses, or one of each IP family. With "
-     "--detect-local-mode=ClusterCIDR, "
-     "what Services get from elsewhere is masqueraded"},
+     "CIDR of the cluster's pods, or one for each IP family. With "
+     "--detect-local-mode=ClusterCIDR, Service traffic from other addresses is masqueraded"},
     {"service-cluster-ip-range", FLAG_STRING, &service_cidr,
-     "Range of the Services' addresses, or one of each IP family, beside those of ServiceCIDRs; "
-     "connections to unused ones are refused"},
+     "CIDR of the cluster's Services, or one for each IP family, in addition to the "
+     "ServiceCIDRs. Connections to unused addresses in it are refused"},
     {"detect-local-mode", FLAG_STRING, &detect_local_mode,
-     "How packets of pods are told from others: ClusterCIDR (the default), NodeCIDR, "
-     "BridgeInterface or InterfaceNamePrefix"},
+     "How to recognize traffic from pods: ClusterCIDR (the default), NodeCIDR, BridgeInterface "
+     "or InterfaceNamePrefix"},
     {"pod-bridge-interface", FLAG_STRING, &bridge_interface,
-     "With --detect-local-mode=BridgeInterface, the bridge from which pods' packets come"},
+     "Name of the pods' bridge, for --detect-local-mode=BridgeInterface"},
     {"pod-interface-name-prefix", FLAG_STRING, &interface_prefix,
-     "With --detect-local-mode=InterfaceNamePrefix, how interfaces begin from which pods' packets "
-     "come"},
+     "Name prefix of the pods' interfaces, for --detect-local-mode=InterfaceNamePrefix"},
     {"masquerade-all", FLAG_BOOL, &masquerade_all,
-     "Masquerade what pods send to Services' cluster IPs too"},
+     "Masquerade all traffic to cluster IPs, including traffic from pods"},
     {"iptables-masquerade-bit", FLAG_INT, &masquerade_bit,
-     "The bit of packets' marks, 0 to 31, that tells which to masquerade"},
+     "Bit of the packet mark, 0 to 31, that marks packets for masquerading"},
     {"nodeport-addresses", FLAG_STRINGS, &node_port_addresses,
-     "Ranges of this node's addresses that have node ports, or \"primary\" for those that its Node "
-     "tells; all if empty"},
+     "CIDRs of the addresses on which node ports are open, or \"primary\" for the addresses in "
+     "the Node object (default: all)"},
     {"configure-routes", FLAG_BOOL, &configure_routes,
-     "Connect the pods of all nodes: keep routes to them, and masquerade what pods send out of "
-     "--cluster-cidr; false where the network plugin does both"},
+     "Maintain routes to the pods of other nodes, and masquerade pod traffic that leaves "
+     "--cluster-cidr. Set to false if a network plugin does both"},
     {"pod-network-backend", FLAG_STRING, &backend,
      "How to reach the pods of other nodes: direct (routes, for nodes on one link), vxlan (UDP "
      "port 8472), or auto (routes where possible, VXLAN otherwise)"},
@@ -66,15 +64,16 @@ static const struct flag flags[] = {
      "Remove the nftables tables, routes and interfaces of kube-proxy and Skiff's CNI plugin, and "
      "exit"},
     {"healthz-bind-address", FLAG_STRING, &healthz_address,
-     "Address and port of /healthz and /livez; empty for none"},
+     "Address and port for /healthz and /livez; empty disables them"},
     {"metrics-bind-address", FLAG_STRING, &metrics_address,
-     "Address and port of /metrics; empty for none"},
+     "Address and port for /metrics; empty disables it"},
     {"nftables-min-sync-period", FLAG_DURATION_MS, &min_sync_ms,
-     "Changes within this time are brought to nftables together"},
+     "Minimum time between updates of the nftables rules"},
     {"nftables-sync-period", FLAG_DURATION_MS, &sync_ms,
-     "How often to look whether rules and routes are still there"},
+     "How often to check that the rules and routes still exist"},
     {"network-policy", FLAG_BOOL, &network_policy,
-     "Enforce NetworkPolicies on this node's pods; false where the network plugin does it"},
+     "Enforce NetworkPolicies for this node's pods. Set to false if a network plugin enforces "
+     "them"},
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"bind-address-hard-fail,ipvs-strict-arp,iptables-localhost-nodeports", FLAG_MEANINGLESS_BOOL,
      NULL, NULL},
