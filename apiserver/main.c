@@ -42,7 +42,7 @@ struct options {
     struct audit_options audit;
     char *tracing_config;
     char *enable_plugins, *disable_plugins, *admission_config;
-    bool allow_privileged, flow_control;
+    bool allow_privileged, flow_control, metrics_api;
     struct api_config config;
 };
 
@@ -85,6 +85,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         .compaction_ms = 300000,
         .request_timeout_ms = 60000,
         .allow_privileged = true,
+        .metrics_api = true,
         .flow_control = true,
         .max_requests = 400,
         .max_mutating = 200,
@@ -182,6 +183,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"admission-control-config-file", FLAG_STRING, &o->admission_config,
          "AdmissionConfiguration file for EventRateLimit and PodSecurity"},
         {"allow-privileged", FLAG_BOOL, &o->allow_privileged, "Allow privileged containers"},
+        {"enable-metrics-api", FLAG_BOOL, &o->metrics_api,
+         "serve metrics.k8s.io, which kubectl top and autoscalers read"},
         FLAGS_MEANINGLESS_EVERYWHERE,
         {"enable-aggregator-routing,enable-garbage-collector,"
          "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
@@ -316,6 +319,8 @@ int main(int argc, char **argv)
     }
     component_init_signals();
     kinds_register();
+    if (o.metrics_api)
+        kinds_register_metrics();
     if (!run_apiserver(&o, &err)) {
         log_error("The API server cannot run", "err", error_message(err));
         return 1;

@@ -38,5 +38,9 @@ void kinds_register(void)
     REGISTER(scheduling);
     REGISTER(resource);
     REGISTER(core_component_status);
+}
+
+void kinds_register_metrics(void)
+{
     REGISTER(metrics);
 }

@@ -5,4 +5,5 @@
 __attribute__((constructor)) static void register_kinds(void)
 {
     kinds_register();
+    kinds_register_metrics();
 }
