@@ -11,7 +11,7 @@
 #   make fuzz           runs every fuzz target (clang's libFuzzer) for FUZZ_SECONDS each
 #   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
 SHELL := /bin/bash
-COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim dns ingress-controller
+COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim dns ingress-controller skiff
 
 ifeq ($(SAN),1)
 BUILD := build/san
@@ -53,6 +53,7 @@ PKGS_controller-manager :=
 PKGS_kubelet            := grpc_unsecure libprotobuf-c
 PKGS_kube-proxy         := libnftables libmnl libnetfilter_conntrack
 PKGS_cni                := libmnl
+PKGS_skiff              := libmnl
 PKGS_dns                := ldns
 PKGS_ingress-controller := libpcre2-8
 PKGS_containerd-shim    := libprotobuf-c

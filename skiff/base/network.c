@@ -1,0 +1,363 @@
+/* This machine's addresses, routes and ports.
+ * Addresses come from getifaddrs(), routes from netlink, and listening sockets from /proc/net.
+ * Only network_can_connect() sends anything. */
+#include "skiff/base/network.h"
+#include <ctype.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <linux/rtnetlink.h>
+#include <netdb.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include "common/address.h"
+#include "common/connection.h"
+#include "common/mem.h"
+#include "common/names.h"
+#include "common/netlink.h"
+#include "common/text.h"
+#include "skiff/base/files.h"
+
+static bool from_sockaddr(const struct sockaddr *from, struct address *to)
+{
+    *to = (struct address){0};
+    if (from && from->sa_family == AF_INET)
+        memcpy(to->bytes, &((const struct sockaddr_in *)from)->sin_addr, 4);
+    else if (from && from->sa_family == AF_INET6)
+        memcpy(to->bytes, &((const struct sockaddr_in6 *)from)->sin6_addr, 16);
+    else
+        return false;
+    to->family = (uint8_t)from->sa_family;
+    return true;
+}
+
+static char *text_of(const struct address *address)
+{
+    char text[ADDRESS_TEXT_MAX];
+    return mem_strdup(address_text(address, text));
+}
+
+static bool is_link_local(const struct address *a)
+{
+    return a->family == AF_INET ? a->bytes[0] == 169 && a->bytes[1] == 254
+                                : a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80;
+}
+
+/* Interfaces of containers and virtual machines, over which no other node is reached. */
+static bool is_internal_interface(const char *name)
+{
+    static const char *const prefixes[] = {"skiff", "docker", "br-",   "veth",
+                                           "cni",   "virbr",  "lxcbr", "podman"};
+    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
+        if (text_after(name, prefixes[i]))
+            return true;
+    return false;
+}
+
+/* interface: its name, or NULL for any that leads to other machines. */
+static char *first_address(int family, const char *interface)
+{
+    struct ifaddrs *all = NULL;
+    char *found = NULL;
+    if (getifaddrs(&all) != 0)
+        return NULL;
+    for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next) {
+        struct address address;
+        if (from_sockaddr(i->ifa_addr, &address) && address.family == family &&
+            (i->ifa_flags & (IFF_UP | IFF_LOOPBACK)) == IFF_UP && !is_link_local(&address) &&
+            (interface ? strcmp(interface, i->ifa_name) == 0 : !is_internal_interface(i->ifa_name)))
+            found = text_of(&address);
+    }
+    freeifaddrs(all);
+    return found;
+}
+
+static char *interface_of(const char *text)
+{
+    struct ifaddrs *all = NULL;
+    struct address wanted, address;
+    char *found = NULL;
+    if (!address_parse(text, &wanted) || getifaddrs(&all) != 0)
+        return NULL;
+    for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next)
+        if (from_sockaddr(i->ifa_addr, &address) && address_equal(&address, &wanted))
+            found = mem_strdup(i->ifa_name);
+    freeifaddrs(all);
+    return found;
+}
+
+bool network_has_address(const char *address)
+{
+    cleanup_free char *interface = interface_of(address);
+    return interface != NULL;
+}
+
+char *network_other_family_address(const char *address)
+{
+    cleanup_free char *interface = interface_of(address);
+    return interface ? first_address(strchr(address, ':') ? AF_INET : AF_INET6, interface) : NULL;
+}
+
+struct route {
+    struct address destination;
+    uint8_t prefix;
+    uint32_t metric;
+    char interface[IF_NAMESIZE];
+};
+struct routes {
+    struct route *items;
+    size_t count;
+};
+
+static int add_route(const struct nlmsghdr *message, void *data)
+{
+    struct routes *routes = data;
+    const struct rtmsg *header = mnl_nlmsg_get_payload(message);
+    if (header->rtm_type != RTN_UNICAST || header->rtm_table != RT_TABLE_MAIN)
+        return MNL_CB_OK;
+    struct route route = {.destination.family = header->rtm_family, .prefix = header->rtm_dst_len};
+    const struct nlattr *attribute = mnl_nlmsg_get_payload_offset(message, sizeof *header);
+    const char *end = mnl_nlmsg_get_payload_tail(message);
+    for (; mnl_attr_ok(attribute, (int)(end - (const char *)attribute));
+         attribute = mnl_attr_next(attribute)) {
+        uint16_t type = mnl_attr_get_type(attribute), size = mnl_attr_get_payload_len(attribute);
+        if (type == RTA_DST && size <= sizeof route.destination.bytes)
+            memcpy(route.destination.bytes, mnl_attr_get_payload(attribute), size);
+        else if (type == RTA_OIF)
+            if_indextoname(mnl_attr_get_u32(attribute), route.interface);
+        else if (type == RTA_PRIORITY)
+            route.metric = mnl_attr_get_u32(attribute);
+    }
+    ARRAY_GROW(routes->items, routes->count);
+    routes->items[routes->count++] = route;
+    return MNL_CB_OK;
+}
+
+/* The caller frees the items. There are none if the kernel does not answer. */
+static struct routes read_routes(int family)
+{
+    struct routes routes = {0};
+    cleanup_netlink struct netlink netlink = {0};
+    _Alignas(struct nlmsghdr) char request[NLMSG_SPACE(sizeof(struct rtmsg))];
+    struct nlmsghdr *message = mnl_nlmsg_put_header(request);
+    message->nlmsg_type = RTM_GETROUTE;
+    message->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+    struct rtmsg *header = mnl_nlmsg_put_extra_header(message, sizeof *header);
+    header->rtm_family = (unsigned char)family;
+    if (netlink_open(&netlink, NETLINK_ROUTE, NULL))
+        netlink_exchange(&netlink, message, add_route, &routes);
+    return routes;
+}
+
+char *network_default_address(int family)
+{
+    struct routes routes = read_routes(family);
+    const struct route *best = NULL;
+    for (size_t i = 0; i < routes.count; i++)
+        if (routes.items[i].prefix == 0 && (!best || routes.items[i].metric < best->metric))
+            best = &routes.items[i];
+    char *address = best ? first_address(family, best->interface) : NULL;
+    free(routes.items);
+    return address ? address : first_address(family, NULL);
+}
+
+char *network_route_interface(const char *address)
+{
+    struct address target;
+    if (!address_parse(address, &target))
+        return NULL;
+    struct routes routes = read_routes(target.family);
+    const struct route *best = NULL;
+    for (size_t i = 0; i < routes.count; i++) {
+        const struct route *route = &routes.items[i];
+        if (address_within(&target, &route->destination, route->prefix) &&
+            (!best || route->prefix > best->prefix))
+            best = route;
+    }
+    char *interface = best ? mem_strdup(best->interface) : NULL;
+    free(routes.items);
+    return interface;
+}
+
+static bool overlaps(const struct address *a, uint8_t a_prefix, const struct address *b,
+                     uint8_t b_prefix)
+{
+    return a->family == b->family &&
+           (address_within(a, b, b_prefix) || address_within(b, a, a_prefix));
+}
+
+bool network_ranges_overlap(const char *a, const char *b)
+{
+    struct address a_start, b_start;
+    uint8_t a_prefix, b_prefix;
+    return address_parse_cidr(a, &a_start, &a_prefix) &&
+           address_parse_cidr(b, &b_start, &b_prefix) &&
+           overlaps(&a_start, a_prefix, &b_start, b_prefix);
+}
+
+char *network_overlapping_route(const char *cidr)
+{
+    struct address start;
+    uint8_t prefix;
+    if (!address_parse_cidr(cidr, &start, &prefix))
+        return NULL;
+    struct routes routes = read_routes(start.family);
+    char *found = NULL, text[ADDRESS_TEXT_MAX];
+    for (size_t i = 0; i < routes.count && !found; i++) {
+        const struct route *route = &routes.items[i];
+        if (route->prefix > 1 && overlaps(&start, prefix, &route->destination, route->prefix))
+            found = mem_printf("%s/%u on %s", address_text(&route->destination, text),
+                               route->prefix, route->interface);
+    }
+    free(routes.items);
+    return found;
+}
+
+char *network_nth_address(const char *cidr, unsigned offset)
+{
+    struct address address;
+    uint8_t prefix;
+    if (!address_parse_cidr(cidr, &address, &prefix))
+        return NULL;
+    for (size_t i = address_size(&address); i-- > 0 && offset; offset >>= 8) {
+        offset += address.bytes[i];
+        address.bytes[i] = (uint8_t)offset;
+    }
+    return text_of(&address);
+}
+
+char *network_address_towards(const char *host)
+{
+    struct addrinfo *all = NULL;
+    if (getaddrinfo(host, "9", &(struct addrinfo){.ai_socktype = SOCK_DGRAM}, &all) != 0)
+        return NULL;
+    char *found = NULL;
+    for (const struct addrinfo *i = all; i && !found; i = i->ai_next) {
+        cleanup_close int fd = socket(i->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        struct sockaddr_storage own;
+        socklen_t size = sizeof own;
+        struct address address;
+        if (fd >= 0 && connect(fd, i->ai_addr, i->ai_addrlen) == 0 &&
+            getsockname(fd, (struct sockaddr *)&own, &size) == 0 &&
+            from_sockaddr((struct sockaddr *)&own, &address))
+            found = text_of(&address);
+    }
+    freeaddrinfo(all);
+    return found;
+}
+
+bool network_set_isolated_address(bool present, struct error **err)
+{
+    if (network_has_address(ISOLATED_ADDRESS) == present)
+        return true;
+    cleanup_close int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    struct ifreq request = {.ifr_name = "lo:skiff"};
+    struct sockaddr_in *value = (struct sockaddr_in *)&request.ifr_addr;
+    bool ok = fd >= 0;
+    if (present) {
+        value->sin_family = AF_INET;
+        inet_pton(AF_INET, ISOLATED_ADDRESS, &value->sin_addr);
+        ok = ok && ioctl(fd, SIOCSIFADDR, &request) == 0;
+        value->sin_addr.s_addr = INADDR_BROADCAST;
+        ok = ok && ioctl(fd, SIOCSIFNETMASK, &request) == 0;
+    } else {
+        ok = ok && ioctl(fd, SIOCSIFFLAGS, &request) == 0; /* an alias that is down is removed */
+    }
+    if (!ok)
+        error_set_errno(err, errno, "change the address " ISOLATED_ADDRESS " on lo");
+    return ok;
+}
+
+char *network_join_port(const char *host, int port)
+{
+    return mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+}
+
+char *network_split_port(const char *text, int *port)
+{
+    const char *rest = text_after(text, "https://");
+    cleanup_free char *copy = mem_strdup(rest ? rest : text);
+    size_t length = strlen(copy);
+    if (length && copy[length - 1] == '/')
+        copy[length - 1] = '\0';
+    for (char *c = copy; *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+    char *host = copy, *colon = is_ip(copy, AF_INET6) ? NULL : strrchr(copy, ':');
+    if (*host == '[') {
+        char *bracket = strchr(++host, ']');
+        if (!bracket || (bracket[1] && bracket + 1 != colon))
+            return NULL;
+        colon = bracket[1] ? colon : NULL;
+        *bracket = '\0';
+    }
+    if (colon) {
+        char *end;
+        long number = strtol(colon + 1, &end, 10);
+        if (!isdigit((unsigned char)colon[1]) || *end || number < 1 || number > 65535)
+            return NULL;
+        *port = (int)number;
+        *colon = '\0';
+    }
+    return is_ip(host, 0) || !name_dns_subdomain(host) ? mem_strdup(host) : NULL;
+}
+
+bool network_can_connect(const char *host, int port, int timeout_ms, struct error **err)
+{
+    cleanup_free char *authority = network_join_port(host, port);
+    cleanup_free char *url = mem_printf("http://%s", authority);
+    cleanup_connection struct connection *connection =
+        connection_open(url, NULL, timeout_ms, -1, err);
+    return connection != NULL;
+}
+
+/* The inode of a socket that listens on the port, or 0. */
+static unsigned long listening_socket(const char *table, bool is_tcp, int port)
+{
+    enum { TCP_STATE_LISTEN = 0x0a };
+    cleanup_fclose FILE *file = fopen(table, "re");
+    char line[512];
+    while (file && fgets(line, sizeof line, file)) {
+        unsigned local_port, state;
+        unsigned long inode;
+        if (sscanf(line, " %*u: %*[0-9A-F]:%x %*s %x %*s %*s %*s %*s %*s %lu", &local_port, &state,
+                   &inode) == 3 &&
+            (int)local_port == port && (!is_tcp || state == TCP_STATE_LISTEN))
+            return inode;
+    }
+    return 0;
+}
+
+static bool process_has_socket(const char *pid, const char *socket_name)
+{
+    cleanup_free char *directory = mem_printf("/proc/%s/fd", pid);
+    cleanup_names char **descriptors = directory_names(directory);
+    for (char **fd = descriptors; *fd; fd++) {
+        cleanup_free char *path = mem_printf("%s/%s", directory, *fd);
+        char target[64] = {0};
+        if (readlink(path, target, sizeof target - 1) > 0 && strcmp(target, socket_name) == 0)
+            return true;
+    }
+    return false;
+}
+
+char *network_port_user(const char *protocol, int port)
+{
+    unsigned long inode = 0;
+    for (int ipv6 = 0; ipv6 <= 1 && !inode; ipv6++) {
+        cleanup_free char *table = mem_printf("/proc/net/%s%s", protocol, ipv6 ? "6" : "");
+        inode = listening_socket(table, strcmp(protocol, "tcp") == 0, port);
+    }
+    if (!inode)
+        return NULL;
+    cleanup_free char *socket_name = mem_printf("socket:[%lu]", inode);
+    cleanup_names char **pids = directory_names("/proc");
+    for (char **pid = pids; *pid; pid++) {
+        if (!isdigit((unsigned char)**pid) || !process_has_socket(*pid, socket_name))
+            continue;
+        cleanup_free char *path = mem_printf("/proc/%s/comm", *pid);
+        cleanup_free char *name = file_text(path);
+        if (name)
+            return mem_printf("%.*s (pid %s)", (int)strcspn(name, "\n"), name, *pid);
+    }
+    return mem_strdup("another program");
+}

@@ -1,0 +1,208 @@
+/* The objects that joining needs, and the add-ons.
+ * The manifests of deploy/addons are compiled in and adapted to the settings here. They are applied
+ * by `init` and `upgrade` only, so an administrator's changes last until the next upgrade. */
+#include "skiff/cluster/addons.h"
+#include <string.h>
+#include "common/mem.h"
+#include "skiff/base/console.h"
+#include "skiff/cluster/manifests.h"
+#include "skiff/node/images.h"
+#include "skiff/pki/kubeconfig.h"
+
+/* The replica count that skiff last chose. A Deployment is scaled only when that choice changes. */
+#define REPLICAS_ANNOTATION "skiff.dev/replicas"
+enum { REPLICAS_MAX = 2 };
+
+#define EMBED(name, path)                                                                          \
+    __asm__(".pushsection .rodata\n" #name ": .incbin \"" path "\"\n.byte 0\n.popsection");        \
+    extern const char name[] __attribute__((visibility("hidden")))
+EMBED(bootstrap_manifest, "deploy/addons/bootstrap.yaml");
+EMBED(dns_manifest, "deploy/addons/dns.yaml");
+EMBED(ingress_manifest, "deploy/addons/ingress-nginx.yaml");
+EMBED(storage_manifest, "deploy/addons/storage-class.yaml");
+
+static bool is_kind(const cJSON *object, const char *kind)
+{
+    return strcmp(json_str(object, "kind"), kind) == 0;
+}
+
+static void adapt_dns(const struct machine *machine, cJSON *object)
+{
+    if (is_kind(object, "Service")) {
+        cleanup_free char *address = machine_service_address(machine, DNS_SERVICE_OFFSET);
+        json_set_str(object, "spec.clusterIP", address);
+    } else if (is_kind(object, "Deployment")) {
+        cleanup_free char *domain = mem_printf(
+            "--cluster-domain=%s", settings_text(machine->settings, "networking.dnsDomain"));
+        cJSON *container = json_path(object, "spec.template.spec.containers")->child;
+        json_append_str(json_ensure_array(container, "args"), domain);
+    }
+}
+
+static void adapt_ingress(const struct machine *machine, cJSON *object)
+{
+    if (is_kind(object, "Service") && machine_balances_on_nodes(machine))
+        json_set_str(object, "spec.type", "LoadBalancer");
+}
+
+static const struct addon {
+    const char *setting, *manifest;
+    void (*adapt)(const struct machine *machine, cJSON *object);
+    const char *image, *deployment; /* NULL if it runs no pods */
+} addons[] = {
+    {"addons.dns", dns_manifest, adapt_dns, "dns",
+     "/apis/apps/v1/namespaces/kube-system/deployments/dns"},
+    {"addons.storage", storage_manifest, NULL, NULL, NULL},
+    {"addons.ingress", ingress_manifest, adapt_ingress, "ingress_controller",
+     "/apis/apps/v1/namespaces/ingress-nginx/deployments/ingress-nginx-controller"},
+};
+
+static bool runs_pods(const struct machine *machine, const struct addon *addon)
+{
+    return addon->deployment && settings_bool(machine->settings, addon->setting);
+}
+
+static void add_config_map(cJSON *objects, const char *namespace, const char *name, const char *key,
+                           const char *value)
+{
+    cJSON *object = cJSON_CreateObject();
+    json_set_str(object, "apiVersion", "v1");
+    json_set_str(object, "kind", "ConfigMap");
+    json_set_str(object, "metadata.namespace", namespace);
+    json_set_str(object, "metadata.name", name);
+    json_map_set_str(json_ensure_object(object, "data"), key, value);
+    cJSON_AddItemToArray(objects, object);
+}
+
+bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *client,
+                            struct error **err)
+{
+    cleanup_free char *endpoint = machine_api_endpoint(machine);
+    cleanup_free char *server = mem_printf("https://%s", endpoint);
+    cleanup_free char *info = kubeconfig_cluster_info(server, err);
+    cleanup_json cJSON *objects = info ? manifests_parse(bootstrap_manifest, err) : NULL;
+    if (!objects)
+        return false;
+    cleanup_json cJSON *shared = settings_of_cluster(machine->settings);
+    cleanup_free char *settings = json_text(shared);
+    add_config_map(objects, "kube-public", "cluster-info", "kubeconfig", info);
+    add_config_map(objects, "kube-system", SETTINGS_CONFIG_MAP, "settings", settings);
+    return manifests_apply(client, objects, err);
+}
+
+/* One for each ready node, up to two; or -1. Counting only ready nodes spreads the replicas. */
+static int replicas_for_nodes(struct kube_client *client, struct error **err)
+{
+    cleanup_json cJSON *nodes = api_get(client, err, "/api/v1/nodes?limit=20");
+    if (!nodes)
+        return -1;
+    int ready = 0;
+    const cJSON *node;
+    cJSON_ArrayForEach (node, json_get(nodes, "items"))
+        ready += node_is_ready(node) && !json_path(node, "spec.taints");
+    return ready < REPLICAS_MAX ? ready : REPLICAS_MAX;
+}
+
+/* 0 if there is no Deployment. */
+static int chosen_replicas(struct kube_client *client, const struct addon *addon)
+{
+    cleanup_json cJSON *live = api_get(client, NULL, "%s", addon->deployment);
+    const char *chosen = json_map_str(json_path(live, "metadata.annotations"), REPLICAS_ANNOTATION);
+    return chosen ? atoi(chosen) : live ? REPLICAS_MAX : 0;
+}
+
+static void set_replicas(cJSON *deployment, int replicas)
+{
+    cleanup_free char *text = mem_printf("%d", replicas);
+    json_set_int(deployment, "spec.replicas", replicas);
+    json_map_set_str(json_ensure_object(deployment, "metadata.annotations"), REPLICAS_ANNOTATION,
+                     text);
+}
+
+static bool apply_addon(const struct machine *machine, struct kube_client *client,
+                        const struct addon *addon, int replicas, struct error **err)
+{
+    cleanup_json cJSON *objects = manifests_parse(addon->manifest, err);
+    if (!objects)
+        return false;
+    if (!settings_bool(machine->settings, addon->setting))
+        return manifests_delete(client, objects, err);
+    cJSON *object;
+    cJSON_ArrayForEach (object, objects) {
+        if (addon->adapt)
+            addon->adapt(machine, object);
+        if (!is_kind(object, "Deployment"))
+            continue;
+        int chosen = chosen_replicas(client, addon);
+        set_replicas(object, chosen > replicas ? chosen : replicas);
+        /* The image keeps its name, so its stamp is what makes a new one roll out. */
+        cleanup_free char *stamp = images_stamp(addon->image);
+        json_map_set_str(json_ensure_object(object, "spec.template.metadata.annotations"),
+                         "skiff.local/image", stamp);
+    }
+    struct error *failure = NULL;
+    if (manifests_apply(client, objects, &failure))
+        return true;
+    if (!strstr(failure->message, "being terminated")) {
+        error_move(err, failure);
+        return false;
+    }
+    console_warn("%s; run `skiff upgrade` when the namespace is gone", failure->message);
+    error_free(failure);
+    return true;
+}
+
+bool addons_apply(const struct machine *machine, struct kube_client *client, struct error **err)
+{
+    int replicas = replicas_for_nodes(client, err);
+    if (replicas == 0 && machine_runs_pods(machine))
+        replicas = 1;
+    for (size_t i = 0; i < ARRAY_LEN(addons); i++)
+        if (replicas < 0 || !apply_addon(machine, client, &addons[i], replicas, err))
+            return false;
+    return true;
+}
+
+bool addons_scale(const struct machine *machine, struct kube_client *client, struct error **err)
+{
+    for (size_t i = 0; i < ARRAY_LEN(addons); i++) {
+        if (!runs_pods(machine, &addons[i]))
+            continue;
+        int chosen = chosen_replicas(client, &addons[i]);
+        int replicas = chosen < REPLICAS_MAX ? replicas_for_nodes(client, err) : chosen;
+        if (replicas < 0)
+            return false;
+        if (replicas <= chosen)
+            continue;
+        cleanup_json cJSON *patch = cJSON_CreateObject();
+        set_replicas(patch, replicas);
+        cleanup_free char *path = mem_printf("%s?fieldManager=skiff", addons[i].deployment);
+        struct error *failure = NULL;
+        cleanup_json cJSON *answer = kube_merge_patch(client, path, patch, &failure);
+        if (!answer && failure->code != 404) {
+            error_move(err, failure);
+            return false;
+        }
+        error_free(failure);
+    }
+    return true;
+}
+
+bool addons_are_available(const struct machine *machine, struct kube_client *client,
+                          struct error **err)
+{
+    for (size_t i = 0; i < ARRAY_LEN(addons); i++) {
+        if (!runs_pods(machine, &addons[i]))
+            continue;
+        cleanup_json cJSON *live = api_get(client, err, "%s", addons[i].deployment);
+        if (!live)
+            return false;
+        if (json_int(live, "status.availableReplicas", 0) == 0) {
+            const char *namespace = json_str_or(live, "metadata.namespace", "");
+            error_setf(err, "%s has no available pod; see `kubectl -n %s describe pods`",
+                       json_str_or(live, "metadata.name", ""), namespace);
+            return false;
+        }
+    }
+    return true;
+}

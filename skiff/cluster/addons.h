@@ -1,0 +1,17 @@
+/* What `init` puts into a cluster: the objects that joining needs, and the add-ons. */
+#pragma once
+#include "skiff/cluster/api.h"
+
+/* The ConfigMap in kube-system from which joining machines take the cluster's settings. */
+#define SETTINGS_CONFIG_MAP "skiff-config"
+
+/* Applies cluster-info, the cluster's settings and the roles of bootstrap tokens. */
+bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *client,
+                            struct error **err);
+/* Applies the add-ons that are on, and deletes those that are off. */
+bool addons_apply(const struct machine *machine, struct kube_client *client, struct error **err);
+/* Gives DNS and the ingress controller their second replica once there is a second node. */
+bool addons_scale(const struct machine *machine, struct kube_client *client, struct error **err);
+/* Whether each add-on that is on has an available pod. */
+bool addons_are_available(const struct machine *machine, struct kube_client *client,
+                          struct error **err);

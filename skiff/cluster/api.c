@@ -1,0 +1,107 @@
+#include "skiff/cluster/api.h"
+#include <stdarg.h>
+#include <string.h>
+#include "common/component.h"
+#include "common/http_client.h"
+#include "common/mem.h"
+#include "skiff/base/files.h"
+
+enum { GET_TIMEOUT_MS = 10000, READY_TIMEOUT_MS = 5000 };
+
+void api_cleanup(struct kube_client **client)
+{
+    if (*client)
+        kube_client_free(*client);
+}
+
+struct kube_client *api_connect_with(struct kube_client_config *config, struct error **err)
+{
+    return component_connect(config, "skiff", err);
+}
+
+struct kube_client *api_connect(const struct machine *machine, const char *kubeconfig,
+                                struct error **err)
+{
+    struct kube_client_config config;
+    if (!kube_client_config_load(kubeconfig, &config, err))
+        return NULL;
+    if (machine_is_worker(machine))
+        config.servers_file = mem_strdup(API_SERVERS_FILE);
+    /* A kubeconfig from before certificate rotation still names the kubelet's first certificate. */
+    if (strcmp(kubeconfig, KUBELET_KUBECONFIG) == 0 && file_exists(KUBELET_CLIENT_PAIR)) {
+        char **replaced[] = {&config.cert_data, &config.key_data, &config.cert_file,
+                             &config.key_file};
+        for (size_t i = 0; i < ARRAY_LEN(replaced); i++) {
+            free(*replaced[i]);
+            *replaced[i] = i < 2 ? NULL : mem_strdup(KUBELET_CLIENT_PAIR);
+        }
+    }
+    return api_connect_with(&config, err);
+}
+
+struct kube_client *api_connect_as_machine(const struct machine *machine, struct error **err)
+{
+    return api_connect(machine, machine_is_worker(machine) ? KUBELET_KUBECONFIG : ADMIN_KUBECONFIG,
+                       err);
+}
+
+cJSON *api_get(struct kube_client *client, struct error **err, const char *format, ...)
+{
+    char path[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(path, sizeof path, format, arguments);
+    va_end(arguments);
+    return kube_request_timeout(client, "GET", path, NULL, NULL, GET_TIMEOUT_MS, err);
+}
+
+bool api_is_ready(const char *server, struct error **err)
+{
+    struct tls_client *tls =
+        tls_client_new(CA_FILE, PKI_DIR "/admin.crt", PKI_DIR "/admin.key", false);
+    struct http_client *http = http_client_new(tls, 0, 0);
+    cleanup_free char *url = mem_printf("%s/readyz", server);
+    cleanup_http_response struct http_response response = {0};
+    struct http_request request = {.method = "GET", .url = url, .timeout_ms = READY_TIMEOUT_MS};
+    bool answered = http_exchange(http, &request, &response, err);
+    http_client_free(http);
+    tls_client_free(tls);
+    if (!answered || response.status == 200)
+        return answered;
+    const char *failed = strstr(buf_str(&response.body), "[-]");
+    failed = failed ? failed + strlen("[-]") : buf_str(&response.body);
+    error_setf(err, "the apiserver is not ready: %.*s", (int)strcspn(failed, "\n"), failed);
+    return false;
+}
+
+cJSON *api_server_addresses(struct kube_client *client, struct error **err)
+{
+    cleanup_json cJSON *endpoints =
+        api_get(client, err, "/api/v1/namespaces/default/endpoints/kubernetes");
+    if (!endpoints)
+        return NULL;
+    cJSON *addresses = cJSON_CreateArray();
+    const cJSON *subset, *address;
+    cJSON_ArrayForEach (subset, json_get(endpoints, "subsets"))
+        cJSON_ArrayForEach (address, json_get(subset, "addresses"))
+            json_append_str(addresses, json_str_or(address, "ip", ""));
+    return addresses;
+}
+
+bool node_is_ready(const cJSON *node)
+{
+    const cJSON *condition;
+    cJSON_ArrayForEach (condition, json_path(node, "status.conditions"))
+        if (strcmp(json_str_or(condition, "type", ""), "Ready") == 0)
+            return strcmp(json_str_or(condition, "status", ""), "True") == 0;
+    return false;
+}
+
+const char *node_address(const cJSON *node)
+{
+    const cJSON *address;
+    cJSON_ArrayForEach (address, json_path(node, "status.addresses"))
+        if (strcmp(json_str_or(address, "type", ""), "InternalIP") == 0)
+            return json_str_or(address, "address", "");
+    return "";
+}

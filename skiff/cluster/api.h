@@ -1,0 +1,28 @@
+/* Connections to the Kubernetes API, and the few requests that several commands make. */
+#pragma once
+#include "common/kube_client.h"
+#include "skiff/machine/machine.h"
+
+void api_cleanup(struct kube_client **client);
+#define cleanup_api __attribute__((cleanup(api_cleanup)))
+
+/* Clears the configuration. */
+struct kube_client *api_connect_with(struct kube_client_config *config, struct error **err);
+/* On a worker the client fails over to the other apiservers; on a control plane it asks the local
+ * one only. */
+struct kube_client *api_connect(const struct machine *machine, const char *kubeconfig,
+                                struct error **err);
+/* As the administrator on a control plane, and as the node on a worker. */
+struct kube_client *api_connect_as_machine(const struct machine *machine, struct error **err);
+
+/* A GET with a short timeout. The path is a format; its arguments must be safe in a URL. */
+cJSON *api_get(struct kube_client *client, struct error **err, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Whether the apiserver at this URL answers /readyz with "ok". Needs the administrator's files. */
+bool api_is_ready(const char *server, struct error **err);
+/* The addresses of all apiservers, as a new array. */
+cJSON *api_server_addresses(struct kube_client *client, struct error **err);
+
+bool node_is_ready(const cJSON *node);
+/* The first InternalIP, or "". */
+const char *node_address(const cJSON *node);

@@ -1,0 +1,8 @@
+/* Moves the pods off a node, as `kubectl drain` does. */
+#pragma once
+#include "skiff/cluster/api.h"
+
+/* Marks the node unschedulable and evicts its pods, except those of DaemonSets and static pods.
+ * Disruption budgets are respected. A node may do this to itself. */
+bool drain_node(struct kube_client *client, const char *name, int64_t timeout_ms,
+                struct error **err);

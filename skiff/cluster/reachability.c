@@ -1,0 +1,61 @@
+#include "skiff/cluster/reachability.h"
+#include <string.h>
+#include "common/mem.h"
+#include "skiff/base/console.h"
+#include "skiff/base/network.h"
+#include "skiff/cluster/api.h"
+
+enum { NODES_MAX = 20, CONNECT_TIMEOUT_MS = 1500 };
+
+static void explain_pod_network(const cJSON *node, const char *gateway, struct error **err)
+{
+    const char *name = json_str(node, "metadata.name"), *address = node_address(node);
+    cleanup_free char *device = network_route_interface(gateway);
+    int port = !device                              ? 0
+               : strcmp(device, "skiff-vxlan") == 0 ? VXLAN_PORT
+               : strcmp(device, "skiff-wg") == 0    ? WIREGUARD_PORT
+                                                    : 0;
+    if (port)
+        error_setf(err,
+                   "the pods of %s cannot be reached; allow UDP port %d in both directions "
+                   "between this machine and %s",
+                   name, port, address);
+    else
+        error_setf(err,
+                   "the pods of %s cannot be reached at %s; if the network drops packets with pod "
+                   "addresses, set networking.backend to vxlan on all machines",
+                   name, gateway);
+}
+
+static bool path_works(void *argument, struct error **err)
+{
+    const cJSON *node = argument;
+    const char *address = node_address(node);
+    int port = (int)json_int(node, "status.daemonEndpoints.kubeletEndpoint.Port", KUBELET_PORT);
+    if (!network_can_connect(address, port, CONNECT_TIMEOUT_MS, NULL)) {
+        error_setf(err, "TCP port %d of %s (%s) is blocked, or that machine is down", port,
+                   json_str(node, "metadata.name"), address);
+        return false;
+    }
+    /* Every node has the first address of its pod range. */
+    cleanup_free char *gateway = network_nth_address(json_str_or(node, "spec.podCIDR", ""), 1);
+    if (!gateway || network_can_connect(gateway, port, CONNECT_TIMEOUT_MS, NULL))
+        return true;
+    explain_pod_network(node, gateway, err);
+    return false;
+}
+
+bool reachability_check(const struct machine *machine, int64_t patience_ms, struct error **err)
+{
+    /* A kubelet may read only its own Node, but kube-proxy reads all. */
+    cleanup_api struct kube_client *client = api_connect(machine, PROXY_KUBECONFIG, err);
+    cleanup_json cJSON *nodes =
+        client ? api_get(client, err, "/api/v1/nodes?limit=%d", NODES_MAX) : NULL;
+    cJSON *node;
+    cJSON_ArrayForEach (node, json_get(nodes, "items"))
+        if (node_is_ready(node) &&
+            strcmp(json_str_or(node, "metadata.name", ""), machine_name(machine)) != 0 &&
+            !wait_until(patience_ms, path_works, node, err))
+            return false;
+    return nodes != NULL;
+}

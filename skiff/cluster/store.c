@@ -1,0 +1,249 @@
+/* Requests to the store, through the JSON gateway that etcd-lite and etcd both have.
+ * They use the apiserver's client certificate. Changes of membership can be repeated: each one
+ * looks at the list of members first. */
+#include "skiff/cluster/store.h"
+#include <errno.h>
+#include <gnutls/crypto.h>
+#include <inttypes.h>
+#include <string.h>
+#include "common/http_client.h"
+#include "common/mem.h"
+#include "common/timefmt.h"
+#include "skiff/base/files.h"
+#include "skiff/base/network.h"
+
+enum { CONNECT_TIMEOUT_MS = 3000, CALL_TIMEOUT_MS = 15000, SNAPSHOT_TIMEOUT_MS = 30 * 60 * 1000 };
+
+static char *url_of(const char *host, int port)
+{
+    cleanup_free char *authority = network_join_port(host, port);
+    return mem_printf("https://%s", authority);
+}
+
+char *store_client_url(const struct machine *machine, const char *host)
+{
+    const cJSON *external = json_path(machine->settings, "etcd.external.endpoints");
+    if (host || !external || !external->child)
+        return url_of(host ? host : "127.0.0.1", STORE_CLIENT_PORT);
+    const cJSON *endpoint;
+    cJSON_ArrayForEach (endpoint, external)
+        if (!endpoint->next || store_is_healthy(machine, endpoint->valuestring, NULL))
+            break;
+    return mem_strdup(endpoint->valuestring);
+}
+
+char *store_peer_url(const char *host)
+{
+    return url_of(host, STORE_PEER_PORT);
+}
+
+static struct tls_client *new_tls_client(const struct machine *machine)
+{
+    if (machine_runs_store(machine))
+        return tls_client_new(PKI_DIR "/etcd-ca.crt", PKI_DIR "/apiserver-etcd-client.crt",
+                              PKI_DIR "/apiserver-etcd-client.key", false);
+    const char *ca = settings_text(machine->settings, "etcd.external.caFile");
+    const char *certificate = settings_text(machine->settings, "etcd.external.certFile");
+    const char *key = settings_text(machine->settings, "etcd.external.keyFile");
+    return tls_client_new(*ca ? ca : NULL, *certificate ? certificate : NULL, *key ? key : NULL,
+                          false);
+}
+
+static bool exchange(const struct machine *machine, struct http_request *request,
+                     struct http_response *response, struct error **err)
+{
+    struct tls_client *tls = new_tls_client(machine);
+    struct http_client *http = http_client_new(tls, 0, 0);
+    request->connect_timeout_ms = CONNECT_TIMEOUT_MS;
+    bool ok = http_exchange(http, request, response, err);
+    http_client_free(http);
+    tls_client_free(tls);
+    return ok;
+}
+
+/* body NULL makes it a GET. */
+static cJSON *call(const struct machine *machine, const char *url, const char *path,
+                   const cJSON *body, struct error **err)
+{
+    cleanup_free char *full = mem_printf("%s%s", url, path);
+    cleanup_free char *text = body ? json_text(body) : NULL;
+    struct http_request request = {.method = body ? "POST" : "GET",
+                                   .url = full,
+                                   .body = text,
+                                   .body_len = text ? strlen(text) : 0,
+                                   .timeout_ms = body ? CALL_TIMEOUT_MS : CONNECT_TIMEOUT_MS};
+    cleanup_http_response struct http_response response = {0};
+    if (!exchange(machine, &request, &response, err))
+        return NULL;
+    cJSON *answer = json_parse(buf_str(&response.body), response.body.len, NULL);
+    if (answer && response.status == 200)
+        return answer;
+    const char *reason = json_str_or(answer, "reason", "");
+    error_setf(err, "the store at %s: %s", url,
+               json_str_or(answer, "message", *reason ? reason : "it has no leader"));
+    cJSON_Delete(answer);
+    return NULL;
+}
+
+bool store_is_healthy(const struct machine *machine, const char *url, struct error **err)
+{
+    cleanup_json cJSON *answer = call(machine, url, "/health", NULL, err);
+    return answer != NULL;
+}
+
+cJSON *store_members(const struct machine *machine, const char *url, struct error **err)
+{
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    cleanup_json cJSON *answer = call(machine, url, "/v3/cluster/member/list", request, err);
+    return answer ? json_dup(json_ensure_array(answer, "members")) : NULL;
+}
+
+const cJSON *store_find_member(const cJSON *members, const char *name, const char *peer_url)
+{
+    const cJSON *member;
+    cJSON_ArrayForEach (member, members)
+        if (strcmp(json_str_or(member, "name", ""), name) == 0 ||
+            (peer_url && json_has_str(json_get(member, "peerURLs"), peer_url)))
+            return member;
+    return NULL;
+}
+
+static const char *first_url(const cJSON *member, const char *list)
+{
+    const char *url = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(member, list), 0));
+    return url ? url : "";
+}
+
+const char *store_member_url(const cJSON *member)
+{
+    return first_url(member, "clientURLs");
+}
+
+bool store_remove_member(const struct machine *machine, const char *url, const cJSON *member,
+                         struct error **err)
+{
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    json_set_str(request, "ID", json_str_or(member, "ID", ""));
+    cleanup_json cJSON *answer = call(machine, url, "/v3/cluster/member/remove", request, err);
+    return answer != NULL;
+}
+
+static void record_members(struct machine *machine, const cJSON *members, const char *own_url)
+{
+    cleanup_buf struct buf list = {0};
+    const cJSON *member;
+    cJSON_ArrayForEach (member, members) {
+        const char *url = first_url(member, "peerURLs");
+        const char *name = json_str_or(member, "name", json_str_or(member, "ID", ""));
+        buf_printf(&list, "%s%s=%s", list.len ? "," : "",
+                   strcmp(url, own_url) == 0 ? machine_name(machine) : name, url);
+    }
+    json_set_str(machine->state, "store.initialCluster", buf_str(&list));
+    json_set_str(machine->state, "store.initialClusterState", "existing");
+}
+
+bool store_add_self(struct machine *machine, const char *url, struct error **err)
+{
+    cleanup_free char *own_url = store_peer_url(machine_address(machine));
+    cleanup_json cJSON *members = store_members(machine, url, err);
+    if (!members)
+        return false;
+    /* A member's votes are lost with its disk, so a reinstalled machine joins as a new member. */
+    const cJSON *former = store_find_member(members, machine_name(machine), own_url);
+    if (former && !store_remove_member(machine, url, former, err))
+        return false;
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    json_append_str(json_ensure_array(request, "peerURLs"), own_url);
+    cleanup_json cJSON *answer = call(machine, url, "/v3/cluster/member/add", request, err);
+    if (answer)
+        record_members(machine, json_get(answer, "members"), own_url);
+    return answer != NULL;
+}
+
+void store_begin_alone(struct machine *machine)
+{
+    cleanup_free char *url = store_peer_url(machine_address(machine));
+    cleanup_free char *cluster = mem_printf("%s=%s", machine_name(machine), url);
+    /* A new token keeps the members of an earlier cluster out. */
+    cleanup_free char *token = mem_printf("skiff-%" PRId64, time_now_micros());
+    json_set_str(machine->state, "store.initialCluster", cluster);
+    json_set_str(machine->state, "store.initialClusterState", "new");
+    json_set_str(machine->state, "store.initialClusterToken", token);
+}
+
+bool store_has_data(void)
+{
+    cleanup_names char **names = directory_names(STORE_DATA_DIR);
+    return names[0] != NULL;
+}
+
+/* The gateway sends one JSON message per line. The last one holds the SHA-256 of all others. */
+enum { HASH_SIZE = 32 };
+struct download {
+    FILE *file;
+    struct buf line, piece; /* piece: the last one, which is not hashed until another follows */
+    gnutls_hash_hd_t hash;
+};
+
+static bool take_message(struct download *download)
+{
+    cleanup_json cJSON *message = json_parse(download->line.data, download->line.len, NULL);
+    const char *blob = json_str(message, "result.blob");
+    struct buf *piece = &download->piece;
+    buf_clear(&download->line);
+    gnutls_hash(download->hash, buf_str(piece), piece->len);
+    buf_clear(piece);
+    return blob && buf_add_base64_decoded(piece, blob, strlen(blob)) &&
+           fwrite(buf_str(piece), 1, piece->len, download->file) == piece->len;
+}
+
+static bool take_bytes(void *userdata, const char *bytes, size_t length)
+{
+    struct download *download = userdata;
+    for (const char *end; (end = memchr(bytes, '\n', length));) {
+        size_t taken = (size_t)(end - bytes) + 1;
+        buf_add(&download->line, bytes, taken);
+        if (!take_message(download))
+            return false;
+        bytes += taken;
+        length -= taken;
+    }
+    buf_add(&download->line, bytes, length);
+    return true;
+}
+
+bool store_save_snapshot(const struct machine *machine, const char *path, struct error **err)
+{
+    cleanup_fclose FILE *file = fopen(path, "we");
+    struct download download = {.file = file};
+    if (!file || gnutls_hash_init(&download.hash, GNUTLS_DIG_SHA256) < 0) {
+        error_set_errno(err, errno, "create %s", path);
+        return false;
+    }
+    cleanup_free char *store = store_client_url(machine, NULL);
+    cleanup_free char *url = mem_printf("%s/v3/maintenance/snapshot", store);
+    struct http_request request = {.method = "POST",
+                                   .url = url,
+                                   .body = "{}",
+                                   .body_len = 2,
+                                   .timeout_ms = SNAPSHOT_TIMEOUT_MS,
+                                   .on_body = take_bytes,
+                                   .userdata = &download};
+    cleanup_http_response struct http_response response = {0};
+    cleanup_error struct error *failure = NULL;
+    bool received = exchange(machine, &request, &response, &failure);
+    unsigned char sum[HASH_SIZE];
+    gnutls_hash_deinit(download.hash, sum);
+    bool whole = received && download.piece.len == HASH_SIZE &&
+                 memcmp(download.piece.data, sum, HASH_SIZE) == 0;
+    buf_free(&download.line);
+    buf_free(&download.piece);
+    if (fflush(file) != 0 || ferror(file))
+        error_set_errno(err, errno, "write %s", path);
+    else if (!whole)
+        error_setf(err, "the store did not send a whole snapshot: %s",
+                   failure ? failure->message : "the checksum is wrong");
+    else
+        return true;
+    return false;
+}

@@ -1,0 +1,109 @@
+#include "skiff/cluster/worker_credentials.h"
+#include <string.h>
+#include "common/mem.h"
+#include "skiff/base/console.h"
+#include "skiff/base/files.h"
+#include "skiff/cluster/discovery.h"
+#include "skiff/pki/certificates.h"
+#include "skiff/pki/kubeconfig.h"
+#include "skiff/pki/x509.h"
+
+#define REQUESTS          "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+#define PROXY_USER        "system:kube-proxy"
+#define PROXY_CERTIFICATE PKI_DIR "/kube-proxy.crt"
+
+struct pending {
+    struct kube_client *client;
+    const char *name;
+    struct buf certificate;
+};
+
+static bool is_signed(void *argument, struct error **err)
+{
+    struct pending *pending = argument;
+    cleanup_json cJSON *request = api_get(pending->client, err, REQUESTS "/%s", pending->name);
+    const char *encoded = json_str(request, "status.certificate");
+    if (encoded && buf_add_base64_decoded(&pending->certificate, encoded, strlen(encoded)))
+        return true;
+    if (request)
+        error_setf(err, "the controller-manager has not signed the request %s", pending->name);
+    return false;
+}
+
+/* The caller frees the certificate. */
+static char *request_certificate(const struct machine *machine, struct kube_client *client,
+                                 const char *signer, const struct x509_subject *subject,
+                                 const char *key, struct error **err)
+{
+    cleanup_free char *pem = x509_request(subject, key, err);
+    if (!pem)
+        return NULL;
+    cleanup_buf struct buf encoded = {0};
+    buf_add_base64(&encoded, pem, strlen(pem));
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    json_set_str(request, "apiVersion", "certificates.k8s.io/v1");
+    json_set_str(request, "kind", "CertificateSigningRequest");
+    json_set_str(request, "metadata.generateName", "skiff-");
+    json_set_str(request, "spec.signerName", signer);
+    json_set_str(request, "spec.request", encoded.data);
+    json_set(request, "spec.usages", json_split_commas("digital signature,client auth"));
+    cleanup_json cJSON *created = kube_create(client, REQUESTS, request, err);
+    struct pending pending = {client, json_str_or(created, "metadata.name", ""), {0}};
+    if (created && wait_until(machine_timeout_ms(machine), is_signed, &pending, err))
+        return buf_take(&pending.certificate);
+    return NULL;
+}
+
+static bool follow_ca(struct kube_client *client, struct error **err)
+{
+    cleanup_free char *own = file_text(CA_FILE);
+    cleanup_free char *pin = x509_pin(own);
+    cleanup_json cJSON *info = api_get(client, NULL, CLUSTER_INFO_PATH);
+    cleanup_free char *published = pin ? discovery_pinned_ca(info, pin) : NULL;
+    return x509_expiry(published) <= x509_expiry(own) || file_write(CA_FILE, published, 0644, err);
+}
+
+static bool write_proxy_kubeconfig(const struct machine *machine, struct error **err)
+{
+    struct kubeconfig config = {
+        .server = json_str(machine->state, "server"), .user = PROXY_USER, .pair = "kube-proxy"};
+    return kubeconfig_write(machine, PROXY_KUBECONFIG, &config, err);
+}
+
+bool worker_credentials_ensure(const struct machine *machine, bool renew, struct error **err)
+{
+    cleanup_free char *key = certificates_key(PKI_DIR "/kube-proxy.key", err);
+    if (!key)
+        return false;
+    cleanup_free char *certificate = file_text(PROXY_CERTIFICATE);
+    if (!renew && !certificates_is_due(machine, certificate) &&
+        x509_belongs_to_key(certificate, key))
+        return write_proxy_kubeconfig(machine, err);
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    if (!client || !follow_ca(client, err))
+        return false;
+    cleanup_free char *renewed =
+        request_certificate(machine, client, "kubernetes.io/kube-apiserver-client",
+                            &(struct x509_subject){.common_name = PROXY_USER}, key, err);
+    if (!renewed)
+        error_wrap(err, "request kube-proxy's certificate");
+    return renewed && file_write(PROXY_CERTIFICATE, renewed, 0644, err) &&
+           write_proxy_kubeconfig(machine, err);
+}
+
+bool worker_credentials_renew_kubelet(const struct machine *machine, struct error **err)
+{
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    cleanup_free char *key = client ? x509_new_key(err) : NULL;
+    if (!key)
+        return false;
+    cleanup_free char *user = mem_printf("system:node:%s", machine_name(machine));
+    cleanup_free char *certificate = request_certificate(
+        machine, client, "kubernetes.io/kube-apiserver-client-kubelet",
+        &(struct x509_subject){.common_name = user, .organizations = "system:nodes"}, key, err);
+    if (!certificate)
+        return false;
+    cleanup_free char *pair = mem_printf("%s%s", certificate, key);
+    return file_write(KUBELET_CLIENT_PAIR, pair, 0600, err) &&
+           tree_remove(KUBELET_SERVER_PAIR, NULL, err);
+}

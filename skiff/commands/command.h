@@ -1,0 +1,69 @@
+/* What a command is, and how its command line is read. */
+#pragma once
+#include "common/json.h"
+
+struct command_option {
+    const char *name;  /* without dashes */
+    const char *value; /* the value's name in the help, plural for a list; NULL for a switch */
+    const char *help;
+    const char *setting; /* the setting that it stands for, or NULL */
+};
+
+struct invocation {
+    cJSON *arguments; /* an array of the words that are not options */
+    cJSON *options;   /* a map from name to value; a switch has "true" */
+    cJSON *settings;  /* what the options with a setting say */
+    char **argv;      /* the command's name and all that follows, as typed */
+};
+
+enum command_traits {
+    COMMAND_FOR_ANYONE = 1,  /* works without root */
+    COMMAND_LOCKS = 2,       /* changes the machine, so only one runs at a time */
+    COMMAND_PASSES_ARGS = 4, /* hands its command line to another program unread */
+};
+
+struct command {
+    const char *name;
+    const char *usage;   /* what follows the name */
+    const char *summary; /* one line */
+    const char *description, *examples;
+    const struct command_option *options; /* ended by a NULL name; may be NULL */
+    const char *subcommands;              /* for completion, space-separated; may be NULL */
+    int arguments_min, arguments_max;     /* -1: any number */
+    unsigned traits;
+    bool (*run)(const struct invocation *invocation, struct error **err);
+};
+
+/* clang-format off */
+#define OPTION_DRY_RUN {"dry-run", NULL, "Show what would be done, and change nothing", NULL}
+#define OPTION_YES     {"yes", NULL, "Do not ask for confirmation", NULL}
+#define OPTION_TIMEOUT {"timeout", "DURATION", "How long to wait for a step (default 4m)", "timeout"}
+#define OPTIONS_OF_NEW_MACHINE                                                                     \
+    {"config", "FILE", "Read the settings from this file; see `skiff settings`", NULL},            \
+    {"node-name", "NAME", "The node's name (default: the host name)", "nodeRegistration.name"},    \
+    {"address", "IP", "The address at which other machines reach this one",                        \
+     "localAPIEndpoint.advertiseAddress"},                                                         \
+    {"ignore-preflight-errors", "NAMES", "Checks that only warn, or all",                          \
+     "nodeRegistration.ignorePreflightErrors"},                                                    \
+    OPTION_TIMEOUT, OPTION_DRY_RUN
+/* clang-format on */
+
+/* Reads "--name=value", "--name value", switches and arguments in any order. "--help" is always
+ * accepted. Clear the invocation in any case. */
+bool invocation_parse(const struct command *command, char **argv, struct invocation *invocation,
+                      struct error **err);
+void invocation_clear(struct invocation *invocation);
+bool invocation_has(const struct invocation *invocation, const char *option);
+/* These return NULL for what was not given. */
+const char *invocation_option(const struct invocation *invocation, const char *option);
+const char *invocation_argument(const struct invocation *invocation, int index);
+/* Leaves *seconds alone if the option was not given. */
+bool invocation_seconds(const struct invocation *invocation, const char *option, int64_t *seconds,
+                        struct error **err);
+/* Asks the user, unless --yes or --dry-run was given. */
+bool invocation_confirm(const struct invocation *invocation, const char *question,
+                        struct error **err);
+
+extern const struct command command_init, command_join, command_token, command_kubeconfig,
+    command_status, command_backup, command_restore, command_upgrade, command_certs, command_leave,
+    command_reset, command_run, command_agent;

@@ -1,0 +1,182 @@
+/* The steps that init, join, restore and upgrade share.
+ * Each one brings a part of the machine to what the settings say, and does nothing where that is
+ * so already. A component is restarted only if its fingerprint has changed. */
+#include "skiff/commands/steps.h"
+#include "common/mem.h"
+#include "skiff/base/console.h"
+#include "skiff/base/network.h"
+#include "skiff/cluster/addons.h"
+#include "skiff/node/images.h"
+#include "skiff/node/kernel.h"
+#include "skiff/node/services.h"
+#include "skiff/pki/certificates.h"
+#include "skiff/pki/kubeconfig.h"
+
+bool steps_run(const struct step *const *steps, struct machine *machine,
+               const struct invocation *invocation, struct error **err)
+{
+    for (; *steps; steps++) {
+        const struct step *step = *steps;
+        if (step->applies && !step->applies(machine))
+            continue;
+        if (invocation_has(invocation, "dry-run")) {
+            printf("Would do: %s\n", step->description);
+            continue;
+        }
+        console_begin_step(step->description);
+        bool ok = step->run(machine, err);
+        console_end_step(ok);
+        if (!ok)
+            return false;
+    }
+    return true;
+}
+
+bool require_control_plane(const struct machine *machine, struct error **err)
+{
+    if (machine_is_worker(machine))
+        error_setf(err, "this machine is a worker; run the command on a control plane");
+    return machine_is_control_plane(machine);
+}
+
+void print_component_commands(const struct machine *machine)
+{
+    for (const struct component *component = components; component->name; component++) {
+        if (!component_runs_on(component, machine))
+            continue;
+        cleanup_json cJSON *command = component_command(component, machine);
+        printf("\nWould run %s as:", component->name);
+        const cJSON *word;
+        cJSON_ArrayForEach (word, command)
+            printf("\n  %s%s", word == command->child ? "" : "  ", word->valuestring);
+        putchar('\n');
+    }
+}
+
+static bool sign_certificates(struct machine *machine, struct error **err)
+{
+    return certificates_ensure(machine, false, err);
+}
+const struct step step_sign_certificates = {"Sign the certificates", sign_certificates,
+                                            machine_is_control_plane};
+
+static bool install_services(struct machine *machine, struct error **err)
+{
+    /* containerd's service does this at each boot, but here the store starts before it. */
+    if (machine_runs_pods(machine) && !kernel_prepare(machine, err))
+        return false;
+    return (!machine_runs_pods(machine) || make_directories(STATIC_PODS_DIR, 0700, err)) &&
+           (machine_is_worker(machine) || make_directories(MANIFESTS_DIR, 0700, err)) &&
+           make_directories(DISCOVERY_DIR, 0700, err) && services_install(machine, err);
+}
+const struct step step_install_services = {"Install the services", install_services, NULL};
+
+static bool local_api_is_ready(void *unused, struct error **err)
+{
+    (void)unused;
+    return api_is_ready(LOCAL_API_URL, err);
+}
+
+static bool start_control_plane(struct machine *machine, struct error **err)
+{
+    if (!services_start(machine, "etcd-lite", err) || !services_start(machine, "apiserver", err))
+        return false;
+    bool is_ready = wait_until(machine_timeout_ms(machine), local_api_is_ready, NULL, err);
+    if (!is_ready) {
+        cleanup_free char *store = services_log_hint(machine, "etcd-lite");
+        cleanup_free char *api = services_log_hint(machine, "apiserver");
+        error_wrap(err,
+                   "the API does not come up. A majority of the control planes must run and reach "
+                   "each other on TCP port %d. See `%s` and `%s`",
+                   STORE_PEER_PORT, store, api);
+    }
+    return services_start(machine, "controller-manager", is_ready ? err : NULL) &&
+           services_start(machine, "scheduler", is_ready ? err : NULL) && is_ready;
+}
+const struct step step_start_control_plane = {"Start the control plane", start_control_plane,
+                                              machine_is_control_plane};
+
+/* The store may be electing a leader, or the apiserver may not have made its namespaces yet. */
+static bool try_bootstrap_objects(void *machine, struct error **err)
+{
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    return client && addons_apply_bootstrap(machine, client, err);
+}
+
+static bool apply_bootstrap_objects(struct machine *machine, struct error **err)
+{
+    return wait_until(machine_timeout_ms(machine) / 8, try_bootstrap_objects, machine, err);
+}
+const struct step step_apply_bootstrap_objects = {
+    "Publish cluster-info and the settings", apply_bootstrap_objects, machine_is_control_plane};
+
+static bool start_runtime(struct machine *machine, struct error **err)
+{
+    return services_start(machine, "containerd", err) && images_import(machine, err);
+}
+const struct step step_start_runtime = {"Start containerd and import the images", start_runtime,
+                                        machine_runs_pods};
+
+static bool start_node(struct machine *machine, struct error **err)
+{
+    return services_start(machine, "kube-proxy", err) && services_start(machine, "kubelet", err);
+}
+const struct step step_start_node = {"Start the node's services", start_node, NULL};
+
+static bool own_node_is_ready(void *argument, struct error **err)
+{
+    const struct machine *machine = argument;
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    cleanup_json cJSON *node =
+        client ? api_get(client, err, "/api/v1/nodes/%s", machine_name(machine)) : NULL;
+    if (!node)
+        return false;
+    /* After a restore or a reinstallation the Node is there before the kubelet is. */
+    if (node_is_ready(node) && network_has_address(node_address(node)) &&
+        network_can_connect(node_address(node), KUBELET_PORT, 1000, NULL))
+        return true;
+    cleanup_free char *log = services_log_hint(machine, "kubelet");
+    error_setf(err, "the node %s is not ready; see `%s`", machine_name(machine), log);
+    return false;
+}
+
+static bool wait_for_node(struct machine *machine, struct error **err)
+{
+    return wait_until(machine_timeout_ms(machine), own_node_is_ready, machine, err);
+}
+const struct step step_wait_for_node = {"Wait until the node is ready", wait_for_node,
+                                        machine_runs_pods};
+
+static bool try_addons(void *machine, struct error **err)
+{
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    return client && addons_apply(machine, client, err);
+}
+
+static bool apply_addons(struct machine *machine, struct error **err)
+{
+    return wait_until(machine_timeout_ms(machine) / 8, try_addons, machine, err);
+}
+const struct step step_apply_addons = {"Apply the add-ons", apply_addons, machine_is_control_plane};
+
+/* A kubelet may not give its own Node this label. */
+static bool label_control_plane(const struct machine *machine, struct error **err)
+{
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, machine_name(machine), NULL);
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    json_map_set_str(json_ensure_object(patch, "metadata.labels"),
+                     "node-role.kubernetes.io/control-plane", "");
+    cleanup_json cJSON *node = client ? kube_merge_patch(client, path, patch, err) : NULL;
+    return node != NULL;
+}
+
+static bool finish(struct machine *machine, struct error **err)
+{
+    if (machine_is_control_plane(machine) && machine_runs_pods(machine) &&
+        !label_control_plane(machine, err))
+        return false;
+    json_set_bool(machine->state, "complete", true);
+    return machine_save(machine, err) && services_start(machine, "agent", err);
+}
+const struct step step_finish = {"Start the agent", finish, NULL};

@@ -1,0 +1,57 @@
+/* This machine's part in a cluster: the user's settings, and what `init` or `join` recorded. */
+#pragma once
+#include <stdint.h>
+#include "common/json.h"
+#include "skiff/machine/paths.h"
+#include "skiff/machine/settings.h"
+
+struct machine {
+    cJSON *settings;
+    /* The content of STATE_FILE:
+     *   name, address     of the node
+     *   controlPlane      true on a control plane
+     *   server            the URL of the API that it joined; absent after `init`
+     *   networking        podSubnet and serviceSubnet, which cannot change later
+     *   store             initialCluster, initialClusterState and initialClusterToken
+     *   complete          true when `init`, `join` or `restore` has finished
+     *   left              true when `leave` has deleted the Node */
+    cJSON *state;
+};
+void machine_clear(struct machine *machine);
+#define cleanup_machine __attribute__((cleanup(machine_clear)))
+
+bool machine_is_set_up(void);
+/* Fails with advice if neither `init` nor `join` has run. */
+bool machine_load(struct machine *machine, struct error **err);
+/* Loads whatever exists, and lays the file `config` (which may be NULL) and `overrides` over it. */
+bool machine_prepare(struct machine *machine, const char *config, const cJSON *overrides,
+                     struct error **err);
+/* Records the node's name and address, unless they are recorded already. api_host: the host of the
+ * API that is being joined, or NULL. */
+bool machine_identify(struct machine *machine, const char *api_host, struct error **err);
+/* Records the pod and Service ranges of these settings as the cluster's. */
+void machine_record_ranges(struct machine *machine, const cJSON *settings);
+/* Refuses settings that contradict what was recorded. */
+bool machine_check_unchanged(const struct machine *machine, struct error **err);
+bool machine_save(struct machine *machine, struct error **err);
+/* Keeps other commands from changing the machine. Returns a descriptor to close, or -1. */
+int machine_lock(struct error **err);
+
+const char *machine_name(const struct machine *machine);
+const char *machine_address(const struct machine *machine);
+/* The node's address and, in a dual-stack cluster, that of the other family. The caller frees. */
+char *machine_node_addresses(const struct machine *machine);
+/* "HOST:PORT" at which other machines reach the API. The caller frees it. */
+char *machine_api_endpoint(const struct machine *machine);
+/* The address at this offset in the primary Service range. The caller frees it. */
+char *machine_service_address(const struct machine *machine, unsigned offset);
+enum { API_SERVICE_OFFSET = 1, DNS_SERVICE_OFFSET = 10 };
+int64_t machine_timeout_ms(const struct machine *machine);
+
+bool machine_is_control_plane(const struct machine *machine);
+bool machine_is_worker(const struct machine *machine); /* not a control plane */
+bool machine_runs_pods(const struct machine *machine);
+bool machine_runs_store(const struct machine *machine);
+bool machine_uses_systemd(const struct machine *machine);
+/* Whether LoadBalancer Services are served on the nodes' own addresses. */
+bool machine_balances_on_nodes(const struct machine *machine);

@@ -1,0 +1,52 @@
+/* Where Skiff keeps its files on a machine. The names are kubeadm's where kubeadm has one. */
+#pragma once
+
+#define CONFIG_DIR           "/etc/kubernetes"
+#define SETTINGS_FILE        CONFIG_DIR "/skiff.yaml"
+#define STATE_FILE           CONFIG_DIR "/skiff-state.json"
+#define PKI_DIR              CONFIG_DIR "/pki"
+#define CA_FILE              PKI_DIR "/ca.crt"
+#define ENCRYPTION_FILE      PKI_DIR "/encryption.yaml"
+#define ADMIN_KUBECONFIG     CONFIG_DIR "/admin.conf"
+#define KUBELET_KUBECONFIG   CONFIG_DIR "/kubelet.conf"
+#define PROXY_KUBECONFIG     CONFIG_DIR "/kube-proxy.conf"
+#define BOOTSTRAP_KUBECONFIG CONFIG_DIR "/bootstrap-kubelet.conf"
+#define CONTAINERD_CONFIG    CONFIG_DIR "/containerd.toml"
+#define STATIC_PODS_DIR      CONFIG_DIR "/manifests"
+#define MANIFESTS_DIR        CONFIG_DIR "/addons"
+/* kube-proxy rewrites this file, and may write to nothing else, so it has a directory to itself. */
+#define DISCOVERY_DIR    CONFIG_DIR "/discovery"
+#define API_SERVERS_FILE DISCOVERY_DIR "/api-servers"
+
+#define DATA_DIR        "/var/lib/skiff"
+#define VOLUMES_DIR     DATA_DIR "/volumes"
+#define STORE_DIR       "/var/lib/etcd-lite"
+#define STORE_DATA_DIR  STORE_DIR "/data"
+#define KUBELET_DIR     "/var/lib/kubelet"
+#define KUBELET_PKI_DIR KUBELET_DIR "/pki"
+/* On a worker; each holds a certificate and its key. */
+#define KUBELET_CLIENT_PAIR KUBELET_PKI_DIR "/kubelet-client-current.pem"
+#define KUBELET_SERVER_PAIR KUBELET_PKI_DIR "/kubelet-server-current.pem"
+
+#define RUN_DIR         "/run/skiff"
+#define CNI_PLUGINS_DIR RUN_DIR "/cni"
+/* What the agent could not do in its last pass, for `skiff status`. */
+#define AGENT_PROBLEMS_FILE RUN_DIR "/agent-problems"
+
+#define PAUSE_IMAGE "skiff.local/pause:1"
+
+enum {
+    API_PORT = 6443,
+    STORE_CLIENT_PORT = 2379,
+    STORE_PEER_PORT = 2380,
+    KUBELET_PORT = 10250,
+    VXLAN_PORT = 8472,
+    WIREGUARD_PORT = 51820,
+};
+
+/* The directory of the running skiff program, which also holds the components. */
+const char *paths_programs(void);
+/* The path of a file that is shipped with the programs, such as "deploy/up" or "images": beside
+ * their directory in a package, further up in a checkout. NULL if it is missing. The caller frees
+ * it. */
+char *paths_find_shipped(const char *relative);

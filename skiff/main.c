@@ -1,0 +1,146 @@
+/* The skiff command: finds the command, reads its command line and runs it.
+ * The exit status is 0 on success, 1 if the command failed, and 2 if the command line is wrong.
+ * Commands that only print text or hand over to a script are defined here. */
+#include <string.h>
+#include <sys/stat.h>
+#include "common/component.h"
+#include "common/mem.h"
+#include "common/text.h"
+#include "skiff/commands/help.h"
+#include "skiff/commands/sandbox.h"
+#include "skiff/machine/machine.h"
+
+static bool print_text(const struct invocation *invocation, struct error **err);
+
+#define COMMANDS(...) ((const struct command *const[]){__VA_ARGS__, NULL})
+#define SANDBOX(word, arguments, text)                                                             \
+    &(const struct command)                                                                        \
+    {                                                                                              \
+        .name = (word), .usage = (arguments), .summary = (text), .traits = COMMAND_PASSES_ARGS,    \
+        .run = sandbox_run                                                                         \
+    }
+#define PRINTS(word, arguments, text, most)                                                        \
+    &(const struct command)                                                                        \
+    {                                                                                              \
+        .name = (word), .usage = (arguments), .summary = (text), .arguments_max = (most),          \
+        .traits = COMMAND_FOR_ANYONE, .run = print_text                                            \
+    }
+
+static const struct command command_kubectl = {.name = "kubectl",
+                                               .usage = "ARGUMENT...",
+                                               .summary = "Run kubectl as the administrator",
+                                               .traits = COMMAND_PASSES_ARGS,
+                                               .run = kubectl_run};
+
+static const struct command_group groups[] = {
+    {"Set up machines",
+     COMMANDS(&command_init, &command_join, &command_token, &command_leave, &command_reset)},
+    {"Use and operate the cluster",
+     COMMANDS(&command_kubectl, &command_kubeconfig, &command_status, &command_backup,
+              &command_restore, &command_upgrade, &command_certs)},
+    {"The sandbox, five simulated hosts on one machine",
+     COMMANDS(SANDBOX("up", "", "Start the sandbox with a demo application"),
+              SANDBOX("down", "[--keep-data]", "Remove the sandbox"),
+              SANDBOX("image", "FOLDER|ARCHIVE ...", "Build or load an image for its nodes"),
+              SANDBOX("example", "NAME", "Install an example application"),
+              SANDBOX("host", "NAME [COMMAND...]", "Run a command or a shell on a host"),
+              SANDBOX("host-stop", "[--power-off] NAME...", "Switch hosts off"),
+              SANDBOX("host-start", "NAME...", "Switch hosts on"),
+              SANDBOX("host-replace", "NAME", "Replace a host that is gone"),
+              SANDBOX("configure", "--renew", "Renew the certificates of all hosts"))},
+    {"Other commands",
+     COMMANDS(PRINTS("settings", "", "Print all settings with their defaults", 0),
+              PRINTS("version", "", "Print the version", 0),
+              PRINTS("help", "[COMMAND]", "Print help", 1),
+              PRINTS("completion", "[bash]", "Print the script for bash completion", 1),
+              PRINTS("man", "", "Print the source of the man page", 0), &command_run,
+              &command_agent)},
+    {0},
+};
+
+static const struct command *find_command(const char *name, struct error **err)
+{
+    name = one_of(name, "--help,-h") ? "help" : strcmp(name, "--version") == 0 ? "version" : name;
+    for (const struct command_group *group = groups; group->title; group++)
+        for (const struct command *const *command = group->commands; *command; command++)
+            if (strcmp((*command)->name, name) == 0)
+                return *command;
+    error_setf(err, "there is no command '%s'; `skiff --help` lists them", name);
+    return NULL;
+}
+
+static bool print_text(const struct invocation *invocation, struct error **err)
+{
+    const char *name = find_command(invocation->argv[0], NULL)->name;
+    const char *topic = invocation_argument(invocation, 0);
+    if (strcmp(name, "version") == 0) {
+        puts("Kubernetes " KUBERNETES_VERSION " (Skiff " SKIFF_VERSION ")");
+    } else if (strcmp(name, "settings") == 0) {
+        cleanup_buf struct buf text = {0};
+        settings_print_reference(&text);
+        fputs(text.data, stdout);
+    } else if (strcmp(name, "man") == 0) {
+        help_print_man_page(groups);
+    } else if (strcmp(name, "completion") == 0) {
+        if (topic && strcmp(topic, "bash") != 0) {
+            error_setf(err, "there is completion for bash only");
+            return false;
+        }
+        help_print_completion(groups);
+    } else if (topic) {
+        const struct command *command = find_command(topic, err);
+        if (!command)
+            return false;
+        help_print_command(command);
+    } else {
+        help_print_overview(groups, stdout);
+    }
+    return true;
+}
+
+static bool run_command(const struct command *command, const struct invocation *invocation,
+                        struct error **err)
+{
+    if (invocation_has(invocation, "help")) {
+        help_print_command(command);
+        return true;
+    }
+    if (!(command->traits & COMMAND_FOR_ANYONE) && geteuid() != 0) {
+        error_setf(err, "run this as root, for example with sudo");
+        return false;
+    }
+    if (!(command->traits & COMMAND_PASSES_ARGS) && command != &command_run) {
+        /* cron and `su` without a dash leave these out. */
+        cleanup_free char *path = mem_printf("%s:/usr/local/sbin:/usr/sbin:/sbin",
+                                             getenv("PATH") ? getenv("PATH") : "/usr/bin:/bin");
+        setenv("PATH", path, 1);
+        umask(022);
+    }
+    bool locks = (command->traits & COMMAND_LOCKS) && !invocation_has(invocation, "dry-run");
+    cleanup_close int lock = locks ? machine_lock(err) : -1;
+    return (!locks || lock >= 0) && command->run(invocation, err);
+}
+
+int main(int argc, char **argv)
+{
+    if (argc < 2) {
+        help_print_overview(groups, stderr);
+        return 2;
+    }
+    cleanup_error struct error *err = NULL;
+    struct invocation invocation = {0};
+    const struct command *command = find_command(argv[1], &err);
+    int status = !command || !invocation_parse(command, argv + 1, &invocation, &err) ? 2
+                 : run_command(command, &invocation, &err)                           ? 0
+                                                                                     : 1;
+    invocation_clear(&invocation);
+    if (fflush(stdout) != 0 && !status) {
+        perror("skiff: write the output");
+        return 1;
+    }
+    if (status)
+        fprintf(stderr, "skiff: %s\n", error_message(err));
+    if (status == 2 && command)
+        fprintf(stderr, "See `skiff %s --help`.\n", command->name);
+    return status;
+}

@@ -1,0 +1,177 @@
+/* Removes what a cluster has put on this machine.
+ * Only what belongs to Skiff's own containerd and kubelet is touched: shims are recognized by that
+ * containerd's socket, and mounts by their directories. Files are deleted only after the pods'
+ * mounts are gone, and never across a mount that remains. */
+#include "skiff/node/cleanup.h"
+#include <errno.h>
+#include <mntent.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/mount.h>
+#include "common/mem.h"
+#include "common/text.h"
+#include "skiff/base/console.h"
+#include "skiff/base/files.h"
+#include "skiff/base/network.h"
+#include "skiff/base/process.h"
+#include "skiff/node/containerd.h"
+
+#define CNI_STATE_DIR "/var/lib/cni/networks/skiff"
+enum { KILL_WAIT_MS = 30000 };
+
+static bool is_pod_cgroup(const char *name)
+{
+    return one_of(name, "kubepods,kubepods.slice");
+}
+
+/* Kills the processes of a cgroup tree and removes it. Returns whether it is gone. */
+static bool remove_cgroup(const char *path)
+{
+    cleanup_free char *list = mem_printf("%s/cgroup.procs", path);
+    cleanup_free char *pids = file_text(list);
+    if (!pids)
+        return true; /* a file, or gone already */
+    long pid;
+    for (char *at = pids; (pid = strtol(at, &at, 10)) > 0;)
+        kill((pid_t)pid, SIGKILL);
+    cleanup_names char **children = directory_names(path);
+    for (char **name = children; *name; name++) {
+        cleanup_free char *child = mem_printf("%s/%s", path, *name);
+        remove_cgroup(child);
+    }
+    return rmdir(path) == 0 || errno == ENOENT;
+}
+
+/* With cgroups of version 1 each controller has a hierarchy one level down. */
+static bool remove_pod_cgroups(const char *root, int levels)
+{
+    bool gone = true;
+    cleanup_names char **names = directory_names(root);
+    for (char **name = names; *name; name++) {
+        cleanup_free char *path = mem_printf("%s/%s", root, *name);
+        if (is_pod_cgroup(*name))
+            gone &= remove_cgroup(path);
+        else if (levels > 0)
+            gone &= remove_pod_cgroups(path, levels - 1);
+    }
+    return gone;
+}
+
+static bool kill_containers(void *socket, struct error **err)
+{
+    bool gone =
+        remove_pod_cgroups("/sys/fs/cgroup", !file_exists("/sys/fs/cgroup/cgroup.controllers"));
+    cleanup_names char **processes = directory_names("/proc");
+    for (char **name = processes; *name; name++) {
+        long pid = strtol(*name, NULL, 10);
+        if (pid > 0 && process_has_part(pid, "cmdline", socket) &&
+            process_has_part(pid, "cmdline", "-address")) {
+            kill((pid_t)pid, SIGKILL);
+            gone = false;
+        }
+    }
+    if (!gone)
+        error_setf(err, "some containers do not end; reboot, and run the command again");
+    return gone;
+}
+
+/* Unmounts everything below a directory, innermost first. */
+static bool unmount_below(const char *directory, struct error **err)
+{
+    cleanup_free char *real = realpath(directory, NULL);
+    FILE *table = real ? setmntent("/proc/self/mounts", "re") : NULL;
+    if (!table)
+        return true;
+    cleanup_json cJSON *mounts = cJSON_CreateArray();
+    for (const struct mntent *entry; (entry = getmntent(table));) {
+        const char *rest = text_after(entry->mnt_dir, real);
+        if (rest && *rest == '/')
+            json_append_str(mounts, entry->mnt_dir);
+    }
+    endmntent(table);
+    while (mounts->child) {
+        cleanup_json cJSON *last = cJSON_DetachItemViaPointer(mounts, mounts->child->prev);
+        if (umount2(last->valuestring, MNT_DETACH | UMOUNT_NOFOLLOW) != 0 && errno != EINVAL &&
+            errno != ENOENT) {
+            error_set_errno(err, errno, "unmount %s", last->valuestring);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Every containerd on the machine keeps these in the same places, under the container's ID. */
+static bool remove_runtime_state(const char *state, struct error **err)
+{
+    static const char *const places[][2] = {{"/run/containerd/runc/k8s.io/", ""},
+                                            {"/var/lib/cni/results/skiff-", "-eth0"},
+                                            {"/var/lib/cni/results/cni-loopback-", "-lo"}};
+    cleanup_free char *tasks = mem_printf("%s/io.containerd.runtime.v2.task/k8s.io", state);
+    cleanup_names char **ids = directory_names(tasks);
+    for (char **id = ids; *id; id++) {
+        cleanup_free char *address_file = mem_printf("%s/%s/address", tasks, *id);
+        cleanup_free char *address = file_text(address_file);
+        const char *shim_socket = address ? text_after(address, "unix://") : NULL;
+        if (shim_socket)
+            unlink(shim_socket);
+        for (size_t i = 0; i < ARRAY_LEN(places); i++) {
+            cleanup_free char *path = mem_printf("%s%s%s", places[i][0], *id, places[i][1]);
+            if (!tree_remove(path, NULL, err))
+                return false;
+        }
+    }
+    return true;
+}
+
+bool cleanup_pods(const struct machine *machine, struct error **err)
+{
+    const char *state = settings_text(machine->settings, "containerd.state");
+    cleanup_free char *socket = containerd_socket(machine);
+    cleanup_free char *proxy = mem_printf("%s/kube-proxy", paths_programs());
+    if (!wait_until(KILL_WAIT_MS, kill_containers, socket, err))
+        return false;
+    if (machine_uses_systemd(machine)) /* it is not loaded if no pod ever ran */
+        process_run(ARGV("systemctl", "stop", "kubepods.slice"), -1, NULL, NULL);
+    return remove_runtime_state(state, err) && unmount_below(KUBELET_DIR "/pods", err) &&
+           unmount_below(KUBELET_DIR "/plugins", err) && unmount_below(state, err) &&
+           unmount_below(settings_text(machine->settings, "containerd.root"), err) &&
+           process_run(ARGV(proxy, "--cleanup"), -1, NULL, err) &&
+           (strcmp(json_str_or(machine->state, "address", ""), ISOLATED_ADDRESS) != 0 ||
+            network_set_isolated_address(false, err)) &&
+           tree_remove(state, NULL, err) && tree_remove(CNI_STATE_DIR, NULL, err);
+}
+
+bool cleanup_files(const struct machine *machine, bool delete_volumes, struct error **err)
+{
+    static const char *const directories[] = {STORE_DIR, KUBELET_DIR, "/var/log/pods",
+                                              "/var/log/containers", RUN_DIR};
+    cleanup_buf struct buf skipped = {0};
+    cleanup_free char *network = mem_printf(
+        "%s/10-skiff.conflist", settings_text(machine->settings, "containerd.cniConfigDirectory"));
+    bool ok = tree_remove(settings_text(machine->settings, "containerd.root"), &skipped, err) &&
+              tree_remove(network, &skipped, err) &&
+              (!delete_volumes || tree_remove(VOLUMES_DIR, &skipped, err));
+    for (size_t i = 0; ok && i < ARRAY_LEN(directories); i++)
+        ok = tree_remove(directories[i], &skipped, err);
+    /* The state goes last, so that an interrupted reset can be run again. */
+    cleanup_names char **names = directory_names(CONFIG_DIR);
+    for (char **name = names; ok && *name; name++) {
+        cleanup_free char *path = mem_printf(CONFIG_DIR "/%s", *name);
+        if (strcmp(path, STATE_FILE) != 0 && strcmp(path, SETTINGS_FILE) != 0)
+            ok = tree_remove(path, &skipped, err);
+    }
+    ok = ok && tree_remove(CONFIG_DIR, NULL, err);
+    /* These go only if they are empty. */
+    static const char *const parents[] = {VOLUMES_DIR,
+                                          DATA_DIR,
+                                          "/var/log/kubernetes",
+                                          "/var/lib/cni/results",
+                                          "/var/lib/cni/networks",
+                                          "/var/lib/cni"};
+    for (size_t i = 0; i < ARRAY_LEN(parents); i++)
+        rmdir(parents[i]);
+    if (skipped.len)
+        console_warn("these are mounted from elsewhere and were left alone:\n%.*s",
+                     (int)skipped.len - 1, skipped.data);
+    return ok;
+}

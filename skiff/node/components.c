@@ -1,0 +1,209 @@
+/* The components' command lines, derived from the settings.
+ * A service runs `skiff run COMPONENT`, which computes the command line and executes it. So the
+ * settings file is the only place with settings, and a restart is enough to apply one. */
+#include "skiff/node/components.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/stat.h>
+#include "common/mem.h"
+#include "common/text.h"
+#include "skiff/base/files.h"
+#include "skiff/base/process.h"
+#include "skiff/node/containerd.h"
+#include "skiff/node/flags.h"
+#include "skiff/node/kernel.h"
+
+const struct component components[] = {
+    {"etcd-lite", "store", machine_runs_store, flags_of_store, "etcd.local.extraArgs", "",
+     PRIVILEGES_NONE, STORE_DIR},
+    {"apiserver", "API server", machine_is_control_plane, flags_of_apiserver, "apiServer.extraArgs",
+     "etcd-lite", PRIVILEGES_NONE, "/var/log/kubernetes"},
+    {"controller-manager", "controller manager", machine_is_control_plane,
+     flags_of_controller_manager, "controllerManager.extraArgs", "apiserver", PRIVILEGES_NONE, ""},
+    {"scheduler", "scheduler", machine_is_control_plane, flags_of_scheduler, "scheduler.extraArgs",
+     "apiserver", PRIVILEGES_NONE, ""},
+    {"containerd", "container runtime", machine_runs_pods, flags_of_containerd, NULL, "",
+     PRIVILEGES_ALL, ""},
+    {"kubelet", "kubelet", machine_runs_pods, flags_of_kubelet, "nodeRegistration.kubeletExtraArgs",
+     "containerd,apiserver", PRIVILEGES_ALL, ""},
+    {"kube-proxy", "Services and pod network", NULL, flags_of_proxy, "proxy.extraArgs",
+     "containerd,apiserver", PRIVILEGES_NETWORK, DISCOVERY_DIR},
+    {"agent", "agent for certificates, backups and manifests", NULL, NULL, NULL, "apiserver",
+     PRIVILEGES_FILES, ""},
+    {0},
+};
+
+static bool is(const struct component *component, const char *name)
+{
+    return strcmp(component->name, name) == 0;
+}
+
+const struct component *component_named(const char *name)
+{
+    for (const struct component *component = components; component->name; component++)
+        if (is(component, name))
+            return component;
+    return NULL;
+}
+
+bool component_runs_on(const struct component *component, const struct machine *machine)
+{
+    return !component->runs_on || component->runs_on(machine);
+}
+
+static char *program_of(const struct component *component, const struct machine *machine)
+{
+    const char *name = component->name;
+    if (is(component, "etcd-lite"))
+        name = settings_text(machine->settings, "etcd.local.program");
+    if (one_of(name, "containerd,etcd")) {
+        char *path = process_find(name);
+        return path ? path : mem_strdup(name);
+    }
+    return mem_printf("%s/%s", paths_programs(), is(component, "agent") ? "skiff" : name);
+}
+
+static void add_flag(cJSON *command, const char *name, const cJSON *value)
+{
+    cleanup_free char *printed = cJSON_IsString(value) ? NULL : json_text(value);
+    cleanup_free char *word = mem_printf("--%s=%s", name, printed ? printed : value->valuestring);
+    json_append_str(command, word);
+}
+
+/* /etc/kubernetes/kubelet.env may set KUBELET_EXTRA_ARGS, and apiserver.env APISERVER_EXTRA_ARGS.
+ * They are shell scripts of the administrator's. */
+static void add_flags_of_env_file(const struct component *component, cJSON *command)
+{
+    cleanup_free char *path = mem_printf(CONFIG_DIR "/%s.env", component->name);
+    if (!one_of(component->name, "kubelet,apiserver") || !file_exists(path))
+        return;
+    const char *script = is(component, "kubelet")
+                             ? ". \"$0\" >/dev/null 2>&1; printf %s \"$KUBELET_EXTRA_ARGS\""
+                             : ". \"$0\" >/dev/null 2>&1; printf %s \"$APISERVER_EXTRA_ARGS\"";
+    cleanup_buf struct buf words = {0};
+    if (!process_run(ARGV("sh", "-c", script, path), -1, &words, NULL) || !words.len)
+        return;
+    char *rest = NULL;
+    for (char *word = strtok_r(words.data, " \t\n", &rest); word;
+         word = strtok_r(NULL, " \t\n", &rest))
+        json_append_str(command, word);
+}
+
+/* Appends the user's flags, and removes those of the same names from `own`. */
+static void add_extra_flags(const struct component *component, const struct machine *machine,
+                            cJSON *own, cJSON *words)
+{
+    const cJSON *item;
+    if (!component->extra_args)
+        return;
+    cJSON_ArrayForEach (item, json_path(machine->settings, component->extra_args)) {
+        const char *name = item->string ? item->string : json_str(item, "name");
+        cJSON_DeleteItemFromObjectCaseSensitive(own, name);
+        add_flag(words, name, item->string ? item : json_get(item, "value"));
+    }
+    add_flags_of_env_file(component, words);
+}
+
+cJSON *component_command(const struct component *component, const struct machine *machine)
+{
+    cleanup_json cJSON *flags = cJSON_CreateObject();
+    cleanup_json cJSON *extra = cJSON_CreateArray();
+    cleanup_free char *program = program_of(component, machine);
+    if (component->set_flags)
+        component->set_flags(machine, flags);
+    add_extra_flags(component, machine, flags, extra);
+    cJSON *command = cJSON_CreateArray();
+    json_append_str(command, program);
+    if (is(component, "agent"))
+        json_append_str(command, "agent");
+    const cJSON *item;
+    cJSON_ArrayForEach (item, flags)
+        add_flag(command, item->string, item);
+    cJSON_ArrayForEach (item, extra)
+        json_append_str(command, item->valuestring);
+    return command;
+}
+
+static uint64_t hash_file_identity(uint64_t hash, const char *path)
+{
+    struct stat status;
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode))
+        return hash;
+    cleanup_free char *identity =
+        mem_printf("%jd %jd.%ld", (intmax_t)status.st_size, (intmax_t)status.st_mtim.tv_sec,
+                   status.st_mtim.tv_nsec);
+    return text_hash(hash, identity);
+}
+
+/* Covers the files that the user's flags name, such as an audit policy. Certificates and logs
+ * change without a need for a restart. */
+static uint64_t hash_named_files(uint64_t hash, const struct component *component,
+                                 const struct machine *machine)
+{
+    cleanup_json cJSON *own = cJSON_CreateObject();
+    cleanup_json cJSON *words = cJSON_CreateArray();
+    add_extra_flags(component, machine, own, words);
+    const cJSON *word;
+    cJSON_ArrayForEach (word, words) {
+        const char *path = strstr(word->valuestring, "/etc/");
+        if (path && !text_after(path, PKI_DIR "/"))
+            hash = hash_file_identity(hash, path);
+    }
+    return hash;
+}
+
+char *component_fingerprint(const struct component *component, const struct machine *machine)
+{
+    cleanup_json cJSON *inputs = component_command(component, machine);
+    uint64_t hash = hash_file_identity(TEXT_HASH_START, inputs->child->valuestring);
+    if (is(component, "containerd")) {
+        cleanup_free char *config = containerd_config(machine);
+        json_append_str(inputs, config);
+        cJSON_AddItemToArray(inputs, json_dup(json_get(machine->settings, "registries")));
+        cJSON_AddItemToArray(inputs, json_dup(json_get(machine->settings, "httpProxy")));
+    }
+    cleanup_free char *text = json_text(inputs);
+    hash = hash_named_files(text_hash(hash, text), component, machine);
+    return mem_printf("SKIFF_FINGERPRINT=%016" PRIx64, hash);
+}
+
+static void set_proxy_variables(const struct machine *machine)
+{
+    const cJSON *settings = machine->settings, *host;
+    const char *url = settings_text(settings, "httpProxy.url");
+    if (!*url)
+        return;
+    cleanup_buf struct buf direct = {0};
+    buf_printf(&direct, "localhost,127.0.0.0/8,%s,%s,.svc,.%s",
+               settings_text(settings, "networking.podSubnet"),
+               settings_text(settings, "networking.serviceSubnet"),
+               settings_text(settings, "networking.dnsDomain"));
+    cJSON_ArrayForEach (host, json_path(settings, "httpProxy.noProxy"))
+        buf_printf(&direct, ",%s", host->valuestring);
+    setenv("HTTP_PROXY", url, 1);
+    setenv("HTTPS_PROXY", url, 1);
+    setenv("NO_PROXY", direct.data, 1);
+}
+
+void component_exec(const struct component *component, const struct machine *machine,
+                    struct error **err)
+{
+    if (is(component, "containerd")) {
+        set_proxy_variables(machine);
+        if (!kernel_prepare(machine, err) || !containerd_prepare(machine, err))
+            return;
+    }
+    cleanup_free char *fingerprint = component_fingerprint(component, machine);
+    char *equals = strchr(fingerprint, '=');
+    *equals = '\0';
+    setenv(fingerprint, equals + 1, 1);
+    cleanup_json cJSON *command = component_command(component, machine);
+    cleanup_free char **argv = mem_alloc((size_t)(cJSON_GetArraySize(command) + 1) * sizeof *argv);
+    size_t count = 0;
+    const cJSON *word;
+    cJSON_ArrayForEach (word, command)
+        argv[count++] = word->valuestring;
+    execv(argv[0], argv);
+    error_set_errno(err, errno, "run %s", argv[0]);
+}

@@ -1,0 +1,11 @@
+/* The configuration of Skiff's own containerd. It has its own socket and directories, so that
+ * Docker or another containerd on the machine keeps working. */
+#pragma once
+#include "skiff/machine/machine.h"
+
+/* The caller frees the results of these two. */
+char *containerd_socket(const struct machine *machine);
+char *containerd_config(const struct machine *machine);
+const char *containerd_snapshotter(const struct machine *machine);
+/* Writes the configuration and the registries' files, and links the CNI plugins. */
+bool containerd_prepare(const struct machine *machine, struct error **err);

@@ -1,0 +1,204 @@
+/* The flags that skiff gives each component.
+ * A flag of the same name in the component's extraArgs replaces the one that is set here.
+ * `skiff init --dry-run` prints the result. */
+#include "skiff/node/flags.h"
+#include <string.h>
+#include "common/mem.h"
+#include "skiff/base/files.h"
+#include "skiff/base/network.h"
+#include "skiff/node/containerd.h"
+#include "skiff/node/images.h"
+
+/* For the apiserver on the same machine, which needs neither TLS nor the network. */
+#define STORE_SOCKET_URL "unix://" STORE_DIR "/client.sock"
+
+/* A flag without a value is left out. */
+static void set(cJSON *flags, const char *name, const char *value)
+{
+    if (value && *value)
+        json_map_set_str(flags, name, value);
+}
+
+static void set_and_free(cJSON *flags, const char *name, char *value)
+{
+    set(flags, name, value);
+    free(value);
+}
+
+static void set_from(cJSON *flags, const char *name, const struct machine *machine,
+                     const char *setting)
+{
+    set(flags, name, settings_text(machine->settings, setting));
+}
+
+static bool has_ipv6_address(const struct machine *machine)
+{
+    return strchr(machine_address(machine), ':') != NULL;
+}
+
+static bool runs_etcd_lite(const struct machine *machine)
+{
+    return strcmp(settings_text(machine->settings, "etcd.local.program"), "etcd-lite") == 0;
+}
+
+void flags_of_store(const struct machine *machine, cJSON *flags)
+{
+    cleanup_free char *client = network_join_port(machine_address(machine), STORE_CLIENT_PORT);
+    cleanup_free char *peer = network_join_port(machine_address(machine), STORE_PEER_PORT);
+    set(flags, "name", machine_name(machine));
+    set(flags, "data-dir", STORE_DATA_DIR);
+    set_and_free(flags, "listen-client-urls",
+                 mem_printf("https://127.0.0.1:%d,https://%s%s", STORE_CLIENT_PORT, client,
+                            runs_etcd_lite(machine) ? "," STORE_SOCKET_URL : ""));
+    set_and_free(flags, "advertise-client-urls", mem_printf("https://%s", client));
+    set_and_free(flags, "listen-peer-urls", mem_printf("https://%s", peer));
+    set_and_free(flags, "initial-advertise-peer-urls", mem_printf("https://%s", peer));
+    set(flags, "initial-cluster", json_str(machine->state, "store.initialCluster"));
+    set(flags, "initial-cluster-state", json_str(machine->state, "store.initialClusterState"));
+    set(flags, "initial-cluster-token", json_str(machine->state, "store.initialClusterToken"));
+    set(flags, "experimental-initial-corrupt-check", "true");
+    set(flags, "cert-file", PKI_DIR "/etcd.crt");
+    set(flags, "key-file", PKI_DIR "/etcd.key");
+    set(flags, "trusted-ca-file", PKI_DIR "/etcd-ca.crt");
+    set(flags, "client-cert-auth", "true");
+    set(flags, "peer-cert-file", PKI_DIR "/etcd.crt");
+    set(flags, "peer-key-file", PKI_DIR "/etcd.key");
+    set(flags, "peer-trusted-ca-file", PKI_DIR "/etcd-ca.crt");
+    set(flags, "peer-client-cert-auth", "true");
+    if (!runs_etcd_lite(machine)) {
+        set(flags, "logger", "zap");
+        set(flags, "log-level", "warn");
+    }
+}
+
+static void set_store_client(const struct machine *machine, cJSON *flags)
+{
+    if (machine_runs_store(machine)) {
+        set(flags, "etcd-servers",
+            runs_etcd_lite(machine) ? STORE_SOCKET_URL : "https://127.0.0.1:2379");
+        set(flags, "etcd-cafile", PKI_DIR "/etcd-ca.crt");
+        set(flags, "etcd-certfile", PKI_DIR "/apiserver-etcd-client.crt");
+        set(flags, "etcd-keyfile", PKI_DIR "/apiserver-etcd-client.key");
+        return;
+    }
+    struct buf servers = {0};
+    const cJSON *endpoint;
+    cJSON_ArrayForEach (endpoint, json_path(machine->settings, "etcd.external.endpoints"))
+        buf_printf(&servers, "%s%s", servers.len ? "," : "", endpoint->valuestring);
+    set_and_free(flags, "etcd-servers", buf_take(&servers));
+    set_from(flags, "etcd-cafile", machine, "etcd.external.caFile");
+    set_from(flags, "etcd-certfile", machine, "etcd.external.certFile");
+    set_from(flags, "etcd-keyfile", machine, "etcd.external.keyFile");
+}
+
+void flags_of_apiserver(const struct machine *machine, cJSON *flags)
+{
+    set_store_client(machine, flags);
+    set(flags, "bind-address", has_ipv6_address(machine) ? "::" : "0.0.0.0");
+    set(flags, "advertise-address", machine_address(machine));
+    set(flags, "tls-cert-file", PKI_DIR "/apiserver.crt");
+    set(flags, "tls-private-key-file", PKI_DIR "/apiserver.key");
+    set(flags, "client-ca-file", CA_FILE);
+    set(flags, "enable-bootstrap-token-auth", "true");
+    set_from(flags, "service-cluster-ip-range", machine, "networking.serviceSubnet");
+    set(flags, "service-account-key-file", PKI_DIR "/sa.pub");
+    set(flags, "service-account-signing-key-file", PKI_DIR "/sa.key");
+    set_and_free(flags, "service-account-issuer",
+                 mem_printf("https://kubernetes.default.svc.%s",
+                            settings_text(machine->settings, "networking.dnsDomain")));
+    set(flags, "proxy-client-cert-file", PKI_DIR "/front-proxy-client.crt");
+    set(flags, "proxy-client-key-file", PKI_DIR "/front-proxy-client.key");
+    set(flags, "requestheader-client-ca-file", PKI_DIR "/front-proxy-ca.crt");
+    set(flags, "requestheader-allowed-names", "front-proxy-client");
+    set(flags, "kubelet-client-certificate", PKI_DIR "/apiserver-kubelet-client.crt");
+    set(flags, "kubelet-client-key", PKI_DIR "/apiserver-kubelet-client.key");
+    set(flags, "kubelet-certificate-authority", CA_FILE);
+    if (file_exists(ENCRYPTION_FILE)) {
+        set(flags, "encryption-provider-config", ENCRYPTION_FILE);
+        set(flags, "encryption-provider-config-automatic-reload", "true");
+    }
+    if (!settings_bool(machine->settings, "addons.metrics"))
+        set(flags, "enable-metrics-api", "false");
+}
+
+static void set_health_server(cJSON *flags)
+{
+    set(flags, "bind-address", "127.0.0.1");
+    set(flags, "tls-cert-file", PKI_DIR "/health.crt");
+    set(flags, "tls-private-key-file", PKI_DIR "/health.key");
+    set(flags, "client-ca-file", CA_FILE);
+}
+
+void flags_of_controller_manager(const struct machine *machine, cJSON *flags)
+{
+    set(flags, "kubeconfig", CONFIG_DIR "/controller-manager.conf");
+    set_health_server(flags);
+    set(flags, "controllers",
+        "*,bootstrap-signer-controller,token-cleaner-controller,"
+        "node-certificate-approver-controller");
+    set(flags, "root-ca-file", CA_FILE);
+    set(flags, "cluster-signing-cert-file", CA_FILE);
+    set(flags, "cluster-signing-key-file", PKI_DIR "/ca.key");
+    set_from(flags, "cluster-signing-duration", machine, "certificateValidityPeriod");
+    set_from(flags, "cluster-cidr", machine, "networking.podSubnet");
+    set_from(flags, "service-cluster-ip-range", machine, "networking.serviceSubnet");
+    if (machine_balances_on_nodes(machine))
+        set(flags, "load-balancer-node-addresses", "true");
+    else if (settings_bool(machine->settings, "addons.loadBalancer"))
+        set_from(flags, "load-balancer-ip-range", machine, "networking.loadBalancerSubnet");
+}
+
+void flags_of_scheduler(const struct machine *machine, cJSON *flags)
+{
+    (void)machine;
+    set(flags, "kubeconfig", CONFIG_DIR "/scheduler.conf");
+    set_health_server(flags);
+}
+
+void flags_of_containerd(const struct machine *machine, cJSON *flags)
+{
+    (void)machine;
+    set(flags, "config", CONTAINERD_CONFIG);
+}
+
+void flags_of_kubelet(const struct machine *machine, cJSON *flags)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    set(flags, "kubeconfig", KUBELET_KUBECONFIG);
+    set(flags, "api-servers-file", API_SERVERS_FILE);
+    set(flags, "hostname-override", machine_name(machine));
+    set_and_free(flags, "node-ip", machine_node_addresses(machine));
+    if (has_ipv6_address(machine))
+        set(flags, "address", "::");
+    set_and_free(flags, "container-runtime-endpoint", mem_printf("unix://%s", socket));
+    set(flags, "client-ca-file", CA_FILE);
+    if (machine_is_worker(machine)) {
+        set(flags, "bootstrap-kubeconfig", BOOTSTRAP_KUBECONFIG);
+        set(flags, "cert-dir", KUBELET_PKI_DIR);
+        set(flags, "rotate-certificates", "true");
+        set(flags, "rotate-server-certificates", "true");
+    } else {
+        /* Signed here, they can be renewed even after they have expired. */
+        set(flags, "tls-cert-file", PKI_DIR "/kubelet.crt");
+        set(flags, "tls-private-key-file", PKI_DIR "/kubelet.key");
+    }
+    set(flags, "cgroup-driver", machine_uses_systemd(machine) ? "systemd" : "cgroupfs");
+    set(flags, "pod-infra-container-image", PAUSE_IMAGE);
+    set(flags, "pinned-images", BUNDLED_IMAGES);
+    set_and_free(flags, "cluster-dns", machine_service_address(machine, DNS_SERVICE_OFFSET));
+    set_from(flags, "cluster-domain", machine, "networking.dnsDomain");
+    set_from(flags, "cni-conf-dir", machine, "containerd.cniConfigDirectory");
+    set(flags, "cni-bin-dir", CNI_PLUGINS_DIR);
+    set(flags, "pod-manifest-path", STATIC_PODS_DIR);
+}
+
+void flags_of_proxy(const struct machine *machine, cJSON *flags)
+{
+    set(flags, "kubeconfig", PROXY_KUBECONFIG);
+    set(flags, "api-servers-file", API_SERVERS_FILE);
+    set(flags, "hostname-override", machine_name(machine));
+    set_from(flags, "cluster-cidr", machine, "networking.podSubnet");
+    set_from(flags, "service-cluster-ip-range", machine, "networking.serviceSubnet");
+    set_from(flags, "pod-network-backend", machine, "networking.backend");
+    set_from(flags, "cni-conf-dir", machine, "containerd.cniConfigDirectory");
+}

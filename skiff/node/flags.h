@@ -1,0 +1,11 @@
+/* The flags that skiff gives each component. Each function fills a map from name to value. */
+#pragma once
+#include "skiff/machine/machine.h"
+
+void flags_of_store(const struct machine *machine, cJSON *flags);
+void flags_of_apiserver(const struct machine *machine, cJSON *flags);
+void flags_of_controller_manager(const struct machine *machine, cJSON *flags);
+void flags_of_scheduler(const struct machine *machine, cJSON *flags);
+void flags_of_containerd(const struct machine *machine, cJSON *flags);
+void flags_of_kubelet(const struct machine *machine, cJSON *flags);
+void flags_of_proxy(const struct machine *machine, cJSON *flags);

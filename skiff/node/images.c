@@ -1,0 +1,104 @@
+#include "skiff/node/images.h"
+#include <fcntl.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <zlib.h>
+#include "common/mem.h"
+#include "skiff/base/console.h"
+#include "skiff/base/files.h"
+#include "skiff/base/process.h"
+#include "skiff/node/containerd.h"
+
+#define STAMP_LABEL "skiff.dev/stamp"
+
+static const struct image {
+    const char *file, *name;
+    const char *addon; /* the setting that turns it on; NULL: always needed */
+} images[] = {
+    {"pause", PAUSE_IMAGE, NULL},
+    {"dns", "skiff.local/dns:1", "addons.dns"},
+    {"ingress_controller", "skiff.local/ingress-controller:1", "addons.ingress"},
+};
+
+static char *find_file(const char *file, const char *suffix)
+{
+    cleanup_free char *relative = mem_printf("images/%s%s", file, suffix);
+    return paths_find_shipped(relative);
+}
+
+char *images_stamp(const char *file)
+{
+    cleanup_free char *path = find_file(file, ".stamp");
+    cleanup_free char *text = path ? file_text(path) : NULL;
+    return text ? mem_strndup(text, strcspn(text, "\n")) : mem_strdup("");
+}
+
+/* containerd 1.6 imports no compressed archives. Returns a descriptor, or -1. */
+static int decompress(const char *path)
+{
+    gzFile in = gzopen(path, "rbe");
+    int out = in ? memfd_create("image", MFD_CLOEXEC) : -1, n = -1;
+    char chunk[1 << 16];
+    while (out >= 0 && (n = gzread(in, chunk, sizeof chunk)) > 0)
+        if (write(out, chunk, (size_t)n) != n)
+            break;
+    bool ok = in && gzclose(in) == Z_OK && n == 0 && lseek(out, 0, SEEK_SET) == 0;
+    if (!ok && out >= 0)
+        close(out);
+    return ok ? out : -1;
+}
+
+static bool import_image(const struct machine *machine, const char *socket,
+                         const struct image *image, const char *label, struct error **err)
+{
+    cleanup_free char *plain = find_file(image->file, ".tar");
+    cleanup_free char *compressed = find_file(image->file, ".tar.gz");
+    cleanup_close int archive = plain        ? open(plain, O_RDONLY | O_CLOEXEC)
+                                : compressed ? decompress(compressed)
+                                             : -1;
+    if (archive < 0) {
+        error_setf(err, "the archive of %s is missing or damaged; install Skiff again",
+                   image->name);
+        return false;
+    }
+    return process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "import",
+                            "--snapshotter", containerd_snapshotter(machine), "-"),
+                       archive, NULL, err) &&
+           process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "label",
+                            image->name, label, "io.cri-containerd.pinned=pinned"),
+                       -1, NULL, err);
+}
+
+struct listing {
+    const char *socket;
+    struct buf text;
+};
+
+static bool list_images(void *argument, struct error **err)
+{
+    struct listing *listing = argument;
+    if (!file_exists(listing->socket)) { /* ctr would wait a second before it tries again */
+        error_setf(err, "containerd has not created %s", listing->socket);
+        return false;
+    }
+    buf_clear(&listing->text);
+    return process_run(
+        ARGV("ctr", "--address", listing->socket, "--namespace", "k8s.io", "images", "list"), -1,
+        &listing->text, err);
+}
+
+bool images_import(const struct machine *machine, struct error **err)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    struct listing present = {.socket = socket};
+    bool ok = wait_until(machine_timeout_ms(machine), list_images, &present, err);
+    for (size_t i = 0; ok && i < ARRAY_LEN(images); i++) {
+        cleanup_free char *stamp = images_stamp(images[i].file);
+        cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
+        if ((!images[i].addon || settings_bool(machine->settings, images[i].addon)) &&
+            (!*stamp || !strstr(buf_str(&present.text), label)))
+            ok = import_image(machine, socket, &images[i], label, err);
+    }
+    buf_free(&present.text);
+    return ok;
+}

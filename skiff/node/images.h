@@ -1,0 +1,10 @@
+/* The images that come with Skiff: the pod sandbox's and those of the add-ons. */
+#pragma once
+#include "skiff/machine/machine.h"
+
+#define BUNDLED_IMAGES PAUSE_IMAGE ",skiff.local/dns:1,skiff.local/ingress-controller:1"
+
+/* The hash of what a bundled image ("dns") was built from, or "". The caller frees it. */
+char *images_stamp(const char *file);
+/* Waits for containerd, and imports and pins the images that it lacks or has in another version. */
+bool images_import(const struct machine *machine, struct error **err);

@@ -1,0 +1,70 @@
+#include "skiff/node/services.h"
+#include <string.h>
+#include "common/mem.h"
+#include "skiff/base/process.h"
+#include "skiff/node/service_manager.h"
+
+static const struct service_manager *manager_of(const struct machine *machine)
+{
+    return machine_uses_systemd(machine) ? &systemd_manager : &runit_manager;
+}
+
+static bool install(const struct machine *machine,
+                    bool (*wanted)(const struct component *, const struct machine *),
+                    struct error **err)
+{
+    const struct component *component = components;
+    while (component->name)
+        component++;
+    while (component-- != components)
+        if (!wanted(component, machine) && !services_stop(machine, component->name, err))
+            return false;
+    return manager_of(machine)->install(machine, wanted, err);
+}
+
+bool services_install(const struct machine *machine, struct error **err)
+{
+    return install(machine, component_runs_on, err);
+}
+
+static bool never(const struct component *component, const struct machine *machine)
+{
+    (void)component;
+    (void)machine;
+    return false;
+}
+
+bool services_uninstall(const struct machine *machine, struct error **err)
+{
+    return install(machine, never, err);
+}
+
+bool services_is_current(const struct machine *machine, const char *name)
+{
+    long pid = services_pid(machine, name);
+    if (!pid)
+        return false;
+    cleanup_free char *fingerprint = component_fingerprint(component_named(name), machine);
+    return process_has_part(pid, "environ", fingerprint);
+}
+
+bool services_start(const struct machine *machine, const char *name, struct error **err)
+{
+    return !component_runs_on(component_named(name), machine) ||
+           services_is_current(machine, name) || manager_of(machine)->restart(machine, name, err);
+}
+
+bool services_stop(const struct machine *machine, const char *name, struct error **err)
+{
+    return manager_of(machine)->stop(machine, name, err);
+}
+
+long services_pid(const struct machine *machine, const char *name)
+{
+    return manager_of(machine)->pid(machine, name);
+}
+
+char *services_log_hint(const struct machine *machine, const char *name)
+{
+    return manager_of(machine)->log_hint(machine, name);
+}

@@ -1,0 +1,162 @@
+/* The components as systemd units, named skiff-COMPONENT.service.
+ * The units hold no settings; they run `skiff run COMPONENT`. They only order each other, and none
+ * requires another: each component waits for what it needs, and restarting one stops no other. */
+#include "skiff/node/service_manager.h"
+#include <string.h>
+#include "common/mem.h"
+#include "skiff/base/files.h"
+#include "skiff/base/process.h"
+
+#define UNITS_DIR "/etc/systemd/system"
+#define WANTS_DIR UNITS_DIR "/multi-user.target.wants"
+
+static char *unit_name(const char *name)
+{
+    return mem_printf("skiff-%s.service", name);
+}
+
+static char *unit_path(const char *directory, const char *name)
+{
+    return mem_printf("%s/skiff-%s.service", directory, name);
+}
+
+static void add_restrictions(struct buf *unit, const struct component *component)
+{
+    if (component->privileges == PRIVILEGES_ALL)
+        return;
+    bool network = component->privileges == PRIVILEGES_NETWORK;
+    buf_printf(unit,
+               "CapabilityBoundingSet=%s\n"
+               "NoNewPrivileges=yes\n"
+               "ProtectSystem=%s\n"
+               "ProtectHome=%s\n"
+               "ProtectKernelTunables=%s\n"
+               "ProtectKernelLogs=yes\n"
+               "PrivateDevices=yes\n"
+               "RestrictNamespaces=yes\n"
+               "RestrictSUIDSGID=yes\n"
+               "LockPersonality=yes\n"
+               "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK\n"
+               "# Through these sockets even a root without capabilities controls the machine.\n"
+               "InaccessiblePaths=-/run/systemd/private -/run/dbus -/run/docker.sock "
+               "-/run/containerd -" RUN_DIR "/containerd\n",
+               network ? "CAP_NET_ADMIN" : "",
+               component->privileges == PRIVILEGES_FILES ? "yes" : "strict",
+               component->privileges == PRIVILEGES_FILES ? "no" : "yes", network ? "no" : "yes");
+    if (*component->writable)
+        buf_printf(unit, "ReadWritePaths=%s\n", component->writable);
+}
+
+static char *unit_text(const struct component *component)
+{
+    struct buf unit = {0};
+    buf_printf(&unit,
+               "# Written by skiff. To change it, use `systemctl edit skiff-%s`.\n"
+               "[Unit]\n"
+               "Description=Skiff %s\n"
+               "Documentation=man:skiff(8)\n"
+               "Wants=network-online.target\n"
+               "After=network-online.target",
+               component->name, component->description);
+    cleanup_json cJSON *earlier = json_split_commas(component->after);
+    const cJSON *name;
+    cJSON_ArrayForEach (name, earlier)
+        buf_printf(&unit, " skiff-%s.service", name->valuestring);
+    buf_printf(&unit,
+               "\nStartLimitIntervalSec=0\n\n"
+               "[Service]\n"
+               "Type=notify\n"
+               "ExecStart=\"%s/skiff\" run %s\n"
+               "SyslogIdentifier=skiff-%s\n"
+               "Restart=always\n"
+               "RestartSec=1\n"
+               "TimeoutStartSec=10min\n"
+               "TimeoutStopSec=30\n"
+               "OOMScoreAdjust=-999\n"
+               "LimitNOFILE=524288\n",
+               paths_programs(), component->name, component->name);
+    if (strcmp(component->name, "containerd") == 0)
+        buf_adds(&unit, "# Containers outlive a restart of containerd.\n"
+                        "KillMode=process\nDelegate=yes\nTasksMax=infinity\n");
+    else
+        buf_adds(&unit, "WatchdogSec=120\n");
+    add_restrictions(&unit, component);
+    buf_adds(&unit, "\n[Install]\nWantedBy=multi-user.target\n");
+    return buf_take(&unit);
+}
+
+/* Writes or removes a unit with the link that `systemctl enable` would make. */
+static bool set_unit(const struct component *component, bool wanted, bool *changed,
+                     struct error **err)
+{
+    cleanup_free char *path = unit_path(UNITS_DIR, component->name);
+    cleanup_free char *link = unit_path(WANTS_DIR, component->name);
+    cleanup_free char *old = file_text(path);
+    if (!wanted) {
+        *changed |= old != NULL;
+        return tree_remove(link, NULL, err) && tree_remove(path, NULL, err);
+    }
+    cleanup_free char *text = unit_text(component);
+    *changed |= !old || strcmp(old, text) != 0;
+    return (!*component->writable || make_directories(component->writable, 0700, err)) &&
+           file_write(path, text, 0644, err) && (file_exists(link) || file_link(path, link, err));
+}
+
+static bool install(const struct machine *machine,
+                    bool (*wanted)(const struct component *, const struct machine *),
+                    struct error **err)
+{
+    /* An interrupted command may have written the units without reloading. */
+    bool changed = !json_bool(machine->state, "complete", false);
+    for (const struct component *component = components; component->name; component++)
+        if (!set_unit(component, wanted(component, machine), &changed, err))
+            return false;
+    return !changed || !file_exists("/run/systemd/system") ||
+           process_run(ARGV("systemctl", "daemon-reload"), -1, NULL, err);
+}
+
+static char *log_hint(const struct machine *machine, const char *name)
+{
+    (void)machine;
+    return mem_printf("journalctl -u skiff-%s", name);
+}
+
+static bool restart(const struct machine *machine, const char *name, struct error **err)
+{
+    (void)machine;
+    cleanup_free char *unit = unit_name(name);
+    if (process_run(ARGV("systemctl", "restart", unit), -1, NULL, NULL))
+        return true;
+    cleanup_buf struct buf log = {0};
+    process_run(ARGV("journalctl", "--sync"), -1, NULL, NULL);
+    process_run(ARGV("journalctl", "--no-pager", "--output=cat", "--lines=8", "--unit", unit), -1,
+                &log, NULL);
+    error_setf(err, "%s did not start. The end of `journalctl -u skiff-%s`:\n%s", name, name,
+               buf_str(&log));
+    return false;
+}
+
+static bool stop(const struct machine *machine, const char *name, struct error **err)
+{
+    (void)machine;
+    cleanup_free char *path = unit_path(UNITS_DIR, name);
+    cleanup_free char *unit = unit_name(name);
+    if (!file_exists(path) || !file_exists("/run/systemd/system"))
+        return true;
+    bool ok = process_run(ARGV("systemctl", "stop", unit), -1, NULL, err);
+    process_run(ARGV("systemctl", "reset-failed", unit), -1, NULL, NULL);
+    return ok;
+}
+
+static long main_pid(const struct machine *machine, const char *name)
+{
+    (void)machine;
+    cleanup_free char *unit = unit_name(name);
+    cleanup_buf struct buf value = {0};
+    return process_run(ARGV("systemctl", "show", "--property=MainPID", "--value", unit), -1, &value,
+                       NULL)
+               ? strtol(buf_str(&value), NULL, 10)
+               : 0;
+}
+
+const struct service_manager systemd_manager = {install, restart, stop, main_pid, log_hint};
