@@ -68,9 +68,6 @@ HOST_CIDR6=fd00:89::/64
 POD_CIDR6=fd00:10:244::/56
 SERVICE_CIDR6=fd00:10:96::/112
 SERVICE_LB_CIDR6=fd00:89:1::/112
-SERVICE_FIRST_IP=10.96.0.1
-DNS_IP=10.96.0.10
-CLUSTER_DOMAIN=cluster.local
 PAUSE_IMAGE=skiff.local/pause:1
 HOST_IMAGE=skiff.local/host:1  # of hosts that are containers
 INGRESS_PORT=${INGRESS_PORT:-8080} # of 127.0.0.1: leads to the ingress controller
@@ -95,7 +92,7 @@ services_of() {
     ! is_control_plane "$1" || echo etcd-lite apiserver controller-manager scheduler
     ! is_worker "$1" || echo containerd kubelet
     # On every host: the API server goes to pods and Services as well (proxy, webhooks).
-    echo kube-proxy
+    echo kube-proxy agent
 }
 
 container_of() { echo "skiff-$1"; }
@@ -193,13 +190,58 @@ leave_unified_cgroups() {
     mount -t tmpfs -o size=16m,mode=755 skiff $dir
 }
 
-# Fills the folder in which a worker's runtime finds CNI plugins: ours, and Debian's for whoever configures those.
-link_cni_plugins() {
-    mkdir -p /run/cni/bin
-    ln -sfn /usr/lib/cni/* /run/cni/bin/
-    ln -sfn "$BIN/cni" /run/cni/bin/loopback # the runtime asks for it by this name
-    ln -sfn "$BIN/cni" /run/cni/bin/skiff
+# in_parallel COMMAND NAME...: runs the command once for each name, all at the same time. Fails if one of them does.
+in_parallel() {
+    local name job jobs=() status=0
+    for name in "${@:2}"; do
+        "$1" "$name" &
+        jobs+=($!)
+    done
+    for job in "${jobs[@]}"; do
+        wait "$job" || status=1
+    done
+    return $status
 }
+
+# skiff_on HOST ARGUMENT...: runs skiff on a host, and shows its output only if it fails.
+skiff_on() {
+    local log=$HOSTS_DIR/$1/log/skiff.log
+    on_host "$1" "$BIN/skiff" "${@:2}" >"$log" 2>&1 </dev/null && return
+    echo "skiff $2 failed on $1. The host's logs are in ${log%/*}." >&2
+    cat "$log" >&2
+    return 1
+}
+
+# Has `skiff init` or `skiff join` finished on the host?
+is_set_up() { grep -qsE '"complete": ?true' "$HOSTS_DIR/$1/etc/kubernetes/skiff-state.json"; }
+
+running_control_plane() {
+    local host
+    for host in "${CONTROL_PLANES[@]}"; do
+        if is_set_up "$host" && host_pid "$host" >/dev/null; then
+            echo "$host"
+            return
+        fi
+    done
+    echo "No control plane is running: $SKIFF host-start ${CONTROL_PLANES[*]}" >&2
+    return 1
+}
+
+# The CAs are also kept in $PKI, from where they are backed up and can start a new sandbox.
+copy_cas_to() { cp "$PKI"/{ca,etcd-ca,front-proxy-ca}.{key,crt} "$PKI"/sa.{key,pub} "$HOSTS_DIR/$1/etc/kubernetes/pki/"; }
+
+# Copies the administrator's credentials from a control plane to where the user finds them.
+export_credentials() {
+    local etc
+    etc=$HOSTS_DIR/$(running_control_plane)/etc/kubernetes
+    install -m 600 -C "$etc"/pki/{ca.crt,etcd-ca.crt,front-proxy-ca.crt,admin.crt,admin.key} "$PKI/"
+    install -m 600 -C "$etc/admin.conf" "$PKI/admin.kubeconfig"
+    install -m 600 -C "$etc/admin.conf" "$CLUSTER/admin.kubeconfig"
+    : >"$PKI/complete"
+}
+
+api_get() { curl -sf --max-time "$((2 * $(patience)))" --cacert "$PKI/ca.crt" --cert "$PKI/admin.crt" --key "$PKI/admin.key" "https://127.0.0.1:6443$1"; }
+wait_for_api() { see=$HOSTS_DIR/${CONTROL_PLANES[0]}/log/apiserver.log wait_for 30 "the API on https://127.0.0.1:6443" api_get /readyz; }
 
 # [see=FILE] wait_for SECONDS WHAT COMMAND...: until the command succeeds; else says which log may tell why not. All takes longer on machines that are emulated.
 wait_for() {

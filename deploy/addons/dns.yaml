@@ -1,4 +1,5 @@
-# Cluster DNS: two copies of dns behind the Service that the kubelets put into every pod's /etc/resolv.conf.
+# Cluster DNS, behind the Service that the kubelets put into every pod's /etc/resolv.conf.
+# skiff/cluster/addons.c adds the replica count, the domain and the Service's address.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -40,7 +41,6 @@ metadata:
   namespace: kube-system
   labels: {k8s-app: kube-dns}
 spec:
-  replicas: 2
   selector:
     matchLabels: {k8s-app: kube-dns}
   strategy:
@@ -48,7 +48,6 @@ spec:
   template:
     metadata:
       labels: {k8s-app: kube-dns}
-      annotations: {skiff.local/image: "@dns@"} # filled in by deploy/up
     spec:
       serviceAccountName: dns
       priorityClassName: system-cluster-critical
@@ -103,7 +102,6 @@ metadata:
     kubernetes.io/cluster-service: "true"
     kubernetes.io/name: CoreDNS # what tools look for
 spec:
-  clusterIP: 10.96.0.10
   selector: {k8s-app: kube-dns}
   ports:
     - {name: dns, port: 53, protocol: UDP, targetPort: 53}

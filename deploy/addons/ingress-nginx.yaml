@@ -1,4 +1,5 @@
-# The ingress controller: two copies of ingress-controller, each with an nginx, behind a Service.
+# The ingress controller with its nginx, behind a Service.
+# skiff/cluster/addons.c adds the replica count and may make the Service a LoadBalancer.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -111,7 +112,6 @@ metadata:
     app.kubernetes.io/name: ingress-nginx
     app.kubernetes.io/component: controller
 spec:
-  replicas: 2
   selector:
     matchLabels:
       app.kubernetes.io/name: ingress-nginx
@@ -123,7 +123,6 @@ spec:
       labels:
         app.kubernetes.io/name: ingress-nginx
         app.kubernetes.io/component: controller
-      annotations: {skiff.local/image: "@ingress_controller@"} # filled in by deploy/up
     spec:
       serviceAccountName: ingress-nginx
       terminationGracePeriodSeconds: 300

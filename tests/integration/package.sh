@@ -64,7 +64,7 @@ EOF
 tests/tools/in-root "$work/root" bash /session >"$work/session.log" 2>&1 || fail "the session on that machine" "$(tail -n 20 "$work/session.log")"
 answer() { cat "$work/root/answers/$1"; }
 check_output "no compiler, npm or git is there" '^status 127$|^status 1$' answer tools
-check_output "skiff --help lists the commands" 'skiff up +starts it' answer help
+check_output "skiff --help lists the commands" 'skiff up +Start the sandbox' answer help
 check_output "before the start it says how to start" 'no cluster yet: .skiff up. starts one' answer early
 check_output "and who uses the API's port" 'Port 6443 .*, but busybox \(pid [0-9]+\) uses it' answer taken
 check_output "skiff up ends with the demo's answers" 'my-nest-app.local:8080/: Hello from my-nest-app-' answer up
