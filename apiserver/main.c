@@ -184,7 +184,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "AdmissionConfiguration file for EventRateLimit and PodSecurity"},
         {"allow-privileged", FLAG_BOOL, &o->allow_privileged, "Allow privileged containers"},
         {"enable-metrics-api", FLAG_BOOL, &o->metrics_api,
-         "serve metrics.k8s.io, which kubectl top and autoscalers read"},
+         "Serve metrics.k8s.io, which kubectl top and autoscalers read"},
         FLAGS_MEANINGLESS_EVERYWHERE,
         {"enable-aggregator-routing,enable-garbage-collector,"
          "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
