@@ -37,7 +37,7 @@ port=$((CP_PORT + 20))
 for program in "${SCHEDULER_PROGRAM:-build/bin/scheduler}" "${MANAGER_PROGRAM:-build/bin/controller-manager}"; do
     name=${program##*/} pages=https://127.0.0.1:$((++port))
     command=("$program" --kubeconfig="$pki/admin.kubeconfig" --leader-elect=false --bind-address=127.0.0.1 --secure-port="$port")
-    check_output "$name: an unknown TLS version is refused" 'tls-min-version: unknown tls version' timeout 120 "${command[@]}" --tls-min-version=1.3
+    check_fails "$name: an unknown TLS version is refused" 'tls-min-version: unknown tls version' timeout 120 "${command[@]}" --tls-min-version=1.3
     case $name in
     *scheduler) flags=(--tls-min-version=VersionTLS13) ;;
     *) flags=(--tls-cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 --client-ca-file="$pki/ca.crt" --controllers=ttl) ;;
@@ -45,11 +45,11 @@ for program in "${SCHEDULER_PROGRAM:-build/bin/scheduler}" "${MANAGER_PROGRAM:-b
     "${command[@]}" "${flags[@]}" 2>"$CP_DIR/$name.log" &
     CP_PIDS+=($!)
     check "$name serves HTTPS" eventually 30 speaks -f
-    check_output "... and no plain HTTP" '000$' status "${pages/https/http}/metrics"
+    check_fails "... and no plain HTTP" '000$' status "${pages/https/http}/metrics"
     check_equal "... metrics need credentials" 403 "$(status -k "$pages/metrics")"
     check_equal "... such as a token" 200 "$(status -k -H "Authorization: Bearer reader" "$pages/metrics")"
     check_equal "... TLS 1.3 works" 200 "$(speaks --tlsv1.3)"
-    check_output "... what the flags exclude does not" '000$' speaks --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128-GCM-SHA256
+    check_fails "... what the flags exclude does not" '000$' speaks --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128-GCM-SHA256
 done
 check_equal "a configured cipher suite works" 200 "$(speaks --tls-max 1.2 --ciphers ECDHE-ECDSA-AES256-GCM-SHA384)"
 check_equal "a client certificate works beside the generated one" 200 "$(status -k --cert "$pki/admin.crt" --key "$pki/admin.key" "$pages/metrics")"

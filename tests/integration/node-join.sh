@@ -157,7 +157,7 @@ kubelet_health() { "${CURL[@]}" "https://$1:10250/healthz"; }
 comes_to "the kubelet serves with a certificate from the cluster's CA" '^ok$' kubelet_health 192.0.2.10
 kubelet_tls12() { "${CURL[@]}" --tls-max 1.2 --ciphers "ECDHE-ECDSA-$1:ECDHE-RSA-$1" "https://$2:10250/healthz"; }
 check_output "with a suite of tlsCipherSuites" '^ok$' kubelet_tls12 AES256-GCM-SHA384 192.0.2.10
-check_output "and with no other" '^curl: \(35\)' kubelet_tls12 AES128-GCM-SHA256 192.0.2.10
+check_fails "and with no other" '^curl: \(35\)' kubelet_tls12 AES128-GCM-SHA256 192.0.2.10
 
 requests_by() { api_get $CSRS "[.items[].spec | select(.username == \"$1\" and (.signerName | endswith(\"$2\")))] | length"; }
 renew_time() { api_get /apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/worker .spec.renewTime; }
@@ -182,7 +182,7 @@ start_kubelet --node-ip=192.0.2.11 --pinned-images=other,listed --image-gc-perio
     --minimum-image-ttl-duration=0s --tls-min-version=VersionTLS13
 comes_to "garbage collection removes only the image that is not pinned" '^labelled listed$' images
 comes_to "a new address gets a new serving certificate" '^ok$' kubelet_health 192.0.2.11
-check_output "--tls-min-version overrides tlsMinVersion" '^curl: \(35\)' kubelet_tls12 AES256-GCM-SHA384 192.0.2.11
+check_fails "--tls-min-version overrides tlsMinVersion" '^curl: \(35\)' kubelet_tls12 AES256-GCM-SHA384 192.0.2.11
 check_output "the pinned images are still there" '^labelled listed$' images
 check_output "a restart needs no new client certificate" '^1$' requests_by system:bootstrap:abcdef client-kubelet
 
