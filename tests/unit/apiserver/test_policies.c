@@ -73,7 +73,7 @@ static const char *const cases[][2] = {
     {APPLY("Object{spec: Object.spec{tolerations: []}}"),
      "atomic arrays, maps or structs: .spec.tolerations"},
     {APPLY("Object{spec: Object.status{}}"), "unexpected type name \"Object.status\""},
-    {PATCH("[JSONPatch{op: 'replace', path: '', value: 1}]"), "may not change kind"},
+    {PATCH("[JSONPatch{op: 'replace', path: '', value: [1]}]"), "may not change kind"},
     {PATCH("[JSONPatch{op: 'remove', path: '/spec'}, JSONPatch{op: 'test', path: '/kind', value: "
            "1}]"),
      "\"spec\":{"},
