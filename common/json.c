@@ -2,6 +2,7 @@
  * and comparing are our own because the trees hold two things that cJSON does not know: the exact
  * digits of numbers that do not fit a double, and U+0000 within strings. */
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/mem.h"
 #include "common/text.h"
 #include <inttypes.h>
@@ -235,8 +236,9 @@ bool json_equal(const cJSON *a, const cJSON *b)
             count_b++;
         /* Members mostly stand in the same order: look at the same place first. */
         const cJSON *hint = b->child;
+        cleanup_json_index struct json_index index = {0};
         for (const cJSON *x = a->child; x; x = x->next, count_a++) {
-            const cJSON *y = hint && hint->string && !strcmp(hint->string, x->string) ? hint : json_get(b, x->string);
+            const cJSON *y = hint && hint->string && !strcmp(hint->string, x->string) ? hint : json_index_get(&index, b, x->string);
             if (!y || !json_equal(x, y))
                 return false;
             hint = y->next;

@@ -12,10 +12,9 @@ static void free_table(void *table)
     free(table);
 }
 
-void json_index_clear(struct json_index *index)
+void json_index_free_tables(struct json_index *index)
 {
-    if (index->tables.count)
-        strmap_clear(&index->tables, free_table);
+    strmap_clear(&index->tables, free_table);
 }
 
 static const char *address_key(const cJSON *value, char key[ADDRESS_KEY_SIZE])
@@ -95,4 +94,10 @@ static inline cJSON *find(struct json_index *index, const cJSON *container, cons
 cJSON *json_index_get(struct json_index *index, const cJSON *object, const char *key)
 {
     return object && object->type & cJSON_Object ? find(index, object, NULL, key) : NULL;
+}
+
+cJSON *json_index_find(struct json_index *index, const cJSON *array, const char *member,
+                       const char *text)
+{
+    return array && array->type & cJSON_Array ? find(index, array, member, text) : NULL;
 }

@@ -12,11 +12,20 @@
 struct json_index {
     struct strmap tables;
 };
-void json_index_clear(struct json_index *index);
+void json_index_free_tables(struct json_index *index);
+static inline void json_index_clear(struct json_index *index)
+{
+    if (index->tables.count)
+        json_index_free_tables(index);
+}
 #define cleanup_json_index __attribute__((cleanup(json_index_clear)))
 
 /* Like json_get(). */
 cJSON *json_index_get(struct json_index *index, const cJSON *object, const char *key);
+/* The first element of an array that is the string `text` or, if `member` is not NULL, that is an
+ * object whose member is this string. One index must always get the same `member` for an array. */
+cJSON *json_index_find(struct json_index *index, const cJSON *array, const char *member,
+                       const char *text);
 
 /* Whether an array or object is large enough for a table. NULL is not. */
 bool json_index_is_large(const cJSON *container);

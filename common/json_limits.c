@@ -46,6 +46,26 @@ bool json_check_limits(const cJSON *tree, const cJSON *old, struct error **err)
     return json_size_check(&grown, err);
 }
 
+size_t json_count_values(const char *text, size_t len)
+{
+    /* Every value but the root follows a comma, or is the first in its array or object. */
+    struct json_slice rest = {text, text + len};
+    size_t count = 1;
+    bool opened = false;
+    while (rest.at < rest.end) {
+        char c = *rest.at;
+        if (c == '"')
+            json_skip_value(&rest);
+        else
+            rest.at++;
+        if (json_is_space(c))
+            continue;
+        count += c == ',' || (opened && c != ']' && c != '}');
+        opened = c == '[' || c == '{';
+    }
+    return count;
+}
+
 void json_delete_deep(cJSON *tree)
 {
     /* Moves the children of each value into the chain of its siblings, which cJSON frees in a loop.

@@ -1,255 +1,331 @@
-/* Converts libyaml's node graph into a cJSON tree: plain scalars get their YAML 1.1 types ("yes",
- * 0755), and merge keys ("<<") are applied. An alias is copied wherever it is used, hence the limit
- * on the number of values. Printing is in yaml_print.c. */
+/* Builds a cJSON tree from libyaml's events, and applies merge keys ("<<"). The limits of
+ * json_limits.h are checked after every event, so an oversized document is refused before libyaml
+ * has read the rest of it. An alias is copied wherever it is used, and counts with its full size.
+ * The types of scalars are in yaml_scalar.c, and printing is in yaml_print.c. */
 #include "common/yaml.h"
-#include <errno.h>
-#include <math.h>
-#include <stdlib.h>
 #include <string.h>
 #include <yaml.h>
-#include "common/json.h"
+#include "common/json_index.h"
+#include "common/json_limits.h"
 #include "common/mem.h"
 
-enum { DEPTH_MAX = 1000, VALUES_MAX = 1000000 };
+enum {
+    /* For every token, libyaml looks at all open brackets. This limits the sum of that work. */
+    BRACKET_STEPS_MAX = 30000000,
+    /* It also compares each directive with all others, and copies a prefix into every tag. */
+    DIRECTIVES_MAX = 100,
+    TAG_LENGTH_MAX = 1024,
+    DUPLICATES_NOTED_MAX = 100,
+};
 
-struct conversion {
-    yaml_document_t document;
-    long values;
+struct anchor {
+    const cJSON *value; /* NULL while it is being read */
+    char *text;         /* of a scalar, for aliases that are keys */
+};
+
+struct reader {
+    yaml_parser_t parser;
+    yaml_event_t event; /* the current one */
+    struct strmap anchors;
+    cJSON *unused;         /* values that are not in the tree, but that an anchor may refer to */
+    struct json_size size; /* of everything that was built; bytes are counted for copies only */
+    size_t open_brackets, bracket_steps;
     struct buf *duplicates; /* NULL: a key that comes twice is an error */
+    size_t duplicate_count;
     struct error **err;
 };
 
-static bool one_of(const char *text, const char *const *list)
+static bool refuse(const struct reader *r, const char *why)
 {
-    for (; *list; list++)
-        if (!strcmp(text, *list))
-            return true;
+    error_setf(r->err, "yaml: %s", why);
     return false;
 }
 
-/* Digits with "_" between them, as YAML 1.1 allows. */
-static char *without_underscores(const char *text)
+static bool check_size(const struct reader *r)
 {
-    char *out = mem_strdup(text), *to = out;
-    for (const char *p = text; *p; p++)
-        if (*p != '_')
-            *to++ = *p;
-    *to = 0;
-    return out;
-}
-
-static cJSON *integer(const char *digits)
-{
-    const char *p = digits + (*digits == '-' || *digits == '+');
-    int base = 10;
-    if (p[0] == '0' && (p[1] == 'x' || p[1] == 'o' || p[1] == 'b')) {
-        base = p[1] == 'x' ? 16 : p[1] == 'o' ? 8 : 2;
-        p += 2;
-    } else if (p[0] == '0' && p[1]) {
-        base = 8;
-    }
-    static const char all[] = "0123456789abcdefABCDEF";
-    if (!*p || strspn(p, base == 16   ? all
-                         : base == 10 ? "0123456789"
-                         : base == 8  ? "01234567"
-                                      : "01") != strlen(p))
-        return NULL;
-    errno = 0;
-    unsigned long long v = strtoull(p, NULL, base);
-    if (errno)
-        return NULL;
-    cJSON *number = cJSON_CreateNumber(*digits == '-' ? -(double)v : (double)v);
-    if (v >= 1ULL << 53)
-        number->valuestring = mem_printf("%s%llu", *digits == '-' ? "-" : "", v);
-    return number;
-}
-
-static cJSON *real(const char *digits)
-{
-    const char *p = digits + (*digits == '-' || *digits == '+');
-    if (strspn(p, "0123456789.eE+-") != strlen(p) || (*p != '.' && (*p < '0' || *p > '9')) ||
-        !strpbrk(p, "0123456789"))
-        return NULL;
-    cJSON *number = json_parse(digits, strlen(digits), NULL); /* keeps what a double would lose */
-    if (number)
-        return number;
-    char *end;
-    double d = strtod(digits, &end);
-    return *end || !isfinite(d) ? NULL : cJSON_CreateNumber(d);
-}
-
-cJSON *yaml_plain_scalar(const char *text)
-{
-    static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
-    static const char *const trues[] = {"true", "True", "TRUE", "yes", "Yes",
-                                        "YES",  "on",   "On",   "ON",  NULL};
-    static const char *const falses[] = {"false", "False", "FALSE", "no",  "No",
-                                         "NO",    "off",   "Off",   "OFF", NULL};
-    if (one_of(text, nulls))
-        return cJSON_CreateNull();
-    if (one_of(text, trues))
-        return cJSON_CreateTrue();
-    if (one_of(text, falses))
-        return cJSON_CreateFalse();
-    if (strchr("0123456789+-.", *text)) {
-        cleanup_free char *digits = without_underscores(text);
-        cJSON *number = integer(digits);
-        if (!number)
-            number = real(digits);
-        if (number)
-            return number;
-    }
-    return cJSON_CreateString(text);
-}
-
-static cJSON *scalar(const yaml_node_t *n)
-{
-    cleanup_free char *text = json_text_of_bytes(n->data.scalar.value, n->data.scalar.length);
-    bool tagged = n->tag && strcmp((const char *)n->tag, YAML_STR_TAG) != 0;
-    if (n->data.scalar.style == YAML_PLAIN_SCALAR_STYLE || tagged)
-        return yaml_plain_scalar(text);
-    return cJSON_CreateString(text);
-}
-
-static cJSON *convert(struct conversion *c, int index, int depth);
-
-/* "<<": the members of another map (or of several) that are not here. */
-static bool merge_into(cJSON *map, const cJSON *from)
-{
-    const cJSON *m;
-    if (cJSON_IsArray(from)) {
-        cJSON_ArrayForEach(m, from) if (!merge_into(map, m)) return false;
+    cleanup_error struct error *why = NULL;
+    if (json_size_check(&r->size, &why) && r->bracket_steps <= BRACKET_STEPS_MAX)
         return true;
-    }
-    if (!cJSON_IsObject(from))
+    error_setf(r->err, "yaml: document contains excessive aliasing or nesting: %s",
+               why ? error_message(why) : "too many values are deep inside brackets");
+    return false;
+}
+
+static const char *event_tag(const yaml_event_t *e)
+{
+    return (const char *)(e->type == YAML_SCALAR_EVENT           ? e->data.scalar.tag
+                          : e->type == YAML_SEQUENCE_START_EVENT ? e->data.sequence_start.tag
+                          : e->type == YAML_MAPPING_START_EVENT  ? e->data.mapping_start.tag
+                                                                 : NULL);
+}
+
+static bool next_event(struct reader *r)
+{
+    yaml_event_delete(&r->event);
+    if (!yaml_parser_parse(&r->parser, &r->event)) {
+        error_setf(r->err, "yaml: line %zu: %s", r->parser.problem_mark.line + 1,
+                   r->parser.problem ? r->parser.problem : "cannot be read");
         return false;
-    cJSON_ArrayForEach(m, from) if (!json_get(map, m->string))
-        json_map_set(map, m->string, json_dup(m));
-    return true;
+    }
+    const char *tag = event_tag(&r->event);
+    if (tag && strlen(tag) > TAG_LENGTH_MAX)
+        return refuse(r, "a tag is too long");
+    r->bracket_steps += r->open_brackets;
+    return check_size(r);
 }
 
-/* One pair of a map. */
-struct member {
-    cJSON *value; /* in the map, under its name */
-    size_t line;  /* of its key, from 1 */
-};
+/* --- anchors and aliases --- */
 
-static int by_name(const void *a, const void *b)
+static void free_anchor(void *anchor)
 {
-    const struct member *x = a, *y = b;
-    int order = strcmp(x->value->string, y->value->string);
-    return order ? order : (x->line > y->line) - (x->line < y->line);
+    free(((struct anchor *)anchor)->text);
+    free(anchor);
 }
 
-/* Of pairs with one key the last stays, where that is allowed. Sorts, since a map may be large. */
-static bool resolve_duplicate_keys(struct conversion *c, cJSON *map, struct member *members,
-                                   size_t n)
+/* Returns NULL if the name is NULL. A name may be defined again; the later definition counts. */
+static struct anchor *define_anchor(struct reader *r, const yaml_char_t *name)
 {
-    qsort(members, n, sizeof *members, by_name);
-    for (size_t i = 1; i < n; i++) {
-        if (strcmp(members[i - 1].value->string, members[i].value->string) != 0)
-            continue;
-        if (!c->duplicates) {
-            error_setf(c->err, "yaml: line %zu: key \"%s\" already set in map", members[i].line,
-                       members[i].value->string);
+    if (!name)
+        return NULL;
+    struct strmap_entry *entry = strmap_at(&r->anchors, (const char *)name);
+    if (!entry->value)
+        entry->value = mem_alloc(sizeof(struct anchor));
+    struct anchor *anchor = entry->value;
+    free(anchor->text);
+    *anchor = (struct anchor){0};
+    return anchor;
+}
+
+/* The anchor that the current alias names, or NULL with an error. */
+static const struct anchor *find_anchor(const struct reader *r)
+{
+    const char *name = (const char *)r->event.data.alias.anchor;
+    const struct anchor *anchor = strmap_get(&r->anchors, name);
+    if (anchor && anchor->value)
+        return anchor;
+    error_setf(r->err,
+               anchor ? "yaml: anchor '%.200s' value contains itself"
+                      : "yaml: unknown anchor '%.200s' referenced",
+               name);
+    return NULL;
+}
+
+static cJSON *copy_value(struct reader *r, const cJSON *value, size_t level)
+{
+    json_size_add(&r->size, value, level);
+    return check_size(r) ? json_dup(value) : NULL;
+}
+
+static void keep_unused(struct reader *r, cJSON *value)
+{
+    cJSON_AddItemToArray(r->unused, value);
+}
+
+/* --- values --- */
+
+static cJSON *read_value(struct reader *r, size_t level);
+
+static char *scalar_text(const yaml_event_t *e)
+{
+    return json_text_of_bytes(e->data.scalar.value, e->data.scalar.length);
+}
+
+static cJSON *read_scalar(struct reader *r)
+{
+    char *text = scalar_text(&r->event);
+    const char *tag = event_tag(&r->event);
+    bool typed = tag && strcmp(tag, "!") != 0
+                     ? strcmp(tag, YAML_STR_TAG) != 0
+                     : r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+    cJSON *value = typed ? yaml_plain_scalar(text) : cJSON_CreateString(text);
+    r->size.values++;
+    struct anchor *anchor = define_anchor(r, r->event.data.scalar.anchor);
+    if (anchor)
+        *anchor = (struct anchor){value, text};
+    else
+        free(text);
+    return value;
+}
+
+/* A key is the text of a scalar, whatever type that has. Returns NULL with an error for others. */
+static char *read_key(struct reader *r)
+{
+    if (r->event.type == YAML_SCALAR_EVENT) {
+        if (r->event.data.scalar.anchor)
+            keep_unused(r, read_scalar(r));
+        return scalar_text(&r->event);
+    }
+    const struct anchor *anchor = r->event.type == YAML_ALIAS_EVENT ? find_anchor(r) : NULL;
+    if (anchor && anchor->text) {
+        r->size.bytes += strlen(anchor->text);
+        return mem_strdup(anchor->text);
+    }
+    if (anchor || r->event.type != YAML_ALIAS_EVENT)
+        refuse(r, "invalid map key");
+    return NULL;
+}
+
+static bool read_sequence(struct reader *r, cJSON *list, size_t level)
+{
+    while (next_event(r)) {
+        if (r->event.type == YAML_SEQUENCE_END_EVENT)
+            return true;
+        cJSON *item = read_value(r, level);
+        if (!item)
             return false;
-        }
-        buf_printf(c->duplicates, "\n  line %zu: key \"%s\" already set in map", members[i].line,
-                   members[i].value->string);
-        cJSON_Delete(cJSON_DetachItemViaPointer(map, members[i - 1].value));
-    }
-    return true;
-}
-
-/* The value, added to the map; NULL in *value when it is "<<". */
-static bool convert_pair(struct conversion *c, const yaml_node_pair_t *p, int depth, cJSON *map,
-                         cJSON **merged, struct member *out)
-{
-    const yaml_node_t *key = yaml_document_get_node(&c->document, p->key);
-    if (!key || key->type != YAML_SCALAR_NODE) {
-        error_setf(c->err, "yaml: invalid map key");
-        return false;
-    }
-    cleanup_free char *name = json_text_of_bytes(key->data.scalar.value, key->data.scalar.length);
-    cJSON *value = convert(c, p->value, depth + 1);
-    if (!value)
-        return false;
-    if (!strcmp(name, "<<") && key->data.scalar.style == YAML_PLAIN_SCALAR_STYLE) {
-        cJSON_Delete(*merged);
-        *merged = value;
-        *out = (struct member){0};
-        return true;
-    }
-    cJSON_AddItemToObject(map, name, value);
-    *out = (struct member){value, key->start_mark.line + 1};
-    return true;
-}
-
-static cJSON *mapping(struct conversion *c, const yaml_node_t *n, int depth)
-{
-    cleanup_json cJSON *map = cJSON_CreateObject(), *merged = NULL;
-    const yaml_node_pair_t *first = n->data.mapping.pairs.start, *end = n->data.mapping.pairs.top;
-    cleanup_free struct member *members = mem_alloc(sizeof *members * (size_t)(end - first + 1));
-    size_t count = 0;
-    for (const yaml_node_pair_t *p = first; p < end; p++) {
-        if (!convert_pair(c, p, depth, map, &merged, &members[count]))
-            return NULL;
-        count += members[count].value != NULL;
-    }
-    if (!resolve_duplicate_keys(c, map, members, count))
-        return NULL;
-    if (merged && !merge_into(map, merged)) {
-        error_setf(c->err, "yaml: map merge requires map or sequence of maps as the value");
-        return NULL;
-    }
-    cJSON *out = map;
-    map = NULL;
-    return out;
-}
-
-static cJSON *convert(struct conversion *c, int index, int depth)
-{
-    yaml_node_t *n = yaml_document_get_node(&c->document, index);
-    if (!n || depth > DEPTH_MAX || ++c->values > VALUES_MAX) {
-        error_setf(c->err, "yaml: document contains excessive aliasing or nesting");
-        return NULL;
-    }
-    if (n->type == YAML_SCALAR_NODE)
-        return scalar(n);
-    if (n->type == YAML_MAPPING_NODE)
-        return mapping(c, n, depth);
-    cJSON *list = cJSON_CreateArray();
-    for (const yaml_node_item_t *i = n->data.sequence.items.start; i < n->data.sequence.items.top;
-         i++) {
-        cJSON *item = convert(c, *i, depth + 1);
-        if (!item) {
-            cJSON_Delete(list);
-            return NULL;
-        }
         cJSON_AddItemToArray(list, item);
     }
-    return list;
+    return false;
 }
 
-/* In the node graph `!!str 1` looks like `1`. The events tell them apart, and begin nodes in the
- * order of their numbers. */
-static void quote_tagged_strings(yaml_document_t *document, const char *text, size_t len)
+/* A mapping that is being read. */
+struct mapping {
+    cJSON *object;
+    size_t level; /* of its values */
+    struct json_index members;
+    const cJSON *merged; /* the value of "<<", or NULL */
+};
+
+static void add_member(struct mapping *m, const char *key, cJSON *value)
 {
-    yaml_parser_t parser;
-    if (!memmem(text, len, "!!str", strlen("!!str")) || !yaml_parser_initialize(&parser))
-        return;
-    yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
-    yaml_node_t *node = document->nodes.start;
-    yaml_event_t e;
-    while (node != document->nodes.top && yaml_parser_parse(&parser, &e)) {
-        bool is_scalar = e.type == YAML_SCALAR_EVENT;
-        if (is_scalar && e.data.scalar.tag && !strcmp((char *)e.data.scalar.tag, YAML_STR_TAG))
-            node->data.scalar.style = YAML_DOUBLE_QUOTED_SCALAR_STYLE;
-        node +=
-            is_scalar || e.type == YAML_SEQUENCE_START_EVENT || e.type == YAML_MAPPING_START_EVENT;
-        yaml_event_delete(&e);
+    json_set_key(value, key);
+    cJSON_AddItemToArray(m->object, value);
+    json_index_update(&m->members, m->object, key, value);
+}
+
+/* Adds the members of another mapping, or of several, that this one does not have. */
+static bool merge_members(struct reader *r, struct mapping *m, const cJSON *from)
+{
+    if (!cJSON_IsObject(from) && !cJSON_IsArray(from))
+        return refuse(r, "map merge requires map or sequence of maps as the value");
+    for (const cJSON *member = from->child; member; member = member->next) {
+        if (cJSON_IsArray(from)) {
+            if (!merge_members(r, m, member))
+                return false;
+        } else if (!json_index_get(&m->members, m->object, member->string)) {
+            cJSON *copy = copy_value(r, member, m->level);
+            if (!copy)
+                return false;
+            add_member(m, member->string, copy);
+        }
     }
-    yaml_parser_delete(&parser);
+    return true;
+}
+
+/* Of pairs with one key the last stays, where that is allowed. */
+static bool drop_duplicate(struct reader *r, struct mapping *m, cJSON *earlier, size_t line)
+{
+    if (!r->duplicates) {
+        error_setf(r->err, "yaml: line %zu: key \"%.300s\" already set in map", line,
+                   earlier->string);
+        return false;
+    }
+    if (r->duplicate_count++ < DUPLICATES_NOTED_MAX)
+        buf_printf(r->duplicates, "\n  line %zu: key \"%.300s\" already set in map", line,
+                   earlier->string);
+    keep_unused(r, cJSON_DetachItemViaPointer(m->object, earlier));
+    return true;
+}
+
+static bool read_pair(struct reader *r, struct mapping *m)
+{
+    size_t line = r->event.start_mark.line + 1;
+    bool plain =
+        r->event.type == YAML_SCALAR_EVENT && r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+    cleanup_free char *key = read_key(r);
+    cJSON *value = key && next_event(r) ? read_value(r, m->level) : NULL;
+    if (!value)
+        return false;
+    if (plain && strcmp(key, "<<") == 0) {
+        keep_unused(r, value);
+        m->merged = value;
+        return true;
+    }
+    cJSON *earlier = json_index_get(&m->members, m->object, key);
+    add_member(m, key, value);
+    return !earlier || drop_duplicate(r, m, earlier, line);
+}
+
+static bool read_mapping(struct reader *r, cJSON *object, size_t level)
+{
+    struct mapping m = {.object = object, .level = level};
+    bool ok = next_event(r);
+    while (ok && r->event.type != YAML_MAPPING_END_EVENT)
+        ok = read_pair(r, &m) && next_event(r);
+    ok = ok && (!m.merged || merge_members(r, &m, m.merged));
+    json_index_clear(&m.members);
+    return ok;
+}
+
+static cJSON *read_collection(struct reader *r, size_t level)
+{
+    const yaml_event_t *e = &r->event;
+    bool is_list = e->type == YAML_SEQUENCE_START_EVENT;
+    bool in_brackets = is_list ? e->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE
+                               : e->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE;
+    struct anchor *anchor =
+        define_anchor(r, is_list ? e->data.sequence_start.anchor : e->data.mapping_start.anchor);
+    cJSON *value = is_list ? cJSON_CreateArray() : cJSON_CreateObject();
+    json_size_add(&r->size, value, level);
+    r->open_brackets += in_brackets;
+    bool ok = is_list ? read_sequence(r, value, level + 1) : read_mapping(r, value, level + 1);
+    r->open_brackets -= in_brackets;
+    if (!ok) {
+        cJSON_Delete(value);
+        return NULL;
+    }
+    if (anchor && !anchor->value)
+        anchor->value = value;
+    return value;
+}
+
+/* Reads the value that begins with the current event, inside `level` collections. */
+static cJSON *read_value(struct reader *r, size_t level)
+{
+    if (r->event.type == YAML_SCALAR_EVENT)
+        return read_scalar(r);
+    if (r->event.type != YAML_ALIAS_EVENT)
+        return read_collection(r, level);
+    const struct anchor *anchor = find_anchor(r);
+    cJSON *copy = anchor ? copy_value(r, anchor->value, level) : NULL;
+    if (copy)
+        json_set_key(copy, NULL);
+    return copy;
+}
+
+/* --- the document --- */
+
+/* The parser reads all directives before its first event, so they are counted with the scanner. */
+static bool has_too_many_directives(const char *text, size_t len)
+{
+    yaml_parser_t scanner;
+    if (!len || !memchr(text, '%', len) || !yaml_parser_initialize(&scanner))
+        return false;
+    yaml_parser_set_input_string(&scanner, (const unsigned char *)text, len);
+    int count = 0;
+    yaml_token_t token;
+    for (bool more = true; more && count <= DIRECTIVES_MAX && yaml_parser_scan(&scanner, &token);) {
+        count += token.type == YAML_TAG_DIRECTIVE_TOKEN;
+        more = token.type == YAML_STREAM_START_TOKEN || token.type == YAML_TAG_DIRECTIVE_TOKEN ||
+               token.type == YAML_VERSION_DIRECTIVE_TOKEN;
+        yaml_token_delete(&token);
+    }
+    yaml_parser_delete(&scanner);
+    return count > DIRECTIVES_MAX;
+}
+
+static cJSON *read_document(struct reader *r)
+{
+    while (r->event.type != YAML_DOCUMENT_START_EVENT) {
+        if (!next_event(r))
+            return NULL;
+        if (r->event.type == YAML_STREAM_END_EVENT)
+            return cJSON_CreateNull();
+    }
+    cJSON *root = next_event(r) ? read_value(r, 0) : NULL;
+    if (root && !next_event(r)) /* the end of the document */
+        json_cleanup(&root);
+    return root;
 }
 
 cJSON *yaml_to_json(const char *text, size_t len, struct error **err)
@@ -259,25 +335,21 @@ cJSON *yaml_to_json(const char *text, size_t len, struct error **err)
 
 cJSON *yaml_to_json_noting(const char *text, size_t len, struct buf *duplicates, struct error **err)
 {
-    yaml_parser_t parser;
-    if (!yaml_parser_initialize(&parser)) {
-        error_setf(err, "yaml: out of memory");
+    struct reader r = {.duplicates = duplicates, .err = err};
+    if (has_too_many_directives(text, len)) {
+        refuse(&r, "too many directives");
         return NULL;
     }
-    yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
-    struct conversion c = {.duplicates = duplicates, .err = err};
-    cJSON *out = NULL;
-    if (!yaml_parser_load(&parser, &c.document)) {
-        error_setf(err, "yaml: line %zu: %s", parser.problem_mark.line + 1,
-                   parser.problem ? parser.problem : "cannot be read");
-    } else {
-        quote_tagged_strings(&c.document, text, len);
-        if (yaml_document_get_root_node(&c.document))
-            out = convert(&c, 1, 0);
-        else
-            out = cJSON_CreateNull();
-        yaml_document_delete(&c.document);
+    if (!yaml_parser_initialize(&r.parser)) {
+        refuse(&r, "out of memory");
+        return NULL;
     }
-    yaml_parser_delete(&parser);
-    return out;
+    yaml_parser_set_input_string(&r.parser, (const unsigned char *)text, len);
+    r.unused = cJSON_CreateArray();
+    cJSON *root = read_document(&r);
+    cJSON_Delete(r.unused);
+    strmap_clear(&r.anchors, free_anchor);
+    yaml_event_delete(&r.event);
+    yaml_parser_delete(&r.parser);
+    return root;
 }

@@ -5,10 +5,10 @@
 #include "common/buf.h"
 #include "common/error.h"
 
-/* NULL with an error of code 0. Nesting deeper than 1,000 and documents whose aliases make them
- * more than a million values are refused. */
+/* NULL with an error of code 0. Documents that exceed the limits of json_limits.h, with their
+ * aliases expanded, are refused. */
 cJSON *yaml_to_json(const char *text, size_t len, struct error **err);
-/* The same, but of keys that come twice in a map the last stays, and each of the others is noted in
+/* The same, but of keys that come twice in a map the last stays, and up to 100 others are noted in
  * duplicates: "\n  line 9: key "foo" already set in map". */
 cJSON *yaml_to_json_noting(const char *text, size_t len, struct buf *duplicates,
                            struct error **err);

@@ -38,6 +38,13 @@ static void emit_string(yaml_emitter_t *e, const char *text)
 
 static void emit_value(yaml_emitter_t *e, const cJSON *v);
 
+/* Deeper collections are printed on one line: their indentation would grow with depth times size. */
+static bool is_indented(const yaml_emitter_t *e)
+{
+    enum { INDENT_MAX = 128 };
+    return e->indent < INDENT_MAX;
+}
+
 static void emit_map(yaml_emitter_t *e, const cJSON *map)
 {
     size_t n = (size_t)cJSON_GetArraySize(map), i = 0;
@@ -48,7 +55,7 @@ static void emit_map(yaml_emitter_t *e, const cJSON *map)
     yaml_event_t event;
     emit(e, &event,
          yaml_mapping_start_event_initialize(
-             &event, NULL, NULL, 1, n ? YAML_BLOCK_MAPPING_STYLE : YAML_FLOW_MAPPING_STYLE));
+             &event, NULL, NULL, 1, n && is_indented(e) ? YAML_BLOCK_MAPPING_STYLE : YAML_FLOW_MAPPING_STYLE));
     for (i = 0; i < n; i++) {
         emit_string(e, members[i]->string);
         emit_value(e, members[i]);
@@ -61,7 +68,7 @@ static void emit_list(yaml_emitter_t *e, const cJSON *list)
     yaml_event_t event;
     emit(e, &event,
          yaml_sequence_start_event_initialize(&event, NULL, NULL, 1,
-                                              list->child ? YAML_BLOCK_SEQUENCE_STYLE
+                                              list->child && is_indented(e) ? YAML_BLOCK_SEQUENCE_STYLE
                                                           : YAML_FLOW_SEQUENCE_STYLE));
     for (const cJSON *item = list->child; item; item = item->next)
         emit_value(e, item);

@@ -11,13 +11,13 @@ START_TEST(test_duplicates)
     static const char text[] = "a: 1\nb: {x: 1, y: 2}\na: [2]\nb:\n  x: 3\n  x: 4\n";
     cleanup_error struct error *err = NULL;
     ck_assert_ptr_null(yaml_to_json(text, sizeof text - 1, &err));
-    ck_assert_str_eq(error_message(err), "yaml: line 6: key \"x\" already set in map");
+    ck_assert_str_eq(error_message(err), "yaml: line 3: key \"a\" already set in map");
     cleanup_buf struct buf noted = {0};
     cleanup_json cJSON *o = yaml_to_json_noting(text, sizeof text - 1, &noted, NULL);
     cleanup_free char *shown = json_text(o);
     ck_assert_str_eq(shown, "{\"a\":[2],\"b\":{\"x\":4}}");
-    ck_assert_str_eq(buf_str(&noted), "\n  line 6: key \"x\" already set in map"
-                                      "\n  line 3: key \"a\" already set in map"
+    ck_assert_str_eq(buf_str(&noted), "\n  line 3: key \"a\" already set in map"
+                                      "\n  line 6: key \"x\" already set in map"
                                       "\n  line 4: key \"b\" already set in map");
 }
 END_TEST
@@ -33,6 +33,11 @@ START_TEST(test_values)
          "{\"a\":{\"k\":1},\"b\":{\"k\":2,\"l\":3},\"c\":{\"k\":1}}"},
         {"a: |\n  x\n  y\n", "{\"a\":\"x\\ny\\n\"}"},
         {"[&x !!str 010, *x, {a: !!str no}, 1, !!int '2']", "[\"010\",\"010\",{\"a\":\"no\"},1,2]"},
+        {"[&x 1, *x, &x 2, *x]", "[1,1,2,2]"},
+        {"{&k 010: a, b: *k, c: {*k : d}}", "{\"010\":\"a\",\"b\":8,\"c\":{\"010\":\"d\"}}"},
+        {"{a: {<<: [&x {k: 1}, {k: 2, l: 2}]}, b: *x}", "{\"a\":{\"k\":1,\"l\":2},\"b\":{\"k\":1}}"},
+        {"&x [*x]", NULL},
+        {"[*x]", NULL},
         {"", "null"},
         {"{[a]: 1}", NULL},
         {"a: [", NULL},
@@ -61,6 +66,32 @@ START_TEST(test_large_map)
 }
 END_TEST
 
+START_TEST(test_limits)
+{
+    static const struct {
+        const char *begin, *first, *second;
+        int times;
+        const char *message;
+    } cases[] = {
+        {"a: ", "[", "", 100000, "more than 990 levels of nesting"},
+        {"", "- ", "", 100000, "more than 990 levels of nesting"},
+        {"- &a ", "x", "\n- *a", 2000, "more than 3145728 bytes"},
+        {"- &a ", "x", "\n- *a : 1", 2000, "more than 3145728 bytes"},
+        {"- &a\n", "  - 1\n", "- *a\n", 1000, "more than 500000 values"},
+        {"", "%TAG !a! b\n", "", 101, "too many directives"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        cleanup_buf struct buf b = {0};
+        buf_adds(&b, cases[i].begin);
+        for (int k = 0; k < 2 * cases[i].times; k++)
+            buf_adds(&b, k < cases[i].times ? cases[i].first : cases[i].second);
+        cleanup_error struct error *err = NULL;
+        ck_assert_ptr_null(yaml_to_json(b.data, b.len, &err));
+        ck_assert_msg(strstr(error_message(err), cases[i].message), "%s", error_message(err));
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("yaml");
@@ -68,6 +99,7 @@ int main(void)
     tcase_add_test(t, test_duplicates);
     tcase_add_test(t, test_values);
     tcase_add_test(t, test_large_map);
+    tcase_add_test(t, test_limits);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
