@@ -3,6 +3,7 @@
  * there for its cost is refused here. */
 #include <string.h>
 #include "cel/cost.h"
+#include "cel/estimate_path.h"
 #include "cel/functions.h"
 #include "cel/program.h"
 
@@ -40,9 +41,7 @@ struct known {
     bool sized, filled;       /* is size known; are elements? */
     range size, key, element; /* of the value, of its keys and of its elements */
     uint8_t container;        /* filled: CEL_KIND_LIST or CEL_KIND_MAP */
-    bool declared; /* it lies in a variable, and schema (which may be NULL) is what is said of it
-                      there */
-    const struct cel_schema *schema;
+    struct cel_path path;
 };
 struct local {
     const char *name;
@@ -77,8 +76,9 @@ static void settle_size(const struct cel_node *n, struct known *k, const struct 
     if (k->sized)
         return;
     k->sized = true;
-    if (k->declared && k->schema)
-        k->size = (range){0, k->schema->max_size};
+    const struct cel_schema *schema = cel_path_schema(k->path);
+    if (schema)
+        k->size = (range){0, schema->max_size};
     else if (is_scalar(n->type))
         k->size = one;
     else if (variable && variable->sized)
@@ -92,40 +92,37 @@ static range size_of(const struct known *k)
     return k->sized ? k->size : unknown;
 }
 
-static const struct cel_schema string_key = {.type = &cel_string_type};
-
-/* An element, a value or a key of something declared. */
-static void step_into(struct known *k, const struct known *container, bool keys)
+static struct cel_path path_below(struct estimate *e, struct cel_path path, const char *step)
 {
-    const struct cel_schema *s = container->schema;
-    k->declared = container->declared;
-    k->schema = !s ? NULL : keys ? (s->type->kind == CEL_KIND_MAP ? &string_key : NULL) : s->items;
+    if (!path.length && e->schemas)
+        path.root = e->schemas[0];
+    return cel_path_append(&e->arena, path, step);
 }
 
 /* --- variables and fields --- */
 
-static NOINLINE struct known *look_at_ident(struct estimate *e, const struct cel_node *n)
+static const struct known *find_local(const struct estimate *e, const struct cel_node *n)
 {
-    const struct local *l = n->step == CEL_STEP_VARIABLE ? NULL : e->locals;
-    struct known k = {.cost = one};
+    const struct local *l =
+        n->kind != CEL_NODE_IDENT || n->step == CEL_STEP_VARIABLE ? NULL : e->locals;
     while (l && strcmp(l->name, n->name) != 0)
         l = l->outer;
-    if (l) {
-        k.declared = l->value->declared;
-        k.schema = l->value->schema;
-        if (l->value->filled) {
-            k.filled = true;
-            k.container = l->value->container;
-            k.key = l->value->key;
-            k.element = l->value->element;
-        }
-    } else {
-        k.declared = true;
-        k.schema = e->schemas && e->schemas[n->variable]
-                       ? e->schemas[n->variable]
-                       : e->program->variables[n->variable].type->schema;
+    return l ? l->value : NULL;
+}
+
+static NOINLINE struct known *look_at_ident(struct estimate *e, const struct cel_node *n)
+{
+    const struct known *local = find_local(e, n);
+    struct known k = local ? *local : (struct known){0};
+    k.cost = one;
+    k.sized = false;
+    if (!local) {
+        k.path = path_below(e, k.path, n->name);
+        k.path.root = e->schemas && e->schemas[n->variable]
+                          ? e->schemas[n->variable]
+                          : e->program->variables[n->variable].type->schema;
     }
-    settle_size(n, &k, l ? l->value : NULL);
+    settle_size(n, &k, local);
     return copy_known(e, k);
 }
 
@@ -134,21 +131,11 @@ static NOINLINE struct known *look_at_field(struct estimate *e, const struct cel
 {
     struct known k = {.cost = operand->cost};
     const struct cel_type *t = n->parts[0]->type;
-    if (n->test) {
-        settle_size(n, &k, NULL);
-        return copy_known(e, k);
-    }
-    if (n->optional || t->kind == CEL_KIND_MAP || t->kind == CEL_KIND_STRUCT ||
-        t->kind == CEL_KIND_PARAM)
+    if (!n->test && (n->optional || t->kind == CEL_KIND_MAP || t->kind == CEL_KIND_STRUCT ||
+                     t->kind == CEL_KIND_PARAM))
         k.cost = add(k.cost, one);
-    const struct cel_field *f = cel_schema_field(operand->schema, n->name);
-    k.declared = operand->declared;
-    k.schema = f ? f->schema : NULL;
-    const struct cel_schema *values = operand->schema ? operand->schema->items : NULL;
-    if (values &&
-        values->type->kind ==
-            CEL_KIND_ANY) /* of maps, Kubernetes knows x.key only for a device's attributes */
-        k.schema = values;
+    if (!n->test && !n->optional)
+        k.path = path_below(e, operand->path, n->name);
     settle_size(n, &k, NULL);
     return copy_known(e, k);
 }
@@ -169,9 +156,14 @@ static void gives(struct call *c, range size)
     c->size = size;
 }
 
+static bool is_int_literal(const struct cel_node *n)
+{
+    return n->kind == CEL_NODE_CONST && n->value.kind == CEL_INT;
+}
+
 static uint64_t int_literal(const struct cel_node *n, uint64_t otherwise)
 {
-    if (n->kind != CEL_NODE_CONST || n->value.kind != CEL_INT)
+    if (!is_int_literal(n))
         return otherwise;
     return n->value.integer < 0 ? 0 : n->value.natural;
 }
@@ -179,9 +171,8 @@ static uint64_t int_literal(const struct cel_node *n, uint64_t otherwise)
 /* Of the elements of a list: what is declared of them. */
 static range element_size(const struct known *list)
 {
-    return list->declared && list->schema && list->schema->items
-               ? (range){0, list->schema->items->max_size}
-               : unknown;
+    const struct cel_schema *schema = cel_path_schema(list->path);
+    return schema && schema->items ? (range){0, schema->items->max_size} : unknown;
 }
 
 static bool has_text(const struct cel_type *t)
@@ -252,7 +243,8 @@ static void equality_cost(struct call *c)
     const struct cel_type *t = c->node->parts[0]->type;
     range size = {shorter > 0, shorter};
     if (!strcmp(c->node->name, CEL_OP_EQUALS)) {
-        if (t->kind == CEL_KIND_OPAQUE || (t->kind == CEL_KIND_STRUCT && !t->schema))
+        if ((t->kind == CEL_KIND_OPAQUE && !cel_type_is_optional(t)) ||
+            (t->kind == CEL_KIND_STRUCT && !t->schema))
             size = one;
         if (t->name == cel_url_type.name && c->args[1]->sized)
             size.max = y;
@@ -309,7 +301,9 @@ static bool text_cost(struct call *c, enum cel_cost_kind kind)
         break;
     case CEL_COSTS_MATCHES:
     case CEL_COSTS_FIND:
-        c->cost = multiply(scale(add(first, one), TRAVERSAL), scale(second, PATTERN));
+        c->cost = c->node->member
+                      ? multiply(scale(add(first, one), TRAVERSAL), scale(second, PATTERN))
+                      : one; /* cel-go knows the cost of s.matches(p), but not of matches(s, p) */
         if (kind == CEL_COSTS_FIND)
             gives(c, (range){0, first.max});
         break;
@@ -322,8 +316,10 @@ static bool text_cost(struct call *c, enum cel_cost_kind kind)
         break;
     case CEL_COSTS_SPLIT:
         c->cost = scale(first, 2 * TRAVERSAL);
-        gives(c, (range){0, c->node->count > 2 ? int_literal(c->node->parts[2], first.max)
-                                               : first.max});
+        /* Kubernetes reads a negative limit as an unsigned number. */
+        gives(c, (range){0, c->node->count > 2 && is_int_literal(c->node->parts[2])
+                                ? c->node->parts[2]->value.natural
+                                : first.max});
         break;
     case CEL_COSTS_SELECTOR:
         c->cost =
@@ -416,9 +412,11 @@ static NOINLINE struct known *look_at_index(struct estimate *e, const struct cel
                                             struct known **args)
 {
     struct known k = {.cost = add(one, add(args[0]->cost, args[1]->cost))};
-    step_into(&k, args[0], false);
-    k.sized = args[0]->filled;
-    k.size = args[0]->element;
+    if (!n->optional && !cel_type_is_optional(n->parts[0]->type)) {
+        k.path = path_below(e, args[0]->path, CEL_PATH_ITEMS);
+        k.sized = args[0]->filled;
+        k.size = args[0]->element;
+    }
     settle_size(n, &k, NULL);
     return copy_known(e, k);
 }
@@ -442,6 +440,7 @@ static NOINLINE struct known *look_at_function(struct estimate *e, const struct 
     if (!strcmp(n->name, "dyn")) {
         k = *args[0];
         k.cost = add(one, parts);
+        k.path = (struct cel_path){0};
         return copy_known(e, k);
     }
     for (uint32_t i = 0; n->candidates && n->candidates[i]; i++) {
@@ -474,9 +473,12 @@ static struct known **look_at_parts(struct estimate *e, const struct cel_node *n
     struct known **parts = arena_alloc(&e->arena, sizeof *parts * (n->count + CEL_ARGS_MAX));
     for (uint32_t i = n->count; i < n->count + CEL_ARGS_MAX; i++)
         parts[i] = &nothing_known; /* for functions that are given less than others */
-    for (uint32_t i = 0; i < n->count; i++)
+    /* The target of a call comes last. The order matters because paths share their steps. */
+    for (uint32_t i = n->member; i < n->count; i++)
         parts[i] =
             estimate_node(e, n->kind == CEL_NODE_STRUCT ? n->parts[i]->parts[0] : n->parts[i]);
+    if (n->member)
+        parts[0] = estimate_node(e, n->parts[0]);
     return parts;
 }
 
@@ -524,10 +526,10 @@ static NOINLINE struct known *variable_of(struct estimate *e, const struct known
     uint8_t container = range->filled ? range->container : t->kind;
     bool elements = second || (!two && container == CEL_KIND_LIST);
     k.size = elements ? range->element : range->key;
-    if (elements || container != CEL_KIND_LIST)
-        step_into(&k, range, !elements);
-    else
-        k.declared = range->declared;
+    k.path = path_below(e, range->path,
+                        elements                     ? CEL_PATH_ITEMS
+                        : container == CEL_KIND_LIST ? CEL_PATH_INDICES
+                                                     : CEL_PATH_KEYS);
     return copy_known(e, k);
 }
 
@@ -538,6 +540,7 @@ static struct known *look_at_bind(struct estimate *e, const struct cel_node *n)
     e->locals = &value;
     struct known *k = copy_known(e, *estimate_node(e, n->parts[CEL_FOLD_RESULT]));
     e->locals = value.outer;
+    k->path = (struct cel_path){0};
     k->cost =
         add(k->cost, add(value.value->cost,
                          (range){10, 10})); /* and an empty list, which stands for the range */
@@ -578,18 +581,33 @@ static struct known *look_at_fold(struct estimate *e, const struct cel_node *n)
                                    variable_of(e, parts[CEL_FOLD_RANGE], t, false, n->fold->second),
                                    &accumulator},
                        other = {n->fold->second,
-                                variable_of(e, parts[CEL_FOLD_RANGE], t, true, true), &variable};
+                                n->fold->second
+                                    ? variable_of(e, parts[CEL_FOLD_RANGE], t, true, true)
+                                    : NULL,
+                                &variable};
     e->locals = n->fold->second ? &other : &variable;
     parts[CEL_FOLD_CONDITION] = estimate_node(e, n->parts[CEL_FOLD_CONDITION]);
     parts[CEL_FOLD_STEP] = estimate_node(e, n->parts[CEL_FOLD_STEP]);
     e->locals = &accumulator;
     parts[CEL_FOLD_RESULT] = estimate_node(e, n->parts[CEL_FOLD_RESULT]);
     e->locals = accumulator.outer;
+    const struct cel_node *through = n->parts[CEL_FOLD_RANGE];
+    if (through->kind == CEL_NODE_SELECT || through->kind == CEL_NODE_IDENT) {
+        /* cel-go looks up the size of the range only now, when the loop may have changed its path.
+         */
+        parts[CEL_FOLD_RANGE]->sized = false;
+        settle_size(through, parts[CEL_FOLD_RANGE], find_local(e, through));
+    }
     return fold_result(e, n, parts);
 }
 
 static NOINLINE struct known *look_at_const(struct estimate *e, const struct cel_node *n)
 {
+    if (n->value.kind == CEL_TYPE) { /* the name of a type counts as a variable */
+        struct known k = {.cost = one, .path = path_below(e, (struct cel_path){0}, "")};
+        settle_size(n, &k, NULL);
+        return copy_known(e, k);
+    }
     uint64_t size = cel_value_size(n->value);
     return copy_known(e, (struct known){.sized = true, .size = {size, size}});
 }
