@@ -3,6 +3,7 @@
 #include <string.h>
 #include "apiserver/patch/go_value.h"
 #include "apiserver/patch/kinds.h"
+#include "apiserver/schema/decode.h"
 #include "apiserver/schema/field_errors.h"
 #include "common/buf.h"
 #include "common/json.h"
@@ -86,7 +87,8 @@ cJSON *patch_apply(enum patch_kind kind, const struct schema_type *type, const c
 }
 
 cJSON *patch_apply_text(enum patch_kind kind, const struct schema_type *type, const cJSON *target,
-                        const char *patch, size_t len, struct error **err)
+                        const char *patch, size_t len, struct strict_errors *strict,
+                        struct error **err)
 {
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *p = json_parse(patch, len, &e);
@@ -95,5 +97,6 @@ cJSON *patch_apply_text(enum patch_kind kind, const struct schema_type *type, co
                   error_message(e));
         return NULL;
     }
+    strict_drop_duplicates(p, strict);
     return patch_apply(kind, type, target, p, err);
 }

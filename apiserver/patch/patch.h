@@ -15,9 +15,11 @@ bool patch_kind_parse(const char *content_type, enum patch_kind *out, struct err
  */
 cJSON *patch_apply(enum patch_kind kind, const struct schema_type *type, const cJSON *target,
                    const cJSON *patch, struct error **err);
-/* The same for the bytes of a request. */
+/* The same for the bytes of a request. Of duplicate fields in the patch the last counts, and the
+ * others are noted in strict, which may be NULL. */
 cJSON *patch_apply_text(enum patch_kind kind, const struct schema_type *type, const cJSON *target,
-                        const char *patch, size_t len, struct error **err);
+                        const char *patch, size_t len, struct strict_errors *strict,
+                        struct error **err);
 /* A JSON patch of a webhook or a policy: as patch_apply(), but the error has no HTTP meaning and
  * says which operation does not apply. That of a "test" has the reason PATCH_TEST_FAILED. */
 #define PATCH_TEST_FAILED "TestFailed"

@@ -9,7 +9,8 @@
 #include "apiserver/patch/kinds.h"
 #include "apiserver/schema/members.h"
 #include "common/buf.h"
-#include "common/json.h"
+#include "common/json_index.h"
+#include "common/json_limits.h"
 #include "common/mem.h"
 
 #define PATCH_DIRECTIVE   "$patch"
@@ -21,6 +22,7 @@
 struct node {
     const struct schema_type *type;   /* of a map that is a message */
     const struct schema_field *field; /* of a list */
+    struct json_size *merged_again;   /* by the whole patch: see merge_element() */
 };
 
 static bool starts_with(const char *s, const char *prefix)
@@ -41,10 +43,10 @@ static struct node child_node(struct node n, const char *name)
     if (n.type)
         f = schema_field(n.type, name);
     else if (n.field && (n.field->shape == SCHEMA_MAP || n.field->shape == SCHEMA_MAP_OF_LISTS))
-        return (struct node){n.field->type, NULL};
+        return (struct node){n.field->type, NULL, n.merged_again};
     if (!f)
-        return (struct node){NULL, NULL};
-    return (struct node){f->shape == SCHEMA_ONE ? f->type : NULL, f};
+        return (struct node){NULL, NULL, n.merged_again};
+    return (struct node){f->shape == SCHEMA_ONE ? f->type : NULL, f, n.merged_again};
 }
 
 static bool merge_map(struct node n, cJSON *original, const cJSON *patch, struct error **err);
@@ -237,6 +239,19 @@ static bool no_maps(const cJSON *list)
     return true;
 }
 
+/* A merge takes time in proportion to the element, so a patch that names one element again and again
+ * would be quadratic. `again`: the patch has named it before. */
+static bool merge_element(struct node n, cJSON *element, const cJSON *patch, bool again, struct error **err)
+{
+    if (again)
+        json_size_add(n.merged_again, element, 0);
+    if (json_size_check(n.merged_again, NULL))
+        return merge_map(n, element, patch, err);
+    error_set(err, 413, "RequestEntityTooLarge",
+              "Request entity too large: the patch repeats the merge keys of list elements too often");
+    return false;
+}
+
 /* Takes original and gives the merged list, NULL (original freed) on failure. replace: a list that is new, or takes the place of another, is
  * taken as it is: with elements without a key, or two of one key. */
 static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_given, bool replace, struct error **err)
@@ -244,7 +259,7 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
     const char *merge_key = n.field->merge_key;
     cleanup_json cJSON *patch = json_dup(patch_given);
     cleanup_strmap struct strmap server = {0}, patched = {0};
-    struct node element = {n.field->type, NULL};
+    struct node element = {n.field->type, NULL, n.merged_again};
     index_list(&server, original, merge_key);
     if (!apply_special_elements(original, patch, merge_key, &replace, err)) {
         cJSON_Delete(original);
@@ -257,7 +272,7 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
     /* Where each key stands now. */
     int count = cJSON_GetArraySize(original), capacity = count + cJSON_GetArraySize(patch);
     cleanup_free cJSON **items = mem_alloc(sizeof(cJSON *) * (size_t)(capacity + 1));
-    cleanup_strmap struct strmap now = {0};
+    cleanup_strmap struct strmap now = {0}, named = {0};
     index_list(&now, original, merge_key);
     int i = 0;
     for (cJSON *c = original->child; c; c = c->next)
@@ -280,7 +295,8 @@ static cJSON *merge_maps(struct node n, cJSON *original, const cJSON *patch_give
         }
         intptr_t at = replace ? -1 : strmap_number(&now, key, -1);
         cJSON *added = at >= 0 ? NULL : copy_without_directives(element, p, err);
-        if (at >= 0 ? !merge_map(element, items[at], p, err) : !added) {
+        bool again = !strmap_add(&named, key);
+        if (at >= 0 ? !merge_element(element, items[at], p, again, err) : !added) {
             cJSON_Delete(original);
             return NULL;
         }
@@ -310,7 +326,7 @@ static cJSON *merge_list(struct node n, cJSON *original, const cJSON *patch, str
     /* Replaced as a whole. Elements are taken without directives. */
     cJSON_Delete(original);
     cJSON *list = cJSON_CreateArray();
-    struct node element = {n.field && n.field->shape == SCHEMA_LIST ? n.field->type : NULL, NULL};
+    struct node element = {n.field && n.field->shape == SCHEMA_LIST ? n.field->type : NULL, NULL, n.merged_again};
     for (const cJSON *p = patch->child; p; p = p->next) {
         if (cJSON_IsObject(p) && json_get(p, PATCH_DIRECTIVE) && cJSON_GetArraySize(p) == 1)
             continue; /* {"$patch": "replace"} alone is no element */
@@ -325,11 +341,10 @@ static cJSON *merge_list(struct node n, cJSON *original, const cJSON *patch, str
 }
 
 /* $setElementOrder/x: merges x as well, then orders it. */
-static bool apply_set_order(struct node n, struct members *original, const cJSON *patch,
+static bool apply_set_order(struct node n, struct members *original, const cJSON *patch_list,
                             const cJSON *directive, struct error **err)
 {
     const char *name = directive->string + strlen(SET_ELEMENT_ORDER);
-    const cJSON *patch_list = json_get(patch, name);
     cJSON *list = members_get(original, name);
     struct node child = child_node(n, name);
     if (!cJSON_IsArray(directive) ||
@@ -449,10 +464,12 @@ static bool merge_map(struct node n, cJSON *object, const cJSON *patch, struct e
     if (retain && !apply_retain_keys(&original, patch, retain, err))
         return false;
     cleanup_strmap struct strmap done = {0}; /* lists that were merged with their order */
+    cleanup_json_index struct json_index index = {0};
     for (const cJSON *p = patch->child; p; p = p->next) {
         if (!starts_with(p->string, SET_ELEMENT_ORDER))
             continue;
-        if (!apply_set_order(n, &original, patch, p, err))
+        const cJSON *patch_list = json_index_get(&index, patch, p->string + strlen(SET_ELEMENT_ORDER));
+        if (!apply_set_order(n, &original, patch_list, p, err))
             return false;
         strmap_add(&done, p->string + strlen(SET_ELEMENT_ORDER));
     }
@@ -476,7 +493,8 @@ static bool merge_map(struct node n, cJSON *object, const cJSON *patch, struct e
 cJSON *strategic_patch_apply(const struct schema_type *type, cJSON *doc, const cJSON *patch,
                              struct error **err)
 {
-    if (!cJSON_IsObject(doc) || !merge_map((struct node){type, NULL}, doc, patch, err)) {
+    struct json_size merged_again = {0};
+    if (!cJSON_IsObject(doc) || !merge_map((struct node){type, NULL, &merged_again}, doc, patch, err)) {
         cJSON_Delete(doc);
         return NULL;
     }

@@ -15,14 +15,32 @@
 
 #define GZIP_MIN ((size_t)128 * 1024) /* Kubernetes' threshold */
 
+/* As in Kubernetes: if all warnings together are longer than the first number of characters, each is
+ * cut to the second, and those that begin behind the first are left out. */
+enum { WARNINGS_LENGTH_MAX = 4096, CUT_WARNING_LENGTH = 256 };
+
+static size_t count_characters(const char *text, size_t most)
+{
+    size_t count = 0;
+    for (; *text && count < most; text++)
+        count += (*text & 0xc0) != 0x80;
+    return count;
+}
+
 static void add_warnings(struct api_request *req)
 {
     const cJSON *w;
+    size_t total = 0;
+    cJSON_ArrayForEach(w, req->warnings)
+        total += count_characters(w->valuestring, SIZE_MAX);
     cJSON_ArrayForEach(w, req->warnings)
     {
+        size_t left = total > WARNINGS_LENGTH_MAX ? CUT_WARNING_LENGTH : total;
         cleanup_buf struct buf b = {0};
         buf_adds(&b, "299 - \"");
         for (const char *p = w->valuestring; *p; p++) {
+            if ((*p & 0xc0) != 0x80 && !left--)
+                break;
             if (*p == '"' || *p == '\\')
                 buf_addc(&b, '\\');
             buf_addc(&b, (unsigned char)*p < ' ' ? ' ' : *p);
@@ -47,12 +65,9 @@ struct httpd_request *api_answered(struct api_request *req, int status)
 
 void api_warn(struct api_request *req, const char *text)
 {
-    const cJSON *w;
-    cJSON_ArrayForEach(w, req->warnings)
-    {
-        if (!strcmp(w->valuestring, text))
-            return;
-    }
+    if (req->warnings_length >= WARNINGS_LENGTH_MAX || json_has_str(req->warnings, text))
+        return;
+    req->warnings_length += count_characters(text, CUT_WARNING_LENGTH);
     if (!req->warnings)
         req->warnings = cJSON_CreateArray();
     cJSON_AddItemToArray(req->warnings, cJSON_CreateString(text));
@@ -68,6 +83,17 @@ void api_annotate(struct api_request *req, const char *key, const char *value)
     if (!req->annotations)
         req->annotations = cJSON_CreateObject();
     json_map_set_str(req->annotations, key, value);
+}
+
+/* Deeper values are printed on one line: their indentation would grow with depth times size. */
+static void begin_line(struct buf *out, size_t depth)
+{
+    enum { DEPTH_MAX = 64 };
+    if (depth > DEPTH_MAX)
+        return;
+    buf_addc(out, '\n');
+    for (size_t d = 0; d < depth; d++)
+        buf_adds(out, "  ");
 }
 
 void json_indent(const char *text, size_t len, struct buf *out)
@@ -100,16 +126,12 @@ void json_indent(const char *text, size_t len, struct buf *out)
                 break;
             }
             depth += c != ',';
-            buf_addc(out, '\n');
-            for (size_t d = 0; d < depth; d++)
-                buf_adds(out, "  ");
+            begin_line(out, depth);
             break;
         case '}':
         case ']':
             depth -= depth > 0;
-            buf_addc(out, '\n');
-            for (size_t d = 0; d < depth; d++)
-                buf_adds(out, "  ");
+            begin_line(out, depth);
             buf_addc(out, c);
             break;
         case ':':

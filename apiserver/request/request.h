@@ -78,6 +78,7 @@ struct api_request {
     struct api_user user; /* set by auth_authenticate (strings malloc'd; freed by the core) */
     struct api_accept accept;
     struct cJSON *warnings;    /* array of strings, or NULL */
+    size_t warnings_length;    /* in characters, if long ones are cut */
     struct cJSON *annotations; /* for the audit log: a map of strings, or NULL */
     char audit_id[72];
     int64_t started_us; /* monotonic */

@@ -13,7 +13,10 @@
 #include "common/quantity.h"
 #include "common/timefmt.h"
 
-#define STRICT_MAX 100
+#define STRICT_MAX      100
+#define STRICT_PATH_MAX 4096
+/* Each gets nested structs and defaults, which multiply the size of one that is sent empty. */
+#define STRUCTS_MAX 100000
 
 /* Where the decoder is: a chain on the stack from the innermost step outwards. */
 struct step {
@@ -25,6 +28,7 @@ struct step {
 struct decoder {
     struct strict_errors *strict;
     struct error **err;
+    size_t structs;
 };
 
 void strict_errors_clear(struct strict_errors *s)
@@ -67,14 +71,11 @@ static void add_path(const struct step *s, bool strict, struct buf *b)
 static void note_strict_error(struct decoder *d, const char *what, const struct step *at)
 {
     struct strict_errors *s = d->strict;
-    if (!s || s->count >= STRICT_MAX)
+    if (!strict_wants_more(s))
         return;
-    struct buf b = {0};
     cleanup_buf struct buf path = {0};
     add_path(at, true, &path);
-    buf_printf(&b, "%s field \"%s\"", what, buf_str(&path));
-    ARRAY_GROW(s->items, s->count);
-    s->items[s->count++] = buf_take(&b);
+    strict_note(s, what, buf_str(&path));
 }
 
 /* --- type errors --- */
@@ -359,12 +360,22 @@ static void null_to_zero(cJSON *v, const struct schema_field *f)
     }
 }
 
+static bool count_struct(struct decoder *d)
+{
+    if (++d->structs <= STRUCTS_MAX)
+        return true;
+    error_setf(d->err, "the object has more than %d nested objects", STRUCTS_MAX);
+    return false;
+}
+
 static bool decode_list(struct decoder *d, const struct schema_type *owner, const struct schema_field *f,
                         cJSON *v, const struct step *at)
 {
     int i = 0;
     for (cJSON *c = v->child; c; c = c->next) {
         struct step s = {at, NULL, i++, false};
+        if (cJSON_IsNull(c) && f->value == SCHEMA_MESSAGE && !count_struct(d))
+            return false;
         if (cJSON_IsNull(c))
             null_to_zero(c, f);
         else if (!decode_value(d, owner, f, c, &s))
@@ -485,6 +496,8 @@ static bool decode_message(struct decoder *d, const struct schema_type *t, cJSON
 {
     uint64_t seen = 0; /* by the field's index (mkschema refuses types with more than 62); two more for
                           apiVersion, kind */
+    if (!count_struct(d))
+        return false;
     for (cJSON *v = o->child, *next; v; v = next) {
         next = v->next;
         struct step s = {at, v->string, 0, false};
@@ -515,12 +528,17 @@ static bool decode_message(struct decoder *d, const struct schema_type *t, cJSON
     return true;
 }
 
+bool strict_wants_more(const struct strict_errors *s)
+{
+    return s && s->count < STRICT_MAX;
+}
+
 void strict_note(struct strict_errors *s, const char *what, const char *path)
 {
-    if (!s || s->count >= STRICT_MAX)
+    if (!strict_wants_more(s))
         return;
     ARRAY_GROW(s->items, s->count);
-    s->items[s->count++] = mem_printf("%s field \"%s\"", what, path);
+    s->items[s->count++] = mem_printf("%s field \"%.*s\"", what, STRICT_PATH_MAX, path);
 }
 
 bool schema_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
@@ -528,7 +546,7 @@ bool schema_decode(const struct schema_type *t, cJSON *object, struct strict_err
 {
     if (t->decode && cJSON_IsObject(object))
         return t->decode(t, object, strict, err);
-    struct decoder d = {strict, err};
+    struct decoder d = {strict, err, 0};
     if (!cJSON_IsObject(object)) {
         error_setf(err, "json: cannot unmarshal %s into Go value of type %s.%s",
                    cJSON_IsNull(object) ? "null" : json_kind(object), t->version, t->name);

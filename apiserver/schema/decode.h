@@ -23,6 +23,8 @@ void strict_errors_clear(struct strict_errors *s);
 /* "strict decoding error: unknown field "a", unknown field "b"", caller frees. */
 char *strict_errors_text(const struct strict_errors *s);
 
+/* False if strict is NULL or full: there is no need to make a path for strict_note() then. */
+bool strict_wants_more(const struct strict_errors *strict);
 /* what: "unknown" or "duplicate". strict may be NULL. */
 void strict_note(struct strict_errors *strict, const char *what, const char *path);
 /* Of members with one name the last stays, the others are noted. strict may be NULL. */

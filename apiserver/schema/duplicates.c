@@ -55,7 +55,7 @@ static void drop_in_object(cJSON *o, const struct step *at, struct strict_errors
             noted = false;
             continue;
         }
-        if (!noted)
+        if (!noted && strict_wants_more(strict))
             note_duplicate_field(&(const struct step){at, members[i + 1].v->string, 0}, strict);
         noted = true;
         cJSON_Delete(cJSON_DetachItemViaPointer(o, members[i].v));

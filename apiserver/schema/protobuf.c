@@ -6,8 +6,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "apiserver/schema/decode.h"
 #include "common/buf.h"
-#include "common/json.h"
+#include "common/json_limits.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 
@@ -15,9 +16,15 @@ enum { DEPTH_MAX = 100 };
 
 /* --- the wire format: https://protobuf.dev/programming-guides/encoding/ --- */
 
+/* What is known of the whole body. */
+struct totals {
+    size_t values;      /* decoded so far; past the limit, no more records are read */
+    bool unsorted_keys; /* so a map may have a key twice */
+};
 struct wire {
     const unsigned char *at, *end;
     bool bad;
+    struct totals *totals;
 };
 struct record {
     uint64_t number;
@@ -55,10 +62,10 @@ static uint64_t read_fixed(struct wire *w, size_t n)
 
 static bool next_record(struct wire *w, struct record *r)
 {
-    if (w->bad || w->at == w->end)
+    if (w->bad || w->at == w->end || w->totals->values > JSON_TREE_VALUES_MAX)
         return false;
     uint64_t tag = read_varint(w);
-    *r = (struct record){.number = tag >> 3, .type = (unsigned)(tag & 7)};
+    *r = (struct record){.number = tag >> 3, .type = (unsigned)(tag & 7), .bytes.totals = w->totals};
     switch (r->type) {
     case 0:
         r->value = read_varint(w);
@@ -75,7 +82,7 @@ static bool next_record(struct wire *w, struct record *r)
             w->bad = true;
             return false;
         }
-        r->bytes = (struct wire){w->at, w->at + n, false};
+        r->bytes = (struct wire){w->at, w->at + n, false, w->totals};
         w->at += n;
         break;
     }
@@ -83,6 +90,12 @@ static bool next_record(struct wire *w, struct record *r)
         w->bad = true;
     }
     return !w->bad && r->number;
+}
+
+static void append_item(cJSON *list, cJSON *item, const struct wire *w)
+{
+    w->totals->values++;
+    cJSON_AddItemToArray(list, item);
 }
 
 static char *text_of(const struct wire *w)
@@ -161,8 +174,12 @@ static cJSON *decode_wrapped(struct wire w, bool json)
     while (next_record(&w, &r)) {
         if (r.number != 1 || r.type != 2)
             continue;
-        return json ? json_parse((const char *)r.bytes.at, (size_t)(r.bytes.end - r.bytes.at), NULL)
-                    : string_of(&r.bytes);
+        if (!json)
+            return string_of(&r.bytes);
+        const char *text = (const char *)r.bytes.at;
+        size_t len = (size_t)(r.bytes.end - r.bytes.at);
+        w.totals->values += json_count_values(text, len) - 1;
+        return w.totals->values > JSON_TREE_VALUES_MAX ? NULL : json_parse(text, len, NULL);
     }
     return json ? NULL : cJSON_CreateString("0");
 }
@@ -208,7 +225,7 @@ static cJSON *decode_union(const struct schema_field *f, struct wire w, int dept
             cJSON *item = f->value == SCHEMA_PROPS_OR_ARRAY
                               ? decode_message(f->type, &r.bytes, depth + 1)
                               : string_of(&r.bytes);
-            cJSON_AddItemToArray(out, item);
+            append_item(out, item, &w);
         }
     }
     return out || f->value != SCHEMA_PROPS_OR_BOOL ? out : cJSON_CreateBool(allows);
@@ -273,12 +290,13 @@ static void decode_list_item(cJSON *object, const struct schema_field *f, struct
     }
     bool packed = r->type == 2 &&
                   (f->value == SCHEMA_BOOL || f->value == SCHEMA_INT32 || f->value == SCHEMA_INT64);
-    while (packed && r->bytes.at < r->bytes.end && !r->bytes.bad)
-        cJSON_AddItemToArray(list, decode_number(f, read_varint(&r->bytes)));
+    while (packed && r->bytes.at < r->bytes.end && !r->bytes.bad &&
+           r->bytes.totals->values <= JSON_TREE_VALUES_MAX)
+        append_item(list, decode_number(f, read_varint(&r->bytes)), &r->bytes);
     *bad |= r->bytes.bad;
     cJSON *item = packed ? NULL : decode_value(f, r, depth, bad);
     if (item)
-        cJSON_AddItemToArray(list, item);
+        append_item(list, item, &r->bytes);
 }
 
 /* map<string, T>: a message {key 1, value 2}; a list as value is a message {items 1}. */
@@ -310,14 +328,16 @@ static void decode_map_entry(cJSON *object, const struct schema_field *f, struct
             struct record item;
             while (next_record(&part.bytes, &item))
                 if (item.number == 1 && item.type == 2)
-                    cJSON_AddItemToArray(value, string_of(&item.bytes));
+                    append_item(value, string_of(&item.bytes), &item.bytes);
             *bad |= part.bytes.bad;
         }
     }
     *bad |= r->bytes.bad;
     if (!value)
         value = f->value == SCHEMA_MESSAGE ? cJSON_CreateObject() : cJSON_CreateString("");
-    json_map_set(map, key ? key : "", value);
+    json_set_key(value, key ? key : "");
+    r->bytes.totals->unsorted_keys |= map->child && strcmp(map->child->prev->string, value->string) >= 0;
+    append_item(map, value, &r->bytes);
 }
 
 static void decode_field(cJSON *object, const struct schema_field *f, struct record *r, int depth,
@@ -338,6 +358,7 @@ static void decode_field(cJSON *object, const struct schema_field *f, struct rec
         cJSON_Delete(v);
         v = NULL;
     }
+    r->bytes.totals->values += v != NULL;
     if (v)
         json_map_set(object, f->name, v);
 }
@@ -401,7 +422,8 @@ cJSON *protobuf_decode(const void *body, size_t len, struct error **err)
                          "[107 56 115 0]");
         return NULL;
     }
-    struct wire w = {(const unsigned char *)body + 4, (const unsigned char *)body + len, false};
+    struct totals totals = {0};
+    struct wire w = {(const unsigned char *)body + 4, (const unsigned char *)body + len, false, &totals};
     struct wire raw = {0};
     cleanup_free char *api_version = NULL, *kind = NULL;
     struct record r;
@@ -431,10 +453,16 @@ cJSON *protobuf_decode(const void *body, size_t len, struct error **err)
         return NULL;
     }
     cJSON *object = decode_message(t, &raw, 0);
+    if (!json_size_check(&(struct json_size){.values = totals.values}, err)) {
+        cJSON_Delete(object);
+        return NULL;
+    }
     if (!object) {
         bad_request(err, "the message is malformed");
         return NULL;
     }
+    if (totals.unsorted_keys)
+        strict_drop_duplicates(object, NULL);
     json_map_set_str(object, "apiVersion", api_version);
     json_map_set_str(object, "kind", kind);
     return object;

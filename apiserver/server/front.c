@@ -13,13 +13,13 @@
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/server/server.h"
 #include "apiserver/write/write.h"
-#include "common/json.h"
+#include "common/json_limits.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/text.h"
 #include "common/timefmt.h"
 
-#define MAX_BODY ((size_t)3 * 1024 * 1024)
+#define MAX_BODY ((size_t)JSON_TREE_BYTES_MAX)
 
 /* --- a request's life --- */
 
@@ -140,11 +140,24 @@ static bool translate_body(struct api_request *req, struct error **err)
     if (!len || !type || strncmp(type, PROTOBUF_MEDIA_TYPE, strlen(PROTOBUF_MEDIA_TYPE)) != 0)
         return true;
     cleanup_json cJSON *object = protobuf_decode(body, len, err);
-    if (!object)
+    if (!object || !json_check_limits(object, NULL, err))
         return false;
     char *text = json_text(object);
     httpd_replace_body(req->http, text, strlen(text), "application/json");
     return true;
+}
+
+/* Refuses JSON with too many values before anybody builds its tree. YAML is checked as it is read. */
+static bool check_value_count(const struct api_request *req, struct error **err)
+{
+    size_t len, begin = 0;
+    const char *body = httpd_body(req->http, &len);
+    if (len / 2 < JSON_TREE_VALUES_MAX) /* a value and its comma take two bytes or more */
+        return true;
+    while (begin < len - 1 && json_is_space(body[begin]))
+        begin++;
+    return (body[begin] != '{' && body[begin] != '[') ||
+           json_size_check(&(struct json_size){.values = json_count_values(body, len)}, err);
 }
 
 static void run_handler(struct server_request *q)
@@ -156,7 +169,8 @@ static void run_handler(struct server_request *q)
         reply_error_done(q, bad); /* it has waited for a worker all the time */
         return;
     }
-    if (!api_is_opaque(&q->pub) && !translate_body(&q->pub, &bad)) {
+    if (!api_is_opaque(&q->pub) &&
+        (!translate_body(&q->pub, &bad) || !check_value_count(&q->pub, &bad))) {
         reply_error_done(q, bad);
         return;
     }

@@ -8,7 +8,7 @@
 #include "apiserver/auth/rbac.h"
 #include "apiserver/object/defaults.h"
 #include "apiserver/write/write.h"
-#include "common/json.h"
+#include "common/json_limits.h"
 #include "common/mem.h"
 
 /* Kubernetes gives up after that many generated names were taken. */
@@ -109,7 +109,7 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
     if (!meta_check_namespace(w, object, err))
         return false;
     default_whole_object(w->r, object);
-    if (!note_manager(w, object, err))
+    if (!json_check_limits(object, NULL, err) || !note_manager(w, object, err))
         return false;
     if (w->r->note_requestor)
         w->r->note_requestor(w, object);

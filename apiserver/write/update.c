@@ -12,7 +12,7 @@
 #include "apiserver/schema/schema.h"
 #include "apiserver/structural/custom.h"
 #include "apiserver/write/write.h"
-#include "common/json.h"
+#include "common/json_limits.h"
 #include "common/mem.h"
 
 enum { CLAIM_ATTEMPTS = 32 };
@@ -88,7 +88,7 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, c
     if (!check_meta(w, object, old, err))
         return false;
     default_whole_object(r, object);
-    if (!set_managers(u, object, old, applied, err))
+    if (!json_check_limits(object, old, err) || !set_managers(u, object, old, applied, err))
         return false;
     cleanup_json cJSON *view = u->view ? u->view->show(r, object) : NULL,
                        *old_view = u->view ? u->view->show(r, old) : NULL;
@@ -335,24 +335,18 @@ void write_update(struct write *w)
 /* --- PATCH --- */
 
 /* Decodes a patched document in place. What is wrong with it, for the caller to free; or NULL. */
-static char *decode_patched(struct write *w, const struct schema_type *type, cJSON *object)
+static char *decode_patched(struct write *w, const struct schema_type *type, cJSON *object,
+                            struct strict_errors *strict)
 {
-    cleanup_strict_errors struct strict_errors strict = {0};
     cleanup_error struct error *why = NULL;
-    size_t len = 0;
-    const char *patch = httpd_body(w->req->http, &len);
-    cleanup_json cJSON *said =
-        w->field_validation == FIELD_VALIDATION_IGNORE ? NULL : json_parse(patch, len, NULL);
-    if (said)
-        strict_drop_duplicates(said, &strict);
-    if (!schema_decode(type, object, &strict, &why))
+    if (!schema_decode(type, object, strict, &why))
         return mem_strdup(error_message(why));
     if (schema_is_custom(type))
         custom_drop_nulls(type, object);
-    for (size_t i = 0; w->field_validation == FIELD_VALIDATION_WARN && i < strict.count; i++)
-        api_warn(w->req, strict.items[i]);
-    return strict.count && w->field_validation == FIELD_VALIDATION_STRICT
-               ? strict_errors_text(&strict)
+    for (size_t i = 0; w->field_validation == FIELD_VALIDATION_WARN && i < strict->count; i++)
+        api_warn(w->req, strict->items[i]);
+    return strict->count && w->field_validation == FIELD_VALIDATION_STRICT
+               ? strict_errors_text(strict)
                : NULL;
 }
 
@@ -373,13 +367,14 @@ cJSON *update_patched(struct write *w, const struct schema_type *type, const cJS
     }
     size_t len = 0;
     const char *body = httpd_body(w->req->http, &len);
-    cJSON *patched = patch_apply_text(kind, type, target, body, len, err);
-    cleanup_free char *wrong = patched ? decode_patched(w, type, patched) : NULL;
+    cleanup_strict_errors struct strict_errors strict = {0};
+    cJSON *patched = patch_apply_text(kind, type, target, body, len, &strict, err);
+    cleanup_free char *wrong = patched ? decode_patched(w, type, patched, &strict) : NULL;
     if (!wrong)
         return patched;
     cJSON_Delete(patched);
     /* The answer shows the document as it was before decoding. */
-    cleanup_json cJSON *as_patched = patch_apply_text(kind, type, target, body, len, NULL);
+    cleanup_json cJSON *as_patched = patch_apply_text(kind, type, target, body, len, NULL, NULL);
     cleanup_free char *shown = patch_shown(kind, as_patched, body, len);
     patch_error_invalid(err, shown, wrong);
     return NULL;

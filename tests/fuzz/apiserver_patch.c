@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     cleanup_error struct error *err = NULL;
     cleanup_json cJSON *got = patch_apply_text(data[0] % 3, t, target, (const char *)line + 1,
-                                               size - (size_t)(line + 1 - data), &err);
+                                               size - (size_t)(line + 1 - data), NULL, &err);
     if (!got && !err)
         abort();
     if (!got)

@@ -19,7 +19,7 @@ static void run(enum patch_kind kind, const struct schema_type *type, const stru
     cleanup_json cJSON *before = json_dup(target);
     ck_assert_ptr_nonnull(target);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *got = patch_apply_text(kind, type, target, c->patch, strlen(c->patch), &e);
+    cleanup_json cJSON *got = patch_apply_text(kind, type, target, c->patch, strlen(c->patch), NULL, &e);
     ck_assert(json_equal(target, before));
     if (!c->result) {
         ck_assert_msg(!got, "%s", c->patch);
@@ -316,7 +316,7 @@ START_TEST(large_maps_and_lists_merge_in_bounded_time)
     cleanup_json cJSON *t = json_parse(target.data, target.len, NULL);
     for (int kind = PATCH_MERGE; kind <= PATCH_STRATEGIC; kind++) {
         cleanup_json cJSON *got =
-            patch_apply_text(kind, schema_find("", "v1", "Pod"), t, patch.data, patch.len, NULL);
+            patch_apply_text(kind, schema_find("", "v1", "Pod"), t, patch.data, patch.len, NULL, NULL);
         ck_assert_ptr_nonnull(got);
         ck_assert_int_eq(cJSON_GetArraySize(json_path(got, "metadata.labels")), 100000);
         ck_assert_int_eq(cJSON_GetArraySize(json_path(got, "spec.containers")),
