@@ -46,6 +46,9 @@ void cel_program_free(struct cel_program *p);
 const struct cel_type *cel_program_type(const struct cel_program *p);
 /* Levels of nesting; running it takes stack in proportion. */
 unsigned cel_program_depth(const struct cel_program *p);
+/* The work that compiling took, in steps of up to about 10 ns. It is at least the number of bytes
+ * that the program holds. For NULL, it is a bound for a failed compilation of that expression. */
+size_t cel_compile_steps(const struct cel_program *p, const char *expression);
 /* Does it speak of that variable of the environment? */
 bool cel_program_uses(const struct cel_program *p, uint32_t variable);
 
@@ -60,7 +63,9 @@ struct cel_cost {
     uint64_t min, max;
 };
 /* What running it can cost at most and at least, by the sizes that values may have: those of
- * variables whose type has a schema, and schemas[i] for the variable i where it is not NULL. */
+ * variables whose type has a schema, and schemas[i] for the variable i where it is not NULL.
+ * schemas may be NULL. If it is not, then as in the rules of a CustomResourceDefinition, schemas[0]
+ * also gives a size to the parts of computed values (estimate_path.h). */
 struct cel_cost cel_estimate(const struct cel_program *p, const struct cel_schema *const *schemas);
 
 /* --- authorization --- */
@@ -105,6 +110,7 @@ struct cel_run {
     struct cel_value *slots;
     struct time_zone *zone; /* the last one that was asked for */
     char *zone_name;
+    int64_t pattern_steps; /* of all regular expressions since the run was cleared */
     bool stopped, spec, busy;
 };
 /* An error is a value as well (CEL_ERROR). */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "cel/functions.h"
 #include "cel/messages.h"
+#include "cel/parser.h"
 #include "cel/program.h"
 #include "cel/unify.h"
 
@@ -245,7 +246,7 @@ static const struct cel_type *join(struct checker *c, const struct cel_type *bef
                                    const struct cel_type *t)
 {
     return !before                       ? t
-           : unify(&c->types, before, t) ? unify_most_general(before, t)
+           : unify(&c->types, before, t) ? unify_most_general(&c->types, before, t)
                                          : &cel_dyn_type;
 }
 
@@ -383,6 +384,11 @@ static void check_fold(struct checker *c, struct cel_node *n)
 
 static void check(struct checker *c, struct cel_node *n)
 {
+    c->types.exhausted |= cel_program_is_too_large(c->arena);
+    if (c->types.exhausted) {
+        n->type = &cel_error_type;
+        return;
+    }
     switch ((enum cel_node_kind)n->kind) {
     case CEL_NODE_CONST:
         n->type = cel_value_type(n->value);
@@ -411,6 +417,8 @@ static void check(struct checker *c, struct cel_node *n)
     default:
         n->type = &cel_error_type;
     }
+    if (!unify_count_parts(&c->types, n->type))
+        n->type = &cel_error_type;
 }
 
 /* What variables of types stand for is known at the end only. */
@@ -422,11 +430,26 @@ static void settle_types(struct checker *c, struct cel_node *n)
         settle_types(c, n->parts[i]);
 }
 
-bool cel_check(struct arena *a, const struct cel_env *env, struct cel_node *root,
-               struct cel_issues *issues)
+size_t cel_check_steps_max(const char *expression)
 {
-    struct checker c = {.arena = a, .env = env, .issues = issues, .types = {.arena = a}};
+    enum { BASE_STEPS = 200000, STEPS_PER_BYTE = 200 };
+    return BASE_STEPS + STEPS_PER_BYTE * strnlen(expression, CEL_EXPRESSION_MAX);
+}
+
+bool cel_check(struct arena *a, const struct cel_env *env, struct cel_node *root,
+               struct cel_issues *issues, size_t *steps)
+{
+    struct checker c = {.arena = a,
+                        .env = env,
+                        .issues = issues,
+                        .types = {.arena = a, .steps_max = cel_check_steps_max(issues->source)}};
     check(&c, root);
     settle_types(&c, root);
+    *steps = c.types.steps;
+    if (c.types.exhausted) {
+        cel_issues_clear(issues); /* they may be consequences of giving up */
+        cel_issue(issues, CEL_NOWHERE,
+                  "expression is too complex to check: its types are too large");
+    }
     return !issues->count;
 }

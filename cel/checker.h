@@ -4,9 +4,10 @@
 #include "cel/cel.h"
 #include "cel/issues.h"
 
-/* False when there are mistakes, which are in issues. */
+/* False when there are mistakes, which are in issues. *steps is the work that it took. */
 bool cel_check(struct arena *a, const struct cel_env *env, struct cel_node *root,
-               struct cel_issues *issues);
+               struct cel_issues *issues, size_t *steps);
+size_t cel_check_steps_max(const char *expression);
 
 /* names.c: what a name means where it is used. */
 struct cel_name {

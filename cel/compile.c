@@ -28,8 +28,9 @@ struct cel_program *cel_compile(const struct cel_env *env, const char *expressio
     struct arena arena = {0};
     struct cel_issues issues = {.source = expression};
     const char *why = NULL;
+    size_t check_steps = 0;
     struct cel_node *root = cel_parse(&arena, expression, env->features, &issues);
-    if (root && !env->unchecked && cel_check(&arena, env, root, &issues) &&
+    if (root && !env->unchecked && cel_check(&arena, env, root, &issues, &check_steps) &&
         !(env->features & CEL_SPEC))
         cel_check_literals(&arena, root, &issues);
     struct cel_program *p = NULL;
@@ -40,7 +41,8 @@ struct cel_program *cel_compile(const struct cel_env *env, const char *expressio
         *p = (struct cel_program){.arena = arena,
                                   .root = root,
                                   .type = root->type ? root->type : &cel_dyn_type,
-                                  .features = env->features};
+                                  .features = env->features,
+                                  .check_steps = check_steps};
         remember_variables(p, env);
         if (!cel_plan(p, env, &why)) {
             error_set(err, 0, CEL_CANNOT_RUN, "%s", why);
@@ -70,6 +72,11 @@ const struct cel_type *cel_program_type(const struct cel_program *p)
 unsigned cel_program_depth(const struct cel_program *p)
 {
     return p->root->depth;
+}
+
+size_t cel_compile_steps(const struct cel_program *p, const char *expression)
+{
+    return p ? p->arena.taken + p->check_steps : cel_check_steps_max(expression);
 }
 
 bool cel_program_uses(const struct cel_program *p, uint32_t variable)

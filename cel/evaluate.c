@@ -406,4 +406,5 @@ void cel_run_clear(struct cel_run *run)
     cel_run_forget_zone(run);
     arena_free(&run->arena);
     arena_free(&run->scratch);
+    run->pattern_steps = 0;
 }

@@ -5,6 +5,25 @@
 #include "cel/regex.h"
 #include "cel/text.h"
 
+/* A call's cost depends on the length of the pattern, but a short pattern with counted repetitions
+ * can take thousands of steps for each character. So the steps of one run have a limit too. */
+enum { STEPS_MAX = 200000000, COMPILED_BYTES_PER_STEP = 4 };
+
+/* False if there is no match, or if the run was stopped; *result is the error then. */
+static bool search(struct cel_run *run, const struct regex *regex, struct cel_value text,
+                   size_t from, struct regex_match *match, struct cel_value *result)
+{
+    int64_t budget = STEPS_MAX - run->pattern_steps;
+    bool found =
+        regex_find_within(regex, &run->scratch, text.text, text.size, from, match, &budget);
+    run->pattern_steps = STEPS_MAX - budget;
+    if (budget >= 0)
+        return found;
+    run->stopped = true;
+    *result = cel_error(CEL_COST_EXCEEDED);
+    return false;
+}
+
 /* NULL with an error in *why. Patterns that are made while running live in run->scratch. */
 static const struct regex *pattern_of(struct cel_run *run, struct cel_value v, const char *before,
                                       struct cel_value *why)
@@ -13,6 +32,8 @@ static const struct regex *pattern_of(struct cel_run *run, struct cel_value v, c
         return ((const struct cel_pattern *)v.object)->regex;
     const char *text;
     const struct regex *regex = regex_compile(&run->scratch, v.text, v.size, &text);
+    run->pattern_steps += (int64_t)(run->scratch.taken / COMPILED_BYTES_PER_STEP);
+    run->stopped |= run->pattern_steps > STEPS_MAX;
     if (!regex)
         *why = cel_errorf(&run->arena, "%s%s", before, text);
     return regex;
@@ -20,11 +41,11 @@ static const struct regex *pattern_of(struct cel_run *run, struct cel_value v, c
 
 static struct cel_value matches(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
-    struct cel_value result;
+    struct cel_value result = cel_bool(false);
     (void)count;
     const struct regex *regex = pattern_of(run, args[1], "", &result);
-    if (regex)
-        result = cel_bool(regex_find(regex, &run->scratch, args[0].text, args[0].size, 0, NULL));
+    if (regex && search(run, regex, args[0], 0, NULL, &result))
+        result = cel_bool(true);
     arena_reset(&run->scratch);
     return result;
 }
@@ -37,7 +58,7 @@ static struct cel_value find(struct cel_run *run, const struct cel_value *args, 
     struct regex_match m;
     (void)count;
     const struct regex *regex = pattern_of(run, args[1], ILLEGAL, &result);
-    if (regex && regex_find(regex, &run->scratch, args[0].text, args[0].size, 0, &m))
+    if (regex && search(run, regex, args[0], 0, &m, &result))
         result = cel_text(args[0].text + m.begin, m.end - m.begin);
     arena_reset(&run->scratch);
     return result;
@@ -51,8 +72,7 @@ static struct cel_value find_all(struct cel_run *run, const struct cel_value *ar
     const struct regex *regex = pattern_of(run, args[1], ILLEGAL, &found);
     struct regex_match m;
     size_t before = SIZE_MAX;
-    for (size_t at = 0; regex && left && at <= s.size &&
-                        regex_find(regex, &run->scratch, s.text, s.size, at, &m);) {
+    for (size_t at = 0; regex && left && at <= s.size && search(run, regex, s, at, &m, &found);) {
         bool counts = m.end != m.begin || m.begin != before;
         uint32_t taken = 1;
         if (m.end == at && at < s.size)

@@ -4,13 +4,26 @@
 #include "cel/checker.h"
 #include "cel/format.h"
 #include "cel/functions.h"
+#include "cel/program.h"
 #include "cel/regex.h"
 #include "cel/time.h"
 
 struct literals {
     struct arena *arena;
     struct cel_issues *issues;
+    size_t pattern_bytes; /* of those that were compiled, and freed again */
 };
+
+static bool is_pattern(struct literals *l, struct cel_value text)
+{
+    if (cel_program_is_too_large(&(struct arena){.taken = l->pattern_bytes}))
+        return true; /* the planner refuses the expression */
+    cleanup_arena struct arena arena = {0};
+    const char *why;
+    bool valid = regex_compile(&arena, text.text, text.size, &why);
+    l->pattern_bytes += arena.taken;
+    return valid;
+}
 
 static void check_argument(struct literals *l, const struct cel_node *n)
 {
@@ -20,14 +33,13 @@ static void check_argument(struct literals *l, const struct cel_node *n)
         return;
     struct cel_value v = arg->value, read;
     bool text = v.kind == CEL_STRING, good = true;
-    const char *why;
     if (!strcmp(n->name, "duration"))
         good = !text || cel_read_duration(v.text, v.size, &read.integer);
     else if (!strcmp(n->name, "timestamp"))
         good = text ? cel_read_timestamp(v.text, v.size, &read)
                     : cel_timestamp(v.integer, 0, 0).kind != CEL_ERROR;
     else if (!strcmp(n->name, "matches"))
-        good = !text || regex_compile(l->arena, v.text, v.size, &why);
+        good = !text || is_pattern(l, v);
     if (!good)
         cel_issue(l->issues, arg->at, "invalid %s argument", n->name);
 }
@@ -124,6 +136,6 @@ static void look_through(struct literals *l, const struct cel_node *n, bool form
 
 void cel_check_literals(struct arena *a, const struct cel_node *root, struct cel_issues *issues)
 {
-    struct literals l = {a, issues};
+    struct literals l = {a, issues, 0};
     look_through(&l, root, false);
 }

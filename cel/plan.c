@@ -150,6 +150,10 @@ static void compile_pattern(struct planner *p, const struct cel_node *call, stru
     if (!is_pattern || arg->step != CEL_STEP_CONST || arg->value.kind != CEL_STRING)
         return;
     struct arena *a = &p->program->arena;
+    if (cel_program_is_too_large(a)) {
+        p->why = "the expression's regular expressions are too large";
+        return;
+    }
     const char *why;
     const struct regex *regex = regex_compile(a, arg->value.text, arg->value.size, &why);
     if (!regex) {

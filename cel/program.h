@@ -35,7 +35,14 @@ struct cel_program {
     unsigned features;
     uint32_t variable_count;
     const struct cel_variable *variables;
+    size_t check_steps;
 };
+
+/* Compiled patterns can be thousands of times as large as their text. */
+static inline bool cel_program_is_too_large(const struct arena *a)
+{
+    return a->taken > CEL_ARENA_MAX / 2;
+}
 
 /* plan.c: decides how each node is run, and runs what is constant now. False with *why when a
  * constant makes it impossible to run. */

@@ -7,6 +7,7 @@
 #include "cel/text.h"
 
 enum { PROGRAM_MAX = 100000 };
+#define TOO_LARGE "error parsing regexp: expression too large"
 
 enum step_kind { STEP_CHAR, STEP_SET, STEP_PLACE, STEP_FORK, STEP_JUMP, STEP_MATCH };
 struct step {
@@ -31,6 +32,7 @@ struct writer {
     struct arena *arena;
     struct step *steps;
     uint32_t count, capacity;
+    uint32_t empty; /* nodes without a step that were visited; they count towards the limit too */
 };
 
 static uint32_t add_step(struct writer *w, enum step_kind kind)
@@ -116,8 +118,9 @@ static void write_alternatives(struct writer *w, const struct regex_node *n)
 
 static void write_node(struct writer *w, const struct regex_node *n)
 {
-    if (w->count >= PROGRAM_MAX)
+    if (w->count + w->empty >= PROGRAM_MAX)
         return;
+    uint32_t before = w->count;
     switch ((enum regex_kind)n->kind) {
     case REGEX_EMPTY:
         break;
@@ -143,6 +146,7 @@ static void write_node(struct writer *w, const struct regex_node *n)
         add_step(w, STEP_PLACE);
         last_step(w)->place = n->kind;
     }
+    w->empty += w->count == before;
 }
 
 /* A pattern without operators is looked for as a text. */
@@ -161,14 +165,18 @@ static void find_literal(struct arena *a, struct regex *r)
 const struct regex *regex_compile(struct arena *a, const char *pattern, size_t len,
                                   const char **why)
 {
+    if (len > PROGRAM_MAX) {
+        *why = TOO_LARGE;
+        return NULL;
+    }
     const struct regex_node *n = regex_parse(a, pattern, len, why);
     if (!n)
         return NULL;
     struct writer w = {.arena = a};
     write_node(&w, n);
     add_step(&w, STEP_MATCH);
-    if (w.count > PROGRAM_MAX) {
-        *why = "error parsing regexp: expression too large";
+    if (w.count + w.empty > PROGRAM_MAX) {
+        *why = TOO_LARGE;
         return NULL;
     }
     struct regex *r = arena_alloc(a, sizeof *r);
@@ -195,6 +203,7 @@ struct machine {
     const char *text;
     size_t len;
     uint32_t *open; /* steps that are still to be followed */
+    int64_t budget;
 };
 
 static bool is_word(const struct machine *m, size_t at)
@@ -262,7 +271,7 @@ static bool advance(struct machine *m, const struct ways *now, struct ways *next
             return true;
         }
         if (at < m->len && ((s->kind == STEP_CHAR && s->character == c) ||
-                            (s->kind == STEP_SET && set_has(m->scratch, s->set, c))))
+                            (s->kind == STEP_SET && set_has(m->scratch, s->set, c, &m->budget))))
             add_way(m, next, s->next, now->items[i].begin, behind);
     }
     return false;
@@ -280,7 +289,8 @@ static bool search_text(struct machine *m, size_t from, struct regex_match *matc
             add_way(m, now, 0, at, at);
         uint32_t taken = 1, c = at < m->len ? cel_decode(m->text + at, m->len - at, &taken) : 0;
         found |= advance(m, now, next, c, at, at + taken, match);
-        if (at == m->len || (found && any))
+        m->budget -= now->count;
+        if (at == m->len || (found && any) || m->budget < 0)
             break;
         struct ways *done = now;
         now = next;
@@ -294,6 +304,13 @@ static bool search_text(struct machine *m, size_t from, struct regex_match *matc
 bool regex_find(const struct regex *r, struct arena *scratch, const char *text, size_t len,
                 size_t from, struct regex_match *match)
 {
+    int64_t budget = INT64_MAX;
+    return regex_find_within(r, scratch, text, len, from, match, &budget);
+}
+
+bool regex_find_within(const struct regex *r, struct arena *scratch, const char *text, size_t len,
+                       size_t from, struct regex_match *match, int64_t *budget)
+{
     struct regex_match found;
     if (r->literal) {
         const char *at = r->literal_len
@@ -304,9 +321,11 @@ bool regex_find(const struct regex *r, struct arena *scratch, const char *text, 
                 (struct regex_match){(size_t)(at - text), (size_t)(at - text) + r->literal_len};
         return at;
     }
-    struct machine m = {.regex = r, .scratch = scratch, .text = text, .len = len};
+    struct machine m = {
+        .regex = r, .scratch = scratch, .text = text, .len = len, .budget = *budget - r->count / 4};
     const struct arena before = *scratch;
     bool matches = search_text(&m, from, match ? match : &found, !match);
     arena_return(scratch, &before);
+    *budget = m.budget;
     return matches;
 }

@@ -4,6 +4,7 @@
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include "cel/arena.h"
 
 struct regex;
@@ -18,3 +19,7 @@ struct regex_match {
  * that there is one. */
 bool regex_find(const struct regex *r, struct arena *scratch, const char *text, size_t len,
                 size_t from, struct regex_match *match);
+/* The same, but it subtracts the steps that it takes from *budget. If that becomes negative, it
+ * gives up, and the result means nothing. */
+bool regex_find_within(const struct regex *r, struct arena *scratch, const char *text, size_t len,
+                       size_t from, struct regex_match *match, int64_t *budget);

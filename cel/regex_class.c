@@ -47,9 +47,14 @@ static bool has_property(struct arena *scratch, const struct regex_property *p, 
 {
     cleanup_buf struct buf text = {0};
     cel_add_character(&text, c);
+    const struct arena before = *scratch;
     pcre2_match_data *match = pcre2_match_data_create(
         1, pcre2_general_context_create(allocate_in_arena, give_back, scratch));
-    return pcre2_match(p->code, (PCRE2_SPTR)text.data, text.len, 0, 0, match, NULL) >= 0;
+    int workspace[64]; /* unlike pcre2_match(), this matcher allocates nothing */
+    bool found = pcre2_dfa_match(p->code, (PCRE2_SPTR)text.data, text.len, 0, 0, match, NULL,
+                                 workspace, sizeof workspace / sizeof *workspace) >= 0;
+    arena_return(scratch, &before);
+    return found;
 }
 
 static void add_range(struct arena *a, struct regex_set *s, uint32_t first, uint32_t last)
@@ -159,25 +164,31 @@ bool set_add_property(struct arena *a, struct regex_set *s, const char *name, si
     return len > 2 && add_property(a, s, pattern, 0);
 }
 
-static bool is_in(struct arena *scratch, const struct regex_set *s, uint32_t c)
+static bool is_in_ranges(const struct regex_set *s, uint32_t c)
 {
     for (uint32_t i = 0; i < s->range_count; i++)
         if (c >= s->ranges[i].first && c <= s->ranges[i].last)
             return true;
-    for (const struct regex_property *p = s->properties; p; p = p->next)
-        if (has_property(scratch, p, c))
-            return true;
     return false;
 }
 
-void set_finish(struct arena *scratch, struct regex_set *s)
+void set_finish(struct regex_set *s)
 {
-    for (uint32_t c = 0; c < 128; c++)
-        if (is_in(scratch, s, c) != s->negated)
+    for (uint32_t i = 0; i < s->range_count; i++)
+        for (uint32_t c = s->ranges[i].first; c <= s->ranges[i].last && c < 128; c++)
             s->ascii[c >> 6] |= (uint64_t)1 << (c & 63);
+    for (int i = 0; s->negated && i < 2; i++)
+        s->ascii[i] = ~s->ascii[i];
 }
 
-bool set_has_beyond_ascii(struct arena *scratch, const struct regex_set *s, uint32_t c)
+bool set_search(struct arena *scratch, const struct regex_set *s, uint32_t c, int64_t *budget)
 {
-    return is_in(scratch, s, c) != s->negated;
+    enum { PROPERTY_STEPS = 20, RANGES_PER_STEP = 8 };
+    bool found = is_in_ranges(s, c);
+    *budget -= s->range_count / RANGES_PER_STEP;
+    for (const struct regex_property *p = s->properties; p && !found && *budget >= 0; p = p->next) {
+        found = has_property(scratch, p, c);
+        *budget -= PROPERTY_STEPS;
+    }
+    return found != s->negated;
 }

@@ -7,7 +7,7 @@
 struct regex_property; /* what Unicode says of characters, or that they are equal but for their case
                         */
 struct regex_set {
-    uint64_t ascii[2]; /* all that is said here, for the first 128 characters */
+    uint64_t ascii[2]; /* the ranges and the negation, for the first 128 characters */
     struct regex_range {
         uint32_t first, last;
     } * ranges;
@@ -23,11 +23,14 @@ bool set_add_class(struct arena *a, struct regex_set *s, const char *name, size_
 /* Adds \p{name}; false when Unicode knows no such property. */
 bool set_add_property(struct arena *a, struct regex_set *s, const char *name, size_t len,
                       bool negated);
-void set_finish(struct arena *scratch, struct regex_set *s);
-bool set_has_beyond_ascii(struct arena *scratch, const struct regex_set *s, uint32_t c);
-static inline bool set_has(struct arena *scratch, const struct regex_set *s, uint32_t c)
+void set_finish(struct regex_set *s);
+/* Subtracts its steps from *budget. */
+bool set_search(struct arena *scratch, const struct regex_set *s, uint32_t c, int64_t *budget);
+static inline bool set_has(struct arena *scratch, const struct regex_set *s, uint32_t c,
+                           int64_t *budget)
 {
-    return c < 128 ? s->ascii[c >> 6] >> (c & 63) & 1 : set_has_beyond_ascii(scratch, s, c);
+    return c < 128 && !s->properties ? s->ascii[c >> 6] >> (c & 63) & 1
+                                     : set_search(scratch, s, c, budget);
 }
 
 /* --- a pattern's tree --- */

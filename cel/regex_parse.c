@@ -208,7 +208,7 @@ static bool read_range(struct reader *r, struct regex_set *s)
 static struct regex_node *set_node(struct reader *r, struct regex_set *s)
 {
     struct regex_node *n = node(r, REGEX_SET, NULL, NULL);
-    set_finish(r->arena, s);
+    set_finish(s);
     n->set = s;
     return n;
 }

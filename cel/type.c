@@ -82,6 +82,9 @@ bool cel_type_equal(const struct cel_type *a, const struct cel_type *b)
 
 void cel_add_type(struct buf *out, const struct cel_type *t)
 {
+    enum { SHOWN_MAX = 16 << 10 };
+    if (out->len > SHOWN_MAX)
+        return;
     const char *short_name = t->kind == CEL_KIND_ANY         ? "any"
                              : t->kind == CEL_KIND_DURATION  ? "duration"
                              : t->kind == CEL_KIND_ERROR     ? "!error!"
@@ -126,10 +129,9 @@ const struct cel_field *cel_schema_json_field(const struct cel_schema *s, const 
     const struct cel_field *f = cel_schema_field(s, json_name);
     if (f && !strcmp(f->json_name, json_name))
         return f;
-    for (uint32_t i = 0; i < s->field_count; i++)
-        if (!strcmp(s->fields[i].json_name, json_name))
-            return &s->fields[i];
-    return NULL;
+    cleanup_buf struct buf escaped = {0};
+    f = cel_add_field_name(&escaped, json_name) ? cel_schema_field(s, buf_str(&escaped)) : NULL;
+    return f && !strcmp(f->json_name, json_name) ? f : NULL;
 }
 
 bool cel_is_reserved(const char *word, size_t len)

@@ -6,6 +6,36 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The steps of one call. This also limits the depth of the recursion, for threads with a small
+ * stack. */
+enum { CALL_STEPS_MAX = 2000 };
+
+static void begin_call(struct unifier *u)
+{
+    u->steps_before_call = u->steps;
+}
+
+/* False when a limit has been reached. */
+static bool take_step(struct unifier *u)
+{
+    u->steps++;
+    u->exhausted |= u->steps > u->steps_max || u->steps - u->steps_before_call > CALL_STEPS_MAX;
+    return !u->exhausted;
+}
+
+static bool count_parts(struct unifier *u, const struct cel_type *t)
+{
+    for (int i = 0; i < t->param_count && !u->exhausted; i++)
+        count_parts(u, t->params[i]);
+    return take_step(u);
+}
+
+bool unify_count_parts(struct unifier *u, const struct cel_type *t)
+{
+    begin_call(u);
+    return count_parts(u, t);
+}
+
 static const struct cel_type *bound_type(const struct unifier *u, const struct cel_type *t)
 {
     return t->kind == CEL_KIND_PARAM ? u->bound[t->variable] : NULL;
@@ -43,9 +73,9 @@ static void bind(struct unifier *u, const struct cel_type *variable, const struc
 }
 
 /* Is a as general as b, or more? */
-static bool is_as_general(const struct cel_type *a, const struct cel_type *b)
+static bool is_as_general(struct unifier *u, const struct cel_type *a, const struct cel_type *b)
 {
-    if (cel_type_is_dyn(a) || a->kind == CEL_KIND_PARAM)
+    if (!take_step(u) || cel_type_is_dyn(a) || a->kind == CEL_KIND_PARAM)
         return true;
     if (cel_type_is_dyn(b) || b->kind == CEL_KIND_PARAM || a->kind != b->kind)
         return false;
@@ -56,21 +86,23 @@ static bool is_as_general(const struct cel_type *a, const struct cel_type *b)
     if (strcmp(a->name, b->name) != 0 || a->param_count != b->param_count)
         return false;
     for (int i = 0; i < a->param_count; i++)
-        if (!is_as_general(a->params[i], b->params[i]))
+        if (!is_as_general(u, a->params[i], b->params[i]))
             return false;
     return true;
 }
 
-const struct cel_type *unify_most_general(const struct cel_type *a, const struct cel_type *b)
+const struct cel_type *unify_most_general(struct unifier *u, const struct cel_type *a,
+                                          const struct cel_type *b)
 {
-    return is_as_general(a, b) ? a : b;
+    begin_call(u);
+    return is_as_general(u, a, b) ? a : b;
 }
 
 /* A variable that stood for a type with itself in it would never end. */
-static bool is_free_of(const struct unifier *u, const struct cel_type *variable,
+static bool is_free_of(struct unifier *u, const struct cel_type *variable,
                        const struct cel_type *within)
 {
-    if (cel_type_equal(variable, within))
+    if (!take_step(u) || cel_type_equal(variable, within))
         return false;
     if (within->kind == CEL_KIND_PARAM)
         return !bound_type(u, within) || is_free_of(u, variable, bound_type(u, within));
@@ -91,11 +123,11 @@ static bool fits_variable(struct unifier *u, const struct cel_type *t,
         return true;
     const struct cel_type *is = bound_type(u, variable);
     if (is) {
-        if (cel_type_equal(t, is))
+        if (!count_parts(u, t) || cel_type_equal(t, is))
             return true;
         if (!fits(u, t, is))
             return false;
-        const struct cel_type *both = unify_most_general(t, is);
+        const struct cel_type *both = is_as_general(u, t, is) ? t : is;
         if (is_free_of(u, variable, both))
             bind(u, variable, both);
         return true;
@@ -117,6 +149,8 @@ static bool takes_null(const struct cel_type *t)
 static bool fits(struct unifier *u, const struct cel_type *to, const struct cel_type *from)
 {
     bool stands = false;
+    if (!take_step(u))
+        return true;
     if (from->kind == CEL_KIND_PARAM) {
         if (fits_variable(u, to, from, &stands))
             return true;
@@ -149,6 +183,7 @@ static bool undo(struct unifier *u, uint32_t count)
 bool unify(struct unifier *u, const struct cel_type *to, const struct cel_type *from)
 {
     uint32_t before = u->change_count;
+    begin_call(u);
     return fits(u, to, from) || undo(u, before);
 }
 
@@ -156,6 +191,7 @@ bool unify_all(struct unifier *u, const struct cel_type *const *to,
                const struct cel_type *const *from, uint32_t count)
 {
     uint32_t before = u->change_count;
+    begin_call(u);
     for (uint32_t i = 0; i < count; i++)
         if (!fits(u, to[i], from[i]))
             return undo(u, before);
@@ -174,16 +210,24 @@ static const struct cel_type *with_params(struct unifier *u, const struct cel_ty
     return changed;
 }
 
-const struct cel_type *unify_resolve(struct unifier *u, const struct cel_type *t, bool dyn)
+static const struct cel_type *resolve(struct unifier *u, const struct cel_type *t, bool dyn)
 {
-    while (bound_type(u, t))
+    while (take_step(u) && bound_type(u, t))
         t = bound_type(u, t);
+    if (u->exhausted)
+        return &cel_error_type;
     if (t->kind == CEL_KIND_PARAM)
         return dyn ? &cel_dyn_type : t;
-    return t->param_count
-               ? with_params(u, t, unify_resolve(u, t->params[0], dyn),
-                             t->param_count > 1 ? unify_resolve(u, t->params[1], dyn) : NULL)
-               : t;
+    return t->param_count ? with_params(u, t, resolve(u, t->params[0], dyn),
+                                        t->param_count > 1 ? resolve(u, t->params[1], dyn) : NULL)
+                          : t;
+}
+
+const struct cel_type *unify_resolve(struct unifier *u, const struct cel_type *t, bool dyn)
+{
+    begin_call(u);
+    const struct cel_type *resolved = resolve(u, t, dyn);
+    return u->exhausted ? &cel_error_type : resolved;
 }
 
 const struct cel_type *unify_instance(struct unifier *u, const struct cel_type *t,

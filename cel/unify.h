@@ -13,6 +13,11 @@ struct unifier {
     uint32_t count, capacity;
     struct binding *changes; /* since it was made, so that a failed attempt can be undone */
     uint32_t change_count, change_capacity;
+    /* A type can double in size with each step of an expression, so the parts of types that are
+     * visited are counted. Once a limit is reached, everything fits and resolves to the error type.
+     */
+    size_t steps, steps_max, steps_before_call;
+    bool exhausted;
 };
 const struct cel_type *unify_new_variable(struct unifier *u);
 /* May a value of `from` stand where `to` is wanted? If so, variables get the types that make it so.
@@ -26,4 +31,7 @@ const struct cel_type *unify_resolve(struct unifier *u, const struct cel_type *t
 /* A type of a signature, with its letters replaced. */
 const struct cel_type *unify_instance(struct unifier *u, const struct cel_type *t,
                                       const struct cel_type *const *letters);
-const struct cel_type *unify_most_general(const struct cel_type *a, const struct cel_type *b);
+const struct cel_type *unify_most_general(struct unifier *u, const struct cel_type *a,
+                                          const struct cel_type *b);
+/* Counts the parts of a type. If this returns true, walking through the type is affordable. */
+bool unify_count_parts(struct unifier *u, const struct cel_type *t);

@@ -16,7 +16,8 @@ void check_device_selector(const cJSON *expression, const struct field_path *p,
                            struct field_errors *e)
 {
     enum { EXPRESSION_MAX = 10240 }; /* the schema refuses longer ones */
-    if (!cJSON_IsString(expression) || strlen(expression->valuestring) > EXPRESSION_MAX)
+    if (!cJSON_IsString(expression) || strlen(expression->valuestring) > EXPRESSION_MAX ||
+        field_errors_full(e))
         return;
     cleanup_error struct error *why = NULL;
     struct cel_program *program = cel_device_selector(expression->valuestring, &why);
@@ -24,6 +25,7 @@ void check_device_selector(const cJSON *expression, const struct field_path *p,
         field_invalid(e, p, expression, "%s", error_message(why));
     else if (cel_estimate(program, NULL).max > CEL_COST_PER_CALL)
         field_forbidden(e, p, "too complex, exceeds cost limit");
+    field_errors_charge(e, p, cel_compile_steps(program, expression->valuestring));
     cel_program_free(program);
 }
 

@@ -1,6 +1,6 @@
 /* Collecting and printing field errors, as k8s.io/apimachinery's field package prints them. Path
  * and value become text when an error is added, so neither has to outlive the call. Errors added to
- * a list that already has 1000 are dropped. */
+ * a full list are dropped before they are formatted, and very long values and paths are cut. */
 #include "apiserver/schema/field_errors.h"
 #include <stdarg.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-enum { ERRORS_MAX = 1000 };
+enum { ERRORS_MAX = 1000, BYTES_MAX = 1 << 20, SHOWN_BYTES_MAX = 64 << 10, PATH_BYTES_MAX = 4096 };
 
 static const struct {
     const char *text, *reason;
@@ -39,19 +39,43 @@ void field_errors_clear(struct field_errors *e)
     *e = (struct field_errors){0};
 }
 
+bool field_errors_full(const struct field_errors *e)
+{
+    return e->count >= ERRORS_MAX || e->bytes >= BYTES_MAX || e->steps > VALIDATION_STEPS_MAX;
+}
+
+void field_errors_charge(struct field_errors *e, const struct field_path *p, size_t steps)
+{
+    if (e->steps + steps > VALIDATION_STEPS_MAX)
+        field_forbidden(e, p, "the object is too expensive to validate: it takes more than %d steps",
+                        VALIDATION_STEPS_MAX);
+    e->steps += steps;
+}
+
+/* Takes the error's texts. */
+static void append_error(struct field_errors *e, struct field_error error)
+{
+    if (field_errors_full(e)) {
+        free(error.field);
+        free(error.body);
+        return;
+    }
+    ARRAY_GROW(e->items, e->count);
+    e->items[e->count++] = error;
+    e->bytes += strlen(error.field) + strlen(error.body);
+}
+
 void field_errors_move(struct field_errors *from, struct field_errors *to)
 {
-    for (size_t i = 0; i < from->count; i++) {
-        ARRAY_GROW(to->items, to->count);
-        to->items[to->count++] = from->items[i];
-    }
-    from->count = 0;
+    for (size_t i = 0; i < from->count; i++)
+        append_error(to, from->items[i]);
+    from->count = from->bytes = 0;
 }
 
 void field_errors_subtract(struct field_errors *e, const struct field_errors *known)
 {
     size_t kept = 0;
-    if (e->count >= ERRORS_MAX) /* others may have been left out */
+    if (field_errors_full(e)) /* others may have been left out */
         return;
     for (size_t i = 0; i < e->count; i++) {
         struct field_error error = e->items[i];
@@ -72,8 +96,8 @@ void field_errors_subtract(struct field_errors *e, const struct field_errors *kn
 void field_errors_warn(struct field_errors *from, struct field_errors *to)
 {
     to->warnings = mem_realloc(to->warnings, sizeof *to->warnings * (to->warning_count + from->count + 1));
-    for (size_t i = 0; i < from->count; i++)
-        to->warnings[to->warning_count++] = mem_printf("%s: %s", from->items[i].field, from->items[i].body);
+    for (size_t i = 0; i < from->count && to->warning_count < ERRORS_MAX; i++)
+        to->warnings[to->warning_count++] = mem_printf("%s: %.4096s", from->items[i].field, from->items[i].body);
     field_errors_clear(from);
 }
 
@@ -82,12 +106,14 @@ static void add_path(const struct field_path *p, struct buf *b)
     if (!p)
         return;
     add_path(p->parent, b);
+    if (b->len > PATH_BYTES_MAX)
+        return;
     if (p->name) {
         if (b->len && *p->name)
             buf_addc(b, '.');
-        buf_adds(b, p->name);
+        buf_add(b, p->name, strnlen(p->name, PATH_BYTES_MAX));
     } else if (p->key) {
-        buf_printf(b, "[%s]", p->key);
+        buf_printf(b, "[%.*s]", PATH_BYTES_MAX, p->key);
     } else {
         buf_printf(b, "[%d]", p->index);
     }
@@ -100,21 +126,26 @@ char *field_path_text(const struct field_path *p)
     return buf_take(&b);
 }
 
+static void add_shown(struct buf *body, const char *text)
+{
+    size_t len = strnlen(text, SHOWN_BYTES_MAX);
+    while (len && (text[len] & 0xc0) == 0x80) /* not within a character */
+        len--;
+    buf_printf(body, ": %.*s%s", (int)len, text, text[len] ? "..." : "");
+}
+
 /* Takes bad (the shown value, or NULL when the type shows none) and detail. */
 static void add_field_error(struct field_errors *e, enum field_error_type type,
                             const struct field_path *p, char *bad, char *detail)
 {
     cleanup_free char *b = bad, *d = detail;
-    if (e->count >= ERRORS_MAX)
-        return;
-    ARRAY_GROW(e->items, e->count);
     struct buf body = {0};
     buf_adds(&body, types[type].text);
     if (b)
-        buf_printf(&body, ": %s", b);
+        add_shown(&body, b);
     if (d && *d)
-        buf_printf(&body, ": %s", d);
-    e->items[e->count++] = (struct field_error){type, field_path_text(p), buf_take(&body)};
+        add_shown(&body, d);
+    append_error(e, (struct field_error){type, field_path_text(p), buf_take(&body)});
 }
 
 static char *quote(const char *s)
@@ -122,7 +153,7 @@ static char *quote(const char *s)
     struct buf b = {0};
     if (!s)
         s = "";
-    json_print_string(s, strlen(s), &b);
+    json_print_string(s, strnlen(s, SHOWN_BYTES_MAX), &b);
     return buf_take(&b);
 }
 
@@ -131,7 +162,7 @@ static char *value_as_go_json(const cJSON *v)
 {
     cleanup_free char *text = json_text(v);
     struct buf b = {0};
-    for (const char *c = text; *c; c++) {
+    for (const char *c = text; *c && b.len <= SHOWN_BYTES_MAX; c++) {
         if (*c == '<' || *c == '>' || *c == '&')
             buf_printf(&b, "\\u%04x", *c);
         else
@@ -156,6 +187,8 @@ static char *format_detail(const char *fmt, va_list ap)
 
 void field_invalid(struct field_errors *e, const struct field_path *p, const cJSON *bad, const char *fmt, ...)
 {
+    if (field_errors_full(e))
+        return;
     DETAIL(detail);
     add_field_error(e, FIELD_INVALID, p, value_as_go_json(bad), detail);
 }
@@ -163,29 +196,39 @@ void field_invalid(struct field_errors *e, const struct field_path *p, const cJS
 void field_invalid_str(struct field_errors *e, const struct field_path *p, const char *bad, const char *fmt,
                        ...)
 {
+    if (field_errors_full(e))
+        return;
     DETAIL(detail);
     add_field_error(e, FIELD_INVALID, p, quote(bad), detail);
 }
 
 void field_type_invalid(struct field_errors *e, const struct field_path *p, const char *bad, const char *fmt, ...)
 {
+    if (field_errors_full(e))
+        return;
     DETAIL(detail);
     add_field_error(e, FIELD_TYPE_INVALID, p, quote(bad), detail);
 }
 
 void field_invalid_int(struct field_errors *e, const struct field_path *p, int64_t bad, const char *fmt, ...)
 {
+    if (field_errors_full(e))
+        return;
     DETAIL(detail);
     add_field_error(e, FIELD_INVALID, p, mem_printf("%lld", (long long)bad), detail);
 }
 
 void field_invalid_bare(struct field_errors *e, const struct field_path *p, const char *bad, const char *detail)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_INVALID, p, mem_strdup(bad), mem_strdup(detail));
 }
 
 void field_required(struct field_errors *e, const struct field_path *p, const char *detail)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_REQUIRED, p, NULL, mem_strdup(detail));
 }
 
@@ -204,16 +247,22 @@ static char *supported_values(const char *supported)
 
 void field_not_supported(struct field_errors *e, const struct field_path *p, const char *bad, const char *supported)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_NOT_SUPPORTED, p, quote(bad), supported_values(supported));
 }
 
 void field_not_supported_value(struct field_errors *e, const struct field_path *p, const cJSON *bad, const char *supported)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_NOT_SUPPORTED, p, value_as_go_json(bad), supported_values(supported));
 }
 
 void field_not_one_of(struct field_errors *e, const struct field_path *p, const cJSON *bad, const cJSON *supported)
 {
+    if (field_errors_full(e))
+        return;
     struct buf detail = {0};
     buf_adds(&detail, "supported values: ");
     for (const cJSON *s = supported->child; s; s = s->next) {
@@ -225,22 +274,30 @@ void field_not_one_of(struct field_errors *e, const struct field_path *p, const 
 
 void field_forbidden(struct field_errors *e, const struct field_path *p, const char *fmt, ...)
 {
+    if (field_errors_full(e))
+        return;
     DETAIL(detail);
     add_field_error(e, FIELD_FORBIDDEN, p, NULL, detail);
 }
 
 void field_duplicate(struct field_errors *e, const struct field_path *p, const cJSON *bad)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_DUPLICATE, p, value_as_go_json(bad), NULL);
 }
 
 void field_duplicate_str(struct field_errors *e, const struct field_path *p, const char *bad)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_DUPLICATE, p, quote(bad), NULL);
 }
 
 void field_too_long(struct field_errors *e, const struct field_path *p, int max_bytes)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(
         e, FIELD_TOO_LONG, p, NULL,
         mem_printf("may not be more than %d byte%s", max_bytes, max_bytes == 1 ? "" : "s"));
@@ -248,17 +305,23 @@ void field_too_long(struct field_errors *e, const struct field_path *p, int max_
 
 void field_too_many(struct field_errors *e, const struct field_path *p, int actual, int max)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_TOO_MANY, p, mem_printf("%d", actual),
                     mem_printf("must have at most %d item%s", max, max == 1 ? "" : "s"));
 }
 
 void field_internal(struct field_errors *e, const struct field_path *p, const char *detail)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_INTERNAL, p, NULL, mem_strdup(detail));
 }
 
 void field_error_for_reason(struct field_errors *e, const struct field_path *p, const char *reason, const cJSON *bad, const char *detail)
 {
+    if (field_errors_full(e))
+        return;
     enum field_error_type type = FIELD_INVALID;
     for (size_t i = 0; i < ARRAY_LEN(types); i++)
         if (!strcmp(types[i].reason, reason))
@@ -270,6 +333,8 @@ void field_error_for_reason(struct field_errors *e, const struct field_path *p, 
 
 void field_not_found(struct field_errors *e, const struct field_path *p, const char *bad)
 {
+    if (field_errors_full(e))
+        return;
     add_field_error(e, FIELD_NOT_FOUND, p, quote(bad), NULL);
 }
 

@@ -29,7 +29,17 @@ struct field_errors {
     size_t count;
     char **warnings; /* what is wrong and may stay so, since it was before */
     size_t warning_count;
+    size_t bytes; /* of the text of all errors */
+    size_t steps; /* field_errors_charge() */
 };
+/* True when the list takes no more errors: it has 1,000 of them or 1 MiB of text, or the steps are
+ * used up. A full list is never empty, so an expensive check may be skipped. */
+bool field_errors_full(const struct field_errors *e);
+/* Counts work that may be far larger than the input that caused it, such as compiling an
+ * expression. A step takes up to about 10 ns. Past the limit, it adds an error at the path. */
+enum { VALIDATION_STEPS_MAX = 100000000 };
+struct field_path;
+void field_errors_charge(struct field_errors *e, const struct field_path *p, size_t steps);
 /* All of `from`, which is empty then: as errors, or as warnings. */
 void field_errors_move(struct field_errors *from, struct field_errors *to);
 void field_errors_warn(struct field_errors *from, struct field_errors *to);
@@ -50,7 +60,7 @@ struct field_path {
 #define PATH_CHILD(path, member) (&(const struct field_path){(path), (member), NULL, 0})
 #define PATH_INDEX(path, i)      (&(const struct field_path){(path), NULL, NULL, (i)})
 #define PATH_KEY(path, k)        (&(const struct field_path){(path), NULL, (k), 0})
-char *field_path_text(const struct field_path *p); /* caller frees */
+char *field_path_text(const struct field_path *p); /* caller frees; cut behind 4 KiB */
 
 /* bad: the value, which is shown as JSON. */
 void field_invalid(struct field_errors *e, const struct field_path *p, const cJSON *bad,

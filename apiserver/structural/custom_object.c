@@ -9,11 +9,12 @@
 static void prune(const struct custom_type *c, cJSON *object, struct strict_errors *strict)
 {
     const cJSON *properties = json_get(c->schema, "properties");
+    cleanup_json_index struct json_index index = {0};
     for (cJSON *v = object->child, *next; v; v = next) {
         next = v->next;
         if (is_kinds_own(v->string))
             continue;
-        const cJSON *own = json_get(properties, v->string);
+        const cJSON *own = json_index_get(&index, properties, v->string);
         if (own) {
             structural_prune(own, v, v->string, strict);
         } else if (!keeps_unknown(c->schema)) {
@@ -91,6 +92,8 @@ void custom_validate(const struct schema_type *t, const cJSON *object, const cJS
                             json_get(old, "status"), PATH_ROOT("status"), errors);
     }
     check_replicas(c, object, "statusReplicasPath", errors);
+    if (field_errors_full(errors))
+        return;
     for (size_t i = before; c->rules && i < errors->count; i++)
         if (hides_rules(errors->items[i].type)) {
             field_invalid(errors, PATH_ROOT("<nil>"), NULL,

@@ -58,7 +58,7 @@ static void set_value(struct schema_field *f, const struct place *at, const cJSO
     bool embedded = cJSON_IsTrue(json_get(schema, "x-kubernetes-embedded-resource"));
     if (is_type(schema, "object") && (embedded || (properties && properties->child))) {
         f->value = SCHEMA_MESSAGE;
-        f->type = object_type(at, schema, arena_printf(at->owner, "%s.%s", parent, f->name));
+        f->type = object_type(at, schema, arena_printf(at->owner, "%.512s.%s", parent, f->name));
     } else {
         f->value = is_type(schema, "object") ? SCHEMA_RAW : scalar_value(schema);
     }
@@ -137,7 +137,8 @@ static void set_field(struct schema_field *f, const struct place *at, const cJSO
 static void add_fields(struct schema_type *t, const struct place *at, const cJSON *schema,
                        bool kind)
 {
-    const cJSON *properties = json_get(schema, "properties"), *p, *r;
+    const cJSON *properties = json_get(schema, "properties"), *p;
+    cleanup_json_index struct json_index index = {0};
     struct schema_field *fields =
         arena_alloc(at->owner, sizeof *fields * (size_t)(cJSON_GetArraySize(properties) + 1));
     uint16_t n = 0;
@@ -154,10 +155,8 @@ static void add_fields(struct schema_type *t, const struct place *at, const cJSO
         struct schema_field *f = &fields[n++];
         *f = (struct schema_field){0};
         set_field(f, at, p, t->name);
-        cJSON_ArrayForEach (r, json_get(schema, "required")) {
-            if (cJSON_IsString(r) && !strcmp(r->valuestring, p->string))
-                f->flags |= SCHEMA_REQUIRED;
-        }
+        if (json_index_find(&index, json_get(schema, "required"), NULL, p->string))
+            f->flags |= SCHEMA_REQUIRED;
     }
     qsort(fields, n, sizeof *fields, by_name);
     t->fields = fields;

@@ -7,6 +7,7 @@
 #include "apiserver/structural/custom.h"
 #include "apiserver/structural/structural.h"
 #include "common/mem.h"
+#include "common/text.h"
 
 enum {
     REQUEST_MAX = 3 << 20,
@@ -35,6 +36,20 @@ static uint64_t limit_of(const cJSON *schema, const char *name, uint64_t otherwi
     return !cJSON_IsNumber(limit)   ? otherwise
            : limit->valuedouble < 0 ? 0
                                     : (uint64_t)limit->valuedouble;
+}
+
+/* A type is named by its path. In a very long path, the beginning is replaced by its hash: else the
+ * names would take the product of the path's length and the number of types below it. */
+static char *name_below(const char *name, const char *step)
+{
+    enum { KEPT_MAX = 512 };
+    char *whole = mem_printf("%s.%s", name, step);
+    size_t len = strlen(whole);
+    if (len <= KEPT_MAX)
+        return whole;
+    char *hashed = mem_printf("selfType%llx", (unsigned long long)text_hash(len, whole));
+    free(whole);
+    return hashed;
 }
 
 static bool is_format(const cJSON *schema, const char *format)
@@ -91,7 +106,7 @@ static struct cel_schema *declare_array(struct arena *a, const cJSON *schema, co
 {
     const cJSON *each = json_get(schema, "items");
     const char *kind = json_map_str(schema, "x-kubernetes-list-type");
-    cleanup_free char *below = mem_printf("%s.@idx", name);
+    cleanup_free char *below = name_below(name, "@idx");
     const struct cel_schema *items =
         cJSON_IsObject(each) ? declare_cel_schema(a, each, structural_flag(each, EMBEDDED), below)
                              : NULL;
@@ -113,7 +128,7 @@ static struct cel_schema *declare_array(struct arena *a, const cJSON *schema, co
 static struct cel_schema *declare_map(struct arena *a, const cJSON *schema, const cJSON *each,
                                       const char *name)
 {
-    cleanup_free char *below = mem_printf("%s.@elem", name);
+    cleanup_free char *below = name_below(name, "@elem");
     const struct cel_schema *values =
         declare_cel_schema(a, each, structural_flag(each, EMBEDDED), below);
     if (!values)
@@ -180,18 +195,20 @@ static struct cel_schema *declare_object(struct arena *a, const cJSON *schema, b
         .items =
             arena_alloc(a, sizeof *fields.items * (size_t)(cJSON_GetArraySize(properties) + 3))};
     uint64_t min_bytes = 2;
+    cleanup_json_index struct json_index index = {0};
     if (kind)
         add_kinds_own(a, &fields, name);
     cJSON_ArrayForEach (p, properties) {
         if (kind && (!strcmp(p->string, "apiVersion") || !strcmp(p->string, "kind") ||
                      !strcmp(p->string, "metadata")))
             continue;
-        cleanup_free char *below = mem_printf("%s.%s", name, p->string);
+        cleanup_free char *below = name_below(name, p->string);
         const struct cel_schema *s = declare_cel_schema(a, p, structural_flag(p, EMBEDDED), below);
         if (!s)
             continue;
         add_field(a, &fields, p->string, s);
-        if (json_has_str(json_get(schema, "required"), p->string) && !json_get(p, "default"))
+        if (json_index_find(&index, json_get(schema, "required"), NULL, p->string) &&
+            !json_get(p, "default"))
             min_bytes += strlen(p->string) + s->min_bytes + 4;
     }
     return with_fields(a, fields, name, min_bytes);

@@ -9,6 +9,15 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 
+static bool matches(const char *pattern, const char *text)
+{
+    struct patterns patterns = {0};
+    int64_t budget = INT64_MAX; /* these patterns take a few steps for each character */
+    bool found = pattern_matches(&patterns, pattern, text, &budget);
+    patterns_clear(&patterns);
+    return found;
+}
+
 /* Its dashes may be missing. version: 0 for any. */
 static bool is_uuid_of(const char *s, char version)
 {
@@ -82,9 +91,8 @@ static bool is_ipv6(const char *s)
 /* "1h30m" as Go reads durations, or a number and a unit somewhere: "3 days". */
 static bool is_duration(const char *s)
 {
-    return pattern_matches("^[-+]?(0|((\\d+(\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+)$",
-                           s) ||
-           pattern_matches(
+    return matches("^[-+]?(0|((\\d+(\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+)$", s) ||
+           matches(
                "(?i)\\d\\s*((ns|us|\u00b5s|ms|s|m|h|hr|d|w|wk)($|[^a-z\u00b5])|nano|micro|milli|sec|min|hour|day|week)",
                s);
 }
@@ -97,7 +105,7 @@ static bool is_email(const char *s)
 
 static bool is_uri(const char *s)
 {
-    return *s == '/' || pattern_matches("^[A-Za-z][A-Za-z0-9+.-]*:[^\\s]*$", s);
+    return *s == '/' || matches("^[A-Za-z][A-Za-z0-9+.-]*:[^\\s]*$", s);
 }
 
 static bool is_label_character(char c, bool dash)
@@ -139,13 +147,13 @@ static bool is_hostname(const char *s)
 
 static bool is_mac(const char *s)
 {
-    return pattern_matches(
+    return matches(
         "^([0-9A-Fa-f]{2}([:-][0-9A-Fa-f]{2}){5,19}|[0-9A-Fa-f]{4}(\\.[0-9A-Fa-f]{4}){2,9})$", s);
 }
 
 static bool is_hex_color(const char *s)
 {
-    return pattern_matches("^#?([0-9a-fA-F]{3}|[0-9a-fA-F]{6})$", s);
+    return matches("^#?([0-9a-fA-F]{3}|[0-9a-fA-F]{6})$", s);
 }
 
 static bool is_object_id(const char *s)

@@ -12,6 +12,7 @@
 #include "common/text.h"
 
 enum { SELF, OLD_SELF, VARIABLES };
+enum { RULE_STEPS = 10, FAILURE_STEPS = 200, LOOKUP_STEPS = 4 }; /* for field_errors_charge() */
 
 /* --- one rule --- */
 
@@ -41,7 +42,8 @@ void rule_compile(struct rule *r, const cJSON *json, const struct cel_schema *de
                   struct arena *a)
 {
     const char *message = json_map_str(json, "messageExpression");
-    *r = (struct rule){.text = json_str_or(json, "rule", ""),
+    *r = (struct rule){.json = json,
+                       .text = json_str_or(json, "rule", ""),
                        .message = json_str_or(json, "message", "")};
     r->optional_old = cJSON_IsTrue(json_get(json, "optionalOldSelf"));
     if (!declared || text_is_blank(r->text))
@@ -171,26 +173,31 @@ void rules_free(struct rules *r)
 
 struct judge {
     struct cel_run run;
-    int64_t budget; /* of costs; below zero: nothing more is judged */
+    struct json_index members; /* of objects in the new and the old value */
+    int64_t budget;            /* of costs; below zero: nothing more is judged */
     struct field_errors *errors;
 };
 /* A value of the object, with the one that it replaces. */
 struct place {
-    const struct place *parent;
+    struct place *parent;
     const cJSON *value,
         *old; /* old: NULL for what is new, or in a list whose items can't be told apart */
     struct field_path path;
+    bool compared, unchanged; /* is_unchanged() remembers its answer */
 };
 
 /* Is all as it was, here or in what this is a part of? */
-static bool is_unchanged(const struct place *p)
+static bool is_unchanged(struct place *p)
 {
     while (p && !p->old)
         p = p->parent;
     if (!p || (p->parent && !p->parent->parent && p->path.name &&
                (!strcmp(p->path.name, "apiVersion") || !strcmp(p->path.name, "kind"))))
         return false;
-    return json_equal(p->value, p->old);
+    if (!p->compared)
+        p->unchanged = json_equal(p->value, p->old);
+    p->compared = true;
+    return p->unchanged;
 }
 
 static const struct field_path *path_of(const struct place *p)
@@ -245,11 +252,12 @@ static bool make_message(struct judge *j, const struct rule *r, const cJSON *jso
 }
 
 /* The rule does not hold. */
-static void report_failed_rule(struct judge *j, const struct node *n, size_t i,
-                               const struct place *p)
+static void report_failed_rule(struct judge *j, const struct node *n, size_t i, struct place *p)
 {
     const struct rule *r = &n->rules[i];
-    const cJSON *json = cJSON_GetArrayItem(json_get(n->schema, "x-kubernetes-validations"), (int)i);
+    const cJSON *json = r->json;
+    field_errors_charge(j->errors, path_of(p),
+                        FAILURE_STEPS + strlen(r->text) + strlen(r->message));
     const struct field_path within = {path_of(p), n->field_paths[i], NULL, 0};
     const struct field_path *at = n->field_paths[i] ? &within : path_of(p);
     cleanup_field_errors struct field_errors found = {0};
@@ -296,7 +304,7 @@ static void report_evaluation_error(struct judge *j, const struct rule *r, const
     }
 }
 
-static void judge_rules(struct judge *j, const struct node *n, const struct place *p)
+static void judge_rules(struct judge *j, const struct node *n, struct place *p)
 {
     static const char out_of_budget[] =
         "validation failed due to running out of cost budget, no further validation rules will be run";
@@ -307,8 +315,9 @@ static void judge_rules(struct judge *j, const struct node *n, const struct plac
     struct cel_value self = cel_from_json(&j->run.arena, p->value, n->declared),
                      old = p->old ? cel_from_json(&j->run.arena, p->old, n->declared)
                                   : (struct cel_value){0};
-    for (size_t i = 0; i < n->count && j->budget >= 0; i++) {
+    for (size_t i = 0; i < n->count && j->budget >= 0 && !field_errors_full(j->errors); i++) {
         const struct rule *r = &n->rules[i];
+        field_errors_charge(j->errors, path_of(p), RULE_STEPS); /* a rule may have no CEL cost */
         if (r->why) /* it was accepted by a server that didn't look */
             field_invalid_str(j->errors, path_of(p), type, "rule compile error: %s", r->why);
         if (!r->program || (r->uses_old && !p->old && !r->optional_old))
@@ -332,20 +341,20 @@ static void judge_rules(struct judge *j, const struct node *n, const struct plac
     arena_return(&j->run.arena, &before);
 }
 
-static void judge_value(struct judge *j, const struct node *n, const struct place *p);
+static void judge_value(struct judge *j, const struct node *n, struct place *p);
 
-static void judge_member(struct judge *j, const struct node *n, const struct place *in,
+static void judge_member(struct judge *j, const struct node *n, struct place *in,
                          const cJSON *value, const cJSON *old, struct field_path path)
 {
-    const struct place p = {in, value, cJSON_IsNull(old) ? NULL : old, path};
+    struct place p = {in, value, cJSON_IsNull(old) ? NULL : old, path, false, false};
     judge_value(j, n, &p);
 }
 
-static void judge_value(struct judge *j, const struct node *n, const struct place *p)
+static void judge_value(struct judge *j, const struct node *n, struct place *p)
 {
     const cJSON *m;
     int i = 0;
-    if (cJSON_IsNull(p->value))
+    if (cJSON_IsNull(p->value) || field_errors_full(j->errors))
         return;
     judge_rules(j, n, p);
     if (cJSON_IsArray(p->value) && n->items) {
@@ -356,20 +365,23 @@ static void judge_value(struct judge *j, const struct node *n, const struct plac
     }
     for (m = cJSON_IsObject(p->value) && n->more ? p->value->child : NULL; m && j->budget >= 0;
          m = m->next)
-        judge_member(j, n->more, p, m, json_get(p->old, m->string),
+        judge_member(j, n->more, p, m, json_index_get(&j->members, p->old, m->string),
                      (struct field_path){path_of(p), NULL, m->string, 0});
-    for (const struct node *own = n->properties; own && j->budget >= 0; own = own->next)
-        if ((m = json_get(p->value, own->name)))
-            judge_member(j, own, p, m, json_get(p->old, own->name),
+    for (const struct node *own = n->properties; own && j->budget >= 0; own = own->next) {
+        field_errors_charge(j->errors, path_of(p), LOOKUP_STEPS);
+        if ((m = json_index_get(&j->members, p->value, own->name)))
+            judge_member(j, own, p, m, json_index_get(&j->members, p->old, own->name),
                          (struct field_path){path_of(p), own->name, NULL, 0});
+    }
 }
 
 void rules_validate(const struct rules *r, const cJSON *object, const cJSON *old,
                     struct field_errors *e)
 {
     struct judge j = {.budget = CEL_COST_PER_REQUEST, .errors = e};
-    const struct place root = {.value = object, .old = old};
+    struct place root = {.value = object, .old = old};
     judge_value(&j, r->root, &root);
+    json_index_clear(&j.members);
     cel_run_clear(&j.run);
 }
 
@@ -377,12 +389,13 @@ void rules_validate(const struct rules *r, const cJSON *object, const cJSON *old
 
 static void judge_defaults(struct judge *j, const struct node *n, const struct field_path *p)
 {
-    static const struct place schema = {0};
+    struct place schema = {0};
     const cJSON *value = json_get(n->schema, "default");
-    struct place at = {&schema, value, NULL, {p, "default", NULL, 0}};
+    struct place at = {&schema, value, NULL, {p, "default", NULL, 0}, false, false};
     size_t before = j->errors->count;
     if (value)
         judge_value(j, n, &at);
+    at.compared = false;
     at.old = value; /* an object that keeps the default must pass the rules with oldSelf, too */
     if (value && j->errors->count == before)
         judge_value(j, n, &at);
@@ -398,6 +411,7 @@ void rules_check_defaults(const cJSON *schema, const struct field_path *p, struc
     struct judge j = {.budget = CEL_COST_PER_REQUEST, .errors = e};
     if (r)
         judge_defaults(&j, r->root, p);
+    json_index_clear(&j.members);
     cel_run_clear(&j.run);
     rules_free(r);
 }

@@ -27,6 +27,7 @@ struct cel_program;
 struct cel_schema;
 struct arena;
 struct rule {
+    const cJSON *json;
     const char *text, *message; /* "" for none */
     struct cel_program *program, *message_program;
     char *why, *message_why; /* it can't run */

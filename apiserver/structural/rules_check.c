@@ -238,9 +238,15 @@ static void check_own(struct check *c, const cJSON *schema, const struct scope *
         return;
     }
     EACH (json, rules) {
+        if (field_errors_full(c->errors))
+            return;
         struct rule r;
         rule_compile(&r, json, s->declared, &c->arena);
         check_expressions(c, json, &r, s, PATH_INDEX(&list, i++));
+        size_t steps = cel_compile_steps(r.program, r.text);
+        if (r.message_program || r.message_why)
+            steps += cel_compile_steps(r.message_program, text_of(json, "messageExpression"));
+        field_errors_charge(c->errors, &list, steps);
         rule_clear(&r);
     }
 }

@@ -3,6 +3,7 @@
  */
 #include "apiserver/structural/structural.h"
 #include <string.h>
+#include "common/json_limits.h"
 #include "common/mem.h"
 
 /* The schema of a member that is no property of its own; NULL: there is none. */
@@ -24,58 +25,62 @@ bool structural_has_rules(const cJSON *schema)
     return (items && structural_has_rules(items)) || (more && structural_has_rules(more));
 }
 
+/* --- pruning --- */
+struct pruner {
+    struct json_index schemas;
+    struct strict_errors *strict;
+};
+
+static void drop_unknown(struct pruner *pruner, cJSON *object, cJSON *member,
+                         const struct field_path *p)
+{
+    if (strict_wants_more(pruner->strict)) {
+        cleanup_free char *path = field_path_text(PATH_CHILD(p, member->string));
+        strict_note(pruner->strict, "unknown", path);
+    }
+    cJSON_Delete(cJSON_DetachItemViaPointer(object, member));
+}
+
 /* The metadata of an embedded object is Kubernetes' own. */
-static void prune_metadata(cJSON *metadata, const char *path, struct strict_errors *strict)
+static void prune_metadata(struct pruner *pruner, cJSON *metadata, const struct field_path *p)
 {
     const struct schema_type *t = schema_find_type("meta.k8s.io", "v1", "ObjectMeta");
     for (cJSON *v = cJSON_IsObject(metadata) ? metadata->child : NULL, *next; v; v = next) {
         next = v->next;
-        if (schema_field(t, v->string))
-            continue;
-        cleanup_free char *at = mem_printf("%s.%s", path, v->string);
-        strict_note(strict, "unknown", at);
-        cJSON_Delete(cJSON_DetachItemViaPointer(metadata, v));
+        if (!schema_field(t, v->string))
+            drop_unknown(pruner, metadata, v, p);
     }
 }
 
 /* keep: what the schema does not know may stay. Below an array that keeps such things its items do
  * too; below a property only that property's own schema says so. */
-static void prune(const cJSON *schema, bool keep, cJSON *value, const char *path,
-                  struct strict_errors *strict)
+static void prune(struct pruner *pruner, const cJSON *schema, bool keep, cJSON *value,
+                  const struct field_path *p)
 {
+    if (!value->child)
+        return;
     keep |= structural_flag(schema, PRESERVE);
     if (cJSON_IsArray(value)) {
         const cJSON *items = json_get(schema, "items");
         int i = 0;
-        for (cJSON *v = value->child; v; v = v->next) {
-            cleanup_free char *at = mem_printf("%s[%d]", path, i++);
-            if (items || !keep)
-                prune(items, keep, v, at, strict);
-        }
+        for (cJSON *v = items || !keep ? value->child : NULL; v; v = v->next)
+            prune(pruner, items, keep, v, PATH_INDEX(p, i++));
         return;
     }
-    if (!cJSON_IsObject(value))
-        return;
     const cJSON *properties = json_get(schema, "properties"),
                 *more = json_get(schema, "additionalProperties");
     bool embedded = structural_flag(schema, EMBEDDED);
     for (cJSON *v = value->child, *next; v; v = next) {
         next = v->next;
-        const cJSON *own = json_get(properties, v->string);
-        bool deep = cJSON_IsObject(v) || cJSON_IsArray(v);
-        if (!deep && (own || more || keep))
-            continue;
-        cleanup_free char *at =
-            *path ? mem_printf("%s.%s", path, v->string) : mem_strdup(v->string);
+        const cJSON *own = json_index_get(&pruner->schemas, properties, v->string);
         if (embedded && is_kinds_own(v->string)) {
             if (!strcmp(v->string, "metadata"))
-                prune_metadata(v, at, strict);
+                prune_metadata(pruner, v, PATH_CHILD(p, v->string));
         } else if (own || more) { /* additionalProperties: true lets names in, but says nothing of
                                      what is below */
-            prune(own ? own : additional(schema), false, v, at, strict);
+            prune(pruner, own ? own : additional(schema), false, v, PATH_CHILD(p, v->string));
         } else if (!keep) {
-            strict_note(strict, "unknown", at);
-            cJSON_Delete(cJSON_DetachItemViaPointer(value, v));
+            drop_unknown(pruner, value, v, p);
         }
     }
 }
@@ -83,7 +88,9 @@ static void prune(const cJSON *schema, bool keep, cJSON *value, const char *path
 void structural_prune(const cJSON *schema, cJSON *value, const char *path,
                       struct strict_errors *strict)
 {
-    prune(schema, false, value, path, strict);
+    struct pruner pruner = {.strict = strict};
+    prune(&pruner, schema, false, value, PATH_ROOT(path));
+    json_index_clear(&pruner.schemas);
 }
 
 /* --- nulls --- */
@@ -93,68 +100,127 @@ static bool has_default(const cJSON *schema)
     return otherwise && !cJSON_IsNull(otherwise);
 }
 
-void structural_drop_nulls(const cJSON *schema, cJSON *value)
+static void drop_nulls(struct json_index *schemas, const cJSON *schema, cJSON *value)
 {
+    if (!value->child)
+        return;
     const cJSON *properties = json_get(schema, "properties"), *more = additional(schema),
                 *items = json_get(schema, "items");
     for (cJSON *v = cJSON_IsObject(value) || cJSON_IsArray(value) ? value->child : NULL, *next; v;
          v = next) {
         next = v->next;
-        const cJSON *own = cJSON_IsArray(value) ? items : json_get(properties, v->string);
+        const cJSON *own =
+            cJSON_IsArray(value) ? items : json_index_get(schemas, properties, v->string);
         if (!own && cJSON_IsObject(value))
             own = more;
         if (!own)
             continue;
         if (!cJSON_IsNull(v))
-            structural_drop_nulls(own, v);
+            drop_nulls(schemas, own, v);
         else if (cJSON_IsObject(value) && !structural_flag(own, "nullable") && !has_default(own))
             cJSON_Delete(cJSON_DetachItemViaPointer(value, v));
     }
 }
 
-/* --- defaulting --- */
-static bool wants_default(const cJSON *schema, const cJSON *v)
+void structural_drop_nulls(const cJSON *schema, cJSON *value)
 {
-    return has_default(schema) && (!v || (cJSON_IsNull(v) && !structural_flag(schema, "nullable")));
+    cleanup_json_index struct json_index schemas = {0};
+    drop_nulls(&schemas, schema, value);
 }
 
-/* v, or the default that takes its place. */
-static cJSON *value_or_default(const cJSON *schema, cJSON *parent, cJSON *v)
+/* --- defaulting --- */
+
+/* A default is copied for every item of a list and gets defaults of its own, so the result can be
+ * exponentially larger than the schema and the value. */
+struct defaulter {
+    struct json_index schemas;
+    struct json_index defaulted; /* for large "properties": those of them that have a default */
+    const cJSON *root;
+    struct json_size size; /* of the defaults; once they are large, of the whole value */
+    bool measured;
+};
+
+/* Returns NULL if the value is too large already. */
+static cJSON *copy_default(struct defaulter *d, const cJSON *schema, const char *key)
 {
-    if (!wants_default(schema, v))
-        return v;
-    cJSON *otherwise = json_dup(json_get(schema, "default"));
-    if (v->string) {
-        json_set_key(otherwise, v->string);
+    enum { UNMEASURED_BYTES_MAX = 16 << 10 };
+    if (!d->measured && d->size.bytes > UNMEASURED_BYTES_MAX) {
+        d->size = (struct json_size){0};
+        json_size_add(&d->size, d->root, 0);
+        d->measured = true;
     }
+    if (!json_size_check(&d->size, NULL))
+        return NULL;
+    cJSON *copy = json_dup(json_get(schema, "default"));
+    json_set_key(copy, key);
+    json_size_add(&d->size, copy, 0);
+    return copy;
+}
+
+/* v, or the default that takes the place of a null. */
+static cJSON *value_or_default(struct defaulter *d, const cJSON *schema, cJSON *parent, cJSON *v)
+{
+    bool wanted = cJSON_IsNull(v) && has_default(schema) && !structural_flag(schema, "nullable");
+    cJSON *otherwise = wanted ? copy_default(d, schema, v->string) : NULL;
+    if (!otherwise)
+        return v;
+    d->size.values--; /* the null is gone */
+    d->size.bytes -= 1 + (v->string ? strlen(v->string) + 3 : 0);
     cJSON_ReplaceItemViaPointer(parent, v, otherwise);
     return otherwise;
 }
 
+static void add_if_missing(struct defaulter *d, const cJSON *property, cJSON *object,
+                           struct json_index *members)
+{
+    if (!has_default(property) || json_index_get(members, object, property->string))
+        return;
+    cJSON *copy = copy_default(d, property, property->string);
+    if (!copy)
+        return;
+    cJSON_AddItemToArray(object, copy);
+    json_index_update(members, object, property->string, copy);
+}
+
+static void add_missing(struct defaulter *d, const cJSON *properties, cJSON *object)
+{
+    cleanup_json_index struct json_index members = {0};
+    if (!json_index_is_large(properties)) {
+        EACH (property, properties)
+            add_if_missing(d, property, object, &members);
+        return;
+    }
+    struct strmap *defaulted = json_index_table(&d->defaulted, properties);
+    /* The first property is always listed, so that an empty table is one that was not filled. */
+    EACH (property, defaulted->count ? NULL : properties)
+        if (property == properties->child || has_default(property))
+            strmap_put(defaulted, property->string, property);
+    STRMAP_EACH (entry, defaulted)
+        add_if_missing(d, entry->value, object, &members);
+}
+
+static void apply_defaults(struct defaulter *d, const cJSON *schema, cJSON *value)
+{
+    bool object = cJSON_IsObject(value);
+    if ((!object && !value->child) || !json_size_check(&d->size, NULL))
+        return;
+    const cJSON *properties = object ? json_get(schema, "properties") : NULL,
+                *others = object ? additional(schema) : json_get(schema, "items");
+    add_missing(d, properties, value);
+    for (cJSON *v = value->child; v; v = v->next) {
+        const cJSON *own = json_index_get(&d->schemas, properties, v->string);
+        own = own ? own : others;
+        if (!cJSON_IsObject(own))
+            continue;
+        v = value_or_default(d, own, value, v);
+        apply_defaults(d, own, v);
+    }
+}
+
 void structural_default(const cJSON *schema, cJSON *value)
 {
-    const cJSON *properties = json_get(schema, "properties"), *p, *more = additional(schema),
-                *items = json_get(schema, "items");
-    for (cJSON *v = cJSON_IsArray(value) && cJSON_IsObject(items) ? value->child : NULL; v;
-         v = v->next) {
-        v = value_or_default(items, value, v);
-        structural_default(items, v);
-    }
-    if (!cJSON_IsObject(value))
-        return;
-    cJSON_ArrayForEach (p, properties) {
-        cJSON *v = json_get(value, p->string);
-        if (wants_default(p, v)) {
-            json_map_set(value, p->string, json_dup(json_get(p, "default")));
-            v = json_get(value, p->string);
-        }
-        if (v)
-            structural_default(p, v);
-    }
-    for (cJSON *v = more ? value->child : NULL; v; v = v->next) {
-        if (json_get(properties, v->string))
-            continue;
-        v = value_or_default(more, value, v);
-        structural_default(more, v);
-    }
+    struct defaulter d = {.root = value};
+    apply_defaults(&d, schema, value);
+    json_index_clear(&d.schemas);
+    json_index_clear(&d.defaulted);
 }

@@ -6,7 +6,9 @@
 #include <string.h>
 #include "apiserver/schema/decode.h"
 #include "apiserver/schema/field_errors.h"
+#include "common/arena.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/strmap.h"
 
 #define PRESERVE      "x-kubernetes-preserve-unknown-fields"
@@ -33,6 +35,7 @@ void structural_prune(const cJSON *schema, cJSON *value, const char *path,
                       struct strict_errors *strict);
 /* Nulls of fields that are not nullable and have no default count as absent. */
 void structural_drop_nulls(const cJSON *schema, cJSON *value);
+/* Stops once the value exceeds the limits of json_limits.h, for which it is refused. */
 void structural_default(const cJSON *schema, cJSON *value);
 /* old: the value that this one replaces, or NULL. What was wrong before may stay wrong. p: NULL at
  * the root. */
@@ -40,10 +43,18 @@ void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *o
                          const struct field_path *p, struct field_errors *errors);
 
 /* --- patterns.c, formats.c --- */
-#define PATTERN_ERROR_MAX 300
-bool pattern_compiles(const char *pattern, char why[PATTERN_ERROR_MAX]);
-/* True also when the pattern is none. Patterns are RE2's, in Go's variant. */
-bool pattern_matches(const char *pattern, const char *text);
+/* Adds an error if the pattern is invalid. Patterns are RE2's, in Go's variant. */
+void pattern_check(const char *pattern, const struct field_path *p, struct field_errors *e);
+/* The patterns that one validation has compiled. Zero-initialized is empty. */
+struct patterns {
+    struct arena arena;
+    struct strmap compiled;
+};
+void patterns_clear(struct patterns *patterns);
+/* True also when the pattern is invalid. It subtracts its steps from *budget; if that becomes
+ * negative, the result means nothing. */
+bool pattern_matches(struct patterns *patterns, const char *pattern, const char *text,
+                     int64_t *budget);
 bool format_is_known(const char *format);
 /* True also when the format is unknown. */
 bool format_matches(const char *format, const char *text);

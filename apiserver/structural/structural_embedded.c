@@ -51,8 +51,8 @@ static void decode_own(cJSON *object, const struct field_path *p, struct field_e
         field_invalid(e, PATH_CHILD(p, "metadata"), metadata, "%s", error_message(err));
 }
 
-static void decode_embedded(const cJSON *schema, cJSON *value, const struct field_path *p,
-                            struct field_errors *e)
+static void decode_embedded(struct json_index *schemas, const cJSON *schema, cJSON *value,
+                            const struct field_path *p, struct field_errors *e)
 {
     const cJSON *properties = json_get(schema, "properties"),
                 *more = json_get(schema, "additionalProperties"),
@@ -62,19 +62,20 @@ static void decode_embedded(const cJSON *schema, cJSON *value, const struct fiel
     if (cJSON_IsObject(value) && structural_flag(schema, EMBEDDED))
         decode_own(value, p, e);
     for (cJSON *m = list || cJSON_IsObject(value) ? value->child : NULL; m; m = m->next) {
-        const cJSON *own = list ? items : json_get(properties, m->string);
+        const cJSON *own = list ? items : json_index_get(schemas, properties, m->string);
         const struct field_path at = {p, !list && own ? m->string : NULL,
                                       !list && !own ? m->string : NULL, i++};
         own = own ? own : more;
         if (cJSON_IsObject(own) && (cJSON_IsObject(m) || cJSON_IsArray(m)))
-            decode_embedded(own, m, &at, e);
+            decode_embedded(schemas, own, m, &at, e);
     }
 }
 
 bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct error **err)
 {
     cleanup_field_errors struct field_errors errors = {0};
-    decode_embedded(schema, value, NULL, &errors);
+    cleanup_json_index struct json_index schemas = {0};
+    decode_embedded(&schemas, schema, value, NULL, &errors);
     const char *reason = EMBEDDED_KIND_MISTAKE;
     for (size_t i = 0; i < errors.count; i++)
         if (strstr(errors.items[i].field, ".metadata"))
@@ -84,8 +85,8 @@ bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct error 
     return !errors.count;
 }
 
-void structural_check_embedded(const cJSON *schema, const cJSON *value, const struct field_path *p,
-                               struct field_errors *e)
+static void check_embedded(struct json_index *schemas, const cJSON *schema, const cJSON *value,
+                           const struct field_path *p, struct field_errors *e)
 {
     const cJSON *properties = json_get(schema, "properties"),
                 *more = json_get(schema, "additionalProperties"),
@@ -96,11 +97,18 @@ void structural_check_embedded(const cJSON *schema, const cJSON *value, const st
         check_kind(json_get(value, "kind"), PATH_CHILD(p, "kind"), e);
     }
     cJSON_ArrayForEach (m, (cJSON_IsArray(value) && cJSON_IsObject(items) ? value : NULL))
-        structural_check_embedded(items, m, PATH_INDEX(p, i++), e);
+        check_embedded(schemas, items, m, PATH_INDEX(p, i++), e);
     cJSON_ArrayForEach (m, (cJSON_IsObject(value) ? value : NULL)) {
-        const cJSON *own = json_get(properties, m->string);
+        const cJSON *own = json_index_get(schemas, properties, m->string);
         const struct field_path at = {p, own ? m->string : NULL, own ? NULL : m->string, 0};
         if ((own || cJSON_IsObject(more)) && (cJSON_IsObject(m) || cJSON_IsArray(m)))
-            structural_check_embedded(own ? own : more, m, &at, e);
+            check_embedded(schemas, own ? own : more, m, &at, e);
     }
+}
+
+void structural_check_embedded(const cJSON *schema, const cJSON *value, const struct field_path *p,
+                               struct field_errors *e)
+{
+    cleanup_json_index struct json_index schemas = {0};
+    check_embedded(&schemas, schema, value, p, e);
 }

@@ -10,10 +10,11 @@ static cJSON *keys_of(const cJSON *item, const cJSON *keys)
 {
     cJSON *out = cJSON_CreateObject();
     const cJSON *k;
+    cleanup_json_index struct json_index index = {0};
     cJSON_ArrayForEach (k, keys) {
-        const cJSON *v = cJSON_IsString(k) ? json_get(item, k->valuestring) : NULL;
+        const cJSON *v = cJSON_IsString(k) ? json_index_get(&index, item, k->valuestring) : NULL;
         if (v)
-            json_map_set(out, k->valuestring, json_dup(v));
+            cJSON_AddItemToArray(out, json_dup(v));
     }
     return out;
 }
@@ -91,8 +92,8 @@ static void check_map(const cJSON *schema, const cJSON *list, const struct field
     check_unique(list, json_get(schema, "x-kubernetes-list-map-keys"), p, e);
 }
 
-void structural_check_lists(const cJSON *schema, const cJSON *value, const struct field_path *p,
-                            struct field_errors *e)
+static void check_lists(struct json_index *schemas, const cJSON *schema, const cJSON *value,
+                        const struct field_path *p, struct field_errors *e)
 {
     const cJSON *properties = json_get(schema, "properties"),
                 *more = json_get(schema, "additionalProperties"),
@@ -105,12 +106,19 @@ void structural_check_lists(const cJSON *schema, const cJSON *value, const struc
         else if (type && !strcmp(type, "map"))
             check_map(schema, value, p, e);
         cJSON_ArrayForEach (m, (cJSON_IsObject(items) ? value : NULL))
-            structural_check_lists(items, m, PATH_INDEX(p, i++), e);
+            check_lists(schemas, items, m, PATH_INDEX(p, i++), e);
     }
     cJSON_ArrayForEach (m, (cJSON_IsObject(value) ? value : NULL)) {
-        const cJSON *own = json_get(properties, m->string);
+        const cJSON *own = json_index_get(schemas, properties, m->string);
         const struct field_path at = {p, own ? m->string : NULL, own ? NULL : m->string, 0};
         if ((own || cJSON_IsObject(more)) && (cJSON_IsObject(m) || cJSON_IsArray(m)))
-            structural_check_lists(own ? own : more, m, &at, e);
+            check_lists(schemas, own ? own : more, m, &at, e);
     }
+}
+
+void structural_check_lists(const cJSON *schema, const cJSON *value, const struct field_path *p,
+                            struct field_errors *e)
+{
+    cleanup_json_index struct json_index schemas = {0};
+    check_lists(&schemas, schema, value, p, e);
 }

@@ -7,8 +7,20 @@
 #include <string.h>
 #include "apiserver/structural/structural.h"
 #include "common/buf.h"
-#include "common/json.h"
+#include "common/json_limits.h"
 #include "common/mem.h"
+
+/* Alternatives, patterns and required fields are checked for every item of a list, so the work can
+ * be the product of the sizes of the schema and the value. It is counted in the steps of
+ * field_errors_charge(). */
+enum { VALUE_STEPS = 40, REQUIRED_STEPS = 4, FORMAT_STEPS = 100, ERROR_STEPS = 100 };
+
+struct validator {
+    struct json_index members; /* of objects in the schema and in both values */
+    struct json_index enums;
+    struct patterns patterns;
+    int64_t budget; /* steps; once it is negative, nothing more is checked */
+};
 
 /* --- types --- */
 
@@ -92,8 +104,8 @@ static unsigned check_type(const cJSON *schema, const cJSON *v, const struct fie
 /* --- text --- */
 
 /* Of what is wrong with its length and its form, the first is told. */
-static void check_string(const cJSON *schema, const cJSON *v, const struct field_path *p,
-                         struct field_errors *e)
+static void check_string(struct validator *validator, const cJSON *schema, const cJSON *v,
+                         const struct field_path *p, struct field_errors *e)
 {
     const cJSON *min = json_get(schema, "minLength"), *max = json_get(schema, "maxLength");
     const char *pattern = json_map_str(schema, "pattern");
@@ -108,19 +120,23 @@ static void check_string(const cJSON *schema, const cJSON *v, const struct field
         cleanup_free char *path = field_path_text(p);
         field_invalid_str(e, p, v->valuestring, "%s in body should be at least %.0f chars long",
                           path, min->valuedouble);
-    } else if (pattern && !pattern_matches(pattern, v->valuestring)) {
+    } else if (pattern &&
+               !pattern_matches(&validator->patterns, pattern, v->valuestring,
+                                &validator->budget) &&
+               validator->budget >= 0) {
         cleanup_free char *path = field_path_text(p);
         field_invalid_str(e, p, v->valuestring, "%s in body should match '%s'", path, pattern);
     }
 }
 
 /* Zero or one: the format was looked at. */
-static unsigned check_format(const cJSON *schema, const cJSON *v, const struct field_path *p,
-                             struct field_errors *e)
+static unsigned check_format(struct validator *validator, const cJSON *schema, const cJSON *v,
+                             const struct field_path *p, struct field_errors *e)
 {
     const char *format = format_of(schema);
     if (!*format || !format_is_known(format))
         return 0;
+    validator->budget -= FORMAT_STEPS + 2 * (int64_t)strlen(v->valuestring);
     if (!format_matches(format, v->valuestring)) {
         cleanup_free char *path = field_path_text(p);
         field_type_invalid(e, p, v->valuestring, "%s in body must be of type %s: \"%s\"", path,
@@ -176,25 +192,48 @@ static void check_number(const cJSON *schema, const cJSON *v, const struct field
         out_of_bound(v, below ? "less than" : "less than or equal to", max, p, e);
 }
 
-static void check_enum(const cJSON *schema, const cJSON *v, const struct field_path *p,
-                       struct field_errors *e)
+static bool is_in_enum(struct validator *validator, const cJSON *list, const cJSON *v)
 {
-    const cJSON *list = json_get(schema, "enum"), *m;
-    if (!list || !list->child)
+    if (cJSON_IsString(v))
+        return json_index_find(&validator->members, list, NULL, v->valuestring);
+    if (!v->child && !json_index_is_large(list)) {
+        EACH (m, list)
+            if (json_equal(m, v))
+                return true;
+        return false;
+    }
+    cleanup_buf struct buf text = {0};
+    struct strmap *texts = json_index_table(&validator->enums, list);
+    EACH (m, texts->count ? NULL : list) {
+        json_print_sorted(m, &text);
+        strmap_add(texts, buf_str(&text));
+        buf_clear(&text);
+    }
+    json_print_sorted(v, &text);
+    validator->budget -= 4 * (int64_t)text.len;
+    return strmap_has(texts, buf_str(&text));
+}
+
+static void check_enum(struct validator *validator, const cJSON *schema, const cJSON *v,
+                       const struct field_path *p, struct field_errors *e)
+{
+    const cJSON *list = json_get(schema, "enum");
+    if (!list || !list->child || (!cJSON_IsNull(v) && is_in_enum(validator, list, v)))
         return;
-    cJSON_ArrayForEach (m, list)
-        if (json_equal(m, v) && !cJSON_IsNull(v))
-            return;
+    struct json_size shown = {0};
+    json_size_add(&shown, list, 0);
+    validator->budget -= (int64_t)(VALUE_STEPS * shown.values + shown.bytes);
     field_not_one_of(e, p, v, list);
 }
 
 /* --- lists and objects --- */
 
-static unsigned validate_value(const cJSON *schema, const cJSON *v, const cJSON *old,
-                               const struct field_path *p, struct field_errors *e);
+static unsigned validate_value(struct validator *validator, const cJSON *schema, const cJSON *v,
+                               const cJSON *old, const struct field_path *p,
+                               struct field_errors *e);
 
-static unsigned check_array(const cJSON *schema, const cJSON *v, const cJSON *old,
-                            const struct field_path *p, struct field_errors *e)
+static unsigned check_array(struct validator *validator, const cJSON *schema, const cJSON *v,
+                            const cJSON *old, const struct field_path *p, struct field_errors *e)
 {
     const cJSON *min = json_get(schema, "minItems"), *max = json_get(schema, "maxItems"),
                 *items = json_get(schema, "items"), *c;
@@ -203,9 +242,11 @@ static unsigned check_array(const cJSON *schema, const cJSON *v, const cJSON *ol
     unsigned made = 1;
     cJSON_ArrayForEach (c, v) {
         if (cJSON_IsObject(items))
-            made += validate_value(items, c, list_index_find(&before, c), PATH_INDEX(p, n), e);
+            made += validate_value(validator, items, c, list_index_find(&before, c),
+                                   PATH_INDEX(p, n), e);
         n++;
     }
+    validator->budget -= n;
     if (min && n < min->valuedouble) {
         cleanup_free char *path = field_path_text(p);
         field_invalid_int(e, p, n, "%s in body should have at least %.0f items", path,
@@ -216,8 +257,8 @@ static unsigned check_array(const cJSON *schema, const cJSON *v, const cJSON *ol
     return made;
 }
 
-static unsigned check_object(const cJSON *schema, const cJSON *v, const cJSON *old,
-                             const struct field_path *p, struct field_errors *e)
+static unsigned check_object(struct validator *validator, const cJSON *schema, const cJSON *v,
+                             const cJSON *old, const struct field_path *p, struct field_errors *e)
 {
     const cJSON *properties = json_get(schema, "properties"),
                 *more = json_get(schema, "additionalProperties"),
@@ -225,6 +266,7 @@ static unsigned check_object(const cJSON *schema, const cJSON *v, const cJSON *o
                 *m, *r;
     int n = cJSON_GetArraySize(v);
     unsigned made = 0;
+    validator->budget -= n;
     if (min && n < min->valuedouble) {
         cleanup_free char *path = field_path_text(p);
         field_invalid_int(e, p, n, "%s in body should have at least %.0f properties", path,
@@ -233,15 +275,18 @@ static unsigned check_object(const cJSON *schema, const cJSON *v, const cJSON *o
     if (max && n > max->valuedouble)
         field_too_many(e, p, n, (int)max->valuedouble);
     cJSON_ArrayForEach (m, v) {
-        const cJSON *own = json_get(properties, m->string);
+        const cJSON *own = json_index_get(&validator->members, properties, m->string);
+        validator->budget -= REQUIRED_STEPS + (int64_t)strlen(m->string) / 8;
         const struct field_path at = {p, m->string, NULL, 0};
         if (own || cJSON_IsObject(more))
-            made += validate_value(own ? own : more, m, json_get(old, m->string), &at, e);
+            made += validate_value(validator, own ? own : more, m,
+                                   json_index_get(&validator->members, old, m->string), &at, e);
     }
     cJSON_ArrayForEach (r, json_get(schema, "required")) {
         const char *name = cJSON_GetStringValue(r);
         const struct field_path at = {p, name, NULL, 0};
-        if (name && !json_get(v, name))
+        validator->budget -= REQUIRED_STEPS + (name ? (int64_t)strlen(name) / 8 : 0);
+        if (name && !json_index_get(&validator->members, v, name))
             field_required(e, &at, "");
     }
     return made;
@@ -255,15 +300,19 @@ struct alternatives {
     struct field_errors best; /* of those that fail, the one with most checks */
 };
 
-static struct alternatives try_alternatives(const cJSON *list, bool first_is_enough, const cJSON *v,
+static struct alternatives try_alternatives(struct validator *validator, const cJSON *list,
+                                            bool first_is_enough, const cJSON *v,
                                             const struct field_path *p)
 {
     struct alternatives a = {0};
     const cJSON *s;
     bool any = false;
     cJSON_ArrayForEach (s, list) {
+        if (validator->budget < 0)
+            break;
         struct field_errors errors = {0};
-        unsigned made = validate_value(s, v, NULL, p, &errors);
+        unsigned made = validate_value(validator, s, v, NULL, p, &errors);
+        validator->budget -= (int64_t)(ERROR_STEPS * errors.count + errors.bytes);
         if (!errors.count) {
             a.good_made = a.good++ ? a.good_made : made;
             if (first_is_enough)
@@ -285,10 +334,10 @@ static struct alternatives try_alternatives(const cJSON *list, bool first_is_eno
 /* These errors belong to no field: Go prints the path of none. */
 #define NO_FIELD PATH_ROOT("<nil>")
 
-static unsigned check_any(const cJSON *any, const cJSON *v, const struct field_path *p,
-                          const char *path, struct field_errors *e)
+static unsigned check_any(struct validator *validator, const cJSON *any, const cJSON *v,
+                          const struct field_path *p, const char *path, struct field_errors *e)
 {
-    struct alternatives a = try_alternatives(any, true, v, p);
+    struct alternatives a = try_alternatives(validator, any, true, v, p);
     if (!a.good) {
         field_invalid_str(e, NO_FIELD, "", "\"%s\" must validate at least one schema (anyOf)",
                           path);
@@ -298,10 +347,10 @@ static unsigned check_any(const cJSON *any, const cJSON *v, const struct field_p
     return a.good ? a.good_made : a.best_made;
 }
 
-static unsigned check_one(const cJSON *one, const cJSON *v, const struct field_path *p,
-                          const char *path, struct field_errors *e)
+static unsigned check_one(struct validator *validator, const cJSON *one, const cJSON *v,
+                          const struct field_path *p, const char *path, struct field_errors *e)
 {
-    struct alternatives a = try_alternatives(one, false, v, p);
+    struct alternatives a = try_alternatives(validator, one, false, v, p);
     if (!a.good) {
         field_invalid_str(e, NO_FIELD, "",
                           "\"%s\" must validate one and only one schema (oneOf). Found none valid",
@@ -317,15 +366,15 @@ static unsigned check_one(const cJSON *one, const cJSON *v, const struct field_p
     return a.good == 1 ? a.good_made : a.good ? 0 : a.best_made;
 }
 
-static unsigned check_all(const cJSON *all, const cJSON *v, const struct field_path *p,
-                          const char *path, struct field_errors *e)
+static unsigned check_all(struct validator *validator, const cJSON *all, const cJSON *v,
+                          const struct field_path *p, const char *path, struct field_errors *e)
 {
     const cJSON *s;
     unsigned made = 0;
     int good = 0, count = 0;
     cJSON_ArrayForEach (s, all) {
         size_t before = e->count;
-        made += validate_value(s, v, NULL, p, e);
+        made += validate_value(validator, s, v, NULL, p, e);
         good += e->count == before;
         count++;
     }
@@ -335,8 +384,8 @@ static unsigned check_all(const cJSON *all, const cJSON *v, const struct field_p
     return made;
 }
 
-static unsigned check_combined(const cJSON *schema, const cJSON *v, const struct field_path *p,
-                               struct field_errors *e)
+static unsigned check_combined(struct validator *validator, const cJSON *schema, const cJSON *v,
+                               const struct field_path *p, struct field_errors *e)
 {
     const cJSON *all = json_get(schema, "allOf"), *any = json_get(schema, "anyOf"),
                 *one = json_get(schema, "oneOf"), *no = json_get(schema, "not");
@@ -344,12 +393,14 @@ static unsigned check_combined(const cJSON *schema, const cJSON *v, const struct
     if (!all && !any && !one && !no)
         return made;
     cleanup_free char *path = field_path_text(p);
-    made += any ? check_any(any, v, p, path, e) : 0;
-    made += one ? check_one(one, v, p, path, e) : 0;
-    made += all ? check_all(all, v, p, path, e) : 0;
+    validator->budget -= (int64_t)strlen(path);
+    made += any ? check_any(validator, any, v, p, path, e) : 0;
+    made += one ? check_one(validator, one, v, p, path, e) : 0;
+    made += all ? check_all(validator, all, v, p, path, e) : 0;
     if (no) {
         cleanup_field_errors struct field_errors errors = {0};
-        validate_value(no, v, NULL, p, &errors);
+        validate_value(validator, no, v, NULL, p, &errors);
+        validator->budget -= (int64_t)(ERROR_STEPS * errors.count + errors.bytes);
         if (!errors.count)
             field_invalid_str(e, NO_FIELD, "", "\"%s\" must not validate the schema (not)", path);
     }
@@ -357,47 +408,47 @@ static unsigned check_combined(const cJSON *schema, const cJSON *v, const struct
 }
 
 /* The number of checks that were made. */
-static unsigned validate_value(const cJSON *schema, const cJSON *v, const cJSON *old,
-                               const struct field_path *p, struct field_errors *e)
+static unsigned validate_value(struct validator *validator, const cJSON *schema, const cJSON *v,
+                               const cJSON *old, const struct field_path *p, struct field_errors *e)
 {
+    validator->budget -= VALUE_STEPS + (v->valuestring ? (int64_t)strlen(v->valuestring) / 2 : 0);
+    if (validator->budget < 0 || field_errors_full(e))
+        return 0;
     if (old && json_equal(v, old))
         return 0; /* what was there before a schema became stricter may stay */
     unsigned made = check_type(schema, v, p, e);
     if (cJSON_IsNull(v)) {
-        check_enum(schema, v, p, e);
+        check_enum(validator, schema, v, p, e);
         return made;
     }
-    made += (*type_of(schema) || *format_of(schema)) + 1 + check_combined(schema, v, p, e);
+    made +=
+        (*type_of(schema) || *format_of(schema)) + 1 + check_combined(validator, schema, v, p, e);
     if (cJSON_IsString(v)) {
-        check_string(schema, v, p, e);
-        made += 1 + check_format(schema, v, p, e);
+        check_string(validator, schema, v, p, e);
+        made += 1 + check_format(validator, schema, v, p, e);
     } else if (cJSON_IsNumber(v)) {
         check_number(schema, v, p, e);
         made += 2;
     } else if (cJSON_IsArray(v)) {
-        made += 1 + check_array(schema, v, old, p, e);
+        made += 1 + check_array(validator, schema, v, old, p, e);
     } else if (cJSON_IsObject(v)) {
-        made += 1 + check_object(schema, v, old, p, e);
+        made += 1 + check_object(validator, schema, v, old, p, e);
     }
-    check_enum(schema, v, p, e);
+    check_enum(validator, schema, v, p, e);
     return made + 2;
 }
 
 /* The validator knows nothing of what lies around the value: its messages have paths within it. */
-static void check_within(const cJSON *schema, const cJSON *value, const cJSON *old,
-                         const struct field_path *p, struct field_errors *e)
+static void prefix_paths(struct field_errors *found, const struct field_path *p)
 {
-    cleanup_field_errors struct field_errors found = {0};
     cleanup_free char *path = field_path_text(p);
-    validate_value(schema, value, old, NULL, &found);
-    for (size_t i = 0; i < found.count; i++) {
-        char *within = found.items[i].field;
+    for (size_t i = 0; i < found->count; i++) {
+        char *within = found->items[i].field;
         bool none = !*within || !strcmp(within, "<nil>");
-        found.items[i].field =
+        found->items[i].field =
             mem_printf("%s%s%s", path, none || *within == '[' ? "" : ".", none ? "" : within);
         free(within);
     }
-    field_errors_move(&found, e);
 }
 
 void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *old,
@@ -405,10 +456,17 @@ void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *o
 {
     if (old && json_equal(value, old))
         return;
+    const int64_t budget = VALIDATION_STEPS_MAX - (int64_t)e->steps;
+    struct validator validator = {.budget = budget};
+    cleanup_field_errors struct field_errors found = {0};
+    validate_value(&validator, schema, value, old, NULL, &found);
+    json_index_clear(&validator.members);
+    json_index_clear(&validator.enums);
+    patterns_clear(&validator.patterns);
+    field_errors_charge(e, p ? p : NO_FIELD, (size_t)(budget - validator.budget));
     if (p)
-        check_within(schema, value, old, p, e);
-    else
-        validate_value(schema, value, old, NULL, e);
+        prefix_paths(&found, p);
+    field_errors_move(&found, e);
     structural_check_embedded(schema, value, p, e);
     /* Lists that had equal items before may keep them. */
     cleanup_field_errors struct field_errors before = {0};

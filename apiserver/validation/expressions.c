@@ -5,6 +5,7 @@
  */
 #include "apiserver/validation/expressions.h"
 #include <string.h>
+#include "apiserver/schema/field_errors.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -195,8 +196,14 @@ static void declare_variable(struct expression_scope *scope, struct cel_field *f
     value->type =
         x->program ? declared_type(&scope->arena, cel_program_type(x->program), 0) : &cel_dyn_type;
     uint32_t count = scope->variable_types->field_count, at = 0;
-    while (at < count && strcmp(fields[at].name, name) < 0)
-        at++;
+    for (uint32_t end = count; at < end;) {
+        uint32_t middle = at + (end - at) / 2;
+        if (strcmp(fields[middle].name, name) < 0)
+            at = middle + 1;
+        else
+            end = middle;
+    }
+    scope->steps += cel_compile_steps(x->program, x->text) + (count - at) / 4;
     if (at == count || strcmp(fields[at].name, name) != 0) {
         memmove(fields + at + 1, fields + at, (count - at) * sizeof *fields);
         scope->variable_types->field_count++;
@@ -221,6 +228,8 @@ void expression_scope_declare(struct expression_scope *scope, const cJSON *spec)
     scope->variable_types = s;
     scope->variables = expressions_reserve(list);
     cJSON_ArrayForEach (item, list) {
+        if (scope->steps > VALIDATION_STEPS_MAX)
+            break; /* validation refuses such a policy */
         struct expression *x = &scope->variables.items[scope->variables.count++];
         *x = expression_compile(scope, EXPRESSION_VARIABLE, item);
         declare_variable(scope, fields, x);

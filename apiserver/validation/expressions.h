@@ -48,6 +48,7 @@ struct expression_scope {
     struct expressions variables;
     struct cel_schema *variable_types; /* of the struct `variables`; NULL: there is none */
     struct arena arena;
+    size_t steps; /* that compiling the variables took: field_errors_charge() */
 };
 /* Declares `params` (as dyn, unless it has a type already) and compiles the variables of a policy's
  * spec, which is borrowed. */

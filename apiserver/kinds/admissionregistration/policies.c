@@ -32,6 +32,8 @@ static void check_expression(const struct expression_scope *scope, enum expressi
                              const cJSON *item, const char *when_blank, const struct field_path *p,
                              struct field_errors *e)
 {
+    if (field_errors_full(e))
+        return;
     const char *member = expression_member(use);
     cleanup_free char *trimmed = trimmed_text_of(item, member);
     struct expression x = expression_compile(scope, use, item);
@@ -39,6 +41,7 @@ static void check_expression(const struct expression_scope *scope, enum expressi
         report_mistake(&x, PATH_CHILD(p, member), e);
     else
         field_required(e, PATH_CHILD(p, member), when_blank);
+    field_errors_charge(e, p, cel_compile_steps(x.program, x.text));
     expression_clear(&x);
 }
 
@@ -98,6 +101,7 @@ static void check_policy(struct expression_scope *scope, const cJSON *spec,
     if (match && !cJSON_GetArraySize(json_get(match, "resourceRules")))
         field_required(e, PATH_CHILD(PATH_CHILD(p, "matchConstraints"), "resourceRules"), "");
     expression_scope_declare(scope, spec);
+    field_errors_charge(e, PATH_CHILD(p, "variables"), scope->steps);
     check_each(scope, spec, "matchConditions", check_condition, p, e);
     for (size_t i = 0; i < scope->variables.count; i++)
         check_variable(&scope->variables.items[i], PATH_INDEX(PATH_CHILD(p, "variables"), (int)i),

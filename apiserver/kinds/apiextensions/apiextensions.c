@@ -8,17 +8,15 @@
 /* Which versions objects may have been stored as. */
 static void note_stored_version(cJSON *crd)
 {
-    cJSON *known = json_ensure_array(crd, "status.storedVersions"), *k;
-    const cJSON *v;
-    cJSON_ArrayForEach (v, json_path(crd, "spec.versions")) {
+    cJSON *known = json_ensure_array(crd, "status.storedVersions");
+    cleanup_strmap struct strmap names = {0};
+    EACH (name, known)
+        if (cJSON_IsString(name))
+            strmap_add(&names, name->valuestring);
+    EACH (v, json_path(crd, "spec.versions")) {
         const char *name = json_map_str(v, "name");
-        if (!name || !json_bool(v, "storage", false))
-            continue;
-        cJSON_ArrayForEach (k, known)
-            if (cJSON_IsString(k) && !strcmp(k->valuestring, name))
-                break;
-        if (!k)
-            cJSON_AddItemToArray(known, cJSON_CreateString(name));
+        if (name && json_bool(v, "storage", false) && strmap_add(&names, name))
+            json_append_str(known, name);
     }
 }
 

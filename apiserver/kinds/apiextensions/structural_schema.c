@@ -103,8 +103,9 @@ static void check_nested(const cJSON *s, bool typed, const struct field_path *p,
 
 /* What allOf, anyOf, oneOf and not judge is also declared outside of them. `where`: s, and `below`:
  * what speaks of it. */
-static void check_declared(const cJSON *s, const cJSON *judged, const struct field_path *where,
-                           const struct field_path *below, struct field_errors *e)
+static void check_declared(struct json_index *index, const cJSON *s, const cJSON *judged,
+                           const struct field_path *where, const struct field_path *below,
+                           struct field_errors *e)
 {
     if (!s) {
         cleanup_free char *path = field_path_text(below),
@@ -116,21 +117,22 @@ static void check_declared(const cJSON *s, const cJSON *judged, const struct fie
         const struct field_path list = {below, logic[i], NULL, 0};
         int k = 0;
         EACH (branch, json_get(judged, logic[i]))
-            check_declared(s, branch, where, PATH_INDEX(&list, k++), e);
+            check_declared(index, s, branch, where, PATH_INDEX(&list, k++), e);
     }
     if (json_get(judged, "not"))
-        check_declared(s, json_get(judged, "not"), where, PATH_CHILD(below, "not"), e);
+        check_declared(index, s, json_get(judged, "not"), where, PATH_CHILD(below, "not"), e);
     if (s == judged)
         return;
     const cJSON *items = json_get(judged, "items");
     if (cJSON_IsObject(items))
-        check_declared(json_get(s, "items"), items, PATH_CHILD(where, "items"),
+        check_declared(index, json_get(s, "items"), items, PATH_CHILD(where, "items"),
                        PATH_CHILD(below, "items"), e);
     const struct field_path here = {where, "properties", NULL, 0},
                             there = {below, "properties", NULL, 0};
     EACH (property, json_get(judged, "properties"))
-        check_declared(json_get(json_get(s, "properties"), property->string), property,
-                       PATH_KEY(&here, property->string), PATH_KEY(&there, property->string), e);
+        check_declared(index, json_index_get(index, json_get(s, "properties"), property->string),
+                       property, PATH_KEY(&here, property->string),
+                       PATH_KEY(&there, property->string), e);
 }
 
 static void check_type(const cJSON *s, enum level level, const struct field_path *p,
@@ -300,13 +302,13 @@ static void check_map_keys(const cJSON *s, const struct field_path *p, struct fi
     else if (strcmp(text_of(items, "type"), "object") != 0)
         field_invalid_str(e, PATH_CHILD(&item, "type"), text_of(items, "type"),
                           "must be object if parent array's x-kubernetes-list-type is map");
+    cleanup_json_index struct json_index index = {0};
     EACH (key, strcmp(text_of(items, "type"), "object") ? NULL : keys) {
         const char *name = cJSON_IsString(key) ? key->valuestring : "";
-        const cJSON *property = json_get(properties, name);
+        const cJSON *property = json_index_get(&index, properties, name);
         const struct field_path own = {&list, NULL, name, 0};
-        for (const cJSON *before = keys->child; before != key; before = before->next)
-            if (json_equal(before, key))
-                field_invalid(e, &at, keys, "must not contain duplicate entries");
+        if (json_index_find(&index, keys, NULL, name) != key)
+            field_invalid(e, &at, keys, "must not contain duplicate entries");
         if (!property) {
             field_invalid(e, &at, keys, "entries must all be names of item properties");
             continue;
@@ -315,7 +317,7 @@ static void check_map_keys(const cJSON *s, const struct field_path *p, struct fi
             field_invalid_str(
                 e, PATH_CHILD(&own, "type"), text_of(items, "type"),
                 "must be a scalar type if parent array's x-kubernetes-list-type is map");
-        if (!json_has_str(json_get(items, "required"), name) &&
+        if (!json_index_find(&index, json_get(items, "required"), NULL, name) &&
             !nonempty_member(property, "default"))
             field_required(
                 e, PATH_CHILD(&own, "default"),
@@ -365,11 +367,9 @@ static void check_topology(const cJSON *s, const struct field_path *p, struct fi
 
 static void check_values(const cJSON *s, const struct field_path *p, struct field_errors *e)
 {
-    char why[PATTERN_ERROR_MAX];
     const char *pattern = json_map_str(s, "pattern");
-    if (pattern && !pattern_compiles(pattern, why))
-        field_invalid_str(e, PATH_CHILD(p, "pattern"), pattern,
-                          "must be a valid regular expression, but isn't: %s", why);
+    if (pattern)
+        pattern_check(pattern, PATH_CHILD(p, "pattern"), e);
 }
 
 /* Each schema, wherever it stands. */
@@ -430,12 +430,15 @@ void validate_structural_schema(const cJSON *schema, bool status, bool unchanged
                                 const struct field_path *p, struct field_errors *e)
 {
     size_t before = e->count;
+    if (field_errors_full(e)) /* the stages below could not tell that the schema is unsound */
+        return;
     if (status)
         check_root(schema, p, e);
     if (structural_flag(schema, "nullable"))
         field_forbidden(e, PATH_CHILD(p, "nullable"), "nullable cannot be true at the root");
     check_structural(schema, AT_ROOT, p, e);
-    check_declared(schema, schema, p, p, e);
+    cleanup_json_index struct json_index index = {0};
+    check_declared(&index, schema, schema, p, p, e);
     check_each(schema, true, p, e);
     if (e->count == before) /* only what is sound can judge a value */
         check_defaults(schema, true, false, p, e);

@@ -9,6 +9,7 @@
 #include "apiserver/validation/common.h"
 #include "common/conditions.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/mem.h"
 #include "common/strmap.h"
 
@@ -116,7 +117,7 @@ static bool have_one_schema(const cJSON *versions)
     return true;
 }
 
-/* old: the versions before, or NULL. */
+/* old: the version of this name before, or NULL. */
 static void check_version(const cJSON *v, const cJSON *old, bool one_schema,
                           const struct field_path *p, struct field_errors *e)
 {
@@ -125,10 +126,7 @@ static void check_version(const cJSON *v, const cJSON *old, bool one_schema,
     const struct field_path own = {p, "schema", NULL, 0}, common = {SPEC, "validation", NULL, 0},
                             sub = {p, "subresources", NULL, 0};
     const struct field_path *schema = one_schema ? &common : &own;
-    bool unchanged = false;
-    EACH (before, old)
-        unchanged |= !strcmp(text_of(before, "name"), text_of(v, "name")) &&
-                     json_equal(json_path(before, "schema.openAPIV3Schema"), root);
+    bool unchanged = old && json_equal(root, json_path(old, "schema.openAPIV3Schema"));
     check_name(text_of(v, "name"), name_dns1035_label, PATH_CHILD(p, "name"), e);
     if (!root)
         field_required(e, PATH_CHILD(schema, "openAPIV3Schema"), "");
@@ -159,11 +157,13 @@ static void check_versions(const cJSON *versions, const cJSON *old, struct field
     const struct field_path list = {SPEC, "versions", NULL, 0};
     int i = 0, stored = 0;
     bool unique = true, one_schema = versions && versions->child && have_one_schema(versions);
+    cleanup_strmap struct strmap names = {0};
+    cleanup_json_index struct json_index index = {0};
     EACH (v, versions) {
-        for (const cJSON *before = versions->child; before != v; before = before->next)
-            unique &= strcmp(text_of(before, "name"), text_of(v, "name")) != 0;
+        unique &= strmap_add(&names, text_of(v, "name"));
         stored += json_bool(v, "storage", false);
-        check_version(v, old, one_schema, PATH_INDEX(&list, i++), e);
+        check_version(v, json_index_find(&index, old, "name", text_of(v, "name")), one_schema,
+                      PATH_INDEX(&list, i++), e);
     }
     if (!unique)
         field_invalid(e, &list, versions, "must contain unique version names");
@@ -177,13 +177,11 @@ static void check_stored_versions(const cJSON *object, struct field_errors *e)
     const struct field_path list = {PATH_ROOT("status"), "storedVersions", NULL, 0};
     const cJSON *versions = json_path(object, "spec.versions"),
                 *stored = json_path(object, "status.storedVersions"), *v;
+    cleanup_json_index struct json_index index = {0};
     int i = 0;
     EACH (s, stored) {
         const char *name = cJSON_IsString(s) ? s->valuestring : "";
-        cJSON_ArrayForEach (v, versions)
-            if (!strcmp(text_of(v, "name"), name))
-                break;
-        if (!v)
+        if (!json_index_find(&index, versions, "name", name))
             field_invalid_str(
                 e, PATH_INDEX(&list, i), name,
                 "missing from spec.versions; %s was previously a storage version, and must remain in spec.versions "
@@ -195,11 +193,7 @@ static void check_stored_versions(const cJSON *object, struct field_errors *e)
     cJSON_ArrayForEach (v, versions) {
         if (!json_bool(v, "storage", false))
             continue;
-        const cJSON *s;
-        cJSON_ArrayForEach (s, stored)
-            if (cJSON_IsString(s) && !strcmp(s->valuestring, text_of(v, "name")))
-                break;
-        if (!s)
+        if (!json_index_find(&index, stored, NULL, text_of(v, "name")))
             field_invalid(e, &list, stored, "must have the storage version %s", text_of(v, "name"));
     }
 }

@@ -115,9 +115,9 @@ static const struct {
 
 START_TEST(test_patterns)
 {
-    char why[PATTERN_ERROR_MAX] = "";
-    ck_assert_int_eq(pattern_compiles(patterns[_i].pattern, why), !*patterns[_i].why);
-    ck_assert_str_eq(why, patterns[_i].why);
+    cleanup_field_errors struct field_errors errors = {0};
+    pattern_check(patterns[_i].pattern, PATH_ROOT("pattern"), &errors);
+    ck_assert_str_eq(errors.count ? strstr(errors.items[0].body, SYNTAX) : "", patterns[_i].why);
 }
 END_TEST
 
@@ -127,10 +127,14 @@ START_TEST(test_patterns_that_take_long)
     char text[60];
     memset(text, 'a', sizeof text - 1);
     text[sizeof text - 1] = '\0';
-    ck_assert(pattern_matches("^(a|a)*$", text));
-    ck_assert(!pattern_matches("^(a+)+b$", text));
+    struct patterns compiled = {0};
+    int64_t budget = 10000;
+    ck_assert(pattern_matches(&compiled, "^(a|a)*$", text, &budget));
+    ck_assert(!pattern_matches(&compiled, "^(a+)+b$", text, &budget));
     text[58] = 'b';
-    ck_assert(pattern_matches("^(a+)+b$", text));
+    ck_assert(pattern_matches(&compiled, "^(a+)+b$", text, &budget));
+    ck_assert_int_ge(budget, 0);
+    patterns_clear(&compiled);
 }
 END_TEST
 
