@@ -6,8 +6,16 @@
 /* How much one holds at most. Taking from an arena never fails; whoever lets an expression decide
  * how much is taken asks cel_arena_is_full() from time to time. */
 #define CEL_ARENA_MAX ((size_t)64 << 20)
-
 static inline bool cel_arena_is_full(const struct arena *a)
 {
     return a->taken > CEL_ARENA_MAX;
+}
+
+/* For functions that build a text outside of the arena. If it is too long, the arena counts as
+ * full, which ends the evaluation. */
+static inline bool cel_text_is_too_long(struct arena *a, size_t len)
+{
+    if (len > CEL_ARENA_MAX / 4)
+        a->taken += CEL_ARENA_MAX;
+    return cel_arena_is_full(a);
 }

@@ -2,7 +2,18 @@
  * is converted at its first use. Several values may share one array, each seeing only as many
  * elements as its own size says, so the longest can be appended to in place. */
 #include <sys/random.h>
-#include "cel/value.h"
+#include "cel/cel.h"
+
+/* Values share their parts, so one that was cheap to make can be exponentially large for a function
+ * that walks through it. Every visit of an element therefore counts as memory taken, and once the
+ * arena is full, elements are errors. That ends the walk, and the evaluation with it. */
+static struct cel_value visit(struct arena *a, struct cel_value element)
+{
+    enum { VISIT_BYTES = 2, TEXT_BYTES_PER_BYTE = 32 };
+    bool text = element.kind == CEL_STRING || element.kind == CEL_BYTES;
+    a->taken += VISIT_BYTES + (text ? element.size / TEXT_BYTES_PER_BYTE : 0);
+    return cel_arena_is_full(a) ? cel_error(CEL_COST_EXCEEDED) : element;
+}
 
 /* --- lists --- */
 
@@ -34,7 +45,7 @@ struct cel_value cel_list_at(struct arena *a, struct cel_value list, uint32_t i)
     struct cel_value *item = &list.list->items[i];
     if (item->kind == CEL_UNREAD)
         *item = cel_from_json(a, item->json, list.list->schema ? list.list->schema->items : NULL);
-    return *item;
+    return visit(a, *item);
 }
 
 struct cel_value cel_list_with(struct arena *a, struct cel_value list, struct cel_value v)
@@ -137,7 +148,7 @@ struct cel_value cel_list_sum(struct arena *a, struct cel_value x, struct cel_va
 
 bool cel_list_has(struct arena *a, struct cel_value list, struct cel_value v)
 {
-    for (uint32_t i = 0; i < list.size; i++)
+    for (uint32_t i = 0; i < list.size && !cel_arena_is_full(a); i++)
         if (cel_equal(a, cel_list_at(a, list, i), v))
             return true;
     return false;
@@ -199,7 +210,8 @@ static uint64_t hash_key(struct cel_value key)
     uint64_t h = hash_seed(), word;
     if (key.kind == CEL_DOUBLE) {
         bool whole = key.real > (double)INT64_MIN && key.real < 0x1p64;
-        return mix(h ^ (!whole         ? 0
+        memcpy(&word, &key.real, sizeof word);
+        return mix(h ^ (!whole         ? word
                         : key.real < 0 ? (uint64_t)(int64_t)key.real
                                        : (uint64_t)key.real),
                    odd);
@@ -305,7 +317,7 @@ struct cel_entry cel_map_at(struct arena *a, struct cel_value map, uint32_t i)
     count_out_map(a, map);
     struct cel_entry *e = &map.map->entries[i];
     read_value(a, map.map, e);
-    return *e;
+    return (struct cel_entry){e->key, visit(a, e->value)};
 }
 
 static struct cel_entry *find_entry(struct arena *a, struct cel_value map, struct cel_value key)

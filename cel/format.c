@@ -132,6 +132,7 @@ static void add_map(struct writer *w, struct cel_value v)
         add_nested(&entry, e.key);
         buf_addc(&b, '\0'); /* so that only the key counts for the order */
         add_nested(&entry, e.value);
+        w->arena->taken += b.len; /* all entries are held until they are sorted */
         entries[i] = buf_take(&b);
     }
     qsort(entries, count, sizeof *entries, text_compare);
@@ -176,6 +177,8 @@ static void add_plain(struct writer *w, struct cel_value v)
 /* Within lists and maps Kubernetes' release writes values so that they can be told apart. */
 static void add_nested(struct writer *w, struct cel_value v)
 {
+    if (cel_text_is_too_long(w->arena, w->out->len))
+        return;
     if (!w->kubernetes || v.kind == CEL_LIST || v.kind == CEL_MAP) {
         add_plain(w, v);
     } else if (v.kind == CEL_STRING || v.kind == CEL_BYTES) {
@@ -319,7 +322,7 @@ struct cel_value cel_format_text(struct cel_run *run, struct cel_value format,
     struct format_clause c;
     const char *s = format.text, *end = s + format.size, *why = NULL;
     uint32_t used = 0;
-    while (s < end) {
+    while (s < end && !cel_text_is_too_long(&run->arena, out.len)) {
         if (!format_next(&run->arena, &s, end, &c, &why))
             return cel_error(why);
         if (!c.letter) {

@@ -171,7 +171,7 @@ static struct cel_value replace(struct cel_run *run, const struct cel_value *arg
     int64_t left = count > 3 ? args[3].integer : -1;
     const char *s = args[0].text, *end = s + args[0].size;
     struct cel_value old = args[1], new = args[2];
-    while (left && !cel_arena_is_full(&run->arena) && text.len <= CEL_ARENA_MAX) {
+    while (left && !cel_text_is_too_long(&run->arena, text.len)) {
         const char *found = find(s, (size_t)(end - s), old);
         if (!found)
             break;
@@ -212,7 +212,7 @@ static struct cel_value split(struct cel_run *run, const struct cel_value *args,
 static struct cel_value join(struct cel_run *run, const struct cel_value *args, uint32_t count)
 {
     cleanup_buf struct buf text = {0};
-    for (uint32_t i = 0; i < args[0].size; i++) {
+    for (uint32_t i = 0; i < args[0].size && !cel_text_is_too_long(&run->arena, text.len); i++) {
         struct cel_value v = cel_list_at(&run->arena, args[0], i);
         if (v.kind != CEL_STRING) {
             text.len = 0;

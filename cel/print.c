@@ -25,6 +25,8 @@ static void add_elements(struct arena *a, struct buf *out, struct cel_value v)
 
 void cel_add_value(struct arena *a, struct buf *out, struct cel_value v)
 {
+    if (v.kind != CEL_ERROR && cel_text_is_too_long(a, out->len))
+        return;
     switch ((enum cel_value_kind)v.kind) {
     case CEL_ERROR:
     case CEL_STRING:

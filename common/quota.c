@@ -4,94 +4,112 @@
 #include "common/quota.h"
 #include <string.h>
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/mem.h"
 #include "common/quantity.h"
 
-bool quota_amount(const cJSON *list, const char *name, struct quantity *q)
+static bool read_amount(const cJSON *v, struct quantity *q)
 {
-    const cJSON *v = json_get(list, name);
     return cJSON_IsString(v) && quantity_parse(v->valuestring, q);
 }
 
-static void set_amount(cJSON *into, const char *name, struct quantity q)
+bool quota_amount(const cJSON *list, const char *name, struct quantity *q)
 {
-    char text[QUANTITY_TEXT_MAX];
-    json_map_set_str(into, name, quantity_print(q, text));
+    return read_amount(json_get(list, name), q);
 }
 
-static void add_amounts(cJSON *into, const cJSON *from, bool sum)
+/* A pod may name very many resources, so the sums are searched through an index. */
+static void set_amount(struct json_index *index, cJSON *into, const char *name, struct quantity q)
+{
+    char text[QUANTITY_TEXT_MAX];
+    cJSON *old = json_index_get(index, into, name), *amount = cJSON_CreateString(quantity_print(q, text));
+    json_set_key(amount, name);
+    json_index_update(index, into, amount->string, amount);
+    if (old)
+        cJSON_ReplaceItemViaPointer(into, old, amount);
+    else
+        cJSON_AddItemToArray(into, amount);
+}
+
+/* Adds the amounts, or keeps the larger ones. Each is first increased by that in `plus`, which may be NULL. */
+static void add_amounts(struct json_index *index, cJSON *into, const cJSON *from, const cJSON *plus, bool sum)
 {
     const cJSON *m;
     cJSON_ArrayForEach(m, from)
     {
         struct quantity a, b;
-        if (!quota_amount(from, m->string, &a))
+        if (!m->string || !read_amount(m, &a))
             continue;
-        if (quota_amount(into, m->string, &b)) {
+        if (read_amount(json_index_get(index, plus, m->string), &b)) {
+            a.nano += b.nano;
+            a.format = b.format;
+        }
+        if (read_amount(json_index_get(index, into, m->string), &b)) {
             if (sum)
                 a.nano += b.nano;
             else if (b.nano > a.nano)
                 a = b;
         }
-        set_amount(into, m->string, a);
+        set_amount(index, into, m->string, a);
     }
 }
 
 cJSON *quota_container_amounts(const cJSON *pod_spec, const char *list)
 {
     cJSON *all = cJSON_CreateObject();
+    cleanup_json_index struct json_index index = {0};
     const cJSON *c;
     cJSON_ArrayForEach(c, json_get(pod_spec, "containers"))
-        add_amounts(all, json_get(json_get(c, "resources"), list), true);
+        add_amounts(&index, all, json_get(json_get(c, "resources"), list), NULL, true);
     cleanup_json cJSON *sidecars = cJSON_CreateObject(), *at_start = cJSON_CreateObject();
     cJSON_ArrayForEach(c, json_get(pod_spec, "initContainers"))
     {
         const cJSON *own = json_get(json_get(c, "resources"), list);
         if (!strcmp(json_str_or(c, "restartPolicy", ""), "Always")) {
-            add_amounts(sidecars, own, true);
-            add_amounts(all, own, true);
+            add_amounts(&index, sidecars, own, NULL, true);
+            add_amounts(&index, all, own, NULL, true);
             continue;
         }
-        cleanup_json cJSON *with = own ? json_dup(own) : cJSON_CreateObject();
-        add_amounts(with, sidecars, true);
-        add_amounts(at_start, with, false);
+        add_amounts(&index, at_start, own, sidecars, false);
     }
-    add_amounts(all, at_start, false);
+    add_amounts(&index, all, at_start, NULL, false);
     return all;
 }
 
 cJSON *quota_pod_amounts(const cJSON *pod, const char *list)
 {
     cJSON *all = quota_container_amounts(json_get(pod, "spec"), list);
+    cleanup_json_index struct json_index index = {0};
     const cJSON *c;
     /* What the pod as a whole is given counts instead of its containers' sums. */
     cJSON_ArrayForEach(c, json_get(json_path(pod, "spec.resources"), list))
     {
         struct quantity q;
-        if (cJSON_IsString(c) && quantity_parse(c->valuestring, &q))
-            set_amount(all, c->string, q);
+        if (c->string && read_amount(c, &q))
+            set_amount(&index, all, c->string, q);
     }
-    add_amounts(all, json_path(pod, "spec.overhead"), true);
+    add_amounts(&index, all, json_path(pod, "spec.overhead"), NULL, true);
     return all;
 }
 
 void quota_sum(cJSON *into, const cJSON *from, const cJSON *only, bool subtract)
 {
+    cleanup_json_index struct json_index index = {0};
     const cJSON *m;
     cJSON_ArrayForEach(m, from)
     {
         struct quantity a, b;
-        if (!quota_amount(from, m->string, &a) || (only && !json_get(only, m->string)))
+        if (!m->string || !read_amount(m, &a) || (only && !json_index_get(&index, only, m->string)))
             continue;
         if (subtract)
             a.nano = -a.nano;
         /* The sum is written in the units of what it is for: 100Mi, not 104857600. */
-        if (quota_amount(into, m->string, &b)) {
+        if (read_amount(json_index_get(&index, into, m->string), &b)) {
             a.nano += b.nano;
             if (b.nano != 0)
                 a.format = b.format;
         }
-        set_amount(into, m->string, a);
+        set_amount(&index, into, m->string, a);
     }
 }
 
@@ -100,23 +118,24 @@ static void add_count(cJSON *used, const char *name, int64_t n)
     struct quantity q = {.nano = (__int128)n * 1000000000, .format = QUANTITY_DECIMAL_SI}, before;
     if (quota_amount(used, name, &before))
         q.nano += before.nano;
-    set_amount(used, name, q);
+    char text[QUANTITY_TEXT_MAX];
+    json_map_set_str(used, name, quantity_print(q, text));
 }
 
 static void add_as(cJSON *used, const char *prefix, const cJSON *amounts)
 {
+    cleanup_json cJSON *renamed = cJSON_CreateObject();
     const cJSON *m;
     cJSON_ArrayForEach(m, amounts)
     {
         bool native = !strchr(m->string, '/');
         cleanup_free char *name = mem_printf("%s%s", prefix, m->string);
-        cleanup_json cJSON *one = cJSON_CreateObject();
-        json_map_set(one, name, json_dup(m));
+        cJSON_AddItemToObject(renamed, name, json_dup(m));
         /* "cpu" is another name of "requests.cpu". */
         if (native && !strcmp(prefix, "requests."))
-            json_map_set(one, m->string, json_dup(m));
-        quota_sum(used, one, NULL, false);
+            cJSON_AddItemToObject(renamed, m->string, json_dup(m));
     }
+    quota_sum(used, renamed, NULL, false);
 }
 
 static bool is_terminal(const cJSON *pod)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include "common/buf.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/mem.h"
 #include "common/text.h"
 
@@ -22,12 +23,16 @@ enum selector_operator {
     OP_LESS
 };
 
+/* For more keys than this, an index of the labels is worth building. */
+enum { SEARCHED_KEYS_MAX = 32, LABEL_VALUE_MAX = 63 };
+
 struct requirement {
     char *key;
     enum selector_operator op;
     char **values;
     size_t count;
     long long number; /* of > and < */
+    size_t position;  /* before sorting */
 };
 
 struct label_selector {
@@ -47,11 +52,24 @@ static void requirement_clear(struct requirement *r)
 
 static void requirement_add_value(struct requirement *r, const char *value)
 {
-    for (size_t i = 0; i < r->count; i++)
-        if (!strcmp(r->values[i], value))
-            return;
     ARRAY_GROW(r->values, r->count);
     r->values[r->count++] = mem_strdup(value);
+}
+
+/* Of equal values the first stays. */
+static void drop_repeated_values(struct requirement *r)
+{
+    if (r->count < 2)
+        return;
+    cleanup_strmap struct strmap seen = {0};
+    size_t kept = 0;
+    for (size_t i = 0; i < r->count; i++) {
+        if (strmap_add(&seen, r->values[i]))
+            r->values[kept++] = r->values[i];
+        else
+            free(r->values[i]);
+    }
+    r->count = kept;
 }
 
 void label_selector_free(struct label_selector *s)
@@ -70,17 +88,28 @@ static void selector_cleanup(struct label_selector **s)
 }
 #define cleanup_selector __attribute__((cleanup(selector_cleanup)))
 
-/* Takes the requirement. Kept sorted by key, as the canonical text is. */
+/* Takes the requirement. */
 static void selector_add(struct label_selector *s, struct requirement *r)
 {
     ARRAY_GROW(s->requirements, s->count);
-    size_t at = s->count++;
-    while (at > 0 && strcmp(s->requirements[at - 1].key, r->key) > 0) {
-        s->requirements[at] = s->requirements[at - 1];
-        at--;
-    }
-    s->requirements[at] = *r;
+    r->position = s->count;
+    s->requirements[s->count++] = *r;
     *r = (struct requirement){0};
+}
+
+static int by_key(const void *a, const void *b)
+{
+    const struct requirement *x = a, *y = b;
+    int order = strcmp(x->key, y->key);
+    return order ? order : (x->position > y->position) - (x->position < y->position);
+}
+
+/* By key, as the canonical text is. */
+static struct label_selector *sorted(struct label_selector *s)
+{
+    if (s->count > 1)
+        qsort(s->requirements, s->count, sizeof *s->requirements, by_key);
+    return s;
 }
 
 /* --- validation of keys and values --- */
@@ -184,6 +213,7 @@ static bool parse_integer(const char *text, long long *out)
 
 static bool check_requirement(struct requirement *r, struct error **err)
 {
+    drop_repeated_values(r);
     if (!check_key(r->key, err))
         return false;
     if ((r->op == OP_IN || r->op == OP_NOT_IN) && !r->count) {
@@ -399,7 +429,7 @@ struct label_selector *label_selector_parse(const char *text, struct error **err
     free(ps.literal);
     if (!ok)
         return NULL;
-    struct label_selector *result = s;
+    struct label_selector *result = sorted(s);
     s = NULL;
     return result;
 }
@@ -446,7 +476,7 @@ struct label_selector *label_selector_from_json(const cJSON *selector, struct er
         }
         selector_add(s, &r);
     }
-    struct label_selector *result = s;
+    struct label_selector *result = sorted(s);
     s = NULL;
     return result;
 }
@@ -454,12 +484,15 @@ struct label_selector *label_selector_from_json(const cJSON *selector, struct er
 void label_selector_join_keys(cJSON *selector, const cJSON *keys, const cJSON *labels, const char *operator)
 {
     const cJSON *key;
+    cleanup_json_index struct json_index index = {0};
+    bool many = cJSON_GetArraySize(keys) > SEARCHED_KEYS_MAX;
     cJSON_ArrayForEach(key, keys) {
-        const char *value = cJSON_IsString(key) ? json_map_str(labels, key->valuestring) : NULL;
-        if (!value)
+        const char *name = cJSON_IsString(key) ? key->valuestring : "";
+        const char *value = cJSON_GetStringValue(many ? json_index_get(&index, labels, name) : json_get(labels, name));
+        if (!value || strnlen(value, LABEL_VALUE_MAX + 1) > LABEL_VALUE_MAX) /* validation refuses that label */
             continue;
         cJSON *e = cJSON_CreateObject();
-        json_map_set_str(e, "key", key->valuestring);
+        json_map_set_str(e, "key", name);
         json_map_set_str(e, "operator", operator);
         cJSON_AddItemToArray(json_ensure_array(e, "values"), cJSON_CreateString(value));
         cJSON_AddItemToArray(json_ensure_array(selector, "matchExpressions"), e);
@@ -477,7 +510,7 @@ struct label_selector *label_selector_from_map(const cJSON *map)
         requirement_add_value(&r, cJSON_IsString(item) ? item->valuestring : "");
         selector_add(s, &r);
     }
-    return s;
+    return sorted(s);
 }
 
 /* --- matching --- */
@@ -513,9 +546,13 @@ bool label_selector_matches(const struct label_selector *s, const cJSON *labels)
 {
     if (!s || s->nothing)
         return false;
-    for (size_t i = 0; i < s->count; i++)
-        if (!requirement_matches(&s->requirements[i], json_map_str(labels, s->requirements[i].key)))
+    cleanup_json_index struct json_index index = {0};
+    for (size_t i = 0; i < s->count; i++) {
+        const char *key = s->requirements[i].key;
+        const cJSON *label = s->count > SEARCHED_KEYS_MAX ? json_index_get(&index, labels, key) : json_get(labels, key);
+        if (!requirement_matches(&s->requirements[i], cJSON_GetStringValue(label)))
             return false;
+    }
     return true;
 }
 

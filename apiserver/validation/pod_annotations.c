@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/validation/common.h"
 #include "common/json.h"
+#include "common/json_index.h"
 
 static const char *after_prefix(const char *s, const char *prefix)
 {
@@ -18,12 +19,13 @@ static bool is_deletion_cost(const char *s)
     return plain && !*end && n >= INT32_MIN && n <= INT32_MAX;
 }
 
-static void check_apparmor_annotation(const cJSON *spec, const char *container, const char *profile,
+static void check_apparmor_annotation(struct json_index *index, const cJSON *spec,
+                                      const char *container, const char *profile,
                                       const struct field_path *p, struct field_errors *e)
 {
-    if (!find_named(json_get(spec, "containers"), container) &&
-        !find_named(json_get(spec, "initContainers"), container) &&
-        !find_named(json_get(spec, "ephemeralContainers"), container))
+    if (!json_index_find(index, json_get(spec, "containers"), "name", container) &&
+        !json_index_find(index, json_get(spec, "initContainers"), "name", container) &&
+        !json_index_find(index, json_get(spec, "ephemeralContainers"), "name", container))
         field_invalid_str(e, p, container, "container not found");
     if (*profile && !one_of(profile, "runtime/default,unconfined") &&
         !after_prefix(profile, "localhost/"))
@@ -43,12 +45,13 @@ static void check_seccomp_annotation(const char *profile, const struct field_pat
 void check_pod_annotations(const cJSON *pod, const struct field_path *p, struct field_errors *e)
 {
     const cJSON *spec = json_get(pod, "spec");
+    cleanup_json_index struct json_index index = {0};
     EACH (a, json_path(pod, "metadata.annotations")) {
         const char *key = a->string, *value = cJSON_IsString(a) ? a->valuestring : "",
                    *container =
                        after_prefix(key, "container.apparmor.security.beta.kubernetes.io/");
         if (container)
-            check_apparmor_annotation(spec, container, value, PATH_KEY(p, key), e);
+            check_apparmor_annotation(&index, spec, container, value, PATH_KEY(p, key), e);
         else if (!strcmp(key, "seccomp.security.alpha.kubernetes.io/pod") ||
                  after_prefix(key, "container.seccomp.security.alpha.kubernetes.io/"))
             check_seccomp_annotation(value, PATH_CHILD(p, key), e);

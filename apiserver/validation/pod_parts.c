@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/validation/common.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/mem.h"
 #include "common/pod_qos.h"
 #include "common/strmap.h"
@@ -74,8 +75,9 @@ void validate_pod_ephemeral(const cJSON *pod, const cJSON *old, struct field_err
         field_forbidden(e, PATH_ROOT(""), "static pods do not support ephemeral containers");
     check_ephemeral_containers(json_get(pod, "spec"), SPEC, e);
     const cJSON *now = json_path(pod, "spec.ephemeralContainers");
+    cleanup_json_index struct json_index index = {0};
     EACH (o, json_path(old, "spec.ephemeralContainers")) {
-        const cJSON *n = find_named(now, text_of(o, "name"));
+        const cJSON *n = json_index_find(&index, now, "name", text_of(o, "name"));
         if (!n)
             field_forbidden(e, &at, "existing ephemeral containers \"%s\" may not be removed\n",
                             text_of(o, "name"));
@@ -155,6 +157,7 @@ void validate_pod_resize(const cJSON *pod, const cJSON *old, struct field_errors
     if (strcmp(class_of(old), pod_qos_class(pod)) != 0)
         field_invalid_str(e, SPEC, class_of(old),
                           "Pod QOS Class may not change as a result of resizing");
+    cleanup_json_index struct json_index index = {0};
     for (int l = 0; l < 2; l++) {
         const struct field_path list = {SPEC, lists[l], NULL, 0};
         const cJSON *before = json_path(old, l ? "spec.containers" : "spec.initContainers");
@@ -162,7 +165,8 @@ void validate_pod_resize(const cJSON *pod, const cJSON *old, struct field_errors
         EACH (c, json_get(json_get(pod, "spec"), lists[l])) {
             const struct field_path at = {&list, NULL, NULL, i++};
             bool plain = !l && strcmp(text_of(c, "restartPolicy"), "Always") != 0;
-            check_resized(c, find_named(before, text_of(c, "name")), plain, &at, e);
+            check_resized(c, json_index_find(&index, before, "name", text_of(c, "name")), plain,
+                          &at, e);
         }
     }
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "apiserver/validation/common.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/quantity.h"
 #include "common/quota.h"
 
@@ -13,16 +14,22 @@ static void check_names(const cJSON *list, const struct field_path *p, struct fi
     }
 }
 
+static bool read_amount(const cJSON *amount, struct quantity *q)
+{
+    return cJSON_IsString(amount) && quantity_parse(amount->valuestring, q);
+}
+
 /* The whole must have room for its containers' sums. */
 static void check_sums(const cJSON *whole, const cJSON *sums, const char *what,
                        bool hugepages_alone, const struct field_path *p, struct field_errors *e)
 {
+    cleanup_json_index struct json_index index = {0};
     EACH (sum, sums) {
+        const cJSON *given = json_index_get(&index, whole, sum->string);
         struct quantity all, parts;
-        if (quota_amount(whole, sum->string, &all) && quota_amount(sums, sum->string, &parts) &&
-            parts.nano > all.nano &&
+        if (read_amount(given, &all) && read_amount(sum, &parts) && parts.nano > all.nano &&
             (!hugepages_alone || strncmp(sum->string, "hugepages-", 10) == 0))
-            field_invalid_str(e, PATH_KEY(p, sum->string), json_map_str(whole, sum->string),
+            field_invalid_str(e, PATH_KEY(p, sum->string), given->valuestring,
                               "must be greater than or equal to aggregate container %s of %s", what,
                               sum->valuestring);
     }
@@ -46,17 +53,18 @@ void check_pod_resources(const cJSON *spec, const struct field_path *p, struct f
                        *limited = quota_container_amounts(spec, "limits");
     check_sums(requests, asked, "requests", false, &requests_path, e);
     check_sums(limits, limited, "limits", true, &limits_path, e);
+    cleanup_json_index struct json_index index = {0};
     int i = 0;
     EACH (c, json_get(spec, "containers")) {
         const struct field_path container = {&list, NULL, NULL, i++};
         EACH (limit, json_path(c, "resources.limits")) {
             struct quantity own, whole;
             const struct field_path name = {&container, NULL, limit->string, 0};
-            if (quota_amount(limits, limit->string, &whole) && cJSON_IsString(limit) &&
-                quantity_parse(limit->valuestring, &own) && own.nano > whole.nano)
+            const cJSON *given = json_index_get(&index, limits, limit->string);
+            if (read_amount(given, &whole) && read_amount(limit, &own) && own.nano > whole.nano)
                 field_invalid_str(e, PATH_CHILD(&name, "limits"), limit->valuestring,
                                   "must be less than or equal to pod limits of %s",
-                                  json_map_str(limits, limit->string));
+                                  given->valuestring);
         }
     }
 }

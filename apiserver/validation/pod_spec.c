@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/validation/common.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/mem.h"
 #include "common/selector.h"
 #include "common/strmap.h"
@@ -116,9 +117,10 @@ void check_pod_term(const cJSON *term, const struct field_path *p, struct field_
     int i = 0;
     if (!json_get(term, "labelSelector"))
         check_unset(term, "matchLabelKeys,mismatchLabelKeys", NEEDS_SELECTOR, p, e);
+    cleanup_json_index struct json_index index = {0};
     EACH (key, json_get(term, "matchLabelKeys")) {
         if (cJSON_IsString(key) &&
-            json_has_str(json_get(term, "mismatchLabelKeys"), key->valuestring))
+            json_index_find(&index, json_get(term, "mismatchLabelKeys"), NULL, key->valuestring))
             field_invalid(e, PATH_INDEX(PATH_CHILD(p, "matchLabelKeys"), i), key,
                           "exists in both matchLabelKeys and mismatchLabelKeys");
         i++;
