@@ -7,7 +7,7 @@
 
 /* A call's cost depends on the length of the pattern, but a short pattern with counted repetitions
  * can take thousands of steps for each character. So the steps of one run have a limit too. */
-enum { STEPS_MAX = 200000000, COMPILED_BYTES_PER_STEP = 4 };
+enum { STEPS_MAX = 100000000, COMPILED_BYTES_PER_STEP = 4 };
 
 /* False if there is no match, or if the run was stopped; *result is the error then. */
 static bool search(struct cel_run *run, const struct regex *regex, struct cel_value text,

@@ -52,7 +52,7 @@ size_t json_count_values(const char *text, size_t len)
     struct json_slice rest = {text, text + len};
     size_t count = 1;
     bool opened = false;
-    while (rest.at < rest.end) {
+    for (long depth = 0; rest.at < rest.end && depth <= JSON_DEPTH_MAX;) {
         char c = *rest.at;
         if (c == '"')
             json_skip_value(&rest);
@@ -62,6 +62,7 @@ size_t json_count_values(const char *text, size_t len)
             continue;
         count += c == ',' || (opened && c != ']' && c != '}');
         opened = c == '[' || c == '{';
+        depth += opened - (c == ']' || c == '}');
     }
     return count;
 }

@@ -27,7 +27,7 @@ bool json_size_check(const struct json_size *size, struct error **err);
 /* Measures and checks a tree. `old` is the tree that it replaces, or NULL: a tree that exceeds a
  * limit is accepted if the old one was at least as large, so that it can still be updated. */
 bool json_check_limits(const cJSON *tree, const cJSON *old, struct error **err);
-/* Counts the values in JSON text without building a tree. */
+/* Counts the values in JSON text without building a tree, up to where it is too deep to parse. */
 size_t json_count_values(const char *text, size_t len);
 /* Frees a detached tree of any depth. cJSON_Delete() needs stack in proportion to the depth. */
 void json_delete_deep(cJSON *tree);
