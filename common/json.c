@@ -1,8 +1,7 @@
-/* Reading, changing, comparing and printing cJSON trees; the parser is in json_parse.c. Printing
+/* Reading, changing and printing cJSON trees; the parser is in json_parse.c. Printing
  * and comparing are our own because the trees hold two things that cJSON does not know: the exact
  * digits of numbers that do not fit a double, and U+0000 within strings. */
 #include "common/json.h"
-#include "common/json_index.h"
 #include "common/mem.h"
 #include "common/text.h"
 #include <inttypes.h>
@@ -210,49 +209,25 @@ int64_t json_number_int(const cJSON *v)
     return v->valuedouble >= 0x1p63 ? INT64_MAX : v->valuedouble <= -0x1p63 ? INT64_MIN : (int64_t)v->valuedouble;
 }
 
-bool json_equal(const cJSON *a, const cJSON *b)
-{
-    if (!a || !b || a == b)
-        return a == b;
-    if ((a->type & 0xff) != (b->type & 0xff))
-        return false;
-    switch (a->type & 0xff) {
-    case cJSON_Number:
-        return a->valuedouble == b->valuedouble &&
-               (fabs(a->valuedouble) < EXACT_BELOW || json_number_int(a) == json_number_int(b));
-    case cJSON_String:
-    case cJSON_Raw:
-        return !strcmp(a->valuestring, b->valuestring);
-    case cJSON_Array: {
-        const cJSON *x = a->child, *y = b->child;
-        for (; x && y; x = x->next, y = y->next)
-            if (!json_equal(x, y))
-                return false;
-        return !x && !y;
-    }
-    case cJSON_Object: {
-        int count_a = 0, count_b = 0;
-        for (const cJSON *y = b->child; y; y = y->next)
-            count_b++;
-        /* Members mostly stand in the same order: look at the same place first. */
-        const cJSON *hint = b->child;
-        cleanup_json_index struct json_index index = {0};
-        for (const cJSON *x = a->child; x; x = x->next, count_a++) {
-            const cJSON *y = hint && hint->string && !strcmp(hint->string, x->string) ? hint : json_index_get(&index, b, x->string);
-            if (!y || !json_equal(x, y))
-                return false;
-            hint = y->next;
-        }
-        return count_a == count_b;
-    }
-    default:
-        return true;
-    }
-}
-
 cJSON *json_dup(const cJSON *o)
 {
-    return o ? cJSON_Duplicate(o, true) : NULL;
+    if (!o)
+        return NULL;
+    cJSON *copy = mem_realloc(NULL, sizeof *o), *last = NULL;
+    *copy = *o;
+    copy->next = copy->prev = copy->child = NULL;
+    copy->type &= ~cJSON_IsReference;
+    if (o->valuestring)
+        copy->valuestring = mem_strdup(o->valuestring);
+    if (!(o->type & cJSON_StringIsConst))
+        copy->string = mem_strdup(o->string);
+    for (const cJSON *child = o->child; child; child = child->next) {
+        cJSON *member = json_dup(child);
+        member->prev = last;
+        *(last ? &last->next : &copy->child) = member;
+        copy->child->prev = last = member;
+    }
+    return copy;
 }
 
 size_t json_utf8_length(const char *text, size_t n)
@@ -375,7 +350,9 @@ static void print_number(const cJSON *v, struct buf *b)
     } else if (isnan(d) || isinf(d)) {
         buf_adds(b, "null");
     } else if (d == floor(d) && fabs(d) < 9.2e18) {
-        buf_printf(b, "%lld", (long long)d);
+        if (d < 0)
+            buf_addc(b, '-');
+        buf_add_uint(b, (uint64_t)fabs(d));
     } else {
         char text[32];
         for (int digits = 15; digits <= 17; digits++) {

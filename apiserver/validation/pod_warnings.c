@@ -81,9 +81,8 @@ static void warn_of_variables(const struct warner *w, const cJSON *env, const ch
     cleanup_strmap struct strmap names = {0};
     EACH (e, env) {
         const char *name = text_of(e, "name");
-        cleanup_free char *reference = mem_printf("$(%s)", name);
-        bool seen = strmap_has(&names, name);
-        strmap_add(&names, name);
+        bool seen = !strmap_add(&names, name);
+        cleanup_free char *reference = seen ? mem_printf("$(%s)", name) : NULL;
         if (seen && !strstr(text_of(e, "value"), reference))
             warn(
                 w,
@@ -97,6 +96,8 @@ static void warn_of_ports(const struct warner *w, const cJSON *ports, const char
 {
     size_t i = 0;
     cleanup_strmap struct strmap seen = {0};
+    if (cJSON_GetArraySize(ports) < 2)
+        return;
     EACH (port, ports) {
         cleanup_free char *key = mem_printf("%s/%lld", text_of(port, "protocol"),
                                             (long long)json_int(port, "containerPort", 0));
