@@ -10,6 +10,7 @@
 struct dump {
     int family;
     const struct rules_udp_list *frontends;
+    const struct address *reused; /* instead of frontends: every flow of this address is stale */
     struct address *own; /* this host's: those of node ports */
     size_t own_count;
     struct nf_conntrack *
@@ -49,33 +50,46 @@ static void read_address(const struct dump *d, struct nf_conntrack *ct, enum nf_
         memcpy(out->bytes, bytes, address_size(out));
 }
 
-static int on_entry(enum nf_conntrack_msg_type type, struct nf_conntrack *ct, void *data)
+static bool is_stale_udp_flow(const struct dump *d, struct nf_conntrack *ct)
 {
-    (void)type;
-    struct dump *d = data;
     if (nfct_get_attr_u8(ct, ATTR_ORIG_L4PROTO) != IPPROTO_UDP)
-        return NFCT_CB_CONTINUE;
+        return false;
     struct address to;
     struct proxy_endpoint reached = {.port = ntohs(nfct_get_attr_u16(ct, ATTR_REPL_PORT_SRC))};
     read_address(d, ct, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV6_SRC, &reached.ip);
     read_address(d, ct, ATTR_ORIG_IPV4_DST, ATTR_ORIG_IPV6_DST, &to);
-    if (!is_stale(d, &to, ntohs(nfct_get_attr_u16(ct, ATTR_ORIG_PORT_DST)), &reached))
+    return is_stale(d, &to, ntohs(nfct_get_attr_u16(ct, ATTR_ORIG_PORT_DST)), &reached);
+}
+
+/* The two sources are the real ends of a flow, whatever was translated between them. */
+static bool has_reused_address(const struct dump *d, struct nf_conntrack *ct)
+{
+    struct address client, server;
+    read_address(d, ct, ATTR_ORIG_IPV4_SRC, ATTR_ORIG_IPV6_SRC, &client);
+    read_address(d, ct, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV6_SRC, &server);
+    return address_equal(&client, d->reused) || address_equal(&server, d->reused);
+}
+
+static int on_entry(enum nf_conntrack_msg_type type, struct nf_conntrack *ct, void *data)
+{
+    (void)type;
+    struct dump *d = data;
+    if (!(d->reused ? has_reused_address(d, ct) : is_stale_udp_flow(d, ct)))
         return NFCT_CB_CONTINUE;
     ARRAY_GROW(d->stale, d->stale_count);
     d->stale[d->stale_count++] = nfct_clone(ct);
     return NFCT_CB_CONTINUE;
 }
 
-int conntrack_clean(int family_wanted, const struct rules_udp_list *frontends, struct error **err)
+static int delete_stale_flows(struct dump d, struct error **err)
 {
     struct nfct_handle *h = nfct_open(CONNTRACK, 0);
     if (!h) {
         error_set_errno(err, errno, "opening connection tracking");
         return -1;
     }
-    struct dump d = {.family = family_wanted, .frontends = frontends};
     d.own_count = own_addresses(&d.own);
-    uint32_t family = (uint32_t)family_wanted;
+    uint32_t family = (uint32_t)d.family;
     nfct_callback_register(h, NFCT_T_ALL, on_entry, &d);
     int deleted = 0;
     if (nfct_query(h, NFCT_Q_DUMP, &family) != 0) {
@@ -94,4 +108,14 @@ int conntrack_clean(int family_wanted, const struct rules_udp_list *frontends, s
     free(d.stale);
     free(d.own);
     return deleted;
+}
+
+int conntrack_clean(int family, const struct rules_udp_list *frontends, struct error **err)
+{
+    return delete_stale_flows((struct dump){.family = family, .frontends = frontends}, err);
+}
+
+bool conntrack_forget_address(const struct address *ip, struct error **err)
+{
+    return delete_stale_flows((struct dump){.family = ip->family, .reused = ip}, err) >= 0;
 }

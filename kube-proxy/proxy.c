@@ -21,6 +21,7 @@
 #include "kube-proxy/nft.h"
 #include "kube-proxy/pod_network.h"
 #include "kube-proxy/policy/enforcer.h"
+#include "kube-proxy/policy/query_server.h"
 #include "kube-proxy/rules.h"
 #include "kube-proxy/table_query.h"
 
@@ -47,6 +48,7 @@ struct proxy {
     struct kernel_watch *kernel;
     int64_t check_kernel_at_ms;
     struct enforcer *enforcer; /* NULL: NetworkPolicies are somebody else's */
+    struct query_server *queries;
     bool everything;           /* the whole table must be written */
     pthread_t thread;
     pthread_mutex_t lock; /* for what follows */
@@ -555,7 +557,8 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     informer_start(p->nodes);
     informer_start(p->cidrs);
     pthread_create(&p->thread, NULL, sync_thread, p);
-    if (o->network_policy && !(p->enforcer = enforcer_start(o->client, o->node_name, err))) {
+    if ((o->network_policy && !(p->enforcer = enforcer_start(o->client, o->node_name, err))) ||
+        !(p->queries = query_server_start(p->enforcer, err))) {
         proxy_stop(p);
         return NULL;
     }
@@ -599,6 +602,8 @@ void proxy_check_health(void *proxy, struct proxy_health *out)
 
 void proxy_stop(struct proxy *p)
 {
+    if (p->queries)
+        query_server_stop(p->queries);
     if (p->enforcer)
         enforcer_stop(p->enforcer);
     informer_stop(p->services);

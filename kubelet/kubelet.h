@@ -24,6 +24,7 @@ struct kubelet {
     char *runtime_name; /* "containerd"; NULL: not asked yet */
     struct pool *pool;
     struct object_cache *objects;
+    struct policy_gate *policy_gate; /* NULL: pods do not wait for NetworkPolicies */
     struct cgroups *cgroups;
     struct translate_node translate;
     char *resolv_conf; /* file with what pods inherit, read for each; NULL: translate has it */

@@ -7,6 +7,7 @@
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/quantity.h"
 #include "common/recorder.h"
 #include "common/service_notify.h"
@@ -42,7 +43,7 @@
 static struct {
     char *kubeconfig, *hostname, *node_ip, *runtime, *root_dir, *cert_file, *key_file, *client_ca, *cgroup_root,
         *cgroup_driver, *pause_image, *labels, *system_reserved, *kube_reserved, *cluster_dns, *cluster_domain,
-        *cni_conf_dir, *cni_bin_dir, *address, *resolv_conf, *manifests, *config, *cert_dir, *healthz_address, *taints,
+        *cni_conf_dir, *cni_bin_dir, *wait_for_policy, *address, *resolv_conf, *manifests, *config, *cert_dir, *healthz_address, *taints,
         *provider_id, *api_servers_file, *bootstrap_kubeconfig, *pinned_images;
     bool rotate_certificates, rotate_server_certificates;
     bool anonymous_auth, register_node, seccomp_default;
@@ -126,6 +127,9 @@ static const struct flag flag_table[] = {
     {"cni-bin-dir", FLAG_STRING, &flags.cni_bin_dir,
      "Directory of the runtime's CNI plugins. The CNI configuration uses the plugin skiff if it "
      "is there, otherwise bridge, host-local and portmap"},
+    {"wait-for-network-policy", FLAG_STRING, &flags.wait_for_policy,
+     "Whether a new pod waits until Skiff's kube-proxy enforces its NetworkPolicies: true, false, or "
+     "auto, which does not wait for an absent kube-proxy when another network plugin is configured"},
     {"node-status-update-frequency", FLAG_DURATION_MS, &flags.status_update_ms,
      "How often to compute the node's status"},
     {"node-status-report-frequency", FLAG_DURATION_MS, &flags.status_report_ms,
@@ -280,8 +284,17 @@ static void dra_driver_registered(void *kubelet)
 
 /* --- start --- */
 
+static bool pods_need_kube_proxy(void)
+{
+    return strcmp(flags.wait_for_policy, "true") == 0 || cni_is_ours(flags.cni_conf_dir);
+}
+
 static bool check_flags(struct error **err)
 {
+    if (!one_of(flags.wait_for_policy, "auto,true,false")) {
+        error_setf(err, "--wait-for-network-policy must be auto, true or false");
+        return false;
+    }
     if (!flags.kubeconfig || !*flags.kubeconfig) {
         error_setf(err, "--kubeconfig is required");
         return false;
@@ -498,6 +511,8 @@ static bool run_kubelet(struct error **err)
     pthread_mutex_init(&k.runtime_lock, NULL);
     k.pool = pool_new(256);
     k.objects = object_cache_new(&k.api);
+    if (strcmp(flags.wait_for_policy, "false") != 0)
+        k.policy_gate = policy_gate_new(&k.api, k.pool, pods_need_kube_proxy);
     k.resolv_conf = flags.resolv_conf;
     k.translate = (struct translate_node){
         .cluster_dns = flags.cluster_dns ? flags.cluster_dns : "",
@@ -616,6 +631,7 @@ int main(int argc, char **argv)
     flags.cluster_domain = mem_strdup("cluster.local");
     flags.resolv_conf = mem_strdup("/etc/resolv.conf");
     flags.cni_conf_dir = mem_strdup("/etc/cni/net.d");
+    flags.wait_for_policy = mem_strdup("auto");
     flags.cni_bin_dir = mem_strdup("/opt/cni/bin");
     flags.healthz_address = mem_strdup("127.0.0.1");
     flags.register_node = true;

@@ -146,6 +146,12 @@ RULES(node_proxier) = {
     RULES_END,
 };
 /* kube-proxy enforces NetworkPolicies too; in Kubernetes that is a role of the network plugin's own. */
+/* A kubelet holds a new pod back until the policies that exist apply to it. */
+RULES(list_network_policies) = {
+    RULE("list", "networking.k8s.io", "networkpolicies"),
+    RULES_END,
+};
+
 RULES(network_policy) = {
     RULE("list,watch", "", "namespaces,pods"),
     RULE("list,watch", "networking.k8s.io", "networkpolicies"),
@@ -288,6 +294,7 @@ const struct rbac_role_text policy_roles[] = {
     {.name = "system:kube-controller-manager", .rules = kube_controller_manager},
     {.name = "system:node-proxier", .rules = node_proxier},
     {.name = "skiff:network-policy", .rules = network_policy},
+    {.name = "skiff:node-network-policy", .rules = list_network_policies},
     {.name = "system:kube-dns", .rules = kube_dns},
     {.name = "system:node", .rules = node},
     {.name = "system:node-problem-detector", .rules = node_problem_detector},
@@ -332,6 +339,7 @@ const struct rbac_binding_text policy_bindings[] = {
     {.name = "system:kube-controller-manager", .user = "system:kube-controller-manager"},
     {.name = "system:node-proxier", .user = "system:kube-proxy"},
     {.name = "skiff:network-policy", .user = "system:kube-proxy"},
+    {.name = "skiff:node-network-policy", .group = "system:nodes"},
     {.name = "system:kube-dns", .account = "kube-dns"},
     {.name = "system:node"},
     {.name = "system::extension-apiserver-authentication-reader",

@@ -13,6 +13,7 @@
 #include "common/strmap.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
+#include "kube-proxy/conntrack.h"
 #include "kube-proxy/nft.h"
 #include "kube-proxy/policy/table.h"
 #include "kube-proxy/table_query.h"
@@ -24,9 +25,11 @@ struct enforcer {
     struct kube_client *client;
     char *node_name;
     struct informer *informers[KINDS];
-    struct policies *state; /* these three: the thread's */
-    struct nft *nft;
-    bool table_there;
+    struct nft *nft; /* the thread's */
+    pthread_mutex_t state_lock; /* the thread changes these four under it */
+    struct policies *state;
+    struct strmap hashes; /* key of a policy -> its policy_query_hash */
+    bool table_there, programmed; /* programmed: the kernel has the state */
     pthread_t thread;
     pthread_mutex_t lock; /* for what follows */
     pthread_cond_t changed;
@@ -48,9 +51,7 @@ static void mark(struct enforcer *e, enum kind kind, const char *key)
 static void on_policy(void *userdata, enum informer_event event, const struct kube_object *old,
                       const struct kube_object *now)
 {
-    if (event == INFORMER_UPDATED &&
-        json_equal(json_get(old->json, "spec"), json_get(now->json, "spec")))
-        return;
+    (void)event; /* every version counts: see policy_query_hash */
     mark(userdata, POLICY, now ? now->key : old->key);
 }
 
@@ -126,6 +127,10 @@ static void update_policy(struct enforcer *e, const char *key)
         log_error("Ignoring an invalid NetworkPolicy", "networkPolicy", key, "err",
                   error_message(err));
     policies_set_policy(e->state, key, policy);
+    if (o)
+        strmap_at(&e->hashes, key)->number = (int64_t)policy_query_hash(o->name, o->resource_version);
+    else
+        strmap_remove(&e->hashes, key);
 }
 
 static void apply_changed_objects(struct enforcer *e, struct strmap changed[KINDS])
@@ -193,19 +198,24 @@ static void *enforce(void *arg)
             continue;
         }
         struct strmap changed[KINDS];
-        bool first = e->dirty[POLICY].count && !e->informers[POD];
-        pthread_mutex_unlock(&e->lock);
+        bool go_on = true;
         /* Without the pods' list a policy would let nobody through. */
-        bool go_on = !first || watch_pods(e);
-        pthread_mutex_lock(&e->lock);
+        if (e->dirty[POLICY].count && !e->informers[POD]) {
+            pthread_mutex_unlock(&e->lock);
+            go_on = watch_pods(e);
+            pthread_mutex_lock(&e->lock);
+        }
         memcpy(changed, e->dirty, sizeof changed);
         memset(e->dirty, 0, sizeof e->dirty);
         pthread_mutex_unlock(&e->lock);
         if (go_on) {
             int64_t began = time_now_micros();
+            pthread_mutex_lock(&e->state_lock);
             apply_changed_objects(e, changed);
             everything |= table_was_removed(e);
-            everything = !program(e, everything);
+            e->programmed = program(e, everything);
+            everything = !e->programmed;
+            pthread_mutex_unlock(&e->state_lock);
             metric_observe(e->duration, "", (double)(time_now_micros() - began) / 1e6);
             look = time_monotonic_ms() + (everything ? RETRY_MS : LOOK_MS);
         }
@@ -219,6 +229,67 @@ static void *enforce(void *arg)
     }
     pthread_mutex_unlock(&e->lock);
     return NULL;
+}
+
+/* --- the kubelet's questions --- */
+
+static uint64_t hash_of_namespace(const struct enforcer *e, const char *pod_key)
+{
+    size_t length = strcspn(pod_key, "/") + 1;
+    uint64_t sum = 0;
+    STRMAP_EACH (h, &e->hashes)
+        if (strncmp(h->key, pod_key, length) == 0)
+            sum += (uint64_t)h->number;
+    return sum;
+}
+
+static bool has_address(const struct policy_pod *pod, const struct address *ip)
+{
+    for (size_t i = 0; i < pod->address_count; i++)
+        if (address_equal(&pod->addresses[i], ip))
+            return true;
+    return false;
+}
+
+/* Under the state's lock. */
+static bool is_in_force(struct enforcer *e, const struct policy_query *query,
+                        const struct address *ips, size_t count, struct error **why)
+{
+    const struct policy_pod *pod = policies_local_pod(e->state, query->pod);
+    bool known = pod && (!query->uid || strcmp(pod->uid, query->uid) == 0);
+    for (size_t i = 0; known && i < count; i++)
+        known = has_address(pod, &ips[i]);
+    if (!e->programmed || table_was_removed(e))
+        error_setf(why, "kube-proxy has not written its rules yet");
+    else if (query->knows_policies && query->policies != hash_of_namespace(e, query->pod))
+        error_setf(why, "kube-proxy does not have the namespace's latest NetworkPolicies yet");
+    else if (e->table_there && !known)
+        error_setf(why, "kube-proxy has not seen the pod's address yet, or another pod still has it");
+    else
+        return true;
+    return false;
+}
+
+bool enforcer_admit_pod(struct enforcer *e, const struct policy_query *query, struct error **why)
+{
+    struct address ips[2];
+    size_t count = 0;
+    cleanup_json cJSON *texts = json_split_commas(query->ips);
+    const cJSON *text;
+    cJSON_ArrayForEach(text, texts)
+    {
+        /* The API shows one address of each family. */
+        if (count < ARRAY_LEN(ips) && address_parse(text->valuestring, &ips[count]) &&
+            (count == 0 || ips[1].family != ips[0].family))
+            count++;
+    }
+    pthread_mutex_lock(&e->state_lock);
+    bool ok = is_in_force(e, query, ips, count, why), has_policies = e->table_there;
+    pthread_mutex_unlock(&e->state_lock);
+    /* Policies let established connections pass. */
+    for (size_t i = 0; ok && has_policies && i < count; i++)
+        ok = conntrack_forget_address(&ips[i], why);
+    return ok;
 }
 
 /* --- the outside --- */
@@ -240,6 +311,7 @@ struct enforcer *enforcer_start(struct kube_client *client, const char *node_nam
     e->failures = metric_new(METRIC_COUNTER, "kubeproxy_sync_network_policies_failures_total",
                              "Cumulative NetworkPolicy sync failures", "", NULL);
     pthread_mutex_init(&e->lock, NULL);
+    pthread_mutex_init(&e->state_lock, NULL);
     thread_cond_init(&e->changed);
     start_informer(e, POLICY, "networking.k8s.io/v1", "networkpolicies", on_policy, strip_metadata);
     pthread_create(&e->thread, NULL, enforce, e);
@@ -270,6 +342,8 @@ void enforcer_stop(struct enforcer *e)
         strmap_clear(&e->dirty[k], NULL);
     }
     policies_free(e->state);
+    strmap_clear(&e->hashes, NULL);
+    pthread_mutex_destroy(&e->state_lock);
     nft_free(e->nft);
     pthread_cond_destroy(&e->changed);
     pthread_mutex_destroy(&e->lock);

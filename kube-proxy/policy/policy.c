@@ -224,6 +224,7 @@ struct policy_pod *policy_pod_new(const cJSON *json, const char *node_name)
     }
     const cJSON *labels = json_path(json, "metadata.labels");
     p->ns = mem_strdup(json_str_or(json, "metadata.namespace", ""));
+    p->uid = mem_strdup(json_str_or(json, "metadata.uid", ""));
     p->labels = labels ? json_dup(labels) : NULL;
     p->local = strcmp(json_str_or(json, "spec.nodeName", ""), node_name) == 0;
     p->terminating = json_str(json, "metadata.deletionTimestamp") != NULL;
@@ -240,6 +241,7 @@ void policy_pod_free(struct policy_pod *p)
         free(p->ports[i].name);
     free(p->ports);
     cJSON_Delete(p->labels);
+    free(p->uid);
     free(p->ns);
     free(p);
 }
@@ -250,7 +252,7 @@ bool policy_pod_equal(const struct policy_pod *a, const struct policy_pod *b)
         return a == b;
     if (a->address_count != b->address_count || a->port_count != b->port_count ||
         a->local != b->local || a->terminating != b->terminating ||
-        !json_equal(a->labels, b->labels))
+        strcmp(a->uid, b->uid) != 0 || !json_equal(a->labels, b->labels))
         return false;
     for (size_t i = 0; i < a->address_count; i++)
         if (!address_equal(&a->addresses[i], &b->addresses[i]))

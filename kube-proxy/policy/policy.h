@@ -53,7 +53,7 @@ struct policy_pod_port {
     uint16_t number;
 };
 struct policy_pod {
-    char *ns;
+    char *ns, *uid;
     cJSON *labels; /* may be NULL */
     struct address addresses[2];
     size_t address_count;

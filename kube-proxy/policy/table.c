@@ -119,6 +119,12 @@ bool policies_none(const struct policies *p)
     return true;
 }
 
+const struct policy_pod *policies_local_pod(const struct policies *p, const char *key)
+{
+    const struct pod_entry *entry = strmap_get(&p->pods, key);
+    return entry && entry->pod && entry->pod->local && !entry->waiting ? entry->pod : NULL;
+}
+
 /* --- what changed --- */
 
 static bool in_namespace(const char *key, const char *ns)
@@ -344,7 +350,8 @@ static void update_member(struct policies *p, struct entry *e, const char *key,
 {
     static const struct element_list none;
     struct element_list now = {0}, *before = strmap_get(&e->members, key);
-    if (pod->pod)
+    /* What a pod may reach must not pass to the pod that has its address now. */
+    if (pod->pod && !pod->waiting)
         policy_elements(e->policy, pod->pod, strmap_get(&p->namespaces, pod->pod->ns), &now);
     element_list_sort(&now);
     element_list_compare(before ? before : &none, &now, &(struct entry_change){p, e}, member_gone,
@@ -400,9 +407,16 @@ static void look_at_dirty_pods(struct policies *p)
                 look_at_pod(p, pod);
         }
     }
+    STRMAP_EACH (h, &p->pods) {
+        if (((struct pod_entry *)h->value)->waiting) {
+            look_at_pod(p, h->value);
+            strmap_put(&p->dirty, h->key, p);
+        }
+    }
+    /* That may have displaced others. */
     STRMAP_EACH (h, &p->pods)
         if (((struct pod_entry *)h->value)->waiting)
-            look_at_pod(p, h->value);
+            strmap_put(&p->dirty, h->key, p);
 }
 
 static void stale_combinations(struct policies *p, struct buf *out)

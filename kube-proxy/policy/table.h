@@ -26,6 +26,9 @@ void policies_set_policy(struct policies *p, const char *key, struct policy *tak
 void policies_set_pod(struct policies *p, const char *key, struct policy_pod *taken);
 void policies_set_namespace(struct policies *p, const char *name, cJSON *labels_taken);
 bool policies_none(const struct policies *p); /* not one policy */
+/* Returns this node's pod if the last transaction has its rules, or NULL. It has none while another
+ * pod still shows one of its addresses. */
+const struct policy_pod *policies_local_pod(const struct policies *p, const char *key);
 /* Appends the transaction that brings the kernel from the state of the last call to now. */
 void policies_take_changes(struct policies *p, struct buf *out);
 /* Appends the transaction that makes the table anew, or removes it when there is no policy. */

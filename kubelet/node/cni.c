@@ -35,6 +35,12 @@ static bool others_file(const char *dir)
     return found;
 }
 
+bool cni_is_ours(const char *dir)
+{
+    cleanup_free char *path = mem_printf("%s/" OUR_FILE, dir);
+    return *dir && access(path, F_OK) == 0 && !others_file(dir);
+}
+
 /* The MTU of the interface that has this address; 0 if none has it. Pods may not send more than their node can. */
 static int mtu_of(const char *node_ips)
 {

@@ -44,6 +44,8 @@ struct node_pressure {
  * the first of the node's addresses. */
 bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
                    const char *node_ips, bool *changed, struct error **err);
+/* Do pods get their network by the configuration that cni_configure wrote? */
+bool cni_is_ours(const char *dir);
 /* The runtime keeps what plugins answered in files that it does not sync, and never stops a pod
  * whose file a power loss has cut short; without the file it does. Removes such files. Before pods
  * are looked at. */

@@ -148,6 +148,8 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
     cleanup_free char *id = NULL;
     cri_sandbox_config *config = pod_sandbox_config(k, &a, o->json, attempt, cgroup);
     cleanup_free char *handler = NULL;
+    if (k->policy_gate && !pod_host_network(o->json))
+        policy_gate_prefetch(k->policy_gate, &p->policy_pass);
     if (!hostname_fits(config->hostname, &failure) || !runtime_handler(k, o->json, &handler, &failure) ||
         !cri_run_sandbox(&k->cri, config, handler, &id, &failure)) {
         kubelet_event(k, o->json, NULL, "Warning", "FailedCreatePodSandBox", "Failed to create pod sandbox: %s",
@@ -391,6 +393,24 @@ static void refresh_volumes(struct pod *p, const struct kube_object *o)
     pod_wake_after(p, REFRESH_MS);
 }
 
+static bool waits_for_network_policies(struct pod *p, const struct kube_object *o, const struct runtime_sandbox *sandbox)
+{
+    struct kubelet *k = p->kubelet;
+    if (!k->policy_gate || pod_host_network(o->json))
+        return false;
+    for (size_t i = 0; i < p->containers.count; i++)
+        if (strcmp(p->containers.items[i].sandbox_id, sandbox->id) == 0)
+            return false; /* it has passed already, perhaps before the kubelet restarted */
+    cleanup_error struct error *warning = NULL;
+    const struct policy_gate_pod pod = {o, sandbox->ip, p->is_static, sandbox->attempt > 0};
+    int64_t delay_ms = policy_gate_check(k->policy_gate, &p->policy_pass, &pod, &warning);
+    if (warning)
+        kubelet_event(k, o->json, NULL, "Warning", "NetworkPolicyNotReady", "%s", error_message(warning));
+    if (delay_ms)
+        pod_wake_after(p, delay_ms);
+    return delay_ms != 0;
+}
+
 void pod_sync_containers(struct pod *p, const struct kube_object *o)
 {
     struct kubelet *k = p->kubelet;
@@ -434,7 +454,7 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
         return;
     }
     const struct runtime_sandbox *sandbox = ensure_sandbox(p, o);
-    if (!sandbox)
+    if (!sandbox || waits_for_network_policies(p, o, sandbox))
         return;
 
     cleanup_pod_containers struct pod_container_list all = {0};

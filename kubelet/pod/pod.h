@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 #include "kubelet/backoff.h"
 #include "kubelet/kubelet.h"
+#include "kubelet/policy_gate.h"
 #include "kubelet/spec/spec.h"
 
 /* An image that a container or a volume needs. */
@@ -91,7 +92,8 @@ struct pod {
     struct backoff retry;    /* volumes, sandbox: the last failure */
     int64_t retry_failed_ms;
     bool network_waiting_told;
-    int64_t refreshed_ms; /* volumes' content, monotonic */
+    struct policy_gate_pass policy_pass; /* for the current sandbox */
+    int64_t refreshed_ms;                /* volumes' content, monotonic */
 
     /* in-place resize (resize.c) */
     cJSON *allocation; /* {container: resources} that the pod was given */

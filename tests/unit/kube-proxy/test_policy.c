@@ -192,6 +192,26 @@ START_TEST(directions_and_namespaces)
 }
 END_TEST
 
+START_TEST(a_new_pod_does_not_inherit_what_its_address_could_reach)
+{
+    struct policies *p = policies_new();
+    policies_set_policy(p, "a/allow",
+                        policy("allow", "{\"podSelector\":{},\"ingress\":[{\"from\":[{\"podSelector\":"
+                                        "{\"matchLabels\":{\"role\":\"friend\"}}}]}]}"));
+    policies_set_pod(p, "a/old", pod("a", "10.0.0.2", "friend", true, false));
+    free(everything(p));
+    policies_set_pod(p, "a/new", pod("a", "10.0.0.2", "stranger", true, false));
+    free(changes(p));
+    ck_assert_ptr_null(policies_local_pod(p, "a/new"));
+    policies_set_pod(p, "a/old", pod("a", "10.0.0.2", "friend", true, true));
+    cleanup_free char *taken = changes(p);
+    expect(taken, "delete element inet network-policy ingress/a/allow/0-pods4 { 10.0.0.2 }");
+    ck_assert_ptr_nonnull(policies_local_pod(p, "a/new"));
+    ck_assert_ptr_null(policies_local_pod(p, "a/old"));
+    policies_free(p);
+}
+END_TEST
+
 START_TEST(an_address_given_to_a_new_pod)
 {
     struct policies *p = policies_new();
@@ -263,6 +283,7 @@ int main(void)
     tcase_add_test(t, a_pod_costs_its_elements);
     tcase_add_test(t, directions_and_namespaces);
     tcase_add_test(t, an_address_given_to_a_new_pod);
+    tcase_add_test(t, a_new_pod_does_not_inherit_what_its_address_could_reach);
     tcase_add_test(t, nonsense_is_told);
     tcase_add_test(t, long_names_stay_apart);
     suite_add_tcase(s, t);
