@@ -4,6 +4,7 @@
 #   make test / bench   all tests / figures beside the peers (make test SUITE='unit e2e-flow' runs some)
 #   make test-vm        a virtual machine beside other hosts, and three on their own (long, where KVM does not run)
 #   make test-debian    builds and tests on the other Debian release of the two supported, all of make test too; a store of members of both, a first start on each
+#   make test-upgrade   upgrades a sandbox of the previous release, built from the git history (FROM=COMMIT chooses another)
 #   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; takes long)
 #   make chaos          half an hour of faults for the store
 #   make SAN=1          AddressSanitizer + UBSan build, under build/san/
@@ -164,7 +165,7 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/etcd-lite.sh $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: up down package install uninstall package-parts test test-vm test-debian bench conformance clean format
+.PHONY: up down package install uninstall package-parts test test-vm test-debian test-upgrade bench conformance clean format
 up:
 	@deploy/up
 down:
@@ -186,6 +187,8 @@ test:
 	@tests/run $(SUITE)
 test-debian:
 	@deploy/install tests/packages.txt && tests/debian/run
+test-upgrade:
+	@tests/upgrade/run $(FROM)
 test-vm:
 	@tests/vm/worker.sh && tests/vm/machines.sh && tests/vm/debian.sh
 bench:

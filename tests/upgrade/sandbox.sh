@@ -1,0 +1,122 @@
+#!/usr/bin/env bash
+# tests/upgrade/sandbox.sh DIRECTORY: the checks of tests/upgrade/run. DIRECTORY holds an earlier release, already built. Only commands that
+# users type are used, so that the test does not depend on how either release sets up its hosts.
+cd "$(dirname "$0")/../.." || exit 1
+. tests/lib.sh
+. tests/tools/kubectl.sh
+KUBECTL=$(realpath "$KUBECTL")
+new=$PWD
+cd "${1:?usage: tests/upgrade/sandbox.sh DIRECTORY}" || exit 1
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+export NO_BUILD=1 # there is no network here, and both releases are built
+export KUBECONFIG=$work/kubeconfig
+WORKERS=(worker-1 worker-2)
+stop() {
+    finish
+    exit 1
+}
+
+# Shows the end of the output, where the error is.
+make_up() {
+    make up >"$work/up.log" 2>&1 && return
+    tail -n 30 "$work/up.log"
+    return 1
+}
+
+add_image() {
+    mkdir -p "$work/shop"
+    echo "the user's page" >"$work/shop/index.html"
+    if [[ -e deploy/skiff ]]; then
+        deploy/skiff image "$work/shop" shop:1 -- httpd -f -p 8080
+        return
+    fi
+    # Before `skiff image` existed, users imported an archive on each worker.
+    local worker
+    mkdir "$work/layer" && mv "$work/shop" "$work/layer/app"
+    deploy/images/mkimage build/images/busybox.rootfs docker.io/library/shop:1 \
+        '{"WorkingDir": "/app", "Env": ["PATH=/bin"], "Cmd": ["httpd", "-f", "-p", "8080"]}' "$work/shop.tar" "$work/layer" || return
+    for worker in "${WORKERS[@]}"; do
+        deploy/host "$worker" ctr -n k8s.io images import - <"$work/shop.tar" || return
+    done
+}
+
+install_application() {
+    k apply --server-side -f "$new/tests/upgrade/application.yaml" &&
+        k wait crd/orders.shop.example.com --for=condition=Established --timeout=20s &&
+        k apply -f - <<<'{apiVersion: shop.example.com/v1, kind: Order, metadata: {name: first}, spec: {item: "tea ☕", count: 3}}' &&
+        k rollout status deployment/shop --timeout=60s &&
+        k rollout status deployment/ledger --timeout=60s &&
+        k exec deployment/ledger -- sh -c 'echo "written before the upgrade" >/data/entry'
+}
+
+# What the user has written, with the identity of each object.
+objects() {
+    k get configmap/shop secret/shop service/shop deployment/shop deployment/ledger pvc/ledger order/first -o json |
+        jq -eS '.items | map({kind, data, spec, uid: .metadata.uid, generation: .metadata.generation})'
+}
+containers() {
+    k get pods -l 'app in (shop, ledger)' -o json |
+        jq -er '.items[] | [.metadata.name, .metadata.uid, .status.podIP, (.status.containerStatuses[] | .containerID, .restartCount, .state.running.startedAt)] | @tsv'
+}
+unchanged() { "$1" >"$work/$1.now" && diff "$work/$1" "$work/$1.now"; }
+
+# Replaces the sources and what is built from them, as `git pull` and `make` do: files are replaced, not overwritten.
+pull() {
+    find . -mindepth 1 -maxdepth 1 ! -name build -exec rm -rf {} + &&
+        tar -C "$new" --exclude=./build --exclude=./.git -cf - . | tar -xf - &&
+        cp -a --remove-destination "$new"/build/{bin,tools} build/ &&
+        cp -a --remove-destination "$new"/build/images/{*.tar,*.stamp,nginx.packages} build/images/
+}
+
+# Prints the servers whose program was replaced after they started. A pod's shim lives as long as the pod.
+outdated_servers() {
+    local pid pids
+    pids=$(pgrep -x 'etcd-lite|apiserver|scheduler|controller-mana|kubelet|kube-proxy') || return
+    for pid in $pids; do
+        [[ $(readlink "/proc/$pid/exe") != *'(deleted)' ]] || ps -o args= -p "$pid"
+    done
+}
+
+# serves NAME NODE: a new pod of the user's image starts on the node, and reaches the application through DNS and its Service.
+serves() {
+    k run "$1" --image=shop:1 --overrides="{\"spec\": {\"nodeName\": \"$2\"}}" -- sleep 1000 >/dev/null &&
+        k wait "pod/$1" --for=condition=Ready --timeout=30s >/dev/null &&
+        eventually_output 10 "user's page" k exec "$1" -- sh -c \
+            'nslookup -type=a shop.default.svc.cluster.local | grep -qF $SHOP_SERVICE_HOST && timeout 3 wget -qO- http://$SHOP_SERVICE_HOST/'
+}
+
+# --- the earlier release ---
+check "the earlier release starts" make_up || stop
+cp build/cluster/admin.kubeconfig "$KUBECONFIG"
+check "the user adds an image" add_image || stop
+check "and installs an application with a volume and a custom resource" install_application || stop
+token=$(k create token default)
+objects >"$work/objects" && containers >"$work/containers"
+check_equal "it has three pods" 3 "$(wc -l <"$work/containers")"
+# Pods come and go during the upgrade, with their mounts.
+check "a Job keeps starting pods" k create -f "$new/tests/upgrade/busy-job.yaml"
+
+# --- the upgrade ---
+check "the sources are replaced" pull || stop
+check "make up upgrades the sandbox on the first try" make_up || stop
+check_empty "every server runs the new program" outdated_servers
+check "the Job is deleted" k delete job busy --wait=false
+check "the user's objects are unchanged, read with the earlier kubeconfig" unchanged objects
+check_output "an earlier ServiceAccount token is valid" 'system:serviceaccount:default:default' \
+    k --kubeconfig=/dev/null --server=https://127.0.0.1:6443 --insecure-skip-tls-verify --token="$token" auth whoami
+check_output "the volume has its data" '^written before the upgrade$' k exec deployment/ledger -- cat /data/entry
+check "the manifest applies again without a conflict" k apply --server-side -f "$new/tests/upgrade/application.yaml"
+for worker in "${WORKERS[@]}"; do
+    check_output "a new pod of the user's image runs on $worker and reaches the Service" "^the user's page$" serves "new-$worker" "$worker"
+done
+check "make up can be repeated" make_up
+check "the user's containers have kept running" unchanged containers
+
+# --- life after the upgrade ---
+k delete pod -l app=ledger >/dev/null
+comes_to "a new pod finds the volume's data" '^written before the upgrade$' k exec deployment/ledger -- cat /data/entry
+check "worker-2 is lost" deploy/skiff host-stop --power-off worker-2
+check "and replaced" deploy/skiff host-replace worker-2
+check_output "it has the image that was added before the upgrade" "^the user's page$" serves replaced worker-2
+finish
