@@ -5,6 +5,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/bench/lib.sh
+. tests/bench/cgroups.sh
 . tests/tools/control-plane.sh
 PORT=${PORT:-31300} WATCHERS=${WATCHERS:-1000} EVENTS=${EVENTS:-200}
 work=$(mktemp -d)
@@ -78,7 +79,7 @@ fill() { # namespace, count: objects of 1 KB, by one curl with 32 connections
     curl --parallel --parallel-max 32 -K "$work/fill.curl" >/dev/null 2>&1
 }
 count() { "${CURL[@]}" "$API/api/v1/namespaces/$1/configmaps?limit=1&resourceVersion=" | jq '(.items|length) + (.metadata.remainingItemCount // 0)'; }
-rss() { awk '/^VmRSS/{printf "%.1f", $2/1024}' "/proc/${CP_APISERVER[0]}/status"; }
+memory() { memory_mb "${CP_APISERVER[0]}"; }
 
 ROWS=("GET one object, consistent" "GET one object, resourceVersion=0" create update "patch (merge)" "LIST 500 of 10000 (limit=500)" "LIST all 10000")
 GOALS=(10 - 5 - - 20 -) # times the peer's rate
@@ -118,7 +119,7 @@ peer() { # members
     $program --version
     CP_STORE=etcd CP_APISERVER_PROGRAM=$program start "$1"
     measure kubernetes
-    echo "(kube-apiserver's resident memory after that: $(rss) MB)"
+    echo "(kube-apiserver's memory after that: $(memory) MB)"
     stop
 }
 peer 1
@@ -141,15 +142,15 @@ if gcc -O2 -pthread -D_GNU_SOURCE -o "$work/api_watch" tests/bench/api_watch.c -
         "latency p50 (ms)" "$p50" "latency p99 (ms)" "$p99" "CPU of the apiserver (us an event)" "$((($(cpu) - before) * 1000 / (${events:-0} + 1)))"
 fi
 echo
-echo "Resident memory of the apiserver (MB)"
+echo "Memory of the apiserver (MB)"
 settle() { # the same twice in a row
     local last=
     for _ in 1 2 3 4 5; do
         sleep 6
-        [ "$(rss)" != "$last" ] || break
-        last=$(rss)
+        [ "$(memory)" != "$last" ] || break
+        last=$(memory)
     done
-    rss
+    memory
 }
 printf '  %-44s %9s\n' "$(("$(count big)" + $(count default))) objects of 1 KB, after all that" "$(settle)"
 # Pods as a Deployment makes them, ten thousand at a time (PODS="10000 50000 150000" takes some minutes).

@@ -5,6 +5,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/bench/lib.sh
+. tests/bench/cgroups.sh
 . tests/tools/control-plane.sh
 . tests/conformance/kubernetes.sh
 PORT=${PORT:-31400}
@@ -23,7 +24,6 @@ echo "{\"apiVersion\":\"batch/v1\",\"kind\":\"Job\",\"metadata\":{\"name\":\"a\"
 ROWS=("StatefulSet apps/v1 statefulsets 100" "Job batch/v1 jobs 1000" "DaemonSet apps/v1 daemonsets 1000")
 
 requests() { "${CURL[@]}" "$API/metrics" | awk '/^apiserver_request_total/{n += $NF} END{printf "%d", n}'; }
-memory() { awk -v what="$1" '$1 == what":"{printf "%.1f", $2 / 1024}' "/proc/$manager/status"; }
 cpu_ms() { awk '{print ($14 + $15) * 10}' "/proc/$manager/stat"; }
 post() { "${CURL[@]}" -fo /dev/null -H 'Content-Type: application/json' -X POST -d "$2" "$API$1"; }
 nodes() {
@@ -47,11 +47,11 @@ measure() { # name, store (lite: Skiff's API; etcd: Kubernetes'), command of a c
     fi
     eventually 60 "${CURL[@]}" -fo /dev/null "$API/readyz" || exit 1
     nodes
-    "${@:3}" --secure-port=0 --controllers='*,-nodelifecycle,-nodeipam' --kubeconfig="$CP_DIR/pki/admin.kubeconfig" --leader-elect=false >"$work/$1.log" 2>&1 &
+    in_own_group "${@:3}" --secure-port=0 --controllers='*,-nodelifecycle,-nodeipam' --kubeconfig="$CP_DIR/pki/admin.kubeconfig" --leader-elect=false >"$work/$1.log" 2>&1 &
     manager=$!
     CP_PIDS+=("$manager")
     sleep 10
-    result[$1-idle]=$(memory VmRSS)
+    result[$1-idle]=$(memory_mb "$manager")
     result[$1-cpu]=$(cpu_ms)
     for row in "${ROWS[@]}"; do
         read -r kind version plural count <<<"$row"
@@ -65,7 +65,7 @@ measure() { # name, store (lite: Skiff's API; etcd: Kubernetes'), command of a c
         i=$((i + 1))
     done
     result[$1-cpu]=$(($(cpu_ms) - ${result[$1-cpu]}))
-    result[$1-most]=$(memory VmHWM)
+    result[$1-after]=$(memory_mb "$manager")
     control_plane_stop 2>/dev/null
     rm -rf "$CP_DIR"
 }
@@ -89,7 +89,7 @@ for i in 0 1 2; do
     figure "${labels[i]}: pods/s" "rate$i"
     figure "  requests a pod" "requests$i"
 done
-figure "resident memory, idle with 1,000 nodes (MB)" idle
-figure "the most that it was (MB)" most
+figure "memory, idle with 1,000 nodes (MB)" idle
+figure "right after all three (MB)" after
 figure "its own processor time for all three (ms)" cpu
 rm -rf "$work"

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Answers per second of one dns thread, over loopback. Needs a running cluster: the names are its own.
 . "$(dirname "$0")/../tools/cluster.sh"
+. tests/bench/cgroups.sh
 work=$(mktemp -d)
-build/bin/dns --kubeconfig="$KUBECONFIG" --bind-address=127.0.0.1 --port=15353 --metrics-port=15354 --upstream=127.0.0.1:1 --lameduck=0s 2>"$work/log" &
+in_own_group build/bin/dns --kubeconfig="$KUBECONFIG" --bind-address=127.0.0.1 --port=15353 --metrics-port=15354 --upstream=127.0.0.1:1 --lameduck=0s 2>"$work/log" &
 pid=$!
 trap 'kill $pid; rm -rf "$work"' EXIT
 eventually 10 curl -sf http://127.0.0.1:15354/readyz
@@ -31,4 +32,4 @@ for mode in udp tcp; do
     awk -v mode=$mode -v used=$used -v p99="$(p99 $mode)" '/Queries completed/ {done = $3} /Queries lost/ {lost = $3} /Queries per second/ {rate = $4}
         /Average Latency/ {ms = $4 * 1000} END {printf "%-30s %12d %14d %12.2f %12s %12d\n", mode, rate, done * 1000 / (used ? used : 1), ms, p99, lost}' "$work/out"
 done
-printf '%-30s %12d\n' "resident memory, kB" "$(awk '/VmRSS/ {print $2}' /proc/$pid/status)"
+printf '%-30s %12s\n' "memory, MB" "$(memory_mb $pid)"

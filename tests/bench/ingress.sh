@@ -2,6 +2,7 @@
 # Requests per second and latency to the demo's pods: straight to one pod, through the Service, through the ingress controller.
 # Asked from a worker, 16 connections. Needs a running cluster with the demo.
 . "$(dirname "$0")/../tools/cluster.sh"
+. tests/bench/cgroups.sh
 app() { k -n my-nest-app get "$@"; }
 pod=$(app pods -l app=my-nest-app -o jsonpath='{.items[0].status.podIP}')
 service=$(app service my-nest-app -o jsonpath='{.spec.clusterIP}')
@@ -16,6 +17,5 @@ measure() { # what, url
 measure "one pod" "http://$pod:3000/"
 measure "Service (three pods)" "http://$service/"
 measure "ingress controller" "http://$ingress/"
-controller=$(on worker-1 pgrep -x ingress-control | head -n 1)
-printf '%-30s %12s\n' "ingress-controller, kB" "$(on worker-1 awk '/VmRSS/ {print $2}' "/proc/$controller/status")"
-printf '%-30s %12s\n' "its nginx (Pss), kB" "$(for pid in $(on worker-1 pgrep -x nginx); do on worker-1 awk '/^Pss:/ {print $2}' "/proc/$pid/smaps_rollup"; done | awk '{s += $1} END {print s}')"
+id=$(k -n ingress-nginx get pods -o jsonpath='{.items[0].status.containerStatuses[0].containerID}')
+printf '%-30s %12s\n' "controller with nginx, MB" "$(group_mb "$(find "$MEMORY_ROOT/" -type d -name "${id#*://}" -print -quit)")"

@@ -1,24 +1,101 @@
 #!/usr/bin/env bash
-# Resident memory of each process of the running cluster, beside the design's budgets and what
-# Kubernetes 1.20.2 + etcd 3.4.23 took on a like machine. PSS counts a shared page once over its sharers.
-. "$(dirname "$0")/../tools/cluster.sh"
-. tests/bench/lib.sh
-kb() { on "$1" sh -c "awk '/^$3:/{print \$2}' /proc/$2/$4"; }
-echo "Resident memory, idle (MB)"
-printf '%-10s %-20s %8s %8s %8s\n' host process RSS PSS private
-declare -A sum
-for host in "${CONTROL_PLANES[@]}" "${WORKERS[@]}"; do
-    case $host in cp-*) list=("${CONTROL_PLANE_COMPONENTS[@]}") ;; *) list=(kubelet kube-proxy) ;; esac
-    for component in "${list[@]}"; do
-        pid=$(component_pid "$host" "$component") || continue
-        rss=$(kb "$host" "$pid" VmRSS status)
-        pss=$(kb "$host" "$pid" Pss smaps_rollup)
-        private=$(kb "$host" "$pid" Anonymous smaps_rollup)
-        printf '%-10s %-20s %8.1f %8.1f %8.1f\n' "$host" "$component" "$(bc -l <<<"$rss/1024")" "$(bc -l <<<"$pss/1024")" "$(bc -l <<<"$private/1024")"
-        sum[$host]=$((${sum[$host]:-0} + rss))
+# Memory when idle, as cgroup_memory.py counts it. First each component of a cluster of one machine, beside Kubernetes' own if
+# `tests/conformance/build servers` has installed them: both are started with the same flags, and have one node and no pods. Then the whole
+# sandbox of `make up`. All of it runs apart from any cluster that is up.
+#   MEMORY_SECONDS=30     how long a cluster is left alone before it is measured
+cd "$(dirname "$0")/../.." || exit 1
+. tests/lib.sh
+. tests/bench/cgroups.sh
+IDLE=${MEMORY_SECONDS:-30}
+KUBERNETES=build/conformance/kubernetes/bin
+
+row() { printf '%-34s %9s %10s %8s %8s\n' "$@"; }
+measured() { # label, group
+    local figures
+    read -ra figures < <(group_memory "$2")
+    row "$1" "${figures[@]}"
+}
+
+# The node's programs get empty directories, and cannot change the kernel's global settings as Kubernetes' kubelet would.
+isolate_node() {
+    local path setting
+    for path in /run /var/log /var/lib; do mount -t tmpfs bench $path || return; done
+    for path in /proc/sys/{vm,kernel}; do mount --bind -o ro $path $path || return; done
+    # That kubelet exits unless it reads these values.
+    for setting in vm/overcommit_memory=1 kernel/panic=10 kernel/panic_on_oops=1; do
+        path=$(mktemp -p /run) && echo "${setting#*=}" >"$path" && mount --bind "$path" "/proc/sys/${setting%=*}" || return
     done
-done
-echo
-printf '%-42s %8s %8s %12s\n' "" Skiff budget "Kubernetes"
-printf '%-42s %8.1f %8s %12s\n' "control plane, one each (cp-1), RSS MB" "$(bc -l <<<"${sum[cp-1]}/1024")" 25 482
-printf '%-42s %8.1f %8s %12s\n' "kubelet + kube-proxy (worker-1), RSS MB" "$(bc -l <<<"${sum[worker-1]}/1024")" 12 116
+    ip link add eth0 type veth peer name eth1 && ip address add 10.89.0.21/24 dev eth0 && ip link set eth0 up && ip link set eth1 up
+}
+
+# start GROUP COMMAND...: starts a component in that group. Its parent, the control plane or the node, counts shared pages once.
+start() {
+    BENCH_GROUPS=$BENCH_GROUPS/$1 in_own_group "${@:2}" --kubeconfig="$KUBECONFIG" >"$work/${1##*/}.log" 2>&1 &
+    CP_PIDS+=($!)
+}
+
+one_machine() { # Skiff or Kubernetes
+    local prefix=build/bin/ kubelet=(build/bin/kubelet --cni-conf-dir=/run/cni --cgroup-root=/) proxy_flags=() group pid
+    . tests/tools/control-plane.sh
+    work=$(mktemp -d)
+    trap 'control_plane_stop; rm -rf "$work"' EXIT
+    isolate_node || return
+    # shellcheck disable=SC2034 # control-plane.sh reads them
+    {
+        CP_SINGLE=1 CP_DIR=$work CP_PORT=31500 CP_STORE=lite API=https://127.0.0.1:31510
+        CP_APISERVER_FLAGS=("--authorization-mode=Node,RBAC" --advertise-address=10.89.0.21)
+        [[ $1 == Skiff ]] || CP_STORE=etcd CP_APISERVER_PROGRAM=$KUBERNETES/kube-apiserver
+    }
+    if [[ $1 == Kubernetes ]]; then
+        prefix=$KUBERNETES/kube-
+        kubelet=("$KUBERNETES/kubelet" --feature-gates=KubeletInUserNamespace=true --cgroups-per-qos=false --enforce-node-allocatable= --fail-swap-on=false)
+        proxy_flags=(--proxy-mode=nftables --conntrack-max-per-core=0)
+    fi
+    control_plane_pki "$work/pki"
+    export KUBECONFIG=$work/pki/admin.kubeconfig
+    CURL=(curl -sSf --max-time 30 --cacert "$work/pki/ca.crt" --cert "$work/pki/admin.crt" --key "$work/pki/admin.key")
+    containerd --root "$work/containerd" >"$work/containerd.log" 2>&1 &
+    CP_PIDS+=($!)
+    BENCH_GROUPS=$BENCH_GROUPS/control-plane/store control_plane_member 0
+    BENCH_GROUPS=$BENCH_GROUPS/control-plane/apiserver control_plane_apiserver 0
+    eventually 60 "${CURL[@]}" -o /dev/null "$API/readyz" || return
+    start control-plane/scheduler "${prefix}scheduler" --secure-port=0
+    start control-plane/controller-manager "${prefix}controller-manager" --secure-port=0 --root-ca-file="$work/pki/ca.crt"
+    start node/kubelet "${kubelet[@]}" --hostname-override=node-1 --node-ip=10.89.0.21 --root-dir=/var/lib/kubelet \
+        --container-runtime-endpoint=unix:///run/containerd/containerd.sock \
+        --tls-cert-file="$work/pki/server.crt" --tls-private-key-file="$work/pki/server.key" --client-ca-file="$work/pki/ca.crt"
+    start node/kube-proxy "${prefix%kube-}kube-proxy" --hostname-override=node-1 --cluster-cidr=10.244.0.0/16 "${proxy_flags[@]}"
+    eventually 15 "${CURL[@]}" -o /dev/null "$API/api/v1/nodes/node-1" && sleep "$IDLE"
+    for pid in "${CP_PIDS[@]}"; do
+        kill -0 "$pid" || { echo "A component of $1 has exited:" && tail -n 3 "$work"/*.log; return 1; }
+    done
+    row "$1, idle (MB)" total anonymous kernel mapped
+    for group in control-plane/{store,apiserver,scheduler,controller-manager} control-plane node/{kubelet,kube-proxy} node; do
+        measured "  $group" "$BENCH_GROUPS/$group"
+    done
+}
+
+# tests/tools/apart has made the control group of all this the root.
+sandbox() {
+    local log
+    log=$(mktemp)
+    NO_BUILD=1 deploy/up >"$log" 2>&1 || { tail "$log" && rm "$log"; return 1; }
+    rm "$log"
+    sleep "$IDLE"
+    row "The sandbox, idle (MB)" total anonymous kernel mapped
+    measured "  five hosts, add-ons and demo" "$MEMORY_ROOT"
+}
+
+if (($#)); then
+    "$@"
+    exit
+fi
+failed=0
+tests/tools/apart bash "$0" one_machine Skiff || failed=1
+if [[ -x $KUBERNETES/kubelet ]]; then
+    tests/tools/apart bash "$0" one_machine Kubernetes || failed=1
+else
+    echo "(Kubernetes is not measured: \`tests/conformance/build servers\` installs it)"
+fi
+deploy/tools && deploy/images/build && tests/tools/apart bash "$0" sandbox || failed=1
+exit $failed

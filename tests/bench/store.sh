@@ -3,6 +3,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/bench/lib.sh
+. tests/bench/cgroups.sh
 work=$(mktemp -d -p build)
 SECONDS_EACH=${BENCH_SECONDS:-4}
 ulimit -n 8192 2>/dev/null
@@ -42,9 +43,9 @@ start() { # store, members
         flags=(--name=m$i --data-dir="$work/$store-$count-$i" --listen-client-urls=http://127.0.0.1:$p --advertise-client-urls=http://127.0.0.1:$p
             --listen-peer-urls=http://127.0.0.1:$((p + 1)) --initial-advertise-peer-urls=http://127.0.0.1:$((p + 1)) --initial-cluster="$cluster")
         if [ "$store" = etcd ]; then
-            etcd "${flags[@]}" --log-level=error >/dev/null 2>&1 &
+            in_own_group etcd "${flags[@]}" --log-level=error >/dev/null 2>&1 &
         else
-            build/bin/etcd-lite "${flags[@]}" >/dev/null 2>&1 &
+            in_own_group build/bin/etcd-lite "${flags[@]}" >/dev/null 2>&1 &
         fi
         pids+=($!)
     done
@@ -75,9 +76,7 @@ for count in 1 3; do
         result[$store-$count-sget-16]=$(SERIALIZABLE=1 rate get 16)
         result[$store-$count-range-500]=$(LIMIT=500 rate range 16)
         result[$store-$count-range-10000]=$(LIMIT=10000 rate range 4)
-        rss=0
-        for pid in "${pids[@]}"; do rss=$((rss + $(awk '/^VmRSS/{print $2}' "/proc/$pid/status"))); done
-        result[$store-$count-rss]=$((rss / count / 1024))
+        result[$store-$count-memory]=$(memory_mb "${pids[@]}")
         result[$store-$count-disk]=$(($(du -sm "$work/$store-$count-"* | awk '{n += $1} END {print n}') / count))
         stop
     done
@@ -97,5 +96,5 @@ for count in 1 3; do
         printf '%-44s %24s %24s\n' "$count member(s), range of $n keys" "${result[lite-$count-range-$n]}" "${result[etcd-$count-range-$n]}"
     done
     printf '%-44s %24s %24s\n' "$count member(s), MB on disk per member after" "${result[lite-$count-disk]}" "${result[etcd-$count-disk]}"
-    printf '%-44s %24s %24s\n' "$count member(s), resident MB per member after" "${result[lite-$count-rss]}" "${result[etcd-$count-rss]}"
+    printf '%-44s %24s %24s\n' "$count member(s), memory: MB per member after" "${result[lite-$count-memory]}" "${result[etcd-$count-memory]}"
 done

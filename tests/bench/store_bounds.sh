@@ -5,6 +5,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/bench/lib.sh
+. tests/bench/cgroups.sh
 work=$(mktemp -d -p build)
 KEYS=${BENCH_KEYS:-1000000} BYTES=${BENCH_BYTES:-1024} WATCHERS=1000 EVENTS=100
 ulimit -n 8192 2>/dev/null
@@ -20,15 +21,16 @@ start_member() { # store, members, number
         --listen-peer-urls=http://127.0.0.1:$((p + 1)) --initial-advertise-peer-urls=http://127.0.0.1:$((p + 1)) --initial-cluster="$cluster"
         --quota-backend-bytes=17179869184)
     if [ "$store" = etcd ]; then
-        etcd "${flags[@]}" --log-level=error >/dev/null 2>&1 &
+        in_own_group etcd "${flags[@]}" --log-level=error >/dev/null 2>&1 &
     else
-        build/bin/etcd-lite "${flags[@]}" >/dev/null 2>&1 &
+        in_own_group build/bin/etcd-lite "${flags[@]}" >/dev/null 2>&1 &
     fi
     pids[$i]=$!
 }
 healthy() { curl -sf -m 2 "http://127.0.0.1:$(port "$1")/health" | grep -q true; }
 await_health() { until healthy "$1"; do sleep 0.02; done; }
-rss_mb() { local n=0 p; for p in "${pids[@]}"; do n=$((n + $(awk "/^$1/{print \$2}" "/proc/$p/status"))); done; echo $((n / ${#pids[@]} / 1024)); }
+# A control group's own peak includes page cache, so peaks are those of the resident set.
+peak_rss_mb() { local n=0 p; for p in "${pids[@]}"; do n=$((n + $(awk '/^VmHWM/{print $2}' "/proc/$p/status"))); done; echo $((n / ${#pids[@]} / 1024)); }
 disk_mb() { echo $(($(du -sm "$work/$1-"* | awk '{n += $1} END {print n}') / ${#pids[@]})); }
 ticks() { local n=0 p; for p in "${pids[@]}"; do n=$((n + $(awk '{print $14 + $15}' "/proc/$p/stat"))); done; echo $n; }
 steady() { "$work/client" steady "$(port 0)" 100 >"$work/steady" & writer=$!; }
@@ -55,8 +57,8 @@ for count in ${BENCH_MEMBERS:-1 3}; do
         for ((i = 0; i < count; i++)); do await_health $i; done
         result[$r-load]=$("$work/client" load "$(port 0)" 0 $KEYS $BYTES)
         sleep 5
-        result[$r-rss]=$(rss_mb VmRSS)
-        result[$r-peak]=$(rss_mb VmHWM)
+        result[$r-memory]=$(memory_mb "${pids[@]}")
+        result[$r-peak]=$(peak_rss_mb)
         result[$r-disk]=$(disk_mb $store)
         steady
         sleep 10
@@ -66,7 +68,7 @@ for count in ${BENCH_MEMBERS:-1 3}; do
         rewrite_all $store
         end_steady
         result[$r-rewrite]=$REPLY
-        result[$r-rewrite-peak]=$(rss_mb VmHWM)
+        result[$r-rewrite-peak]=$(peak_rss_mb)
         kill -9 "${pids[0]}"
         wait "${pids[0]}" 2>/dev/null
         began=$(now_ms)
@@ -78,7 +80,7 @@ for count in ${BENCH_MEMBERS:-1 3}; do
             curl -s -m 60 "http://127.0.0.1:$(port 0)/v3/kv/compaction" -d "{\"revision\":\"$(revision)\"}" >/dev/null
         done
         sleep 5
-        result[$r-over-rss]=$(rss_mb VmHWM)
+        result[$r-over-rss]=$(peak_rss_mb)
         result[$r-over-disk]=$(disk_mb $store)
         kill -9 "${pids[@]}"
         wait "${pids[@]}" 2>/dev/null
@@ -102,7 +104,7 @@ echo "Store, $KEYS keys of $BYTES B ($((KEYS * BYTES / 1048576)) MB), per member
 printf '%-62s %18s %18s\n' "" etcd-lite etcd
 for c in ${BENCH_MEMBERS:-1 3}; do
     row "$c member(s), put all in, s" $c-load
-    row "$c member(s), resident MB" $c-rss
+    row "$c member(s), memory, MB" $c-memory
     row "$c member(s), resident MB at the peak of it" $c-peak
     row "$c member(s), MB on disk" $c-disk
     row "$c member(s), longest write of a steady writer, ms" $c-alone

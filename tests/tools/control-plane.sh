@@ -1,6 +1,7 @@
 # Sourced: a store of three members and two apiservers on loopback, without nodes, for integration tests.
 #   control_plane_start DIR BASE_PORT [lite|etcd]     exports KUBECONFIG, API (url), API2, CURL (array: admin's curl)
 #   control_plane_stop
+# CP_LAUNCHER may name a command that is put before each server's, and must exec it.
 # Every process is this script's child: it ends with the script.
 CP_PIDS=()
 CP_APISERVER_FLAGS=() # more flags for every apiserver
@@ -52,7 +53,7 @@ control_plane_member() { # index
         --listen-peer-urls="https://127.0.0.1:$((p + 1))" --initial-advertise-peer-urls="https://127.0.0.1:$((p + 1))" --initial-cluster="$cluster")
     local program=${CP_STORE_PROGRAM:-build/bin/etcd-lite}
     [ "$CP_STORE" = etcd ] && program=etcd && flags+=(--peer-client-cert-auth --log-level=warn)
-    "$program" "${flags[@]}" "${tls[@]}" >>"$CP_DIR/m$i.log" 2>&1 &
+    ${CP_LAUNCHER:-} "$program" "${flags[@]}" "${tls[@]}" >>"$CP_DIR/m$i.log" 2>&1 &
     CP_PIDS+=($!)
     CP_MEMBER[i]=$!
 }
@@ -61,7 +62,7 @@ control_plane_apiserver() { # index
     local i=$1 servers=https://127.0.0.1:$CP_PORT
     [ "$CP_STORE" = etcd ] || servers="unix://$CP_DIR/m0.sock" # as on a host of a cluster: its own member by the socket
     [ -n "${CP_SINGLE:-}" ] || servers+=",https://127.0.0.1:$((CP_PORT + 2)),https://127.0.0.1:$((CP_PORT + 4))"
-    "${CP_APISERVER_PROGRAM:-build/bin/apiserver}" --etcd-servers="$servers" \
+    ${CP_LAUNCHER:-} "${CP_APISERVER_PROGRAM:-build/bin/apiserver}" --etcd-servers="$servers" \
         --etcd-cafile="$CP_DIR/pki/ca.crt" --etcd-certfile="$CP_DIR/pki/server.crt" --etcd-keyfile="$CP_DIR/pki/server.key" \
         --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port=$((CP_PORT + 10 + i)) \
         --tls-cert-file="$CP_DIR/pki/server.crt" --tls-private-key-file="$CP_DIR/pki/server.key" --client-ca-file="$CP_DIR/pki/ca.crt" \
