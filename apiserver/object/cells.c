@@ -198,10 +198,18 @@ void first_few_add(struct first_few *s, const char *item)
     s->count++;
 }
 
+bool first_few_skip(struct first_few *s, int count)
+{
+    if (s->count < LISTED_MAX)
+        return false;
+    s->count += count;
+    return true;
+}
+
 void cell_first_few(cJSON *cells, struct first_few *s, const char *when_empty)
 {
     if (s->count > LISTED_MAX)
-        buf_printf(&s->text, " + %d more...", s->count - LISTED_MAX);
+        buf_printf(&s->text, " + %lld more...", (long long)(s->count - LISTED_MAX));
     cell_str(cells, s->text.len ? buf_str(&s->text) : when_empty);
     buf_free(&s->text);
 }

@@ -43,7 +43,9 @@ void join_sorted(struct buf *b, const char **list, size_t n);
 /* The first three of a list, and how many there are. */
 struct first_few {
     struct buf text;
-    int count;
+    int64_t count;
 };
 void first_few_add(struct first_few *s, const char *item);
+/* If no more items are shown, counts that many and returns true. */
+bool first_few_skip(struct first_few *s, int count);
 void cell_first_few(cJSON *cells, struct first_few *s, const char *when_empty);

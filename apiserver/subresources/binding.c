@@ -1,6 +1,7 @@
 /* pods/binding: a scheduler gives a pod to a node. */
 #include <string.h>
 #include "apiserver/admission/admission.h"
+#include "apiserver/schema/members.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/write/write.h"
 #include "common/conditions.h"
@@ -64,9 +65,12 @@ static cJSON *bind_change(void *userdata, cJSON *current, const struct stored *s
     json_set_str(pod, "spec.nodeName", b->node);
     static const char *const maps[] = {"metadata.annotations", "metadata.labels"};
     for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
-        const cJSON *item;
-        cJSON_ArrayForEach(item, json_path(b->binding, maps[i]))
-            json_map_set(json_ensure_object(pod, maps[i]), item->string, json_dup(item));
+        const cJSON *given = json_path(b->binding, maps[i]), *item;
+        if (!given || !given->child)
+            continue;
+        cleanup_members struct members map = members_of(json_ensure_object(pod, maps[i]));
+        cJSON_ArrayForEach(item, given)
+            members_set(&map, item->string, json_dup(item));
     }
     condition_set(conditions_ensure(pod), "PodScheduled", "True", NULL, NULL);
     return pod;

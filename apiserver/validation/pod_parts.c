@@ -96,12 +96,13 @@ static bool resizable(const char *resource)
 
 static bool only_resizable_differ(const cJSON *now, const cJSON *old)
 {
+    cleanup_json_index struct json_index index = {0};
     EACH (n, now) {
-        if (!resizable(n->string) && !json_equal(n, json_get(old, n->string)))
+        if (!resizable(n->string) && !json_equal(n, json_index_get(&index, old, n->string)))
             return false;
     }
     EACH (o, old) {
-        if (!resizable(o->string) && !json_get(now, o->string))
+        if (!resizable(o->string) && !json_index_get(&index, now, o->string))
             return false;
     }
     return true;

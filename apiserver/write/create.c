@@ -120,7 +120,8 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
     if (!meta_before_create(w, object, err) || !add_server_fields(w, object, err))
         return false;
     default_whole_object(w->r, object);
-    if (!write_validate(w->req, w->r, object, NULL, "", err) ||
+    if ((a->changed && !json_check_limits(object, NULL, err)) ||
+        !write_validate(w->req, w->r, object, NULL, "", err) ||
         !rbac_check_escalation(w->req, object, NULL, err))
         return false;
     write_warn(w, object, NULL);

@@ -8,6 +8,7 @@
 #include "apiserver/validation/common.h"
 #include "common/conditions.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/mem.h"
 #include "common/selector.h"
 #include "common/strmap.h"
@@ -63,14 +64,10 @@ void check_failure_rule(const cJSON *rule, const struct field_path *p, struct fi
                            "specifying one of OnExitCodes and OnPodConditions is required");
 }
 
-static bool has_container(const cJSON *template, const char *name)
+static bool has_container(struct json_index *index, const cJSON *template, const char *name)
 {
-    static const char *const lists[] = {"containers", "initContainers"};
-    for (size_t l = 0; l < ARRAY_LEN(lists); l++)
-        EACH (c, json_get(json_get(template, "spec"), lists[l]))
-            if (!strcmp(text_of(c, "name"), name))
-                return true;
-    return false;
+    return json_index_find(index, json_path(template, "spec.containers"), "name", name) ||
+           json_index_find(index, json_path(template, "spec.initContainers"), "name", name);
 }
 
 /* What rules of failure say of the rest of the job. */
@@ -80,6 +77,7 @@ static void check_failure_policy(const cJSON *spec, const struct field_path *p,
     const struct field_path policy = {p, "podFailurePolicy", NULL, 0},
                             rules = {&policy, "rules", NULL, 0};
     int i = 0;
+    cleanup_json_index struct json_index index = {0};
     EACH (r, json_path(spec, "podFailurePolicy.rules")) {
         const struct field_path at = {&rules, NULL, NULL, i++},
                                 codes = {&at, "onExitCodes", NULL, 0};
@@ -87,7 +85,7 @@ static void check_failure_policy(const cJSON *spec, const struct field_path *p,
         if (!strcmp(text_of(r, "action"), "FailIndex") && !json_get(spec, "backoffLimitPerIndex"))
             field_invalid_str(e, PATH_CHILD(&at, "action"), "FailIndex",
                               "requires the backoffLimitPerIndex to be set");
-        if (container && !has_container(json_get(spec, "template"), container))
+        if (container && !has_container(&index, json_get(spec, "template"), container))
             field_invalid_str(
                 e, PATH_CHILD(&codes, "containerName"), container,
                 "must be one of the container or initContainer names in the pod template");

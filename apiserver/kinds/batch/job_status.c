@@ -6,6 +6,7 @@
 #include "apiserver/validation/common.h"
 #include "common/conditions.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/mem.h"
 
 #define STATUS PATH_ROOT("status")
@@ -168,6 +169,7 @@ static void check_uncounted(const struct change *c)
     static const char *const lists[] = {"succeeded", "failed"};
     const struct field_path uncounted = {STATUS, "uncountedTerminatedPods", NULL, 0};
     const cJSON *pods = json_get(c->status, uncounted.name);
+    cleanup_json_index struct json_index index = {0};
     for (size_t l = 0; l < ARRAY_LEN(lists) && status_field_changed(c, uncounted.name); l++) {
         const struct field_path list = {&uncounted, lists[l], NULL, 0};
         int i = 0;
@@ -175,7 +177,8 @@ static void check_uncounted(const struct change *c)
             const struct field_path at = {&list, NULL, NULL, i++};
             if (!*uid->valuestring)
                 field_invalid_str(c->e, &at, "", "must not be empty");
-            else if (l && json_has_str(json_get(pods, "succeeded"), uid->valuestring))
+            else if (l &&
+                     json_index_find(&index, json_get(pods, "succeeded"), NULL, uid->valuestring))
                 field_duplicate(c->e, &at, uid);
         }
     }

@@ -37,7 +37,10 @@ static void row_endpoints(const cJSON *endpoints, cJSON *cells)
         if (cJSON_GetArraySize(ports) == 0)
             cJSON_ArrayForEach (address, addresses)
                 first_few_add(&some, json_str_or(address, "ip", ""));
-        cJSON_ArrayForEach (port, ports)
+        int address_count = cJSON_GetArraySize(addresses);
+        cJSON_ArrayForEach (port, ports) {
+            if (first_few_skip(&some, address_count))
+                continue;
             cJSON_ArrayForEach (address, addresses) {
                 const char *ip = json_str_or(address, "ip", "");
                 cleanup_buf struct buf b = {0};
@@ -45,6 +48,7 @@ static void row_endpoints(const cJSON *endpoints, cJSON *cells)
                            (long long)json_int(port, "port", 0));
                 first_few_add(&some, buf_str(&b));
             }
+        }
     }
     cell_first_few(cells, &some, cJSON_GetArraySize(subsets) ? "" : "<none>");
     cell_age(cells, json_str(endpoints, "metadata.creationTimestamp"));

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/kinds/kind.h"
+#include "common/json_index.h"
 #include "common/strmap.h"
 
 static const struct subresource subs_service[] = {
@@ -191,12 +192,14 @@ static void check_cluster_ips(const cJSON *spec, const cJSON *old, struct field_
     int count = cJSON_GetArraySize(ips);
     if (*ip && count && strcmp(text_at(ips, 0), ip) != 0)
         field_invalid(e, &list, ips, "first value must match `clusterIP`");
-    for (int i = 0; i < count; i++) {
-        const char *one = text_at(ips, i), *why = name_ip(one);
+    cleanup_json_index struct json_index index = {0};
+    const cJSON *item = count ? ips->child : NULL;
+    for (int i = 0; item; i++, item = item->next) {
+        const char *one = cJSON_IsString(item) ? item->valuestring : "", *why = name_ip(one);
         if (i == 0 && !strcmp(one, "None")) {
             if (count > 1)
                 field_invalid(e, &list, ips, "'None' must be the first and only value");
-        } else if (why && !json_has_str(before, one)) {
+        } else if (why && !json_index_find(&index, before, NULL, one)) {
             field_invalid_str(e, PATH_INDEX(&list, i), one, "%s", why);
         }
     }

@@ -60,6 +60,36 @@ START_TEST(estimates)
 }
 END_TEST
 
+/* The expected costs are those of kube-apiserver 1.34. */
+START_TEST(elements_of_computed_lists)
+{
+    const struct cel_schema text = {.type = &cel_string_type, .max_size = 8000},
+                            *schemas[] = {&text};
+    const struct cel_variable string = {"self", &cel_string_type};
+    struct cel_program *p =
+        cel_compile(&(struct cel_env){.variables = &string, .variable_count = 1},
+                    "self.split('.').all(q, q.matches('^[a-z]+$'))", NULL);
+    ck_assert_uint_eq(cel_estimate(p, schemas).max, 12849602);
+    cel_program_free(p);
+}
+END_TEST
+
+START_TEST(types_that_double)
+{
+    for (int steps = 4; steps <= 64; steps *= 4) {
+        cleanup_buf struct buf text = {0};
+        buf_adds(&text, "[1]");
+        for (int i = 0; i < steps; i++)
+            buf_adds(&text, ".map(x,{x:x})");
+        cleanup_error struct error *err = NULL;
+        struct cel_program *p = cel_compile(&env, text.data, &err);
+        ck_assert(steps == 4 ? p != NULL
+                             : !p && strstr(error_message(err), "too complex to check"));
+        cel_program_free(p);
+    }
+}
+END_TEST
+
 static struct cel_value run_on(struct cel_run *run, const char *expression, const cJSON *json,
                                uint64_t limit)
 {
@@ -116,6 +146,8 @@ int main(void)
     Suite *s = suite_create("cel cost");
     TCase *t = tcase_create("cost");
     tcase_add_test(t, estimates);
+    tcase_add_test(t, elements_of_computed_lists);
+    tcase_add_test(t, types_that_double);
     tcase_add_test(t, limit);
     tcase_add_test(t, declared_values);
     suite_add_tcase(s, t);
