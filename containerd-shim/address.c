@@ -1,4 +1,5 @@
 #include "containerd-shim/address.h"
+#include "common/buf.h"
 #include "common/mem.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -61,7 +62,7 @@ int address_listen(const char *address, struct error **err)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     bool bound = fd >= 0 && bind_to(fd, &at);
     if (!bound && errno == ENOENT) {
-        mkdir(FOLDER, 0700);
+        make_directories(FOLDER, 0700, NULL);
         bound = bind_to(fd, &at);
     }
     if (!bound && errno == EADDRINUSE) {
