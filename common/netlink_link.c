@@ -16,6 +16,14 @@
 #include <sys/random.h>
 #include "common/mem.h"
 
+/* 0 leaves the choice to the kernel. A node whose address is on lo has a larger MTU than an
+ * Ethernet link can have. */
+static void put_mtu(struct nlmsghdr *header, uint32_t mtu)
+{
+    if (mtu)
+        mnl_attr_put_u32(header, IFLA_MTU, mtu < UINT16_MAX ? mtu : UINT16_MAX);
+}
+
 static void copy_name(const struct nlattr *a, char out[LINK_NAME_MAX])
 {
     snprintf(out, LINK_NAME_MAX, "%.*s", (int)mnl_attr_get_payload_len(a), mnl_attr_get_str(a));
@@ -126,8 +134,7 @@ bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struc
     info->ifi_flags = info->ifi_change = IFF_UP;
     if (make) {
         mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
-        if (mtu)
-            mnl_attr_put_u32(m.header, IFLA_MTU, mtu);
+        put_mtu(m.header, mtu);
         /* One of its own: else it has that of a port, and changes it when that pod goes. */
         link_mac mac;
         if (getrandom(mac, sizeof mac, 0) == sizeof mac) {
@@ -190,8 +197,7 @@ bool link_make_pair(struct netlink *n, const char *outside, const struct link *b
         netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
     mnl_attr_put_strz(m.header, IFLA_IFNAME, outside);
     mnl_attr_put_u32(m.header, IFLA_MASTER, bridge->index);
-    if (mtu)
-        mnl_attr_put_u32(m.header, IFLA_MTU, mtu);
+    put_mtu(m.header, mtu);
     struct nlattr *kind = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
     mnl_attr_put_strz(m.header, IFLA_INFO_KIND, "veth");
     struct nlattr *data = mnl_attr_nest_start(m.header, IFLA_INFO_DATA);
@@ -199,8 +205,7 @@ bool link_make_pair(struct netlink *n, const char *outside, const struct link *b
     mnl_nlmsg_put_extra_header(m.header, sizeof *info);
     mnl_attr_put_strz(m.header, IFLA_IFNAME, inside);
     mnl_attr_put(m.header, IFLA_ADDRESS, sizeof(link_mac), mac);
-    if (mtu)
-        mnl_attr_put_u32(m.header, IFLA_MTU, mtu);
+    put_mtu(m.header, mtu);
     mnl_attr_put_u32(m.header, IFLA_NET_NS_FD, (uint32_t)netns);
     mnl_attr_nest_end(m.header, peer);
     mnl_attr_nest_end(m.header, data);
