@@ -4,6 +4,7 @@
 #include "skiff/cluster/addons.h"
 #include <string.h>
 #include "common/mem.h"
+#include "common/text.h"
 #include "skiff/base/console.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/node/images.h"
@@ -188,6 +189,28 @@ bool addons_scale(const struct machine *machine, struct kube_client *client, str
     return true;
 }
 
+static long long version_of(const cJSON *object)
+{
+    return strtoll(json_str_or(object, "metadata.resourceVersion", "0"), NULL, 10);
+}
+
+static void explain_missing_pod(struct kube_client *client, const cJSON *deployment,
+                                struct error **err)
+{
+    const char *namespace = json_str_or(deployment, "metadata.namespace", "");
+    const char *name = json_str_or(deployment, "metadata.name", "");
+    cleanup_json cJSON *events = api_get(
+        client, NULL, "/api/v1/namespaces/%s/events?fieldSelector=type%%3DWarning", namespace);
+    const cJSON *event, *newest = NULL;
+    cJSON_ArrayForEach (event, json_get(events, "items"))
+        if (text_after(json_str_or(event, "involvedObject.name", ""), name) &&
+            version_of(event) >= version_of(newest))
+            newest = event;
+    const char *warning = json_str_or(newest, "message", "none");
+    error_setf(err, "%s has no available pod (last warning: %.*s); see `kubectl -n %s get pods`",
+               name, (int)strcspn(warning, "\n"), warning, namespace);
+}
+
 bool addons_are_available(const struct machine *machine, struct kube_client *client,
                           struct error **err)
 {
@@ -198,9 +221,7 @@ bool addons_are_available(const struct machine *machine, struct kube_client *cli
         if (!live)
             return false;
         if (json_int(live, "status.availableReplicas", 0) == 0) {
-            const char *namespace = json_str_or(live, "metadata.namespace", "");
-            error_setf(err, "%s has no available pod; see `kubectl -n %s describe pods`",
-                       json_str_or(live, "metadata.name", ""), namespace);
+            explain_missing_pod(client, live, err);
             return false;
         }
     }

@@ -135,7 +135,9 @@ bool cleanup_pods(const struct machine *machine, struct error **err)
     return remove_runtime_state(state, err) && unmount_below(KUBELET_DIR "/pods", err) &&
            unmount_below(KUBELET_DIR "/plugins", err) && unmount_below(state, err) &&
            unmount_below(settings_text(machine->settings, "containerd.root"), err) &&
-           process_run(ARGV(proxy, "--cleanup"), -1, NULL, err) &&
+           process_run(ARGV(proxy, "--cleanup", "--cni-conf-dir",
+                            settings_text(machine->settings, "containerd.cniConfigDirectory")),
+                       -1, NULL, err) &&
            (strcmp(json_str_or(machine->state, "address", ""), ISOLATED_ADDRESS) != 0 ||
             network_set_isolated_address(false, err)) &&
            tree_remove(state, NULL, err) && tree_remove(CNI_STATE_DIR, NULL, err);
