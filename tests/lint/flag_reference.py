@@ -21,7 +21,8 @@ INTRODUCTION = """# Flag reference
 
 Write a flag as `--name=value` or `--name value`; a boolean takes a value only after `=`. Every
 program also has `--help`, `--version` and `--v` (log verbosity). An unknown flag is an error. To set
-flags in the sandbox, see [changing a program's flags](sandbox.md#changing-a-programs-flags).
+flags in the sandbox, see [changing a program's flags](sandbox.md#changing-a-programs-flags). For the
+`skiff` command, see `skiff --help`.
 """
 
 
