@@ -150,7 +150,7 @@ static void add_field(struct document *d, const struct schema_field *f)
         [SCHEMA_LIST_ATOMIC] = "atomic", [SCHEMA_LIST_SET] = "set", [SCHEMA_LIST_MAP] = "map"};
     struct json_writer *w = &d->w;
     bool plain_ref = f->shape == SCHEMA_ONE && is_ref(f);
-    if (plain_ref && !f->description && !f->default_value && f->list_type != SCHEMA_MAP_ATOMIC && !f->patch) {
+    if (plain_ref && !f->description && !f->default_value && f->list_type == SCHEMA_LIST_UNSET && !f->patch) {
         add_value(d, f);
         return;
     }
@@ -223,6 +223,8 @@ static void add_field(struct document *d, const struct schema_field *f)
     }
     if (f->list_type == SCHEMA_MAP_ATOMIC)
         json_member(w, "x-kubernetes-map-type", "atomic");
+    if (f->list_type == SCHEMA_MAP_GRANULAR)
+        json_member(w, "x-kubernetes-map-type", "granular");
     json_member(w, "x-kubernetes-patch-merge-key", f->merge_key);
     if (f->patch) {
         static const struct {
@@ -402,6 +404,8 @@ static void add_type(struct document *d, const struct schema_type *t)
             add_meta_property(d, "kind", KIND_TEXT);
         json_end(w, '}');
     }
+    if (t->flags & SCHEMA_ATOMIC)
+        json_member(w, "x-kubernetes-map-type", "atomic");
     if (kind) {
         json_key(w, "x-kubernetes-group-version-kind");
         json_begin(w, '[');

@@ -38,7 +38,8 @@ enum schema_list_type {
     SCHEMA_LIST_ATOMIC,
     SCHEMA_LIST_SET,
     SCHEMA_LIST_MAP,
-    SCHEMA_MAP_ATOMIC
+    SCHEMA_MAP_ATOMIC,
+    SCHEMA_MAP_GRANULAR /* although the field's type is atomic */
 };
 /* field->patch */
 enum { SCHEMA_PATCH_MERGE = 1, SCHEMA_PATCH_RETAIN_KEYS = 2, SCHEMA_PATCH_REPLACE = 4 };
@@ -46,23 +47,27 @@ enum { SCHEMA_PATCH_MERGE = 1, SCHEMA_PATCH_RETAIN_KEYS = 2, SCHEMA_PATCH_REPLAC
  * given (a pointer in Go, or no omitempty). Value: a struct by value: always written, as {} when
  * empty. Deduced: server-side apply sees objects in it as maps, though no schema says what they
  * are. Nested: what this list or map of a custom resource has in it are lists or maps themselves:
- * schema_element(). */
+ * schema_element(). Always: Go writes the field even when it is not set, so field ownership treats
+ * an absent one as its zero value. */
 enum {
     SCHEMA_REQUIRED = 1,
     SCHEMA_KEEP_ZERO = 2,
     SCHEMA_VALUE = 4,
     SCHEMA_DEDUCED = 8,
-    SCHEMA_NESTED = 16
+    SCHEMA_NESTED = 16,
+    SCHEMA_ALWAYS = 32
 };
 /* type->flags. A kind has apiVersion and kind; a list is a kind with ListMeta and items; preserve
  * unknown: members that are no fields stay; custom: a custom resource, whose definition decides
- * (structural/); unknown deduced: unknown members are as fields that are deduced. */
+ * (structural/); unknown deduced: unknown members are as fields that are deduced; atomic:
+ * server-side apply owns and replaces a value of this type as a whole. */
 enum {
     SCHEMA_IS_KIND = 1,
     SCHEMA_IS_LIST = 2,
     SCHEMA_PRESERVE_UNKNOWN = 4,
     SCHEMA_IS_CUSTOM = 8,
-    SCHEMA_UNKNOWN_DEDUCED = 16
+    SCHEMA_UNKNOWN_DEDUCED = 16,
+    SCHEMA_ATOMIC = 32
 };
 
 struct field_path;

@@ -18,7 +18,7 @@ struct field {
     char *name, *ref, *description, *list_keys, *merge_key, *default_value, *go_type;
     const char *value, *shape, *list_type;
     int number, inlined[2];
-    bool required, keep_zero, by_value, inline_it, unjudged;
+    bool required, keep_zero, by_value, always, omit_empty, inline_it, unjudged;
     int patch;
     int line, position;
     struct rules rules;
@@ -27,7 +27,7 @@ struct type {
     char *group, *version, *package, *name, *description, *file;
     struct field *fields;
     int count;
-    bool kind, judged;
+    bool kind, atomic, judged;
     int line;
     struct rules rules;
 };
@@ -176,6 +176,10 @@ static void parse_attribute(struct field *f, char *word, const char *file, int l
         f->keep_zero = true;
     else if (!strcmp(word, "value"))
         f->by_value = true;
+    else if (!strcmp(word, "always"))
+        f->always = true;
+    else if (!strcmp(word, "omitempty"))
+        f->omit_empty = true;
     else if (!strcmp(word, "unjudged"))
         f->unjudged = true;
     else if (!strcmp(word, "inline"))
@@ -183,7 +187,7 @@ static void parse_attribute(struct field *f, char *word, const char *file, int l
     else if (!strncmp(word, "list=", 5) || !strncmp(word, "map=", 4))
         f->list_type = !strcmp(v, "set")   ? "SCHEMA_LIST_SET"
                        : !strcmp(v, "map") ? "SCHEMA_LIST_MAP"
-                       : word[0] == 'm' ? (!strcmp(v, "atomic") ? "SCHEMA_MAP_ATOMIC" : "SCHEMA_LIST_UNSET")
+                       : word[0] == 'm' ? (!strcmp(v, "atomic") ? "SCHEMA_MAP_ATOMIC" : "SCHEMA_MAP_GRANULAR")
                                         : "SCHEMA_LIST_ATOMIC";
     else if (!strncmp(word, "keys=", 5))
         f->list_keys = copy(v);
@@ -245,7 +249,9 @@ static void read_file(const char *file)
                                    .kind = word[0] == 'k',
                                    .line = line};
                 while ((word = next_word(&save)))
-                    if (!parse_rule(&t->rules, word))
+                    if (!strcmp(word, "atomic"))
+                        t->atomic = true;
+                    else if (!parse_rule(&t->rules, word))
                         die(file, line, "unknown attribute \"%s\"", word);
             } else {
                 die(file, line, "unknown word \"%s\"", word);
@@ -486,9 +492,12 @@ static void print_field(FILE *out, const struct type *t, const struct field *f)
         print_string(out, strings[i]);
         fputs(", ", out);
     }
+    bool is_struct = !strcmp(f->value, "SCHEMA_MESSAGE") && !strcmp(f->shape, "SCHEMA_ONE");
+    bool always = f->always || (is_struct ? f->by_value : f->required && !f->omit_empty);
     fprintf(out, "%d, {%d, %d}, %s, %s, %s, %d, %d, %d},\n", f->number, f->inlined[0], f->inlined[1], f->value,
             f->shape, f->list_type, f->patch,
-            (f->required ? 1 : 0) | (f->keep_zero ? 2 : 0) | (f->by_value ? 4 : 0), rule_number(&f->rules));
+            (f->required ? 1 : 0) | (f->keep_zero ? 2 : 0) | (f->by_value ? 4 : 0) | (always ? 32 : 0),
+            rule_number(&f->rules));
 }
 
 static void print_fields(FILE *out)
@@ -545,7 +554,7 @@ static void print_types(FILE *out)
         struct rules own = t->rules;
         own.one_of = NULL; /* its fields have it */
         fprintf(out, "%d, %d, %d, NULL},\n", t->count, rule_number(&own),
-                (t->kind ? 1 : 0) | (is_list(t) ? 2 : 0));
+                (t->kind ? 1 : 0) | (is_list(t) ? 2 : 0) | (t->atomic ? 32 : 0));
         fields += t->count;
     }
     fputs("};\n\n", out);
