@@ -1,6 +1,6 @@
 /* Set operations on trees of field paths, and their FieldsV1 form. Path elements are compared as
- * text, without a schema; typed.c makes them from objects. Equality compares node by node, so
- * subtraction and intersection drop the branches that no longer lead to a member. */
+ * text, without a schema; typed.c makes them from objects. A node without children is written as a
+ * member, so subtraction and intersection drop the branches that no longer lead to a member. */
 #include "apiserver/apply/fieldset.h"
 #include <string.h>
 #include "common/json.h"
@@ -92,6 +92,21 @@ struct fieldset *fieldset_child(struct fieldset *s, const char *element)
     return c;
 }
 
+struct fieldset *fieldset_field(struct fieldset *s, const char *name)
+{
+    size_t size = strlen(name) + 1;
+    struct fieldset *c = mem_alloc(sizeof *c + 2 + size);
+    memcpy(c->element, "f:", 2);
+    memcpy(c->element + 2, name, size);
+    bool found = false, last = !s->count || strcmp(s->children[s->count - 1]->element, c->element) < 0;
+    size_t at = last ? s->count : position(s, c->element, &found);
+    if (found)
+        free(c);
+    else
+        insert(s, at, c);
+    return s->children[at];
+}
+
 static void drop_at(struct fieldset *s, size_t at)
 {
     fieldset_free(s->children[at]);
@@ -115,16 +130,6 @@ bool fieldset_empty(const struct fieldset *s)
         return false;
     for (size_t i = 0; i < s->count; i++)
         if (!fieldset_empty(s->children[i]))
-            return false;
-    return true;
-}
-
-bool fieldset_equal(const struct fieldset *a, const struct fieldset *b)
-{
-    if (a->member != b->member || a->count != b->count || strcmp(a->element, b->element) != 0)
-        return false;
-    for (size_t i = 0; i < a->count; i++)
-        if (!fieldset_equal(a->children[i], b->children[i]))
             return false;
     return true;
 }
@@ -176,12 +181,36 @@ struct fieldset *fieldset_intersection(const struct fieldset *a, const struct fi
     return out;
 }
 
-void fieldset_close_upwards(struct fieldset *s)
+struct fieldset *fieldset_of_path(const char *dotted)
 {
-    for (size_t i = 0; i < s->count; i++)
-        fieldset_close_upwards(s->children[i]);
-    if (*s->element && s->count)
-        s->member = true;
+    struct fieldset *root = fieldset_new(), *s = root;
+    for (const char *p = dotted; *p;) {
+        size_t len = strcspn(p, ".");
+        cleanup_free char *name = mem_strndup(p, len);
+        s = fieldset_field(s, name);
+        p += len + (p[len] == '.');
+    }
+    s->member = true;
+    return root;
+}
+
+struct fieldset *fieldset_at(const struct fieldset *s, const char *dotted)
+{
+    size_t len = strcspn(dotted, ".");
+    cleanup_free char *element = mem_printf("f:%.*s", (int)len, dotted);
+    struct fieldset *child = fieldset_find(s, element);
+    return child && dotted[len] ? fieldset_at(child, dotted + len + 1) : child;
+}
+
+void fieldset_drop_at(struct fieldset *s, const char *dotted)
+{
+    size_t len = strcspn(dotted, ".");
+    cleanup_free char *element = mem_printf("f:%.*s", (int)len, dotted);
+    struct fieldset *child = fieldset_find(s, element);
+    if (child && dotted[len])
+        fieldset_drop_at(child, dotted + len + 1);
+    if (child && (!dotted[len] || fieldset_empty(child)))
+        fieldset_drop(s, element);
 }
 
 /* --- FieldsV1 --- */
@@ -261,11 +290,14 @@ static void visit_below(const struct fieldset *s, struct buf *path,
                         void (*visit)(void *ctx, const char *path), void *ctx)
 {
     size_t len = path->len;
-    for (size_t i = 0; i < s->count; i++) {
-        add_readable(path, s->children[i]->element);
-        if (s->children[i]->member)
+    /* As in Kubernetes' messages, a node's members come before what is below them. */
+    for (size_t i = 0; i < 2 * s->count; i++) {
+        const struct fieldset *child = s->children[i % s->count];
+        add_readable(path, child->element);
+        if (i >= s->count)
+            visit_below(child, path, visit, ctx);
+        else if (child->member)
             visit(ctx, buf_str(path));
-        visit_below(s->children[i], path, visit, ctx);
         path->len = len;
         if (path->data)
             path->data[len] = 0;

@@ -26,15 +26,19 @@ struct fieldset *fieldset_copy(const struct fieldset *s);
 struct fieldset *fieldset_find(const struct fieldset *s, const char *element);
 /* The child, made if needed. */
 struct fieldset *fieldset_child(struct fieldset *s, const char *element);
+/* The same for the element "f:<name>". */
+struct fieldset *fieldset_field(struct fieldset *s, const char *name);
 /* Takes a child out, whole. */
 void fieldset_drop(struct fieldset *s, const char *element);
 bool fieldset_empty(const struct fieldset *s); /* no member anywhere; NULL is empty */
-bool fieldset_equal(const struct fieldset *a, const struct fieldset *b);
 void fieldset_add(struct fieldset *a, const struct fieldset *b);      /* a = a + b */
 void fieldset_subtract(struct fieldset *a, const struct fieldset *b); /* a = a - b */
 struct fieldset *fieldset_intersection(const struct fieldset *a, const struct fieldset *b);
-/* Makes every node above a member a member itself. */
-void fieldset_close_upwards(struct fieldset *s);
+/* A new set with one member, given as a path of field names. */
+struct fieldset *fieldset_of_path(const char *dotted);
+/* fieldset_find() and fieldset_drop() for a path of field names, such as "spec.replicas". */
+struct fieldset *fieldset_at(const struct fieldset *s, const char *dotted);
+void fieldset_drop_at(struct fieldset *s, const char *dotted);
 
 /* NULL when it is not FieldsV1. */
 struct fieldset *fieldset_from_json(const cJSON *json);

@@ -1,180 +1,96 @@
 /* Field ownership: managedFields is read into one set for each manager, changed and written back.
  * An update takes over the fields that it changes and never conflicts. An apply merges, prunes what
  * its manager has given up, and only then looks for conflicts, among the fields that it really adds
- * or changes. Merging and comparing are in typed.c. */
+ * or changes. Each set is compared with the object in that set's own version. Merging and comparing
+ * are in typed.c. */
 #include "apiserver/apply/managed.h"
 #include <string.h>
+#include "apiserver/apply/conflicts.h"
+#include "apiserver/apply/entries.h"
 #include "apiserver/apply/typed.h"
+#include "apiserver/apply/upgrade.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 
-/* Kubernetes keeps that many writers that are not appliers; the oldest are joined. */
-enum { UPDATERS_MAX = 10 };
-#define ANCIENT      "ancient-changes"
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
+#define FIRST_OWNER  "before-first-apply"
+enum { ANNOTATIONS_MAX = 256 << 10 };
 
-struct entry {
-    char *manager, *operation, *api_version, *subresource, *time;
-    struct fieldset *set;
+/* One write, and the managers of its object. */
+struct ownership {
+    const struct schema_type *type;
+    const struct field_manager *who;
+    struct entries entries;
 };
-struct managers {
-    struct entry *items;
-    size_t count;
-};
 
-/* --- reading and writing --- */
-
-static void entry_clear(struct entry *e)
+static void ownership_clear(struct ownership *o)
 {
-    free(e->manager);
-    free(e->operation);
-    free(e->api_version);
-    free(e->subresource);
-    free(e->time);
-    fieldset_free(e->set);
+    entries_clear(&o->entries);
+}
+#define cleanup_ownership __attribute__((cleanup(ownership_clear)))
+
+/* --- versions --- */
+
+static const struct schema_type *type_in(const struct ownership *o, const char *api_version)
+{
+    const struct kind_versions *v = &o->who->versions;
+    if (!strcmp(api_version, o->who->api_version))
+        return o->type;
+    return v->find ? v->find(v->context, api_version) : NULL;
 }
 
-static void managers_clear(struct managers *m)
+/* Returns the object itself where it needs no conversion, or else a document that replaces *made.
+ * NULL with an error. */
+static const cJSON *object_in(const struct ownership *o, const cJSON *object,
+                              const char *api_version, cJSON **made, struct error **err)
 {
-    for (size_t i = 0; i < m->count; i++)
-        entry_clear(&m->items[i]);
-    free(m->items);
-    *m = (struct managers){0};
-}
-#define cleanup_managers __attribute__((cleanup(managers_clear)))
-
-static bool entry_matches(const struct entry *e, const char *manager, const char *operation,
-                          const char *api_version, const char *subresource)
-{
-    return !strcmp(e->manager, manager) && !strcmp(e->operation, operation) &&
-           !strcmp(e->api_version, api_version) && !strcmp(e->subresource, subresource);
+    const struct kind_versions *v = &o->who->versions;
+    if (!v->convert || !strcmp(json_str_or(object, "apiVersion", ""), api_version))
+        return object;
+    cJSON *converted = v->convert(v->context, object, api_version, err);
+    cJSON_Delete(*made);
+    return *made = converted;
 }
 
-static struct entry *managers_add(struct managers *m, const char *manager, const char *operation,
-                                  const char *api_version, const char *subresource,
-                                  const char *time)
+/* Entries of versions that no longer exist are dropped. Returns whether the list had entries. */
+static bool read_entries(struct ownership *o, const cJSON *list)
 {
-    for (size_t i = 0; i < m->count; i++)
-        if (entry_matches(&m->items[i], manager, operation, api_version, subresource))
-            return &m->items[i];
-    ARRAY_GROW(m->items, m->count);
-    m->items[m->count] = (struct entry){
-        .manager = mem_strdup(manager),
-        .operation = mem_strdup(operation),
-        .api_version = mem_strdup(api_version),
-        .subresource = mem_strdup(subresource),
-        .time = mem_strdup(time),
-        .set = fieldset_new(),
-    };
-    return &m->items[m->count++];
-}
-
-static void managers_read(struct managers *m, const cJSON *object)
-{
-    *m = (struct managers){0};
-    const cJSON *e;
-    cJSON_ArrayForEach(e, json_path(object, "metadata.managedFields"))
-    {
-        struct fieldset *set = fieldset_from_json(json_get(e, "fieldsV1"));
-        if (!set)
-            continue;
-        struct entry *entry =
-            managers_add(m, json_str_or(e, "manager", ""), json_str_or(e, "operation", ""),
-                         json_str_or(e, "apiVersion", ""), json_str_or(e, "subresource", ""),
-                         json_str_or(e, "time", ""));
-        fieldset_add(set, entry->set); /* empty, unless a manager stands there twice */
-        fieldset_free(entry->set);
-        entry->set = set;
-    }
-}
-
-/* Appliers first, then by time, then by name, as Kubernetes orders them. */
-static int compare_entries(const void *a, const void *b)
-{
-    const struct entry *x = a, *y = b;
-    int order = strcmp(x->operation, y->operation);
-    if (!order)
-        order = strcmp(x->time, y->time);
-    if (!order)
-        order = strcmp(x->manager, y->manager);
-    if (!order)
-        order = strcmp(x->api_version, y->api_version);
-    return order ? order : strcmp(x->subresource, y->subresource);
-}
-
-static void remove_entry(struct managers *m, size_t at)
-{
-    entry_clear(&m->items[at]);
-    m->count--;
-    memmove(m->items + at, m->items + at + 1, (m->count - at) * sizeof *m->items);
-}
-
-static void merge_oldest_updaters(struct managers *m)
-{
-    size_t updaters = 0;
-    for (size_t i = 0; i < m->count; i++)
-        updaters += !strcmp(m->items[i].operation, "Update");
-    while (updaters > UPDATERS_MAX) {
-        /* Two become one, so one less. Entries are in the order of time here. */
-        size_t first = 0;
-        while (strcmp(m->items[first].operation, "Update") != 0)
-            first++;
-        struct entry *a = &m->items[first], *b = &m->items[first + 1];
-        fieldset_add(b->set, a->set);
-        free(b->manager);
-        b->manager = mem_strdup(ANCIENT);
-        free(b->subresource);
-        b->subresource = mem_strdup("");
-        remove_entry(m, first);
-        updaters--;
-    }
-}
-
-static void managers_write(struct managers *m, cJSON *object)
-{
-    for (size_t i = m->count; i-- > 0;)
-        if (fieldset_empty(m->items[i].set))
-            remove_entry(m, i);
-    if (!m->count) {
-        json_remove(object, "metadata.managedFields");
-        return;
-    }
-    qsort(m->items, m->count, sizeof *m->items, compare_entries);
-    merge_oldest_updaters(m);
-    cJSON *list = cJSON_CreateArray();
+    struct entries *m = &o->entries;
+    entries_read(m, list);
     for (size_t i = 0; i < m->count; i++) {
-        const struct entry *e = &m->items[i];
-        cJSON *out = cJSON_CreateObject();
-        json_map_set_str(out, "manager", e->manager);
-        json_map_set_str(out, "operation", e->operation);
-        json_map_set_str(out, "apiVersion", e->api_version);
-        if (*e->time)
-            json_map_set_str(out, "time", e->time);
-        json_map_set_str(out, "fieldsType", "FieldsV1");
-        cJSON_AddItemToObject(out, "fieldsV1", fieldset_to_json(e->set));
-        if (*e->subresource)
-            json_map_set_str(out, "subresource", e->subresource);
-        cJSON_AddItemToArray(list, out);
+        struct entry *e = &m->items[i];
+        const struct schema_type *type = type_in(o, e->api_version);
+        if (type) {
+            upgrade_entry(type, e);
+            typed_reconcile(type, e->set);
+        } else {
+            fieldset_free(e->set);
+            e->set = fieldset_new();
+        }
     }
-    json_set(object, "metadata.managedFields", list);
+    return m->count > 0;
+}
+
+/* Whether entry i is the first one with fields in its version. */
+static bool starts_version(const struct entries *m, size_t i)
+{
+    if (fieldset_empty(m->items[i].set))
+        return false;
+    for (size_t k = i; k-- > 0;)
+        if (!strcmp(m->items[k].api_version, m->items[i].api_version) &&
+            !fieldset_empty(m->items[k].set))
+            return false;
+    return true;
 }
 
 /* --- fields that nobody owns --- */
 
 static void drop_identity_fields(struct fieldset *s)
 {
-    static const char *const identity[] = {"f:name",
-                                           "f:namespace",
-                                           "f:creationTimestamp",
-                                           "f:selfLink",
-                                           "f:uid",
-                                           "f:generation",
-                                           "f:managedFields",
-                                           "f:resourceVersion",
-                                           "f:deletionTimestamp",
-                                           "f:deletionGracePeriodSeconds",
-                                           "f:generateName"};
+    static const char *const identity[] = {
+        "f:name", "f:namespace",  "f:creationTimestamp", "f:selfLink",
+        "f:uid",  "f:generation", "f:managedFields",     "f:resourceVersion"};
     s->member = false;
     fieldset_drop(s, "f:apiVersion");
     fieldset_drop(s, "f:kind");
@@ -188,302 +104,443 @@ static void drop_identity_fields(struct fieldset *s)
         fieldset_drop(s, "f:metadata");
 }
 
-/* What the path that was written to leaves alone. */
-static void confine_to_writable(struct fieldset *s, const struct field_manager *who)
+static void drop_unwritable_fields(struct fieldset *s, const struct field_manager *who)
 {
-    drop_identity_fields(s);
-    if (!who->has_status)
-        return;
-    if (!who->writes_status) {
-        fieldset_drop(s, "f:status");
-        return;
-    }
-    for (size_t i = s->count; i-- > 0;)
-        if (strcmp(s->children[i]->element, "f:status") != 0)
-            fieldset_drop(s, s->children[i]->element);
+    for (size_t i = 0; i < ARRAY_LEN(who->unowned); i++)
+        if (who->unowned[i])
+            fieldset_drop_at(s, who->unowned[i]);
 }
 
-static void set_time(struct entry *e)
+/* --- what a write changes --- */
+
+struct change {
+    struct fieldset *written, *removed;
+};
+
+static void change_clear(struct change *c)
 {
-    char now[TIME_TEXT_MAX];
-    free(e->time);
-    e->time = mem_strdup(time_format(time_now_seconds(), now));
+    fieldset_free(c->written);
+    fieldset_free(c->removed);
+}
+#define cleanup_change __attribute__((cleanup(change_clear)))
+
+/* before: NULL for a new object. */
+static bool find_change(const struct ownership *o, const cJSON *before, const cJSON *after,
+                        const char *api_version, struct change *out, struct error **err)
+{
+    cleanup_json cJSON *made_before = NULL, *made_after = NULL;
+    if (strcmp(api_version, o->who->api_version) != 0) {
+        if (before && !(before = object_in(o, before, api_version, &made_before, err)))
+            return false;
+        if (!(after = object_in(o, after, api_version, &made_after, err)))
+            return false;
+    }
+    struct comparison diff;
+    typed_compare(type_in(o, api_version), before, after, &diff);
+    fieldset_add(diff.added, diff.modified);
+    fieldset_free(diff.modified);
+    *out = (struct change){diff.added, diff.removed};
+    if (o->who->replicas && !strcmp(api_version, o->who->api_version)) {
+        cleanup_fieldset struct fieldset *all = out->written,
+                                         *replicas = fieldset_of_path(o->who->replicas);
+        out->written = fieldset_intersection(all, replicas);
+    }
+    drop_identity_fields(out->written);
+    drop_identity_fields(out->removed);
+    drop_unwritable_fields(out->written, o->who);
+    drop_unwritable_fields(out->removed, o->who);
+    return true;
+}
+
+/* Takes a change from the entries of one version. What they lose to it is added to `conflicts`,
+ * unless that is NULL. */
+static void take_change(struct ownership *o, const char *api_version, const struct change *c,
+                        struct entries *conflicts)
+{
+    for (size_t i = 0; i < o->entries.count; i++) {
+        struct entry *e = &o->entries.items[i];
+        if (strcmp(e->api_version, api_version) != 0)
+            continue;
+        cleanup_fieldset struct fieldset *lost =
+            conflicts ? fieldset_intersection(e->set, c->written) : NULL;
+        if (!fieldset_empty(lost))
+            fieldset_add(
+                entries_append(conflicts, e->manager, e->applied, api_version, e->subresource)->set,
+                lost);
+        fieldset_subtract(e->set, c->written);
+        fieldset_subtract(e->set, c->removed);
+    }
+}
+
+/* Takes what changes between two objects from all entries. *own receives the change in the writer's
+ * version. */
+static bool take_changes(struct ownership *o, const cJSON *before, const cJSON *after,
+                         struct change *own, struct entries *conflicts, struct error **err)
+{
+    const struct entries *m = &o->entries;
+    /* Backwards, since taking a change can empty the first entry of a version. */
+    for (size_t i = m->count; i-- > 0;) {
+        const char *version = m->items[i].api_version;
+        if (!strcmp(version, o->who->api_version) || !starts_version(m, i))
+            continue;
+        cleanup_change struct change c = {0};
+        if (!find_change(o, before, after, version, &c, err))
+            return false;
+        take_change(o, version, &c, conflicts);
+    }
+    if (!find_change(o, before, after, o->who->api_version, own, err))
+        return false;
+    take_change(o, o->who->api_version, own, conflicts);
+    return true;
+}
+
+/* --- the scale subresource: to Kubernetes, an object of its own whose only field is the number of
+ * replicas --- */
+
+#define SCALE_VERSION "autoscaling/v1"
+
+static bool replicas_are_owned(const struct ownership *o)
+{
+    for (size_t i = 0; i < o->entries.count; i++)
+        if (fieldset_at(o->entries.items[i].set, o->who->replicas))
+            return true;
+    return false;
+}
+
+/* A Scale with 0 replicas does not have the field, so nobody comes to own it by an update. */
+static bool has_replicas(const struct ownership *o, const cJSON *object)
+{
+    return json_int(object, o->who->replicas, 0) != 0;
 }
 
 /* --- writes that are no apply --- */
 
 /* "managedFields": [{}] starts anew. */
-static bool is_reset(const cJSON *object)
+static bool is_reset(const cJSON *list)
 {
-    const cJSON *list = json_path(object, "metadata.managedFields");
     return cJSON_GetArraySize(list) == 1 && cJSON_IsObject(list->child) && !list->child->child;
 }
 
-static void read_new_or_old(struct managers *m, const cJSON *object, const cJSON *old,
-                            const struct field_manager *who)
+static bool record_update(struct ownership *o, const char *manager, const cJSON *before,
+                          const cJSON *after)
 {
-    *m = (struct managers){0};
-    if (old && !*who->subresource) {
-        if (is_reset(object))
-            return;
-        managers_read(m, object);
-    }
-    if (!m->count)
-        managers_read(m, old);
+    cleanup_change struct change c = {0};
+    if (!take_changes(o, before, after, &c, NULL, NULL))
+        return false;
+    if (fieldset_empty(c.written) || (o->who->replicas && !has_replicas(o, after)))
+        return true;
+    struct entry *own =
+        entries_ensure(&o->entries, manager, false, o->who->api_version, o->who->subresource);
+    fieldset_add(c.written, own->set);
+    fieldset_free(own->set);
+    own->set = c.written;
+    c.written = NULL;
+    char now[TIME_TEXT_MAX];
+    entry_set_time(own, time_format(time_now_seconds(), now));
+    return true;
 }
 
 void managed_update(const struct schema_type *type, cJSON *object, const cJSON *old,
                     const struct field_manager *who)
 {
-    cleanup_managers struct managers m;
-    read_new_or_old(&m, object, old, who);
-    cleanup_json cJSON *nothing = old ? NULL : typed_empty(type);
-    struct comparison diff;
-    typed_compare(type, old ? old : nothing, object, &diff);
-    struct fieldset *const changed[] = {diff.added, diff.modified, diff.removed};
-    for (size_t i = 0; i < ARRAY_LEN(changed); i++) {
-        drop_identity_fields(changed[i]);
-        if (who->has_status && !who->writes_status)
-            fieldset_drop(changed[i], "f:status");
-    }
-    if (!fieldset_empty(diff.added) || !fieldset_empty(diff.modified) ||
-        !fieldset_empty(diff.removed)) {
-        struct fieldset *written = diff.added;
-        fieldset_add(written, diff.modified);
-        struct entry *own =
-            managers_add(&m, who->name, "Update", who->api_version, who->subresource, "");
-        cleanup_fieldset struct fieldset *before = fieldset_copy(own->set);
-        for (size_t i = 0; i < m.count; i++) {
-            fieldset_subtract(m.items[i].set, diff.removed);
-            if (&m.items[i] != own)
-                fieldset_subtract(m.items[i].set, written);
-        }
-        fieldset_add(own->set, written);
-        if (!*own->time || !fieldset_equal(own->set, before))
-            set_time(own);
-    }
-    managers_write(&m, object);
-    comparison_clear(&diff);
+    cleanup_ownership struct ownership o = {type, who, {0}};
+    const cJSON *stored = json_path(old, "metadata.managedFields");
+    cleanup_json cJSON *given =
+        cJSON_DetachItemFromObjectCaseSensitive(json_get(object, "metadata"), "managedFields");
+    bool may_give = !*who->subresource;
+    bool tracked = (may_give && read_entries(&o, given)) ||
+                   (!(may_give && is_reset(given)) && read_entries(&o, stored));
+    if (old && !tracked)
+        return;
+    if ((!who->replicas || replicas_are_owned(&o)) && record_update(&o, who->name, old, object))
+        entries_write(&o.entries, object);
+    else if (stored)
+        json_set(object, "metadata.managedFields", json_dup(stored));
 }
 
-/* --- apply --- */
+/* --- kubectl's last-applied configuration --- */
 
-struct conflicts {
-    cJSON *causes;
-    struct buf text; /* "conflicts with ..:\n- path" */
-    const struct entry *owner;
-    int count;
-    char *first;
-    bool owner_said;
-};
-
-static char *describe_manager(const struct entry *e)
-{
-    if (strcmp(e->operation, "Update") != 0)
-        return mem_printf("\"%s\"", e->manager);
-    return *e->subresource ? mem_printf("\"%s\" with subresource \"%s\" using %s", e->manager,
-                                        e->subresource, e->api_version)
-                           : mem_printf("\"%s\" using %s", e->manager, e->api_version);
-}
-
-static void add_conflict(void *ctx, const char *path)
-{
-    struct conflicts *c = ctx;
-    cleanup_free char *owner = describe_manager(c->owner);
-    cJSON *cause = cJSON_CreateObject();
-    cleanup_free char *message = mem_printf("conflict with %s", owner);
-    json_map_set_str(cause, "reason", "FieldManagerConflict");
-    json_map_set_str(cause, "message", message);
-    json_map_set_str(cause, "field", path);
-    cJSON_AddItemToArray(c->causes, cause);
-    if (!c->count++)
-        c->first = mem_printf("conflict with %s: %s", owner, path);
-    if (!c->owner_said)
-        buf_printf(&c->text, "%sconflicts with %s:", c->text.len ? "\n" : "", owner);
-    c->owner_said = true;
-    buf_printf(&c->text, "\n- %s", path);
-}
-
-/* allowed: fields that may be taken from others also without force, or NULL. */
-static bool no_conflict(struct managers *m, const struct entry *own, const struct fieldset *written,
-                        const struct fieldset *allowed, bool force, struct error **err)
-{
-    struct conflicts c = {.causes = cJSON_CreateArray()};
-    for (size_t i = 0; i < m->count; i++) {
-        if (&m->items[i] == own)
-            continue;
-        cleanup_fieldset struct fieldset *taken = fieldset_intersection(m->items[i].set, written);
-        cleanup_fieldset struct fieldset *given = fieldset_copy(taken);
-        if (!force)
-            fieldset_subtract(taken, allowed);
-        if (force || fieldset_empty(taken)) {
-            fieldset_subtract(m->items[i].set, given);
-            continue;
-        }
-        c.owner = &m->items[i];
-        c.owner_said = false;
-        fieldset_visit(taken, add_conflict, &c);
-    }
-    if (c.count) {
-        if (c.count == 1)
-            error_set(err, 409, "Conflict", "Apply failed with 1 conflict: %s", c.first);
-        else
-            error_set(err, 409, "Conflict", "Apply failed with %d conflicts: %s", c.count,
-                      buf_str(&c.text));
-        if (err && *err) {
-            cleanup_json cJSON *details = cJSON_CreateObject();
-            cJSON_AddItemToObject(details, "causes", c.causes);
-            c.causes = NULL;
-            (*err)->details = json_text(details);
-        }
-    }
-    cJSON_Delete(c.causes);
-    buf_free(&c.text);
-    free(c.first);
-    return c.count == 0;
-}
-
-/* What kubectl said when it applied last, on its own side or here; NULL: it did not, or somebody else applies now. */
+/* What kubectl said when it applied last, on its own side or here; NULL: it did not, or somebody
+ * else applies now. */
 static cJSON *last_applied(const cJSON *live, const struct field_manager *who)
 {
     const char *text = json_map_str(json_path(live, "metadata.annotations"), LAST_APPLIED);
-    cJSON *last = text && !strcmp(who->name, "kubectl") ? json_parse(text, strlen(text), NULL) : NULL;
+    cJSON *last =
+        text && !strcmp(who->name, "kubectl") ? json_parse(text, strlen(text), NULL) : NULL;
     if (cJSON_IsObject(last))
         return last;
     cJSON_Delete(last);
     return NULL;
 }
 
-/* An early release noted clients as owners of what the server had added to their objects. Such fields are not given up by who never said
- * them: they are not in what was applied last, or nobody can change them. */
-static void keep_what_was_given(const struct schema_type *type, const cJSON *live, const struct field_manager *who,
-                                struct fieldset *gone)
-{
-    cleanup_json cJSON *last = last_applied(live, who);
-    if (last) {
-        cleanup_fieldset struct fieldset *said = typed_fields(type, last), *all = fieldset_copy(gone);
-        fieldset_close_upwards(said);
-        fieldset_subtract(all, said);
-        fieldset_subtract(gone, all);
-    }
-    struct fieldset *spec = fieldset_find(gone, "f:spec");
-    for (const char *const *f = spec ? who->fixed : NULL; f && *f; f++) {
-        if (!strcmp(*f, "*")) {
-            fieldset_drop(gone, "f:spec");
-            return;
-        }
-        cleanup_free char *element = mem_printf("f:%s", *f);
-        fieldset_drop(spec, element);
-    }
-}
-
-/* What this manager applied earlier, says no more, and nobody else owns. */
-static void prune(const struct schema_type *type, const cJSON *live, cJSON *merged, const struct managers *m,
-                  const struct fieldset *earlier, const struct field_manager *who)
-{
-    cleanup_fieldset struct fieldset *gone = fieldset_copy(earlier), *owned = fieldset_new();
-    typed_include_parents(type, gone);
-    for (size_t i = 0; i < m->count; i++)
-        fieldset_add(owned, m->items[i].set);
-    typed_include_parents(type, owned);
-    fieldset_subtract(gone, owned);
-    keep_what_was_given(type, live, who, gone);
-    /* An object's own parts stay, if empty. */
-    gone->member = false;
-    struct fieldset *meta = fieldset_find(gone, "f:metadata"),
-                    *spec = fieldset_find(gone, "f:spec");
-    if (meta)
-        meta->member = false;
-    if (spec)
-        spec->member = false;
-    if (fieldset_empty(gone))
-        return;
-    /* An empty list is no field and stays, also where stored managedFields name it. */
-    cleanup_fieldset struct fieldset *present = typed_fields(type, merged);
-    typed_include_parents(type, present);
-    cleanup_fieldset struct fieldset *removed = fieldset_intersection(gone, present);
-    typed_remove(type, merged, removed);
-}
-
 /* kubectl on its way from client-side to server-side apply: what it applied itself, and nobody
- * changed since, it may change though the client-side manager owns it. NULL when there is nothing
- * of the kind. */
-static struct fieldset *last_applied_fields(const struct schema_type *type, const cJSON *live,
-                                            const struct field_manager *who)
+ * changed since, it may change though the client-side manager owns it. */
+static void allow_last_applied(const struct ownership *o, const cJSON *last, const cJSON *live,
+                               struct entries *conflicts)
 {
-    cleanup_json cJSON *last = last_applied(live, who);
-    if (!last)
-        return NULL;
-    struct fieldset *fields = typed_fields(type, last);
+    if (!conflicts->count || strcmp(json_str_or(last, "apiVersion", ""), o->who->api_version) != 0)
+        return;
+    cleanup_free char *mistakes = typed_mistakes(o->type, last);
+    if (mistakes)
+        return;
+    cleanup_fieldset struct fieldset *fields = typed_fields(o->type, last, false),
+                                     *incomplete = typed_incomplete_values(o->type, last);
+    fieldset_subtract(fields, incomplete);
     struct comparison diff;
-    typed_compare(type, last, live, &diff);
+    typed_compare(o->type, last, live, &diff);
     fieldset_subtract(fields, diff.modified);
     fieldset_subtract(fields, diff.removed);
     comparison_clear(&diff);
-    drop_identity_fields(fields);
-    return fields;
+    for (size_t i = 0; i < conflicts->count; i++)
+        fieldset_subtract(conflicts->items[i].set, fields);
 }
 
-/* Clients that still apply on their own side must see what was applied last. */
+/* As Go's encoder writes it, which escapes what is special in HTML. */
+static void print_as_go(const cJSON *value, struct buf *out)
+{
+    cleanup_buf struct buf text = {0};
+    json_print_sorted(value, &text);
+    for (const char *c = buf_str(&text); *c; c++) {
+        if (strchr("<>&", *c))
+            buf_printf(out, "\\u%04x", (unsigned)*c);
+        else
+            buf_addc(out, *c);
+    }
+    buf_addc(out, '\n');
+}
+
+/* Clients that still apply on their own side must see what was applied last. The annotation is
+ * dropped if it would not fit. */
 static void keep_last_applied(cJSON *merged, const cJSON *applied, const struct field_manager *who)
 {
     cJSON *annotations = json_path(merged, "metadata.annotations");
-    if (!json_map_str(annotations, LAST_APPLIED) || strcmp(who->name, "kubectl") != 0)
+    const char *before = json_map_str(annotations, LAST_APPLIED);
+    if (!before || !*before || who->replicas || strcmp(who->name, "kubectl") != 0)
         return;
     cleanup_json cJSON *said = json_dup(applied);
-    cJSON *own = json_path(said, "metadata.annotations");
-    if (own)
-        cJSON_DeleteItemFromObjectCaseSensitive(own, LAST_APPLIED);
-    cleanup_free char *text = json_text(said);
-    cleanup_free char *line = mem_printf("%s\n", text);
-    json_map_set_str(annotations, LAST_APPLIED, line);
+    cJSON_DeleteItemFromObjectCaseSensitive(json_path(said, "metadata.annotations"), LAST_APPLIED);
+    if (cJSON_IsNull(json_path(said, "metadata.annotations")))
+        json_remove(said, "metadata.annotations");
+    cleanup_buf struct buf text = {0};
+    print_as_go(said, &text);
+    json_map_set_str(annotations, LAST_APPLIED, buf_str(&text));
+    size_t size = 0;
+    EACH (a, annotations)
+        size += strlen(a->string) + (cJSON_IsString(a) ? strlen(a->valuestring) : 0);
+    if (size > ANNOTATIONS_MAX)
+        cJSON_DeleteItemFromObjectCaseSensitive(annotations, LAST_APPLIED);
+}
+
+/* --- pruning --- */
+
+static struct fieldset *fields_with_parents(const struct schema_type *type, const cJSON *object,
+                                            bool with_zeros)
+{
+    struct fieldset *s = typed_fields(type, object, with_zeros);
+    typed_include_parents(type, s);
+    return s;
+}
+
+static void subtract_owned(const struct ownership *o, const char *api_version,
+                           struct fieldset *from)
+{
+    cleanup_fieldset struct fieldset *owned = fieldset_new();
+    for (size_t i = 0; i < o->entries.count; i++)
+        if (!strcmp(o->entries.items[i].api_version, api_version))
+            fieldset_add(owned, o->entries.items[i].set);
+    typed_include_parents(type_in(o, api_version), owned);
+    fieldset_subtract(from, owned);
+}
+
+/* In one version: `whole` without the fields that `pruned` lacks and nobody owns. They are also
+ * stored in *lost, unless that is NULL. */
+static cJSON *restore_owned(const struct ownership *o, const cJSON *whole, const cJSON *pruned,
+                            const char *api_version, struct fieldset **lost, struct error **err)
+{
+    cleanup_json cJSON *made_whole = NULL, *made_pruned = NULL;
+    if (!(whole = object_in(o, whole, api_version, &made_whole, err)) ||
+        !(pruned = object_in(o, pruned, api_version, &made_pruned, err)))
+        return NULL;
+    const struct schema_type *type = type_in(o, api_version);
+    cleanup_fieldset struct fieldset *missing = fields_with_parents(type, whole, false),
+                                     *left = fields_with_parents(type, pruned, true);
+    fieldset_subtract(missing, left);
+    subtract_owned(o, api_version, missing);
+    cJSON *restored = json_dup(whole);
+    typed_remove(type, restored, missing);
+    if (lost)
+        *lost = fieldset_copy(missing);
+    return restored;
+}
+
+/* Takes out of *gone what managers own in other versions, where the fields may have other names. To
+ * find these, the object is pruned, converted to each of those versions, given back what is owned
+ * there, and at last converted back. */
+static bool spare_other_versions(const struct ownership *o, const cJSON *object,
+                                 const char *api_version, struct fieldset **gone,
+                                 struct error **err)
+{
+    cleanup_json cJSON *pruned = NULL;
+    for (size_t i = 0; i < o->entries.count; i++) {
+        const char *other = o->entries.items[i].api_version;
+        if (!strcmp(other, api_version) || !starts_version(&o->entries, i))
+            continue;
+        if (!pruned) {
+            pruned = json_dup(object);
+            typed_remove(type_in(o, api_version), pruned, *gone);
+        }
+        cJSON *restored = restore_owned(o, object, pruned, other, NULL, err);
+        cJSON_Delete(pruned);
+        if (!(pruned = restored))
+            return false;
+    }
+    if (!pruned)
+        return true;
+    cleanup_fieldset struct fieldset *lost = NULL;
+    cleanup_json cJSON *restored = restore_owned(o, object, pruned, api_version, &lost, err);
+    if (!restored)
+        return false;
+    struct fieldset *both = fieldset_intersection(*gone, lost);
+    fieldset_free(*gone);
+    *gone = both;
+    return true;
+}
+
+/* Removes from *merged what the manager applied earlier, says no more, and nobody else owns. */
+static bool prune(const struct ownership *o, cJSON **merged, struct entry *earlier,
+                  const cJSON *last, struct error **err)
+{
+    const char *version = earlier->api_version;
+    const struct schema_type *type = type_in(o, version);
+    typed_include_parents(type, earlier->set);
+    subtract_owned(o, version, earlier->set);
+    earlier->set->member = false;
+    upgrade_keep_server_fields(type, last, earlier->set);
+    if (fieldset_empty(earlier->set))
+        return true;
+    if (!object_in(o, *merged, version, merged, err))
+        return false;
+    /* An empty list is no field and stays, also where stored managedFields name it. */
+    cleanup_fieldset struct fieldset *present = fields_with_parents(type, *merged, false),
+                                     *gone = fieldset_intersection(earlier->set, present);
+    if (!spare_other_versions(o, *merged, version, &gone, err))
+        return false;
+    typed_remove(type, *merged, gone);
+    return object_in(o, *merged, o->who->api_version, merged, err) != NULL;
+}
+
+/* --- apply --- */
+
+/* Moves the applier's fields to `earlier`. It has one entry, whatever the version; earlier releases
+ * stored one for each version. */
+static void take_earlier(struct ownership *o, struct entries *earlier)
+{
+    for (size_t i = 0; i < o->entries.count; i++) {
+        struct entry *e = &o->entries.items[i];
+        if (!e->applied || strcmp(e->manager, o->who->name) != 0 ||
+            strcmp(e->subresource, o->who->subresource) != 0 || fieldset_empty(e->set))
+            continue;
+        struct entry *moved =
+            entries_append(earlier, e->manager, true, e->api_version, e->subresource);
+        struct fieldset *empty = moved->set;
+        moved->set = e->set;
+        e->set = empty;
+    }
+}
+
+/* What nobody is recorded as having written belongs to a made-up manager, so that the first apply
+ * cannot change it unnoticed. */
+static void record_first_owner(struct ownership *o, const cJSON *live)
+{
+    const struct field_manager *who = o->who;
+    if (!who->replicas) {
+        record_update(o, FIRST_OWNER, NULL, live);
+    } else if (has_replicas(o, live)) {
+        cleanup_fieldset struct fieldset *replicas = fieldset_of_path(who->replicas);
+        fieldset_add(
+            entries_ensure(&o->entries, FIRST_OWNER, false, who->api_version, who->subresource)
+                ->set,
+            replicas);
+    }
+}
+
+/* Kubernetes compares what is applied with the object as Go writes it. So some values count as
+ * changed whatever is stored. */
+static void take_seeming_changes(struct ownership *o, const cJSON *live, const cJSON *applied,
+                                 struct entries *conflicts)
+{
+    const struct field_manager *who = o->who;
+    bool adds_replicas =
+        who->replicas && !has_replicas(o, live) && json_path(applied, who->replicas);
+    cleanup_change struct change c = {.written = adds_replicas
+                                                     ? fieldset_of_path(who->replicas)
+                                                     : typed_incomplete_values(o->type, applied)};
+    drop_unwritable_fields(c.written, who);
+    take_change(o, who->api_version, &c, conflicts);
 }
 
 cJSON *managed_apply(const struct schema_type *type, const cJSON *live, const cJSON *applied,
                      const struct field_manager *who, bool force, struct error **err)
 {
-    if (json_path(applied, "metadata.managedFields")) {
+    if (cJSON_IsArray(json_path(applied, "metadata.managedFields"))) {
         error_set(err, 400, "BadRequest", "metadata.managedFields must be nil");
         return NULL;
     }
-    cleanup_managers struct managers m;
-    managers_read(&m, live);
-    cleanup_json cJSON *nothing = live ? NULL : cJSON_CreateObject();
-    const cJSON *base = live ? live : nothing;
-
-    cleanup_fieldset struct fieldset *said = typed_fields(type, applied);
-    confine_to_writable(said, who);
+    cleanup_ownership struct ownership o = {type, who, {0}};
+    bool tracked = read_entries(&o, json_path(live, "metadata.managedFields"));
+    if (live && !(who->replicas ? replicas_are_owned(&o) : tracked))
+        record_first_owner(&o, live);
+    cleanup_entries struct entries earlier = {0}, conflicts = {0};
+    take_earlier(&o, &earlier);
+    cleanup_fieldset struct fieldset *said = typed_fields(type, applied, false);
+    drop_unwritable_fields(said, who);
     struct entry *own =
-        managers_add(&m, who->name, "Apply", who->api_version, who->subresource, "");
-    cleanup_fieldset struct fieldset *earlier = own->set;
-    own->set = fieldset_copy(said);
+        entries_ensure(&o.entries, who->name, true, who->api_version, who->subresource);
+    fieldset_add(own->set, said);
+    fieldset_field(own->set, "metadata")->member = true; /* it is never pruned as a whole */
 
-    /* The object's status belongs to its subresource, whatever a manifest says of it. */
-    cleanup_json cJSON *without_status = NULL;
-    const cJSON *counts = applied;
-    if (who->has_status && !who->writes_status && json_get(applied, "status")) {
-        counts = without_status = json_dup(applied);
-        json_remove(without_status, "status");
-    }
-    cJSON *merged = typed_merge(type, base, counts);
-    prune(type, live, merged, &m, earlier, who);
-    struct comparison diff;
-    typed_compare(type, base, merged, &diff);
-    fieldset_add(diff.added, diff.modified);
-    drop_identity_fields(diff.added);
-    cleanup_fieldset struct fieldset *allowed = last_applied_fields(type, live, who);
-    bool ok = no_conflict(&m, own, diff.added, allowed, force, err);
-    for (size_t i = 0; i < m.count; i++)
-        if (&m.items[i] != own)
-            fieldset_subtract(m.items[i].set, diff.removed);
-    comparison_clear(&diff);
-    if (!ok) {
-        cJSON_Delete(merged);
+    cleanup_json cJSON *merged = typed_merge(type, live, applied),
+                       *last = who->replicas ? NULL : last_applied(live, who);
+    json_remove(merged, "metadata.managedFields");
+    for (size_t i = 0; i < earlier.count; i++)
+        if (!prune(&o, &merged, &earlier.items[i], last, err))
+            return NULL;
+
+    /* The applier cannot conflict with itself. */
+    fieldset_free(own->set);
+    own->set = fieldset_new();
+    cleanup_change struct change change = {0};
+    if (live && !take_changes(&o, live, merged, &change, force ? NULL : &conflicts, err))
         return NULL;
-    }
-    if (!*own->time || !fieldset_equal(own->set, earlier))
-        set_time(own);
+    take_seeming_changes(&o, live, applied, force ? NULL : &conflicts);
+    allow_last_applied(&o, last, live, &conflicts);
+    if (!conflicts_check(&conflicts, who->replicas ? SCALE_VERSION : NULL, err))
+        return NULL;
+    drop_identity_fields(said);
+    fieldset_add(own->set, said);
+    /* The write path keeps the stored time if nothing else changes. */
+    char now[TIME_TEXT_MAX];
+    entry_set_time(own, time_format(time_now_seconds(), now));
     keep_last_applied(merged, applied, who);
-    managers_write(&m, merged);
-    return merged;
+    entries_write(&o.entries, merged);
+    cJSON *result = merged;
+    merged = NULL;
+    return result;
+}
+
+/* --- updates that change nothing --- */
+
+static bool equal_except(const cJSON *a, const cJSON *b, const char *except)
+{
+    EACH (member, a)
+        if (strcmp(member->string, except) != 0 && !json_equal(member, json_get(b, member->string)))
+            return false;
+    return cJSON_GetArraySize(a) == cJSON_GetArraySize(b);
+}
+
+bool managed_equal_but_for_times(const cJSON *a, const cJSON *b)
+{
+    const cJSON *x = json_get(a, "metadata"), *y = json_get(b, "metadata");
+    return equal_except(a, b, "metadata") && equal_except(x, y, "managedFields") &&
+           entries_equal_but_for_times(json_get(x, "managedFields"), json_get(y, "managedFields"));
 }

@@ -5,6 +5,7 @@
 #include "apiserver/apply/typed.h"
 #include <stdlib.h>
 #include <string.h>
+#include "apiserver/apply/zeros.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/strmap.h"
@@ -27,43 +28,9 @@ struct view {
     const struct schema_field *element; /* MAP: of its values, where they are lists or maps themselves */
 };
 
-/* Types whose fields have one owner, wherever they stand (OpenAPI's x-kubernetes-map-type: atomic).
- * Sorted. */
-static const char *const atomic_types[] = {
-    "ConfigMapKeySelector",
-    "CrossVersionObjectReference",
-    "EndpointAddress",
-    "EndpointPort",
-    "FileKeySelector",
-    "LabelSelector",
-    "LocalObjectReference",
-    "MatchResources",
-    "NamedRuleWithOperations",
-    "NodeSelector",
-    "NodeSelectorTerm",
-    "ObjectFieldSelector",
-    "ObjectReference",
-    "OwnerReference",
-    "ParamKind",
-    "ParamRef",
-    "ResourceFieldSelector",
-    "RoleRef",
-    "ScopeSelector",
-    "SecretKeySelector",
-    "SecretReference",
-    "TopologySelectorTerm",
-    "TypedLocalObjectReference",
-};
-
-static int compare_type_name(const void *key, const void *item)
-{
-    return strcmp(key, *(const char *const *)item);
-}
-
 static struct view view_of_type(const struct schema_type *type)
 {
-    if (!type || bsearch(type->name, atomic_types, ARRAY_LEN(atomic_types), sizeof *atomic_types,
-                         compare_type_name))
+    if (!type || type->flags & SCHEMA_ATOMIC)
         return (struct view){.form = LEAF};
     return (struct view){.form = STRUCT, .type = type};
 }
@@ -77,6 +44,8 @@ static struct view view_of_field(const struct schema_field *f)
         return (struct view){.form = DEDUCED};
     switch (f->shape) {
     case SCHEMA_ONE:
+        if (message && f->list_type == SCHEMA_MAP_GRANULAR)
+            return (struct view){.form = STRUCT, .type = f->type};
         return view_of_type(message ? f->type : NULL);
     case SCHEMA_MAP:
         return (struct view){.form = MAP, .type = message ? f->type : NULL, .element = schema_element(f)};
@@ -115,10 +84,12 @@ static char *field_element(const char *name)
     return element;
 }
 
-static const char *default_of_key(const struct schema_type *type, const char *key)
+const char *typed_key_default(const struct schema_type *type, const char *key)
 {
     const struct schema_field *f = type ? schema_field(type, key) : NULL;
-    return f ? f->default_value : NULL;
+    if (!f || f->default_value || (f->flags & (SCHEMA_ALWAYS | SCHEMA_KEEP_ZERO)) != SCHEMA_ALWAYS)
+        return f ? f->default_value : NULL;
+    return f->value == SCHEMA_STRING ? "\"\"" : "0";
 }
 
 /* k:{"containerPort":80,"protocol":"TCP"}, its keys in order; a key that is left out has its
@@ -143,7 +114,7 @@ static char *item_element(const struct view *v, const cJSON *item)
     bool first = true;
     for (size_t i = 0; i < n; i++) {
         const cJSON *value = json_get(item, names[i]);
-        const char *otherwise = value ? NULL : default_of_key(v->type, names[i]);
+        const char *otherwise = value ? NULL : typed_key_default(v->type, names[i]);
         if (value || otherwise) {
             if (!first)
                 buf_addc(&b, ',');
@@ -190,23 +161,106 @@ static struct view view_of_part(const struct view *v, const cJSON *part)
     return is_list(v->form) ? view_of_item(v) : view_of_member(v, part->string);
 }
 
+/* --- the parts of a collection, sorted by name --- */
+
+struct part {
+    const char *name; /* a member's name, or a list item's path element */
+    const cJSON *value;
+    size_t position;
+};
+struct parts {
+    struct part *at;
+    size_t count;
+    bool of_list; /* the names are allocated */
+    struct part few[12];
+};
+
+static void parts_clear(struct parts *p)
+{
+    for (size_t i = 0; p->of_list && i < p->count; i++)
+        free((char *)(uintptr_t)p->at[i].name);
+    if (p->at != p->few)
+        free(p->at);
+}
+#define cleanup_parts __attribute__((cleanup(parts_clear)))
+
+static int compare_parts(const void *a, const void *b)
+{
+    const struct part *x = a, *y = b;
+    int order = strcmp(x->name, y->name);
+    return order ? order : (x->position > y->position) - (x->position < y->position);
+}
+
+/* A value that does not fit the view has no parts. with_zeros: a struct also has the absent fields that Go always writes. */
+static void parts_read(struct parts *p, const struct view *v, const cJSON *value, bool with_zeros)
+{
+    p->at = p->few;
+    p->count = 0;
+    p->of_list = is_list(v->form);
+    if (!value || fit(*v, value).form == LEAF)
+        return;
+    size_t fields = with_zeros && v->form == STRUCT ? v->type->field_count : 0, most = (size_t)cJSON_GetArraySize(value);
+    for (size_t i = 0; i < fields; i++)
+        most += !!(v->type->fields[i].flags & SCHEMA_ALWAYS);
+    if (most > ARRAY_LEN(p->few))
+        p->at = mem_alloc(most * sizeof *p->at);
+    for (const cJSON *part = value->child; part; part = part->next, p->count++)
+        p->at[p->count] = (struct part){p->of_list ? item_element(v, part) : part->string, part, p->count};
+    for (size_t i = 0; i < fields; i++) {
+        const struct schema_field *f = &v->type->fields[i];
+        if (f->flags & SCHEMA_ALWAYS && !json_get(value, f->name))
+            p->at[p->count++] = (struct part){f->name, zeros_value(f), 0};
+    }
+    qsort(p->at, p->count, sizeof *p->at, compare_parts);
+}
+
+/* How many parts from index i on have this name. Only list items can have the same one. */
+static size_t parts_named(const struct parts *p, size_t i, const char *name)
+{
+    size_t n = 0;
+    while (i + n < p->count && !strcmp(p->at[i + n].name, name))
+        n++;
+    return n;
+}
+
+static int compare_part_name(const void *name, const void *part)
+{
+    return strcmp(name, ((const struct part *)part)->name);
+}
+
+static const cJSON *parts_find(const struct parts *p, const char *name)
+{
+    const struct part *found = bsearch(name, p->at, p->count, sizeof *p->at, compare_part_name);
+    return found ? found->value : NULL;
+}
+
+static struct view view_of_named(const struct view *v, const char *name)
+{
+    return is_list(v->form) ? view_of_item(v) : view_of_member(v, name);
+}
+
+static struct fieldset *child_named(struct fieldset *s, const struct view *v, const char *name)
+{
+    return is_list(v->form) ? fieldset_child(s, name) : fieldset_field(s, name);
+}
+
 /* --- which fields there are --- */
 
-static void collect(struct view v, const cJSON *value, struct fieldset *out)
+static void collect(struct view v, const cJSON *value, bool with_zeros, struct fieldset *out)
 {
     v = fit(v, value);
-    if (v.form == LEAF || !value->child) {
+    cleanup_parts struct parts parts;
+    parts_read(&parts, &v, value, with_zeros);
+    if (!parts.count)
         out->member |= !is_list(v.form); /* a list is owned item by item, an empty one by nobody */
-        return;
-    }
-    const cJSON *part;
-    cJSON_ArrayForEach(part, value)
-    {
-        cleanup_free char *element = element_of(&v, part);
-        struct fieldset *child = fieldset_child(out, element);
-        if (v.form != STRUCT || !schema_field(v.type, part->string)) /* what no schema declares is there because it was said */
+    for (size_t i = 0, n; i < parts.count; i += n) {
+        const char *name = parts.at[i].name;
+        struct fieldset *child = child_named(out, &v, name);
+        if (v.form != STRUCT || !schema_field(v.type, name)) /* what no schema declares is there because it was said */
             child->member = true;
-        collect(view_of_part(&v, part), part, child);
+        n = parts_named(&parts, i, name);
+        if (n == 1) /* items with the same key are owned together */
+            collect(view_of_named(&v, name), parts.at[i].value, with_zeros, child);
     }
 }
 
@@ -224,11 +278,11 @@ static void trim(struct fieldset *s)
     s->count = kept;
 }
 
-struct fieldset *typed_fields(const struct schema_type *type, const cJSON *object)
+struct fieldset *typed_fields(const struct schema_type *type, const cJSON *object, bool with_zeros)
 {
     struct fieldset *s = fieldset_new();
     if (object && object->child)
-        collect(view_of_type(type), object, s);
+        collect(view_of_type(type), object, with_zeros, s);
     trim(s);
     return s;
 }
@@ -272,38 +326,47 @@ void typed_atomic_paths(const struct schema_type *type, const cJSON *object, str
     add_atomic_paths(view_of_type(type), object, "", out);
 }
 
-cJSON *typed_empty(const struct schema_type *type)
+static void collect_incomplete(struct view v, const cJSON *value, struct fieldset *out)
 {
-    cJSON *o = cJSON_CreateObject();
-    for (size_t i = 0; i < type->field_count; i++) {
-        const struct schema_field *f = &type->fields[i];
-        struct view v = view_of_field(f);
-        if (v.form == STRUCT && f->flags & SCHEMA_VALUE)
-            cJSON_AddItemToObject(o, f->name, typed_empty(v.type));
-        else if (f->flags & SCHEMA_REQUIRED && (is_list(v.form) || v.form == MAP))
-            cJSON_AddItemToObject(o, f->name,
-                                  v.form == MAP ? cJSON_CreateObject() : cJSON_CreateArray());
+    cleanup_parts struct parts parts;
+    parts_read(&parts, &v, value, false);
+    for (size_t i = 0; i < parts.count; i++) {
+        const struct part *p = &parts.at[i];
+        struct view own = view_of_named(&v, p->name);
+        if (own.form != LEAF)
+            collect_incomplete(own, p->value, child_named(out, &v, p->name));
+        else if (v.form == STRUCT && zeros_missing(schema_field(v.type, p->name), p->value))
+            child_named(out, &v, p->name)->member = true;
     }
-    return o;
 }
 
-void typed_keep_said(cJSON *decoded, const cJSON *said)
+struct fieldset *typed_incomplete_values(const struct schema_type *type, const cJSON *object)
 {
-    if (cJSON_IsObject(decoded) && cJSON_IsObject(said)) {
-        for (cJSON *m = decoded->child, *next; m; m = next) {
-            next = m->next;
-            const cJSON *other = json_get(said, m->string);
-            if (other)
-                typed_keep_said(m, other);
-            else
-                cJSON_Delete(cJSON_DetachItemViaPointer(decoded, m));
-        }
-    } else if (cJSON_IsArray(decoded) && cJSON_IsArray(said) &&
-               cJSON_GetArraySize(decoded) == cJSON_GetArraySize(said)) {
-        const cJSON *other = said->child;
-        for (cJSON *m = decoded->child; m; m = m->next, other = other->next)
-            typed_keep_said(m, other);
+    struct fieldset *s = fieldset_new();
+    collect_incomplete(view_of_type(type), object, s);
+    trim(s);
+    return s;
+}
+
+static void own_atomic_as_whole(struct view v, struct fieldset *s)
+{
+    if (v.form == LEAF && s->count) {
+        while (s->count)
+            fieldset_drop(s, s->children[s->count - 1]->element);
+        s->member = true;
     }
+    for (size_t i = 0; v.form != DEDUCED && i < s->count; i++) {
+        struct fieldset *child = s->children[i];
+        if (!child->count || is_list(v.form) == (child->element[0] == 'f'))
+            continue;
+        if (v.form != STRUCT || schema_field(v.type, child->element + 2))
+            own_atomic_as_whole(view_of_named(&v, child->element + 2), child);
+    }
+}
+
+void typed_reconcile(const struct schema_type *type, struct fieldset *set)
+{
+    own_atomic_as_whole(view_of_type(type), set);
 }
 
 /* --- how two differ --- */
@@ -311,62 +374,69 @@ void typed_keep_said(cJSON *decoded, const cJSON *said)
 /* Everything in a value, containers too. */
 static void collect_all(struct view v, const cJSON *value, struct fieldset *out)
 {
-    v = fit(v, value);
     out->member = true;
     if (v.form == LEAF)
         return;
-    const cJSON *part;
-    cJSON_ArrayForEach(part, value)
-    {
-        cleanup_free char *element = element_of(&v, part);
-        collect_all(view_of_part(&v, part), part, fieldset_child(out, element));
+    cleanup_parts struct parts parts;
+    parts_read(&parts, &v, value, true);
+    for (size_t i = 0, n; i < parts.count; i += n) {
+        const char *name = parts.at[i].name;
+        n = parts.of_list ? parts_named(&parts, i, name) : 1;
+        collect_all(n == 1 ? view_of_named(&v, name) : (struct view){.form = LEAF}, parts.at[i].value, child_named(out, &v, name));
     }
 }
 
-static const cJSON *find_part(const struct view *v, const cJSON *value, const cJSON *like,
-                              const char *element)
+static bool same_values(const struct part *a, const struct part *b, size_t count)
 {
-    if (!is_list(v->form))
-        return json_get(value, like->string);
-    const cJSON *part;
-    cJSON_ArrayForEach(part, value)
-    {
-        cleanup_free char *other = item_element(v, part);
-        if (!strcmp(other, element))
-            return part;
-    }
-    return NULL;
+    for (size_t i = 0; i < count; i++)
+        if (!json_equal(a[i].value, b[i].value))
+            return false;
+    return true;
 }
 
-static void compare(struct view v, const cJSON *before, const cJSON *after, struct fieldset *added,
-                    struct fieldset *modified, struct fieldset *removed)
+static void compare(struct view v, const cJSON *before, const cJSON *after, const struct comparison *out);
+
+/* The parts with one name: `had` of them before, and `has` after. Several items with the same key count as one value without parts. */
+static void compare_named(const struct view *v, const struct part *before, size_t had, const struct part *after, size_t has,
+                          const struct comparison *out)
 {
-    if (json_equal(before, after))
+    if (had == has && same_values(before, after, has))
         return;
-    /* Beside a collection with parts, null is an empty one. */
-    bool had_parts = fit(v, before).form != LEAF && before->child, has_parts = fit(v, after).form != LEAF && after->child;
-    const cJSON *other = had_parts ? after : before;
-    modified->member = (!had_parts && !has_parts) || (fit(v, other).form == LEAF && !cJSON_IsNull(other));
-    before = had_parts ? before : NULL;
-    after = has_parts ? after : NULL;
-    const cJSON *part;
-    cJSON_ArrayForEach(part, after)
-    {
-        cleanup_free char *element = element_of(&v, part);
-        const cJSON *old = find_part(&v, before, part, element);
-        if (old && json_equal(old, part))
-            continue;
-        if (old)
-            compare(view_of_part(&v, part), old, part, fieldset_child(added, element),
-                    fieldset_child(modified, element), fieldset_child(removed, element));
-        else
-            collect_all(view_of_part(&v, part), part, fieldset_child(added, element));
+    const char *name = has ? after->name : before->name;
+    const struct view own = view_of_named(v, name), whole = {.form = LEAF};
+    if (had == 1 && has == 1 && own.form == LEAF && v->form == STRUCT &&
+        zeros_equal(schema_field(v->type, name), before->value, after->value))
+        return;
+    if ((had == 1 && has == 1 && own.form == LEAF) || (had > 1 && has > 1)) {
+        child_named(out->modified, v, name)->member = true;
+    } else if (had == 1 && has == 1) {
+        const struct comparison below = {child_named(out->added, v, name), child_named(out->modified, v, name),
+                                         child_named(out->removed, v, name)};
+        compare(own, before->value, after->value, &below);
+    } else {
+        if (had)
+            collect_all(had == 1 ? own : whole, before->value, child_named(out->removed, v, name));
+        if (has)
+            collect_all(has == 1 ? own : whole, after->value, child_named(out->added, v, name));
     }
-    cJSON_ArrayForEach(part, before)
-    {
-        cleanup_free char *element = element_of(&v, part);
-        if (!find_part(&v, after, part, element))
-            collect_all(view_of_part(&v, part), part, fieldset_child(removed, element));
+}
+
+/* Of two values that are not equal. */
+static void compare(struct view v, const cJSON *before, const cJSON *after, const struct comparison *out)
+{
+    cleanup_parts struct parts old, new;
+    parts_read(&old, &v, before, true);
+    parts_read(&new, &v, after, true);
+    /* Beside a collection with parts, null is an empty one. */
+    const cJSON *other = old.count ? after : before;
+    out->modified->member = (!old.count && !new.count) || (fit(v, other).form == LEAF && !cJSON_IsNull(other));
+    for (size_t i = 0, k = 0; i < old.count || k < new.count;) {
+        bool old_first = k == new.count || (i < old.count && strcmp(old.at[i].name, new.at[k].name) < 0);
+        const char *name = old_first ? old.at[i].name : new.at[k].name;
+        size_t had = parts_named(&old, i, name), has = parts_named(&new, k, name);
+        compare_named(&v, old.at + i, had, new.at + k, has, out);
+        i += had;
+        k += has;
     }
 }
 
@@ -374,7 +444,8 @@ void typed_compare(const struct schema_type *type, const cJSON *before, const cJ
                    struct comparison *out)
 {
     *out = (struct comparison){fieldset_new(), fieldset_new(), fieldset_new()};
-    compare(view_of_type(type), before, after, out->added, out->modified, out->removed);
+    static const cJSON empty = {.type = cJSON_Object};
+    compare(view_of_type(type), before ? before : &empty, after, out);
     trim(out->added);
     trim(out->modified);
     trim(out->removed);
@@ -469,6 +540,12 @@ static cJSON *merge_list(const struct view *v, const cJSON *live, const cJSON *a
     return out;
 }
 
+static void append_member(cJSON *object, const char *name, cJSON *value)
+{
+    json_set_key(value, name);
+    cJSON_AddItemToArray(object, value);
+}
+
 static cJSON *merge(struct view v, const cJSON *live, const cJSON *applied)
 {
     if (cJSON_IsNull(applied) && live && live->child && fit(v, live).form != LEAF)
@@ -478,11 +555,17 @@ static cJSON *merge(struct view v, const cJSON *live, const cJSON *applied)
         return json_dup(applied);
     if (is_list(v.form))
         return merge_list(&v, live, applied);
-    cJSON *out = live ? json_dup(live) : cJSON_CreateObject();
-    const cJSON *part;
-    cJSON_ArrayForEach(part, applied) json_map_set(
-        out, part->string,
-        merge(view_of_member(&v, part->string), live ? json_get(live, part->string) : NULL, part));
+    cleanup_parts struct parts ours, theirs;
+    parts_read(&ours, &v, live, false);
+    parts_read(&theirs, &v, applied, false);
+    cJSON *out = cJSON_CreateObject();
+    EACH (part, live) {
+        const cJSON *said = parts_find(&theirs, part->string);
+        append_member(out, part->string, said ? merge(view_of_member(&v, part->string), part, said) : json_dup(part));
+    }
+    EACH (part, applied)
+        if (!parts_find(&ours, part->string))
+            append_member(out, part->string, json_dup(part));
     return out;
 }
 
@@ -493,7 +576,7 @@ cJSON *typed_merge(const struct schema_type *type, const cJSON *live, const cJSO
 
 /* --- taking away --- */
 
-static void take_away(struct view v, cJSON *value, const struct fieldset *set)
+static void take_away(struct view v, cJSON *value, const struct fieldset *set, bool emptied_to_null)
 {
     v = fit(v, value);
     if (v.form == LEAF)
@@ -504,14 +587,17 @@ static void take_away(struct view v, cJSON *value, const struct fieldset *set)
         const struct fieldset *child = fieldset_find(set, element);
         if (!child)
             continue;
-        if (child->member)
+        if (child->member) {
             cJSON_Delete(cJSON_DetachItemViaPointer(value, part));
-        else
-            take_away(view_of_part(&v, part), part, child);
+        } else if (part->child) {
+            take_away(view_of_part(&v, part), part, child, emptied_to_null);
+            if (!part->child && emptied_to_null)
+                json_set_type(part, cJSON_NULL);
+        }
     }
 }
 
 void typed_remove(const struct schema_type *type, cJSON *object, const struct fieldset *set)
 {
-    take_away(view_of_type(type), object, set);
+    take_away(view_of_type(type), object, set, !schema_is_custom(type));
 }

@@ -15,23 +15,28 @@ char *typed_mistakes(const struct schema_type *type, const cJSON *object);
 /* Appends the paths of the lists, maps and structs in an object that are replaced as a whole,
  * joined by ", ". */
 void typed_atomic_paths(const struct schema_type *type, const cJSON *object, struct buf *out);
-/* All fields of an object. */
-struct fieldset *typed_fields(const struct schema_type *type, const cJSON *object);
+/* The JSON text of the value that a list item's key has when it is left out, or NULL. */
+const char *typed_key_default(const struct schema_type *type, const char *key);
+/* All fields of an object. with_zeros: also the absent ones that Go always writes. */
+struct fieldset *typed_fields(const struct schema_type *type, const cJSON *object, bool with_zeros);
+/* The atomic values in an object that lack a field which Go always writes. */
+struct fieldset *typed_incomplete_values(const struct schema_type *type, const cJSON *object);
 /* Adds the declared fields that lead to members. Items of lists and entries of maps are members
  * only when they were said. */
 void typed_include_parents(const struct schema_type *type, struct fieldset *set);
-/* What a kind has before anything is said about it: the structs and lists that Go always writes. */
-cJSON *typed_empty(const struct schema_type *type);
-/* Takes out of a decoded document what was not in the document as it was sent (structs that
- * decoding adds). */
-void typed_keep_said(cJSON *decoded, const cJSON *said);
+/* Fits a stored set to the present schema: the owner of a part of what has become atomic owns all
+ * of it. */
+void typed_reconcile(const struct schema_type *type, struct fieldset *set);
 struct comparison {
     struct fieldset *added, *modified, *removed;
 };
+/* `before` is NULL for a new object. An absent field that Go always writes counts as its zero
+ * value. */
 void typed_compare(const struct schema_type *type, const cJSON *before, const cJSON *after,
                    struct comparison *out);
 void comparison_clear(struct comparison *c);
 /* What is said in `applied` over what is in `live`; a new document. */
 cJSON *typed_merge(const struct schema_type *type, const cJSON *live, const cJSON *applied);
-/* Takes the members of the set out of the object. */
+/* Takes the members of the set out of the object. In a built-in kind, a struct, map or list that
+ * this empties becomes null; in a custom resource it stays empty. */
 void typed_remove(const struct schema_type *type, cJSON *object, const struct fieldset *set);

@@ -155,14 +155,14 @@ static char *item_text(const struct schema_field *f, const cJSON *item, char **w
             k += n + (k[n] == ',');
             buf_printf(&keys, "%s\"%s\"", keys.len ? " " : "", key);
             const cJSON *v = json_get(item, key);
-            const struct schema_field *own = f->type ? schema_field(f->type, key) : NULL;
-            if (!v && !(own && own->default_value))
+            const char *otherwise = typed_key_default(f->type, key);
+            if (!v && !otherwise)
                 continue;
             buf_printf(&b, "%s%s=", b.len > 1 ? "," : "", key);
             if (v)
                 add_key_value(v, &b);
             else
-                buf_adds(&b, own->default_value);
+                buf_adds(&b, otherwise);
         }
         if (b.len == 1) {
             *why = mem_printf("associative list with keys has an element that omits all key fields [%s] "

@@ -1,4 +1,4 @@
-/* From a CustomResourceDefinition to one resource descriptor for each served or stored version, so
+/* From a CustomResourceDefinition to one resource descriptor for each of its versions, so
  * that custom resources take the same paths through the server as built-in ones. Descriptors are
  * never changed: for a changed definition controller.c builds new ones. Their schema nodes are made
  * in structural/custom_type.c. */
@@ -149,6 +149,7 @@ static struct resource *describe_version(struct custom *owner, const cJSON *vers
         .columns = columns(owner, t->columns),
         .field_selectors = t->selectable,
         .has_status = t->has_status,
+        .status_keeps = "metadata",
         .generation = true,
         .scale_spec = plain_path(version, "specReplicasPath"),
         .scale_status = plain_path(version, "statusReplicasPath"),
@@ -179,13 +180,13 @@ struct custom *custom_build(const cJSON *crd, bool deleting)
         .rules = mem_alloc(sizeof *out->rules * (n + 1))};
     atomic_init(&out->origin.holders, 1);
     cleanup_free struct resource **all = mem_alloc(sizeof *all * (n + 1));
+    out->origin.versions = arena_alloc(&out->arena, sizeof *out->origin.versions * (n + 1));
     size_t count = 0;
     cJSON_ArrayForEach(v, versions)
     {
         bool is_stored = json_bool(v, "storage", false), served = json_bool(v, "served", false);
-        if (!is_stored && !served)
-            continue;
         struct resource *r = all[count++] = describe_version(out, v, deleting);
+        out->origin.versions[out->origin.version_count++] = r;
         if (is_stored)
             out->stored = r;
         if (served)

@@ -24,13 +24,12 @@ static const struct field_manager producer = {.name =
                                                   "api-priority-and-fairness-config-producer-v1",
                                               .api_version = FLOW_GROUP "/v1",
                                               .subresource = "",
-                                              .has_status = true};
+                                              .unowned = {"status"}};
 static const struct field_manager consumer = {.name =
                                                   "api-priority-and-fairness-config-consumer-v1",
                                               .api_version = FLOW_GROUP "/v1",
                                               .subresource = "status",
-                                              .writes_status = true,
-                                              .has_status = true};
+                                              .unowned = {"spec"}};
 
 static struct {
     struct storage *storage;

@@ -54,6 +54,11 @@ static void validate_apiservice(const cJSON *object, const cJSON *old,
                             : "may not be true if caBundle is present");
 }
 
+static void default_apiservice(cJSON *o)
+{
+    default_int(json_path(o, "spec.service"), "port", 443);
+}
+
 static struct resource resource_apiservices = {
     .group = "apiregistration.k8s.io",
     .version = "v1",
@@ -72,6 +77,9 @@ static struct resource resource_apiservices = {
     .validate = validate_apiservice,
     .needs_resource_version = true,
     .any_finalizers = true,
+    .status_keeps = "metadata",
+    .set_defaults = default_apiservice,
+    .defaults_stored = true,
 };
 
 struct resource *const kinds_apiregistration[] = {&resource_apiservices, NULL};

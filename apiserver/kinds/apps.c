@@ -304,22 +304,23 @@ static void row_daemonset(const cJSON *o, cJSON *cells)
 }
 
 /* Old clients tell a new template by this annotation. */
+#define TEMPLATE_GENERATION "deprecated.daemonset.template.generation"
+
 static bool daemonset_prepare(cJSON *object, const cJSON *old, const struct subresource *sub,
                               struct error **err)
 {
-    static const char generation[] = "deprecated.daemonset.template.generation";
-    if (!sub) {
-        const char *before = json_map_str(json_path(old, "metadata.annotations"), generation);
-        long n = before ? strtol(before, NULL, 10) : 0;
-        n += !old || !json_equal_at(object, old, "spec.template");
-        cleanup_free char *text = mem_printf("%ld", n);
-        json_map_set_str(json_ensure_object(object, "metadata.annotations"), generation, text);
-    }
+    const char *before = json_map_str(json_path(old, "metadata.annotations"), TEMPLATE_GENERATION);
+    long n = before ? strtol(before, NULL, 10) : 0;
+    n += !old || (!sub && !json_equal_at(object, old, "spec.template"));
+    cleanup_free char *text = mem_printf("%ld", n);
+    json_map_set_str(json_ensure_object(object, "metadata.annotations"), TEMPLATE_GENERATION, text);
     return workload_prepare(object, old, sub, err);
 }
 
 static void default_daemonset(cJSON *o)
 {
+    /* As in Kubernetes, a client that leaves it out becomes its owner. */
+    default_string(json_ensure_object(o, "metadata.annotations"), TEMPLATE_GENERATION, "0");
     cJSON *spec = spec_with_template(o), *strategy = default_object(spec, "updateStrategy");
     default_string(strategy, "type", "RollingUpdate");
     if (!strcmp(default_text(strategy, "type"), "RollingUpdate")) {

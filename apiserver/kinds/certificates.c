@@ -244,6 +244,14 @@ static void csr_requestor(const struct write *w, cJSON *object)
         json_remove(object, "spec.extra");
 }
 
+static const char *const *csr_unowned(const struct subresource *sub)
+{
+    static const char *const object[] = {"spec", "status"},
+                             *const status[] = {"spec", "status.conditions"},
+                             *const approval[] = {"spec", "status.certificate"};
+    return !sub ? object : sub->is_status ? status : approval;
+}
+
 static struct resource resource_certificatesigningrequests = {
     .group = "certificates.k8s.io",
     .version = "v1",
@@ -262,6 +270,7 @@ static struct resource resource_certificatesigningrequests = {
     .validate = validate_certificatesigningrequest,
     .validates_status = true,
     .note_requestor = csr_requestor,
+    .unowned = csr_unowned,
 };
 
 struct resource *const kinds_certificates[] = {&resource_certificatesigningrequests, NULL};

@@ -79,6 +79,19 @@ static void validate_endpointslice(const cJSON *object, const cJSON *old,
     }
 }
 
+/* deprecatedTopology cannot be written through v1. New labels start a new generation. */
+static bool endpointslice_prepare(cJSON *slice, const cJSON *old, const struct subresource *sub,
+                                  struct error **err)
+{
+    (void)sub, (void)err;
+    if (!old || !json_equal_at(slice, old, "endpoints"))
+        EACH (endpoint, json_get(slice, "endpoints"))
+            json_remove(endpoint, "deprecatedTopology");
+    if (old && !json_equal_at(slice, old, "metadata.labels"))
+        json_set_int(slice, "metadata.generation", json_int(old, "metadata.generation", 0) + 1);
+    return true;
+}
+
 static struct resource resource_endpointslices = {
     .group = "discovery.k8s.io",
     .version = "v1",
@@ -93,6 +106,7 @@ static struct resource resource_endpointslices = {
     .generation = true,
     .set_defaults = default_endpointslice,
     .validate = validate_endpointslice,
+    .prepare = endpointslice_prepare,
 };
 
 struct resource *const kinds_discovery[] = {&resource_endpointslices, NULL};

@@ -184,6 +184,7 @@ static struct resource resource_flowschemas = {
     .prepare = workload_prepare,
     .set_defaults = default_flowschema,
     .validate = validate_flowschema,
+    .status_keeps = "metadata",
 };
 
 /* --- PriorityLevelConfiguration --- */
@@ -265,6 +266,7 @@ static struct resource resource_prioritylevelconfigurations = {
     .prepare = workload_prepare,
     .set_defaults = default_prioritylevel,
     .validate = validate_prioritylevelconfiguration,
+    .status_keeps = "metadata",
 };
 
 struct resource *const kinds_flowcontrol[] = {&resource_flowschemas,

@@ -457,6 +457,7 @@ static struct resource resource_servicecidrs = {
     .row = row_servicecidr,
     .generation = true,
     .has_status = true,
+    .status_keeps = "metadata",
     .prepare = workload_prepare,
     .validate = validate_servicecidr,
 };

@@ -432,6 +432,7 @@ static struct resource resource_resourceclaims = {
     .row = row_resourceclaim,
     .has_status = true,
     .prepare = workload_prepare,
+    .status_keeps = "metadata",
     .set_defaults = default_resourceclaim,
     .validate = validate_resourceclaim,
     .validates_status = true,

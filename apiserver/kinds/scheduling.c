@@ -23,6 +23,7 @@ static void row_priorityclass(const cJSON *class, cJSON *cells)
 static void default_priorityclass(cJSON *o)
 {
     default_missing(o, "preemptionPolicy", "PreemptLowerPriority");
+    default_int(o, "value", 0);
 }
 
 enum { HIGHEST_USER_PRIORITY = 1000000000 };
@@ -59,6 +60,7 @@ static struct resource resource_priorityclasses = {
     .generation = true,
     .set_defaults = default_priorityclass,
     .validate = validate_priorityclass,
+    .defaults_stored = true,
 };
 
 struct resource *const kinds_scheduling[] = {&resource_priorityclasses, NULL};

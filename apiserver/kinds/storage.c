@@ -282,6 +282,7 @@ static struct resource resource_volumeattachments = {
     .prepare = workload_prepare,
     .needs_resource_version = true,
     .returns_deleted = true,
+    .status_keeps = "metadata",
 };
 
 /* --- VolumeAttributesClass --- */

@@ -6,7 +6,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-/* An empty status with the numbers that are always written. */
+/* An empty status with the numbers and structs that are always written. */
 static cJSON *new_status(const cJSON *object)
 {
     cJSON *status = cJSON_CreateObject();
@@ -16,8 +16,10 @@ static cJSON *new_status(const cJSON *object)
     for (uint16_t i = 0; f && f->type && i < f->type->field_count; i++) {
         const struct schema_field *n = &f->type->fields[i];
         if ((n->value == SCHEMA_INT32 || n->value == SCHEMA_INT64) && n->shape == SCHEMA_ONE &&
-            (n->flags & SCHEMA_REQUIRED))
+            (n->flags & SCHEMA_ALWAYS))
             json_set_int(status, n->name, 0);
+        else if (n->value == SCHEMA_MESSAGE && (n->flags & SCHEMA_VALUE))
+            json_ensure_object(status, n->name);
     }
     return status;
 }
@@ -47,6 +49,15 @@ void copy_field(cJSON *object, const cJSON *from, const char *path)
         json_remove(object, path);
 }
 
+/* The name, uid and resourceVersion that were asked for stay: they are checked later. */
+static void restore_metadata(cJSON *object, const cJSON *old)
+{
+    static const char *const members[] = {"labels", "annotations", "finalizers", "ownerReferences",
+                                          "generateName"};
+    for (size_t i = 0; i < ARRAY_LEN(members); i++)
+        copy_field(json_ensure_object(object, "metadata"), json_get(old, "metadata"), members[i]);
+}
+
 static cJSON *confine_to_path(const struct resource *r, cJSON *asked, const cJSON *old,
                               const char *path)
 {
@@ -57,7 +68,9 @@ static cJSON *confine_to_path(const struct resource *r, cJSON *asked, const cJSO
                                  ? cJSON_DetachItemFromObjectCaseSensitive(asked, "metadata")
                                  : json_dup(member));
     copy_field(merged, asked, path);
-    if (r->status_keeps)
+    if (r->status_keeps && same_text(r->status_keeps, "metadata"))
+        restore_metadata(merged, old);
+    else if (r->status_keeps)
         copy_field(merged, old, r->status_keeps);
     cJSON_Delete(asked);
     return merged;

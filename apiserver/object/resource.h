@@ -17,6 +17,7 @@ struct api_request;
 struct write;
 struct cache;
 struct conversion;
+struct resource;
 
 /* Where resources come from that come and go: a CustomResourceDefinition. Freed when nobody holds
  * any of its resources; built-in ones have no origin and live as long as the process, so for them
@@ -25,6 +26,8 @@ struct resource_origin {
     atomic_int holders;
     atomic_bool replaced; /* the definition has changed or gone: who watches is to come again */
     struct cache *cache;  /* of the objects; held. NULL: none are stored */
+    const struct resource **versions; /* all that the definition has, served or not */
+    size_t version_count;
     void (*free)(struct resource_origin *o);
 };
 
@@ -45,7 +48,6 @@ struct resource_column {
     int priority; /* 0: always; 1: -o wide */
 };
 
-struct resource;
 struct subresource {
     const char *name;                   /* "status", "scale", "binding", "log", "eviction" */
     const char *group, *version, *kind; /* of the body; NULL: the parent's */
@@ -122,10 +124,7 @@ struct resource {
 
     const char *deprecation; /* a warning that goes with every answer, or NULL */
     bool has_status;         /* status is written through /status only */
-    /* Fields of spec that nobody may change once the server has filled them in, NULL-terminated
-     * ("*": all), or NULL. A client that is noted as their owner, as an early release noted it, and
-     * does not apply them leaves them alone. */
-    const char *const *fixed_fields;
+    bool defaults_stored;    /* earlier releases stored it without defaults that it gets now */
     bool returns_deleted;    /* a deletion is answered with the object, not with a Status */
     bool any_finalizers;     /* their names need no domain */
     bool orphans_by_default; /* its dependents stay unless the client names a propagation policy */
@@ -134,8 +133,9 @@ struct resource {
     bool needs_resource_version;        /* is never overwritten blindly */
     bool is_namespace;                  /* its name is its namespace */
     bool validates_status;              /* else what a controller writes there is its own affair */
-    const char *status_keeps;           /* a path that /status may not change, or NULL */
-    const char *pod_template;           /* its path; "": the object is a pod; NULL: it has none */
+    const char
+        *status_keeps; /* a path that /status may not change ("metadata": any of it), or NULL */
+    const char *pod_template;          /* its path; "": the object is a pod; NULL: it has none */
     const struct allocator *allocator; /* of what is taken and given back with an object, or NULL */
     int ttl_seconds;                   /* events */
     bool create_on_update; /* PUT of a missing object makes it (leases, endpoints, events, ...) */
@@ -146,6 +146,9 @@ struct resource {
     void (*note_requestor)(const struct write *w, cJSON *object); /* on create, before admission */
     void (*complete)(const struct api_request *req,
                      cJSON *object); /* after admission that changes */
+    /* The two paths that a write cannot come to own in managedFields. NULL hook: status; or for
+     * /status, spec and status_keeps. */
+    const char *const *(*unowned)(const struct subresource *sub);
     void (*begin_deletion)(cJSON *object);
     /* Seconds that a deleted object stays; asked: the client's wish, or NULL. */
     int64_t (*grace_period)(const cJSON *object, const int64_t *asked);

@@ -87,6 +87,25 @@ static void default_downward_items(cJSON *items)
     }
 }
 
+void default_volume_source(cJSON *v)
+{
+    cJSON *host_path = json_get(v, "hostPath");
+    if (cJSON_IsObject(host_path) && !json_get(host_path, "type"))
+        json_map_set_str(host_path, "type", "");
+    cJSON *iscsi = json_get(v, "iscsi"), *rbd = json_get(v, "rbd"), *azure = json_get(v, "azureDisk"),
+          *scale = json_get(v, "scaleIO");
+    default_string(iscsi, "iscsiInterface", "default");
+    default_string(rbd, "pool", "rbd");
+    default_string(rbd, "user", "admin");
+    default_string(rbd, "keyring", "/etc/ceph/keyring");
+    default_missing(azure, "cachingMode", "ReadWrite");
+    default_missing(azure, "kind", "Shared");
+    default_missing(azure, "fsType", "ext4");
+    default_bool(azure, "readOnly", false);
+    default_string(scale, "storageMode", "ThinProvisioned");
+    default_string(scale, "fsType", "xfs");
+}
+
 static void default_volume(cJSON *v)
 {
     static const char *const with_mode[] = {"secret", "configMap", "downwardAPI", "projected"};
@@ -101,21 +120,8 @@ static void default_volume(cJSON *v)
         default_downward_items(json_path(source, "downwardAPI.items"));
         default_int(json_get(source, "serviceAccountToken"), "expirationSeconds", 3600);
     }
-    cJSON *host_path = json_get(v, "hostPath");
-    if (cJSON_IsObject(host_path) && !json_get(host_path, "type"))
-        json_map_set_str(host_path, "type", "");
-    cJSON *iscsi = json_get(v, "iscsi"), *rbd = json_get(v, "rbd"), *azure = json_get(v, "azureDisk"),
-          *scale = json_get(v, "scaleIO"), *image = json_get(v, "image");
-    default_string(iscsi, "iscsiInterface", "default");
-    default_string(rbd, "pool", "rbd");
-    default_string(rbd, "user", "admin");
-    default_string(rbd, "keyring", "/etc/ceph/keyring");
-    default_missing(azure, "cachingMode", "ReadWrite");
-    default_missing(azure, "kind", "Shared");
-    default_missing(azure, "fsType", "ext4");
-    default_bool(azure, "readOnly", false);
-    default_string(scale, "storageMode", "ThinProvisioned");
-    default_string(scale, "fsType", "xfs");
+    default_volume_source(v);
+    cJSON *image = json_get(v, "image");
     if (image)
         default_string(image, "pullPolicy", pull_policy(default_text(image, "reference")));
     cJSON *claim = json_path(v, "ephemeral.volumeClaimTemplate.spec");
@@ -201,8 +207,23 @@ static void default_pod_requests(cJSON *spec)
     }
 }
 
+/* podIP is the first of podIPs. If they differ, podIP counts: an old client has changed it. */
+static void default_pod_ips(cJSON *status)
+{
+    const char *ip = default_text(status, "podIP"), *first = default_text(cJSON_GetArrayItem(json_get(status, "podIPs"), 0), "ip");
+    if (*ip && strcmp(ip, first) != 0) {
+        cJSON *item = cJSON_CreateObject();
+        json_map_set_str(item, "ip", ip);
+        json_remove(status, "podIPs");
+        cJSON_AddItemToArray(json_ensure_array(status, "podIPs"), item);
+    } else if (!*ip && *first) {
+        json_map_set_str(status, "podIP", first);
+    }
+}
+
 void default_pod(cJSON *object)
 {
+    default_pod_ips(json_get(object, "status"));
     cJSON *spec = default_object(object, "spec");
     if (!spec)
         return;

@@ -1,8 +1,7 @@
-/* Server-side apply, and the field manager of every write. An apply runs as an update (update.c)
+/* Server-side apply. An apply runs as an update (update.c)
  * whose new object is the applied configuration merged into the live one by managed_apply; when
  * there is no live object, it becomes a create.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/ */
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include "apiserver/apply/managed.h"
@@ -13,7 +12,6 @@
 #include "common/json.h"
 #include "common/mem.h"
 
-enum { MANAGER_MAX = 128 };
 #define APPLY_CONTENT_TYPE "application/apply-patch+yaml"
 
 bool write_is_apply(struct write *w)
@@ -22,60 +20,6 @@ bool write_is_apply(struct write *w)
     size_t len = sizeof APPLY_CONTENT_TYPE - 1;
     return type && !strncasecmp(type, APPLY_CONTENT_TYPE, len) &&
            (!type[len] || strchr("; \t", type[len]));
-}
-
-static const struct field_path manager_path = {NULL, "fieldManager", NULL, 0};
-
-/* 422 for a name that none may have. */
-static bool check_manager(const struct write *w, const char *name, struct error **err)
-{
-    cleanup_field_errors struct field_errors errors = {0};
-    if (strlen(name) > MANAGER_MAX)
-        field_too_long(&errors, &manager_path, MANAGER_MAX);
-    for (const char *c = name; *c; c++)
-        if ((unsigned char)*c < 0x20 || *c == 0x7f) {
-            field_invalid_str(&errors, &manager_path, name,
-                              "invalid character U+%04X (at position %d)", (unsigned char)*c,
-                              (int)(c - name));
-            break;
-        }
-    return write_check_options(w, &errors, err);
-}
-
-static bool printable(const char *s)
-{
-    for (; *s; s++)
-        if ((unsigned char)*s < 0x20 || *s == 0x7f)
-            return false;
-    return true;
-}
-
-bool write_manager(struct write *w, struct field_manager *out, char buffer[MANAGER_BUFFER],
-                   struct error **err)
-{
-    const char *given = httpd_query(w->req->http, "fieldManager"),
-               *agent = httpd_header(w->req->http, "User-Agent");
-    char *name = buffer, *api_version = buffer + MANAGER_MAX + 1;
-    if (given && *given) {
-        if (!check_manager(w, given, err))
-            return false;
-        snprintf(name, MANAGER_MAX + 1, "%s", given);
-    } else {
-        size_t len = agent ? strcspn(agent, "/") : 0;
-        snprintf(name, MANAGER_MAX + 1, "%.*s", (int)(len > MANAGER_MAX ? MANAGER_MAX : len),
-                 agent ? agent : "");
-        if (!*name || !printable(name))
-            snprintf(name, MANAGER_MAX + 1, "unknown");
-    }
-    snprintf(api_version, MANAGER_BUFFER - MANAGER_MAX - 1, "%s%s%s", w->r->group,
-             *w->r->group ? "/" : "", w->r->version);
-    *out = (struct field_manager){.name = name,
-                                  .api_version = api_version,
-                                  .subresource = w->sub,
-                                  .writes_status = subresource_is_status(w->req->subresource),
-                                  .has_status = w->r->has_status,
-                                  .fixed = w->r->fixed_fields};
-    return true;
 }
 
 /* Merged, and with the structs that Go always writes, so that later writes don't seem to add them.
@@ -153,30 +97,30 @@ static cJSON *read_applied(struct write *w, const struct schema_type *type, stru
                               json_str(applied, "kind") ? "apiVersion" : "Kind");
         return NULL;
     }
-    if (json_path(applied, "metadata.managedFields")) {
+    if (cJSON_IsArray(json_path(applied, "metadata.managedFields"))) {
         api_error_bad_request(err, "metadata.managedFields must be nil");
         return NULL;
     }
-    cleanup_json cJSON *said = json_dup(applied);
     if (!check_version(applied, type, err))
         return NULL;
-    if (!json_str(said, "metadata.namespace") && w->r->namespaced)
-        json_set_str(said, "metadata.namespace", w->ns);
-    bool custom = schema_is_custom(type);
-    if (custom) /* its own fields are merged as they were said, and decoded then */
-        json_keep_only(applied, (const char *const[]){"apiVersion", "kind", "metadata", NULL});
-    if (!typed_check(type, said, err) ||
-        !schema_decode_object(type, applied, w->field_validation, api_warn_fn, w->req, err))
+    /* Decoding drops false, 0, "" and null, which a manager can own. So a copy is checked, and the
+     * configuration is merged as it was sent. */
+    cleanup_json cJSON *copy = json_dup(applied);
+    if (!json_str(copy, "metadata.namespace") && w->r->namespaced)
+        json_set_str(copy, "metadata.namespace", w->ns);
+    if (!typed_check(type, copy, err))
         return NULL;
-    /* Who says nothing of a struct does not own it, though decoding gives every object one. */
-    typed_keep_said(applied, said);
-    for (const cJSON *m = custom ? said->child : NULL; m; m = m->next)
-        if (!json_get(applied, m->string))
-            json_map_set(applied, m->string, json_dup(m));
-    if (!json_str(applied, "metadata.name"))
-        json_set_str(applied, "metadata.name", w->name);
-    if (!meta_check_namespace(w, applied, err) || !meta_check_name(w, applied, err))
+    if (schema_is_custom(type)) /* its own fields are decoded after the merge */
+        json_keep_only(copy, (const char *const[]){"apiVersion", "kind", "metadata", NULL});
+    if (!schema_decode_object(type, copy, w->field_validation, api_warn_fn, w->req, err))
         return NULL;
+    if (!json_str(copy, "metadata.name"))
+        json_set_str(copy, "metadata.name", w->name);
+    if (!meta_check_namespace(w, copy, err) || !meta_check_name(w, copy, err))
+        return NULL;
+    json_set_str(applied, "metadata.name", w->name);
+    if (!*json_str_or(applied, "metadata.resourceVersion", "")) /* it is no precondition */
+        json_remove(applied, "metadata.resourceVersion");
     cJSON *out = applied;
     applied = NULL;
     return out;
@@ -206,7 +150,7 @@ void write_apply(struct write *w, const struct object_view *view)
     const char *given = httpd_query(w->req->http, "fieldManager");
     if (!given || !*given) {
         cleanup_field_errors struct field_errors errors = {0};
-        field_required(&errors, &manager_path, "is required for apply patch");
+        field_required(&errors, PATH_ROOT("fieldManager"), "is required for apply patch");
         write_check_options(w, &errors, &err);
     }
     cleanup_json cJSON *applied = !err && write_manager(w, &who, buffer, &err)

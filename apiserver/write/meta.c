@@ -47,7 +47,9 @@ bool meta_check_name(const struct write *w, const cJSON *object, struct error **
 bool meta_before_create(const struct write *w, cJSON *object, struct error **err)
 {
     cJSON *meta = json_ensure_object(object, "metadata");
-    if (*json_str_or(meta, "resourceVersion", "")) {
+    /* Kubernetes' storage layer refuses a version that is a number other than 0. */
+    const char *version = json_str_or(meta, "resourceVersion", "");
+    if (!w->dry_run && version[strspn(version, "0")] && !version[strspn(version, "0123456789")]) {
         error_set(err, 500, "", "resourceVersion should not be set on objects to be created");
         return false;
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "apiserver/admission/admission.h"
 #include "apiserver/apply/managed.h"
+#include "apiserver/apply/zeros.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/kinds/strategy.h"
 #include "apiserver/object/defaults.h"
@@ -38,14 +39,10 @@ static cJSON *confine_update(const struct update *u, cJSON *object, const cJSON 
     return object;
 }
 
-static bool set_managers(struct update *u, cJSON *object, const cJSON *old, cJSON **applied,
-                         struct error **err)
+static bool set_managers(struct update *u, cJSON *object, const cJSON *old, struct error **err)
 {
-    if (*applied) {
-        json_set(object, "metadata.managedFields", *applied);
-        *applied = NULL;
+    if (u->applies)
         return true;
-    }
     char buffer[MANAGER_BUFFER];
     struct field_manager who;
     if (!write_manager(u->w, &who, buffer, err))
@@ -77,10 +74,8 @@ static bool admit_mutating(struct update *u, struct admission_request *a, cJSON 
     return check_meta(u->w, *object, old, err);
 }
 
-/* applied: the managed fields that an apply has made, or NULL; taken. The client owns what it said,
- * not what admission and the server add. */
-static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, cJSON **applied,
-                               struct error **err)
+/* The client owns what it said, not what admission and the server add. */
+static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, struct error **err)
 {
     struct write *w = u->w;
     const struct resource *r = w->r;
@@ -88,7 +83,9 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, c
     if (!check_meta(w, object, old, err))
         return false;
     default_whole_object(r, object);
-    if (!json_check_limits(object, old, err) || !set_managers(u, object, old, applied, err))
+    if (!*w->sub)
+        zeros_keep_stored(r->type, object, old);
+    if (!json_check_limits(object, old, err) || !set_managers(u, object, old, err))
         return false;
     cleanup_json cJSON *view = u->view ? u->view->show(r, object) : NULL,
                        *old_view = u->view ? u->view->show(r, old) : NULL;
@@ -135,6 +132,8 @@ static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored
     u->u.claim_count = 0;
     u->u.delete_instead = false;
 
+    if (w->stored->defaults_stored) /* or they would count as a change */
+        default_whole_object(w->stored, current);
     cleanup_json cJSON *made = NULL;
     const cJSON *old = resource_shown(r, current, &made, err);
     if (!old)
@@ -143,9 +142,7 @@ static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored
     if (!object)
         return NULL;
     object = confine_update(u, object, old);
-    cleanup_json cJSON *managed =
-        u->applies ? json_dup(json_path(object, "metadata.managedFields")) : NULL;
-    if (!admit_and_validate(u, &object, old, &managed, err))
+    if (!admit_and_validate(u, &object, old, err))
         return NULL;
 
     if (meta_should_delete(object) && !(r->is_held && r->is_held(object))) {
@@ -162,12 +159,13 @@ static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored
     }
     u->u.claims = run->claims.items;
     u->u.claim_count = run->claims.count;
+    bool unchanged = !u->u.delete_instead && managed_equal_but_for_times(object, old);
     json_cleanup(&u->result);
-    u->result = w->dry_run ? json_dup(object) : NULL;
+    u->result = w->dry_run ? json_dup(unchanged ? old : object) : NULL;
     if (u->u.delete_instead) {
         json_cleanup(&u->last);
         u->last = json_dup(object);
-    } else if (json_equal(object, old) && is_in_storage_version(w, current)) {
+    } else if (unchanged && is_in_storage_version(w, current)) {
         return NULL;
     }
     cJSON *out = r->to_stored ? resource_to_stored(r, object, err) : object;

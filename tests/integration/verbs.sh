@@ -158,7 +158,7 @@ T='failed to create typed patch object (default/w; apps/v1, Kind=Deployment): '
 check_equal "a field that is none" "500 null $T.spec.foo: field not declared in schema" "$(apply one $D/w "$(with '.spec.foo = 1')" | jq -r '"\(.code) \(.reason) \(.message)"')"
 check_equal "a value of another type" "$T.spec.replicas: expected numeric (int or float), got string" "$(apply one $D/w "$(with '.spec.replicas = "two"')" | jq -r .message)"
 check_equal "a key twice" "$T.spec.template.spec.containers[name=\"c\"].env: duplicate entries for key [name=\"X\"]" "$(apply one $D/w "$(with '.spec.template.spec.containers[0].env += [{"name":"X"}]')" | jq -r .message)"
-check_equal "no key" "$T.spec.template.spec.containers: element 0: associative list with keys has an element that omits all key fields [\"name\"] (and doesn't have default values for any key fields)" "$(apply one $D/w "$(with 'del(.spec.template.spec.containers[0].name)')" | jq -r .message)"
+check_equal "a null item" "$T.spec.template.spec.containers: element 0: associative list with keys may not have a null element" "$(apply one $D/w "$(with '.spec.template.spec.containers[0] = null')" | jq -r .message)"
 check_equal "two mistakes" "${T}errors:
   .spec.bar: field not declared in schema
   .spec.foo: field not declared in schema" "$(apply one $D/w "$(with '.spec.bar = 1 | .spec.foo = 1')" | jq -r .message)"

@@ -286,6 +286,7 @@ static struct resource resource_validatingadmissionpolicies = {
     .set_defaults = default_admission_policy,
     .validate = validate_validatingadmissionpolicy,
     .any_finalizers = true,
+    .status_keeps = "metadata",
 };
 
 /* --- ValidatingAdmissionPolicyBinding --- */

@@ -362,7 +362,10 @@ static void row_horizontalpodautoscaler_v1(const cJSON *o, cJSON *cells)
 
 static void default_horizontalpodautoscaler_v1(cJSON *o)
 {
-    default_int(default_object(o, "spec"), "minReplicas", 1);
+    cJSON *spec = default_object(o, "spec");
+    default_int(spec, "minReplicas", 1);
+    if (!json_get(json_path(o, "metadata.annotations"), "autoscaling.alpha.kubernetes.io/metrics"))
+        default_int(spec, "targetCPUUtilizationPercentage", 80);
 }
 
 static struct resource resource_horizontalpodautoscalers_v1 = {

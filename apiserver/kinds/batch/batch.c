@@ -279,7 +279,6 @@ static struct resource resource_jobs = {
     .group = "batch",
     .version = "v1",
     .kind = "Job",
-    .fixed_fields = NAMES("selector", "template"),
     .plural = "jobs",
     .singular = "job",
     .categories = NAMES("all"),

@@ -99,13 +99,10 @@ static void row_secret(const cJSON *secret, cJSON *cells)
     cell_age(cells, json_str(secret, "metadata.creationTimestamp"));
 }
 
-/* stringData is for writing only: it goes into data. */
-static bool secret_prepare(cJSON *secret, const cJSON *old, const struct subresource *sub,
-                           struct error **err)
+/* stringData is for writing only. It goes into data before managedFields and admission see it. */
+static void default_secret(cJSON *secret)
 {
-    (void)old;
-    (void)sub;
-    (void)err;
+    default_string(secret, "type", "Opaque");
     const cJSON *text;
     cJSON_ArrayForEach (text, json_get(secret, "stringData")) {
         if (!cJSON_IsString(text))
@@ -116,12 +113,6 @@ static bool secret_prepare(cJSON *secret, const cJSON *old, const struct subreso
         json_map_set_str(json_ensure_object(secret, "data"), text->string, buf_str(&b));
     }
     json_remove(secret, "stringData");
-    return true;
-}
-
-static void default_secret(cJSON *object)
-{
-    default_string(object, "type", "Opaque");
 }
 
 static void require_key(const cJSON *data, const char *key, struct field_errors *e)
@@ -191,7 +182,6 @@ static struct resource resource_secrets = {
     .columns = columns_secret,
     .row = row_secret,
     .field_selectors = NAMES("type"),
-    .prepare = secret_prepare,
     .set_defaults = default_secret,
     .validate = validate_secret,
     .complete = token_fill_secret,
@@ -216,6 +206,16 @@ static void row_serviceaccount(const cJSON *account, cJSON *cells)
     cell_age(cells, json_str(account, "metadata.creationTimestamp"));
 }
 
+/* Of a reference to a Secret, only the name is kept. */
+static bool serviceaccount_prepare(cJSON *account, const cJSON *old, const struct subresource *sub,
+                                   struct error **err)
+{
+    (void)old, (void)sub, (void)err;
+    EACH (secret, json_get(account, "secrets"))
+        json_keep_only(secret, NAMES("name"));
+    return true;
+}
+
 static struct resource resource_serviceaccounts = {
     .group = "",
     .version = "v1",
@@ -230,6 +230,7 @@ static struct resource resource_serviceaccounts = {
     .columns = columns_serviceaccount,
     .row = row_serviceaccount,
     .returns_deleted = true,
+    .prepare = serviceaccount_prepare,
 };
 
 struct resource *const kinds_core_config[] = {&resource_configmaps, &resource_secrets,

@@ -142,6 +142,18 @@ static void validate_node(const cJSON *object, const cJSON *old, const struct su
                                 : "field cannot be cleared once set");
 }
 
+/* Dynamic kubelet configuration has been removed from Kubernetes. */
+static bool node_prepare(cJSON *node, const cJSON *old, const struct subresource *sub,
+                         struct error **err)
+{
+    (void)sub, (void)err;
+    if (!json_path(old, "spec.configSource"))
+        json_remove(node, "spec.configSource");
+    if (!old)
+        json_remove(node, "status.config");
+    return true;
+}
+
 static struct resource resource_nodes = {
     .group = "",
     .version = "v1",
@@ -157,6 +169,7 @@ static struct resource resource_nodes = {
     .field_selectors = NAMES("spec.unschedulable"),
     .field_default = node_field_default,
     .has_status = true,
+    .prepare = node_prepare,
     .set_defaults = default_node,
     .validate = validate_node,
 };

@@ -305,6 +305,21 @@ static void join_selectors(cJSON *pod)
     }
 }
 
+/* A client that does not know observedGeneration must not clear it. */
+static void keep_observed_generations(cJSON *status, const cJSON *old)
+{
+    if (status && !json_get(status, "observedGeneration"))
+        copy_field(status, old, "observedGeneration");
+    cleanup_strmap struct strmap observed = {0};
+    EACH (condition, json_get(old, "conditions"))
+        if (json_get(condition, "observedGeneration"))
+            strmap_put(&observed, text_of(condition, "type"), condition);
+    EACH (condition, json_get(status, "conditions"))
+        if (!json_get(condition, "observedGeneration"))
+            copy_field(condition, strmap_get(&observed, text_of(condition, "type")),
+                       "observedGeneration");
+}
+
 static bool pod_prepare(cJSON *pod, const cJSON *old, const struct subresource *sub,
                         struct error **err)
 {
@@ -313,6 +328,8 @@ static bool pod_prepare(cJSON *pod, const cJSON *old, const struct subresource *
         if (subresource_is_status(sub) && !json_path(pod, "status.qosClass") &&
             json_path(old, "status.qosClass"))
             json_set_str(pod, "status.qosClass", json_str(old, "status.qosClass"));
+        if (subresource_is_status(sub))
+            keep_observed_generations(json_get(pod, "status"), json_get(old, "status"));
         return true;
     }
     cJSON *status = cJSON_CreateObject();
@@ -609,7 +626,6 @@ static struct resource resource_pods = {
     .group = "",
     .version = "v1",
     .kind = "Pod",
-    .fixed_fields = NAMES("*"),
     .plural = "pods",
     .singular = "pod",
     .short_names = NAMES("po"),

@@ -331,6 +331,7 @@ static struct resource resource_resourcequotas = {
     .has_status = true,
     .validate = validate_resourcequota,
     .returns_deleted = true,
+    .prepare = workload_prepare,
 };
 
 struct resource *const kinds_core_quota[] = {&resource_limitranges, &resource_resourcequotas, NULL};

@@ -316,6 +316,8 @@ bool service_prepare(cJSON *service, const cJSON *old, const struct subresource 
         cJSON_AddItemToObject(status, "loadBalancer", cJSON_CreateObject());
         json_map_set(service, "status", status);
     }
+    if (!strcmp(json_str_or(service, "spec.type", ""), "ExternalName"))
+        json_remove(service, "spec.internalTrafficPolicy");
     join_cluster_ips(service, old);
     set_families(service, old);
     return check_families(service, old, err);

@@ -3,6 +3,7 @@
  * schema/default_pod.c, since ephemeral volumes and StatefulSets need them too. */
 #include <string.h>
 #include "apiserver/kinds/kind.h"
+#include "common/timefmt.h"
 
 /* --- PersistentVolumeClaim --- */
 
@@ -105,7 +106,6 @@ static struct resource resource_persistentvolumeclaims = {
     .group = "",
     .version = "v1",
     .kind = "PersistentVolumeClaim",
-    .fixed_fields = NAMES("storageClassName", "volumeName", "volumeMode"),
     .plural = "persistentvolumeclaims",
     .singular = "persistentvolumeclaim",
     .short_names = NAMES("pvc"),
@@ -164,9 +164,23 @@ static void default_persistentvolume(cJSON *o)
     default_string(spec, "persistentVolumeReclaimPolicy", "Retain");
     default_missing(spec, "volumeMode", "Filesystem");
     default_string(default_object(o, "status"), "phase", "Pending");
-    cJSON *host_path = json_get(spec, "hostPath");
-    if (cJSON_IsObject(host_path) && !json_get(host_path, "type"))
-        json_map_set_str(host_path, "type", "");
+    default_volume_source(spec);
+}
+
+/* Records when the phase changed, unless the client states a time of its own. */
+static bool volume_prepare(cJSON *volume, const cJSON *old, const struct subresource *sub,
+                           struct error **err)
+{
+    static const char time_path[] = "status.lastPhaseTransitionTime";
+    if (!workload_prepare(volume, old, sub, err))
+        return false;
+    bool stated = json_path(volume, time_path) && !json_equal_at(volume, old, time_path);
+    char now[TIME_TEXT_MAX];
+    if (!stated && old && json_equal_at(volume, old, "status.phase"))
+        copy_field(volume, old, time_path);
+    else if (!stated)
+        json_set_str(volume, time_path, time_format(time_now_seconds(), now));
+    return true;
 }
 
 static struct resource resource_persistentvolumes = {
@@ -182,8 +196,9 @@ static struct resource resource_persistentvolumes = {
     .columns = columns_persistentvolume,
     .row = row_persistentvolume,
     .has_status = true,
-    .prepare = workload_prepare,
+    .prepare = volume_prepare,
     .set_defaults = default_persistentvolume,
+    .defaults_stored = true,
     .validate = validate_persistentvolume,
     .returns_deleted = true,
 };

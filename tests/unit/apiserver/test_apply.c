@@ -28,8 +28,7 @@ static struct field_manager by(const char *name, const char *sub)
     return (struct field_manager){.name = name,
                                   .api_version = "apps/v1",
                                   .subresource = sub,
-                                  .has_status = true,
-                                  .writes_status = !strcmp(sub, "status")};
+                                  .unowned = {strcmp(sub, "status") ? "status" : "spec"}};
 }
 
 /* Applies text over *live (taken and replaced). */
@@ -305,11 +304,11 @@ START_TEST(test_sets)
     cleanup_json cJSON *back = fieldset_to_json(s);
     ck_assert(json_equal(json, back));
     cleanup_fieldset struct fieldset *copy = fieldset_copy(s);
-    ck_assert(fieldset_equal(s, copy));
     fieldset_subtract(copy, s);
     ck_assert(fieldset_empty(copy));
     fieldset_add(copy, s);
-    ck_assert(fieldset_equal(s, copy));
+    cleanup_json cJSON *again = fieldset_to_json(copy);
+    ck_assert(json_equal(json, again));
     cleanup_json cJSON *bad = parse("{'x':{}}"), *worse = parse("{'f:a':1}");
     ck_assert_ptr_null(fieldset_from_json(bad));
     ck_assert_ptr_null(fieldset_from_json(worse));
@@ -336,9 +335,7 @@ START_TEST(test_check)
         {CONTAINER(",'ports':[{'containerPort':80},{'containerPort':80,'protocol':'TCP'}]"),
          REFUSED IN_C ".ports: duplicate entries for key [containerPort=80,protocol=\"TCP\"]"},
         {CONTAINER(",'ports':[{'name':'x'}]"), ""}, /* its protocol is known */
-        {CONTAINER(",'env':[{'value':'x'}]"),
-         REFUSED IN_C ".env: element 0: associative list with keys has an element that omits all key fields "
-                      "[\"name\"] (and doesn't have default values for any key fields)"},
+        {CONTAINER(",'env':[{'value':'x'}]"), ""}, /* its name is "" */
         {CONTAINER(",'args':[1]"), REFUSED IN_C ".args[0]: expected string, got &value.valueUnstructured{Value:1}"},
         {"{'apiVersion':'apps/v1','kind':'Deployment','metadata':{'name':'w','namespace':'n','finalizers':['a','a'],"
          "'labels':{'x':1}}}",
