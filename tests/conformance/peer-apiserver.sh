@@ -3,6 +3,10 @@
 #   both_apiservers_start PORT     sets API and PEER_API (URLs), PEER_PID and WORK (a folder); all ends with the script
 # PEER_GATES names more feature gates of the peer, with commas between.
 PEER_PROGRAM=build/conformance/kubernetes/bin/kube-apiserver
+# What is on by default in 1.36 and not yet in the peer.
+PEER_GATES_OF_1_36=ImageVolume,ContainerRestartRules,EnvFiles,HostnameOverride,HPAConfigurableTolerance,MaxUnavailableStatefulSet,ResourceHealthStatus
+PEER_GATES_OF_1_36+=,DeploymentReplicaSetTerminatingReplicas,StrictIPCIDRValidation,RelaxedServiceNameValidation,DRAPartitionableDevices,DRADeviceTaints
+PEER_GATES_OF_1_36+=,DRAConsumableCapacity,DRAExtendedResource,DRADeviceBindingConditions
 
 peer_apiserver_start() {
     local port=$1 pki=$CP_DIR/pki store=http://127.0.0.1:$(($1 + 1)) peers=http://127.0.0.1:$(($1 + 2))

@@ -16,13 +16,13 @@ class Api:
         self.http = http.client.HTTPSConnection(url.split("//")[1], context=tls, timeout=120)
         self.used = time.monotonic()
 
-    def ask(self, method, path, body=None, user=None):
-        headers = {"Content-Type": MERGE if method == "PATCH" else "application/json", "User-Agent": "test"}
+    def ask(self, method, path, body=None, user=None, media_type=None):
+        headers = {"Content-Type": media_type or (MERGE if method == "PATCH" else "application/json"), "User-Agent": "test"}
         if user:
             headers["Impersonate-User"] = user
         if time.monotonic() - self.used > 10:  # the server may have closed it
             self.http.close()
-        self.http.request(method, path, None if body is None else json.dumps(body).encode(), headers)
+        self.http.request(method, path, body if body is None or isinstance(body, bytes) else json.dumps(body).encode(), headers)
         answer = self.http.getresponse()
         text = answer.read().decode()
         self.used = time.monotonic()

@@ -47,7 +47,7 @@ class Comparison:
         self.cases = {verb: manifest.pop(verb, []) for verb in ("creates", "updates", "resize", "ephemeralcontainers", "approval", "finalize")}
         self.only = manifest.pop("only", "")
         self.manifest = manifest
-        self.file = KEPT / digest([manifest, theirs.must("GET", "/version"), (HERE / "run").read_text()])
+        self.file = KEPT / digest([manifest, theirs.must("GET", "/version"), (HERE / "../peer-apiserver.sh").read_text()])
         self.kept = json.loads(self.file.read_text()) if self.file.exists() else {}
         base = ("/apis/" if "/" in manifest["apiVersion"] else "/api/") + manifest["apiVersion"]
         served = theirs.ask("GET", base).body.get("resources", [])
