@@ -418,6 +418,13 @@ static void validate_resourceclaim(const cJSON *object, const cJSON *old,
     }
 }
 
+/* As in Kubernetes, a write to /status owns the metadata that it states, which is not stored. */
+static const char *const *resourceclaim_unowned(const struct subresource *sub)
+{
+    static const char *const object[] = {"status", NULL}, *const status[] = {"spec", NULL};
+    return sub ? status : object;
+}
+
 static struct resource resource_resourceclaims = {
     .group = "resource.k8s.io",
     .version = "v1",
@@ -433,6 +440,7 @@ static struct resource resource_resourceclaims = {
     .has_status = true,
     .prepare = workload_prepare,
     .status_keeps = "metadata",
+    .unowned = resourceclaim_unowned,
     .set_defaults = default_resourceclaim,
     .validate = validate_resourceclaim,
     .validates_status = true,
