@@ -67,6 +67,14 @@ size_t json_count_values(const char *text, size_t len)
     return count;
 }
 
+cJSON *json_parse_limited(const char *text, size_t len, struct error **err)
+{
+    if (len / 2 < JSON_TREE_VALUES_MAX || json_count_values(text, len) <= JSON_TREE_VALUES_MAX)
+        return json_parse(text, len, err);
+    error_setf(err, "the document has more than %d values", JSON_TREE_VALUES_MAX);
+    return NULL;
+}
+
 void json_delete_deep(cJSON *tree)
 {
     /* Moves the children of each value into the chain of its siblings, which cJSON frees in a loop.

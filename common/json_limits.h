@@ -29,5 +29,7 @@ bool json_size_check(const struct json_size *size, struct error **err);
 bool json_check_limits(const cJSON *tree, const cJSON *old, struct error **err);
 /* Counts the values in JSON text without building a tree, up to where it is too deep to parse. */
 size_t json_count_values(const char *text, size_t len);
+/* Like json_parse(), but text with too many values is refused before a tree is built. */
+cJSON *json_parse_limited(const char *text, size_t len, struct error **err);
 /* Frees a detached tree of any depth. cJSON_Delete() needs stack in proportion to the depth. */
 void json_delete_deep(cJSON *tree);

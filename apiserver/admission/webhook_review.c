@@ -6,6 +6,7 @@
 #include "apiserver/admission/builtin.h"
 #include "apiserver/admission/webhook.h"
 #include "common/json.h"
+#include "common/json_limits.h"
 #include "common/mem.h"
 
 /* --- the question --- */
@@ -90,7 +91,7 @@ static cJSON *decode_patch(const char *base64, struct error **err)
 {
     cleanup_buf struct buf text = {0};
     buf_add_base64_decoded(&text, base64, strlen(base64)); /* validated with the review */
-    cleanup_json cJSON *patch = json_parse(buf_str(&text), text.len, err);
+    cleanup_json cJSON *patch = json_parse_limited(buf_str(&text), text.len, err);
     if (!patch)
         return NULL;
     if (cJSON_IsNull(patch))
@@ -153,7 +154,7 @@ bool webhook_review_read(const struct webhook_question *q, const struct outbound
 {
     cleanup_error struct error *why = NULL;
     if (outbound_succeeded(call, &why))
-        w->review = json_parse(buf_str(&call->answer), call->answer.len, &why);
+        w->review = json_parse_limited(buf_str(&call->answer), call->answer.len, &why);
     /* Decoding drops an empty patchType, which is not the same as none. */
     cleanup_free char *type = mem_strdup(json_str(w->review, "response.patchType"));
     encode_byte_array(json_get(w->review, "response"));
