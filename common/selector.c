@@ -481,14 +481,13 @@ struct label_selector *label_selector_from_json(const cJSON *selector, struct er
     return result;
 }
 
-void label_selector_join_keys(cJSON *selector, const cJSON *keys, const cJSON *labels, const char *operator)
+void label_selector_join_keys(cJSON *selector, const cJSON *keys, const cJSON *labels,
+                              struct json_index *index, const char *operator)
 {
     const cJSON *key;
-    cleanup_json_index struct json_index index = {0};
-    bool many = cJSON_GetArraySize(keys) > SEARCHED_KEYS_MAX;
     cJSON_ArrayForEach(key, keys) {
         const char *name = cJSON_IsString(key) ? key->valuestring : "";
-        const char *value = cJSON_GetStringValue(many ? json_index_get(&index, labels, name) : json_get(labels, name));
+        const char *value = cJSON_GetStringValue(index ? json_index_get(index, labels, name) : json_get(labels, name));
         if (!value || strnlen(value, LABEL_VALUE_MAX + 1) > LABEL_VALUE_MAX) /* validation refuses that label */
             continue;
         cJSON *e = cJSON_CreateObject();

@@ -4,6 +4,7 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include "common/error.h"
+#include "common/json_index.h"
 
 struct label_selector; /* parsed, immutable, may be shared by threads */
 
@@ -17,6 +18,7 @@ struct label_selector *label_selector_from_json(const cJSON *selector, struct er
  * label are passed over): "In" for those that others must share, "NotIn" for those that they may
  * not. https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/#matchlabelkeys */
 void label_selector_join_keys(cJSON *selector, const cJSON *keys, const cJSON *labels,
+                              struct json_index *index /* of the labels, or NULL */,
                               const char *operator);
 /* From a plain map as in Service.spec.selector. NULL or empty selects everything. */
 struct label_selector *label_selector_from_map(const cJSON *map);

@@ -75,7 +75,7 @@ static struct label_selector *spread_selector(const struct pod_info *p, const cJ
     if (!cJSON_IsObject(selector) || !cJSON_GetArraySize(keys))
         return selector_from(selector);
     cleanup_json cJSON *extended = json_dup(selector);
-    label_selector_join_keys(extended, keys, p->labels, "In");
+    label_selector_join_keys(extended, keys, p->labels, NULL, "In");
     return selector_from(extended);
 }
 

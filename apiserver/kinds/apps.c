@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/kinds/kind.h"
+#include "common/strmap.h"
 
 /* --- checks that the schema names --- */
 
@@ -474,12 +475,14 @@ static cJSON *statefulset_as_judged(const cJSON *set)
         return judged;
     json_remove(template, "spec.hostname");
     json_remove(template, "spec.subdomain");
+    cleanup_strmap struct strmap by_name = {0};
+    EACH (v, json_path(template, "spec.volumes"))
+        if (!strmap_has(&by_name, text_of(v, "name")))
+            strmap_put(&by_name, text_of(v, "name"), v);
     EACH (claim, json_path(set, "spec.volumeClaimTemplates")) {
         const char *name = json_str_or(claim, "metadata.name", "");
-        cJSON *volumes = json_ensure_array(template, "spec.volumes"), *v = volumes->child;
-        while (v && strcmp(text_of(v, "name"), name) != 0)
-            v = v->next;
-        cJSON *volume = cJSON_CreateObject();
+        cJSON *volumes = json_ensure_array(template, "spec.volumes");
+        cJSON *volume = cJSON_CreateObject(), *v = strmap_put(&by_name, name, volume);
         json_map_set_str(volume, "name", name);
         json_set_str(volume, "persistentVolumeClaim.claimName", name);
         if (v)

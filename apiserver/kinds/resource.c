@@ -6,6 +6,7 @@
 #include "apiserver/kinds/kind.h"
 #include "apiserver/object/metadata.h"
 #include "cel/device.h"
+#include "common/json_index.h"
 #include "common/quantity.h"
 #include "common/quota.h"
 #include "common/timefmt.h"
@@ -52,28 +53,19 @@ void check_device_count(const cJSON *r, const struct field_path *p, struct field
 }
 
 /* "request" or "request/subrequest" */
-static bool is_requested(const cJSON *claim, const char *name)
+static bool is_requested(struct json_index *index, const cJSON *claim, const char *name)
 {
-    const char *slash = strchr(name, '/');
-    size_t n = slash ? (size_t)(slash - name) : strlen(name);
-    EACH (r, json_get(claim, "requests")) {
-        const char *request = text_of(r, "name");
-        if (strlen(request) != n || strncmp(request, name, n) != 0)
-            continue;
-        if (!slash)
-            return true;
-        EACH (s, json_get(r, "firstAvailable")) {
-            if (!strcmp(text_of(s, "name"), slash + 1))
-                return true;
-        }
-    }
-    return false;
+    const char *slash = strchrnul(name, '/');
+    cleanup_free char *first = mem_strndup(name, (size_t)(slash - name));
+    const cJSON *request = json_index_find(index, json_get(claim, "requests"), "name", first);
+    return *slash ? json_index_find(index, json_get(request, "firstAvailable"), "name", slash + 1)
+                  : request;
 }
 
-static void check_requested(const cJSON *claim, const char *name, const struct field_path *p,
-                            struct field_errors *e)
+static void check_requested(struct json_index *index, const cJSON *claim, const char *name,
+                            const struct field_path *p, struct field_errors *e)
 {
-    if (!is_requested(claim, name))
+    if (!is_requested(index, claim, name))
         field_invalid_str(e, p, name,
                           "must be the name of a request in the claim or the name of a request and "
                           "a subrequest separated by '/'");
@@ -82,13 +74,14 @@ static void check_requested(const cJSON *claim, const char *name, const struct f
 void check_device_claim(const cJSON *claim, const struct field_path *p, struct field_errors *e)
 {
     static const char *const lists[] = {"constraints", "config"};
+    cleanup_json_index struct json_index index = {0};
     for (size_t l = 0; l < ARRAY_LEN(lists); l++) {
         int i = 0;
         EACH (item, json_get(claim, lists[l])) {
             const struct field_path at = {PATH_CHILD(p, lists[l]), NULL, NULL, i++};
             int k = 0;
             EACH (r, json_get(item, "requests"))
-                check_requested(claim, cJSON_IsString(r) ? r->valuestring : "",
+                check_requested(&index, claim, cJSON_IsString(r) ? r->valuestring : "",
                                 PATH_INDEX(PATH_CHILD(&at, "requests"), k++), e);
         }
     }
@@ -394,6 +387,7 @@ static bool is_allocated(const cJSON *results, const cJSON *device)
 static void validate_resourceclaim(const cJSON *object, const cJSON *old,
                                    const struct subresource *sub, struct field_errors *e)
 {
+    cleanup_json_index struct json_index index = {0};
     const cJSON *status = json_get(object, "status"), *allocation = json_get(status, "allocation");
     if (!subresource_is_status(sub))
         return;
@@ -406,7 +400,7 @@ static void validate_resourceclaim(const cJSON *object, const cJSON *old,
     int i = 0;
     EACH (result, results)
         check_requested(
-            json_path(object, "spec.devices"), text_of(result, "request"),
+            &index, json_path(object, "spec.devices"), text_of(result, "request"),
             PATH_CHILD(PATH_INDEX(PATH_ROOT("status.allocation.devices.results"), i++), "request"),
             e);
     i = 0;

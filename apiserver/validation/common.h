@@ -11,9 +11,6 @@
 /* A member's text; "" when it is absent or none. */
 const char *text_of(const cJSON *o, const char *name);
 
-/* The element of a list that has this name, or NULL. */
-const cJSON *find_named(const cJSON *list, const char *name);
-
 /* resource.validate */
 struct subresource;
 typedef void validate_fn(const cJSON *object, const cJSON *old, const struct subresource *sub,

@@ -97,15 +97,6 @@ void check_share(const cJSON *v, const struct field_path *p, struct field_errors
         field_invalid(e, p, v, "must not be greater than 100%%");
 }
 
-const cJSON *find_named(const cJSON *list, const char *name)
-{
-    EACH (element, list) {
-        if (!strcmp(text_of(element, "name"), name))
-            return element;
-    }
-    return NULL;
-}
-
 void check_unset(const cJSON *o, const char *members, const char *why, const struct field_path *p,
                  struct field_errors *e)
 {

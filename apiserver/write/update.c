@@ -71,7 +71,7 @@ static bool admit_mutating(struct update *u, struct admission_request *a, cJSON 
     *object = confine_update(u, *object, old);
     if (!u->view)
         a->object = *object;
-    return check_meta(u->w, *object, old, err);
+    return json_check_limits(*object, old, err) && check_meta(u->w, *object, old, err);
 }
 
 /* The client owns what it said, not what admission and the server add. */

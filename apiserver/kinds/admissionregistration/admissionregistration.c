@@ -12,6 +12,7 @@
 static void check_rule_resources(const cJSON *list, const struct field_path *p,
                                  struct field_errors *e)
 {
+    cleanup_strmap struct strmap before = {0};
     bool plain = false;
     int i = 0;
     EACH (v, list) {
@@ -24,11 +25,12 @@ static void check_rule_resources(const cJSON *list, const struct field_path *p,
             continue;
         cleanup_free char *all_parts = mem_printf("%.*s/*", (int)(slash - s), s),
                           *all_kinds = mem_printf("*%s", slash);
-        for (const cJSON *before = list->child; before != v; before = before->next) {
-            const char *other = cJSON_IsString(before) ? before->valuestring : "";
-            if (!strcmp(other, all_parts) || !strcmp(other, all_kinds))
-                field_invalid_str(e, &at, s, "if '%s' is present, must not specify %s", other, s);
-        }
+        const char *const wildcards[] = {all_parts, all_kinds};
+        for (size_t k = 0; k < ARRAY_LEN(wildcards); k++)
+            if (strmap_has(&before, wildcards[k]))
+                field_invalid_str(e, &at, s, "if '%s' is present, must not specify %s",
+                                  wildcards[k], s);
+        strmap_add(&before, s);
     }
     if (i > 1 && json_has_str(list, "*/*"))
         field_invalid(e, p, list, "if '*/*' is present, must not specify other resources");

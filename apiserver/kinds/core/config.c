@@ -104,13 +104,16 @@ static void default_secret(cJSON *secret)
 {
     default_string(secret, "type", "Opaque");
     const cJSON *text;
+    cleanup_members struct members data = {0};
     cJSON_ArrayForEach (text, json_get(secret, "stringData")) {
         if (!cJSON_IsString(text))
             continue;
         cleanup_buf struct buf b = {0}, bytes = {0};
         json_add_bytes_of_text(&bytes, text->valuestring);
         buf_add_base64(&b, bytes.data, bytes.len);
-        json_map_set_str(json_ensure_object(secret, "data"), text->string, buf_str(&b));
+        if (!data.object)
+            data = members_of(json_ensure_object(secret, "data"));
+        members_set(&data, text->string, cJSON_CreateString(buf_str(&b)));
     }
     json_remove(secret, "stringData");
 }

@@ -8,6 +8,7 @@
 #include "apiserver/schema/members.h"
 #include "common/conditions.h"
 #include "common/json.h"
+#include "common/json_index.h"
 #include "common/pod_qos.h"
 #include "common/selector.h"
 #include "common/strmap.h"
@@ -51,9 +52,11 @@ static cJSON *confine_to_ephemeral_containers(const struct resource *r, cJSON *a
 
 static void take_resources(cJSON *pod, const cJSON *asked, const char *list)
 {
+    cleanup_json_index struct json_index index = {0};
     cJSON *c;
     cJSON_ArrayForEach (c, json_path(pod, list)) {
-        const cJSON *found = find_named(json_path(asked, list), json_str_or(c, "name", ""));
+        const cJSON *found =
+            json_index_find(&index, json_path(asked, list), "name", json_str_or(c, "name", ""));
         if (!found)
             continue;
         copy_field(c, found, "resources");
@@ -147,10 +150,12 @@ static bool init_status(const cJSON *pod, struct buf *reason, int *ready, struct
                         struct restarts *sidecars)
 {
     const cJSON *specs = json_path(pod, "spec.initContainers"), *status;
+    cleanup_json_index struct json_index index = {0};
     int i = -1;
     cJSON_ArrayForEach (status, json_path(pod, "status.initContainerStatuses")) {
         i++;
-        bool sidecar = is_sidecar(find_named(specs, json_str_or(status, "name", "")));
+        bool sidecar =
+            is_sidecar(json_index_find(&index, specs, "name", json_str_or(status, "name", "")));
         add_restarts(all, status);
         if (sidecar)
             add_restarts(sidecars, status);
@@ -280,18 +285,19 @@ static void add_gated_condition(cJSON *status)
 }
 
 /* The pod's own values of the labels that a term names join its selector. */
-static void join_selector(cJSON *term, const cJSON *labels)
+static void join_selector(cJSON *term, const cJSON *labels, struct json_index *index)
 {
     cJSON *selector = json_get(term, "labelSelector");
     if (!cJSON_IsObject(selector))
         return;
-    label_selector_join_keys(selector, json_get(term, "matchLabelKeys"), labels, "In");
-    label_selector_join_keys(selector, json_get(term, "mismatchLabelKeys"), labels, "NotIn");
+    label_selector_join_keys(selector, json_get(term, "matchLabelKeys"), labels, index, "In");
+    label_selector_join_keys(selector, json_get(term, "mismatchLabelKeys"), labels, index, "NotIn");
 }
 
 static void join_selectors(cJSON *pod)
 {
     static const char *const kinds[] = {"podAffinity", "podAntiAffinity"};
+    cleanup_json_index struct json_index index = {0};
     const cJSON *labels = json_path(pod, "metadata.labels");
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         const cJSON *affinity = json_get(json_path(pod, "spec.affinity"), kinds[i]);
@@ -299,9 +305,9 @@ static void join_selectors(cJSON *pod)
               *preferred = json_get(affinity, "preferredDuringSchedulingIgnoredDuringExecution"),
               *t;
         cJSON_ArrayForEach (t, required)
-            join_selector(t, labels);
+            join_selector(t, labels, &index);
         cJSON_ArrayForEach (t, preferred)
-            join_selector(json_get(t, "podAffinityTerm"), labels);
+            join_selector(json_get(t, "podAffinityTerm"), labels, &index);
     }
 }
 
@@ -367,9 +373,11 @@ static void check_apparmor_kept(const cJSON *pod, const cJSON *other, const char
                                 struct field_errors *e)
 {
     static const char prefix[] = "container.apparmor.security.beta.kubernetes.io/";
+    cleanup_json_index struct json_index index = {0};
     EACH (a, json_path(pod, "metadata.annotations"))
         if (!strncmp(a->string, prefix, sizeof prefix - 1) &&
-            !json_equal(a, json_get(json_path(other, "metadata.annotations"), a->string)))
+            !json_equal(
+                a, json_index_get(&index, json_path(other, "metadata.annotations"), a->string)))
             field_forbidden(e, PATH_KEY(PATH_ROOT("metadata.annotations"), a->string), "%s", why);
 }
 
@@ -564,9 +572,11 @@ static void check_pod_status(const cJSON *pod, const cJSON *old, struct field_er
     if (json_path(old, "status.qosClass"))
         check_immutable(status, json_get(old, "status"), "qosClass", p, e);
     int i = 0;
+    cleanup_json_index struct json_index index = {0};
     EACH (claim, json_get(status, "resourceClaimStatuses")) {
         const struct field_path at = {PATH_CHILD(p, "resourceClaimStatuses"), NULL, NULL, i++};
-        if (!find_named(json_path(pod, "spec.resourceClaims"), text_of(claim, "name")))
+        if (!json_index_find(&index, json_path(pod, "spec.resourceClaims"), "name",
+                             text_of(claim, "name")))
             field_invalid_str(e, PATH_CHILD(&at, "name"), text_of(claim, "name"),
                               "must match the name of an entry in `spec.resourceClaims`");
     }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/kinds/kind.h"
+#include "apiserver/schema/members.h"
+#include "common/json_index.h"
 #include "common/quantity.h"
 #include "common/quota.h"
 #include "common/text.h"
@@ -66,15 +68,21 @@ static void check_limited_names(const cJSON *item, const char *type, const struc
     }
 }
 
+static bool read_amount(const cJSON *amount, struct quantity *q)
+{
+    return cJSON_IsString(amount) && quantity_parse(amount->valuestring, q);
+}
+
 static void check_order(const cJSON *item, const char *low, const char *low_word, const char *high,
                         const char *high_word, const char *about, const struct field_path *p,
                         struct field_errors *e)
 {
     const cJSON *lows = json_get(item, low), *highs = json_get(item, high);
+    cleanup_json_index struct json_index index = {0};
     EACH (m, lows) {
         struct quantity a, b;
         char x[QUANTITY_TEXT_MAX], y[QUANTITY_TEXT_MAX];
-        if (!quota_amount(lows, m->string, &a) || !quota_amount(highs, m->string, &b) ||
+        if (!read_amount(m, &a) || !read_amount(json_index_get(&index, highs, m->string), &b) ||
             a.nano <= b.nano)
             continue;
         quantity_print(a, x);
@@ -105,8 +113,9 @@ void check_limits(const cJSON *item, const struct field_path *p, struct field_er
                 "defaultRequest", p, e);
     check_order(item, "min", "min", "default", "default", "default", p, e);
     check_order(item, "default", "default", "max", "max", "default", p, e);
+    cleanup_json_index struct json_index index = {0};
     EACH (request, json_get(item, "defaultRequest")) {
-        const cJSON *limit = json_get(json_get(item, "default"), request->string);
+        const cJSON *limit = json_index_get(&index, json_get(item, "default"), request->string);
         if (!may_overcommit(request->string) && cJSON_IsString(limit) && cJSON_IsString(request) &&
             !json_equal(limit, request))
             field_invalid(e, PATH_KEY(PATH_CHILD(p, "defaultRequest"), request->string), request,
@@ -118,13 +127,13 @@ void check_limits(const cJSON *item, const struct field_path *p, struct field_er
         struct quantity ratio, low, high;
         char x[QUANTITY_TEXT_MAX];
         const struct field_path *at = PATH_KEY(PATH_CHILD(p, "maxLimitRequestRatio"), m->string);
-        if (!quota_amount(ratios, m->string, &ratio))
+        if (!read_amount(m, &ratio))
             continue;
         if (ratio.nano < 1000000000)
             field_invalid_str(e, at, quantity_print(ratio, x), "ratio %s is less than 1", x);
-        if (quota_amount(json_get(item, "min"), m->string, &low) &&
-            quota_amount(json_get(item, "max"), m->string, &high) && low.nano != 0 &&
-            (double)ratio.nano / 1e9 > (double)high.nano / (double)low.nano)
+        if (read_amount(json_index_get(&index, json_get(item, "min"), m->string), &low) &&
+            read_amount(json_index_get(&index, json_get(item, "max"), m->string), &high) &&
+            low.nano != 0 && (double)ratio.nano / 1e9 > (double)high.nano / (double)low.nano)
             field_invalid_str(e, at, quantity_print(ratio, x),
                               "ratio %s is greater than max/min = %f", x,
                               (double)high.nano / (double)low.nano);
@@ -150,9 +159,12 @@ static bool scope_allows_resource(const char *scope, const char *resource)
     return one_of(resource, compute);
 }
 
-static void check_scopes(const cJSON *spec, const char *scope, const cJSON *shown,
-                         const struct field_path *p, struct field_errors *e)
+/* checked: the scopes of this list that were checked before. */
+static void check_scopes(const cJSON *spec, const char *scope, struct strmap *checked,
+                         const cJSON *shown, const struct field_path *p, struct field_errors *e)
 {
+    if (!one_of(scope, SCOPES) || !strmap_add(checked, scope))
+        return;
     EACH (m, json_get(spec, "hard")) {
         if (!scope_allows_resource(scope, m->string)) {
             field_invalid(e, p, shown, "unsupported scope applied to resource");
@@ -174,13 +186,14 @@ void check_quota(const cJSON *spec, const struct field_path *p, struct field_err
 {
     const cJSON *scopes = json_get(spec, "scopes");
     const struct field_path at = {p, "scopes", NULL, 0}, selector = {p, "scopeSelector", NULL, 0};
+    cleanup_strmap struct strmap listed = {0}, selected = {0};
     EACH (s, scopes) {
         if (!one_of(cJSON_IsString(s) ? s->valuestring : "", SCOPES))
             field_invalid(e, &at, scopes, "unsupported scope");
-        check_scopes(spec, cJSON_IsString(s) ? s->valuestring : "", scopes, &at, e);
+        check_scopes(spec, cJSON_IsString(s) ? s->valuestring : "", &listed, scopes, &at, e);
     }
     EACH (r, json_path(spec, "scopeSelector.matchExpressions"))
-        check_scopes(spec, text_of(r, "scopeName"), json_get(spec, "scopeSelector"),
+        check_scopes(spec, text_of(r, "scopeName"), &selected, json_get(spec, "scopeSelector"),
                      PATH_CHILD(&selector, "matchExpressions"), e);
     if ((selects(spec, "BestEffort") && selects(spec, "NotBestEffort")) ||
         (selects(spec, "Terminating") && selects(spec, "NotTerminating")))
@@ -223,9 +236,10 @@ static void copy_missing_amounts(cJSON *item, const char *to, const char *from)
     if (!cJSON_IsObject(source) || !source->child)
         return;
     cJSON *target = default_object(item, to);
+    cleanup_members struct members members = members_of(target);
     EACH (q, source) {
-        if (target && !json_get(target, q->string))
-            cJSON_AddItemToObject(target, q->string, json_dup(q));
+        if (target && !members_get(&members, q->string))
+            members_set(&members, q->string, json_dup(q));
     }
 }
 
@@ -285,9 +299,11 @@ static void cell_usage(cJSON *cells, const cJSON *quota, bool limits)
         if (!strncmp(h->string, "limits.", 7) == limits)
             names[n++] = h->string;
     qsort(names, n, sizeof *names, text_compare);
+    cleanup_json_index struct json_index index = {0};
     cleanup_buf struct buf b = {0};
     for (size_t i = 0; i < n; i++) {
-        const char *now = json_map_str(used, names[i]), *most = json_map_str(hard, names[i]);
+        const char *now = cJSON_GetStringValue(json_index_get(&index, used, names[i])),
+                   *most = cJSON_GetStringValue(json_index_get(&index, hard, names[i]));
         buf_printf(&b, "%s%s: %s/%s", i ? ", " : "", names[i], now ? now : "0", most ? most : "0");
     }
     cell_str(cells, buf_str(&b));

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "apiserver/schema/field_errors.h"
 #include "common/json.h"
+#include "common/strmap.h"
 #include "common/mem.h"
 #include "common/names.h"
 
@@ -54,20 +55,36 @@ static bool any_uses_external_policy(const cJSON *service)
             cJSON_GetArraySize(json_path(service, "spec.externalIPs")) > 0);
 }
 
+/* A set of node ports. Numbers that are no ports are all the same, since validation refuses them.
+ */
+struct port_set {
+    uint64_t bits[(UINT16_MAX + 1) / 64];
+};
+
+/* Returns false if the port was in the set. */
+static bool port_set_add(struct port_set *set, int64_t port)
+{
+    uint64_t n = port < 0 || port > UINT16_MAX ? 0 : (uint64_t)port, bit = UINT64_C(1) << n % 64;
+    bool added = !(set->bits[n / 64] & bit);
+    set->bits[n / 64] |= bit;
+    return added;
+}
+
+static struct port_set node_ports_of(const cJSON *service)
+{
+    struct port_set set = {{1}}; /* with 0, which stands for no port */
+    EACH (p, json_path(service, "spec.ports"))
+        port_set_add(&set, json_int(p, "nodePort", 0));
+    return set;
+}
+
 static bool same_node_ports(const cJSON *a, const cJSON *b)
 {
     /* Every port that the new one names must have been the old one's. */
-    const cJSON *p, *q;
-    cJSON_ArrayForEach (p, json_path(a, "spec.ports")) {
-        int64_t wanted = json_int(p, "nodePort", 0);
-        if (!wanted)
-            continue;
-        bool found = false;
-        cJSON_ArrayForEach (q, json_path(b, "spec.ports"))
-            found |= json_int(q, "nodePort", 0) == wanted;
-        if (!found)
+    struct port_set old = node_ports_of(b);
+    EACH (p, json_path(a, "spec.ports"))
+        if (port_set_add(&old, json_int(p, "nodePort", 0)))
             return false;
-    }
     return true;
 }
 
@@ -102,23 +119,18 @@ static void drop_what_the_type_needs_no_more(cJSON *service, const cJSON *old)
     }
 }
 
-/* The port of that name, whatever its number has become. */
-static const cJSON *find_port(const cJSON *service, const char *name)
+/* A port keeps the node port of the old port of its name, whatever its number has become. */
+static void keep_node_ports(cJSON *service, const cJSON *old)
 {
-    const cJSON *p;
-    cJSON_ArrayForEach (p, json_path(service, "spec.ports"))
-        if (!strcmp(json_str_or(p, "name", ""), name))
-            return p;
-    return NULL;
-}
-
-static bool node_port_used(const cJSON *service, int64_t port)
-{
-    const cJSON *p;
-    cJSON_ArrayForEach (p, json_path(service, "spec.ports"))
-        if (json_int(p, "nodePort", 0) == port)
-            return true;
-    return false;
+    struct port_set used = node_ports_of(service);
+    cleanup_strmap struct strmap before = {0};
+    EACH (p, json_path(old, "spec.ports"))
+        strmap_at(&before, json_str_or(p, "name", ""))->number = json_int(p, "nodePort", 0);
+    EACH (p, json_path(service, "spec.ports")) {
+        int64_t kept = strmap_number(&before, json_str_or(p, "name", ""), 0);
+        if (!json_int(p, "nodePort", 0) && port_set_add(&used, kept))
+            json_set_int(p, "nodePort", kept);
+    }
 }
 
 /* What was given out stays when the client leaves it out or empties it. */
@@ -136,14 +148,8 @@ static void keep_allocated(cJSON *service, const cJSON *old)
         copy_if_missing(service, old, "spec.ipFamilies");
         copy_if_missing(service, old, "spec.ipFamilyPolicy");
     }
-    if (service_needs_node_ports(service) && service_needs_node_ports(old)) {
-        cJSON *p;
-        cJSON_ArrayForEach (p, json_path(service, "spec.ports")) {
-            int64_t kept = json_int(find_port(old, json_str_or(p, "name", "")), "nodePort", 0);
-            if (!json_int(p, "nodePort", 0) && kept && !node_port_used(service, kept))
-                json_set_int(p, "nodePort", kept);
-        }
-    }
+    if (service_needs_node_ports(service) && service_needs_node_ports(old))
+        keep_node_ports(service, old);
     if (service_needs_health_port(service) && service_needs_health_port(old) &&
         !json_int(service, "spec.healthCheckNodePort", 0))
         json_set_int(service, "spec.healthCheckNodePort",
