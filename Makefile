@@ -1,6 +1,7 @@
 # Skiff: one binary a component. `make` builds all of them into build/bin/.
 #   make up / down      start / remove a cluster of five hosts on this machine
-#   make package        build/skiff_VERSION_amd64.deb; make install DESTDIR=... PREFIX=/usr: the same files without a package manager
+#   make package        three Debian packages in build/ (ARCH=arm64 cross-compiles); make archive: a tar archive for other distributions
+#   make install        the packages' files without a package manager (DESTDIR=... PREFIX=/usr)
 #   make test / bench   all tests / figures beside the peers (make test SUITE='unit e2e-flow' runs some)
 #   make test-vm        a virtual machine beside other hosts, and three on their own (long, where KVM does not run)
 #   make test-debian    builds and tests on the other Debian release of the two supported, all of make test too; a store of members of both, a first start on each
@@ -74,7 +75,11 @@ endef
 $(foreach c,common $(LIBRARIES) $(COMPONENTS),$(eval $(call package_flags,$(c))))
 
 WARN   := -Wall -Wextra -Werror
-CFLAGS_all = -std=c11 -D_GNU_SOURCE $(OPT) $(WARN) $(SANFLAGS) -fPIE -fstack-protector-strong -fvisibility=hidden -pthread \
+# char is signed on amd64, where the tests run, and unsigned on arm64 unless the compiler is told otherwise.
+SIGNED_CHAR := $(if $(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),,-fsigned-char)
+# Compiles the tools that the build itself runs; a cross build sets it.
+NATIVE_CC = $(CC)
+CFLAGS_all = -std=c11 -D_GNU_SOURCE $(OPT) $(WARN) $(SIGNED_CHAR) $(SANFLAGS) -fPIE -fstack-protector-strong -fvisibility=hidden -pthread \
 	-I. -I$(BUILD)/gen $(if $(LLHTTP),-DHAVE_LLHTTP) $(CFLAGS)
 LDFLAGS_all = -pie -Wl,-z,relro,-z,now -Wl,--as-needed $(SANFLAGS) -pthread $(LDFLAGS)
 
@@ -165,24 +170,23 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/etcd-lite.sh $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: up down package install uninstall package-parts test test-vm test-debian test-upgrade bench conformance clean format
+.PHONY: up down package archive install uninstall test test-vm test-debian test-upgrade bench conformance clean format
 up:
 	@deploy/up
 down:
 	@deploy/down $(if $(KEEP_DATA),--keep-data)
 # Skiff for machines without its sources: programs, scripts, kubectl and images.
 PREFIX ?= /usr
-package-parts:
-	@deploy/install
-	@$(MAKE) --no-print-directory -s all
-	@deploy/tools --own-kubectl
-	@deploy/images/build
-package: package-parts
+package:
 	@deploy/package/build
-install: package-parts
+archive:
+	@deploy/package/archive
+install:
+	@deploy/package/prepare skiff skiff-kubectl skiff-sandbox
 	@deploy/package/files "$(DESTDIR)" "$(PREFIX)"
 uninstall:
-	rm -rf "$(DESTDIR)$(PREFIX)/lib/skiff" "$(DESTDIR)$(PREFIX)/share/doc/skiff" "$(DESTDIR)$(PREFIX)/bin/skiff"
+	rm -rf $(foreach path,lib/skiff bin/skiff share/doc/skiff share/doc/skiff-kubectl share/doc/skiff-sandbox share/man/man8/skiff.8.gz \
+	  share/bash-completion/completions/skiff,"$(DESTDIR)$(PREFIX)/$(path)")
 test:
 	@tests/run $(SUITE)
 test-debian:

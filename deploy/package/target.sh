@@ -1,0 +1,87 @@
+# shellcheck shell=bash disable=SC2034
+# The architecture that programs, images and packages are built for. Sourced after ../lib.sh, never run.
+
+NODE_PROGRAMS=(etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim skiff) # dns and ingress-controller are in images
+NODE_IMAGES=(pause dns ingress_controller)
+SANDBOX_IMAGES=(busybox demo)
+NATIVE_BIN=$BIN
+
+# choose_target [ARCHITECTURE]: sets ARCH and TRIPLET. For another architecture than this machine's, CROSS is the prefix of the compiler and
+# binutils, SYSROOT holds Debian's files for it, and BUILD, BIN, TOOLS and IMAGES move to build/ARCH. Otherwise CROSS and SYSROOT are empty.
+choose_target() {
+    local native
+    native=$(dpkg --print-architecture)
+    ARCH=${1:-$native} CROSS='' SYSROOT=''
+    case $ARCH in
+    amd64) TRIPLET=x86_64-linux-gnu LOADER=/lib64/ld-linux-x86-64.so.2 ;;
+    arm64) TRIPLET=aarch64-linux-gnu LOADER=/lib/ld-linux-aarch64.so.1 ;;
+    *)
+        echo "Skiff cannot be built for \"$ARCH\". ARCH is amd64 or arm64." >&2
+        exit 2
+        ;;
+    esac
+    [[ $ARCH != "$native" ]] || return 0
+    CROSS=$TRIPLET- BUILD=build/$ARCH
+    SYSROOT=$ROOT/$BUILD/sysroot BIN=$ROOT/$BUILD/bin TOOLS=$ROOT/$BUILD/tools IMAGES=$ROOT/$BUILD/images
+}
+
+package_version() { echo "${VERSION:-$(sed -n 's/^#define SKIFF_VERSION *"v\(.*\)"/\1/p' "$ROOT/common/component.h")}"; }
+
+# find_library SONAME: its path on a machine of the target architecture.
+find_library() {
+    local directory
+    for directory in {/lib,/usr/lib}/"$TRIPLET" /usr/lib; do
+        [[ ! -e $SYSROOT$directory/$1 ]] || { echo "$directory/$1" && return; }
+    done
+    echo "The library $1 is missing for $ARCH." >&2
+    return 1
+}
+
+needed_by() { readelf --dynamic "$@" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'; }
+
+# libraries_for FILE...: the paths of the loader and of all libraries that these files need. Unlike ldd, it runs none of them.
+libraries_for() {
+    local -A seen=(["${LOADER##*/}"]=1)
+    local files=("$@") names name path
+    while ((${#files[@]})); do
+        names=$(needed_by "${files[@]}") || return
+        files=()
+        for name in $names; do
+            [[ -z ${seen[$name]:-} ]] || continue
+            seen[$name]=1
+            path=$(find_library "$name") || return
+            echo "$path"
+            files+=("$SYSROOT$path")
+        done
+    done
+    echo "$LOADER"
+}
+
+# use_own_apt DIRECTORY [RELEASE]: from now on, apt in this shell sees an empty machine of the target architecture, with this machine's
+# release of Debian or the given one. This machine's package lists and dpkg's architectures stay as they are.
+use_own_apt() {
+    mkdir -p "$1"/{lists,archives}/partial
+    : >"$1/status"
+    # shellcheck disable=SC2016 # apt's variables
+    if (($# > 1)); then
+        apt-get indextargets --format "deb \$(REPO_URI) $2 main" 'Origin: Debian' 'Label: Debian'
+    else
+        apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) main' 'Origin: Debian'
+    fi | sort -u >"$1/sources.list"
+    [[ -s $1/sources.list ]] || echo "deb http://deb.debian.org/debian ${2:-$(debian_release)} main" >"$1/sources.list"
+    cat >"$1/apt.conf" <<EOT
+APT::Architecture "$ARCH";
+APT::Architectures { "$ARCH"; };
+APT::Sandbox::User "root";
+Acquire::Languages "none";
+Dir::State "$1";
+Dir::State::status "$1/status";
+Dir::Cache "$1";
+Dir::Etc::SourceList "$1/sources.list";
+Dir::Etc::SourceParts "/dev/null";
+EOT
+    export APT_CONFIG=$1/apt.conf
+    apt-get update -qq
+}
+
+debian_release() { sed -n 's/^VERSION_CODENAME=//p' /etc/os-release; }
