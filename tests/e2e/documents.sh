@@ -30,8 +30,12 @@ make() {
         [[ $word == *=* ]] || grep -qE "^([a-z-]+ )*$word( [a-z-]+)*:" "$top/Makefile" || return
     done
 }
-apt() { [ "$1" = install ] && [[ $2 == ./build/skiff_*_amd64.deb ]]; }
+apt() { [ "$1" = install ] && [[ $2 == ./build/skiff*.deb ]]; }
 export -f make apt
+for statement in 'skiff init' 'apt install ./skiff_1.deb && skiff join 192.0.2.10' '/opt/skiff/bin/skiff  restore b.tar.gz' 'true; sudo ls' \
+    $'skiff \\\n  reset' 'A=1 deploy/skiff init;'; do
+    check "a page cannot make this suite run: ${statement//$'\n'/}" changes_this_machine "$statement"
+done
 export top
 
 # What the reader has beside the documents: programs in folders, and an archive as Docker writes it.

@@ -67,12 +67,18 @@ check_command() {
     pass "${name%% # *}"
 }
 
+# Such a command would replace the cluster under test or install one on this machine, wherever in a statement it stands. The suites of the
+# packages and of the installer run them, on machines of their own.
+changes_this_machine() {
+    local boundary='[^[:alnum:]_-]'
+    [[ " $1 " =~ $boundary(sudo|sudoedit|skiff[[:space:]\\]+(up|down|init|join|leave|reset|restore|upgrade|run|agent))$boundary ]]
+}
+
 check_document() {
     local command shown
     echo "$1"
     while IFS= read -r -d '' command <&3 && IFS= read -r -d '' shown <&3; do
-        # These would replace the cluster under test or change this machine. The suites of the package run them.
-        [[ ! $command =~ ^(sudo|skiff\ (up|down|init|join|leave|reset))([[:space:]]|$) ]] || continue
+        ! changes_this_machine "$command" || continue
         case $command in
         export\ * | .\ *) eval "$command" ;;
         [[:space:]]*) ;;
