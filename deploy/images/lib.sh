@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # Images' names, and what their roots are put together from: programs of this machine, with the libraries that they need. Sourced, never run.
 
+SYSROOT='' # what stands for / when images are built for another architecture
+
 # full_image_name NAME: as containerd and the kubelet write it: `web` is docker.io/library/web:latest. An image under a short name would be
 # found by nobody, and hide the one that is meant.
 full_image_name() {
@@ -51,7 +53,7 @@ copy_program() {
 copy_busybox() {
     local busybox
     busybox=$(command -v busybox)
-    install -D -m 755 "$busybox" "$1/bin/busybox"
+    install -D -m 755 "$SYSROOT$busybox" "$1/bin/busybox"
     mkdir -p "$1"/{root,usr/bin,usr/sbin,sbin,var,run}
     # One process for some 270 links. Every Debian has this much of Perl.
     "$busybox" --list | (cd "$1/bin" && perl -nle '$_ eq "busybox" or symlink "busybox", $_ or die "bin/$_: $!\n"')
@@ -62,7 +64,7 @@ copy_node() {
     local module
     copy_program "$1" "$2" usr/bin/node
     { grep -aohE '/usr/share/nodejs/[[:alnum:]_./-]+\.js' "$2" "$1"/lib/*/libnode.so.* 2>/dev/null || true; } | sort -u | while read -r module; do
-        [[ ! -e $module ]] || install -D -m 644 "$module" "$1$module"
+        [[ ! -e $SYSROOT$module ]] || install -D -m 644 "$SYSROOT$module" "$1$module"
     done
 }
 
@@ -84,9 +86,13 @@ copy_python() {
 copy_libraries_of() {
     local file library
     for file in "${@:2}"; do
-        { ldd "$file" 2>/dev/null || true; } | { grep -oE '/[^ ]+' || true; }
+        if [[ -n $SYSROOT ]]; then
+            libraries_for "$file" # of package/target.sh
+        else
+            { ldd "$file" 2>/dev/null || true; } | { grep -oE '/[^ ]+' || true; }
+        fi
     done | sort -u | while read -r library; do
-        [[ -e $1$library ]] || install -D -m 755 "$library" "$1$library"
+        [[ -e $1$library ]] || install -D -m 755 "$SYSROOT$library" "$1$library"
     done
 }
 
