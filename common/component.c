@@ -1,4 +1,5 @@
 /* Signals and identity of a component's process. */
+#include "common/architecture.h"
 #include "common/component.h"
 #include <errno.h>
 #include <poll.h>
@@ -136,11 +137,7 @@ bool component_stopping(void)
 
 const char *component_user_agent(const char *component, struct buf *b)
 {
-#if defined(__aarch64__)
-    const char *arch = "arm64";
-#else
-    const char *arch = "amd64";
-#endif
-    buf_printf(b, "%s/%s (linux/%s) skiff/%s", component, KUBERNETES_VERSION, arch, SKIFF_VERSION);
+    buf_printf(b, "%s/%s (linux/" ARCHITECTURE ") skiff/%s", component, KUBERNETES_VERSION,
+               SKIFF_VERSION);
     return buf_str(b);
 }

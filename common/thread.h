@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <sys/mman.h>
 #include <time.h>
+#include <unistd.h>
 #include "common/error.h"
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
@@ -44,7 +45,9 @@ static inline bool thread_start_detached(void *(*fn)(void *), void *arg, struct 
 static inline void thread_release_stack(void)
 {
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-    enum { PAGE = 4096, FRAMES = 2 * PAGE }; /* madvise's own, and the red zone */
+    enum { FRAMES = 8192 }; /* madvise's own, and the red zone */
+    /* madvise rounds the length up to whole pages, which have 4, 16 or 64 KB. */
+    uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
     pthread_attr_t attr;
     void *low = NULL;
     size_t size = 0;
@@ -52,7 +55,7 @@ static inline void thread_release_stack(void)
         return;
     pthread_attr_getstack(&attr, &low, &size);
     pthread_attr_destroy(&attr);
-    uintptr_t here = (uintptr_t)&attr, end = (here - FRAMES) & ~(uintptr_t)(PAGE - 1);
+    uintptr_t here = (uintptr_t)&attr, end = (here - FRAMES) & ~(page - 1);
     if (end > (uintptr_t)low && end < here)
         madvise(low, end - (uintptr_t)low, MADV_DONTNEED);
 #endif

@@ -6,6 +6,7 @@
 
 #include "apiserver/encryption/encryption.h"
 #include "apiserver/server/server.h"
+#include "common/architecture.h"
 #include "common/component.h"
 #include "common/json.h"
 #include "common/mem.h"
@@ -202,7 +203,7 @@ static void reply_version(struct server_request *q)
     static const char text[] =
         "{\"major\":\"1\",\"minor\":\"36\",\"gitVersion\":\"" KUBERNETES_VERSION "+skiff.1\","
         "\"gitCommit\":\"\",\"gitTreeState\":\"clean\",\"buildDate\":\"1970-01-01T00:00:00Z\","
-        "\"goVersion\":\"\",\"compiler\":\"gcc\",\"platform\":\"linux/amd64\"}";
+        "\"goVersion\":\"\",\"compiler\":\"gcc\",\"platform\":\"linux/" ARCHITECTURE "\"}";
     reply_text(&q->pub, 200, mem_strdup(text), sizeof text - 1);
     request_done(q);
 }
