@@ -34,11 +34,11 @@ step programs sh -ec 'for program in /opt/skiff/bin/*; do $program --help; done'
 step libraries sh -ec 'for library in /opt/skiff/lib/lib*; do /opt/skiff/lib/ld-linux* --library-path /opt/skiff/lib --list $library; done'
 mkdir /run/service
 runsvdir /run/service >/tmp/services.log 2>&1 &
-printf 'nodeRegistration: {enabled: false, name: node}\nservices: {manager: runit, directory: /run/service}\n' >/tmp/skiff.yaml
+ip address add 192.0.2.1/32 dev lo
+printf 'localAPIEndpoint: {advertiseAddress: 192.0.2.1}\nnodeRegistration: {enabled: false, name: node}\nservices: {manager: runit, directory: /run/service}\n' >/tmp/skiff.yaml
 step init skiff init --config /tmp/skiff.yaml
 step exe readlink "/proc/$(cat /run/service/apiserver/supervise/pid)/exe"
 step token skiff token create
-step backup skiff backup
 step reset skiff reset --yes
 EOF
 tests/tools/in-root "$root" sh /session >"$work/session.log" 2>&1 || fail "the session on that machine" "$(tail -n 20 "$work/session.log")"
@@ -48,6 +48,5 @@ check_output "every library loads" '^status 0$' answer libraries
 check_output "skiff init starts a control plane" '^status 0$' answer init
 check_output "whose processes are the programs themselves" '^/opt/skiff/bin/apiserver$' answer exe
 check_output "its API stores a token" '^status 0$' answer token
-check_output "skiff backup" '^status 0$' answer backup
 check_output "skiff reset" '^status 0$' answer reset
 finish

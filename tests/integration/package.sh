@@ -28,6 +28,7 @@ machine_with_packages() {
         return
     fi
     mapfile -t names < <(for deb in "${debs[@]}"; do dpkg-deb --field "$deb" Depends; done | sed 's/([^)]*)//g; s/|[^,]*//g; s/ //g' | tr , '\n' | grep -vE '^(skiff|$)')
+    deploy/install "${names[@]}" || return
     deploy/host-rootfs "$work/root" "${names[@]}" && touch "$work"/root/etc/{hostname,hosts,resolv.conf} && cp "${debs[@]}" "$work/root/tmp" &&
         chroot "$work/root" sh -c 'dpkg --install /tmp/*.deb'
 }
@@ -81,7 +82,8 @@ step first dpkg --install /tmp/skiff_*.deb
 mkdir /run/service
 runsvdir /run/service >/tmp/services.log 2>&1 &
 supervisor=$!
-printf 'nodeRegistration: {enabled: false, name: node}\nservices: {manager: runit, directory: /run/service}\n' >/tmp/skiff.yaml
+ip address add 192.0.2.1/32 dev lo
+printf 'localAPIEndpoint: {advertiseAddress: 192.0.2.1}\nnodeRegistration: {enabled: false, name: node}\nservices: {manager: runit, directory: /run/service}\n' >/tmp/skiff.yaml
 step init skiff init --config /tmp/skiff.yaml
 step backup skiff backup
 cp /etc/kubernetes/skiff.yaml /tmp/settings
@@ -115,7 +117,7 @@ check_output "the demo has a shell" '^a shell in my-nest-app-' answer exec
 check_output "an image of a folder is on the nodes" 'hello:1 is on worker-1 worker-2' answer image
 check_output "and runs" '^hello from hello' answer run
 check_output "data lives under /var/lib/skiff" '^/var/lib/skiff/cluster/hosts/worker-1$' answer where
-check_output "skiff down --keep-data says where the data stays" 'stay in /var/lib/skiff/cluster' answer keep
+check_output "skiff down --keep-data says where the data stays" 'kept in /var/lib/skiff/cluster' answer keep
 check_output "skiff up goes on with it" '^deployment.apps/my-nest-app$' answer still
 check_output "removing skiff-sandbox ends the cluster" '^status 0$' answer remove
 check_output "and keeps its data" '^worker-1$' answer data
