@@ -11,6 +11,7 @@
 #   make SAN=1          AddressSanitizer + UBSan build, under build/san/
 #   make SAN=thread     ThreadSanitizer build, under build/tsan/
 #   make fuzz           runs every fuzz target (clang's libFuzzer) for FUZZ_SECONDS each
+#   make docs           regenerates docs/flags.md from the programs' own tables
 #   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
 SHELL := /bin/bash
 COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim dns ingress-controller skiff
@@ -163,6 +164,10 @@ lint: all
 	@tests/lint/run
 	tests/lint/cppcheck common $(LIBRARIES) $(COMPONENTS)
 	@$(MAKE) --no-print-directory BUILD=build/clang CC=clang all
+
+.PHONY: docs
+docs: all
+	@tests/lint/flag_reference.py --write
 
 # The store under faults for CHAOS_SECONDS; SEED=N repeats a run.
 CHAOS_SECONDS ?= 1800
