@@ -6,7 +6,6 @@
 #include "common/buf.h"
 #include "common/mem.h"
 #include "etcd-lite/bolt.h"
-#include "etcd-lite/value_file.h"
 
 struct backup {
     struct snapshot_view *job;
@@ -68,13 +67,11 @@ static void write_keys(struct bolt *out, struct snapshot_view *job)
     size_t n;
     const struct kv_version **all = snapshot_view_versions(job, &n);
     cleanup_buf struct buf value = {0};
-    size_t read = 0;
     for (size_t i = 0; i < n; i++) {
         char key[REVISION_KEY + 1];
         buf_clear(&value);
         size_t len = backup_record(all[i], key, &value);
         bolt_put(out, key, len, value.data, value.len);
-        value_files_have_read(&read, value.len);
     }
     free(all);
 }

@@ -3,7 +3,6 @@
 #include "common/crc32c.h"
 #include "common/mem.h"
 #include "etcd-lite/backup.h"
-#include "etcd-lite/value_file.h"
 
 #define SLICE_KEYS 512 /* per read lock */
 #define LOOK_EVERY 4096
@@ -105,7 +104,6 @@ void store_hash_work(struct store_hash *h, const atomic_bool *stop)
 {
     struct chosen c = {0};
     cleanup_buf struct buf value = {0};
-    size_t read = 0;
     choose_all(&c, h, stop);
     h->hash = crc32c(0, "key", 3); /* the bucket's name */
     for (size_t i = 0; i < c.all.n; i++) {
@@ -119,7 +117,6 @@ void store_hash_work(struct store_hash *h, const atomic_bool *stop)
         size_t n = backup_record(v, key, &value);
         h->hash = crc32c(h->hash, key, n);
         h->hash = crc32c(h->hash, value.data, value.len);
-        value_files_have_read(&read, value.len);
     }
     free(c.all.items);
     free(c.instead.items);

@@ -31,7 +31,7 @@
 #define TRAILING_MAX   8192
 #define BASE_BYTES_MIN ((uint64_t)16 << 20) /* changes that are worth no new base */
 #define CHANGES_MAX    200                  /* files */
-#define REST_MS        10000 /* for so long, pages of values that were read stay mapped */
+#define UNMAP_MS       10000 /* how often files without references are unmapped */
 
 #define FORMAT_ADVICE                                                                              \
     "nothing is damaged: start the etcd-lite that wrote it, or replace this member by a fresh "    \
@@ -54,7 +54,7 @@ struct snapshots {
     size_t log_bytes; /* since the last snapshot */
     unsigned log_entries;
     int64_t saved_ms; /* when the last one began */
-    int64_t rested_ms;
+    int64_t unmapped_ms;
     unsigned names; /* given to files so far */
     struct snapshot_list saved;
     bool started;
@@ -352,10 +352,10 @@ void snapshots_work(struct snapshots *sn)
         fetch_deliver(sn->fetch);
 }
 
-static void rest(void *unused)
+static void unmap_unused(void *unused)
 {
     (void)unused;
-    value_files_rest();
+    value_files_unmap_unused();
 }
 
 void snapshots_tick(struct snapshots *sn, int64_t now_ms)
@@ -363,9 +363,9 @@ void snapshots_tick(struct snapshots *sn, int64_t now_ms)
     fetch_tick(sn->fetch, now_ms);
     if (!sn->changes && libraft_log_hides_snapshot(&sn->server->raft))
         raft_set_snapshot_threshold(&sn->server->raft, 1);
-    if (now_ms - sn->rested_ms > REST_MS && !sn->server->stopping) {
-        sn->rested_ms = now_ms;
-        server_offload(sn->server, rest, NULL);
+    if (now_ms - sn->unmapped_ms > UNMAP_MS && !sn->server->stopping) {
+        sn->unmapped_ms = now_ms;
+        server_offload(sn->server, unmap_unused, NULL);
     }
     if (sn->base_running || sn->changes || sn->server->stopping ||
         !atomic_exchange(&sn->base_wanted, false))

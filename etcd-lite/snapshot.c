@@ -304,7 +304,6 @@ bool snapshot_base_write(struct state *s, const char *dir, struct snapshot_file 
     struct snapshot_blocks b;
     struct place at = {0};
     struct slice slice = {0};
-    size_t read = 0;
     file->kind = SNAPSHOT_BASE;
     pthread_rwlock_rdlock(&s->lock);
     file->from = mvcc_revision(s->kv);
@@ -312,7 +311,6 @@ bool snapshot_base_write(struct state *s, const char *dir, struct snapshot_file 
     bool ok = snapshot_blocks_open(&b, dir, file, true, err);
     for (bool more = ok; more;) {
         more = pick_slice(s, &slice, &at, &b.file.to);
-        value_files_have_read(&read, slice.bytes);
         write_slice(&b, &slice, values ? &values->moves : NULL);
         if (atomic_load(stop)) {
             error_setf(err, "stopped");

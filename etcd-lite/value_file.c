@@ -7,8 +7,6 @@
 #include <unistd.h>
 #include "common/mem.h"
 
-#define READ_MAX ((size_t)32 << 20)
-
 struct value_file {
     atomic_uint refs;
     char *data;
@@ -16,7 +14,7 @@ struct value_file {
     struct value_file *next;
 };
 
-/* The process' open files, for those who care about all of its memory. */
+/* All mapped files, including those without references that wait to be unmapped. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct value_file *files;
 
@@ -77,12 +75,11 @@ bool value_is_near(const char *value, size_t len)
     return true;
 }
 
-void value_files_rest(void)
+void value_files_unmap_unused(void)
 {
     pthread_mutex_lock(&lock);
     for (struct value_file **link = &files, *f; (f = *link);) {
         if (atomic_load_explicit(&f->refs, memory_order_acquire) > 0) {
-            madvise(f->data, f->len, MADV_DONTNEED);
             link = &f->next;
         } else {
             *link = f->next;
@@ -91,13 +88,4 @@ void value_files_rest(void)
         }
     }
     pthread_mutex_unlock(&lock);
-}
-
-void value_files_have_read(size_t *read, size_t n)
-{
-    *read += n;
-    if (*read < READ_MAX)
-        return;
-    value_files_rest();
-    *read = 0;
 }

@@ -17,9 +17,6 @@ const char *value_file_at(const struct value_file *f, uint64_t at, size_t len);
 
 /* True when reading it waits for no disk. */
 bool value_is_near(const char *value, size_t len);
-/* --- for all files; any thread that has the time --- */
-/* Lets go of what was read, and of files that nobody refers to any more: to free their blocks takes
- * long. */
-void value_files_rest(void);
-/* For one who reads much, n bytes now: the same every 32 MB. *read is the reader's, 0 at first. */
-void value_files_have_read(size_t *read, size_t n);
+/* Unmaps the files that have no references left. Freeing a deleted file's blocks takes long, so
+ * call it from a thread that may block. */
+void value_files_unmap_unused(void);

@@ -62,7 +62,7 @@ START_TEST(into_the_file)
     check_value("long", 1);
     ck_assert(bytes_are(kv_value(version_of("short")), "1"));
     ck_assert_uint_eq(store_hash_now(&s, 0), hash);
-    value_files_rest();
+    value_files_unmap_unused();
     check_value("long", 1);
     ck_assert(value_is_near(version_of("long")->value, 200));
 }
@@ -135,7 +135,7 @@ START_TEST(into_a_new_base)
     ck_assert_ptr_ne(version_of("a")->file, before);
     ck_assert_ptr_eq(version_of("a")->file, version_of("b")->file);
     snapshot_files_sweep(dir, dir, &(struct snapshot_list){0}); /* not even a name is needed */
-    value_files_rest();
+    value_files_unmap_unused();
     check_value("a", 1);
     check_value("b", 2);
 }
