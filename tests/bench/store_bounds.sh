@@ -10,8 +10,9 @@ work=$(mktemp -d -p build)
 KEYS=${BENCH_KEYS:-1000000} BYTES=${BENCH_BYTES:-1024} WATCHERS=1000 EVENTS=100
 ulimit -n 8192 2>/dev/null
 pids=()
-trap 'kill -9 "${pids[@]}" ${writer:-} 2>/dev/null; wait 2>/dev/null; rm -rf "$work"' EXIT
+trap 'kill -9 "${pids[@]}" ${writer:-} 2>/dev/null; wait 2>/dev/null; rm -rf "$work"; remove_groups' EXIT
 gcc -O2 -std=c11 -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
+gcc -O2 -std=c11 -D_GNU_SOURCE -o "$work/anonymous_peak" tests/bench/anonymous_peak.c || exit 1
 port() { echo $((31300 + 2 * $1)); }
 start_member() { # store, members, number
     local store=$1 count=$2 i=$3 p cluster= k
@@ -26,11 +27,18 @@ start_member() { # store, members, number
         in_own_group build/bin/etcd-lite "${flags[@]}" >/dev/null 2>&1 &
     fi
     pids[$i]=$!
+    "$work/anonymous_peak" $! >"$work/peak-$!" &
 }
 healthy() { curl -sf -m 2 "http://127.0.0.1:$(port "$1")/health" | grep -q true; }
 await_health() { until healthy "$1"; do sleep 0.02; done; }
-# A control group's own peak includes page cache, so peaks are those of the resident set.
-peak_rss_mb() { local n=0 p; for p in "${pids[@]}"; do n=$((n + $(awk '/^VmHWM/{print $2}' "/proc/$p/status"))); done; echo $((n / ${#pids[@]} / 1024)); }
+# A control group's own peak includes page cache, so peaks are those of anonymous memory.
+anonymous_peak_mb() { local n=0 p; for p in "${pids[@]}"; do n=$((n + $(tail -n 1 "$work/peak-$p"))); done; echo $((n / ${#pids[@]} / 1024)); }
+# The mean over the members, as "TOTAL (ANONYMOUS)".
+memory_parts() {
+    local p
+    for p in "${pids[@]}"; do group_memory "$BENCH_GROUPS/$p"; done |
+        awk '$1 == "-" {unknown = 1} {total += $1; anonymous += $2} END {if (unknown) print "-"; else printf "%.0f (%.0f)\n", total / NR, anonymous / NR}'
+}
 disk_mb() { echo $(($(du -sm "$work/$1-"* | awk '{n += $1} END {print n}') / ${#pids[@]})); }
 ticks() { local n=0 p; for p in "${pids[@]}"; do n=$((n + $(awk '{print $14 + $15}' "/proc/$p/stat"))); done; echo $n; }
 steady() { "$work/client" steady "$(port 0)" 100 >"$work/steady" & writer=$!; }
@@ -57,8 +65,8 @@ for count in ${BENCH_MEMBERS:-1 3}; do
         for ((i = 0; i < count; i++)); do await_health $i; done
         result[$r-load]=$("$work/client" load "$(port 0)" 0 $KEYS $BYTES)
         sleep 5
-        result[$r-memory]=$(memory_mb "${pids[@]}")
-        result[$r-peak]=$(peak_rss_mb)
+        result[$r-memory]=$(memory_parts)
+        result[$r-peak]=$(anonymous_peak_mb)
         result[$r-disk]=$(disk_mb $store)
         steady
         sleep 10
@@ -68,7 +76,8 @@ for count in ${BENCH_MEMBERS:-1 3}; do
         rewrite_all $store
         end_steady
         result[$r-rewrite]=$REPLY
-        result[$r-rewrite-peak]=$(peak_rss_mb)
+        result[$r-rewrite-memory]=$(memory_parts)
+        result[$r-rewrite-peak]=$(anonymous_peak_mb)
         kill -9 "${pids[0]}"
         wait "${pids[0]}" 2>/dev/null
         began=$(now_ms)
@@ -80,7 +89,7 @@ for count in ${BENCH_MEMBERS:-1 3}; do
             curl -s -m 60 "http://127.0.0.1:$(port 0)/v3/kv/compaction" -d "{\"revision\":\"$(revision)\"}" >/dev/null
         done
         sleep 5
-        result[$r-over-rss]=$(peak_rss_mb)
+        result[$r-over-peak]=$(anonymous_peak_mb)
         result[$r-over-disk]=$(disk_mb $store)
         kill -9 "${pids[@]}"
         wait "${pids[@]}" 2>/dev/null
@@ -99,19 +108,20 @@ for count in ${BENCH_MEMBERS:-1 3}; do
         rm -rf "$work/$store-"*
     done
 done
-row() { printf '%-62s %18s %18s\n' "$1" "${result[lite-$2]}" "${result[etcd-$2]}"; }
+row() { printf '%-68s %18s %18s\n' "$1" "${result[lite-$2]}" "${result[etcd-$2]}"; }
 echo "Store, $KEYS keys of $BYTES B ($((KEYS * BYTES / 1048576)) MB), per member"
-printf '%-62s %18s %18s\n' "" etcd-lite etcd
+printf '%-68s %18s %18s\n' "" etcd-lite etcd
 for c in ${BENCH_MEMBERS:-1 3}; do
     row "$c member(s), put all in, s" $c-load
-    row "$c member(s), memory, MB" $c-memory
-    row "$c member(s), resident MB at the peak of it" $c-peak
+    row "$c member(s), memory, MB (of which anonymous)" $c-memory
+    row "$c member(s), anonymous MB at the peak of it" $c-peak
     row "$c member(s), MB on disk" $c-disk
     row "$c member(s), longest write of a steady writer, ms" $c-alone
     row "$c member(s), while all data are written anew (defragment), ms" $c-rewrite
-    row "$c member(s), resident MB at the peak of that" $c-rewrite-peak
+    row "$c member(s), anonymous MB at the peak of that" $c-rewrite-peak
+    row "$c member(s), memory right after it, MB (of which anonymous)" $c-rewrite-memory
     row "$c member(s), restart of one until healthy, ms" $c-restart
-    row "$c member(s), resident MB at the peak of overwriting half, twice" $c-over-rss
+    row "$c member(s), anonymous MB at the peak of overwriting half, twice" $c-over-peak
     row "$c member(s), MB on disk after it" $c-over-disk
     row "$c member(s), $WATCHERS watchers, $EVENTS events/s: ms (p50, p99)" $c-watch
     row "$c member(s), processor of all members meanwhile, %" $c-watch-cpu

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What etcd-lite takes stays bounded: memory and disk with many keys, under overwrites, while snapshots are taken, after a
 # restart; and members that were away catch up by the files that they lack. tests/bench/store_bounds.sh measures times.
+# Memory here is anonymous memory. Mapped pages of the snapshot files are not bounded: the kernel reclaims them when it needs to.
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 BIN=${BUILD:-build}/bin/etcd-lite
@@ -10,6 +11,7 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/store-bounds.XXXXXX")
 declare -A pid=()
 trap 'kill -9 "${pid[@]}" 2>/dev/null; wait 2>/dev/null; [ $FAILED -gt 0 ] && echo "logs are in $work" || rm -rf "$work"' EXIT
 gcc -O2 -std=c11 -pthread -D_GNU_SOURCE -o "$work/client" tests/bench/store_client.c || exit 1
+gcc -O2 -std=c11 -D_GNU_SOURCE -o "$work/anonymous_peak" tests/bench/anonymous_peak.c || exit 1
 
 start() { # MEMBER FLAG...
     local i=$1
@@ -18,6 +20,7 @@ start() { # MEMBER FLAG...
         --listen-peer-urls "http://127.0.0.1:$((PORT + 10 + i))" --initial-advertise-peer-urls "http://127.0.0.1:$((PORT + 10 + i))" \
         --quota-backend-bytes=-1 "$@" >>"$work/m$i.log" 2>&1 &
     pid[$i]=$!
+    "$work/anonymous_peak" $! >"$work/peak-$!" &
 }
 kill_9() { kill -9 "${pid[$1]}"; wait "${pid[$1]}" 2>/dev/null; unset "pid[$1]"; }
 ask() { curl -s -m 20 "http://127.0.0.1:$((PORT + $1))/v3/$2" -d "$3"; }
@@ -27,7 +30,7 @@ count() { ask "$1" kv/range "{\"key\":\"$(b64 load/)\",\"range_end\":\"$(b64 loa
 hash() { ask "$1" maintenance/hash "{\"revision\":\"${2:-0}\"}" | jq -r .hash; }
 revision() { ask "$1" kv/range '{"key":"YQ=="}' | jq -r .header.revision; }
 compact() { ask "$1" kv/compaction "{\"revision\":\"$(revision "$1")\"}" >/dev/null; }
-peak_mb() { awk '/^VmHWM/{print int($2 / 1024)}' "/proc/${pid[$1]}/status"; }
+peak_mb() { awk '{kb = $1} END {if (NR) print int(kb / 1024)}' "$work/peak-${pid[$1]}"; }
 disk_mb() { du -sm "$work/m$1" | cut -f1; }
 at_most() { [ "$2" -le "$3" ] && pass "$1 ($2, at most $3)" || fail "$1" "$2, must be at most $3"; }
 settled() { ! ls "$work/m$1/member/snap/"*.tmp >/dev/null 2>&1; }
@@ -38,13 +41,13 @@ start 1
 eventually 10 healthy 1
 "$work/client" load $((PORT + 1)) 0 $KEYS $BYTES >/dev/null
 check_equal "all keys are there" $KEYS "$(count 1)"
-at_most "memory with $data_mb MB of data, snapshots included, at its peak" "$(peak_mb 1)" $((data_mb * 3 / 2 + 30))
+at_most "anonymous memory with $data_mb MB of data, snapshots included, at its peak" "$(peak_mb 1)" $((data_mb + 20))
 for round in 1 2 3 4; do
     "$work/client" load $((PORT + 1)) 0 $KEYS $BYTES >/dev/null
     compact 1
 done
 # The version of before and the one of now, until the compaction has freed the first.
-at_most "memory under overwrites, at its peak" "$(peak_mb 1)" $((data_mb * 5 / 2 + 40))
+at_most "anonymous memory under overwrites, at its peak" "$(peak_mb 1)" $((data_mb * 2 + 30))
 small_disk() { [ "$(disk_mb 1)" -le $((data_mb * 5 + 100)) ]; }
 eventually 20 small_disk
 at_most "disk after overwrites, log and snapshots" "$(disk_mb 1)" $((data_mb * 5 + 100))
@@ -76,7 +79,7 @@ kill_9 1
 start 1
 eventually 20 healthy 1
 check_equal "and it is loaded again" "$before" "$(hash 1)"
-at_most "memory after a restart, at its peak" "$(peak_mb 1)" $((data_mb * 3 / 2 + 30))
+at_most "anonymous memory after a restart, at its peak" "$(peak_mb 1)" $((data_mb + 20))
 kill_9 1
 rm -rf "$work/m1"
 
@@ -115,7 +118,7 @@ part=$(($(fetched 3) - all))
 lacking=$((($(revision 1) - $(restored | sed -n "$((before + 1))p")) * 100))
 check "its own files are of use" [ $lacking -lt $((20000 + 6000)) ]
 at_most "kB that it has fetched of $((lacking * BYTES / 1000)) that its files lacked" $((part / 1000)) $((lacking * (BYTES + 100) / 1000 + 1000))
-at_most "memory of the member that caught up, at its peak" "$(peak_mb 3)" $(((data_mb + 20) * 3 / 2 + 50))
+at_most "anonymous memory of the member that caught up, at its peak" "$(peak_mb 3)" $((data_mb + 20 + 50))
 kill_9 3
 start 3 "${three[@]}"
 eventually 20 healthy 3
