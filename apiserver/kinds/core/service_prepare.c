@@ -235,7 +235,7 @@ static void set_families(cJSON *service, const cJSON *old)
                          : "SingleStack");
     /* Addresses that are asked for tell their families. */
     for (int i = cJSON_GetArraySize(families); i < 2 && i < cJSON_GetArraySize(ips); i++) {
-        const char *ip = text_at(ips, i);
+        const char *ip = i < 2 ? text_at(ips, i) : ""; /* more are refused below */
         if (!is_ip(ip, 0))
             break;
         cJSON_AddItemToArray(families, cJSON_CreateString(strchr(ip, ':') ? "IPv6" : "IPv4"));
@@ -287,7 +287,7 @@ static bool check_families(const cJSON *service, const cJSON *old, struct error 
             field_invalid_str(&errors, path, family, "not configured on this cluster");
         else if (i && !strcmp(family, text_at(families, 0)))
             field_duplicate_str(&errors, path, family);
-        const char *ip = text_at(ips, i);
+        const char *ip = i < 2 ? text_at(ips, i) : ""; /* more are refused below */
         if (is_ip(ip, 0) && (strchr(ip, ':') != NULL) != !strcmp(family, "IPv6"))
             field_invalid_str(&errors, PATH_INDEX(PATH_CHILD(spec, "clusterIPs"), i), ip,
                               "expected an %s value as indicated by `ipFamilies[%d]`", family, i);
