@@ -119,6 +119,11 @@ const char *store_member_url(const cJSON *member)
     return first_url(member, "clientURLs");
 }
 
+const char *store_member_peer_url(const cJSON *member)
+{
+    return first_url(member, "peerURLs");
+}
+
 bool store_remove_member(const struct machine *machine, const char *url, const cJSON *member,
                          struct error **err)
 {
@@ -133,7 +138,7 @@ static void record_members(struct machine *machine, const cJSON *members, const 
     cleanup_buf struct buf list = {0};
     const cJSON *member;
     cJSON_ArrayForEach (member, members) {
-        const char *url = first_url(member, "peerURLs");
+        const char *url = store_member_peer_url(member);
         const char *name = json_str_or(member, "name", json_str_or(member, "ID", ""));
         buf_printf(&list, "%s%s=%s", list.len ? "," : "",
                    strcmp(url, own_url) == 0 ? machine_name(machine) : name, url);

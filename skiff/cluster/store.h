@@ -11,6 +11,7 @@ cJSON *store_members(const struct machine *machine, const char *url, struct erro
 /* The member with this name or peer URL, or NULL. peer_url may be NULL. */
 const cJSON *store_find_member(const cJSON *members, const char *name, const char *peer_url);
 const char *store_member_url(const cJSON *member); /* "" until it has started */
+const char *store_member_peer_url(const cJSON *member);
 bool store_remove_member(const struct machine *machine, const char *url, const cJSON *member,
                          struct error **err);
 /* Adds this machine as a member, in place of a former one of its name or address, and records the

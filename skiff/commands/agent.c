@@ -19,7 +19,12 @@
 
 /* If this file exists, the next pass renews all certificates that the agent is responsible for. */
 #define RENEW_REQUEST PKI_DIR "/renew"
-enum { PASS_INTERVAL_MS = 60000, FIRST_RETRY_MS = 1000, SETTLE_MS = 200 };
+enum {
+    PASS_INTERVAL_MS = 60000,
+    FIRST_RETRY_MS = 1000,
+    SETTLE_MS = 200,
+    LOCKED_TIMEOUT_MS = 15000
+};
 
 static void note(struct buf *problems, const char *task, struct error **err)
 {
@@ -67,7 +72,7 @@ static void run_pass(struct buf *problems)
     note(problems, "read the settings", &err);
     if (is_active) {
         /* The lock is held meanwhile, and commands must not wait long for it. */
-        json_set_str(machine.settings, "timeout", "15s");
+        machine.timeout_ms = LOCKED_TIMEOUT_MS;
         maintain_files(&machine, problems);
     }
     close(lock);

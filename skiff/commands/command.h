@@ -37,7 +37,7 @@ struct command {
 /* clang-format off */
 #define OPTION_DRY_RUN {"dry-run", NULL, "Show what would be done, and change nothing", NULL}
 #define OPTION_YES     {"yes", NULL, "Do not ask for confirmation", NULL}
-#define OPTION_TIMEOUT {"timeout", "DURATION", "How long to wait for a step (default 4m)", "timeout"}
+#define OPTION_TIMEOUT {"timeout", "DURATION", "How long to wait for a step (default 4m)", NULL}
 #define OPTIONS_OF_NEW_MACHINE                                                                     \
     {"config", "FILE", "Read the settings from this file; see `skiff settings`", NULL},            \
     {"node-name", "NAME", "The node's name (default: the host name)", "nodeRegistration.name"},    \

@@ -29,7 +29,9 @@ static bool remove_member(const struct machine *machine, const char *name, bool 
 {
     cleanup_free char *url = store_client_url(machine, NULL);
     cleanup_json cJSON *members = store_members(machine, url, err);
-    const cJSON *member = store_find_member(members, name, NULL);
+    /* A member whose join never finished has no name, only an address. */
+    cleanup_free char *peer_url = store_peer_url(name);
+    const cJSON *member = store_find_member(members, name, peer_url);
     *existed = member != NULL;
     return members && (!member || store_remove_member(machine, url, member, err));
 }
@@ -39,7 +41,7 @@ static bool remove_other(const struct invocation *invocation, const struct machi
 {
     if (!require_control_plane(machine, err))
         return false;
-    if (name_dns_subdomain(name)) {
+    if (name_dns_subdomain(name) && !is_ip(name, 0)) {
         error_setf(err, "\"%s\" is not a node's name; `skiff status` lists them", name);
         return false;
     }
@@ -165,7 +167,7 @@ const struct command command_leave = {
         "then does what `skiff reset` does.\n\n"
         "With NAME, on a control plane, it removes another machine that is gone.",
     .examples = "sudo skiff leave\nsudo skiff leave broken-pi",
-    .options = (const struct command_option[]){OPTION_YES, OPTION_DRY_RUN, {0}},
+    .options = (const struct command_option[]){OPTION_YES, OPTION_TIMEOUT, OPTION_DRY_RUN, {0}},
     .arguments_max = 1,
     .traits = COMMAND_LOCKS,
     .run = run,

@@ -83,7 +83,7 @@ static bool run(const struct invocation *invocation, struct error **err)
     if (!machine_load(&machine, &damage)) {
         console_warn("%s\nThe default settings are assumed.", damage->message);
         machine_clear(&machine);
-        machine = (struct machine){cJSON_CreateObject(), cJSON_CreateObject()};
+        machine = (struct machine){.settings = cJSON_CreateObject(), .state = cJSON_CreateObject()};
     }
     return invocation_confirm(invocation, question_for(invocation), err) &&
            reset_machine(invocation, &machine, err);

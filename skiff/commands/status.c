@@ -91,7 +91,9 @@ static void check_store(const struct machine *machine)
     cleanup_name_list struct names up = {0};
     const cJSON *member;
     cJSON_ArrayForEach (member, members) {
-        const char *name = json_str_or(member, "name", "a member that has never started");
+        int port;
+        cleanup_free char *address = network_split_port(store_member_peer_url(member), &port);
+        const char *name = json_str_or(member, "name", address ? address : "");
         if (store_is_healthy(machine, store_member_url(member), NULL))
             add_name(&up, name);
         else

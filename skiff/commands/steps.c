@@ -15,6 +15,10 @@
 bool steps_run(const struct step *const *steps, struct machine *machine,
                const struct invocation *invocation, struct error **err)
 {
+    int64_t seconds = 0;
+    if (!invocation_seconds(invocation, "timeout", &seconds, err))
+        return false;
+    machine->timeout_ms = seconds * 1000;
     for (; *steps; steps++) {
         const struct step *step = *steps;
         if (step->applies && !step->applies(machine))

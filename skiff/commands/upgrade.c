@@ -29,9 +29,6 @@ static bool run(const struct invocation *invocation, struct error **err)
                         "run it again");
         return false;
     }
-    settings_overlay(machine.settings, invocation->settings);
-    if (!settings_validate(machine.settings, err))
-        return false;
     for (const struct component *component = components; component->name; component++)
         if (component_runs_on(component, &machine) &&
             !services_is_current(&machine, component->name))

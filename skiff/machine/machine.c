@@ -233,7 +233,8 @@ char *machine_service_address(const struct machine *machine, unsigned offset)
 
 int64_t machine_timeout_ms(const struct machine *machine)
 {
-    return settings_duration_ms(machine->settings, "timeout");
+    return machine->timeout_ms ? machine->timeout_ms
+                               : settings_duration_ms(machine->settings, "timeout");
 }
 
 bool machine_is_control_plane(const struct machine *machine)

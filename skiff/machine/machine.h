@@ -16,6 +16,7 @@ struct machine {
      *   complete          true when `init`, `join` or `restore` has finished
      *   left              true when `leave` has deleted the Node */
     cJSON *state;
+    int64_t timeout_ms; /* for this command only; 0: as in the settings */
 };
 void machine_clear(struct machine *machine);
 #define cleanup_machine __attribute__((cleanup(machine_clear)))

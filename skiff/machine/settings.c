@@ -70,11 +70,12 @@ static const char *check_url(const char *text)
 /* `skiff reset` empties some of these directories. */
 static const char *check_directory(const char *text)
 {
-    const char *second = *text ? strchr(text + 1, '/') : NULL;
-    return *text == '/' && second && second > text + 1 && second[1] && !strstr(text, "/..") &&
-                   !strpbrk(text, "\n\"\\")
+    const char *last = strrchr(text, '/');
+    return *text == '/' && last > text && last[1] && !strstr(text, "//") &&
+                   !name_path_without_backsteps(text) && !strstr(text, "/./") &&
+                   strcmp(last, "/.") != 0 && !strpbrk(text, "\n\"\\")
                ? NULL
-               : "must be an absolute path at least two levels deep";
+               : "must be an absolute path at least two levels deep, without a trailing slash";
 }
 
 static const char *check_backend(const char *text)

@@ -19,11 +19,6 @@
 #define CNI_STATE_DIR "/var/lib/cni/networks/skiff"
 enum { KILL_WAIT_MS = 30000 };
 
-static bool is_pod_cgroup(const char *name)
-{
-    return one_of(name, "kubepods,kubepods.slice");
-}
-
 /* Kills the processes of a cgroup tree and removes it. Returns whether it is gone. */
 static bool remove_cgroup(const char *path)
 {
@@ -49,8 +44,11 @@ static bool remove_pod_cgroups(const char *root, int levels)
     cleanup_names char **names = directory_names(root);
     for (char **name = names; *name; name++) {
         cleanup_free char *path = mem_printf("%s/%s", root, *name);
-        if (is_pod_cgroup(*name))
+        cleanup_free char *shims = mem_printf("%s/skiff-containerd.service", path);
+        if (one_of(*name, "kubepods,kubepods.slice"))
             gone &= remove_cgroup(path);
+        else if (strcmp(*name, "system.slice") == 0)
+            gone &= remove_cgroup(shims);
         else if (levels > 0)
             gone &= remove_pod_cgroups(path, levels - 1);
     }
@@ -130,8 +128,12 @@ bool cleanup_pods(const struct machine *machine, struct error **err)
     cleanup_free char *proxy = mem_printf("%s/kube-proxy", paths_programs());
     if (!wait_until(KILL_WAIT_MS, kill_containers, socket, err))
         return false;
-    if (machine_uses_systemd(machine)) /* it is not loaded if no pod ever ran */
+    /* The slice is not loaded if no pod ever ran. containerd's unit lingers as long as it has
+     * shims. */
+    if (machine_uses_systemd(machine)) {
         process_run(ARGV("systemctl", "stop", "kubepods.slice"), -1, NULL, NULL);
+        process_run(ARGV("systemctl", "daemon-reload"), -1, NULL, NULL);
+    }
     return remove_runtime_state(state, err) && unmount_below(KUBELET_DIR "/pods", err) &&
            unmount_below(KUBELET_DIR "/plugins", err) && unmount_below(state, err) &&
            unmount_below(settings_text(machine->settings, "containerd.root"), err) &&

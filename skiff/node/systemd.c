@@ -24,6 +24,7 @@ static void add_restrictions(struct buf *unit, const struct component *component
 {
     if (component->privileges == PRIVILEGES_ALL)
         return;
+    bool files = component->privileges == PRIVILEGES_FILES;
     bool network = component->privileges == PRIVILEGES_NETWORK;
     buf_printf(unit,
                "CapabilityBoundingSet=%s\n"
@@ -40,9 +41,10 @@ static void add_restrictions(struct buf *unit, const struct component *component
                "# Through these sockets even a root without capabilities controls the machine.\n"
                "InaccessiblePaths=-/run/systemd/private -/run/dbus -/run/docker.sock "
                "-/run/containerd -" RUN_DIR "/containerd\n",
-               network ? "CAP_NET_ADMIN" : "",
-               component->privileges == PRIVILEGES_FILES ? "yes" : "strict",
-               component->privileges == PRIVILEGES_FILES ? "no" : "yes", network ? "no" : "yes");
+               network ? "CAP_NET_ADMIN"
+               : files ? "CAP_DAC_OVERRIDE"
+                       : "",
+               files ? "yes" : "strict", files ? "no" : "yes", network ? "no" : "yes");
     if (*component->writable)
         buf_printf(unit, "ReadWritePaths=%s\n", component->writable);
 }

@@ -1,0 +1,24 @@
+/* Fuzz target: what users and other machines give the skiff command. */
+#include <stddef.h>
+#include <stdint.h>
+#include "common/mem.h"
+#include "skiff/base/network.h"
+#include "skiff/cluster/manifests.h"
+#include "skiff/cluster/token.h"
+#include "skiff/pki/kubeconfig.h"
+#include "skiff/pki/x509.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    cleanup_free char *text = mem_strndup((const char *)data, size);
+    struct token token;
+    int port = 0;
+    token_parse(text, &token, NULL);
+    free(network_split_port(text, &port));
+    free(kubeconfig_ca(text));
+    free(x509_find_pinned(text, ""));
+    cJSON_Delete(manifests_parse(text, NULL));
+    cleanup_json cJSON *settings = settings_parse((const char *)data, size, NULL);
+    cJSON_Delete(settings_of_cluster(settings));
+    return 0;
+}
