@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# A one-machine cluster under systemd: the time from `skiff init` to a pod that resolves a name, and what the cluster costs when idle.
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
+cd "$(dirname "$0")/../.." || exit 1
+if [ "${1:-}" != apart ]; then
+    deploy/tools --own-kubectl && deploy/images/build pause busybox dns ingress_controller && exec tests/tools/apart bash "$0" apart
+    exit 1
+fi
+. tests/lib.sh
+. tests/bench/cgroups.sh
+. tests/tools/machines.sh
+IDLE_SECONDS=${IDLE_SECONDS:-60}
+group=$MEMORY_ROOT/machine-edge
+row() { printf '  %-62s %8s %8s\n' "$@"; }
+now_ms() { echo $(($(date +%s%N) / 1000000)); }
+seconds_since() { awk -v ms=$(($(now_ms) - $1)) 'BEGIN {printf "%.1f", ms / 1000}'; }
+cpu_us() {
+    if [ -e "$group/cpu.stat" ]; then
+        awk '$1 == "usage_usec" {print $2}' "$group/cpu.stat"
+    else
+        echo $(($(cat /sys/fs/cgroup/cpuacct/machine-edge/cpuacct.usage) / 1000))
+    fi
+}
+
+{ prepare_machines && new_machine edge 192.0.2.10; } >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
+bare=$(group_mb "$group")
+echo "One machine with systemd, after \`skiff init\`"
+row "" measured goal
+began=$(now_ms)
+on edge skiff init >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
+row "skiff init (s)" "$(seconds_since "$began")" ""
+import_busybox edge >/dev/null
+on edge skiff kubectl run lookup --image="$BUSYBOX" --restart=Never -- \
+    sh -c 'until nslookup kubernetes.default.svc.cluster.local; do sleep 0.1; done' >/dev/null &&
+    on edge skiff kubectl wait pod/lookup --for=jsonpath='{.status.phase}'=Succeeded --timeout=120s >/dev/null || exit 1
+row "until a pod has resolved a name (s)" "$(seconds_since "$began")" 10
+on edge skiff kubectl delete pod lookup >/dev/null
+uid=$(on edge skiff kubectl -n ingress-nginx get pods -o 'jsonpath={.items[0].metadata.uid}')
+
+sleep 20
+used=$(cpu_us)
+sleep "$IDLE_SECONDS"
+row "idle CPU of the whole machine (% of a core)" "$(awk -v us=$(($(cpu_us) - used)) -v s="$IDLE_SECONDS" 'BEGIN {printf "%.1f", us / s / 10000}')" 1
+ingress=$(group_mb "$(find "$group" -type d -name "*pod${uid//-/_}.slice")")
+row "idle memory, without the ingress controller (MB)" "$(awk -v all="$(group_mb "$group")" "BEGIN {printf \"%.1f\", all - $bare - $ingress}")" 100
+row "the ingress controller (MB)" "$ingress" ""
+row "the machine before, which is not counted above (MB)" "$bare" ""
+echo "  Each service, with the libraries that it shares with the others (MB: total, anonymous, kernel, mapped)"
+for unit in "$group"/system.slice/skiff-*.service; do
+    printf '    %-36s %s\n' "${unit##*/}" "$(group_memory "$unit")"
+done
