@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034
 # Sourced inside tests/tools/apart, after tests/lib.sh: machines with systemd as their first process, on which the package is installed.
 # A machine has its own root, processes, cgroups and network. The test itself is the router between two subnets, at their address .1.
 MACHINES=$PWD/build/cluster/machines
@@ -6,17 +6,17 @@ SUBNETS=(192.0.2 198.51.100)
 BUSYBOX=skiff.local/busybox:1
 declare -A ADDRESS=()
 
-# build_package [VERSION]: prints the path of the node's package.
+# build_package VERSION: prints the path of the node's package.
 build_package() {
-    local out=$MACHINES/package${1:-}
+    local out=$MACHINES/package-$1
     mkdir -p "$out"
-    NO_BUILD=1 VERSION=${1:-} COMPRESSION=1 OUT=$out deploy/package/build skiff >&2 && ls "$out"/skiff_*.deb
+    NO_BUILD=1 VERSION=$1 COMPRESSION=1 OUT=$out deploy/package/build skiff >&2 && ls "$out"/skiff_*.deb
 }
 
 # The root that all machines are copies of: what the package depends on, systemd, and the tools that the tests use.
 prepare_machines() {
     local root=$MACHINES/base names unit subnet
-    PACKAGE=$(build_package) || return
+    PACKAGE=$(build_package 1.0) || return
     read -ra names < <(dpkg-deb --field "$PACKAGE" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/,/ /g')
     deploy/host-rootfs "$root" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps || return
     systemd-sysusers --root="$root" >/dev/null 2>&1
