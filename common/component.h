@@ -109,7 +109,7 @@ struct component_server_options {
 struct component_server *component_serve(const struct component_server_options *o,
                                          struct error **err);
 
-#define SKIFF_VERSION      "v1.36.0-skiff.1"
+#define SKIFF_VERSION      "v1.36.0-skiff.2"
 #define KUBERNETES_VERSION "v1.36.0"
 const char *component_user_agent(const char *component, struct buf *b);
 
