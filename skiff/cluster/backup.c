@@ -41,11 +41,11 @@ static bool write_in(const struct machine *machine, const char *work, const char
 {
     cleanup_free char *snapshot = mem_printf("%s/" BACKUP_SNAPSHOT, work);
     cleanup_free char *archive = mem_printf("%s/archive", work);
-    cleanup_free char *absolute = realpath(work, NULL);
+    /* With a copy, no file changes while tar reads it. */
     if (!store_save_snapshot(machine, snapshot, err) ||
-        !process_run(ARGV("tar", "-czf", archive, "-C", absolute ? absolute : work, BACKUP_SNAPSHOT,
-                          "-C", "/etc", BACKUP_CONFIG),
-                     -1, NULL, err))
+        !process_run(ARGV("cp", "-RP", CONFIG_DIR, work), -1, NULL, err) ||
+        !process_run(ARGV("tar", "-czf", archive, "-C", work, BACKUP_SNAPSHOT, BACKUP_CONFIG), -1,
+                     NULL, err))
         return false;
     cleanup_close int fd = open(archive, O_RDONLY | O_CLOEXEC);
     if (fd < 0 || fchmod(fd, 0600) != 0 || fsync(fd) != 0) {

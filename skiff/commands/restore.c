@@ -115,12 +115,21 @@ static bool convert_snapshot(struct machine *machine, struct error **err)
 static const struct step step_convert_snapshot = {"Read the backup", convert_snapshot, NULL};
 
 /* Files that the administrator added, such as manifests and audit policies, come back too. */
-static bool restore_own_files(struct error **err)
+static bool restore_own_files(const struct machine *machine, struct error **err)
 {
-    static const char *const of_machine[] = {
-        "skiff.yaml", "skiff-state.json", "discovery", "containerd.toml", "cni", "pki"};
-    for (size_t i = 0; i < ARRAY_LEN(of_machine); i++) {
-        cleanup_free char *path = mem_printf(UNPACKED_CONFIG "/%s", of_machine[i]);
+    cleanup_json cJSON *left_out = json_split_commas(
+        SETTINGS_FILE "," STATE_FILE "," DISCOVERY_DIR "," CONTAINERD_CONFIG "," CONFIG_DIR "/cni");
+    cleanup_json cJSON *certificates = certificates_list(machine);
+    const cJSON *item;
+    cJSON_ArrayForEach (item, certificates) {
+        const char *path = item->valuestring;
+        cleanup_free char *key = mem_printf("%.*s.key", (int)(strrchr(path, '.') - path), path);
+        json_append_str(left_out, path);
+        json_append_str(left_out, key);
+    }
+    cJSON_ArrayForEach (item, left_out) {
+        cleanup_free char *path =
+            mem_printf(UNPACKED_CONFIG "%s", item->valuestring + strlen(CONFIG_DIR));
         if (!tree_remove(path, NULL, err))
             return false;
     }
@@ -140,7 +149,7 @@ static bool replace_data(struct machine *machine, struct error **err)
     json_remove(machine->state, "left");
     json_set_bool(machine->state, "complete", false);
     return machine_save(machine, err) && make_directories(PKI_DIR, 0700, err) &&
-           certificates_write_shared(keys, err) && restore_own_files(err) &&
+           certificates_write_shared(keys, err) && restore_own_files(machine, err) &&
            (!store_has_data() ||
             (tree_remove(OLD_DATA, NULL, err) && file_rename(STORE_DATA_DIR, OLD_DATA, err))) &&
            file_rename(NEW_DATA, STORE_DATA_DIR, err);

@@ -104,7 +104,8 @@ static bool identify_address(struct machine *machine, const char *api_host, stru
     cleanup_free char *address = *given     ? mem_strdup(given)
                                  : api_host ? network_address_towards(api_host)
                                             : network_default_address(family);
-    if (!address && (api_host || family == AF_INET6)) {
+    /* Only a node has a service that may add an address at boot. */
+    if (!address && (api_host || family == AF_INET6 || !machine_runs_pods(machine))) {
         error_setf(err, "cannot find this machine's address; name it with --address");
         return false;
     }

@@ -39,6 +39,7 @@ printf 'localAPIEndpoint: {advertiseAddress: 192.0.2.1}\nnodeRegistration: {enab
 step init skiff init --config /tmp/skiff.yaml
 step exe readlink "/proc/$(cat /run/service/apiserver/supervise/pid)/exe"
 step token skiff token create
+step backup skiff backup /tmp/backup.tar.gz
 step reset skiff reset --yes
 EOF
 tests/tools/in-root "$root" sh /session >"$work/session.log" 2>&1 || fail "the session on that machine" "$(tail -n 20 "$work/session.log")"
@@ -48,5 +49,6 @@ check_output "every library loads" '^status 0$' answer libraries
 check_output "skiff init starts a control plane" '^status 0$' answer init
 check_output "whose processes are the programs themselves" '^/opt/skiff/bin/apiserver$' answer exe
 check_output "its API stores a token" '^status 0$' answer token
+check_output "a backup needs only busybox's tar" '^status 0$' answer backup
 check_output "skiff reset" '^status 0$' answer reset
 finish
