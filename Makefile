@@ -207,6 +207,6 @@ conformance:
 clean:
 	rm -rf build
 format:
-	clang-format -i $$(git ls-files '*.c' '*.h')
+	clang-format -i $$(git ls-files '*.c' '*.h' | grep -vxFf tests/lint/older.txt)
 
 -include $(shell find $(BUILD)/obj $(BUILD)/tests -name '*.d' 2>/dev/null)

@@ -478,7 +478,7 @@ void raft_guard_stopped(struct raft_io *io, enum raft_guard_fault why)
                             "make room on the disk (or check it), then start this member again");
     else
         server_fail_advised(s, "The cluster's log contradicts what was committed here",
-                            "members have begun anew without their data", LAST_COPY_ADVICE);
+                            "other members have started again without their data", LAST_COPY_ADVICE);
 }
 
 struct raft_guard *raft_guard_of(struct raft_io *io)

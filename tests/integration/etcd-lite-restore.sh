@@ -92,7 +92,7 @@ check "restored into one of three alone" restore 14 "$DIR/etcd.db" "$forgetful" 
 start_forgetful 15 16
 check "the others begin without it" eventually 10 answers 15
 start_forgetful 14
-comes_to "it does not take part in their cluster" "members have begun anew without their data" cat "$DIR/m14.log"
+comes_to "it does not take part in their cluster" "other members have started again without their data" cat "$DIR/m14.log"
 store_kill 14 15 16 2>/dev/null
 
 # --- a backup of etcd-lite, under load, into etcd and into etcd-lite ---
