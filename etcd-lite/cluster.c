@@ -220,9 +220,12 @@ static bool join(struct cluster *c, const struct cluster_options *o, struct erro
     struct judgement j = {c, o->advertise_peer_url, false, false, false, false};
     bool found = false, asked = true;
     cleanup_error struct error *e = NULL;
+    /* On a slow machine or link, the TLS handshake alone takes longer than the first attempts wait. */
+    unsigned timeout_ms = JOIN_RETRY_MS * 4;
     for (int64_t end = time_monotonic_ms() + JOIN_MS; !found && asked && time_monotonic_ms() < end;
          time_sleep_ms(found ? 0 : JOIN_RETRY_MS)) {
-        found = join_ask(&o->tls, urls, JOIN_RETRY_MS * 4, on_join, &j, &e);
+        found = join_ask(&o->tls, urls, timeout_ms, on_join, &j, &e);
+        timeout_ms = timeout_ms < JOIN_MS / 2 ? 2 * timeout_ms : JOIN_MS;
         asked = !e;
     }
     free(urls);
