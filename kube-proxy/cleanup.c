@@ -9,12 +9,13 @@
 #include "kube-proxy/route.h"
 #include "kube-proxy/rules_options.h"
 #include "kube-proxy/vxlan.h"
+#include "kube-proxy/wireguard.h"
 
 static bool remove_tables(struct error **err)
 {
     static const char *const tables[] = {
         "ip " RULES_TABLE,       "ip6 " RULES_TABLE, "ip " HOST_PORTS_TABLE,
-        "ip6 " HOST_PORTS_TABLE, POLICY_TABLE,       "inet " VXLAN_TABLE,
+        "ip6 " HOST_PORTS_TABLE, POLICY_TABLE,       "inet " TUNNEL_TABLE,
     };
     cleanup_buf struct buf commands = {0};
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
@@ -63,6 +64,7 @@ static bool remove_links(const char *cni_conf_dir, struct error **err)
     if (!netlink_open(&n, NETLINK_ROUTE, err) || !link_list_all(&n, &links, err))
         return false;
     bool ok = link_delete(&n, VXLAN_DEVICE, err);
+    ok &= link_delete(&n, WIREGUARD_DEVICE, ok ? err : NULL);
     /* Ports go first: if this is interrupted, their bridge still identifies the others. */
     for (size_t i = 0; i < links.count; i++)
         if (is_our_port(&links.items[i], &links, &network))

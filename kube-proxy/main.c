@@ -56,7 +56,8 @@ static const struct flag flags[] = {
      "--cluster-cidr. Set to false if a network plugin does both"},
     {"pod-network-backend", FLAG_STRING, &backend,
      "How to reach the pods of other nodes: direct (routes, for nodes on one link), vxlan (UDP "
-     "port 8472), or auto (routes where possible, VXLAN otherwise)"},
+     "port 8472), auto (routes where possible, VXLAN otherwise), or wireguard (encrypted, UDP "
+     "port 51820)"},
     {"cni-conf-dir", FLAG_STRING, &cni_conf_dir,
      "Directory of the CNI configuration. If that is Skiff's, its bridge and hostPort rules are "
      "kept in place; empty to leave them alone"},

@@ -1,11 +1,12 @@
 /* Both ends of a path decide on their own whether to use the tunnel, so every rule here must give
  * the same answer on both. A node is reached directly if its address is on one of this machine's
- * links, and through the tunnel otherwise. */
+ * links, and through the tunnel otherwise. With WireGuard, all nodes are reached through it. */
 #include "kube-proxy/node_routes.h"
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/pod_bridge.h"
+#include "common/wireguard_key.h"
 #include "kube-proxy/path.h"
 
 struct planner {
@@ -17,7 +18,7 @@ struct planner {
     size_t family_count;
     int tunnel_family; /* of the outer packets */
     struct route_list *routes;
-    struct vxlan *tunnel;
+    struct tunnel *tunnel;
 };
 
 static void add_route(struct route_list *l, struct route route)
@@ -54,7 +55,7 @@ static int choose_tunnel_family(const struct topology *t)
 
 static void set_up_tunnel(struct planner *p, const struct path *first_path)
 {
-    struct vxlan *v = p->tunnel;
+    struct tunnel *v = p->tunnel;
     v->local = internal_ip(p->own_node, p->tunnel_family);
     if (!v->local.family)
         v->local = first_path->source;
@@ -64,6 +65,7 @@ static void set_up_tunnel(struct planner *p, const struct path *first_path)
         struct cidr_range own = node_pod_range(p->own_node, p->families[i]);
         v->inner[i] = own.prefix ? pod_bridge_gateway(&own.start)
                                  : vxlan_guest_address(&v->local, p->families[i]);
+        v->own_pods[i] = own;
         v->pods[i] = settings_range(p->topology->settings->cluster_cidr, p->families[i]);
     }
 }
@@ -116,6 +118,44 @@ static void add_routes_to_node(struct planner *p, const cJSON *node)
         else if (route.gateway.family)
             add_route(p->routes, route);
     }
+}
+
+/* --- WireGuard --- */
+
+const char *node_wireguard_key(const cJSON *node)
+{
+    const char *key =
+        json_map_str(json_path(node, "metadata.annotations"), WIREGUARD_KEY_ANNOTATION);
+    return key ? key : "";
+}
+
+static void add_encrypted_routes_to_node(struct planner *p, const cJSON *node)
+{
+    struct address peer = internal_ip(node, p->tunnel_family);
+    struct path path = path_to(p->netlink, &peer);
+    for (size_t i = 0; path.remote && i < p->family_count; i++) {
+        struct cidr_range range = node_pod_range(node, p->families[i]);
+        struct route route = {.destination = range.start,
+                              .prefix = range.prefix,
+                              .peer_key = node_wireguard_key(node)};
+        if (range.prefix)
+            add_tunnel_route(p, route, &peer, &path);
+    }
+}
+
+/* The device is there even without peers, so that its key is published before it is needed. A
+ * machine that is not a node cannot publish a key, and so gets no routes. */
+static void plan_wireguard(struct planner *p)
+{
+    enum { ETHERNET_MTU = 1500 };
+    const struct topology *t = p->topology;
+    if (p->own_node)
+        set_up_tunnel(p, &(struct path){.mtu = UINT16_MAX});
+    for (size_t i = 0; p->own_node && i < t->node_count; i++)
+        if (t->nodes[i] != p->own_node)
+            add_encrypted_routes_to_node(p, t->nodes[i]);
+    if (p->routes->count == 0)
+        p->tunnel->path_mtu = ETHERNET_MTU;
 }
 
 /* --- control planes that are not nodes --- */
@@ -189,10 +229,10 @@ static void add_routes_to_services(struct planner *p, int family,
 }
 
 void node_routes_plan(struct netlink *n, const struct topology *t, struct route_list *routes,
-                      struct vxlan *tunnel)
+                      struct tunnel *tunnel)
 {
     *routes = (struct route_list){0};
-    *tunnel = (struct vxlan){0};
+    *tunnel = (struct tunnel){0};
     struct planner p = {.netlink = n,
                         .topology = t,
                         .backend = settings_backend(t->settings),
@@ -203,11 +243,15 @@ void node_routes_plan(struct netlink *n, const struct topology *t, struct route_
     for (size_t i = 0; i < t->node_count; i++)
         if (strcmp(json_str_or(t->nodes[i], "metadata.name", ""), t->self) == 0)
             p.own_node = t->nodes[i];
-    for (size_t i = 0; i < t->node_count; i++)
-        if (t->nodes[i] != p.own_node)
-            add_routes_to_node(&p, t->nodes[i]);
-    if (p.own_node && p.backend != BACKEND_DIRECT)
-        add_routes_to_control_planes(&p);
+    if (p.backend == BACKEND_WIREGUARD) {
+        plan_wireguard(&p);
+    } else {
+        for (size_t i = 0; i < t->node_count; i++)
+            if (t->nodes[i] != p.own_node)
+                add_routes_to_node(&p, t->nodes[i]);
+        if (p.own_node && p.backend != BACKEND_DIRECT)
+            add_routes_to_control_planes(&p);
+    }
     for (size_t i = 0; i < p.family_count; i++)
         add_routes_to_services(&p, p.families[i], t->services[i]);
 }

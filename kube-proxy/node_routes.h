@@ -1,4 +1,4 @@
-/* Decides which routes a machine needs: to the pods of other nodes, directly or through the VXLAN
+/* Decides which routes a machine needs: to the pods of other nodes, directly or through a
  * tunnel, and to the Services' ranges. It reads the kernel's routes and changes nothing. */
 #pragma once
 #include <cjson/cJSON.h>
@@ -20,5 +20,7 @@ struct topology {
 /* n is a NETLINK_ROUTE socket. Routes with a tunnel_peer still lack their gateway and interface.
  * The caller clears the list. */
 void node_routes_plan(struct netlink *n, const struct topology *t, struct route_list *routes,
-                      struct vxlan *tunnel);
+                      struct tunnel *tunnel);
+/* Returns the public key that the node has published, or "". */
+const char *node_wireguard_key(const cJSON *node);
 void route_list_clear(struct route_list *l);

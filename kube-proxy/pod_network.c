@@ -3,6 +3,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "kube-proxy/table_query.h"
+#include "kube-proxy/wireguard.h"
 
 struct pod_network {
     struct nft *nft;
@@ -37,22 +38,40 @@ void pod_network_free(struct pod_network *p)
 
 bool pod_network_has_rules(const struct pod_network *p)
 {
-    return !p->has_table || table_has_rules(AF_UNSPEC, VXLAN_TABLE, VXLAN_CHAIN);
+    return !p->has_table || table_has_rules(AF_UNSPEC, TUNNEL_TABLE, TUNNEL_CHAIN);
 }
 
-static bool program_table(struct pod_network *p, const struct vxlan *tunnel,
+static bool run_table_commands(struct pod_network *p, const char *commands, bool has_table,
+                               struct error **err)
+{
+    if (strcmp(commands, buf_str(&p->table)) == 0 && pod_network_has_rules(p))
+        return true;
+    if (!nft_run(p->nft, commands, err))
+        return false;
+    buf_clear(&p->table);
+    buf_adds(&p->table, commands);
+    p->has_table = has_table;
+    return true;
+}
+
+static bool program_table(struct pod_network *p, const struct tunnel *tunnel,
                           const struct route_list *routes, struct error **err)
 {
     cleanup_buf struct buf commands = {0};
     vxlan_print_table(tunnel, routes, &commands);
-    if (strcmp(buf_str(&commands), buf_str(&p->table)) == 0 && pod_network_has_rules(p))
-        return true;
-    if (!nft_run(p->nft, buf_str(&commands), err))
-        return false;
-    buf_clear(&p->table);
-    buf_adds(&p->table, buf_str(&commands));
-    p->has_table = tunnel->local.family != 0;
-    return true;
+    return run_table_commands(p, buf_str(&commands), tunnel->local.family != 0, err);
+}
+
+/* The table comes before the device: it keeps pod traffic off the network even if the device fails.
+ */
+static bool program_wireguard(struct pod_network *p, const struct tunnel *tunnel,
+                              struct route_list *routes, struct error **err)
+{
+    cleanup_buf struct buf commands = {0};
+    wireguard_print_table(tunnel, &commands);
+    return link_delete(&p->netlink, VXLAN_DEVICE, err) &&
+           run_table_commands(p, buf_str(&commands), true, err) &&
+           wireguard_sync(&p->netlink, tunnel, routes, err);
 }
 
 static bool uses_tunnel(const struct route_list *routes)
@@ -63,16 +82,18 @@ static bool uses_tunnel(const struct route_list *routes)
     return false;
 }
 
-static bool program_tunnel(struct pod_network *p, struct vxlan *tunnel, struct route_list *routes,
-                           struct error **err)
+static bool program_vxlan(struct pod_network *p, struct tunnel *tunnel, struct route_list *routes,
+                          struct error **err)
 {
+    if (!link_delete(&p->netlink, WIREGUARD_DEVICE, err))
+        return false;
     if (uses_tunnel(routes) && !routes_omit_foreign(p->routes, routes, err))
         return false;
     /* The table guards the UDP port, so it comes before the device and goes after it. */
     if (uses_tunnel(routes))
         return program_table(p, tunnel, routes, err) &&
                vxlan_sync(&p->netlink, tunnel, routes, err);
-    *tunnel = (struct vxlan){0};
+    *tunnel = (struct tunnel){0};
     return vxlan_sync(&p->netlink, tunnel, routes, err) && program_table(p, tunnel, routes, err);
 }
 
@@ -100,12 +121,15 @@ static void report_unreachable(struct pod_network *p, const char *routes)
 bool pod_network_program(struct pod_network *p, const struct topology *t)
 {
     struct route_list routes;
-    struct vxlan tunnel;
+    struct tunnel tunnel;
     cleanup_error struct error *tunnel_error = NULL, *routes_error = NULL;
     cleanup_buf struct buf unreachable = {0};
     node_routes_plan(&p->netlink, t, &routes, &tunnel);
-    if (!program_tunnel(p, &tunnel, &routes, &tunnel_error)) {
-        log_error("Could not set up the VXLAN tunnel", "err", error_message(tunnel_error));
+    bool encrypts = settings_backend(t->settings) == BACKEND_WIREGUARD;
+    if (encrypts ? !program_wireguard(p, &tunnel, &routes, &tunnel_error)
+                 : !program_vxlan(p, &tunnel, &routes, &tunnel_error)) {
+        log_error(encrypts ? "Could not set up WireGuard" : "Could not set up the VXLAN tunnel",
+                  "err", error_message(tunnel_error));
         drop_routes_without_device(&routes);
     }
     if (!routes_sync(p->routes, routes.items, routes.count, &unreachable, &routes_error))

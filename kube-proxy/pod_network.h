@@ -1,4 +1,4 @@
-/* Writes what node_routes.h plans to the kernel: the routes, the VXLAN device and its table. */
+/* Writes what node_routes.h plans to the kernel: the routes, the tunnel's device and its table. */
 #pragma once
 #include "kube-proxy/nft.h"
 #include "kube-proxy/node_routes.h"

@@ -163,6 +163,7 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     if (event == INFORMER_UPDATED && json_equal_at(old->json, now->json, "status.addresses") &&
         json_equal_at(old->json, now->json, "spec.podCIDRs") &&
         json_equal_at(old->json, now->json, "spec.podCIDR") &&
+        strcmp(node_wireguard_key(old->json), node_wireguard_key(now->json)) == 0 &&
         strcmp(zone_of(old->json), zone_of(now->json)) == 0)
         return;
     wake_for_nodes(p);

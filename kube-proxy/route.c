@@ -89,10 +89,10 @@ static bool add_or_delete_route(struct routes *r, bool add, const struct route *
     }
     if (add && route->interface) {
         mnl_attr_put_u32(h, RTA_OIF, route->interface);
-        if (route->destination.family == AF_INET) /* IPv6 gateways are link-local there */
+        if (route->gateway.family == AF_INET) /* IPv6 gateways are link-local there */
             m->rtm_flags |= RTNH_F_ONLINK;
     }
-    if (add && !route->gateway.family) {
+    if (add && !route->gateway.family && !route->interface) {
         unsigned index = routes_interface_of(&route->source);
         if (index == 0) {
             errno = ENODEV;

@@ -16,9 +16,10 @@ struct route {
     /* Somebody else's route leads there if its range is at least so small: the pods' network. A
      * wider one is the site's own. 0: only one for the destination or a part of it does. */
     uint8_t network_prefix;
-    struct address gateway;     /* none: directly at the interface of `source` */
+    struct address gateway;     /* none: directly at `interface`, or that of `source` */
     struct address source;      /* none: the kernel's choice */
     struct address tunnel_peer; /* the machine at the other end of the tunnel; none: no tunnel */
+    const char *peer_key;       /* its WireGuard public key, borrowed from its Node; may be NULL */
     unsigned interface; /* on which the gateway is a neighbour, whatever its address; 0: any */
 };
 struct route_list { /* zero-initialized is empty */

@@ -105,13 +105,12 @@ static bool check_node_port_addresses(const char *list, struct error **err)
 
 static bool check_backend(const struct settings *s, struct error **err)
 {
-    if (s->backend && strcmp(s->backend, "wireguard") == 0)
-        error_setf(
-            err,
-            "--pod-network-backend: wireguard is not supported yet. To encrypt pod traffic, connect the machines with WireGuard and give the nodes their addresses on that network");
-    else if (s->backend && !one_of(s->backend, "auto,direct,vxlan"))
-        error_setf(err, "--pod-network-backend: \"%s\" is none of auto, direct and vxlan",
+    if (s->backend && !one_of(s->backend, "auto,direct,vxlan,wireguard"))
+        error_setf(err,
+                   "--pod-network-backend: \"%s\" is none of auto, direct, vxlan and wireguard",
                    s->backend);
+    else if (settings_backend(s) == BACKEND_WIREGUARD && !*s->cluster_cidr)
+        error_setf(err, "--pod-network-backend=wireguard needs --cluster-cidr");
     else if (settings_backend(s) != BACKEND_AUTO && !s->configure_routes)
         error_setf(err, "--pod-network-backend has no effect with --configure-routes=false");
     else
@@ -123,6 +122,8 @@ enum pod_network_backend settings_backend(const struct settings *s)
 {
     if (s->backend && strcmp(s->backend, "direct") == 0)
         return BACKEND_DIRECT;
+    if (s->backend && strcmp(s->backend, "wireguard") == 0)
+        return BACKEND_WIREGUARD;
     return s->backend && strcmp(s->backend, "vxlan") == 0 ? BACKEND_VXLAN : BACKEND_AUTO;
 }
 

@@ -24,7 +24,7 @@ struct settings {
     bool configure_routes; /* connecting the nodes' pods is this program's task */
 };
 bool settings_check(const struct settings *s, struct error **err);
-enum pod_network_backend { BACKEND_AUTO, BACKEND_DIRECT, BACKEND_VXLAN };
+enum pod_network_backend { BACKEND_AUTO, BACKEND_DIRECT, BACKEND_VXLAN, BACKEND_WIREGUARD };
 enum pod_network_backend settings_backend(const struct settings *s);
 /* Which IP families there are Services or pods in: AF_INET, AF_INET6. Returns how many. */
 size_t settings_families(const struct settings *s, int families[2]);

@@ -18,10 +18,7 @@
 enum {
     VXLAN_PORT = 8472,
     VXLAN_ID = 89,
-    /* The outer IP, UDP and VXLAN headers, and the inner Ethernet header. */
-    OVERHEAD_IPV4 = 20 + 8 + 8 + 14,
-    OVERHEAD_IPV6 = 40 + 8 + 8 + 14,
-    IPV6_MIN_MTU = 1280,
+    OVERHEAD = 8 + 14, /* the VXLAN header and the inner Ethernet header */
 };
 
 /* --- derived addresses; all releases must agree on them --- */
@@ -65,17 +62,7 @@ static struct address derive_gateway(const struct route *route)
 
 /* --- the device --- */
 
-static uint32_t device_mtu(const struct vxlan *v)
-{
-    uint32_t mtu = v->path_mtu - (v->local.family == AF_INET ? OVERHEAD_IPV4 : OVERHEAD_IPV6);
-    /* Below the minimum the kernel disables IPv6; the outer packets are fragmented instead. */
-    for (size_t i = 0; i < v->family_count; i++)
-        if (v->inner[i].family == AF_INET6 && mtu < IPV6_MIN_MTU)
-            mtu = IPV6_MIN_MTU;
-    return mtu;
-}
-
-static bool create_device(struct netlink *n, const struct vxlan *v, const link_mac mac,
+static bool create_device(struct netlink *n, const struct tunnel *v, const link_mac mac,
                           struct error **err)
 {
     struct netlink_request m;
@@ -113,20 +100,7 @@ static bool disable_checksum_offload(struct error **err)
     return false;
 }
 
-static bool start_device(struct netlink *n, unsigned index, uint32_t mtu, struct error **err)
-{
-    struct netlink_request m;
-    struct ifinfomsg *info = netlink_request_begin(&m, RTM_NEWLINK, NLM_F_ACK, sizeof *info);
-    info->ifi_index = (int)index;
-    info->ifi_flags = info->ifi_change = IFF_UP;
-    mnl_attr_put_u32(m.header, IFLA_MTU, mtu);
-    if (netlink_exchange(n, m.header, NULL, NULL))
-        return true;
-    error_set_errno(err, errno, "starting interface " VXLAN_DEVICE " on UDP port %d", VXLAN_PORT);
-    return false;
-}
-
-static bool ensure_device(struct netlink *n, const struct vxlan *v, struct link *device,
+static bool ensure_device(struct netlink *n, const struct tunnel *v, struct link *device,
                           struct error **err)
 {
     link_mac mac;
@@ -138,17 +112,11 @@ static bool ensure_device(struct netlink *n, const struct vxlan *v, struct link 
         !(link_delete(n, VXLAN_DEVICE, err) && create_device(n, v, mac, err) &&
           link_find(n, VXLAN_DEVICE, device, err)))
         return false;
-    if ((!device->up || device->mtu != device_mtu(v)) &&
-        !(disable_checksum_offload(err) && start_device(n, device->index, device_mtu(v), err)))
+    uint32_t mtu = tunnel_mtu(v, OVERHEAD);
+    if ((!device->up || device->mtu != mtu) &&
+        !(disable_checksum_offload(err) && tunnel_start(n, device, mtu, VXLAN_PORT, err)))
         return false;
-    for (size_t i = 0; i < v->family_count; i++) {
-        const struct address *ip = &v->inner[i];
-        if (ip->family == AF_INET6 && !link_has_address(n, device->index, ip))
-            link_set("ipv6", VXLAN_DEVICE, "disable_ipv6", "0");
-        if (!link_set_address(n, device->index, ip, (uint8_t)(8 * address_size(ip)), err))
-            return false;
-    }
-    return true;
+    return tunnel_set_addresses(n, v, device, err);
 }
 
 /* --- neighbour and forwarding entries --- */
@@ -245,7 +213,7 @@ static bool write_entries(struct netlink *n, unsigned device, const struct strma
     return true;
 }
 
-bool vxlan_sync(struct netlink *n, const struct vxlan *v, struct route_list *routes,
+bool vxlan_sync(struct netlink *n, const struct tunnel *v, struct route_list *routes,
                 struct error **err)
 {
     if (!v->local.family)
@@ -289,36 +257,26 @@ static void print_peers(const struct route_list *routes, struct buf *out)
     }
 }
 
-void vxlan_print_table(const struct vxlan *v, const struct route_list *routes, struct buf *out)
+void vxlan_print_table(const struct tunnel *v, const struct route_list *routes, struct buf *out)
 {
-    nft_print_removal(out, "inet " VXLAN_TABLE);
+    nft_print_removal(out, "inet " TUNNEL_TABLE);
     if (!v->local.family)
         return;
     const char *ip = v->local.family == AF_INET ? "ip" : "ip6";
-    buf_printf(out, "table inet " VXLAN_TABLE " {\n set peers { typeof %s saddr; elements = { ",
+    buf_printf(out, "table inet " TUNNEL_TABLE " {\n set peers { typeof %s saddr; elements = { ",
                ip);
     print_peers(routes, out);
     /* VXLAN has no authentication. Only peers may send to the port, and pods may not: their packets
      * would be masqueraded as their node's, and bypass NetworkPolicies. */
     buf_printf(out,
                " } }\n"
-               " chain " VXLAN_CHAIN " { type filter hook input priority -10; policy accept;\n"
+               " chain input { type filter hook input priority -10; policy accept;\n"
                "  udp dport %d %s saddr != @peers drop\n"
                " }\n"
-               " chain forward { type filter hook forward priority -10; policy accept;\n"
-               "  udp dport %d %s daddr @peers drop\n",
+               " chain from-pods { type filter hook forward priority -10; policy accept;\n"
+               "  udp dport %d %s daddr @peers drop\n"
+               " }\n",
                VXLAN_PORT, ip, VXLAN_PORT, ip);
-    /* Not every sender's MTU leaves room for the tunnel's headers. */
-    buf_adds(out, "  oifname \"" VXLAN_DEVICE "\" tcp flags syn tcp option maxseg size set rt mtu\n"
-                  " }\n"
-                  " chain postrouting { type nat hook postrouting priority 101; policy accept;\n");
-    /* The answer to any other source would take a path outside the tunnel. */
-    for (size_t i = 0; i < v->family_count; i++) {
-        char start[ADDRESS_TEXT_MAX];
-        if (v->pods[i].prefix)
-            buf_printf(out, "  oifname \"" VXLAN_DEVICE "\" %s saddr != %s/%d masquerade\n",
-                       v->pods[i].start.family == AF_INET ? "ip" : "ip6",
-                       address_text(&v->pods[i].start, start), v->pods[i].prefix);
-    }
-    buf_adds(out, " }\n}\n");
+    tunnel_print_chains(v, VXLAN_DEVICE, out);
+    buf_adds(out, "}\n");
 }

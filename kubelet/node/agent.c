@@ -9,6 +9,7 @@
 #include "common/mem.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
+#include "common/wireguard_key.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
@@ -522,6 +523,32 @@ static void follow_pod_cidr(struct node_agent *a)
     a->cni_due = now + CNI_MS;
 }
 
+/* Keeps the Node's annotation equal to the key that kube-proxy has put on the interface. */
+static void publish_wireguard_key(struct node_agent *a)
+{
+    cleanup_buf struct buf alias = {0};
+    buf_read_file(&alias, "/sys/class/net/" WIREGUARD_DEVICE "/ifalias", NULL);
+    cleanup_free char *key = mem_strndup(buf_str(&alias), strcspn(buf_str(&alias), "\n"));
+    pthread_mutex_lock(&a->lock);
+    cleanup_object struct kube_object *node = kube_object_ref(a->node);
+    pthread_mutex_unlock(&a->lock);
+    const char *published = json_map_str(json_path(node->json, "metadata.annotations"), WIREGUARD_KEY_ANNOTATION);
+    if (strcmp(published ? published : "", key) == 0)
+        return;
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    cJSON_AddItemToObject(json_ensure_object(patch, "metadata.annotations"), WIREGUARD_KEY_ANNOTATION,
+                          *key ? cJSON_CreateString(key) : cJSON_CreateNull());
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, a->k->node_name, NULL);
+    cleanup_error struct error *failure = NULL;
+    cJSON *answer = a->k->api.request(a->k->api.userdata, "PATCH", path, "application/merge-patch+json", patch, &failure);
+    if (!answer) {
+        log_error("Could not publish the WireGuard public key", "err", error_message(failure));
+        return;
+    }
+    take_node(a, answer);
+    a->cni_due = 0; /* the pods' MTU depends on the tunnel */
+}
+
 /* --- the thread --- */
 
 static void wait_for(struct node_agent *a, int64_t until)
@@ -583,6 +610,7 @@ static void *agent_main(void *arg)
             }
         }
         if (registered) {
+            publish_wireguard_key(a);
             follow_pod_cidr(a);
             cleanup_error struct error *lease_failure = NULL, *status_failure = NULL;
             if (now >= a->lease_due) {

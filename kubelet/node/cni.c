@@ -5,6 +5,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/wireguard_key.h"
 #include "kubelet/files/atomic.h"
 #include "kubelet/node/node.h"
 #include <arpa/inet.h>
@@ -129,6 +130,8 @@ static char *own_plugin(int mtu, int route_mtu, const char *pod_cidrs)
 static int route_mtu_of(int mtu, const char *node_ips)
 {
     int overhead = strchr(node_ips, '.') ? 50 : 70; /* the tunnel prefers IPv4 */
+    if (if_nametoindex(WIREGUARD_DEVICE))
+        overhead += 10; /* WireGuard's headers are longer */
     return mtu > overhead ? mtu - overhead : 0;
 }
 

@@ -4,8 +4,8 @@
 . "$(dirname "$0")/pod-network/machines.sh"
 
 echo "flags"
-check_output "an unknown backend is refused" 'gre.* is none of auto, direct and vxlan' build/bin/kube-proxy --pod-network-backend=gre
-check_output "so is WireGuard" 'wireguard is not supported' build/bin/kube-proxy --pod-network-backend=wireguard
+check_output "an unknown backend is refused" 'gre.* is none of auto, direct, vxlan and wireguard' build/bin/kube-proxy --pod-network-backend=gre
+check_fails "so is WireGuard without the pods' range" 'wireguard needs --cluster-cidr' build/bin/kube-proxy --pod-network-backend=wireguard --cluster-cidr=
 
 for link in 1 2 3; do add_link $link; done
 start_api --advertise-address=10.1.0.9 || exit 1

@@ -184,7 +184,7 @@ START_TEST(routes_that_nodes_need)
     cleanup_netlink struct netlink n = {0};
     ck_assert(netlink_open(&n, NETLINK_ROUTE, NULL));
     struct route_list l;
-    struct vxlan tunnel;
+    struct tunnel tunnel;
     char text[ADDRESS_TEXT_MAX];
     node_routes_plan(&n, &t, &l, &tunnel);
     ck_assert_uint_eq(l.count, 2);
