@@ -3,7 +3,7 @@
 #   make package        three Debian packages in build/ (ARCH=arm64 cross-compiles); make archive: a tar archive for other distributions
 #   make install        the packages' files without a package manager (DESTDIR=... PREFIX=/usr)
 #   make test / bench   all tests / figures beside the peers (make test SUITE='unit e2e-flow' runs some)
-#   make test-vm        a virtual machine beside other hosts, and three on their own (long, where KVM does not run)
+#   make test-vm        virtual machines: as hosts of the sandbox, with the package on Debian 13, and on arm64 (long without KVM)
 #   make test-debian    builds and tests on the other Debian release of the two supported, all of make test too; a store of members of both, a first start on each
 #   make test-upgrade   upgrades a sandbox of the previous release, built from the git history (FROM=COMMIT chooses another)
 #   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; takes long)
@@ -199,7 +199,7 @@ test-debian:
 test-upgrade:
 	@tests/upgrade/run $(FROM)
 test-vm:
-	@tests/vm/worker.sh && tests/vm/machines.sh && tests/vm/debian.sh
+	@tests/vm/worker.sh && tests/vm/machines.sh && tests/vm/install.sh && tests/vm/arm64.sh
 bench:
 	@tests/bench/run
 conformance:

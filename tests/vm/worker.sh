@@ -39,6 +39,8 @@ check "who needs more memory than its limit is killed, and the pod says why" eve
 check "an exit code is told" eventually 60 ended_as failing "Error 7"
 check "one that keeps to its limit runs" kn wait pod steady --for=condition=Ready --timeout=120s
 id=$(kn get pod steady -o 'jsonpath={.status.containerStatuses[0].containerID}')
+uid=$(kn get pod steady -o 'jsonpath={.metadata.uid}')
+check_output "its pod has a group that the kubelet made" '^41943040$' on worker-2 cat "/sys/fs/cgroup/skiff/worker-2/kubepods/pod$uid/memory.max"
 check_output "the runtime has its statistics" 'pids\.current +1 *$' on worker-2 ctr -n k8s.io task metrics "${id#*//}"
 check_output "and its memory" 'memory\.usage_limit +41943040 *$' on worker-2 ctr -n k8s.io task metrics "${id#*//}"
 kn patch pod steady --subresource resize -p '{"spec":{"containers":[{"name":"c","resources":{"limits":{"memory":"48Mi"},"requests":{"memory":"48Mi"}}}]}}' >/dev/null
