@@ -26,7 +26,8 @@ static void check_rule_resources(const cJSON *list, const struct field_path *p,
         cleanup_free char *all_parts = mem_printf("%.*s/*", (int)(slash - s), s),
                           *all_kinds = mem_printf("*%s", slash);
         const char *const wildcards[] = {all_parts, all_kinds};
-        for (size_t k = 0; k < ARRAY_LEN(wildcards); k++)
+        size_t distinct = strcmp(all_parts, all_kinds) == 0 ? 1 : 2;
+        for (size_t k = 0; k < distinct; k++)
             if (strmap_has(&before, wildcards[k]))
                 field_invalid_str(e, &at, s, "if '%s' is present, must not specify %s",
                                   wildcards[k], s);
