@@ -6,7 +6,7 @@ CSRS=(e2e-jane e2e-denied e2e-node e2e-node-2 e2e-serving e2e-bad-serving e2e-ot
 cleanup() {
     k delete csr "${CSRS[@]}" --ignore-not-found >/dev/null 2>&1
     k delete clusterrole e2e-csr --ignore-not-found >/dev/null 2>&1
-    k delete clusterrolebinding e2e-csr e2e-selfnodeclient --ignore-not-found >/dev/null 2>&1
+    k delete clusterrolebinding e2e-csr e2e-requesters e2e-selfnodeclient --ignore-not-found >/dev/null 2>&1
     rm -rf "$WORK"
 }
 cleanup
@@ -71,7 +71,11 @@ check_output "all that is wrong with one" '^5$' bash -c "'$KUBECTL' create -f $W
 check_output "the legacy signer is gone" 'the legacy signerName is not allowed' ask e2e-legacy /CN=x kubernetes.io/legacy-unknown '[client auth]'
 check_output "the signers' roles exist" 'approver' k get clusterrole system:certificates.k8s.io:kubelet-serving-approver
 
-node() { request "$@" | k create --as="${2##*CN=}" --as-group=system:nodes --as-group=system:authenticated -f - 2>&1; }
+# Not as members of system:nodes, which may all renew their certificates in a cluster of `skiff init`.
+node() { request "$@" | k create --as="${2##*CN=}" --as-group=system:authenticated -f - 2>&1; }
+k create clusterrolebinding e2e-requesters --clusterrole=system:node-bootstrapper --user=system:node:e2e-node --user=system:node:e2e-node-2 >/dev/null
+may_ask() { k auth can-i create csr --as=system:node:e2e-node --as-group=system:authenticated; }
+eventually 10 may_ask
 node e2e-node /O=system:nodes/CN=system:node:e2e-node $KUBELET '[client auth, digital signature]' >/dev/null
 check_equal "who asks is who sent it" system:node:e2e-node "$(k get csr e2e-node -o jsonpath='{.spec.username}')"
 node e2e-node-2 /O=system:nodes/CN=system:node:e2e-node-2 $KUBELET '[client auth, digital signature]' >/dev/null

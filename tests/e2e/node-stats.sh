@@ -93,6 +93,7 @@ check_equal "one with nodes/metrics reads metrics" 200 "$(eventually_output 40 2
 check_equal "one with nodes/stats reads the summary" 200 "$(eventually_output 40 200 status /stats/summary -H "Authorization: Bearer $token")"
 check_equal "but no pods (nodes/proxy, nodes/pods)" 403 "$(status /pods -H "Authorization: Bearer $token")"
 check_equal "and no logs" 403 "$(status "/containerLogs/$NS/busy/spin" -H "Authorization: Bearer $token")"
-check_equal "another node's certificate is nobody here" 403 "$(status /pods --cert "$PKI/kubelet-client-worker-2.crt" --key "$PKI/kubelet-client-worker-2.key")"
+on worker-2 cat /var/lib/kubelet/pki/kubelet-client-current.pem >"$PKI/worker-2.pem"
+check_equal "another node's certificate is nobody here" 403 "$(status /pods --cert "$PKI/worker-2.pem")"
 k delete clusterrole,clusterrolebinding e2e-node-stats >/dev/null
 finish

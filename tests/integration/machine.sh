@@ -186,7 +186,7 @@ cp "$MACHINES/cluster.tar.gz" "$MACHINES/spare/root/"
 check "one command restores the whole one" typed spare "Restore"
 check_output "with its Secrets" "^$(printf plain-to-see | base64)\$" on spare skiff kubectl get secret password -o 'jsonpath={.data.value}'
 check "its manifests and the user's own files" ls "$MACHINES"/spare/etc/kubernetes/{addons/web.yaml,pki/oidc-ca.crt}
-check_fails "but with keys of its own" differ cmp "$MACHINES/spare/etc/kubernetes/pki/apiserver.key" <(tar -xOf "$MACHINES/cluster.tar.gz" kubernetes/pki/apiserver.key)
+check_fails "but with keys of its own" 'differ' cmp "$MACHINES/spare/etc/kubernetes/pki/apiserver.key" <(tar -xOf "$MACHINES/cluster.tar.gz" kubernetes/pki/apiserver.key)
 check "DNS runs again" eventually 40 on spare sh -c 'busybox timeout 2 busybox nslookup kubernetes.default.svc.cluster.local 10.96.0.10 | grep 10.96.0.1$'
 check "reset" on spare skiff reset --yes --delete-volumes
 check_empty "removes the address that the machine was given" traces spare

@@ -401,7 +401,7 @@ START_TEST(test_apply_nested_lists)
     cleanup_json cJSON *applied = parse("{'m':{'k':[{'name':'b','v':2}]}}");
     cleanup_json cJSON *both = typed_merge(t, live, applied);
     check_json(both, "{'m':{'k':[{'name':'a','v':1},{'name':'b','v':2}]}}");
-    cleanup_fieldset struct fieldset *fields = typed_fields(t, applied);
+    cleanup_fieldset struct fieldset *fields = typed_fields(t, applied, false);
     cleanup_json cJSON *shown = fieldset_to_json(fields);
     check_json(shown, "{'f:m':{'f:k':{'.':{},'k:{\\'name\\':\\'b\\'}':{'.':{},'f:name':{},'f:v':{}}}}}");
     cleanup_json cJSON *nothing = parse("{'m':{'k':null}}");
@@ -429,7 +429,7 @@ START_TEST(test_apply_without_schema)
     struct custom *c = custom_build(crd, false);
     const struct schema_type *t = c->stored->type;
     cleanup_json cJSON *o = parse("{'spec':{'any':{'a':{'b':1},'l':[1,2]},'m':{'k':['x']}}}");
-    cleanup_fieldset struct fieldset *fields = typed_fields(t, o);
+    cleanup_fieldset struct fieldset *fields = typed_fields(t, o, false);
     cleanup_json cJSON *shown = fieldset_to_json(fields);
     check_json(shown, "{'f:spec':{'f:any':{'f:a':{'.':{},'f:b':{}},'f:l':{}},'f:m':{'f:k':{}}}}");
     cleanup_error struct error *err = NULL;
