@@ -72,5 +72,5 @@ set_node_status b1 False 10.2.0.21
 comes_to "a node that is not ready is taken out" '^\[10.1.0.11\] ' published second
 comes_to "a Service without any address says why" '10.2.0.21 is not the address of a ready node' warnings pinned
 add_service second ClusterIP '{name: a, port: 80}' 10.244.11.2 a1
-comes_to "a Service of another type gives its port back" "Failed to connect|Couldn't connect" get router 10.1.0.11
+check "a Service of another type gives its port back" eventually 20 fails_with "Failed to connect|Couldn't connect" get router 10.1.0.11
 show_logs_and_finish
