@@ -27,7 +27,7 @@ NS=default
 traces() {
     on "$1" 'nft list tables; ls /sys/class/net; ip route show table all proto 89; ip rule; ip netns; findmnt -rno TARGET | grep -v ^/run/credentials/
         systemctl list-units --all --plain --no-legend "skiff*" "kubepods*" "crun*" "cri-*"; find /etc/systemd /usr/lib/systemd/system -name "skiff*"
-        find /sys/fs/cgroup -maxdepth 2 -name "kubepods*" -o -maxdepth 2 -name "skiff*"; pgrep -l "shim|pause|httpd|nginx|kube|skiff"
+        find /sys/fs/cgroup -maxdepth 2 -name "kubepods*" -o -maxdepth 2 -name "skiff*"; pgrep -l "shim|pause|httpd|nginx|kube|skiff" | grep -v kworker/
         ls -d /etc/kubernetes /etc/cni/net.d/* /var/lib/{kubelet,etcd-lite,cni} /var/log/{pods,containers,kubernetes} /run/skiff 2>/dev/null; true' |
         grep -vE '^/(proc|sys|dev)/(sys/|kernel/|fs/fuse|mqueue|hugepages)' | sort
 }
@@ -86,7 +86,7 @@ spec:
   containers:
   - name: c
     image: $BUSYBOX
-    command: [sh, -c, 'cd /tmp; hostname >index.html; head -c 1048576 /dev/zero >big; exec httpd -f -p 8080']
+    command: [sh, -c, 'cd /tmp; hostname >index.html; head -c 1048576 /dev/zero >big; trap exit TERM; httpd -f -p 8080 & wait']
     resources: {requests: {cpu: 10m, memory: 16Mi}, limits: {cpu: 900m, memory: 32Mi}}
     readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 5, timeoutSeconds: 30}
 ---
@@ -96,9 +96,10 @@ metadata: {name: $1}
 spec: {selector: {app: $1}, ports: [{port: 80, targetPort: 8080}]}
 YAML
 }
+# With the namespace, because a pod finds its bare name in its own /etc/hosts.
 reaches_all() {
     local output
-    output=$(kn exec "$1" -- sh -c "for name in ${MACHINES[*]}; do wget -qO- http://\$name/ && wget -qO- http://\$name/big | wc -c; done" | xargs)
+    output=$(kn exec "$1" -- sh -c "for name in ${MACHINES[*]}; do wget -qO- http://\$name.default/ && wget -qO- http://\$name.default/big | wc -c; done" | xargs)
     echo "$output"
     [ "$output" = "first 1048576 second 1048576 third 1048576" ]
 }
