@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <string.h>
 #include "common/component.h"
+#include "common/conditions.h"
 #include "common/http_client.h"
 #include "common/mem.h"
 #include "skiff/base/files.h"
@@ -90,11 +91,7 @@ cJSON *api_server_addresses(struct kube_client *client, struct error **err)
 
 bool node_is_ready(const cJSON *node)
 {
-    const cJSON *condition;
-    cJSON_ArrayForEach (condition, json_path(node, "status.conditions"))
-        if (strcmp(json_str_or(condition, "type", ""), "Ready") == 0)
-            return strcmp(json_str_or(condition, "status", ""), "True") == 0;
-    return false;
+    return condition_is(node, "Ready", "True");
 }
 
 const char *node_address(const cJSON *node)
