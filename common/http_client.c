@@ -314,6 +314,8 @@ static int on_body(http_reader *parser, const char *p, size_t n)
     struct exchange *x = parser->data;
     if (x->q->on_body) {
         x->stopped = !x->q->on_body(x->q->userdata, p, n);
+        if (x->q->body_resets_timeout && x->q->timeout_ms)
+            x->deadline_ms = time_monotonic_ms() + x->q->timeout_ms;
         return x->stopped ? -1 : 0;
     }
     size_t max = x->q->body_max ? x->q->body_max : BODY_MAX;

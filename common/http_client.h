@@ -26,11 +26,12 @@ struct http_request {
                             and Host unless it is among them */
     const void *body;    /* NULL: none, not even an empty one */
     size_t body_len;
-    int connect_timeout_ms; /* with TLS; 0: as timeout_ms */
-    int timeout_ms;         /* for the whole; 0: none */
-    int wake_fd;            /* when it gets readable the request is given up; 0 or -1: none */
-    size_t body_max;        /* a longer answer fails (without on_body); 0: 512 MB */
-    bool repeatable;        /* may be sent twice without harm; GET, HEAD and OPTIONS always may */
+    int connect_timeout_ms;   /* with TLS; 0: as timeout_ms */
+    int timeout_ms;           /* for the whole; 0: none */
+    bool body_resets_timeout; /* with on_body: timeout_ms starts again with each part */
+    int wake_fd;              /* when it gets readable the request is given up; 0 or -1: none */
+    size_t body_max;          /* a longer answer fails (without on_body); 0: 512 MB */
+    bool repeatable;          /* may be sent twice without harm; GET, HEAD and OPTIONS always may */
     /* Called on the calling thread, as the answer comes; false ends the request. on_head: status
      * and headers are there. on_body: takes the place of response.body. */
     bool (*on_head)(void *userdata, const struct http_response *r);

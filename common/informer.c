@@ -9,6 +9,9 @@
 #include <string.h>
 #include "common/informer_store.h"
 #include "common/json.h"
+#include "common/json_fields.h"
+#include "common/json_skim.h"
+#include "common/kube_client_list.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/thread.h"
@@ -38,7 +41,9 @@ struct informer {
     char *kind; /* of the items, learned from the list */
     struct handler *handlers;
     pthread_t thread;
-    bool metadata_only, shares_json;
+    bool shares_json;
+    struct json_fields fields, event_fields; /* of an object, and of a watch event */
+    struct informer_sink sink;
     void (*strip)(cJSON *object);
     bool started;
     volatile bool stop;
@@ -59,6 +64,15 @@ struct informer {
     struct error *watch_error; /* an ERROR event */
 };
 
+static void choose_fields(struct informer *i, const struct informer_options *o)
+{
+    json_fields_add(&i->fields, o->sink ? "" : o->metadata_only ? "metadata" : o->fields ? o->fields : "*");
+    json_fields_add(&i->fields, "apiVersion kind metadata.name metadata.namespace metadata.uid "
+                                "metadata.resourceVersion -metadata.managedFields");
+    json_fields_add(&i->event_fields, "type");
+    json_fields_add_below(&i->event_fields, "object", &i->fields);
+}
+
 struct informer *informer_new(const struct informer_options *o)
 {
     struct informer *i = mem_alloc(sizeof(*i));
@@ -72,7 +86,9 @@ struct informer *informer_new(const struct informer_options *o)
     thread_cond_init(&i->changed);
     store_init(&i->store);
     i->must_list = true;
-    i->metadata_only = o->metadata_only;
+    choose_fields(i, o);
+    if (o->sink)
+        i->sink = *o->sink;
     i->shares_json = o->shares_json;
     i->strip = o->strip;
     i->list_consistent = o->consistent;
@@ -147,11 +163,6 @@ static struct kube_object *object_from(struct informer *i, cJSON *json)
         json_set_str(json, "apiVersion", i->api_version);
     if (!json_get(json, "kind") && i->kind)
         json_set_str(json, "kind", i->kind);
-    for (cJSON *m = i->metadata_only ? json->child : NULL, *next; m; m = next) {
-        next = m->next;
-        if (strcmp(m->string, "apiVersion") && strcmp(m->string, "kind") && strcmp(m->string, "metadata"))
-            cJSON_Delete(cJSON_DetachItemViaPointer(json, m));
-    }
     if (i->strip)
         i->strip(json);
     return i->shares_json ? kube_object_new_shared(json) : kube_object_new(json);
@@ -169,44 +180,63 @@ static void add_selectors(const struct informer *i, struct buf *path)
     }
 }
 
-static void replace_store(struct informer *i, cJSON *list)
+struct listing {
+    struct informer *informer;
+    struct strmap *unlisted; /* keys of the store that the list has not brought so far */
+    bool begun;
+};
+
+static void on_list_head(void *userdata, const cJSON *head)
 {
-    i->other_history |= is_past(i, json_str(list, "metadata.resourceVersion"));
-    const char *list_kind = json_str_or(list, "kind", "");
+    struct listing *l = userdata;
+    struct informer *i = l->informer;
+    l->begun = true;
+    i->other_history |= is_past(i, json_str(head, "metadata.resourceVersion"));
+    const char *list_kind = json_str_or(head, "kind", "");
     size_t n = strlen(list_kind);
     if (!i->kind && n > 4 && !strcmp(list_kind + n - 4, "List"))
         i->kind = mem_strndup(list_kind, n - 4);
-    cleanup_strmap struct strmap listed = {0};
-    cJSON *items = json_get(list, "items");
-    for (cJSON *json; items && (json = items->child);) {
-        cJSON_DetachItemViaPointer(items, json);
-        if (!cJSON_IsObject(json)) {
-            cJSON_Delete(json);
-            continue;
-        }
-        struct kube_object *o = object_from(i, json);
-        pthread_mutex_lock(&i->lock);
-        struct kube_object *old = store_find(&i->store, o->key);
-        bool same = old && !i->other_history &&
-                    !strcmp(old->resource_version, o->resource_version) &&
-                    !strcmp(old->uid, o->uid);
-        pthread_mutex_unlock(&i->lock);
-        strmap_add(&listed, o->key);
-        if (same)
-            kube_object_unref(o);
-        else
-            upsert(i, o, NULL);
+    STRMAP_EACH (known, &i->store.objects) /* only this thread changes them */
+        strmap_add(l->unlisted, known->key);
+    if (i->sink.set)
+        i->sink.list_begins(i->sink.userdata);
+}
+
+static bool on_list_item(void *userdata, const char *text, size_t len)
+{
+    struct listing *l = userdata;
+    struct informer *i = l->informer;
+    if (*text != '{')
+        return true;
+    if (i->sink.set) {
+        i->sink.set(i->sink.userdata, text, len);
+        return true;
     }
-    STRMAP_EACH (known, &i->store.objects) { /* only this thread changes them */
-        if (strmap_has(&listed, known->key))
-            continue;
+    cJSON *json = json_parse_fields(text, len, &i->fields, NULL);
+    if (!json)
+        return false;
+    struct kube_object *o = object_from(i, json);
+    struct kube_object *old = store_find(&i->store, o->key);
+    strmap_remove(l->unlisted, o->key);
+    if (old && !i->other_history && !strcmp(old->resource_version, o->resource_version) && !strcmp(old->uid, o->uid))
+        kube_object_unref(o);
+    else
+        upsert(i, o, NULL);
+    return true;
+}
+
+static void end_list(struct informer *i, const struct strmap *unlisted, const char *rv)
+{
+    STRMAP_EACH (e, unlisted) {
         pthread_mutex_lock(&i->lock);
-        cleanup_object struct kube_object *gone = store_remove(&i->store, known->key);
+        cleanup_object struct kube_object *gone = store_remove(&i->store, e->key);
         pthread_mutex_unlock(&i->lock);
         notify(i, INFORMER_DELETED, gone, NULL);
     }
+    if (i->sink.set)
+        i->sink.list_ends(i->sink.userdata);
     pthread_mutex_lock(&i->lock);
-    set_resource_version(i, json_str(list, "metadata.resourceVersion"));
+    set_resource_version(i, rv);
     pthread_mutex_unlock(&i->lock);
 }
 
@@ -221,14 +251,25 @@ static bool list(struct informer *i, struct error **err)
     else
         buf_printf(&path, "?resourceVersion=%s", *i->resource_version ? i->resource_version : "0");
     add_selectors(i, &path);
-    cleanup_json cJSON *answer = kube_get(i->client, path.data, err);
+    cleanup_strmap struct strmap unlisted = {0};
+    struct listing l = {.informer = i, .unlisted = &unlisted};
+    const struct json_list_handlers handlers = {on_list_head, on_list_item, &l};
+    cleanup_json cJSON *answer = kube_list_items(i->client, path.data, &handlers, err);
+    i->list_consistent |= l.begun && !answer; /* the store may be ahead of our resourceVersion now */
     if (!answer)
         return false;
     if (!cJSON_IsArray(json_get(answer, "items")) && !cJSON_IsNull(json_get(answer, "items"))) {
         error_setf(err, "listing %s: the response is not a list", i->resource);
         return false;
     }
-    replace_store(i, answer);
+    const char *rv = json_str(answer, "metadata.resourceVersion");
+    if (is_past(i, rv) && !i->other_history) { /* it came after the items, which were compared wrongly */
+        i->other_history = true;
+        return true;
+    }
+    if (!l.begun) /* "items": null */
+        on_list_head(&l, answer);
+    end_list(i, &unlisted, rv);
     i->must_list = i->list_consistent = i->other_history = false;
     if (!atomic_load(&i->synced)) {
         pthread_mutex_lock(&i->lock);
@@ -239,15 +280,25 @@ static bool list(struct informer *i, struct error **err)
     return true;
 }
 
+static void pass_to_sink(struct informer *i, bool deleted, const char *line, size_t len)
+{
+    struct json_slice event = {line, line + len}, name, value;
+    while (json_next_member(&event, &name, &value))
+        if (json_slice_is(&name, "object"))
+            (deleted ? i->sink.deleted : i->sink.set)(i->sink.userdata, value.at, (size_t)(value.end - value.at));
+}
+
 static bool on_watch_line(void *userdata, const char *line, size_t len)
 {
     struct informer *i = userdata;
-    cleanup_json cJSON *event = json_parse_watch_event(line, len, NULL);
+    cleanup_json cJSON *event = json_parse_fields(line, len, &i->event_fields, NULL);
     const char *type = json_str_or(event, "type", "");
     cJSON *object = json_get(event, "object");
     if (!cJSON_IsObject(object))
         return !stopped(i); /* cut short by a dying server: the next watch brings it again */
     if (!strcmp(type, "ERROR")) {
+        cleanup_json cJSON *whole = json_parse(line, len, NULL);
+        object = json_get(whole, "object");
         int code = (int)json_int(object, "code", 500);
         bool gone = code == 410 || !strcmp(json_str_or(object, "reason", ""), "Expired");
         error_set(&i->watch_error, gone ? 410 : code, gone ? "Expired" : "", "%s",
@@ -262,7 +313,13 @@ static bool on_watch_line(void *userdata, const char *line, size_t len)
                   i->resource_version, rv);
         return false;
     }
-    if (!strcmp(type, "ADDED") || !strcmp(type, "MODIFIED")) {
+    if (i->sink.set) {
+        if (!strcmp(type, "ADDED") || !strcmp(type, "MODIFIED") || !strcmp(type, "DELETED"))
+            pass_to_sink(i, !strcmp(type, "DELETED"), line, len);
+        pthread_mutex_lock(&i->lock);
+        set_resource_version(i, rv);
+        pthread_mutex_unlock(&i->lock);
+    } else if (!strcmp(type, "ADDED") || !strcmp(type, "MODIFIED")) {
         cJSON_DetachItemViaPointer(event, object);
         upsert(i, object_from(i, object), rv);
     } else if (!strcmp(type, "DELETED")) {
@@ -410,6 +467,14 @@ void informer_by_index(struct informer *i, const char *index_name, const char *v
     pthread_mutex_unlock(&i->lock);
 }
 
+size_t informer_count_by_index(struct informer *i, const char *index_name, const char *value)
+{
+    pthread_mutex_lock(&i->lock);
+    size_t count = store_count_by_index(&i->store, index_name, value);
+    pthread_mutex_unlock(&i->lock);
+    return count;
+}
+
 unsigned long long informer_resource_version(struct informer *i)
 {
     pthread_mutex_lock(&i->lock);
@@ -445,6 +510,8 @@ void informer_free(struct informer *i)
         free(h);
     }
     store_free(&i->store);
+    json_fields_clear(&i->fields);
+    json_fields_clear(&i->event_fields);
     pthread_mutex_destroy(&i->lock);
     pthread_cond_destroy(&i->changed);
     error_free(i->watch_error);

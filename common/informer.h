@@ -19,6 +19,19 @@ enum informer_event { INFORMER_ADDED, INFORMER_UPDATED, INFORMER_DELETED };
 typedef void informer_handler(void *userdata, enum informer_event event,
                               const struct kube_object *old, const struct kube_object *new_object);
 
+/* For a user that keeps compact records of its own. It gets each object as JSON text, on the
+ * informer's thread; the informer then stores nothing and calls no handler. */
+struct informer_sink {
+    /* A list is list_begins, set for each object, and list_ends: what was not set in between has
+     * been deleted. After a failure, list_begins comes again without list_ends. The items of a list
+     * may lack apiVersion and kind. */
+    void (*list_begins)(void *userdata);
+    void (*set)(void *userdata, const char *text, size_t len);
+    void (*deleted)(void *userdata, const char *text, size_t len);
+    void (*list_ends)(void *userdata);
+    void *userdata;
+};
+
 struct informer;
 struct informer_options {
     struct kube_client *client;
@@ -35,9 +48,13 @@ struct informer_options {
     /* Objects keep what is equal in them once (json_shared.h): for who holds all pods of a cluster.
      */
     bool shares_json;
-    /* Called on each object before it is stored, to drop what this process never reads. NULL: none.
-     */
+    /* The fields that this process reads, as paths of json_fields.h; the others are not parsed.
+     * NULL keeps all. apiVersion, kind and the metadata's name, namespace, uid and resourceVersion
+     * are always kept, and managedFields never. */
+    const char *fields;
+    /* Called on each object before it is stored, to drop what paths cannot name. NULL: none. */
     void (*strip)(cJSON *object);
+    const struct informer_sink *sink; /* copied; NULL: none */
 };
 struct informer *informer_new(const struct informer_options *o); /* strings are copied */
 /* Before informer_start only. Any number of handlers. */
@@ -55,6 +72,7 @@ struct kube_object *informer_get_ns(struct informer *i, const char *ns, const ch
 void informer_list(struct informer *i, struct kube_object_list *out);
 void informer_by_index(struct informer *i, const char *index_name, const char *value,
                        struct kube_object_list *out);
+size_t informer_count_by_index(struct informer *i, const char *index_name, const char *value);
 /* Resource version up to which the store is current (0 before the first list). */
 unsigned long long informer_resource_version(struct informer *i);
 void informer_stop(struct informer *i); /* asks the thread to end; does not wait */

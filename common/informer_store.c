@@ -1,3 +1,6 @@
+/* Each value of an index has a doubly linked list of the objects with that value, and each object
+ * knows its links. So a change costs the same in a namespace of ten pods as in one of 100,000, and
+ * an index function runs once for each version of an object. */
 #include "common/informer_store.h"
 #include <string.h>
 #include "common/json.h"
@@ -7,58 +10,86 @@ struct store_index {
     struct store_index *next;
     char *name;
     informer_index_fn *fn;
-    struct strmap values; /* each a kube_object_list without references: the store has them */
+    struct strmap values; /* struct index_value */
 };
 
-struct index_change {
+struct index_value {
     struct store_index *index;
+    const char *text; /* its key in index->values */
+    struct index_link *first, *last;
+    size_t count;
+};
+
+struct index_link {
+    struct index_link *previous, *next;
+    struct index_value *value;
     struct kube_object *object;
 };
 
-static void index_add_value(void *ctx, const char *value)
+struct store_entry {
+    struct kube_object *object;
+    size_t link_count;
+    struct index_link links[];
+};
+
+/* The index values of one object. */
+struct found_values {
+    struct store_index *index;
+    struct index_value **items;
+    size_t count;
+};
+
+static void find_value(void *ctx, const char *text)
 {
-    struct index_change *c = ctx;
-    if (!value)
+    struct found_values *found = ctx;
+    if (!text)
         return;
-    struct strmap_entry *at = strmap_at(&c->index->values, value);
-    if (!at->value)
-        at->value = mem_alloc(sizeof(struct kube_object_list));
-    struct kube_object_list *l = at->value;
-    if (l->count && l->items[l->count - 1] == c->object)
-        return; /* the function gave the same value twice */
-    ARRAY_GROW(l->items, l->count);
-    l->items[l->count++] = c->object;
-}
-
-static void free_index_value(void *list)
-{
-    free(((struct kube_object_list *)list)->items);
-    free(list);
-}
-
-static void index_remove_value(void *ctx, const char *value)
-{
-    struct index_change *c = ctx;
-    struct kube_object_list *l = strmap_get(&c->index->values, value);
-    if (!l)
-        return;
-    for (size_t i = l->count; i-- > 0;) { /* what has changed lately changes again */
-        if (l->items[i] == c->object) {
-            l->items[i] = l->items[--l->count];
-            break;
-        }
+    struct strmap_entry *at = strmap_at(&found->index->values, text);
+    if (!at->value) {
+        struct index_value value = {.index = found->index, .text = at->key};
+        at->value = mem_dup(&value, sizeof value);
     }
-    if (!l->count)
-        free_index_value(strmap_remove(&c->index->values, value));
+    ARRAY_GROW(found->items, found->count);
+    found->items[found->count++] = at->value;
 }
 
-static void index_object(struct store *s, struct kube_object *o,
-                         void (*change)(void *, const char *))
+static struct store_entry *entry_new(struct store *s, struct kube_object *o)
 {
-    for (struct store_index *x = s->indexes; o && x; x = x->next) {
-        struct index_change c = {x, o};
-        x->fn(o->json, change, &c);
+    struct found_values found = {0};
+    for (found.index = s->indexes; found.index; found.index = found.index->next)
+        found.index->fn(o->json, find_value, &found);
+    struct store_entry *entry = mem_alloc(sizeof *entry + found.count * sizeof(struct index_link));
+    entry->object = kube_object_ref(o);
+    for (size_t i = 0; i < found.count; i++) {
+        struct index_value *value = found.items[i];
+        if (value->last && value->last->object == o)
+            continue; /* the function gave the same value twice */
+        struct index_link *link = &entry->links[entry->link_count++];
+        *link = (struct index_link){.previous = value->last, .value = value, .object = o};
+        *(value->last ? &value->last->next : &value->first) = link;
+        value->last = link;
+        value->count++;
     }
+    free(found.items);
+    return entry;
+}
+
+/* Returns the entry's reference to its object; NULL for NULL. */
+static struct kube_object *entry_free(struct store_entry *entry)
+{
+    if (!entry)
+        return NULL;
+    for (size_t i = 0; i < entry->link_count; i++) {
+        struct index_link *link = &entry->links[i];
+        struct index_value *value = link->value;
+        *(link->previous ? &link->previous->next : &value->first) = link->next;
+        *(link->next ? &link->next->previous : &value->last) = link->previous;
+        if (!--value->count)
+            free(strmap_remove(&value->index->values, value->text));
+    }
+    struct kube_object *o = entry->object;
+    free(entry);
+    return o;
 }
 
 static void index_namespace(const cJSON *object, void (*add)(void *, const char *), void *ctx)
@@ -80,22 +111,21 @@ void store_init(struct store *s)
 
 struct kube_object *store_find(const struct store *s, const char *key)
 {
-    return strmap_get(&s->objects, key);
+    const struct store_entry *entry = strmap_get(&s->objects, key);
+    return entry ? entry->object : NULL;
 }
 
 struct kube_object *store_put(struct store *s, struct kube_object *o)
 {
-    struct kube_object *old = strmap_put(&s->objects, o->key, kube_object_ref(o));
-    index_object(s, old, index_remove_value);
-    index_object(s, o, index_add_value);
+    struct strmap_entry *at = strmap_at(&s->objects, o->key);
+    struct kube_object *old = entry_free(at->value);
+    at->value = entry_new(s, o);
     return old;
 }
 
 struct kube_object *store_remove(struct store *s, const char *key)
 {
-    struct kube_object *o = strmap_remove(&s->objects, key);
-    index_object(s, o, index_remove_value);
-    return o;
+    return entry_free(strmap_remove(&s->objects, key));
 }
 
 void store_list(const struct store *s, struct kube_object_list *out)
@@ -103,32 +133,44 @@ void store_list(const struct store *s, struct kube_object_list *out)
     out->items = mem_alloc((s->objects.count + 1) * sizeof(struct kube_object *));
     out->count = 0;
     STRMAP_EACH (e, &s->objects)
-        out->items[out->count++] = kube_object_ref(e->value);
+        out->items[out->count++] = kube_object_ref(((struct store_entry *)e->value)->object);
+}
+
+static const struct index_value *index_value_of(const struct store *s, const char *index,
+                                                const char *text)
+{
+    const struct store_index *x = s->indexes;
+    while (x && strcmp(x->name, index) != 0)
+        x = x->next;
+    return x ? strmap_get(&x->values, text) : NULL;
 }
 
 void store_by_index(const struct store *s, const char *index, const char *value,
                     struct kube_object_list *out)
 {
     *out = (struct kube_object_list){0};
-    const struct store_index *x = s->indexes;
-    while (x && strcmp(x->name, index) != 0)
-        x = x->next;
-    const struct kube_object_list *l = x ? strmap_get(&x->values, value) : NULL;
-    if (!l)
+    const struct index_value *found = index_value_of(s, index, value);
+    if (!found)
         return;
-    out->items = mem_alloc(l->count * sizeof(struct kube_object *));
-    for (; out->count < l->count; out->count++)
-        out->items[out->count] = kube_object_ref(l->items[out->count]);
+    out->items = mem_alloc(found->count * sizeof(struct kube_object *));
+    for (const struct index_link *link = found->first; link; link = link->next)
+        out->items[out->count++] = kube_object_ref(link->object);
+}
+
+size_t store_count_by_index(const struct store *s, const char *index, const char *value)
+{
+    const struct index_value *found = index_value_of(s, index, value);
+    return found ? found->count : 0;
 }
 
 void store_free(struct store *s)
 {
+    STRMAP_EACH (e, &s->objects)
+        kube_object_unref(entry_free(e->value));
+    strmap_clear(&s->objects, NULL);
     for (struct store_index *x; (x = s->indexes); free(x)) {
         s->indexes = x->next;
-        strmap_clear(&x->values, free_index_value);
+        strmap_clear(&x->values, NULL);
         free(x->name);
     }
-    STRMAP_EACH (e, &s->objects)
-        kube_object_unref(e->value);
-    strmap_clear(&s->objects, NULL);
 }

@@ -6,7 +6,7 @@
 
 struct store_index;
 struct store {
-    struct strmap objects; /* by key */
+    struct strmap objects; /* by key; read the values with store_find() */
     struct store_index *indexes;
 };
 
@@ -21,4 +21,5 @@ struct kube_object *store_remove(struct store *s, const char *key);
 void store_list(const struct store *s, struct kube_object_list *out);
 void store_by_index(const struct store *s, const char *index, const char *value,
                     struct kube_object_list *out);
+size_t store_count_by_index(const struct store *s, const char *index, const char *value);
 void store_free(struct store *s);

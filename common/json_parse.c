@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
+#include "common/json_fields.h"
 #include "common/json_skim.h"
 #include "common/mem.h"
 #include "common/text.h"
@@ -412,10 +413,63 @@ static bool parse_tree(struct parser *p, cJSON *root)
     }
 }
 
-static cJSON *parse_document(struct parser p)
+/* --- chosen fields --- */
+
+static bool parse_chosen(struct parser *p, cJSON *item, const struct json_fields *fields);
+
+/* A name with escapes has no entry: Kubernetes' field names need none. */
+static bool parse_or_skip_member(struct parser *p, cJSON *object, const struct json_fields *fields)
+{
+    if (peek(p) != '"')
+        return fail(p, "looking for beginning of object key string");
+    struct json_slice rest = {p->at, p->end};
+    json_skip_value(&rest);
+    if (rest.at == p->end) {
+        p->at = p->end;
+        return fail(p, "in string literal");
+    }
+    const struct json_fields *entry =
+        json_fields_find(fields, p->at + 1, (size_t)(rest.at - p->at) - 2);
+    if (entry ? entry->keep || entry->child_count : fields->keep) {
+        cJSON *member = add_member(object);
+        return parse_key(p, member) && parse_chosen(p, member, entry);
+    }
+    p->at = rest.at;
+    skip_space(p);
+    if (peek(p) != ':')
+        return fail(p, "after object key");
+    p->at++;
+    skip_space(p);
+    rest.at = p->at;
+    json_skip_value(&rest);
+    p->at = rest.at;
+    return true;
+}
+
+/* Arrays in arrays are parsed whole, so the recursion is no deeper than twice the longest path. */
+static bool parse_chosen(struct parser *p, cJSON *item, const struct json_fields *fields)
+{
+    skip_space(p);
+    if (!fields || !fields->child_count || (peek(p) != '{' && peek(p) != '['))
+        return parse_tree(p, item);
+    bool is_object = peek(p) == '{';
+    begin_value(p, item);
+    skip_space(p);
+    int depth = 1;
+    for (bool more = peek(p) != closing(item) || go_on(p, &item, &depth); more;
+         more = go_on(p, &item, &depth)) {
+        skip_space(p);
+        if (is_object ? !parse_or_skip_member(p, item, fields)
+                      : !parse_chosen(p, add_member(item), peek(p) == '[' ? NULL : fields))
+            return false;
+    }
+    return depth == 0;
+}
+
+static cJSON *parse_document(struct parser p, const struct json_fields *fields)
 {
     cJSON *root = mem_alloc(sizeof *root);
-    if (parse_tree(&p, root)) {
+    if (parse_chosen(&p, root, fields)) {
         skip_space(&p);
         if (p.at == p.end)
             return root;
@@ -427,10 +481,16 @@ static cJSON *parse_document(struct parser p)
 
 cJSON *json_parse(const char *text, size_t len, struct error **err)
 {
-    return parse_document((struct parser){text, text + len, err, false});
+    return parse_document((struct parser){text, text + len, err, false}, NULL);
+}
+
+cJSON *json_parse_fields(const char *text, size_t len, const struct json_fields *fields,
+                         struct error **err)
+{
+    return parse_document((struct parser){text, text + len, err, false}, fields);
 }
 
 cJSON *json_parse_watch_event(const char *text, size_t len, struct error **err)
 {
-    return parse_document((struct parser){text, text + len, err, true});
+    return parse_document((struct parser){text, text + len, err, true}, NULL);
 }

@@ -329,6 +329,21 @@ cJSON *kube_request(struct kube_client *c, const char *method, const char *path_
     return kube_request_timeout(c, method, path_and_query, content_type, body, REQUEST_TIMEOUT_MS, err);
 }
 
+bool kube_client_send(struct kube_client *c, struct http_request q, const char *path_and_query,
+                      struct http_response *answer, struct error **err)
+{
+    cleanup_buf struct buf headers = {0};
+    buf_reserve(&headers, 4096); /* no realloc, which would leave a copy of the token */
+    add_headers(c, "application/json", NULL, &headers);
+    q.headers = buf_str(&headers);
+    q.connect_timeout_ms = CONNECT_TIMEOUT_MS;
+    q.timeout_ms = REQUEST_TIMEOUT_MS;
+    bool ok = send_with_failover(c, q, path_and_query, answer, err);
+    explicit_bzero(headers.data, headers.len);
+    log_debug(6, "Request", "method", q.method, "path", path_and_query, "status", log_int(answer->status));
+    return ok;
+}
+
 cJSON *kube_get(struct kube_client *c, const char *path, struct error **err)
 {
     return kube_request(c, "GET", path, NULL, NULL, err);

@@ -2,6 +2,7 @@
 #pragma once
 #include <pthread.h>
 #include <time.h>
+#include "common/http_client.h"
 #include "common/kube_client.h"
 #include "common/kube_client_servers.h"
 
@@ -27,6 +28,10 @@ struct kube_client {
 
 /* Interrupts the waits of all watches, which then see whether their server has been abandoned. */
 void kube_client_wake_streams(void *client);
+/* Sends a request for JSON with the client's credentials, timeout and failover. True when a
+ * response came, whatever its status. */
+bool kube_client_send(struct kube_client *c, struct http_request q, const char *path_and_query,
+                      struct http_response *answer, struct error **err);
 /* Turns an answer of 400 and more into an error. */
 void kube_client_status_error(long http_status, const char *body, size_t len, struct error **err);
 /* The bearer token as an Authorization header, or NULL. Service account tokens are rotated in

@@ -290,6 +290,83 @@ START_TEST(many_objects)
 }
 END_TEST
 
+START_TEST(keeps_chosen_fields)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    fake_add(a, "v1/pods",
+             "{\"metadata\":{\"name\":\"a\",\"namespace\":\"x\"},\"spec\":{\"nodeName\":\"n\",\"hostname\":\"h\"}}");
+    struct informer *i = informer_new(
+        &(struct informer_options){.client = c, .api_version = "v1", .resource = "pods", .fields = "spec.nodeName"});
+    informer_start(i);
+    ck_assert(informer_wait_synced(i));
+    cleanup_object struct kube_object *listed = informer_get(i, "x/a");
+    fake_change(a, "v1/pods", "x", "a", "{\"spec\":{\"nodeName\":\"m\"}}");
+    fake_eventually(informer_resource_version(i) == 102);
+    cleanup_object struct kube_object *watched = informer_get(i, "x/a");
+    cleanup_free char *before = json_text(json_get(listed->json, "spec"));
+    cleanup_free char *after = json_text(json_get(watched->json, "spec"));
+    ck_assert_str_eq(before, "{\"nodeName\":\"n\"}");
+    ck_assert_str_eq(after, "{\"nodeName\":\"m\"}");
+    ck_assert_str_eq(watched->uid, "uid-1");
+    ck_assert_uint_eq(informer_count_by_index(i, "namespace", "x"), 1);
+    informer_free(i);
+    kube_client_free(c);
+    fake_api_free(a);
+}
+END_TEST
+
+static void note(struct record *r, char sign, const char *text, size_t len)
+{
+    cleanup_json cJSON *object = json_parse(text, len, NULL);
+    pthread_mutex_lock(&r->lock);
+    buf_printf(&r->log, "%c%s ", sign, json_str_or(object, "metadata.name", ""));
+    pthread_mutex_unlock(&r->lock);
+    atomic_fetch_add(&r->events, 1);
+}
+
+static void sink_begins(void *r)
+{
+    note(r, '(', "", 0);
+}
+
+static void sink_set(void *r, const char *text, size_t len)
+{
+    note(r, '=', text, len);
+}
+
+static void sink_deleted(void *r, const char *text, size_t len)
+{
+    note(r, '-', text, len);
+}
+
+static void sink_ends(void *r)
+{
+    note(r, ')', "", 0);
+}
+
+START_TEST(passes_text_to_a_sink)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    struct record r = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    const struct informer_sink sink = {sink_begins, sink_set, sink_deleted, sink_ends, &r};
+    fake_add(a, "v1/pods", POD("x", "a"));
+    struct informer *i =
+        informer_new(&(struct informer_options){.client = c, .api_version = "v1", .resource = "pods", .sink = &sink});
+    informer_start(i);
+    ck_assert(informer_wait_synced(i));
+    fake_add(a, "v1/pods", POD("x", "b"));
+    fake_delete(a, "v1/pods", "x", "a");
+    EXPECT_LOG(&r, 5, "( =a ) =b -a ");
+    fake_expire(a);
+    fake_break_watches(a);
+    EXPECT_LOG(&r, 8, "( =b ) ");
+    ck_assert_ptr_null(informer_get(i, "x/b"));
+    end(a, c, i, &r);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("informer");
@@ -304,6 +381,8 @@ int main(void)
     tcase_add_test(t, survives_a_restart);
     tcase_add_test(t, stops_at_once);
     tcase_add_test(t, many_objects);
+    tcase_add_test(t, keeps_chosen_fields);
+    tcase_add_test(t, passes_text_to_a_sink);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
