@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/component.h"
+#include "common/ingress/classes.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -86,17 +87,11 @@ static struct informer *watch_config(struct controller *c)
 bool controller_takes(struct controller *c, const cJSON *ingress)
 {
     const char *name = json_str(ingress, "spec.ingressClassName");
-    const char *annotation =
-        json_map_str(json_path(ingress, "metadata.annotations"), "kubernetes.io/ingress.class");
-    if (json_str(ingress, "metadata.deletionTimestamp"))
-        return false;
-    if (annotation)
-        return !strcmp(annotation, c->options.ingress_class);
-    if (!name)
-        return c->options.without_class;
-    cleanup_object struct kube_object *class = informer_get(c->classes, name);
-    return class &&
-           !strcmp(json_str_or(class->json, "spec.controller", ""), c->options.controller_class);
+    cleanup_object struct kube_object *class = name ? informer_get(c->classes, name) : NULL;
+    const struct ingress_classes ours = {.controller = c->options.controller_class,
+                                         .annotation = c->options.ingress_class,
+                                         .without_class = c->options.without_class};
+    return ingress_classes_include(&ours, ingress, class ? class->json : NULL);
 }
 
 /* --- one round --- */

@@ -10,7 +10,8 @@
 #include "ingress-controller/credentials.h"
 #include "ingress-controller/gateway_api.h"
 #include "ingress-controller/global_settings.h"
-#include "ingress-controller/model.h"
+#include "common/ingress/model.h"
+#include "ingress-controller/key_pair.h"
 #include "ingress-controller/nginx.h"
 #include "ingress-controller/relay.h"
 

@@ -11,8 +11,8 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/volumes.h"
-#include "ingress-controller/http_rule.h"
-#include "ingress-controller/model.h"
+#include "common/ingress/http_rule.h"
+#include "ingress-controller/key_pair.h"
 
 struct credentials {
     struct kube_client *client;

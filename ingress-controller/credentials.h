@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include "common/buf.h"
 #include "common/kube_client.h"
-#include "ingress-controller/ingress.h"
+#include "common/ingress/ingress.h"
 
 struct credentials;
 /* changed() is called on any thread when one of them was made, changed or deleted. Passwords are

@@ -3,7 +3,7 @@
 #pragma once
 #include <stdbool.h>
 #include "common/informer.h"
-#include "ingress-controller/gateway.h"
+#include "common/ingress/gateway.h"
 
 struct gateway_api;
 /* changed() is called on any thread whenever gateway_api_update() has something to do. */

@@ -8,7 +8,7 @@
 #include "common/address.h"
 #include "common/json.h"
 #include "common/mem.h"
-#include "ingress-controller/annotation_values.h"
+#include "common/ingress/annotation_values.h"
 
 #define ACME_PATH "/.well-known/acme-challenge"
 

@@ -1,7 +1,7 @@
 /* The administrator's ConfigMap, with the keys of ingress-nginx':
  * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/configmap/ */
 #pragma once
-#include "ingress-controller/annotations.h"
+#include "common/ingress/annotations.h"
 
 struct global_settings {
     struct ingress_settings defaults; /* of every Ingress */

@@ -7,7 +7,6 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/self_signed.h"
-#include "ingress-controller/model.h"
 
 static bool decode(const cJSON *secret, const char *key, struct buf *out, struct error **err)
 {

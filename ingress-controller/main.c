@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include "common/component.h"
 #include "common/leader_election.h"
+#include "common/ingress/classes.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
@@ -126,9 +127,9 @@ int main(int argc, char **argv)
 {
     mem_tune(argv, MEM_CALM);
     component_init_signals();
-    controller_class = mem_strdup("k8s.io/ingress-nginx");
-    ingress_class = mem_strdup("nginx");
-    gateway_controller = mem_strdup("skiff.local/gateway-controller");
+    controller_class = mem_strdup(DEFAULT_CONTROLLER_CLASS);
+    ingress_class = mem_strdup(DEFAULT_INGRESS_CLASS);
+    gateway_controller = mem_strdup(DEFAULT_GATEWAY_CONTROLLER);
     publish_service = mem_strdup("");
     default_certificate = mem_strdup("");
     config_map = mem_strdup("");

@@ -5,7 +5,7 @@
 #include "common/pod_bridge.h"
 #include "kube-proxy/cni_config.h"
 #include "kube-proxy/nft.h"
-#include "kube-proxy/policy/policy.h"
+#include "common/network/policy.h"
 #include "kube-proxy/route.h"
 #include "kube-proxy/rules_options.h"
 #include "kube-proxy/vxlan.h"

@@ -27,7 +27,7 @@
 #include "kube-proxy/element_list.h"
 #include "kube-proxy/rules_options.h"
 #include "kube-proxy/rules_udp.h"
-#include "kube-proxy/service.h"
+#include "common/network/service.h"
 
 struct rules;
 struct rules *rules_new(const struct rules_options *o);

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include "common/buf.h"
 #include "kube-proxy/rules_options.h"
-#include "kube-proxy/service.h"
+#include "common/network/service.h"
 
 enum rules_map {
     RULES_SERVICE_IPS,

@@ -3,7 +3,7 @@
 #pragma once
 #include <stddef.h>
 #include <stdint.h>
-#include "kube-proxy/service.h"
+#include "common/network/service.h"
 
 /* A frontend of a Service that changed: flows to it that go to anything but these endpoints are
  * stale. */

@@ -10,7 +10,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
-#include "kube-proxy/ranges.h"
+#include "common/network/ranges.h"
 
 /* The next item of a list joined by commas, without spaces around it; NULL at its end. */
 static char *next_item(const char **list)

@@ -6,7 +6,7 @@
 #include <string.h>
 #include "common/mem.h"
 #include "common/text.h"
-#include "kube-proxy/service.h"
+#include "common/network/service.h"
 #include "kube-proxy/nft.h"
 
 static const char table_text[] =

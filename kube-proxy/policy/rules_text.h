@@ -2,7 +2,7 @@
 #pragma once
 #include "common/buf.h"
 #include "kube-proxy/policy/elements.h"
-#include "kube-proxy/policy/policy.h"
+#include "common/network/policy.h"
 
 void policy_print_table(struct buf *out); /* what does not depend on policies */
 /* "ingress/namespace/name", short enough for nftables. The caller frees. */

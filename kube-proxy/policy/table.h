@@ -16,7 +16,7 @@
 #include <cjson/cJSON.h>
 #include <stdbool.h>
 #include "common/buf.h"
-#include "kube-proxy/policy/policy.h"
+#include "common/network/policy.h"
 
 struct policies;
 struct policies *policies_new(void);

@@ -6,8 +6,8 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "ingress-controller/gateway.h"
-#include "ingress-controller/ingress.h"
+#include "common/ingress/gateway.h"
+#include "common/ingress/ingress.h"
 
 static void check_text(const cJSON *o, bool blanks)
 {

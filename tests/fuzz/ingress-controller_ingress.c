@@ -6,7 +6,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "ingress-controller/model.h"
+#include "common/ingress/model.h"
 
 static void check_text(const char *s)
 {

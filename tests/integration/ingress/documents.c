@@ -10,7 +10,7 @@
 #include "common/mem.h"
 #include "ingress-controller/credentials.h"
 #include "ingress-controller/global_settings.h"
-#include "ingress-controller/model.h"
+#include "common/ingress/model.h"
 
 static const char *folder;
 static const cJSON *objects;

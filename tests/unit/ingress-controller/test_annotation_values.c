@@ -3,7 +3,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "ingress-controller/annotation_values.h"
+#include "common/ingress/annotation_values.h"
 #include "tests/unit/suite.h"
 
 static const struct {

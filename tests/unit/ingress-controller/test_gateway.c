@@ -3,8 +3,8 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "ingress-controller/gateway.h"
-#include "ingress-controller/http_rule.h"
+#include "common/ingress/gateway.h"
+#include "common/ingress/http_rule.h"
 #include "tests/unit/suite.h"
 
 #define OURS "skiff.local/gateway-controller"

@@ -4,7 +4,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "ingress-controller/key_pair.h"
-#include "ingress-controller/model.h"
+#include "common/ingress/model.h"
 #include "tests/unit/suite.h"
 
 static cJSON *object(const char *name, const char *created, const char *annotations,

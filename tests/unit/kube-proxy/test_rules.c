@@ -6,7 +6,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "kube-proxy/rules.h"
-#include "kube-proxy/service.h"
+#include "common/network/service.h"
 #include "tests/unit/suite.h"
 
 static const struct rules_options options = {

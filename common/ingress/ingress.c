@@ -2,8 +2,8 @@
  * Annotations are read first, as they decide whether a path is a regular expression; aliases come
  * after the rules, as they copy the first host's. Conflicts between Ingresses are left to
  * model.c. */
-#include "ingress-controller/ingress.h"
-#include "ingress-controller/annotation_values.h"
+#include "common/ingress/ingress.h"
+#include "common/ingress/annotation_values.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"

@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include "common/buf.h"
 #include "common/error.h"
-#include "ingress-controller/annotations.h"
-#include "ingress-controller/names.h"
+#include "common/ingress/annotations.h"
+#include "common/ingress/names.h"
 
 enum path_kind {
     PATH_EXACT,

@@ -1,6 +1,6 @@
 /* Shared by the files that read a rule only. */
 #pragma once
-#include "ingress-controller/http_rule.h"
+#include "common/ingress/http_rule.h"
 
 /* "WHAT "VALUE" is not supported"; returns false. */
 bool http_rule_refuse(struct error **err, const char *what, const char *value);

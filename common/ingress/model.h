@@ -1,7 +1,7 @@
 /* All Ingresses together, as the documents that nginx gets. */
 #pragma once
 #include "common/informer.h"
-#include "ingress-controller/ingress.h"
+#include "common/ingress/ingress.h"
 
 /* Told of each path and host that an older Ingress has already. holder NULL: i is a canary, and no
  * other Ingress has what it would take a share of. */
@@ -17,12 +17,9 @@ void model_sort(struct ingress **ingresses, size_t count);
 cJSON *model_routes(struct ingress *const *ingresses, size_t count, model_conflict *conflict,
                     void *ctx);
 
+/* The Service's port with this name or number; its first for "". NULL: it has no such port. */
+const cJSON *model_service_port(const cJSON *service, const char *wanted);
 /* The endpoints of a backend: [["10.244.0.7", 8080], ...], or {"external": "example.com:80"}.
  * service NULL: none. */
 cJSON *model_endpoints(const char *backend_key, const cJSON *service,
                        const struct kube_object_list *slices);
-
-/* PEM of a certificate and its key from a Secret of type kubernetes.io/tls; they must belong
- * together.
- * {"certificate": ..., "key": ...} */
-cJSON *model_key_pair(const cJSON *secret, struct error **err);

@@ -1,4 +1,4 @@
-#include "kube-proxy/ranges.h"
+#include "common/network/ranges.h"
 #include <string.h>
 #include "common/address.h"
 #include "common/mem.h"

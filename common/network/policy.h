@@ -8,7 +8,7 @@
 #include "common/address.h"
 #include "common/error.h"
 #include "common/selector.h"
-#include "kube-proxy/ranges.h"
+#include "common/network/ranges.h"
 
 enum policy_direction { POLICY_INGRESS, POLICY_EGRESS, POLICY_DIRECTIONS };
 extern const char *const policy_direction_names[POLICY_DIRECTIONS]; /* "ingress", "egress" */

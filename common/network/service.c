@@ -1,7 +1,7 @@
 /* Turns a Service and its EndpointSlices into frontends and endpoint groups, one port and one IP
  * family at a time. A group takes the ready endpoints, narrowed by a Local traffic policy or else
  * by topology hints; only if there are none does it take terminating ones that still serve. */
-#include "kube-proxy/service.h"
+#include "common/network/service.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>

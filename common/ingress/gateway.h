@@ -37,6 +37,7 @@ struct gateway_outcome {
      * host, and the routes' in it. Matches are in the order in which they are tried; each has its
      * rule's number, from 1 on. */
     cJSON *document;
+    cJSON *origins;      /* for each of the document's rules, its HTTPRoute's "namespace/name" */
     cJSON *backends;     /* a member for each backend that is named */
     cJSON *certificates; /* [{"host": ..., "secret": "namespace/name", "port": in the pod, where it
                             is one Gateway's own}, ...] */

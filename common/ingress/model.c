@@ -2,13 +2,13 @@
  * EndpointSlices. All locations are sorted once, into the order in which nginx tries them. That
  * puts equal ones side by side: the first is served, those behind it are conflicts. Canaries are
  * then attached to the served locations by their host and path. */
-#include "ingress-controller/model.h"
+#include "common/ingress/model.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
-#include "ingress-controller/annotation_values.h"
+#include "common/ingress/annotation_values.h"
 
 static int compare_ages(const void *a, const void *b)
 {
@@ -289,8 +289,7 @@ cJSON *model_routes(struct ingress *const *ingresses, size_t count, model_confli
     return routes;
 }
 
-/* The Service's port that the key's last part names or numbers. */
-static const cJSON *find_port(const cJSON *service, const char *wanted)
+const cJSON *model_service_port(const cJSON *service, const char *wanted)
 {
     const cJSON *p;
     char *end;
@@ -309,7 +308,7 @@ static const cJSON *find_port(const cJSON *service, const char *wanted)
 static cJSON *external_endpoint(const cJSON *service, const char *port)
 {
     const char *name = json_str_or(service, "spec.externalName", "");
-    const cJSON *of_service = find_port(service, port);
+    const cJSON *of_service = model_service_port(service, port);
     int64_t number = of_service ? json_int(of_service, "port", 0) : atoi(port);
     if (!ingress_name_valid(name) || !strcmp(name, "localhost") || !strncmp(name, "127.", 4) ||
         number < 1 || number > 65535)
@@ -326,7 +325,7 @@ cJSON *model_endpoints(const char *backend_key, const cJSON *service,
     if (service && !strcmp(json_str_or(service, "spec.type", ""), "ExternalName"))
         return external_endpoint(service, strrchr(backend_key, '/') + 1);
     cJSON *list = cJSON_CreateArray();
-    const cJSON *port = service ? find_port(service, strrchr(backend_key, '/') + 1) : NULL;
+    const cJSON *port = service ? model_service_port(service, strrchr(backend_key, '/') + 1) : NULL;
     if (!port)
         return list;
     const char *name = json_str_or(port, "name", "");

@@ -1,12 +1,12 @@
 /* Parses NetworkPolicies and pods, and tells which pods a policy selects or a rule has as peers.
  * ipBlocks become ranges with their exceptions cut out, numbered ports ranges by protocol. Named
  * ports stay names: their numbers differ from pod to pod (rules_text.c). */
-#include "kube-proxy/policy/policy.h"
+#include "common/network/policy.h"
 #include <netinet/in.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "kube-proxy/service.h"
+#include "common/network/service.h"
 
 const char *const policy_direction_names[POLICY_DIRECTIONS] = {"ingress", "egress"};
 

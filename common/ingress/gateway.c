@@ -1,13 +1,13 @@
 /* Translates Gateway API objects, in this order: GatewayClasses, Gateways and their listeners, the
  * routes that attach to them (gateway_routes.c), nginx' document, and last the Gateways' statuses,
  * which count those routes. Objects are taken oldest first, since the older one wins a conflict. */
-#include "ingress-controller/gateway.h"
+#include "common/ingress/gateway.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "ingress-controller/gateway_internal.h"
-#include "ingress-controller/ingress.h"
+#include "common/ingress/gateway_internal.h"
+#include "common/ingress/ingress.h"
 
 /* The shared address' ports, as clients of the controller's Service see them. */
 #define HTTP_PORT  80
@@ -593,6 +593,7 @@ void gateway_translate(const struct gateway_input *in, struct gateway_outcome *o
 {
     __attribute__((cleanup(translation_clear))) struct translation t = {.in = in, .out = out};
     *out = (struct gateway_outcome){.document = cJSON_CreateObject(),
+                                    .origins = cJSON_CreateArray(),
                                     .backends = cJSON_CreateObject(),
                                     .wanted = cJSON_CreateObject(),
                                     .certificates = cJSON_CreateArray()};
@@ -610,6 +611,7 @@ void gateway_translate(const struct gateway_input *in, struct gateway_outcome *o
 void gateway_outcome_clear(struct gateway_outcome *o)
 {
     cJSON_Delete(o->document);
+    cJSON_Delete(o->origins);
     cJSON_Delete(o->backends);
     cJSON_Delete(o->certificates);
     cJSON_Delete(o->wanted);

@@ -1,4 +1,4 @@
-#include "ingress-controller/names.h"
+#include "common/ingress/names.h"
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <ctype.h>
 #include <pcre2.h>

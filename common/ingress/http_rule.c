@@ -1,15 +1,15 @@
 /* Reads a rule's matches, filters (http_filters.c), backends and timeouts. Matches come first,
  * because ReplacePrefixMatch is checked against them; a rule without any gets the prefix "/".
  * Regular expressions are anchored at both ends and validated here, before nginx sees them. */
-#include "ingress-controller/http_rule.h"
+#include "common/ingress/http_rule.h"
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "ingress-controller/ingress.h"
-#include "ingress-controller/annotation_values.h"
-#include "ingress-controller/http_rule_internal.h"
+#include "common/ingress/ingress.h"
+#include "common/ingress/annotation_values.h"
+#include "common/ingress/http_rule_internal.h"
 
 #define DURATION_MAX 86400000 /* ms: what "no timeout" means, too */
 

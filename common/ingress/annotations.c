@@ -2,14 +2,14 @@
  * which values it may have and what a wrong one means; nobody else looks at their texts. It is
  * searched by bisection and must stay sorted by name. What is understood goes on to nginx' Lua as
  * data. */
-#include "ingress-controller/annotations.h"
+#include "common/ingress/annotations.h"
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
-#include "ingress-controller/annotation_values.h"
+#include "common/ingress/annotation_values.h"
 
 #define PREFIX "nginx.ingress.kubernetes.io/"
 /* What answers' headers may take together: see nginx/forward.conf. */

@@ -7,8 +7,8 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/selector.h"
-#include "ingress-controller/gateway_internal.h"
-#include "ingress-controller/ingress.h"
+#include "common/ingress/gateway_internal.h"
+#include "common/ingress/ingress.h"
 
 struct route {
     struct translation *t;
@@ -94,9 +94,11 @@ static void publish_rules(struct route *r)
     if (r->first_rule)
         return;
     r->first_rule = cJSON_GetArraySize(list) + 1;
+    cleanup_free char *key = mem_printf("%s/%s", r->ns, json_str_or(r->object, "metadata.name", ""));
     for (size_t i = 0; i < r->rules->count; i++) {
         const cJSON *document = r->rules->rules[i].document, *b;
         cJSON_AddItemToArray(list, json_dup(document));
+        json_append_str(r->t->out->origins, key);
         publish_mirrors(r, document);
         cJSON_ArrayForEach(b, json_get(document, "backends"))
         {

@@ -1,7 +1,7 @@
 /* Shared by the files of the Gateway API only. */
 #pragma once
-#include "ingress-controller/gateway.h"
-#include "ingress-controller/http_rule.h"
+#include "common/ingress/gateway.h"
+#include "common/ingress/http_rule.h"
 
 struct gateway;
 struct listener {

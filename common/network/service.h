@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include "common/address.h"
-#include "kube-proxy/ranges.h"
+#include "common/network/ranges.h"
 
 /* A port's protocol as the API names it; NULL is TCP. False for others than TCP, UDP and SCTP. */
 bool proxy_protocol_parse(const char *text, uint8_t *protocol);

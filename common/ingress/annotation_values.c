@@ -1,7 +1,7 @@
 /* One reader for each kind of value that an annotation or a key of the ConfigMap may have. The text
  * comes from whoever may write an Ingress, so it is taken whole or not at all: one bad item spoils
  * a list. Which setting has which kind stands in annotations.c and global_settings.c. */
-#include "ingress-controller/annotation_values.h"
+#include "common/ingress/annotation_values.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
-#include "ingress-controller/names.h"
+#include "common/ingress/names.h"
 
 #define TIMEOUT_MAX_S 2000000 /* what nginx can wait: 23 days */
 #define LIST_MAX      4096

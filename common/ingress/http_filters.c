@@ -7,9 +7,9 @@
 #include <strings.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "ingress-controller/annotation_values.h"
-#include "ingress-controller/http_rule_internal.h"
-#include "ingress-controller/ingress.h"
+#include "common/ingress/annotation_values.h"
+#include "common/ingress/http_rule_internal.h"
+#include "common/ingress/ingress.h"
 
 enum { TEXT_MAX = 8192, MIRRORS_MAX = 4 /* nginx.conf has so many places for them */ };
 
