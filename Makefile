@@ -14,7 +14,7 @@
 #   make docs           regenerates docs/flags.md from the programs' own tables
 #   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
 SHELL := /bin/bash
-COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim dns ingress-controller skiff
+COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim dns ingress-controller flow skiff
 
 ifeq ($(SAN),1)
 BUILD := build/san

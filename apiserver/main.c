@@ -21,7 +21,7 @@
 #include "apiserver/kinds/builtin.h"
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/object/validate.h"
-#include "apiserver/server/server.h"
+#include "apiserver/server/flow_route.h"
 #include "apiserver/validation/common.h"
 #include "common/component.h"
 #include "common/log.h"
@@ -40,7 +40,7 @@ struct options {
     struct authentication_options authentication;
     struct authorization_options authorization;
     struct audit_options audit;
-    char *tracing_config;
+    char *tracing_config, *flow_socket;
     char *enable_plugins, *disable_plugins, *admission_config;
     bool allow_privileged, flow_control, metrics_api;
     struct api_config config;
@@ -70,7 +70,8 @@ static void drop_empty_paths(struct options *o)
     char **paths[] = {&o->authentication.config_file, &o->authentication.webhook_file,
                       &o->authorization.config_file,  &o->authorization.webhook_file,
                       &o->audit.policy_file,          &o->audit.log_path,
-                      &o->audit.webhook_file,         &o->tracing_config};
+                      &o->audit.webhook_file,         &o->tracing_config,
+                      &o->flow_socket};
     for (size_t i = 0; i < ARRAY_LEN(paths); i++)
         if (*paths[i] && !**paths[i]) {
             free(*paths[i]);
@@ -173,6 +174,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         AUTHENTICATION_FLAGS(o->authentication),
         AUTHORIZATION_FLAGS(o->authorization),
         AUDIT_FLAGS(o->audit),
+        {"flow-socket", FLAG_STRING, &o->flow_socket,
+         "Unix socket of the flow collector, which then serves the paths under /flow/"},
         {"tracing-config-file", FLAG_STRING, &o->tracing_config,
          "TracingConfiguration file: where to send request traces"},
         {"enable-admission-plugins", FLAG_STRINGS, &o->enable_plugins,
@@ -294,6 +297,8 @@ static bool run_apiserver(struct options *o, struct error **err)
                                          .flow_control = o->flow_control,
                                          .max_reads = o->max_requests,
                                          .max_writes = o->max_mutating};
+    if (o->flow_socket)
+        flow_route_start(o->flow_socket);
     if (!server_start(&server, &options, err))
         return false;
     log_info("Serving the API", "address", o->bind_address, "port", log_int(o->config.secure_port));

@@ -1,7 +1,7 @@
 /* Aggregated APIs: group versions that an APIService gives to another server. README.md tells which
  * file does what. */
 #pragma once
-#include "apiserver/request/request.h"
+#include "apiserver/subresources/proxy.h"
 
 /* Registers the built-in group versions, then follows APIServices until the process ends. */
 bool aggregator_start(const struct api_config *config, struct storage *storage, struct error **err);
@@ -10,3 +10,7 @@ bool aggregator_start(const struct api_config *config, struct storage *storage, 
 bool aggregator_takes(const struct api_request *req);
 /* Passes it on in the name of req->user, and answers. Blocks as long as the answer lasts. */
 void aggregator_forward(struct api_request *req);
+/* The same for any server that trusts the X-Remote- headers. The route needs only its server,
+ * backend and timeout. It answers, or leaves that to the caller with an error. */
+void aggregator_forward_as_user(struct api_request *req, struct proxy_route route,
+                                struct error **err);

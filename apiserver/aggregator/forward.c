@@ -5,7 +5,6 @@
 #include "apiserver/aggregator/aggregator.h"
 #include "apiserver/aggregator/remote.h"
 #include "apiserver/auth/auth.h"
-#include "apiserver/subresources/proxy.h"
 #include "common/mem.h"
 
 enum { FORWARDING_MAX = 128, ANSWER_MS = 60000 };
@@ -62,6 +61,24 @@ static bool add_user(struct buf *headers, const struct api_user *user)
     return ok;
 }
 
+void aggregator_forward_as_user(struct api_request *req, struct proxy_route route,
+                                struct error **err)
+{
+    cleanup_buf struct buf headers = {0};
+    api_note_credential(req);
+    http_add_header(&headers, "Audit-Id", req->audit_id);
+    if (!add_user(&headers, &req->user)) {
+        api_error_bad_request(
+            err, "the user's name, groups or extra fields cannot be written into a header");
+        return;
+    }
+    route.path = httpd_raw_path(req->http);
+    route.headers = headers.data;
+    route.withholds = names_user;
+    route.refuses_redirects = true;
+    proxy_forward(req, &route);
+}
+
 /* Answers, or leaves that to the caller with an error. */
 static void forward_to(const struct remote_api *r, struct api_request *req, struct error **err)
 {
@@ -72,22 +89,10 @@ static void forward_to(const struct remote_api *r, struct api_request *req, stru
                   "the server is currently unable to handle the request");
         return;
     }
-    cleanup_buf struct buf headers = {0};
-    api_note_credential(req);
-    http_add_header(&headers, "Audit-Id", req->audit_id);
-    if (!add_user(&headers, &req->user)) {
-        api_error_bad_request(
-            err, "the user's name, groups or extra fields cannot be written into a header");
-        return;
-    }
     bool may_last = !strcmp(req->info.verb, "watch") || *req->info.subresource;
-    proxy_forward(req, &(struct proxy_route){.server = server,
-                                             .path = httpd_raw_path(req->http),
-                                             .backend = &r->backend,
-                                             .headers = headers.data,
-                                             .withholds = names_user,
-                                             .timeout_ms = may_last ? 0 : ANSWER_MS,
-                                             .refuses_redirects = true});
+    struct proxy_route route = {
+        .server = server, .backend = &r->backend, .timeout_ms = may_last ? 0 : ANSWER_MS};
+    aggregator_forward_as_user(req, route, err);
 }
 
 void aggregator_forward(struct api_request *req)

@@ -7,7 +7,7 @@
 #include "apiserver/auth/auth.h"
 #include "apiserver/outbound/outbound.h"
 #include "apiserver/request/query.h"
-#include "apiserver/server/server.h"
+#include "apiserver/server/flow_route.h"
 #include "common/text.h"
 
 enum { OBJECTS_PER_SEAT = 100, SEATS_MAX = 10, QUEUE_WAIT_MAX_MS = 60000 };
@@ -86,7 +86,7 @@ static int estimate_seats(const struct api_request *req)
 static void claim_seats(struct server_request *q)
 {
     enum queue_verdict verdict = QUEUE_EXECUTES;
-    if (q->server->flow_control && !request_is_stream(&q->pub.info)) {
+    if (q->server->flow_control && !request_is_stream(&q->pub.info) && !flow_route_takes(&q->pub)) {
         trace_step(q->trace, "priorityandfairness");
         int64_t wait_ms = query_timeout_ms(q->pub.http, q->server->request_timeout_ms) / 4;
         q->ticket.request = &q->pub;

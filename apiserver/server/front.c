@@ -11,7 +11,7 @@
 #include "apiserver/outbound/outbound.h"
 #include "apiserver/request/query.h"
 #include "apiserver/schema/protobuf.h"
-#include "apiserver/server/server.h"
+#include "apiserver/server/flow_route.h"
 #include "apiserver/write/write.h"
 #include "common/json_limits.h"
 #include "common/log.h"
@@ -347,6 +347,10 @@ void request_route(struct server_request *q)
         serve_resource(q);
         return;
     }
+    if (flow_route_takes(req)) {
+        flow_route_serve(q);
+        return;
+    }
     if (health_serve(q))
         return;
     if (discovery_serve(req) || openapi_serve(req) || token_issuer_serve(req)) {
@@ -423,4 +427,5 @@ void server_stop(struct api_server *s)
     workers_stop(s->authenticating);
     workers_stop(s->authorizing);
     workers_stop(s->workers);
+    flow_route_stop();
 }

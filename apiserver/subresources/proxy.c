@@ -169,6 +169,7 @@ static void pass_request(struct api_request *req, const struct proxy_route *rout
         body = mem_dup(len ? sent : "", len + 1);
     struct http_request q = {.method = method,
                              .url = url,
+                             .unix_socket = route->unix_socket,
                              .headers = buf_str(&t.headers),
                              .body = body,
                              .body_len = len,

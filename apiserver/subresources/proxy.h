@@ -24,6 +24,7 @@ bool proxy_address_allowed(const char *ip);
 /* Where a request is passed on to, and how. Strings are borrowed. */
 struct proxy_route {
     const char *server, *path; /* the request's query is added */
+    const char *unix_socket;   /* dialled instead of the server, or NULL; not for upgrades */
     const struct backend *backend;
     const char
         *prefix; /* where the client sees the server's "/": links are led through it; or NULL */

@@ -12,7 +12,8 @@ from collections.abc import Iterable
 from pathlib import Path
 
 PAGE = Path("docs/flags.md")
-PROGRAMS = ("apiserver", "controller-manager", "scheduler", "kubelet", "kube-proxy", "etcd-lite", "dns", "ingress-controller")
+PROGRAMS = ("apiserver", "controller-manager", "scheduler", "kubelet", "kube-proxy", "etcd-lite", "dns", "ingress-controller",
+            "flow collect")
 # The default of these differs from machine to machine.
 MACHINE_DEFAULTS = ("hostname-override",)
 INTRODUCTION = """# Flag reference
@@ -45,7 +46,7 @@ def flag_row(name: str, kind: str, text: str) -> str:
 
 
 def program_section(program: str) -> str:
-    usage = subprocess.run([f"build/bin/{program}", "--help"], check=True, capture_output=True, text=True).stdout
+    usage = subprocess.run([*f"build/bin/{program}".split(), "--help"], check=True, capture_output=True, text=True).stdout
     description, _, flags = usage.partition("\n\nUsage:")
     implemented, _, ignored = flags.partition("accepted and ignored")
     rows = [flag_row(*flag) for flag in sorted(re.findall(r"^ {6}--(\S+) ?(\w*)\n {12}(.*)", implemented, re.M))

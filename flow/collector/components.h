@@ -1,0 +1,32 @@
+/* Which components have reported, from where and how long ago. Not thread-safe.
+ *
+ * A sign of life is {component, host, instance, time} and optionally {leader, dropped, stopping}.
+ */
+#pragma once
+#include "common/json.h"
+#include "common/strmap.h"
+
+enum { DROPS_KEPT = 32 };
+
+struct components {
+    struct strmap by_place; /* "HOST/COMPONENT" */
+    struct drop {
+        int64_t time;
+        char component[32], host[64];
+    } drops[DROPS_KEPT]; /* the latest of each reporter that has lost spans */
+};
+void components_clear(struct components *components);
+
+/* Returns what to add to the sender's times to get this machine's. `sent` is the sender's clock
+ * when the report left and `now` is ours, in microseconds. */
+int64_t components_clock_offset(struct components *components, const cJSON *sign, int64_t sent,
+                                int64_t now);
+void components_note(struct components *components, const cJSON *sign);
+/* All kube-proxies have the same user name. So the first credential to report for a host keeps
+ * that host while it is alive. Returns whether this one may report. */
+bool components_claim(struct components *components, const cJSON *sign, uint64_t credential);
+
+/* How many hosts run this component, counting those where it has been silent for a short time. */
+int components_count(const struct components *components, const char *name);
+/* A new array of {name, components: [...]}, sorted by name. */
+cJSON *components_by_host(const struct components *components);

@@ -1,0 +1,52 @@
+/* flow: shows what the cluster's components did and why. `flow collect` is the collector, and
+ * everything else is the plugin that kubectl runs as `kubectl flow`. */
+#include "common/component.h"
+#include "common/mem.h"
+#include "common/text.h"
+#include "flow/client/printable.h"
+#include "flow/collector/service.h"
+#include "flow/terminal/command.h"
+
+enum { EXIT_USAGE = 2 };
+
+static int fail(const struct error *err, int status)
+{
+    cleanup_buf struct buf line = {0};
+    printable_add(&line, error_message(err));
+    fprintf(stderr, "error: %s\n%s", buf_str(&line),
+            status == EXIT_USAGE ? "See `kubectl flow --help`.\n" : "");
+    return status;
+}
+
+static int run_plugin(const struct options *options)
+{
+    if (options->help || options->version) {
+        fputs(options->help ? options_help : "kubectl-flow " SKIFF_VERSION "\n", stdout);
+        return 0;
+    }
+    if (!options->argument_count) {
+        fputs(options_help, stderr);
+        return EXIT_USAGE;
+    }
+    cleanup_error struct error *err = NULL;
+    struct api *api = api_connect(&options->connection, options->timeout_ms, &err);
+    bool ok = api && command_show_object(api, options, &err);
+    api_free(api);
+    return ok ? 0 : fail(err, EXIT_FAILURE);
+}
+
+int main(int argc, char **argv)
+{
+    if (argc > 1 && same_text(argv[1], "collect")) {
+        static char name[] = "flow collect";
+        mem_tune(argv, MEM_CALM);
+        argv[1] = name;
+        return service_main(argc - 1, argv + 1);
+    }
+    struct options options;
+    cleanup_error struct error *err = NULL;
+    int status =
+        options_parse(argc, argv, &options, &err) ? run_plugin(&options) : fail(err, EXIT_USAGE);
+    options_clear(&options);
+    return status;
+}

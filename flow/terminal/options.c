@@ -1,0 +1,141 @@
+#include "flow/terminal/options.h"
+#include <limits.h>
+#include "common/component.h"
+#include "common/mem.h"
+#include "common/text.h"
+
+const char options_help[] =
+    "Shows what an object is waiting for, and what each component did about it.\n"
+    "\n"
+    "Usage:\n"
+    "  kubectl flow KIND/NAME [flags]\n"
+    "\n"
+    "Examples:\n"
+    "  kubectl flow deployment/web          why it is not ready, and how it was rolled out\n"
+    "  kubectl flow pod/web-0 -n shop -w    keep printing what happens\n"
+    "  kubectl flow pvc/data -o json        the same for a script\n"
+    "\n"
+    "Flags:\n"
+    "  -n, --namespace NAME   the object's namespace\n"
+    "  -w, --watch            after printing, follow new steps\n"
+    "  -o, --output json      print JSON; with -w, one document per line\n"
+    "      --all              print every step, without folding similar ones\n"
+    "\n"
+    "These work as with kubectl: --kubeconfig, --context, --cluster, --user, --server, --token,\n"
+    "--as, --as-group, --as-uid, --certificate-authority, --client-certificate, --client-key,\n"
+    "--tls-server-name, --insecure-skip-tls-verify and --request-timeout.\n"
+    "\n"
+    "`flow collect --help` describes the collector.\n";
+
+struct option {
+    const char *name;
+    char letter;
+    const char **text;
+    bool *on;
+};
+
+/* Sets *value if the word has one attached: "--namespace=a", "-n=a" or "-na". */
+static const struct option *find_option(const struct option *table, const char *word,
+                                        const char **value)
+{
+    for (; table->name; table++) {
+        const char *rest = word[1] == '-'             ? text_after(word + 2, table->name)
+                           : word[1] == table->letter ? word + 2
+                                                      : NULL;
+        if (!rest || (word[1] == '-' && *rest && *rest != '='))
+            continue;
+        *value = *rest == '=' ? rest + 1 : *rest ? rest : NULL;
+        return table;
+    }
+    return NULL;
+}
+
+static bool read_timeout(const char *text, int *timeout_ms, struct error **err)
+{
+    cleanup_free char *with_unit =
+        mem_printf("%s%s", text, text[strspn(text, "0123456789")] ? "" : "s");
+    int64_t ms = 0;
+    if (!component_parse_duration(with_unit, &ms) || ms < 0 || ms > INT_MAX) {
+        error_setf(err, "--request-timeout must be a duration such as 10s, not \"%s\"", text);
+        return false;
+    }
+    *timeout_ms = (int)ms;
+    return true;
+}
+
+/* Reads the flag at argv[*at], and moves *at to its last word. */
+static bool read_flag(const struct option *table, char **argv, int *at, struct error **err)
+{
+    const char *word = argv[*at], *value = NULL;
+    const struct option *option = find_option(table, word, &value);
+    if (!option)
+        error_setf(err, "unknown flag: %.*s", (int)strcspn(word, "="), word);
+    else if (option->on && value && !one_of(value, "true,false"))
+        error_setf(err, "--%s takes only true or false, not \"%s\"", option->name, value);
+    else if (option->text && !value && !argv[*at + 1])
+        error_setf(err, "flag needs an argument: --%s", option->name);
+    else if (option->text)
+        return (*option->text = value ? value : argv[++*at]) != NULL;
+    else {
+        *option->on = !value || same_text(value, "true");
+        return true;
+    }
+    return false;
+}
+
+bool options_parse(int argc, char **argv, struct options *out, struct error **err)
+{
+    *out = (struct options){0};
+    struct kubeconfig_flags *connection = &out->connection;
+    const char *group = NULL, *timeout = NULL;
+    const struct option table[] = {
+        {"namespace", 'n', &connection->namespace, NULL},
+        {"output", 'o', &out->output, NULL},
+        {"watch", 'w', NULL, &out->watch},
+        {"all", 0, NULL, &out->all},
+        {"help", 'h', NULL, &out->help},
+        {"version", 0, NULL, &out->version},
+        {"kubeconfig", 0, &connection->kubeconfig, NULL},
+        {"context", 0, &connection->context, NULL},
+        {"cluster", 0, &connection->cluster, NULL},
+        {"user", 0, &connection->user, NULL},
+        {"server", 's', &connection->server, NULL},
+        {"token", 0, &connection->token, NULL},
+        {"as", 0, &connection->as, NULL},
+        {"as-group", 0, &group, NULL},
+        {"as-uid", 0, &connection->as_uid, NULL},
+        {"certificate-authority", 0, &connection->certificate_authority, NULL},
+        {"client-certificate", 0, &connection->client_certificate, NULL},
+        {"client-key", 0, &connection->client_key, NULL},
+        {"tls-server-name", 0, &connection->tls_server_name, NULL},
+        {"insecure-skip-tls-verify", 0, NULL, &connection->insecure},
+        {"request-timeout", 0, &timeout, NULL},
+        {0},
+    };
+    for (int i = 1; i < argc; i++) {
+        if (argv[i][0] == '-' && argv[i][1]) {
+            if (!read_flag(table, argv, &i, err))
+                return false;
+        } else if (out->argument_count < ARRAY_LEN(out->arguments)) {
+            out->arguments[out->argument_count++] = argv[i];
+        } else {
+            error_setf(err, "name one object, as KIND/NAME");
+            return false;
+        }
+        if (group && !out->as_groups)
+            connection->as_groups = out->as_groups = cJSON_CreateArray();
+        if (group)
+            json_append_str(out->as_groups, group);
+        group = NULL;
+    }
+    if (out->output && !same_text(out->output, "json")) {
+        error_setf(err, "the only output format is json, not \"%s\"", out->output);
+        return false;
+    }
+    return !timeout || read_timeout(timeout, &out->timeout_ms, err);
+}
+
+void options_clear(struct options *options)
+{
+    cJSON_Delete(options->as_groups);
+}
