@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/mem.h"
+#include "common/metrics_refresh.h"
 
 struct series {
     struct series *next; /* in the hash bucket */
@@ -255,9 +256,34 @@ static void render_process(struct buf *out)
     }
 }
 
+static void (*refreshers[4])(void); /* guarded by registry_lock */
+
+void metrics_add_refresh(void (*refresh)(void))
+{
+    pthread_mutex_lock(&registry_lock);
+    size_t i = 0;
+    while (refreshers[i])
+        if (++i == ARRAY_LEN(refreshers))
+            abort();
+    refreshers[i] = refresh;
+    pthread_mutex_unlock(&registry_lock);
+}
+
+static void refresh_metrics(void)
+{
+    for (size_t i = 0; i < ARRAY_LEN(refreshers); i++) {
+        pthread_mutex_lock(&registry_lock);
+        void (*refresh)(void) = refreshers[i];
+        pthread_mutex_unlock(&registry_lock);
+        if (refresh)
+            refresh();
+    }
+}
+
 void metrics_render(struct buf *out)
 {
     static const char *const types[] = {"counter", "gauge", "histogram"};
+    refresh_metrics();
     pthread_mutex_lock(&registry_lock);
     for (struct metric *m = registry; m; m = m->next) {
         buf_printf(out, "# HELP %s %s\n# TYPE %s %s\n", m->name, m->help, m->name, types[m->type]);

@@ -14,6 +14,7 @@
 #include "common/kube_client_list.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_step.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
 
@@ -114,8 +115,10 @@ void informer_add_index(struct informer *i, const char *index_name, informer_ind
 static void notify(struct informer *i, enum informer_event event, const struct kube_object *old,
                    const struct kube_object *new_object)
 {
+    span_set_delivered((new_object ? new_object : old)->resource_version);
     for (struct handler *h = i->handlers; h; h = h->next)
         h->fn(h->userdata, event, old, new_object);
+    span_set_delivered(NULL);
 }
 
 static bool stopped(const struct informer *i)
@@ -209,7 +212,9 @@ static bool on_list_item(void *userdata, const char *text, size_t len)
     if (*text != '{')
         return true;
     if (i->sink.set) {
+        span_set_delivered_text(text, len);
         i->sink.set(i->sink.userdata, text, len);
+        span_set_delivered(NULL);
         return true;
     }
     cJSON *json = json_parse_fields(text, len, &i->fields, NULL);
@@ -314,8 +319,10 @@ static bool on_watch_line(void *userdata, const char *line, size_t len)
         return false;
     }
     if (i->sink.set) {
+        span_set_delivered(rv);
         if (!strcmp(type, "ADDED") || !strcmp(type, "MODIFIED") || !strcmp(type, "DELETED"))
             pass_to_sink(i, !strcmp(type, "DELETED"), line, len);
+        span_set_delivered(NULL);
         pthread_mutex_lock(&i->lock);
         set_resource_version(i, rv);
         pthread_mutex_unlock(&i->lock);

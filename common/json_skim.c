@@ -118,3 +118,14 @@ uint64_t json_slice_uint(const struct json_slice *value)
     }
     return n;
 }
+
+struct json_slice json_slice_member(struct json_slice object, const char *name)
+{
+    struct json_slice key, value;
+    if (object.at == object.end || *object.at != '{')
+        return (struct json_slice){0};
+    while (json_next_member(&object, &key, &value))
+        if (json_slice_is(&key, name))
+            return value;
+    return (struct json_slice){0};
+}

@@ -21,3 +21,5 @@ bool json_slice_is(const struct json_slice *s, const char *text);
 struct json_slice json_slice_string(const struct json_slice *value);
 /* A number of only digits, or a string of them, as protobuf writes 64 bits; 0 for anything else. */
 uint64_t json_slice_uint(const struct json_slice *value);
+/* The value of an object's member; .at is NULL if there is none, or if object.at is. */
+struct json_slice json_slice_member(struct json_slice object, const char *name);

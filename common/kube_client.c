@@ -12,8 +12,10 @@
 #include "common/connection.h"
 #include "common/http_client.h"
 #include "common/json.h"
+#include "common/kube_client_flow.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_step.h"
 #include "common/timefmt.h"
 
 #define REQUEST_TIMEOUT_MS 30000
@@ -266,7 +268,9 @@ static bool send_with_failover(struct kube_client *c, struct http_request q, con
         struct error *why = NULL;
         q.url = url;
         q.wake_fd = server->abandoned_fd;
+        int64_t started_us = time_monotonic_us();
         bool answered = http_exchange(c->http, &q, answer, &why);
+        kube_client_count_request(server->url, q.method, answer->status, started_us);
         if (answered && answer->status < 500)
             return true;
         bool repeatable = !answer->sent || !strcmp(q.method, "GET");
@@ -285,6 +289,42 @@ static bool send_with_failover(struct kube_client *c, struct http_request q, con
     }
 }
 
+bool kube_client_post_spans(void *client, const struct buf *request, int stop_fd, struct error **err)
+{
+    struct kube_client *c = client;
+    cleanup_kube_server struct kube_server *server = kube_servers_current(c->servers);
+    cleanup_free char *url = mem_printf("%s/flow/v1/traces", server->url);
+    cleanup_buf struct buf headers = {0};
+    cleanup_http_response struct http_response answer = {0};
+    buf_reserve(&headers, 4096);
+    add_headers(c, "*/*", "application/x-protobuf", &headers);
+    const struct http_request q = {.method = "POST",
+                                   .url = url,
+                                   .headers = buf_str(&headers),
+                                   .body = request->data,
+                                   .body_len = request->len,
+                                   .timeout_ms = READY_TIMEOUT_MS,
+                                   .wake_fd = stop_fd};
+    bool answered = http_exchange(c->http, &q, &answer, err);
+    explicit_bzero(headers.data, headers.len);
+    if (answered && answer.status >= 300)
+        kube_client_status_error(answer.status, buf_str(&answer.body), answer.body.len, err);
+    return answered && answer.status < 300;
+}
+
+static cJSON *read_answer(const struct http_response *answer, const char *method, const char *path_and_query,
+                          struct error **err)
+{
+    if (answer->status >= 400) {
+        kube_client_status_error(answer->status, buf_str(&answer->body), answer->body.len, err);
+        return NULL;
+    }
+    cJSON *result = json_parse(buf_str(&answer->body), answer->body.len, err);
+    if (!result)
+        error_wrap(err, "%s %s: malformed answer", method, path_and_query);
+    return result;
+}
+
 static cJSON *exchange(struct kube_client *c, const char *method, const char *path_and_query, const char *accept,
                        const char *content_type, const cJSON *body, int timeout_ms, struct error **err)
 {
@@ -299,21 +339,26 @@ static cJSON *exchange(struct kube_client *c, const char *method, const char *pa
         q.body = "";
     }
     buf_reserve(&headers, 4096); /* no realloc, which would leave a copy of the token */
+    char traceparent[TRACEPARENT_LENGTH + 1];
+    bool in_step = step_traceparent(traceparent);
+    if (in_step)
+        http_add_header(&headers, "Traceparent", traceparent);
     add_headers(c, accept, !body ? NULL : content_type ? content_type : "application/json", &headers);
     q.headers = buf_str(&headers);
     q.timeout_ms = timeout_ms;
-    bool ok = send_with_failover(c, q, path_and_query, &answer, err);
+    struct error *why = NULL;
+    bool ok = send_with_failover(c, q, path_and_query, &answer, &why);
     explicit_bzero(headers.data, headers.len);
     log_debug(6, "Request", "method", method, "path", path_and_query, "status", log_int(answer.status));
-    if (!ok)
-        return NULL;
-    if (answer.status >= 400) {
-        kube_client_status_error(answer.status, buf_str(&answer.body), answer.body.len, err);
-        return NULL;
-    }
-    cJSON *result = json_parse(buf_str(&answer.body), answer.body.len, err);
-    if (!result)
-        error_wrap(err, "%s %s: malformed answer", method, path_and_query);
+    cJSON *result = ok ? read_answer(&answer, method, path_and_query, &why) : NULL;
+    if (in_step)
+        step_note_request(&(struct step_request){.method = method,
+                                                 .path = path_and_query,
+                                                 .revision = http_header(&answer, REVISION_HEADER),
+                                                 .answer = result,
+                                                 .error = why});
+    if (why)
+        error_move(err, why);
     return result;
 }
 

@@ -32,6 +32,10 @@ void kube_client_wake_streams(void *client);
  * response came, whatever its status. */
 bool kube_client_send(struct kube_client *c, struct http_request q, const char *path_and_query,
                       struct http_response *answer, struct error **err);
+/* Counts a request in the metrics. status is 0 if no answer came. started_us is monotonic, or 0 for
+ * a watch, whose duration is not recorded. */
+void kube_client_count_request(const char *server, const char *method, int status,
+                               int64_t started_us);
 /* Turns an answer of 400 and more into an error. */
 void kube_client_status_error(long http_status, const char *body, size_t len, struct error **err);
 /* The bearer token as an Authorization header, or NULL. Service account tokens are rotated in

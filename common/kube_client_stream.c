@@ -71,7 +71,15 @@ static int on_complete(http_reader *parser)
     return 0;
 }
 
-static const http_callbacks settings = {.on_body = on_body, .on_message_complete = on_complete};
+static int on_headers(http_reader *parser)
+{
+    const struct stream *s = parser->data;
+    kube_client_count_request(s->server->url, "GET", (int)parser->status_code, 0);
+    return 0;
+}
+
+static const http_callbacks settings = {
+    .on_headers_complete = on_headers, .on_body = on_body, .on_message_complete = on_complete};
 
 static void register_stream(struct kube_client *c, struct stream_wake *w)
 {
@@ -237,6 +245,8 @@ static bool stream(struct kube_client *c, const char *path_and_query,
         error_free(why); /* asked for */
         ok = true;
     } else if (!ok) {
+        if (!s.parser.status_code)
+            kube_client_count_request(server->url, "GET", 0, 0);
         kube_servers_fail_over(c->servers, server, 0);
         error_wrap(&why, "watching %s", path_and_query);
         error_move(err, why);

@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/recorder.h"
+#include "common/span_export.h"
 #include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
@@ -156,6 +157,7 @@ static void record_leader_event(struct leader_election *e, const char *what)
 static void *acquire_and_renew(void *arg)
 {
     struct leader_election *e = arg;
+    span_export_set_leader(false);
     log_info("Trying to become leader", "lease", e->name, "identity", e->identity);
     bool first = true;
     do {
@@ -174,6 +176,7 @@ static void *acquire_and_renew(void *arg)
     pthread_mutex_unlock(&e->lock);
     if (stop)
         return NULL;
+    span_export_set_leader(true);
     log_info("Became leader", "lease", e->name, "identity", e->identity);
     record_leader_event(e, "became leader");
     e->started(e->userdata);
@@ -189,6 +192,7 @@ static void *acquire_and_renew(void *arg)
         const char *holder = json_str_or(e->observed, "spec.holderIdentity", "");
         if (strcmp(holder, e->identity) || time_monotonic_ms() >= renewed + e->renew_deadline_ms) {
             atomic_store(&e->leader, false);
+            span_export_set_leader(false);
             log_error("Lost leadership", "lease", e->name, "holder", holder);
             e->lost(e->userdata);
             return NULL;

@@ -8,6 +8,8 @@
 #include "common/component.h"
 #include "common/heap.h"
 #include "common/mem.h"
+#include "common/metrics_refresh.h"
+#include "common/span_step.h"
 #include "common/strmap.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
@@ -20,6 +22,9 @@ struct entry {
     size_t heap_at; /* index in the heap when delayed */
     double since;   /* seconds: when it was queued or, while being worked on, begun */
     const char *key; /* the map's */
+    struct span_causes *causes; /* of the next step */
+    struct step *step;          /* while being worked on */
+    struct entry *next_working;
 };
 
 struct workqueue {
@@ -32,8 +37,14 @@ struct workqueue {
     int base_ms, max_ms;
     bool down;
     char *name;
-    struct metric *adds, *depth_metric, *retries, *waits, *works;
+    struct metric *adds, *depth_metric, *retries, *waits, *works, *unfinished, *longest;
+    struct entry *working; /* a list as long as there are busy workers */
+    struct workqueue *next;
 };
+
+/* All queues of the process, for the metrics that are computed when they are read. */
+static pthread_mutex_t queues_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct workqueue *queues;
 
 static double monotonic_seconds(void)
 {
@@ -45,6 +56,45 @@ static double monotonic_seconds(void)
 static bool is_due_earlier(const void *a, const void *b)
 {
     return ((const struct entry *)a)->due_ms < ((const struct entry *)b)->due_ms;
+}
+
+static void measure_unfinished_work(void)
+{
+    pthread_mutex_lock(&queues_lock);
+    for (struct workqueue *q = queues; q; q = q->next) {
+        pthread_mutex_lock(&q->lock);
+        double now = monotonic_seconds(), sum = 0, longest = 0;
+        for (const struct entry *e = q->working; e; e = e->next_working) {
+            sum += now - e->since;
+            longest = now - e->since > longest ? now - e->since : longest;
+        }
+        pthread_mutex_unlock(&q->lock);
+        metric_set(q->unfinished, q->name, sum);
+        metric_set(q->longest, q->name, longest);
+    }
+    pthread_mutex_unlock(&queues_lock);
+}
+
+static void register_refresh(void)
+{
+    metrics_add_refresh(measure_unfinished_work);
+}
+
+/* Like client-go, it shows a queue's series before anything was added. */
+static void register_queue(struct workqueue *q)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    static const uint64_t no_counts[16];
+    pthread_once(&once, register_refresh);
+    metric_add(q->adds, q->name, 0);
+    metric_add(q->depth_metric, q->name, 0);
+    metric_add(q->retries, q->name, 0);
+    metric_observe_counts(q->waits, q->name, no_counts, 0);
+    metric_observe_counts(q->works, q->name, no_counts, 0);
+    pthread_mutex_lock(&queues_lock);
+    q->next = queues;
+    queues = q;
+    pthread_mutex_unlock(&queues_lock);
 }
 
 struct workqueue *workqueue_new(const char *name, int base_ms, int max_ms)
@@ -62,11 +112,17 @@ struct workqueue *workqueue_new(const char *name, int base_ms, int max_ms)
     q->depth_metric = metric_new(METRIC_GAUGE, "workqueue_depth", "Current depth of workqueue", "name", NULL);
     q->retries = metric_new(METRIC_COUNTER, "workqueue_retries_total",
                             "Total number of retries handled by workqueue", "name", NULL);
-    static const double buckets[] = {1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 1e-3, 1e-2, 0.1, 1, 10, 100, 1000, 0};
+    static const double buckets[] = {1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 1e-3, 1e-2, 0.1, 1, 10, 0};
     q->waits = metric_new(METRIC_HISTOGRAM, "workqueue_queue_duration_seconds",
                           "How long in seconds an item stays in workqueue before being requested.", "name", buckets);
     q->works = metric_new(METRIC_HISTOGRAM, "workqueue_work_duration_seconds",
                           "How long in seconds processing an item from workqueue takes.", "name", buckets);
+    q->unfinished = metric_new(METRIC_GAUGE, "workqueue_unfinished_work_seconds",
+                               "Seconds of work in progress that work_duration has not observed yet.", "name", NULL);
+    q->longest = metric_new(METRIC_GAUGE, "workqueue_longest_running_processor_seconds",
+                            "How many seconds the longest running processor for workqueue has been running.",
+                            "name", NULL);
+    register_queue(q);
     return q;
 }
 
@@ -78,11 +134,19 @@ static struct entry *find_or_add(struct workqueue *q, const char *key)
     return at->value;
 }
 
+static void free_entry(void *entry)
+{
+    struct entry *e = entry;
+    free(e->causes);
+    step_end(e->step);
+    free(e);
+}
+
 /* Forgets an entry that nothing is known of any more. */
 static void drop_if_idle(struct workqueue *q, const struct entry *e)
 {
     if (!e->queued && !e->working && !e->due_ms && !e->failures)
-        free(strmap_remove(&q->entries, e->key));
+        free_entry(strmap_remove(&q->entries, e->key));
 }
 
 /* --- with the lock held --- */
@@ -139,16 +203,23 @@ static void add_entry_after(struct workqueue *q, struct entry *e, int64_t delay_
 void workqueue_add(struct workqueue *q, const char *key)
 {
     pthread_mutex_lock(&q->lock);
-    if (!q->down)
-        add_entry(q, find_or_add(q, key));
+    if (!q->down) {
+        struct entry *e = find_or_add(q, key);
+        span_causes_add(&e->causes);
+        add_entry(q, e);
+    }
     pthread_mutex_unlock(&q->lock);
 }
 
 void workqueue_add_after(struct workqueue *q, const char *key, int64_t delay_ms)
 {
     pthread_mutex_lock(&q->lock);
-    if (!q->down)
-        add_entry_after(q, find_or_add(q, key), delay_ms);
+    if (!q->down) {
+        struct entry *e = find_or_add(q, key);
+        span_causes_add_delivered(&e->causes);
+        metric_add(q->retries, q->name, 1); /* as in client-go */
+        add_entry_after(q, e, delay_ms);
+    }
     pthread_mutex_unlock(&q->lock);
 }
 
@@ -161,6 +232,7 @@ void workqueue_add_rate_limited(struct workqueue *q, const char *key)
         for (int n = 0; n < e->failures && delay < q->max_ms; n++)
             delay *= 2;
         e->failures++;
+        span_causes_add(&e->causes);
         metric_add(q->retries, q->name, 1);
         add_entry_after(q, e, delay < q->max_ms ? delay : q->max_ms);
     }
@@ -218,6 +290,9 @@ char *workqueue_get(struct workqueue *q)
         double now = monotonic_seconds();
         metric_observe(q->waits, q->name, now - e->since);
         e->since = now;
+        e->next_working = q->working;
+        q->working = e;
+        e->step = step_begin("reconcile", q->name, &e->causes);
         key = mem_strdup(e->key);
     }
     /* This worker may have been the one that watched the clock: another takes over. */
@@ -231,8 +306,15 @@ void workqueue_done(struct workqueue *q, const char *key)
 {
     pthread_mutex_lock(&q->lock);
     struct entry *e = strmap_get(&q->entries, key);
+    struct step *step = NULL;
     if (e && e->working) {
         e->working = false;
+        struct entry **at = &q->working;
+        while (*at != e)
+            at = &(*at)->next_working;
+        *at = e->next_working;
+        step = e->step;
+        e->step = NULL;
         metric_observe(q->works, q->name, monotonic_seconds() - e->since);
         if (e->dirty && !q->down) {
             e->dirty = false;
@@ -243,6 +325,7 @@ void workqueue_done(struct workqueue *q, const char *key)
         }
     }
     pthread_mutex_unlock(&q->lock);
+    step_end(step);
 }
 
 int workqueue_depth(struct workqueue *q)
@@ -265,7 +348,13 @@ void workqueue_free(struct workqueue *q)
 {
     if (!q)
         return;
-    strmap_clear(&q->entries, free);
+    pthread_mutex_lock(&queues_lock);
+    struct workqueue **at = &queues;
+    while (*at != q)
+        at = &(*at)->next;
+    *at = q->next;
+    pthread_mutex_unlock(&queues_lock);
+    strmap_clear(&q->entries, free_entry);
     heap_clear(&q->delayed);
     free(q->name);
     pthread_mutex_destroy(&q->lock);

@@ -12,6 +12,7 @@
 #include "common/leader_election.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_export.h"
 #include "common/tls_policy.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/names.h"
@@ -197,6 +198,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         {"concurrent-cron-job-syncs", FLAG_INT, &worker_counts[12].count,
          "Number of CronJobs reconciled concurrently"},
         TLS_POLICY_FLAGS,
+        FLAG_FLOW,
         FLAGS_MEANINGLESS_EVERYWHERE,
         FLAGS_MEANINGLESS_FOR_CLIENTS,
         {"use-service-account-credentials,configure-cloud-routes,enable-garbage-collector,"
@@ -338,6 +340,7 @@ int main(int argc, char **argv)
     }
     log_info("Starting", "version", SKIFF_VERSION, "leaderElect",
              f.leader_elect ? "true" : "false");
+    span_export_start_client("controller-manager", NULL, p.client);
     struct leader_election *election = NULL;
     if (f.leader_elect) {
         cleanup_free char *identity = leader_election_identity();
@@ -361,5 +364,6 @@ int main(int argc, char **argv)
     }
     log_info("Stopping");
     stop_orderly(&p, election);
+    span_export_stop();
     _exit(0); /* threads that wait for the network end with the process */
 }

@@ -9,10 +9,12 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_step.h"
 #include "common/thread.h"
 #include "controller-manager/certificates.h"
 #include "controller-manager/names.h"
 #include "controller-manager/objects.h"
+#include "controller-manager/steps.h"
 
 /* Setup in this order: the garbage collector comes last because it looks at every informer that the
  * others have made. */
@@ -297,6 +299,7 @@ static void *run_worker(void *p)
                          "err", error_message(e));
             workqueue_add_rate_limited(c->queue, key);
         }
+        controller_describe_step(c, key, e);
         workqueue_done(c->queue, key);
     }
 }
@@ -391,11 +394,13 @@ struct parallel {
     void *ctx;
     pthread_mutex_t lock;
     struct error *first;
+    struct step *step;
 };
 
 static void *parallel_worker(void *p)
 {
     struct parallel *x = p;
+    step_set_current(x->step);
     int i;
     while ((i = atomic_fetch_add(&x->next, 1)) < x->count) {
         struct error *e = NULL;
@@ -414,6 +419,7 @@ static int parallel_range(int count, bool (*fn)(void *ctx, int i, struct error *
                           struct error **first)
 {
     struct parallel x = {.count = count, .fn = fn, .ctx = ctx, .lock = PTHREAD_MUTEX_INITIALIZER};
+    x.step = step_current();
     pthread_t threads[PARALLEL - 1];
     int helpers = count - 1 < PARALLEL - 1 ? count - 1 : PARALLEL - 1, running = 0;
     for (int i = 0; i < helpers; i++)

@@ -1,7 +1,7 @@
 #include "apiserver/encryption/grpc_call.h"
 #include <arpa/inet.h>
 #include <string.h>
-#include "apiserver/outbound/libcurl.h"
+#include "common/libcurl.h"
 #include "common/mem.h"
 
 enum { FRAME_HEAD = 5, ANSWER_BYTES_MAX = 1 << 20 };

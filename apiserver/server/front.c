@@ -12,6 +12,8 @@
 #include "apiserver/request/query.h"
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/server/flow_route.h"
+#include "apiserver/server/server.h"
+#include "apiserver/tracing/writes.h"
 #include "apiserver/write/write.h"
 #include "common/json_limits.h"
 #include "common/log.h"
@@ -68,6 +70,7 @@ static void note_answer(struct api_request *req)
     if (q->audit)
         audit_answer(q);
     health_count(q);
+    write_spans_note_answer(req);
 }
 
 static void note_body(struct api_request *req, const char *text, size_t len)
@@ -75,6 +78,7 @@ static void note_body(struct api_request *req, const char *text, size_t len)
     struct server_request *q = (struct server_request *)req;
     if (q->audit)
         audit_note_response(q->audit, text, len);
+    write_spans_note_body(req, text, len);
 }
 
 void request_done(struct server_request *q)
@@ -147,7 +151,8 @@ static bool translate_body(struct api_request *req, struct error **err)
     return true;
 }
 
-/* Refuses JSON with too many values before anybody builds its tree. YAML is checked as it is read. */
+/* Refuses JSON with too many values before anybody builds its tree. YAML is checked as it is read.
+ */
 static bool check_value_count(const struct api_request *req, struct error **err)
 {
     size_t len, begin = 0;
@@ -177,7 +182,9 @@ static void run_handler(struct server_request *q)
     if (q->audit && !api_is_long_running(&q->pub))
         audit_note_request(q->audit, &q->pub);
     outbound_set_traceparent(trace_parent_header(q->trace));
+    write_spans_set_request(&q->pub);
     write_handle(&q->pub);
+    write_spans_set_request(NULL);
     outbound_set_traceparent(NULL);
     if (q->pub.http) {
         cleanup_error struct error *err = NULL;
@@ -198,7 +205,8 @@ static void run_aggregator(struct server_request *q)
 static bool check_route(struct api_request *req, enum resource_verb verb, struct error **err)
 {
     struct request_info *i = &req->info;
-    const struct resource *r = req->resource = resource_find_served(i->group, i->version, i->resource);
+    const struct resource *r = req->resource =
+        resource_find_served(i->group, i->version, i->resource);
     if (!r) {
         api_error_unknown_path(err);
         return false;
@@ -238,9 +246,9 @@ static void serve_resource(struct server_request *q)
     struct api_request *req = &q->pub;
     cleanup_error struct error *err = NULL;
     enum resource_verb verb = request_verb(req->info.verb);
-    if (!check_route(req, verb, &err) || (!api_is_opaque(req) &&
-        !accept_parse(httpd_header(req->http, "Accept"), req->resource, verb == VERB_WATCH,
-                      &req->accept, &err))) {
+    if (!check_route(req, verb, &err) ||
+        (!api_is_opaque(req) && !accept_parse(httpd_header(req->http, "Accept"), req->resource,
+                                              verb == VERB_WATCH, &req->accept, &err))) {
         reply_error_done(q, err);
         return;
     }

@@ -4,15 +4,16 @@
  * client's traceparent counts only if the client is privileged, as in Kubernetes: else anybody
  * could fill the collector. */
 #include "apiserver/tracing/tracing.h"
+#include <arpa/inet.h>
 #include <limits.h>
 #include "apiserver/auth/auth.h"
 #include "apiserver/config/config_file.h"
 #include "apiserver/object/random.h"
 #include "apiserver/outbound/batcher.h"
 #include "apiserver/outbound/outbound.h"
-#include "apiserver/tracing/otlp.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/otlp.h"
 #include "common/text.h"
 #include "common/timefmt.h"
 
@@ -37,8 +38,14 @@ static struct {
 
 static bool export_spans(void *url, const struct buf *spans, struct error **err)
 {
-    cleanup_buf struct buf body = {0};
-    otlp_export_request("apiserver", tracing.host, spans, &body);
+    enum { GRPC_PREFIX = 5 }; /* "not compressed", and the length */
+    cleanup_buf struct buf resource = {0}, body = {0};
+    otlp_resource_string(&resource, "service.name", "apiserver");
+    otlp_resource_string(&resource, "service.instance.id", tracing.host);
+    buf_add(&body, (char[GRPC_PREFIX]){0}, GRPC_PREFIX);
+    otlp_export_request(&resource, spans, &body);
+    uint32_t length = htonl((uint32_t)(body.len - GRPC_PREFIX));
+    memcpy(body.data + 1, &length, sizeof length);
     struct outbound_call call = {.method = "POST",
                                  .url = url,
                                  .grpc = true,
@@ -104,21 +111,12 @@ void tracing_stop(void)
 
 /* --- spans --- */
 
-static void fill_id(unsigned char *id, size_t size)
-{
-    for (size_t at = 0; at < size; at += sizeof(uint64_t)) {
-        uint64_t bits = random_bits();
-        memcpy(id + at, &bits, sizeof bits);
-    }
-}
-
 static void begin_step(struct trace *t, const char *name, int64_t start_us)
 {
-    t->step = (struct span){.context = t->request.context,
+    t->step = (struct span){.context = span_context_new(&t->request.context),
                             .parent = &t->request.context,
                             .name = name,
                             .start_us = start_us};
-    fill_id(t->step.context.span_id, sizeof t->step.context.span_id);
     traceparent_print(&t->step.context, t->header);
 }
 
@@ -147,14 +145,10 @@ struct trace *trace_begin(const struct api_request *req)
     t->client = client;
     t->method = httpd_method(req->http); /* a literal */
     t->to_wall_clock_us = time_now_micros() - time_monotonic_us();
-    *s = (struct span){.context = client,
+    *s = (struct span){.context = span_context_new(continues ? &client : NULL),
                        .parent = continues ? &t->client : NULL,
                        .is_server = true,
                        .start_us = req->started_us + t->to_wall_clock_us};
-    s->context.sampled = true;
-    if (!continues)
-        fill_id(s->context.trace_id, sizeof s->context.trace_id);
-    fill_id(s->context.span_id, sizeof s->context.span_id);
     span_set_string(s, "http.request.method", t->method);
     span_set_string(s, "url.scheme", "https");
     span_set_string(s, "url.path", req->info.path);

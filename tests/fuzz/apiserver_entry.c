@@ -7,7 +7,7 @@
 #include "apiserver/auth/oidc.h"
 #include "apiserver/auth/token_bootstrap.h"
 #include "apiserver/server/server.h"
-#include "apiserver/tracing/otlp.h"
+#include "common/otlp.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "tests/unit/apiserver/kinds.h"

@@ -1,4 +1,4 @@
-#include "apiserver/outbound/libcurl.h"
+#include "common/libcurl.h"
 #include <dlfcn.h>
 #include <pthread.h>
 #include <stddef.h>

@@ -1,0 +1,16 @@
+/* A span for each write to the store, and for each write that was refused. The spans of other
+ * components' steps name these by revision (common/span_step.h). */
+#pragma once
+#include "apiserver/request/request.h"
+
+/* Call it before the storage starts. flow_socket is the flow collector's Unix socket, or NULL.
+ * Without it and without an OpenTelemetry collector, nothing is recorded. */
+void write_spans_start(const char *flow_socket);
+void write_spans_stop(void);
+
+/* What this thread writes from now on belongs to the request. NULL ends that. */
+void write_spans_set_request(const struct api_request *req);
+/* Called with the JSON text of any request's answer. */
+void write_spans_note_body(const struct api_request *req, const char *text, size_t len);
+/* Called as the answer begins. Tells a step which revision it wrote. */
+void write_spans_note_answer(const struct api_request *req);
