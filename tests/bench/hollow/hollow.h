@@ -1,0 +1,77 @@
+/* Hollow nodes: one process that plays many kubelets against an API server and runs no containers.
+ *
+ * Each node belongs to one worker thread, which handles its pods in order. Leases are renewed by
+ * other threads, so that a backlog of pods does not make nodes look dead. */
+#pragma once
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+#include "common/buf.h"
+#include "common/http_reader.h"
+#include "common/json.h"
+#include "common/kube_client.h"
+#include "common/strmap.h"
+
+struct settings {
+    char *kubeconfig, *prefix, *token_prefix;
+    int64_t nodes, zones, lose;
+    bool bind, shared_watch, quick;
+};
+extern struct settings settings;
+
+struct node {
+    int index;
+    char *name;
+    atomic_bool registered, silent;
+    atomic_bool must_report; /* its status is due now */
+
+    /* Of its heartbeat thread. */
+    char *uid, *lease_version;
+
+    /* Of its worker. */
+    struct strmap pods; /* by uid */
+    bool address_used[256];
+
+    /* Of its worker while `watch` is NULL, then of the thread that reads the watches. */
+    struct connection *watch;
+    http_reader reader;
+    struct buf line;
+    char pods_version[32]; /* empty: list first */
+    bool watch_ended;
+};
+extern struct node *nodes;
+
+/* --- client.c --- */
+bool client_init(struct error **err);
+/* For watches with the kubeconfig's own identity. */
+struct kube_client *client_admin(void);
+/* A request with the node's identity, or with the kubeconfig's if node is NULL. Returns the HTTP
+ * status, or 0. A PATCH is a strategic merge patch. `response` may be NULL. */
+int client_call(const struct node *node, const char *method, const char *path, const char *body,
+                struct buf *response);
+/* A connection on which the GET has been sent, or NULL. */
+struct connection *client_open_stream(const struct node *node, const char *path);
+/* Prints the count and latencies of the requests since the last call. */
+void client_print_latencies(void);
+
+/* --- node.c --- */
+/* Registers the nodes, and keeps renewing their leases and reporting their status. */
+bool heartbeats_start(struct error **err);
+/* "10.x.y": the first three bytes of its pods' addresses. */
+void node_pod_network(const struct node *node, char out[16]);
+void node_address(const struct node *node, char out[16]);
+
+/* --- pod.c --- */
+/* The fields of a pod that the functions below read. */
+extern const char pod_fields[];
+/* Brings the pod's status to where a kubelet would. False: try again later. */
+bool pod_sync(struct node *node, const cJSON *pod);
+void pod_forget(struct node *node, const cJSON *pod);
+bool pod_bind(const cJSON *pod);
+
+/* --- watch.c --- */
+bool watches_start(struct error **err);
+/* Has the node's worker list its pods and watch them. */
+void watch_node(struct node *node);
+int watches_open(void);

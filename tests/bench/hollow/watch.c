@@ -1,0 +1,288 @@
+/* How pods reach their nodes. Each node lists and watches its own pods on a connection of its own,
+ * and one thread reads all those connections. With --shared-watch, one informer does it for all
+ * nodes. Either way the events go to the queue of the node's worker. */
+#include <stdio.h>
+#include <sys/epoll.h>
+#include "common/connection.h"
+#include "common/informer.h"
+#include "common/json_fields.h"
+#include "common/json_list.h"
+#include "common/mem.h"
+#include "common/text.h"
+#include "common/thread.h"
+#include "common/timefmt.h"
+#include "tests/bench/hollow/hollow.h"
+
+enum { WORKERS = 16, BINDERS = 4, RETRY_MS = 200, EVENTS = 256, READ_SIZE = 16384 };
+enum job_type { CONNECT, SYNC, FORGET, BIND };
+
+struct job {
+    struct job *next;
+    enum job_type type;
+    struct node *node;
+    cJSON *pod;
+};
+
+struct worker {
+    pthread_mutex_t lock;
+    pthread_cond_t filled;
+    struct job *first, *last;
+};
+
+static struct worker workers[WORKERS + BINDERS];
+static struct json_fields fields, event_fields;
+static int epoll_fd;
+static atomic_int open_count;
+
+int watches_open(void)
+{
+    return atomic_load(&open_count);
+}
+
+/* Takes the pod. */
+static void add_job(enum job_type type, struct node *node, cJSON *pod)
+{
+    static atomic_uint turn;
+    struct worker *w = &workers[node ? (unsigned)node->index % WORKERS
+                                     : WORKERS + atomic_fetch_add(&turn, 1) % BINDERS];
+    struct job *job = mem_dup(&(struct job){.type = type, .node = node, .pod = pod}, sizeof *job);
+    pthread_mutex_lock(&w->lock);
+    *(w->first ? &w->last->next : &w->first) = job;
+    w->last = job;
+    pthread_cond_signal(&w->filled);
+    pthread_mutex_unlock(&w->lock);
+}
+
+void watch_node(struct node *node)
+{
+    if (!settings.shared_watch)
+        add_job(CONNECT, node, NULL);
+}
+
+/* --- a watch for each node --- */
+
+static void set_version(struct node *node, const char *version)
+{
+    snprintf(node->pods_version, sizeof node->pods_version, "%s", version);
+}
+
+static void on_event(struct node *node, const char *line, size_t len)
+{
+    cleanup_json cJSON *event = json_parse_fields(line, len, &event_fields, NULL);
+    const char *type = json_str_or(event, "type", "");
+    /* An ERROR has no version, so the node lists again. */
+    set_version(node, json_str_or(event, "object.metadata.resourceVersion", ""));
+    if (one_of(type, "ADDED,MODIFIED,DELETED"))
+        add_job(strcmp(type, "DELETED") != 0 ? SYNC : FORGET, node,
+                cJSON_DetachItemFromObjectCaseSensitive(event, "object"));
+}
+
+static int on_body(http_reader *reader, const char *bytes, size_t len)
+{
+    struct node *node = reader->data;
+    const char *end = bytes + len;
+    for (const char *newline; (newline = memchr(bytes, '\n', (size_t)(end - bytes)));
+         bytes = newline + 1) {
+        buf_add(&node->line, bytes, (size_t)(newline - bytes));
+        on_event(node, node->line.data, node->line.len);
+        buf_free(&node->line);
+    }
+    if (bytes < end)
+        buf_add(&node->line, bytes, (size_t)(end - bytes));
+    return 0;
+}
+
+static int on_complete(http_reader *reader)
+{
+    struct node *node = reader->data;
+    node->watch_ended = true;
+    if (reader->status_code == 410)
+        set_version(node, "");
+    return 0;
+}
+
+static void read_watch(struct node *node)
+{
+    static const http_callbacks callbacks = {.on_body = on_body,
+                                             .on_message_complete = on_complete};
+    char bytes[READ_SIZE];
+    while (!node->watch_ended) {
+        ssize_t n = connection_read(node->watch, bytes, sizeof bytes);
+        if (!n && connection_wait(node->watch, CONNECTION_READ, 0, -1) != CONNECTION_READY)
+            return;
+        if (n < 0 ||
+            (n && http_reader_feed(&node->reader, &callbacks, bytes, (size_t)n) != (size_t)n))
+            break;
+    }
+    connection_close(node->watch);
+    node->watch = NULL;
+    buf_free(&node->line);
+    atomic_fetch_sub(&open_count, 1);
+    add_job(CONNECT, node, NULL);
+}
+
+static void *read_watches(void *unused)
+{
+    (void)unused;
+    for (;;) {
+        struct epoll_event events[EVENTS];
+        int count = epoll_wait(epoll_fd, events, EVENTS, -1);
+        for (int i = 0; i < count; i++)
+            read_watch(events[i].data.ptr);
+    }
+    return NULL;
+}
+
+static void on_list_head(void *node, const cJSON *head)
+{
+    (void)node, (void)head;
+}
+
+static bool on_listed(void *node, const char *text, size_t len)
+{
+    add_job(SYNC, node, json_parse_fields(text, len, &fields, NULL));
+    return true;
+}
+
+static bool list_pods(struct node *node, const char *pods_path)
+{
+    cleanup_free char *path = mem_printf("%s&resourceVersion=0", pods_path);
+    cleanup_buf struct buf response = {0};
+    if (client_call(node, "GET", path, NULL, &response) != 200)
+        return false;
+    struct json_list_reader list = {.handlers = {on_list_head, on_listed, node}};
+    json_list_feed(&list, response.data, response.len);
+    cleanup_json cJSON *rest = json_list_finish(&list, NULL);
+    json_list_reset(&list);
+    set_version(node, json_str_or(rest, "metadata.resourceVersion", ""));
+    return rest != NULL;
+}
+
+static bool connect_node(struct node *node)
+{
+    cleanup_free char *pods =
+        mem_printf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", node->name);
+    if (!*node->pods_version && !list_pods(node, pods))
+        return false;
+    cleanup_free char *path =
+        mem_printf("%s&watch=true&allowWatchBookmarks=true&resourceVersion=%s&timeoutSeconds=%d",
+                   pods, node->pods_version, 300 + node->index % 300);
+    if (!(node->watch = client_open_stream(node, path)))
+        return false;
+    node->watch_ended = false;
+    http_reader_start(&node->reader, HTTP_RESPONSE, node);
+    atomic_fetch_add(&open_count, 1);
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = node};
+    if (epoll_ctl(epoll_fd, EPOLL_CTL_ADD, connection_fd(node->watch), &event))
+        abort();
+    return true;
+}
+
+/* --- one watch for all --- */
+
+static struct node *node_named(const char *name)
+{
+    const char *number = text_after(name, settings.prefix);
+    long index = number ? strtol(number, NULL, 10) : -1;
+    return index >= 0 && index < settings.nodes && !strcmp(nodes[index].name, name) ? &nodes[index]
+                                                                                    : NULL;
+}
+
+static void pass_on(enum job_type type, const char *text, size_t len)
+{
+    cJSON *pod = json_parse_fields(text, len, &fields, NULL);
+    const char *name = json_str(pod, "spec.nodeName");
+    struct node *node = name && settings.shared_watch ? node_named(name) : NULL;
+    if (node)
+        add_job(type, node, pod);
+    else if (!name && settings.bind && type == SYNC)
+        add_job(BIND, NULL, pod);
+    else
+        cJSON_Delete(pod);
+}
+
+static void on_pod_set(void *unused, const char *text, size_t len)
+{
+    (void)unused;
+    pass_on(SYNC, text, len);
+}
+
+static void on_pod_deleted(void *unused, const char *text, size_t len)
+{
+    (void)unused;
+    pass_on(FORGET, text, len);
+}
+
+static void on_list_edge(void *unused)
+{
+    (void)unused;
+}
+
+static void start_informer(void)
+{
+    static struct informer *informer;
+    const struct informer_sink sink = {on_list_edge, on_pod_set, on_pod_deleted, on_list_edge,
+                                       NULL};
+    informer = informer_new(&(struct informer_options){
+        .client = client_admin(),
+        .api_version = "v1",
+        .resource = "pods",
+        .field_selector = !settings.shared_watch ? "spec.nodeName=" : NULL,
+        .sink = &sink});
+    informer_start(informer);
+}
+
+/* --- workers --- */
+
+static bool run_job(const struct job *job)
+{
+    switch (job->type) {
+    case CONNECT:
+        return connect_node(job->node);
+    case SYNC:
+        return atomic_load(&job->node->silent) || pod_sync(job->node, job->pod);
+    case FORGET:
+        pod_forget(job->node, job->pod);
+        return true;
+    case BIND:
+        return pod_bind(job->pod);
+    }
+    return true;
+}
+
+static void *run_worker(void *worker)
+{
+    struct worker *w = worker;
+    for (;;) {
+        pthread_mutex_lock(&w->lock);
+        while (!w->first)
+            pthread_cond_wait(&w->filled, &w->lock);
+        cleanup_free struct job *job = w->first;
+        w->first = job->next;
+        pthread_mutex_unlock(&w->lock);
+        while (!run_job(job))
+            time_sleep_ms(RETRY_MS);
+        cJSON_Delete(job->pod);
+    }
+    return NULL;
+}
+
+bool watches_start(struct error **err)
+{
+    json_fields_add(&fields, pod_fields);
+    json_fields_add(&event_fields, "type");
+    json_fields_add_below(&event_fields, "object", &fields);
+    if ((epoll_fd = epoll_create1(EPOLL_CLOEXEC)) < 0) {
+        error_set_errno(err, errno, "create an epoll instance");
+        return false;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(workers); i++) {
+        pthread_mutex_init(&workers[i].lock, NULL);
+        thread_cond_init(&workers[i].filled);
+        if (!thread_start_detached(run_worker, &workers[i], err))
+            return false;
+    }
+    if (settings.shared_watch || settings.bind)
+        start_informer();
+    return thread_start_detached(read_watches, NULL, err);
+}

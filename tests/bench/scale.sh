@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# Large clusters: a control plane with hollow nodes (hollow/), beside Kubernetes on etcd under the same load if
+# `tests/conformance/build servers` has installed it. No client is rate-limited. Each file in scale/ is a case, and the size of its
+# load follows the number of nodes, so a cost per object that differs between two sizes shows work that grows faster than the load.
+#   SCALE_NODES='500 5000'          cluster sizes; the default takes hours with Kubernetes
+#   SCALE_SIDES='skiff kubernetes'  also "mixed": Kubernetes' scheduler and controller-manager on Skiff's API
+#   SCALE_CASES='rollout job'       run in this order on one cluster; default: all
+#   SCALE_PODS_PER_NODE=30          for the case "fill"
+#   SCALE_BINDER=hollow             run no scheduler: the hollow nodes bind pods in turn
+#   SCALE_HOLLOW='--quick'          more flags for the hollow nodes (build/bin/tests/hollow-nodes --help)
+#   SCALE_PERF=controller-manager   profile that program in each case, into build/scale/
+#   SCALE_STORE=DIRECTORY           keep the store's data there, and begin with what it holds
+#   SCALE_TIMEOUT=1800              seconds that a case waits for its result
+[[ ${1:-} != --help ]] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
+cd "$(dirname "$0")/../.." || exit 1
+if [[ -z ${SCALE_APART:-} ]]; then
+    make -s V=1 build/bin/tests/hollow-nodes >/dev/null || exit 1
+    SCALE_APART=1 exec tests/tools/apart bash tests/bench/scale.sh
+fi
+. tests/lib.sh
+. tests/bench/lib.sh
+. tests/bench/cgroups.sh
+. tests/tools/control-plane.sh
+. tests/bench/scale/lib/cluster.sh
+. tests/bench/scale/lib/load.sh
+. tests/bench/scale/lib/figures.sh
+
+all_cases() { # "fill" leaves its pods, and the two cases after it need them
+    local file
+    for file in tests/bench/scale/*.sh; do basename "$file" .sh; done | grep -vx 'fill\|restart\|lost-nodes'
+    echo fill restart lost-nodes
+}
+
+failed=0
+for NODES in ${SCALE_NODES:-500 5000}; do
+    for SIDE in ${SCALE_SIDES:-skiff kubernetes}; do
+        [[ $SIDE == skiff || -x $KUBERNETES_BIN/kube-apiserver ]] || continue
+        if cluster_start; then
+            for CASE in ${SCALE_CASES-$(all_cases)}; do
+                # shellcheck source=/dev/null
+                . "tests/bench/scale/$CASE.sh" || { echo "$CASE failed with $SIDE and $NODES nodes; the logs are in $LOGS" >&2; failed=1; }
+            done
+        else
+            echo "$SIDE did not start with $NODES nodes; the logs are in $LOGS" >&2
+            failed=1
+        fi
+        cluster_stop
+    done
+done
+print_figures
+exit $failed

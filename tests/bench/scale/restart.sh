@@ -1,0 +1,8 @@
+# shellcheck shell=bash
+# The apiserver is killed and started again, until it is ready and lists a pod. It follows the case "fill".
+stop_program apiserver
+begin_measuring
+POLL=0.05 start_apiserver && POLL=0.05 wait_until api_holds '/api/v1/pods?limit=1&resourceVersion=' '.items[0]' || return
+end_measuring "The apiserver restarts" 1 restart
+sleep "${SCALE_IDLE_SECONDS:-20}"
+memory_figures "Memory after that"

@@ -1,0 +1,18 @@
+# shellcheck shell=bash
+# A Service with an endpoint for each node: its creation, and then single pods that are replaced one after the other.
+changes=50 slices=/apis/discovery.k8s.io/v1/namespaces/service/endpointslices
+all_ready="[.items[].endpoints[]? | select(.conditions.ready)] | length == $NODES"
+create_namespace service && api_post /api/v1/namespaces/service/services "$(service web)" || return
+begin_measuring
+api_post /apis/apps/v1/namespaces/service/deployments "$(workload web "\"replicas\":$NODES")" &&
+    wait_until rolled_out service web && wait_until api_holds "$slices" "$all_ready" || return
+end_measuring "Service with an endpoint per node" "$NODES" endpoint
+
+victims=$(api_get "/api/v1/namespaces/service/pods?limit=$changes" '.items[].metadata.name')
+begin_measuring
+for pod in $victims; do
+    api_delete "/api/v1/namespaces/service/pods/$pod" && sleep 0.1 || return
+done
+wait_until rolled_out service web && wait_until api_holds "$slices" "$all_ready" || return
+end_measuring "$changes of its pods replaced, one at a time" "$changes" pod
+delete_namespace service
