@@ -19,6 +19,7 @@
 #include "apiserver/crd/controller.h"
 #include "apiserver/encryption/encryption.h"
 #include "apiserver/kinds/builtin.h"
+#include "apiserver/kinds/core/service_repair.h"
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/object/validate.h"
 #include "apiserver/server/flow_route.h"
@@ -245,7 +246,7 @@ static bool start_controllers(const struct api_config *config, struct storage *s
     webhooks_start(storage);
     policies_start(storage);
     return services_start(config, err) && bootstrap_start(config, storage, err) &&
-           crd_start(storage, err);
+           service_repair_start(storage, err) && crd_start(storage, err);
 }
 
 /* For the watchdog: takes the lock of the storage layer. */

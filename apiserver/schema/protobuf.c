@@ -20,6 +20,7 @@ enum { DEPTH_MAX = 100 };
 struct totals {
     size_t values;      /* decoded so far; past the limit, no more records are read */
     bool unsorted_keys; /* so a map may have a key twice */
+    struct buf *unknown; /* see protobuf.h; may be NULL */
 };
 struct wire {
     const unsigned char *at, *end;
@@ -353,7 +354,8 @@ static void decode_field(cJSON *object, const struct schema_field *f, struct rec
     }
     cJSON *v = decode_value(f, r, depth, bad);
     /* Go's messages write zeros where its JSON leaves them out; a required number stays there. */
-    bool stays = f->flags & SCHEMA_KEEP_ZERO || (f->flags & SCHEMA_REQUIRED && !cJSON_IsString(v));
+    bool stays = f->flags & SCHEMA_KEEP_ZERO || f->value == SCHEMA_INT_OR_STRING ||
+                 (f->flags & SCHEMA_REQUIRED && !cJSON_IsString(v));
     if (v && is_zero(v) && !stays) {
         cJSON_Delete(v);
         v = NULL;
@@ -363,13 +365,24 @@ static void decode_field(cJSON *object, const struct schema_field *f, struct rec
         json_map_set(object, f->name, v);
 }
 
+/* Go writes strings and structs also when they are empty, so an empty one carries nothing. */
+static void note_unknown(const struct schema_type *t, const struct record *r,
+                         const unsigned char *start, const struct wire *w)
+{
+    struct buf *out = w->totals->unknown;
+    if (!out || (r->type == 2 && r->bytes.at == r->bytes.end))
+        return;
+    buf_printf(out, "%s%s.%" PRIu64 "=", out->len ? "," : "", t->name, r->number);
+    buf_add_base64(out, start, (size_t)(w->at - start));
+}
+
 /* `around`: the numbers of the messages that JSON does not show in which we are. */
 static bool decode_members(cJSON *object, const struct schema_type *t, const uint8_t around[2],
                            struct wire *w, int depth)
 {
     bool bad = false;
     struct record r;
-    while (next_record(w, &r)) {
+    for (const unsigned char *start = w->at; next_record(w, &r); start = w->at) {
         const struct schema_field *found = NULL;
         bool inner = false;
         uint8_t deeper[2] = {around[0], around[1]};
@@ -388,6 +401,8 @@ static bool decode_members(cJSON *object, const struct schema_type *t, const uin
             decode_field(object, found, &r, depth, &bad);
         else if (inner && r.type == 2)
             bad |= !decode_members(object, t, deeper, &r.bytes, depth);
+        else
+            note_unknown(t, &r, start, w);
         if (bad)
             return false;
     }
@@ -416,13 +431,19 @@ static void bad_request(struct error **err, const char *what)
 
 cJSON *protobuf_decode(const void *body, size_t len, struct error **err)
 {
+    return protobuf_decode_with(body, len, schema_find_api_version, NULL, err);
+}
+
+cJSON *protobuf_decode_with(const void *body, size_t len, protobuf_type_finder *find_type,
+                            struct buf *unknown, struct error **err)
+{
     static const unsigned char magic[4] = {'k', '8', 's', 0};
     if (len < 4 || memcmp(body, magic, 4) != 0) {
         bad_request(err, "provided data does not appear to be a protobuf message, expected prefix "
                          "[107 56 115 0]");
         return NULL;
     }
-    struct totals totals = {0};
+    struct totals totals = {.unknown = unknown};
     struct wire w = {(const unsigned char *)body + 4, (const unsigned char *)body + len, false, &totals};
     struct wire raw = {0};
     cleanup_free char *api_version = NULL, *kind = NULL;
@@ -445,8 +466,7 @@ cJSON *protobuf_decode(const void *body, size_t len, struct error **err)
         bad_request(err, "the envelope is malformed");
         return NULL;
     }
-    const struct schema_type *t =
-        schema_find_api_version(api_version ? api_version : "", kind ? kind : "");
+    const struct schema_type *t = find_type(api_version ? api_version : "", kind ? kind : "");
     if (!t) {
         error_set(err, 400, "BadRequest", "no kind \"%s\" is registered for version \"%s\"",
                   kind ? kind : "", api_version ? api_version : "");

@@ -131,7 +131,7 @@ static bool load_page(struct storage *s, struct cache *c, uint64_t *revision, st
     {
         buf_clear(&key);
         struct stored *o = NULL;
-        if (etcd_bytes(kv, "key", &key) && !storage_read_kv(c, key.data, kv, &o, err))
+        if (etcd_bytes(kv, "key", &key) && !storage_read_kv(c, key.data, kv, true, &o, err))
             return false;
         if (o)
             stored_unref(tree_put(tree, o));

@@ -210,6 +210,17 @@ void cache_prefix(const struct cache *c, const char *ns, struct buf *out)
     }
 }
 
+void cache_end_watches(struct cache *c, uint64_t revision)
+{
+    pthread_mutex_lock(&c->watchers_mutex);
+    while (c->ring.count)
+        drop_oldest(&c->ring);
+    c->ring.floor = revision;
+    for (struct cache_watcher *w = c->watchers; w; w = w->next)
+        w->reset(w);
+    pthread_mutex_unlock(&c->watchers_mutex);
+}
+
 void cache_load(struct cache *c, struct tree *tree, uint64_t revision)
 {
     pthread_mutex_lock(&c->watchers_mutex);

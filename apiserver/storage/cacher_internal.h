@@ -8,13 +8,14 @@
 #include "apiserver/object/resource.h"
 #include "apiserver/storage/cacher.h"
 #include "apiserver/storage/etcd_client.h"
+#include "common/strmap.h"
 
 #define REGISTRY "/registry/"
 
 /* --- storage.c --- */
-/* The object of a kv in the store's answer; *object stays NULL when it is none. False when it
- * cannot be decrypted. */
-bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv,
+/* The object of a kv in the store's answer. False when it cannot be decrypted or decoded; but a
+ * key's newest value that cannot be decoded is noted as unreadable, and *object stays NULL. */
+bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, bool is_newest,
                      struct stored **object, struct error **err);
 /* 503. Why is for the log: clients need not know where the store is. */
 void storage_unavailable(struct error **err, const struct error *why);
@@ -66,6 +67,8 @@ void cache_free(struct cache *c);
 void cache_tidy(struct cache *c);
 /* Replaces everything: tree (taken) as of revision. */
 void cache_load(struct cache *c, struct tree *tree, uint64_t revision);
+/* Makes all watchers list again: a change at this revision cannot be delivered. */
+void cache_end_watches(struct cache *c, uint64_t revision);
 /* object: taken; NULL: the key was deleted. */
 void cache_apply(struct cache *c, const char *key, struct stored *object, uint64_t revision);
 
@@ -110,7 +113,7 @@ struct storage {
     struct stored *written[WRITTEN_MAX];
 
     pthread_mutex_t unreadable_mutex;
-    struct unreadable *unreadable;
+    struct strmap unreadable; /* by key */
     atomic_bool any_unreadable;
 
     pthread_mutex_t lease_mutex; /* shared leases, by ttl */
@@ -143,11 +146,21 @@ void caches_release(struct caches *all);
 #define cleanup_caches __attribute__((cleanup(caches_release)))
 
 /* --- unreadable.c --- */
-void unreadable_note(const struct cache *c, const char *key, const struct buf *value,
+/* sealed: the value that could not be decrypted; NULL if it could not be decoded. */
+void unreadable_note(const struct cache *c, const char *key, const struct buf *sealed,
                      const struct error *why);
-void unreadable_forget(struct storage *s, const char *key); /* NULL: all */
+void unreadable_forget(struct storage *s, const char *key);
+/* What is not noted again between these two calls is forgotten. */
+void unreadable_begin_load(struct storage *s);
+void unreadable_end_load(struct storage *s);
+void unreadable_free(struct storage *s);
 /* Has everything loaded anew when all of them can be decrypted by now. */
 void unreadable_retry(struct storage *s);
+
+/* --- unserved.c --- */
+/* Counts a key that belongs to no cache, by resource. */
+void unserved_count(struct strmap *counts, const char *key);
+void unserved_report(const struct strmap *counts);
 
 /* --- upkeep.c --- */
 bool upkeep_start(struct storage *s, struct error **err);

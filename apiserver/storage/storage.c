@@ -11,6 +11,7 @@
 #include "apiserver/object/status.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/storage/cacher_internal.h"
+#include "apiserver/storage/stored_value.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -46,7 +47,7 @@ static void storage_free(struct storage *s)
         s->custom = c->next;
         cache_free(c);
     }
-    unreadable_forget(s, NULL);
+    unreadable_free(s);
     etcd_watch_free(s->watch);
     etcd_client_free(s->etcd);
     pthread_mutex_destroy(&s->mutex);
@@ -443,7 +444,8 @@ static struct stored *open_current(const struct cache *c, const struct resource 
                                    struct current *now, struct error **err)
 {
     enum opened opened = encryption_open(c->name, key, &now->value, true, err);
-    struct stored *s = opened ? as_stored(r, key, now->revision, &now->value, NULL, err) : NULL;
+    struct stored *s =
+        opened ? stored_value_read(resource_stored(r), key, now->revision, &now->value, err) : NULL;
     if (s)
         s->stale = opened == OPEN_STALE;
     return s;
@@ -680,17 +682,21 @@ struct stored *storage_delete(struct storage *s, const struct resource *r, const
     return NULL;
 }
 
-bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, struct stored **object,
-                     struct error **err)
+bool storage_read_kv(const struct cache *c, const char *key, const cJSON *kv, bool is_newest,
+                     struct stored **object, struct error **err)
 {
     cleanup_buf struct buf value = {0};
     etcd_bytes(kv, "value", &value);
     if (!encryption_open(c->name, key, &value, true, err))
         return false;
-    *object =
-        stored_new(c->resource, key, etcd_uint(kv, "mod_revision"), buf_str(&value), value.len, NULL);
+    cleanup_error struct error *why = NULL;
+    *object = stored_value_read(c->resource, key, etcd_uint(kv, "mod_revision"), &value, &why);
+    if (!*object && !is_newest) {
+        error_set(err, why->code, why->reason, "%s", why->message);
+        return false;
+    }
     if (!*object)
-        log_warn("Ignored a stored value that is not an object", "key", key);
+        unreadable_note(c, key, NULL, why);
     return true;
 }
 
@@ -734,7 +740,7 @@ bool storage_range_at(struct storage *s, const struct resource *r, const char *n
         cleanup_buf struct buf key = {0};
         struct stored *o = NULL;
         got++;
-        if (etcd_bytes(kv, "key", &key) && !storage_read_kv(c, key.data, kv, &o, err)) {
+        if (etcd_bytes(kv, "key", &key) && !storage_read_kv(c, key.data, kv, false, &o, err)) {
             while (*count)
                 stored_unref((*items)[--*count]);
             free(*items);

@@ -10,6 +10,7 @@
 #include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/etcd_question.h"
 #include "apiserver/storage/storage.h"
+#include "apiserver/storage/stored_value.h"
 #include "common/httpd.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -299,6 +300,7 @@ struct load {
     struct caches caches;
     struct tree *trees; /* one per cache */
     uint64_t revision;
+    struct strmap unserved;
 };
 
 static bool load_kv(struct load *l, const cJSON *kv, struct buf *key, struct error **err)
@@ -310,7 +312,9 @@ static bool load_kv(struct load *l, const cJSON *kv, struct buf *key, struct err
     while (i < l->caches.count && !cache_has_key(l->caches.items[i], buf_str(key)))
         i++;
     struct stored *object = NULL;
-    if (i < l->caches.count && !storage_read_kv(l->caches.items[i], key->data, kv, &object, err))
+    if (i == l->caches.count)
+        unserved_count(&l->unserved, buf_str(key));
+    else if (!storage_read_kv(l->caches.items[i], key->data, kv, true, &object, err))
         return false;
     if (object)
         stored_unref(tree_put(&l->trees[i], object));
@@ -370,6 +374,7 @@ static bool load(struct storage *s, struct error **err)
     l.trees = mem_alloc(l.caches.count * sizeof *l.trees);
     for (size_t i = 0; i < l.caches.count; i++)
         tree_init(&l.trees[i]);
+    unreadable_begin_load(s);
     bool ok = load_pages(s, &l, err);
     if (ok) {
         size_t objects = 0;
@@ -379,13 +384,15 @@ static bool load(struct storage *s, struct error **err)
         }
         log_info("Loaded all objects", "objects", log_int((long long)objects), "revision",
                  log_int((long long)l.revision));
-        unreadable_forget(s, NULL);
+        unserved_report(&l.unserved);
+        unreadable_end_load(s);
         set_revision(s, l.revision);
     } else {
         for (size_t i = 0; i < l.caches.count; i++)
             tree_clear(&l.trees[i]);
     }
     free(l.trees);
+    strmap_clear(&l.unserved, NULL);
     caches_release(&l.caches);
     return ok;
 }
@@ -471,13 +478,14 @@ static void apply(struct storage *s, const struct change_seen *seen, struct buf 
             unreadable_note(c, key->data, value, err);
             return;
         }
-        object =
-            stored_new(c->resource, key->data, seen->revision, buf_str(value), value->len, NULL);
+        object = stored_value_read(c->resource, key->data, seen->revision, value, &err);
+        if (!object) {
+            unreadable_note(c, key->data, NULL, err);
+            cache_end_watches(c, seen->revision);
+        }
     }
     if (object)
         cache_change(c, key->data, object, seen->revision);
-    else
-        log_warn("Ignored a stored value that is not an object", "key", key->data);
 }
 
 /* The latest revision among them. */

@@ -1,29 +1,48 @@
-/* Objects that were written with a key that this server lacks. They must not look absent, or the
- * garbage collector would act on it: reads that would contain one fail until it can be decrypted,
- * is written again or is deleted. */
+/* Objects that cannot be decrypted, because this server lacks their key, or cannot be decoded. They
+ * must not look absent, or the garbage collector would act on it: reads that would contain one fail
+ * until it can be decrypted, is written again or is deleted. */
 #include "apiserver/encryption/encryption.h"
 #include "apiserver/storage/cacher_internal.h"
 #include "common/log.h"
 #include "common/mem.h"
 
 struct unreadable {
-    struct unreadable *next;
     char *resource, *key, *why;
-    struct buf value;
+    struct buf sealed; /* empty if decryption is not the problem */
+    bool outdated;     /* the current load has not met it yet */
 };
 
-void unreadable_note(const struct cache *c, const char *key, const struct buf *value,
+static void free_unreadable(void *pointer)
+{
+    struct unreadable *u = pointer;
+    if (!u)
+        return;
+    free(u->resource);
+    free(u->key);
+    free(u->why);
+    buf_free(&u->sealed);
+    free(u);
+}
+
+static struct unreadable *new_unreadable(const char *resource, const char *key,
+                                         const struct buf *sealed, const char *why)
+{
+    struct unreadable *u = mem_alloc(sizeof *u);
+    *u = (struct unreadable){
+        .resource = mem_strdup(resource), .key = mem_strdup(key), .why = mem_strdup(why)};
+    if (sealed)
+        buf_add(&u->sealed, sealed->data, sealed->len);
+    return u;
+}
+
+void unreadable_note(const struct cache *c, const char *key, const struct buf *sealed,
                      const struct error *why)
 {
     log_error("A stored object cannot be read", "err", why->message);
     struct storage *s = c->storage;
-    struct unreadable *u = mem_alloc(sizeof *u);
-    *u = (struct unreadable){
-        .resource = mem_strdup(c->name), .key = mem_strdup(key), .why = mem_strdup(why->message)};
-    buf_add(&u->value, value->data, value->len);
+    struct unreadable *u = new_unreadable(c->name, key, sealed, why->message);
     pthread_mutex_lock(&s->unreadable_mutex);
-    u->next = s->unreadable;
-    s->unreadable = u;
+    free_unreadable(strmap_put(&s->unreadable, key, u));
     s->any_unreadable = true;
     pthread_mutex_unlock(&s->unreadable_mutex);
 }
@@ -33,54 +52,75 @@ void unreadable_forget(struct storage *s, const char *key)
     if (!s->any_unreadable)
         return;
     pthread_mutex_lock(&s->unreadable_mutex);
-    for (struct unreadable **link = &s->unreadable, *u; (u = *link);) {
-        if (key && strcmp(u->key, key) != 0) {
-            link = &u->next;
-            continue;
-        }
-        *link = u->next;
-        free(u->resource);
-        free(u->key);
-        free(u->why);
-        buf_free(&u->value);
-        free(u);
-    }
-    s->any_unreadable = s->unreadable != NULL;
+    free_unreadable(strmap_remove(&s->unreadable, key));
+    s->any_unreadable = s->unreadable.count > 0;
     pthread_mutex_unlock(&s->unreadable_mutex);
 }
 
-/* Copies: a KMS plugin may take its time, and readers wait for the mutex. */
-static size_t copy_unreadable(struct storage *s, struct unreadable **copies)
+void unreadable_begin_load(struct storage *s)
 {
-    size_t count = 0;
     pthread_mutex_lock(&s->unreadable_mutex);
-    for (const struct unreadable *u = s->unreadable; u; u = u->next)
-        count++;
-    struct unreadable *copy = *copies = mem_alloc((count + 1) * sizeof *copy);
-    for (const struct unreadable *u = s->unreadable; u; u = u->next, copy++) {
-        *copy = (struct unreadable){.resource = mem_strdup(u->resource), .key = mem_strdup(u->key)};
-        buf_add(&copy->value, u->value.data, u->value.len);
+    STRMAP_EACH (entry, &s->unreadable) {
+        struct unreadable *u = entry->value;
+        u->outdated = true;
     }
     pthread_mutex_unlock(&s->unreadable_mutex);
-    return count;
+}
+
+void unreadable_end_load(struct storage *s)
+{
+    pthread_mutex_lock(&s->unreadable_mutex);
+    STRMAP_EACH (entry, &s->unreadable) {
+        const struct unreadable *u = entry->value;
+        if (u->outdated)
+            free_unreadable(strmap_remove(&s->unreadable, u->key));
+    }
+    s->any_unreadable = s->unreadable.count > 0;
+    pthread_mutex_unlock(&s->unreadable_mutex);
+}
+
+void unreadable_free(struct storage *s)
+{
+    strmap_clear(&s->unreadable, free_unreadable);
+}
+
+/* Copies them: a KMS plugin may take its time, and readers wait for the mutex. */
+static void copy_sealed(struct storage *s, struct strmap *copies)
+{
+    pthread_mutex_lock(&s->unreadable_mutex);
+    STRMAP_EACH (entry, &s->unreadable) {
+        const struct unreadable *u = entry->value;
+        if (u->sealed.len)
+            strmap_put(copies, u->key, new_unreadable(u->resource, u->key, &u->sealed, ""));
+    }
+    pthread_mutex_unlock(&s->unreadable_mutex);
 }
 
 void unreadable_retry(struct storage *s)
 {
-    cleanup_free struct unreadable *copies = NULL;
-    size_t count = s->any_unreadable ? copy_unreadable(s, &copies) : 0;
-    bool all_open = count > 0;
-    for (size_t i = 0; i < count; i++) {
-        struct unreadable *u = &copies[i];
-        all_open = all_open && encryption_open(u->resource, u->key, &u->value, true, NULL);
-        free(u->resource);
-        free(u->key);
-        buf_free(&u->value);
+    if (!s->any_unreadable)
+        return;
+    struct strmap copies = {0};
+    copy_sealed(s, &copies);
+    bool all_open = copies.count > 0;
+    STRMAP_EACH (entry, &copies) {
+        struct unreadable *u = entry->value;
+        all_open = all_open && encryption_open(u->resource, u->key, &u->sealed, true, NULL);
     }
+    strmap_clear(&copies, free_unreadable);
     if (all_open) {
         atomic_store(&s->reload, true);
         etcd_watch_break(s->watch);
     }
+}
+
+static const struct unreadable *find_with_prefix(const struct storage *s, const struct buf *prefix)
+{
+    STRMAP_EACH (entry, &s->unreadable) {
+        if (strncmp(entry->key, prefix->data, prefix->len) == 0)
+            return entry->value;
+    }
+    return NULL;
 }
 
 bool cache_readable(const struct cache *c, const char *ns, const char *name, struct error **err)
@@ -90,12 +130,10 @@ bool cache_readable(const struct cache *c, const char *ns, const char *name, str
         return true;
     cleanup_buf struct buf key = {0};
     cache_prefix(c, ns, &key);
-    if (*name)
-        buf_add(&key, name, strlen(name) + 1); /* with its NUL: this key alone */
+    buf_adds(&key, name);
     pthread_mutex_lock(&s->unreadable_mutex);
-    const struct unreadable *u = s->unreadable;
-    while (u && strncmp(u->key, key.data, key.len) != 0)
-        u = u->next;
+    const struct unreadable *u =
+        *name ? strmap_get(&s->unreadable, key.data) : find_with_prefix(s, &key);
     if (u)
         error_setf(err, "%s", u->why);
     pthread_mutex_unlock(&s->unreadable_mutex);

@@ -75,7 +75,8 @@ control_plane_apiserver() { # index
     CP_APISERVER[i]=$!
 }
 
-control_plane_start() {
+# Everything but the processes; takes the arguments of control_plane_start.
+control_plane_prepare() {
     CP_DIR=$1 CP_PORT=$2 CP_STORE=${3:-lite}
     CP_MEMBER=() CP_APISERVER=()
     API=https://127.0.0.1:$((CP_PORT + 10))
@@ -85,6 +86,10 @@ control_plane_start() {
     control_plane_pki "$CP_DIR/pki"
     CURL=(curl -sS --max-time 30 --cacert "$CP_DIR/pki/ca.crt" --cert "$CP_DIR/pki/admin.crt" --key "$CP_DIR/pki/admin.key")
     export KUBECONFIG=$CP_DIR/pki/admin.kubeconfig
+}
+
+control_plane_start() {
+    control_plane_prepare "$@"
     local i
     for i in 0 1 2; do control_plane_member $i; done
     for i in 0 1; do control_plane_apiserver $i; done

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 #include "apiserver/kinds/core/service_ranges.h"
+#include "apiserver/kinds/core/service_repair.h"
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/object/metadata.h"
 #include "apiserver/schema/field_errors.h"
@@ -315,6 +316,11 @@ bool service_allocate(struct storage *storage, cJSON *service, const cJSON *old,
         service_pool_clear(&pool);
         if (!service_pool_load(storage, json_str(old, "metadata.uid"), &pool, err))
             return false;
+    } else if (service_needs_node_ports(service) ||
+               !strcmp(json_str_or(service, "spec.type", ""), "LoadBalancer")) {
+        /* A port that kube-apiserver has allocated has no key; only its Service shows it. */
+        if (!service_pool_load_ports(storage, json_str(old, "metadata.uid"), &pool, err))
+            return false;
     }
     return allocate_ips(service, old, &pool, out, err) &&
            allocate_ports(service, old, &pool, out, err);
@@ -324,6 +330,8 @@ bool service_explain_taken(struct storage *storage, const cJSON *asked, const cJ
                            struct error **err)
 {
     cleanup_service_pool struct service_pool pool = {0};
+    if (service_repair_release_ports(storage))
+        return true;
     if (!service_pool_load(storage, json_str(old, "metadata.uid"), &pool, err))
         return false;
     bool chooses = false; /* is anything left to our own choice? */

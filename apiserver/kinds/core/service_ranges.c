@@ -162,13 +162,16 @@ static void take_address(struct service_pool *p, const struct stored *s)
     }
 }
 
+/* Every allocation of a port reads all Services, so their text is searched instead of parsed. Only
+ * nodePort and healthCheckNodePort are numbers under a name with this ending, and inside a string
+ * the quote would be escaped. */
 static void take_ports(struct service_pool *p, const struct stored *s)
 {
-    cleanup_json cJSON *service = json_parse(s->json, s->len, NULL);
-    const cJSON *port;
-    cJSON_ArrayForEach (port, json_path(service, "spec.ports"))
-        p->ports[json_int(port, "nodePort", 0) & 0xffff] = true;
-    p->ports[json_int(service, "spec.healthCheckNodePort", 0) & 0xffff] = true;
+    static const char ending[] = "odePort\":";
+    for (const char *at = s->json; (at = strstr(at, ending));) {
+        at += strlen(ending);
+        p->ports[strtol(at, NULL, 10) & 0xffff] = true;
+    }
 }
 
 static bool load_into_pool(struct storage *storage, const struct resource *r, const char *but_uid,
@@ -196,17 +199,23 @@ static int compare_offsets(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
+bool service_pool_load_ports(struct storage *storage, const char *uid, struct service_pool *out,
+                             struct error **err)
+{
+    out->ports = mem_alloc(65536 * sizeof *out->ports);
+    return load_into_pool(storage, resource_find("", "v1", "services"), uid, out, take_ports, err);
+}
+
 bool service_pool_load(struct storage *storage, const char *uid, struct service_pool *out,
                        struct error **err)
 {
     const char *const group = "networking.k8s.io";
     service_pool_guess(out);
-    out->ports = mem_alloc(65536 * sizeof *out->ports);
     if (!load_into_pool(storage, resource_find(group, "v1", "servicecidrs"), NULL, out, take_ranges,
                         err) ||
         !load_into_pool(storage, resource_find(group, "v1", "ipaddresses"), NULL, out, take_address,
                         err) ||
-        !load_into_pool(storage, resource_find("", "v1", "services"), uid, out, take_ports, err))
+        !service_pool_load_ports(storage, uid, out, err))
         return false;
     for (int i = 0; i < out->count; i++)
         if (out->ranges[i].count)

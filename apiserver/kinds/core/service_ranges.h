@@ -21,6 +21,9 @@ struct service_pool {
     int count;
     bool *ports; /* by number: taken; NULL: nobody looked what is taken */
 };
+/* Adds only the node ports that Services other than the one with this uid hold. */
+bool service_pool_load_ports(struct storage *storage, const char *uid, struct service_pool *out,
+                             struct error **err);
 void service_pool_clear(struct service_pool *p);
 #define cleanup_service_pool __attribute__((cleanup(service_pool_clear)))
 
