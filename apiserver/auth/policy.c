@@ -20,6 +20,7 @@ RULES(public_info) = {
 };
 RULES(monitoring) = {
     URLS("get", "/healthz,/healthz/*,/livez,/livez/*,/metrics,/metrics/slis,/readyz,/readyz/*"),
+    RULE("get", "", "nodes/metrics"),
     RULES_END,
 };
 RULES(basic_user) = {
@@ -99,7 +100,7 @@ RULES(kube_scheduler) = {
     EVENTS,
     RULE("create", "coordination.k8s.io", "leases"),
     NAMED("get,list,update,watch", "coordination.k8s.io", "leases", "kube-scheduler"),
-    RULE("create", "coordination.k8s.io", "leasecandidates"),
+    RULE(READ_WRITE, "coordination.k8s.io", "leasecandidates"),
     RULE(READ, "", "nodes"),
     RULE("delete,get,list,watch", "", "pods"),
     RULE("create", "", "bindings,pods/binding"),
@@ -114,6 +115,7 @@ RULES(kube_scheduler) = {
     RULE(READ, "storage.k8s.io", "csinodes,csidrivers,csistoragecapacities,volumeattachments"),
     RULE(READ, "resource.k8s.io", "deviceclasses,resourceslices"),
     RULE("get,list,patch,update,watch", "resource.k8s.io", "resourceclaims,resourceclaims/status"),
+    RULE("update", "", "pods/finalizers"),
     RULES_END,
 };
 RULES(volume_scheduler) = {
@@ -185,6 +187,9 @@ RULES(node) = {
     RULE(READ, "storage.k8s.io", "csidrivers"),
     RULE("create,delete,get,patch,update", "storage.k8s.io", "csinodes"),
     RULE(READ, "node.k8s.io", "runtimeclasses"),
+    RULE("get", "", "serviceaccounts"),
+    RULE("get", "resource.k8s.io", "resourceclaims"),
+    RULE("deletecollection", "resource.k8s.io", "resourceslices"),
     RULES_END,
 };
 RULES(node_problem_detector) = {
@@ -252,11 +257,17 @@ RULES(authentication_reader) = {
 RULES(lock_scheduler) = {
     RULE("watch", "", "configmaps"),
     NAMED("get,update", "", "configmaps", "kube-scheduler"),
+    RULE("create,get,list,update,watch", "coordination.k8s.io", "leasecandidates,leases"),
     RULES_END,
 };
 RULES(lock_controller_manager) = {
     RULE("watch", "", "configmaps"),
     NAMED("get,update", "", "configmaps", "kube-controller-manager"),
+    RULE("create,get,list,update,watch", "coordination.k8s.io", "leasecandidates,leases"),
+    RULES_END,
+};
+RULES(cloud_provider) = {
+    RULE("create,get,list,watch", "", "configmaps"),
     RULES_END,
 };
 RULES(read_secrets) = {
@@ -288,7 +299,7 @@ const struct rbac_role_text policy_roles[] = {
     {.name = "system:aggregate-to-admin", .rules = aggregate_to_admin, .aggregated_to = "admin"},
     {.name = "system:aggregate-to-edit", .rules = aggregate_to_edit, .aggregated_to = "edit"},
     {.name = "system:aggregate-to-view", .rules = aggregate_to_view, .aggregated_to = "view"},
-    {.name = "system:aggregated-metrics-reader", .rules = metrics_reader, .aggregated_to = "view"},
+    {.name = "skiff:aggregated-metrics-reader", .rules = metrics_reader, .aggregated_to = "view"},
     {.name = "system:kube-scheduler", .rules = kube_scheduler},
     {.name = "system:volume-scheduler", .rules = volume_scheduler},
     {.name = "system:kube-controller-manager", .rules = kube_controller_manager},
@@ -322,6 +333,7 @@ const struct rbac_role_text policy_roles[] = {
      .ns = "kube-system"},
     {.name = "system:controller:bootstrap-signer", .rules = read_secrets, .ns = "kube-system"},
     {.name = "system:controller:bootstrap-signer", .rules = sign_cluster_info, .ns = "kube-public"},
+    {.name = "system:controller:cloud-provider", .rules = cloud_provider, .ns = "kube-system"},
     {.name = "system:controller:token-cleaner", .rules = clean_secrets, .ns = "kube-system"},
     {0},
 };
@@ -352,8 +364,14 @@ const struct rbac_binding_text policy_bindings[] = {
      .ns = "kube-system"},
     {.name = "system::leader-locking-kube-scheduler",
      .user = "system:kube-scheduler",
+     .account = "kube-scheduler",
+     .ns = "kube-system"},
+    {.name = "system:controller:cloud-provider", .account = "cloud-provider", .ns = "kube-system"},
+    {.name = "system::leader-locking-kube-controller-manager",
+     .account = "leader-election-controller",
      .ns = "kube-system"},
     {.name = "system::leader-locking-kube-controller-manager",
+     .account = "kube-controller-manager",
      .user = "system:kube-controller-manager",
      .ns = "kube-system"},
     {.name = "system:controller:bootstrap-signer",

@@ -21,7 +21,7 @@ RULES(cronjob) = {
     RULE("get,list,update,watch", "batch", "cronjobs"),
     RULE("create,delete,get,list,patch,update,watch", "batch", "jobs"),
     RULE("update", "batch", "cronjobs/finalizers,cronjobs/status"),
-    RULE("delete,list", "", "pods"),
+    RULE("delete,list,watch", "", "pods"),
     EVENTS,
     RULES_END,
 };
@@ -57,7 +57,7 @@ RULES(disruption) = {
 };
 RULES(endpoint) = {
     RULE(READ, "", "pods,services"),
-    RULE("create,delete,get,list,update", "", "endpoints"),
+    RULE("create,delete,get,list,update,watch", "", "endpoints"),
     RULE("create", "", "endpoints/restricted"),
     EVENTS,
     RULES_END,
@@ -65,7 +65,7 @@ RULES(endpoint) = {
 RULES(endpointslice) = {
     RULE(READ, "", "nodes,pods,services"),
     RULE("update", "", "services/finalizers"),
-    RULE("create,delete,get,list,update", "discovery.k8s.io", "endpointslices"),
+    RULE("create,delete,get,list,update,watch", "discovery.k8s.io", "endpointslices"),
     RULE("create", "discovery.k8s.io", "endpointslices/restricted"),
     EVENTS,
     RULES_END,
@@ -74,7 +74,7 @@ RULES(endpointslicemirroring) = {
     RULE(READ, "", "endpoints,services"),
     RULE("update", "", "services/finalizers"),
     RULE("update", "", "endpoints/finalizers"),
-    RULE("create,delete,get,list,update", "discovery.k8s.io", "endpointslices"),
+    RULE("create,delete,get,list,update,watch", "discovery.k8s.io", "endpointslices"),
     RULE("create", "discovery.k8s.io", "endpointslices/restricted"),
     EVENTS,
     RULES_END,
@@ -91,6 +91,7 @@ RULES(expand) = {
     RULE("patch,update", "", "persistentvolumeclaims/status"),
     RULE(READ, "", "persistentvolumeclaims"),
     EVENTS,
+    RULE("get", "", "services"),
     RULES_END,
 };
 RULES(garbage_collector) = {
@@ -102,9 +103,9 @@ RULES(horizontal_pod_autoscaler) = {
     RULE(READ, "autoscaling", "horizontalpodautoscalers"),
     RULE("update", "autoscaling", "horizontalpodautoscalers/status"),
     RULE("get,update", "*", "*/scale"),
-    RULE("list", "", "pods"),
-    RULE("list", "metrics.k8s.io", "pods"),
-    RULE("get,list", "custom.metrics.k8s.io,external.metrics.k8s.io", "*"),
+    RULE("list,watch", "", "pods"),
+    RULE("list,watch", "metrics.k8s.io", "pods"),
+    RULE(READ, "custom.metrics.k8s.io,external.metrics.k8s.io", "*"),
     EVENTS,
     RULES_END,
 };
@@ -118,14 +119,14 @@ RULES(job) = {
 RULES(namespace) = {
     RULE("delete,get,list,watch", "", "namespaces"),
     RULE("update", "", "namespaces/finalize,namespaces/status"),
-    RULE("delete,deletecollection,get,list", "*", "*"),
+    RULE("delete,deletecollection,get,list,watch", "*", "*"),
     RULES_END,
 };
 RULES(node) = {
     RULE("delete,get,list,patch,update,watch", "", "nodes"),
     RULE("patch,update", "", "nodes/status"),
     RULE("patch,update", "", "pods/status"),
-    RULE("delete,list", "", "pods"),
+    RULE("delete,list,watch", "", "pods"),
     RULE("get,list,watch", "coordination.k8s.io", "leases"),
     RULE("get", "", "pods"),
     EVENTS,
@@ -142,11 +143,12 @@ RULES(persistent_volume_binder) = {
     RULE("get,list", "", "secrets"),
     RULE(READ, "", "nodes"),
     EVENTS,
+    RULE("watch", "", "events"),
     RULES_END,
 };
 RULES(pod_garbage_collector) = {
     RULE("delete,list,watch", "", "pods"),
-    RULE("get,list", "", "nodes"),
+    RULE(READ, "", "nodes"),
     RULE("patch,update", "", "pods/status"),
     RULES_END,
 };
@@ -226,6 +228,7 @@ RULES(statefulset) = {
     RULE("create,delete,get,list,patch,update,watch", "apps", "controllerrevisions"),
     RULE("create,delete,get,list,patch,update,watch", "", "persistentvolumeclaims"),
     EVENTS,
+    RULE("update", "", "pods/finalizers"),
     RULES_END,
 };
 RULES(legacy_token_cleaner) = {
@@ -260,6 +263,18 @@ RULES(vac_protection) = {
     RULE(READ, "", "persistentvolumeclaims"),
     RULE(READ, "", "persistentvolumes"),
     RULE("get,list,update,watch", "storage.k8s.io", "volumeattributesclasses"),
+    EVENTS,
+    RULES_END,
+};
+RULES(selinux_warning) = {
+    RULE(READ, "", "persistentvolumeclaims,persistentvolumes,pods"),
+    RULE(READ, "storage.k8s.io", "csidrivers"),
+    EVENTS,
+    RULES_END,
+};
+RULES(policy_status) = {
+    RULE(READ, "admissionregistration.k8s.io", "validatingadmissionpolicies"),
+    RULE("get,patch,update", "admissionregistration.k8s.io", "validatingadmissionpolicies/status"),
     EVENTS,
     RULES_END,
 };
@@ -327,6 +342,7 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "resourcequota-controller", .rules = resourcequota},
     {.name = "root-ca-cert-publisher", .rules = root_ca},
     {.name = "route-controller", .rules = route},
+    {.name = "selinux-warning-controller", .rules = selinux_warning},
     {.name = "service-account-controller", .rules = service_account},
     {.name = "service-cidrs-controller", .rules = service_cidrs},
     {.name = "service-controller", .rules = service},
@@ -335,6 +351,7 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "storage-version-migrator-controller", .rules = storage_version_migrator},
     {.name = "ttl-after-finished-controller", .rules = ttl_after_finished},
     {.name = "ttl-controller", .rules = ttl},
+    {.name = "validatingadmissionpolicy-status-controller", .rules = policy_status},
     {.name = "volumeattributesclass-protection-controller", .rules = vac_protection},
     {0},
 };

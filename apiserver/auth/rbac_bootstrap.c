@@ -6,6 +6,7 @@
 #include <string.h>
 #include "apiserver/auth/rbac.h"
 #include "apiserver/object/metadata.h"
+#include "apiserver/storage/cacher.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/thread.h"
@@ -129,7 +130,7 @@ void rbac_policy_objects(void (*fn)(void *ctx, cJSON *object_taken), void *ctx)
         cleanup_free char *name = mem_printf(CONTROLLER_PREFIX "%s", r->name);
         cJSON *o = binding_object(NULL, name, name);
         add_subject(o, "ServiceAccount", r->name);
-        /* All controllers run in one process with one identity. */
+        /* Without --use-service-account-credentials, all controllers have this identity. */
         add_subject(o, "User", "system:kube-controller-manager");
         fn(ctx, o);
     }
@@ -137,11 +138,40 @@ void rbac_policy_objects(void (*fn)(void *ctx, cJSON *object_taken), void *ctx)
 
 /* --- what a stored object lacks --- */
 
-static bool rule_covered(const cJSON *rule, const cJSON *have)
+static bool has_or_all(const cJSON *rule, const char *list, const cJSON *value)
+{
+    const cJSON *have = json_get(rule, list);
+    return json_has_str(have, value->valuestring) || json_has_str(have, "*");
+}
+
+/* group is NULL for a URL. */
+static bool is_granted(const cJSON *rules, const cJSON *wanted, const cJSON *verb,
+                       const cJSON *group, const cJSON *target)
 {
     const cJSON *r;
-    cJSON_ArrayForEach(r, have) if (json_equal(rule, r)) return true;
+    cJSON_ArrayForEach (r, rules) {
+        const cJSON *names = json_get(r, "resourceNames");
+        if (has_or_all(r, "verbs", verb) && (!group || has_or_all(r, "apiGroups", group)) &&
+            has_or_all(r, group ? "resources" : "nonResourceURLs", target) &&
+            (!names || json_equal(names, json_get(wanted, "resourceNames"))))
+            return true;
+    }
     return false;
+}
+
+/* kube-apiserver groups the same permissions into other rules, so they are compared one by one. */
+static bool rule_covered(const cJSON *rule, const cJSON *have)
+{
+    const cJSON *verb, *group, *target;
+    bool covered = true;
+    cJSON_ArrayForEach (verb, json_get(rule, "verbs")) {
+        cJSON_ArrayForEach (target, json_get(rule, "nonResourceURLs"))
+            covered = covered && is_granted(have, rule, verb, NULL, target);
+        cJSON_ArrayForEach (group, json_get(rule, "apiGroups"))
+            cJSON_ArrayForEach (target, json_get(rule, "resources"))
+                covered = covered && is_granted(have, rule, verb, group, target);
+    }
+    return covered;
 }
 
 static bool subject_there(const cJSON *subject, const cJSON *have)
@@ -241,6 +271,10 @@ static bool ensure_policy_object(struct storage *storage, cJSON *object, struct 
     stored_unref(storage_update(storage, r, ns, name, &u, &why));
     if (!why)
         return true;
+    if (!cache_readable(storage_cache(storage, r), ns, name, NULL)) {
+        error_free(why); /* the storage has reported it, and the server can run without it */
+        return true;
+    }
     bool missing = why->code == 404;
     if (!missing) {
         error_move(err, why);
@@ -282,6 +316,19 @@ static void *store_policy_objects(void *arg)
     return NULL;
 }
 
+/* Release skiff.2 and earlier had a default role under the name of one that metrics-server installs
+ * and deletes. It goes unless somebody has written to it. */
+static void remove_former_metrics_role(struct storage *storage)
+{
+    const struct resource *r = resource_find_kind(GROUP, "v1", "ClusterRole");
+    cleanup_stored struct stored *s =
+        cache_get(storage_cache(storage, r), "", "system:aggregated-metrics-reader");
+    cleanup_json cJSON *role = s ? json_parse(s->json, s->len, NULL) : NULL;
+    if (role && stored_has_label(s, "kubernetes.io/bootstrapping", "rbac-defaults") &&
+        !json_path(role, "metadata.managedFields"))
+        stored_unref(storage_delete(storage, r, "", s->name, s->uid, s->revision, NULL, 0, NULL));
+}
+
 bool rbac_bootstrap(struct storage *storage, struct error **err)
 {
     struct work w = {.storage = storage, .mutex = PTHREAD_MUTEX_INITIALIZER};
@@ -298,8 +345,10 @@ bool rbac_bootstrap(struct storage *storage, struct error **err)
         cJSON_Delete(w.objects[i]);
     free(w.objects);
     pthread_mutex_destroy(&w.mutex);
-    if (!w.error)
+    if (!w.error) {
+        remove_former_metrics_role(storage);
         return true;
+    }
     error_wrap(&w.error, "make the default roles");
     error_move(err, w.error);
     return false;
