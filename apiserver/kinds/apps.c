@@ -271,6 +271,7 @@ static struct resource resource_controllerrevisions = {
     .storage_prefix = "controllerrevisions",
     .columns = columns_controllerrevision,
     .row = row_controllerrevision,
+    .escaped_like_go = true,
 };
 
 /* --- DaemonSet --- */

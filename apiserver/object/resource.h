@@ -125,6 +125,7 @@ struct resource {
     const char *deprecation; /* a warning that goes with every answer, or NULL */
     bool has_status;         /* status is written through /status only */
     bool defaults_stored;    /* earlier releases stored it without defaults that it gets now */
+    bool escaped_like_go;    /* clients compare its bytes with what Go's JSON encoder writes */
     bool returns_deleted;    /* a deletion is answered with the object, not with a Status */
     bool any_finalizers;     /* their names need no domain */
     bool orphans_by_default; /* its dependents stay unless the client names a propagation policy */

@@ -16,7 +16,8 @@
  * malformed or of a kind that we don't know. The caller frees. */
 cJSON *protobuf_decode(const void *body, size_t len, struct error **err);
 /* The same with the caller's choice of the type. The fields that the type lacks are appended to
- * `unknown` as "PodSpec.99=BASE64,...": type, field number, and the record as it was on the wire. */
+ * `unknown` as "PodSpec.99=BASE64,...": type, field number, and the record as it was on the wire.
+ */
 typedef const struct schema_type *protobuf_type_finder(const char *api_version, const char *kind);
 cJSON *protobuf_decode_with(const void *body, size_t len, protobuf_type_finder *find_type,
                             struct buf *unknown, struct error **err);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apiserver/schema/protobuf.h"
+#include "apiserver/schema/go_escapes.h"
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
@@ -137,7 +138,13 @@ static void put_wrapped(uint32_t number, const cJSON *v, bool json, struct buf *
     size_t at = wire_open(out, number);
     if (json || !cJSON_IsString(v)) {
         size_t text = wire_open(out, 1);
+        size_t start = out->len;
         json_print(v, out);
+        if (strpbrk(out->data + start, "<>&\xe2")) {
+            cleanup_free char *plain = mem_strdup(out->data + start);
+            out->len = start;
+            json_escape_like_go(plain, strlen(plain), out);
+        }
         wire_close(out, text);
     } else {
         wire_put_text(out, 1, v->valuestring);

@@ -8,6 +8,7 @@
 
 #include "apiserver/storage/stored.h"
 #include "apiserver/object/resource.h"
+#include "apiserver/schema/go_escapes.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -228,7 +229,12 @@ struct stored *stored_new(const struct resource *r, const char *key, uint64_t re
         dom = parsed = json_parse(value, len, NULL);
     if (!cJSON_IsObject(dom))
         return NULL;
-    cleanup_buf struct buf reprinted = {0};
+    cleanup_buf struct buf reprinted = {0}, escaped = {0};
+    if (r->escaped_like_go) {
+        json_escape_like_go(value, len, &escaped);
+        value = escaped.data;
+        len = escaped.len;
+    }
     size_t at = metadata_members(value, len);
     if (!at ||
         (parsed && json_path(dom, "metadata.resourceVersion"))) { /* written by somebody else */
