@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include "apiserver/structural/number_formats.h"
 #include "apiserver/structural/structural.h"
 #include "apiserver/validation/names.h"
 #include "common/mem.h"
@@ -195,6 +196,12 @@ static const struct format {
     {"bsonobjectid", is_object_id},
     {"k8sshortname", is_short_name},
     {"k8slongname", is_long_name},
+    {"isbn", format_is_isbn},
+    {"isbn10", format_is_isbn10},
+    {"isbn13", format_is_isbn13},
+    {"creditcard", format_is_credit_card},
+    {"ssn", format_is_ssn},
+    {"rgbcolor", format_is_rgb_color},
     {"password", NULL},
 };
 

@@ -2,6 +2,7 @@
  * crd/. */
 #include <ctype.h>
 #include <string.h>
+#include "apiserver/kinds/apiextensions/format_warnings.h"
 #include "apiserver/kinds/kind.h"
 #include "common/timefmt.h"
 
@@ -94,6 +95,7 @@ static struct resource resource_customresourcedefinitions = {
     .prepare = definition_prepare,
     .set_defaults = default_customresourcedefinition,
     .validate = validate_customresourcedefinition,
+    .warnings = definition_format_warnings,
     .validates_status = true,
     .needs_resource_version = true,
     .begin_deletion = definition_begin_deletion,
