@@ -11,7 +11,7 @@
 #include "apiserver/write/write.h"
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/tunnel.h"
+#include "common/tunnel_translation.h"
 
 enum { COMMAND_MAX = 4096, PORTS_MAX = 64 };
 enum stream { EXEC, ATTACH, PORT_FORWARD };
@@ -117,7 +117,19 @@ static char *find_kubelet(struct write *w, enum stream stream, struct buf *path,
     return backend_kubelet_url(w->req->storage, node, err);
 }
 
-static struct tunnel *open_stream(struct write *w, enum stream stream, struct error **err)
+/* Kubernetes' kubelet does not speak the WebSocket protocols of current clients, only SPDY. */
+static struct tunnel_codec *choose_translation(const struct httpd_request *http, enum stream stream)
+{
+    const struct translation_streams streams = {
+        .in = query_bool(http, "stdin"),
+        .out = query_bool(http, "stdout"),
+        .err = query_bool(http, "stderr") && !query_bool(http, "tty"),
+        .tty = query_bool(http, "tty")};
+    return translation_for(http, stream == PORT_FORWARD ? NULL : &streams);
+}
+
+static struct tunnel *open_stream(struct write *w, enum stream stream, struct tunnel_codec *codec,
+                                  struct error **err)
 {
     cleanup_buf struct buf path = {0};
     if (!may_create(w, err) || !admit_connection(w, NULL, err))
@@ -131,8 +143,10 @@ static struct tunnel *open_stream(struct write *w, enum stream stream, struct er
     }
     if (!protocol_is_known(w->req->http, stream == PORT_FORWARD, err))
         return NULL;
-    struct tunnel_target target = {
-        .server = server, .path = buf_str(&path), .tls = backend_kubelets(w->req->config)->tls};
+    struct tunnel_target target = {.server = server,
+                                   .path = buf_str(&path),
+                                   .tls = backend_kubelets(w->req->config)->tls,
+                                   .codec = codec};
     struct error *failure = NULL;
     struct tunnel *t = tunnel_open(w->req->http, &target, &failure);
     if (!t) {
@@ -145,11 +159,13 @@ static struct tunnel *open_stream(struct write *w, enum stream stream, struct er
 static void serve_stream(struct write *w, enum stream stream)
 {
     cleanup_error struct error *err = NULL;
-    struct tunnel *t = open_stream(w, stream, &err);
+    struct tunnel_codec *codec = choose_translation(w->req->http, stream);
+    struct tunnel *t = open_stream(w, stream, codec, &err);
     if (t)
         tunnel_run(t, api_answered(w->req, tunnel_status(t)));
     else
         api_reply_error(w->req, err);
+    translation_free(codec);
 }
 
 void pod_exec(struct write *w)

@@ -8,7 +8,7 @@
 #include "common/mem.h"
 #include "common/tunnel.h"
 #include "kubelet/pod/pod.h"
-#include "kubelet/server/translation.h"
+#include "common/tunnel_translation.h"
 #include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -150,22 +150,13 @@ static char *ask_runtime(const struct stream *s, struct error **err)
     return url;
 }
 
-static bool asks_for(const struct httpd_request *r, const char *protocol)
-{
-    const char *upgrade = httpd_header(r, "Upgrade");
-    return upgrade && strcasecmp(upgrade, "websocket") == 0 &&
-           httpd_header_lists(r, "Sec-WebSocket-Protocol", protocol);
-}
-
 static void read_options(struct stream *s)
 {
     const struct httpd_request *r = s->request;
     s->streams = (struct cri_stream){.in = flag(r, "input"), .out = flag(r, "output"), .tty = flag(r, "tty")};
     s->streams.err = flag(r, "error") && !s->streams.tty; /* a terminal has one output */
-    if (s->kind == STREAM_PORT_FORWARD && asks_for(r, translation_port_forward))
-        s->codec = translation_new_port_forward();
-    else if (s->kind != STREAM_PORT_FORWARD && asks_for(r, translation_channels))
-        s->codec = translation_new_channels(&s->streams);
+    const struct translation_streams streams = {s->streams.in, s->streams.out, s->streams.err, s->streams.tty};
+    s->codec = translation_for(r, s->kind == STREAM_PORT_FORWARD ? NULL : &streams);
 }
 
 /* The runtime signs its certificate itself; that it is the runtime we know, as it gave the URL. */

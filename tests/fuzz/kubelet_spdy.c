@@ -4,8 +4,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "kubelet/server/spdy.h"
-#include "kubelet/server/translation.h"
+#include "common/spdy.h"
+#include "common/tunnel_translation.h"
 
 static void take(void *ctx, size_t stream, enum spdy_event e, const void *p, size_t n)
 {
@@ -31,7 +31,7 @@ static void feed_frames(const uint8_t *data, size_t size, size_t piece)
 
 static void feed_tunnel(const uint8_t *data, size_t size, size_t piece)
 {
-    const struct cri_stream all = {.in = true, .out = true, .err = true, .tty = true};
+    const struct translation_streams all = {.in = true, .out = true, .err = true, .tty = true};
     struct tunnel_codec *c = translation_new_channels(&all);
     cleanup_buf struct buf up = {0}, down = {0};
     c->begin(c, &up);

@@ -7,7 +7,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "kubelet/server/stream.h"
-#include "kubelet/server/translation.h"
+#include "common/tunnel_translation.h"
 #include "tests/unit/suite.h"
 
 /* kubectl takes a text with a colon in it for YAML, and shows nothing of it. */
@@ -87,7 +87,7 @@ static void data(struct buf *out, unsigned id, unsigned flags, const char *text)
 
 START_TEST(the_runtimes_streams_are_opened_first)
 {
-    const struct cri_stream s = {.in = true, .out = true, .tty = true};
+    const struct translation_streams s = {.in = true, .out = true, .tty = true};
     struct tunnel_codec *c = translation_new_channels(&s);
     cleanup_buf struct buf up = {0}, down = {0}, in = {0};
     ck_assert_str_eq(c->told, "v5.channel.k8s.io");
@@ -112,7 +112,7 @@ END_TEST
 
 START_TEST(messages_become_frames_and_a_close_the_end_of_stdin)
 {
-    const struct cri_stream s = {.in = true, .out = true, .err = true};
+    const struct translation_streams s = {.in = true, .out = true, .err = true};
     struct tunnel_codec *c = translation_new_channels(&s);
     cleanup_buf struct buf up = {0}, down = {0}, in = {0};
     message(&in, "\0hi", 3);
@@ -134,7 +134,7 @@ END_TEST
 
 START_TEST(the_status_comes_last_and_whole)
 {
-    const struct cri_stream s = {.out = true, .err = true};
+    const struct translation_streams s = {.out = true, .err = true};
     struct tunnel_codec *c = translation_new_channels(&s);
     cleanup_buf struct buf up = {0}, down = {0}, in = {0};
     c->begin(c, &up);
@@ -161,7 +161,7 @@ END_TEST
 
 START_TEST(a_lost_runtime_is_no_success)
 {
-    const struct cri_stream s = {.out = true};
+    const struct translation_streams s = {.out = true};
     struct tunnel_codec *c = translation_new_channels(&s);
     cleanup_buf struct buf up = {0}, down = {0};
     c->begin(c, &up);
@@ -179,7 +179,7 @@ START_TEST(frames_that_break_the_protocol_end_it)
                                   "\x80\x03\0\x06\0\0\0\x02" /* too short a ping */,
                                   "\x80\x03\0\x03\0\0\0\0" /* a reset of nothing */};
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
-        const struct cri_stream s = {.out = true};
+        const struct translation_streams s = {.out = true};
         struct tunnel_codec *c = translation_new_channels(&s);
         cleanup_buf struct buf up = {0}, down = {0};
         ck_assert(!c->from_server(c, bad[i], 8, &up, &down));

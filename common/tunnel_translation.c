@@ -1,17 +1,20 @@
 /* Two tunnel codecs between a WebSocket client and the runtime's SPDY. Port-forward only wraps and
  * unwraps bytes. Exec and attach map each channel to a SPDY stream: input waits until the runtime
  * has accepted all streams, and the exit status is held back until the output has ended. */
-#include "kubelet/server/translation.h"
+#include "common/tunnel_translation.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/mem.h"
 #include "common/websocket.h"
-#include "kubelet/server/spdy.h"
+#include "common/spdy.h"
 
-const char translation_port_forward[] = "SPDY/3.1+portforward.k8s.io";
-const char translation_channels[] = "v5.channel.k8s.io";
+/* SPDY's own bytes, in messages. */
+static const char translation_port_forward[] = "SPDY/3.1+portforward.k8s.io";
+/* Messages that begin with a channel's number; 255 and a number closes that channel. */
+static const char translation_channels[] = "v5.channel.k8s.io";
 
 enum channel { STDIN, STDOUT, STDERR, STATUS, RESIZE, CHANNELS, CLOSE = 255 };
 enum { NONE = SPDY_STREAMS_MAX, STATUS_MAX = 64 * 1024, CLOSE_NORMAL = 1000, CLOSE_ERROR = 1011 };
@@ -226,7 +229,7 @@ static void server_ended(struct tunnel_codec *codec, struct buf *to_client)
     send_status_and_close(translation_of(codec), to_client, !translation_of(codec)->ended[STATUS]);
 }
 
-struct tunnel_codec *translation_new_channels(const struct cri_stream *streams)
+struct tunnel_codec *translation_new_channels(const struct translation_streams *streams)
 {
     struct translation *t = new_translation(translation_channels, "v4.channel.k8s.io");
     t->codec.begin = open_spdy_streams;
@@ -244,4 +247,15 @@ struct tunnel_codec *translation_new_channels(const struct cri_stream *streams)
             t->channel_of[t->count++] = channel;
     }
     return &t->codec;
+}
+
+struct tunnel_codec *translation_for(const struct httpd_request *request,
+                                     const struct translation_streams *streams)
+{
+    const char *upgrade = httpd_header(request, "Upgrade");
+    if (!upgrade || strcasecmp(upgrade, "websocket") != 0 ||
+        !httpd_header_lists(request, "Sec-WebSocket-Protocol",
+                            streams ? translation_channels : translation_port_forward))
+        return NULL;
+    return streams ? translation_new_channels(streams) : translation_new_port_forward();
 }

@@ -1,7 +1,7 @@
-/* Just enough SPDY/3.1 framing for translation.c. The parser is incremental and passes data on as
+/* Just enough SPDY/3.1 framing for tunnel_translation.c. The parser is incremental and passes data on as
  * it arrives, without buffering a frame. Header blocks are compressed when streams are opened, but
  * those that the server sends are skipped, so nothing is ever inflated. */
-#include "kubelet/server/spdy.h"
+#include "common/spdy.h"
 
 #include <string.h>
 #include <zlib.h>
