@@ -237,7 +237,7 @@ static void prune(struct pod *p, const char *name)
 
 static bool definition_changed(const struct runtime_container *c, const cJSON *spec)
 {
-    return c->hash && c->hash != container_hash(spec);
+    return c->hash && c->hash != container_hash(spec) && c->hash != container_former_hash(spec);
 }
 
 /* Stops a running container whose hook or probe has failed, or whose definition has changed. With the lock held. */

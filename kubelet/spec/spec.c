@@ -192,7 +192,27 @@ int64_t number_value(const cJSON *number)
     return d != d ? 0 : d >= 0x1p63 ? INT64_MAX : d < -0x1p63 ? INT64_MIN : (int64_t)d;
 }
 
+/* Kubernetes' kubelet restarts a container whose hash it would not have written. Since 1.31 that is
+ * FNV-1a over the way Go prints the bytes of {"image":...,"name":...}. */
 uint64_t container_hash(const cJSON *container)
+{
+    cleanup_json cJSON *fields = cJSON_CreateObject();
+    json_map_set_str(fields, "image", json_str_or(container, "image", ""));
+    json_map_set_str(fields, "name", json_str_or(container, "name", ""));
+    cleanup_free char *text = json_text(fields);
+    cleanup_buf struct buf printed = {0};
+    for (const char *p = text; *p; p++) {
+        buf_adds(&printed, p == text ? "([]uint8)[" : " ");
+        buf_add_uint(&printed, (unsigned char)*p);
+    }
+    buf_addc(&printed, ']');
+    uint32_t h = 2166136261u;
+    for (size_t i = 0; i < printed.len; i++)
+        h = (h ^ (unsigned char)printed.data[i]) * 16777619u;
+    return h;
+}
+
+uint64_t container_former_hash(const cJSON *container)
 {
     uint32_t h = 2166136261u;
     const char *const parts[] = {json_str_or(container, "name", ""), json_str_or(container, "image", "")};

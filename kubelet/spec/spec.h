@@ -52,6 +52,8 @@ int64_t container_resource(const cJSON *container, bool limit, const char *resou
 
 /* FNV-1a (32 bit) over what makes a running container another one: name and image. */
 uint64_t container_hash(const cJSON *container);
+/* The hash of containers that release skiff.2 or an earlier one has started. */
+uint64_t container_former_hash(const cJSON *container);
 
 /* The hostname inside the pod, and its domain ("" if none). */
 void pod_hostname(const cJSON *pod, const char *cluster_domain, struct buf *hostname,
