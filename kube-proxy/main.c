@@ -12,12 +12,15 @@
 #include "kube-proxy/api_servers.h"
 #include "kube-proxy/bridge.h"
 #include "kube-proxy/cleanup.h"
+#include "kube-proxy/config.h"
 #include "kube-proxy/proxy.h"
 
 static char *kubeconfig, *node_name, *healthz_address, *metrics_address, *api_servers_file;
 static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface, *interface_prefix,
     *node_port_addresses, *bind_address;
-static char *backend, *cni_conf_dir;
+static char *backend, *cni_conf_dir, *config_file;
+static int argument_count;
+static char **arguments;
 static bool cleanup;
 static int64_t min_sync_ms = 10, sync_ms = 30000, masquerade_bit = 14;
 static bool network_policy = true, configure_routes = true, masquerade_all;
@@ -26,6 +29,9 @@ static const struct flag flags[] = {
     {"api-servers-file", FLAG_STRING, &api_servers_file,
      "File with the URLs of all API servers, one per line, to fail over to; kube-proxy keeps it "
      "up to date"},
+    {"config", FLAG_STRING, &config_file,
+     "KubeProxyConfiguration file; flags take precedence. With it, --configure-routes and "
+     "--network-policy default to false, since such a cluster has a network plugin"},
     {"kubeconfig", FLAG_STRING, &kubeconfig, "Kubeconfig file for connecting to the API server"},
     {"hostname-override", FLAG_STRING, &node_name,
      "Name of this node, if it differs from the host name"},
@@ -76,12 +82,13 @@ static const struct flag flags[] = {
      "Enforce NetworkPolicies for this node's pods. Set to false if a network plugin enforces "
      "them"},
     FLAGS_MEANINGLESS_EVERYWHERE,
-    {"bind-address-hard-fail,ipvs-strict-arp,iptables-localhost-nodeports", FLAG_MEANINGLESS_BOOL,
-     NULL, NULL},
+    {"bind-address-hard-fail,conntrack-tcp-be-liberal,ipvs-strict-arp,iptables-localhost-nodeports",
+     FLAG_MEANINGLESS_BOOL, NULL, NULL},
     {"master,kube-api-qps,kube-api-burst,kube-api-content-type,config-sync-period,oom-score-adj,"
      "conntrack-max-per-core,conntrack-min,conntrack-tcp-timeout-close-wait,"
      "conntrack-tcp-timeout-established,conntrack-udp-timeout,conntrack-udp-timeout-stream,"
      "iptables-min-sync-period,iptables-sync-period,ipvs-exclude-cidrs,"
+     "boot-id-file,machine-id-file,ipvs-tcp-timeout,ipvs-tcpfin-timeout,ipvs-udp-timeout,"
      "ipvs-min-sync-period,ipvs-scheduler,ipvs-sync-period,proxy-mode,proxy-port-range",
      FLAG_MEANINGLESS, NULL, NULL},
     {0},
@@ -138,8 +145,24 @@ static void probe_proxy(void *proxy)
     proxy_ready(proxy, NULL);
 }
 
+static bool read_config_file(struct error **err)
+{
+    if (!config_file)
+        return true;
+    if (!component_flag_given(argument_count, arguments, "configure-routes"))
+        configure_routes = false;
+    if (!component_flag_given(argument_count, arguments, "network-policy"))
+        network_policy = false;
+    if (!component_flag_given(argument_count, arguments, "cluster-cidr"))
+        *cluster_cidr = 0;
+    return config_fields_load(&proxy_config_format, config_file, flags, argument_count, arguments,
+                              err);
+}
+
 static bool run_proxy(struct error **err)
 {
+    if (!read_config_file(err))
+        return false;
     if (cleanup)
         return cleanup_node_network(cni_conf_dir, err);
     const struct settings settings = {
@@ -160,11 +183,12 @@ static bool run_proxy(struct error **err)
     for (char *p = node_name; *p; p++) /* as the kubelet does */
         *p = (char)tolower((unsigned char)*p);
     struct kube_client_config config = {0};
-    if (!kubeconfig || !kube_client_config_load(kubeconfig, &config, err)) {
-        if (!kubeconfig)
-            error_setf(err, "--kubeconfig is required");
+    if (!kubeconfig && !getenv("KUBERNETES_SERVICE_HOST")) {
+        error_setf(err, "--kubeconfig is required");
         return false;
     }
+    if (!kube_client_config_find(kubeconfig, &config, err))
+        return false;
     config.servers_file = mem_strdup(api_servers_file);
     struct kube_client *client = component_connect(&config, "kube-proxy", err);
     if (!client)
@@ -209,5 +233,7 @@ int main(int argc, char **argv)
     cni_conf_dir = mem_strdup("/etc/cni/net.d");
     healthz_address = mem_strdup("0.0.0.0:10256");
     metrics_address = mem_strdup("127.0.0.1:10249");
+    argument_count = argc;
+    arguments = argv;
     return component_main(argc, argv, flags, "Programs the node's Services and routes.", run_proxy);
 }
