@@ -218,6 +218,8 @@ cJSON *autoscaler_v1_from_v2(const struct resource *r, const cJSON *stored)
     cleanup_json cJSON *capital = behavior ? with_initials(behavior, toupper) : NULL;
     annotate(o, BEHAVIOR, capital);
     annotate(o, CONDITIONS, json_path(stored, "status.conditions"));
+    if (json_get(o, "status"))
+        json_set_int(o, "status.currentReplicas", json_int(o, "status.currentReplicas", 0));
     return o;
 }
 

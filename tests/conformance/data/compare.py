@@ -2,12 +2,11 @@
 import gzip, json, pathlib, sys
 import yaml
 from api_checks import Api, check, check_becomes, check_equal, eventually, finish, named
-from raw_store import RECORDING, Store, differences, encoded
+from raw_store import RECORDING, SERVER_WRITES_STATUS, Store, differences, encoded
 
 CONFORMANCE = pathlib.Path(__file__).parent.parent
 # The lists of patches that tests/conformance/validation keeps in its manifests.
 NOT_FIELDS = {"only", "creates", "updates", "resize", "ephemeralcontainers", "approval", "finalize"}
-SERVER_WRITES_STATUS = {"APIService", "CustomResourceDefinition", "FlowSchema", "ServiceCIDR", "ValidatingAdmissionPolicy"}
 SERVICES = "/api/v1/namespaces/default/services"
 pki = f"{sys.argv[4]}/pki"
 ours, theirs, store = Api(sys.argv[1], pki), Api(sys.argv[2], pki), Store(sys.argv[3], pki)

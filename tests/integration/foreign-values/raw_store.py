@@ -3,6 +3,7 @@ import base64, pathlib
 from api_checks import Api
 
 RECORDING = pathlib.Path(__file__).parent / "values.json.gz"
+SERVER_WRITES_STATUS = {"APIService", "CustomResourceDefinition", "FlowSchema", "ServiceCIDR", "ValidatingAdmissionPolicy"}
 
 
 def encoded(data):
