@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/component.h"
+#include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 
 #define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 
@@ -29,6 +31,35 @@ static void describe_tls(struct config *c)
         .allowed = {.common_names = c->peer_allowed_cn, .hostnames = c->peer_allowed_hostname}};
 }
 
+static bool apply_feature_gates(struct config *c, struct error **err)
+{
+    cleanup_free char *gates = mem_strdup(c->feature_gates ? c->feature_gates : "");
+    char *rest;
+    for (char *gate = strtok_r(gates, ", ", &rest); gate; gate = strtok_r(NULL, ", ", &rest)) {
+        char *value = strchr(gate, '=');
+        bool on;
+        if (value)
+            *value++ = '\0';
+        if (!value || !component_set_flag(&(struct flag){gate, FLAG_BOOL, &on, ""}, value, NULL)) {
+            error_setf(err, "--feature-gates: %s needs the value true or false", gate);
+            return false;
+        }
+        if (strcmp(gate, "InitialCorruptCheck") == 0) {
+            c->initial_check = on;
+        } else if (strcmp(gate, "CompactHashCheck") == 0) {
+            c->compact_check = on;
+        } else if (one_of(gate, "AllAlpha,AllBeta,LeaseCheckpoint,LeaseCheckpointPersist,"
+                                "SetMemberLocalAddr,StopGRPCServiceOnDefrag,"
+                                "TxnModeWriteWithSharedBuffer")) {
+            log_warn("This feature gate has no effect in etcd-lite", "gate", gate);
+        } else {
+            error_setf(err, "--feature-gates: unrecognized feature gate: %s", gate);
+            return false;
+        }
+    }
+    return true;
+}
+
 bool config_parse(int argc, char **argv, struct config *c, struct error **err)
 {
     *c = (struct config){.name = mem_strdup("default"),
@@ -40,7 +71,8 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                          .election_ms = 500,
                          .max_request_bytes = 1536 * 1024,
                          .compact_check = true,
-                         .compact_check_ms = 60000};
+                         .compact_check_ms = 60000,
+                         .progress_interval_ms = 600000};
     const struct flag flags[] = {
         {"name", FLAG_STRING, &c->name, "Name of this member in --initial-cluster"},
         {"data-dir", FLAG_STRING, &c->data_dir,
@@ -49,6 +81,8 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "URLs to listen on for clients: http://, https:// or unix://"},
         {"advertise-client-urls", FLAG_STRING, &c->advertise_client_urls,
          "Client URLs to publish in the member list (default: --listen-client-urls)"},
+        {"listen-metrics-urls", FLAG_STRING, &c->listen_metrics_urls,
+         "Additional URLs that serve only /metrics, /health, /livez, /readyz and /version"},
         {"listen-peer-urls", FLAG_STRING, &c->listen_peer_urls,
          "URLs to listen on for other members"},
         {"initial-advertise-peer-urls", FLAG_STRING, &c->initial_advertise_peer_urls,
@@ -105,6 +139,18 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "Have the leader compare all members' data after a compaction"},
         {"experimental-compact-hash-check-time", FLAG_DURATION_MS, &c->compact_check_ms,
          "Minimum time between two comparisons after compactions"},
+        {"corrupt-check-time", FLAG_DURATION_MS, &c->corrupt_check_ms,
+         "The same as --experimental-corrupt-check-time"},
+        {"compact-hash-check-time", FLAG_DURATION_MS, &c->compact_check_ms,
+         "The same as --experimental-compact-hash-check-time"},
+        {"feature-gates", FLAG_STRINGS, &c->feature_gates,
+         "Comma-separated NAME=true or NAME=false. InitialCorruptCheck and CompactHashCheck "
+         "override the experimental flags; etcd's other gates cause a warning"},
+        {"watch-progress-notify-interval", FLAG_DURATION_MS, &c->progress_interval_ms,
+         "How often a watcher that asks for progress and has no events is sent the revision, even "
+         "if that has not changed"},
+        {"experimental-watch-progress-notify-interval", FLAG_DURATION_MS, &c->progress_interval_ms,
+         "The same as --watch-progress-notify-interval"},
         {"skip-hash-check", FLAG_BOOL, &c->skip_hash_check,
          "For restore: accept a database file that has no hash"},
         {"bump-revision", FLAG_INT, &c->bump_revision,
@@ -126,7 +172,8 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
             "As with etcd, environment variables can set flags: ETCD_DATA_DIR "
             "sets --data-dir.",
             err) ||
-        !component_read_environment(argc, argv, flags, "ETCD_", err))
+        !component_read_environment(argc, argv, flags, "ETCD_", err) ||
+        !apply_feature_gates(c, err))
         return false;
     if (!c->data_dir)
         c->data_dir = mem_printf("%s.etcd", c->name);
@@ -164,6 +211,12 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                    "must not be negative, and the second not 0");
         return false;
     }
+    if (c->progress_interval_ms < 0) {
+        error_setf(err, "--watch-progress-notify-interval must not be negative");
+        return false;
+    }
+    if (c->progress_interval_ms == 0) /* the default, as in etcd */
+        c->progress_interval_ms = 600000;
     if (c->snapshot_count < 0 || c->snapshot_count > 1000000000) {
         error_setf(err, "--snapshot-count must be between 0 and 1000000000");
         return false;
@@ -177,6 +230,8 @@ void config_clear(struct config *c)
                     &c->data_dir,
                     &c->listen_client_urls,
                     &c->advertise_client_urls,
+                    &c->listen_metrics_urls,
+                    &c->feature_gates,
                     &c->listen_peer_urls,
                     &c->initial_advertise_peer_urls,
                     &c->initial_cluster,

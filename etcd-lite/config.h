@@ -10,6 +10,7 @@
 struct config {
     char *name, *data_dir, *listen_client_urls, *advertise_client_urls, *listen_peer_urls,
         *initial_advertise_peer_urls;
+    char *listen_metrics_urls, *feature_gates;
     char *initial_cluster, *initial_cluster_state, *initial_cluster_token;
     char *cert_file, *key_file, *trusted_ca_file, *client_crl_file, *client_allowed_hostname;
     char *peer_cert_file, *peer_key_file, *peer_trusted_ca_file, *peer_crl_file, *peer_allowed_cn,
@@ -19,7 +20,7 @@ struct config {
     struct member_tls peer;
     bool mark_compacted, skip_hash_check, initial_check, compact_check;
     int64_t bump_revision, heartbeat_ms, election_ms, max_request_bytes, quota_bytes,
-        snapshot_count, corrupt_check_ms, compact_check_ms;
+        snapshot_count, corrupt_check_ms, compact_check_ms, progress_interval_ms;
 };
 /* False with *err NULL: help or the version was asked for. To be cleared in either case. */
 bool config_parse(int argc, char **argv, struct config *c, struct error **err);

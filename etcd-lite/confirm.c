@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/mem.h"
+#include "common/timefmt.h"
+#include "etcd-lite/metrics.h"
 #include "etcd-lite/server_internal.h"
 
 /* Linearizable reads without writing to the log (Raft, section 6.4).
@@ -17,6 +19,9 @@
 
 #define ROUND_RETRY_MS 100
 #define ASK_RETRY_MS   500
+#define PROBE_MS       5000
+/* A ping with this bit in its round carries a time, and only measures the round trip. */
+#define PROBE_ROUND (UINT64_C(1) << 63)
 
 static void on_remote_done(struct server *s, struct op *op, enum kv_status status);
 
@@ -263,7 +268,11 @@ void reads_on_frame(struct server *s, uint64_t from, uint64_t connection, uint8_
         }
         break;
     case FRAME_PONG:
-        if (len >= 16)
+        if (len >= 16 && frame_u64(p) & PROBE_ROUND)
+            store_metric_record_peer(
+                STORE_PEER_ROUND_TRIP_SECONDS, from,
+                (double)(time_monotonic_us() - (int64_t)(frame_u64(p) - PROBE_ROUND)) / 1e6);
+        else if (len >= 16)
             on_pong(s, from, frame_u64(p), frame_u64(p + 8) == 1);
         break;
     case FRAME_READ_INDEX:
@@ -335,8 +344,20 @@ void reads_peer_down(struct server *s, uint64_t peer)
     members_leader_lost(s);
 }
 
+static void probe_members(struct server *s)
+{
+    uint64_t ping[2] = {0, PROBE_ROUND | (uint64_t)time_monotonic_us()};
+    for (size_t i = 0; i < s->state.n_members; i++)
+        if (s->state.members[i].id != s->o.member_id)
+            peers_send(s->peers, s->state.members[i].id, FRAME_PING, ping, sizeof(ping));
+}
+
 void reads_tick(struct server *s, int64_t now)
 {
+    if (s->leader && s->state.n_members > 1 && now - s->probed_ms >= PROBE_MS) {
+        s->probed_ms = now;
+        probe_members(s);
+    }
     struct op_queue *queues[] = {&s->reads, &s->retry,        &s->round,
                                  &s->asked, &s->asked_leases, &s->waiting};
     for (size_t i = 0; i < ARRAY_LEN(queues); i++)

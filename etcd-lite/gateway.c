@@ -15,57 +15,50 @@ enum { GRPC_INTERNAL = 13 };
 static const struct route {
     const char *path;
     gateway_handler *handler; /* POST */
-    monitor_handler *monitor; /* GET */
 } routes[] = {
-    {"/v3/kv/range", handle_range, NULL},
-    {"/v3/kv/put", handle_put, NULL},
-    {"/v3/kv/deleterange", handle_delete_range, NULL},
-    {"/v3/kv/txn", handle_txn, NULL},
-    {"/v3/kv/compaction", handle_compaction, NULL},
-    {"/v3/watch", handle_watch, NULL},
-    {"/v3/lease/grant", handle_lease_grant, NULL},
-    {"/v3/lease/revoke", handle_lease_revoke, NULL},
-    {"/v3/kv/lease/revoke", handle_lease_revoke, NULL},
-    {"/v3/lease/keepalive", handle_lease_keep_alive, NULL},
-    {"/v3/lease/timetolive", handle_lease_time_to_live, NULL},
-    {"/v3/kv/lease/timetolive", handle_lease_time_to_live, NULL},
-    {"/v3/lease/leases", handle_lease_leases, NULL},
-    {"/v3/kv/lease/leases", handle_lease_leases, NULL},
-    {"/v3/maintenance/status", handle_status, NULL},
-    {"/v3/maintenance/alarm", handle_alarm, NULL},
-    {"/v3/maintenance/defragment", handle_defragment, NULL},
-    {"/v3/maintenance/hash", handle_hash_kv, NULL},
-    {"/v3/maintenance/hashkv", handle_hash_kv, NULL},
-    {"/v3/maintenance/transfer-leadership", handle_move_leader, NULL},
-    {"/v3/cluster/member/list", handle_member_list, NULL},
-    {"/v3/cluster/member/add", handle_member_add, NULL},
-    {"/v3/cluster/member/remove", handle_member_remove, NULL},
-    {"/v3/cluster/member/update", handle_member_update, NULL},
-    {"/v3/cluster/member/promote", handle_member_promote, NULL},
-    {"/v3/maintenance/snapshot", handle_snapshot, NULL},
-    {"/v3/auth/status", handle_auth_status, NULL},
-    {"/v3/auth/enable", handle_auth_enable, NULL},
-    {"/v3/auth/disable", handle_auth_nothing, NULL},
-    {"/v3/auth/authenticate", handle_authenticate, NULL},
-    {"/v3/auth/user/list", handle_auth_nothing, NULL},
-    {"/v3/auth/user/add", handle_auth_add, NULL},
-    {"/v3/auth/user/get", handle_auth_user, NULL},
-    {"/v3/auth/user/delete", handle_auth_user, NULL},
-    {"/v3/auth/user/changepw", handle_auth_user, NULL},
-    {"/v3/auth/user/grant", handle_auth_user, NULL},
-    {"/v3/auth/user/revoke", handle_auth_user, NULL},
-    {"/v3/auth/role/list", handle_auth_nothing, NULL},
-    {"/v3/auth/role/add", handle_auth_add, NULL},
-    {"/v3/auth/role/get", handle_auth_role, NULL},
-    {"/v3/auth/role/delete", handle_auth_role, NULL},
-    {"/v3/auth/role/grant", handle_auth_role, NULL},
-    {"/v3/auth/role/revoke", handle_auth_role, NULL},
-    {"/version", NULL, handle_version},
-    {"/health", NULL, handle_health},
-    {"/healthz", NULL, handle_health},
-    {"/livez", NULL, handle_version},
-    {"/readyz", NULL, handle_health},
-    {"/metrics", NULL, handle_metrics},
+    {"/v3/kv/range", handle_range},
+    {"/v3/kv/put", handle_put},
+    {"/v3/kv/deleterange", handle_delete_range},
+    {"/v3/kv/txn", handle_txn},
+    {"/v3/kv/compaction", handle_compaction},
+    {"/v3/watch", handle_watch},
+    {"/v3/lease/grant", handle_lease_grant},
+    {"/v3/lease/revoke", handle_lease_revoke},
+    {"/v3/kv/lease/revoke", handle_lease_revoke},
+    {"/v3/lease/keepalive", handle_lease_keep_alive},
+    {"/v3/lease/timetolive", handle_lease_time_to_live},
+    {"/v3/kv/lease/timetolive", handle_lease_time_to_live},
+    {"/v3/lease/leases", handle_lease_leases},
+    {"/v3/kv/lease/leases", handle_lease_leases},
+    {"/v3/maintenance/status", handle_status},
+    {"/v3/maintenance/alarm", handle_alarm},
+    {"/v3/maintenance/defragment", handle_defragment},
+    {"/v3/maintenance/hash", handle_hash_kv},
+    {"/v3/maintenance/hashkv", handle_hash_kv},
+    {"/v3/maintenance/transfer-leadership", handle_move_leader},
+    {"/v3/cluster/member/list", handle_member_list},
+    {"/v3/cluster/member/add", handle_member_add},
+    {"/v3/cluster/member/remove", handle_member_remove},
+    {"/v3/cluster/member/update", handle_member_update},
+    {"/v3/cluster/member/promote", handle_member_promote},
+    {"/v3/maintenance/snapshot", handle_snapshot},
+    {"/v3/auth/status", handle_auth_status},
+    {"/v3/auth/enable", handle_auth_enable},
+    {"/v3/auth/disable", handle_auth_nothing},
+    {"/v3/auth/authenticate", handle_authenticate},
+    {"/v3/auth/user/list", handle_auth_nothing},
+    {"/v3/auth/user/add", handle_auth_add},
+    {"/v3/auth/user/get", handle_auth_user},
+    {"/v3/auth/user/delete", handle_auth_user},
+    {"/v3/auth/user/changepw", handle_auth_user},
+    {"/v3/auth/user/grant", handle_auth_user},
+    {"/v3/auth/user/revoke", handle_auth_user},
+    {"/v3/auth/role/list", handle_auth_nothing},
+    {"/v3/auth/role/add", handle_auth_add},
+    {"/v3/auth/role/get", handle_auth_role},
+    {"/v3/auth/role/delete", handle_auth_role},
+    {"/v3/auth/role/grant", handle_auth_role},
+    {"/v3/auth/role/revoke", handle_auth_role},
 };
 
 void reply_error(struct httpd_request *req, int http_status, int grpc_code, const char *message)
@@ -79,9 +72,20 @@ void reply_error(struct httpd_request *req, int http_status, int grpc_code, cons
     httpd_reply(req, http_status, "application/json", b.data, b.len);
 }
 
+void reply_not_found(struct httpd_request *req)
+{
+    reply_error(req, 404, kv_status_info(KV_LEASE_NOT_FOUND)->grpc_code, "Not Found");
+}
+
+void reply_wrong_method(struct httpd_request *req)
+{
+    reply_error(req, 405, kv_status_info(KV_UNIMPLEMENTED)->grpc_code, "Method Not Allowed");
+}
+
 /* --- calls --- */
 void call_free(struct call *c)
 {
+    call_metric_end(&c->metric, 0);
     arena_free(&c->arena);
     buf_free(&c->out);
     free(c->message);
@@ -90,6 +94,7 @@ void call_free(struct call *c)
 
 static bool parse_failed(struct call *c, const char *why)
 {
+    call_metric_end(&c->metric, kv_status_info(KV_INVALID_ARGUMENT)->grpc_code);
     if (c->rpc)
         rpc_finish(c->rpc, GRPC_INTERNAL, why);
     else
@@ -140,6 +145,7 @@ void call_submit(struct call *c, enum op_kind kind, op_done *done)
 void call_fail(struct call *c, enum kv_status status)
 {
     const struct kv_status_info *i = kv_status_info(status);
+    call_metric_end(&c->metric, i->grpc_code);
     if (c->rpc)
         rpc_finish(c->rpc, i->grpc_code, i->message);
     else
@@ -164,6 +170,8 @@ void call_answer(struct call *c, const struct msg_type *t, const void *response)
         struct buf b = {0};
         msg_print_json(t, response, &b);
         size_t len = b.len;
+        call_metric_end(&c->metric, 0);
+        store_metric_record(STORE_CLIENT_SENT_BYTES, (double)len);
         httpd_reply_take(c->req, 200, "application/json", buf_take(&b), len);
     }
     call_free(c);
@@ -202,30 +210,48 @@ bool call_refused_by_learner(struct call *c, gateway_handler *handler)
     return true;
 }
 
+bool call_requires_leader(const struct call *c)
+{
+    if (c->rpc)
+        return rpc_metadata_is(c->rpc, "hasleader", "true");
+    const char *value = httpd_header(c->req, "grpc-metadata-hasleader");
+    return value && strcmp(value, "true") == 0;
+}
+
+bool call_refused_without_leader(struct call *c)
+{
+    struct server_status st;
+    server_get_status(c->g->server, &st);
+    if (st.leader || !call_requires_leader(c))
+        return false;
+    call_fail(c, KV_NO_LEADER);
+    return true;
+}
+
 /* --- requests --- */
 static void route_request(struct httpd_request *req, void *userdata)
 {
     struct gateway *g = userdata;
     const char *path = httpd_path(req);
-    for (size_t i = 0; i < ARRAY_LEN(routes); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(routes) && !g->monitors_only; i++) {
         if (strcmp(routes[i].path, path) != 0)
             continue;
-        const char *method = httpd_method(req);
-        if (routes[i].monitor && (strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0)) {
-            routes[i].monitor(g, req);
-        } else if (routes[i].handler && strcmp(method, "POST") == 0) {
-            struct call *c = mem_alloc(sizeof(*c));
-            c->g = g;
-            c->req = req;
-            if (!call_refused_by_learner(c, routes[i].handler))
-                routes[i].handler(c);
-        } else {
-            reply_error(req, 405, kv_status_info(KV_UNIMPLEMENTED)->grpc_code,
-                        "Method Not Allowed");
+        if (strcmp(httpd_method(req), "POST") != 0) {
+            reply_wrong_method(req);
+            return;
         }
+        struct call *c = mem_alloc(sizeof(*c));
+        c->g = g;
+        c->req = req;
+        c->metric = call_metric_begin(gateway_rpc_path(routes[i].handler));
+        size_t len;
+        httpd_body(req, &len);
+        store_metric_record(STORE_CLIENT_RECEIVED_BYTES, (double)len);
+        if (!call_refused_without_leader(c) && !call_refused_by_learner(c, routes[i].handler))
+            routes[i].handler(c);
         return;
     }
-    reply_error(req, 404, kv_status_info(KV_LEASE_NOT_FOUND)->grpc_code, "Not Found");
+    handle_monitor(g->server, req);
 }
 
 static void too_large(struct httpd_request *req, void *userdata)
@@ -254,7 +280,7 @@ struct gateway *gateway_start(struct server *s, const struct gateway_options *o,
     struct gateway *g = mem_alloc(sizeof(*g));
     g->server = s;
     g->max_request = o->max_request;
-    g->quota = o->quota;
+    g->monitors_only = o->monitors_only;
     pthread_mutex_init(&g->lock, NULL);
     pthread_mutex_init(&g->rpc_lock, NULL);
     const struct tls_files_options *files =
@@ -266,7 +292,7 @@ struct gateway *gateway_start(struct server *s, const struct gateway_options *o,
                               .client_crl_file = files->crl_file,
                               .require_client_cert = o->tls && (o->tls->required || files->ca_file),
                               .allowed_clients = names ? &o->tls->allowed : NULL,
-                              .threads = HTTP_THREADS,
+                              .threads = o->monitors_only ? 1 : HTTP_THREADS,
                               /* base64 and JSON around what max_request counts */
                               .max_body = o->max_request * 2 + 65536,
                               .handler = route_request,

@@ -17,7 +17,7 @@ struct gateway_options {
     const char *address;          /* "0.0.0.0:2379" */
     const struct client_tls *tls; /* NULL without TLS; outlives the gateway */
     size_t max_request;
-    size_t quota; /* bytes that the store may take; 0: any */
+    bool monitors_only; /* serves health and metrics, but not the API */
 };
 /* Several may share a server (one a listen URL). */
 struct gateway *gateway_start(struct server *s, const struct gateway_options *o,
@@ -27,3 +27,5 @@ int gateway_port(const struct gateway *g);
 void gateway_stop(struct gateway *g);
 /* The sink through which watches are answered: for server_options. */
 const struct watch_sink *gateway_watch_sink(void);
+/* Ends the watch streams whose clients require a leader. Raft thread. */
+void gateway_end_leader_watches(void);

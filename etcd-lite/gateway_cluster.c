@@ -1,11 +1,10 @@
-/* etcd's Maintenance service (status, alarms, defragmentation, hashes, moving the leader), the
- * space quota, and what monitors ask for. /version, /health and /metrics are answered on the HTTP
- * thread, without waiting for raft. Calls about members stand in gateway_member.c. */
+/* etcd's Maintenance service (status, alarms, defragmentation, hashes, moving the leader), and
+ * the space quota, which is checked before a write is proposed. Monitors are answered in
+ * gateway_monitor.c. Calls about members stand in gateway_member.c. */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/component.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "etcd-lite/gateway_internal.h"
@@ -67,7 +66,7 @@ enum kv_status call_check_quota(struct call *c, size_t cost)
     struct server *s = c->g->server;
     struct server_status st;
     server_get_status(s, &st);
-    if (!c->g->quota || st.bytes + cost <= c->g->quota)
+    if (!st.quota || st.bytes + cost <= st.quota)
         return KV_OK;
     struct response_header self = {0};
     server_fill_header(s, &self);
@@ -77,7 +76,7 @@ enum kv_status call_check_quota(struct call *c, size_t cost)
     pthread_rwlock_unlock(&state->lock);
     if (!raised) {
         log_warn("The space quota is exceeded: raising an alarm", "bytes",
-                 log_int((long long)st.bytes), "quota", log_int((long long)c->g->quota));
+                 log_int((long long)st.bytes), "quota", log_int((long long)st.quota));
         struct op *op = mem_alloc(sizeof(*op));
         op->kind = OP_PROPOSE;
         op->done = on_alarm_raised;
@@ -202,77 +201,4 @@ void handle_move_leader(struct call *c)
 {
     if (call_parse(c, &move_leader_request_type))
         call_submit(c, OP_CALL, on_move_here);
-}
-
-/* --- monitors --- */
-void handle_version(struct gateway *g, struct httpd_request *req)
-{
-    (void)g;
-    static const char text[] = "{\"etcdserver\":\"" API_VERSION "\",\"etcdcluster\":\"3.5.0\"}";
-    httpd_reply(req, 200, "application/json", text, sizeof(text) - 1);
-}
-
-void handle_health(struct gateway *g, struct httpd_request *req)
-{
-    static const char good[] = "{\"health\":\"true\",\"reason\":\"\"}",
-                      bad[] = "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}",
-                      full[] = "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}",
-                      corrupt[] = "{\"health\":\"false\",\"reason\":\"ALARM CORRUPT\"}";
-    const char *exclude = httpd_query(req, "exclude");
-    struct state *st = server_state(g->server);
-    pthread_rwlock_rdlock(&st->lock);
-    bool damaged =
-        state_has_alarm(st, ALARM_CORRUPT) && !(exclude && strcmp(exclude, "CORRUPT") == 0);
-    bool alarm =
-        state_has_alarm(st, ALARM_NOSPACE) && !(exclude && strcmp(exclude, "NOSPACE") == 0);
-    pthread_rwlock_unlock(&st->lock);
-    if (damaged)
-        httpd_reply(req, 503, "application/json", corrupt, sizeof(corrupt) - 1);
-    else if (alarm)
-        httpd_reply(req, 503, "application/json", full, sizeof(full) - 1);
-    else if (server_ready(g->server))
-        httpd_reply(req, 200, "application/json", good, sizeof(good) - 1);
-    else
-        httpd_reply(req, 503, "application/json", bad, sizeof(bad) - 1);
-}
-
-static void gauge(struct buf *b, const char *name, const char *type, const char *help, double value)
-{
-    buf_printf(b, "# HELP %s %s\n# TYPE %s %s\n%s %.17g\n", name, help, name, type, name, value);
-}
-
-void handle_metrics(struct gateway *g, struct httpd_request *req)
-{
-    struct server_status st;
-    server_get_status(g->server, &st);
-    struct state *state = server_state(g->server);
-    cleanup_buf struct buf b = {0};
-    metrics_render(&b);
-    gauge(&b, "etcd_server_has_leader", "gauge",
-          "Whether or not a leader exists. 1 is existence, 0 is not.", st.leader != 0);
-    gauge(&b, "etcd_server_is_leader", "gauge",
-          "Whether or not this member is a leader. 1 if is, 0 otherwise.", st.is_leader);
-    gauge(&b, "etcd_server_proposals_applied_total", "gauge",
-          "The index of the last log entry that was applied.", (double)st.applied);
-    gauge(&b, "etcd_server_proposals_committed_total", "gauge",
-          "The index of the last entry in the log.", (double)st.index);
-    pthread_rwlock_rdlock(&state->lock);
-    size_t bytes = mvcc_bytes(state->kv), keys = mvcc_key_count(state->kv),
-           history = mvcc_log_size(state->kv);
-    int64_t revision = mvcc_revision(state->kv), compact = mvcc_compact_revision(state->kv);
-    size_t leases = lessor_count(state->leases);
-    pthread_rwlock_unlock(&state->lock);
-    gauge(&b, "etcd_mvcc_db_total_size_in_bytes", "gauge",
-          "Bytes of memory that keys, values and history take.", (double)bytes);
-    gauge(&b, "etcd_mvcc_db_total_size_in_use_in_bytes", "gauge",
-          "The same: nothing is allocated and unused.", (double)bytes);
-    gauge(&b, "etcd_debugging_mvcc_keys_total", "gauge", "Total number of keys.", (double)keys);
-    gauge(&b, "etcd_debugging_mvcc_current_revision", "gauge", "The current revision of store.",
-          (double)revision);
-    gauge(&b, "etcd_debugging_mvcc_compact_revision", "gauge",
-          "The revision of the last compaction in store.", (double)compact);
-    gauge(&b, "skiff_mvcc_history_versions", "gauge", "Versions since the last compaction.",
-          (double)history);
-    gauge(&b, "skiff_leases", "gauge", "Leases granted and not revoked.", (double)leases);
-    httpd_reply(req, 200, "text/plain; version=0.0.4", b.data, b.len);
 }

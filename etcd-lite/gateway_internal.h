@@ -4,6 +4,7 @@
 #include "common/httpd.h"
 #include "etcd-lite/front.h"
 #include "etcd-lite/gateway.h"
+#include "etcd-lite/metrics.h"
 #include "etcd-lite/rpc.h"
 #include "etcd-lite/tls_pump.h"
 
@@ -13,7 +14,8 @@ struct gateway {
     struct front *front;
     struct tls_end tls; /* of gRPC connections */
     struct httpd *httpd;
-    size_t max_request, quota;
+    size_t max_request;
+    bool monitors_only;
     pthread_mutex_t lock; /* of streams */
     struct watch_stream *streams;
     pthread_mutex_t rpc_lock;
@@ -27,6 +29,7 @@ struct call {
     struct op op; /* first: op.done gets it back */
     struct gateway *g;
     struct httpd_request *req;
+    struct call_metric metric; /* of req; a gRPC call has its own */
     struct rpc *rpc;
     char *message; /* gRPC: what came; the request points into it */
     size_t message_len;
@@ -55,11 +58,17 @@ struct response_header *call_header(struct call *c); /* with the current revisio
 /* op_done for proposals: answers with their result. */
 void call_on_proposed(struct server *s, struct op *op, enum kv_status status);
 void reply_error(struct httpd_request *req, int http_status, int grpc_code, const char *message);
+void reply_not_found(struct httpd_request *req);
+void reply_wrong_method(struct httpd_request *req);
 
 typedef void gateway_handler(struct call *c);
 /* A learner answers what concerns itself, and reads of what it has; etcd's clients go elsewhere
  * with all else. Answers and frees the call when it is refused. */
 bool call_refused_by_learner(struct call *c, gateway_handler *handler);
+/* Whether the client has sent the metadata "hasleader: true". */
+bool call_requires_leader(const struct call *c);
+/* Answers and frees the call if it requires a leader and there is none. */
+bool call_refused_without_leader(struct call *c);
 gateway_handler handle_range, handle_put, handle_delete_range, handle_txn, handle_compaction,
     handle_watch, handle_lease_grant, handle_lease_revoke, handle_lease_keep_alive,
     handle_lease_time_to_live, handle_lease_leases, handle_status, handle_alarm, handle_defragment,
@@ -67,10 +76,12 @@ gateway_handler handle_range, handle_put, handle_delete_range, handle_txn, handl
     handle_member_update, handle_member_promote, handle_move_leader, handle_snapshot,
     handle_auth_status, handle_auth_nothing, handle_auth_enable, handle_authenticate,
     handle_auth_user, handle_auth_role, handle_auth_add;
-typedef void monitor_handler(struct gateway *g, struct httpd_request *req);
-monitor_handler handle_version, handle_health, handle_metrics;
+/* Answers every path outside the API. */
+void handle_monitor(struct server *s, struct httpd_request *req);
 void gateway_end_streams(struct gateway *g);
 void watch_on_gone(struct rpc *r);
 
 /* gateway_rpc.c: takes a plain connection whose client speaks HTTP/2. */
 void gateway_add_rpc(void *gateway, int fd);
+/* The gRPC method that a handler serves; NULL if it serves several. */
+const char *gateway_rpc_path(gateway_handler *handler);

@@ -59,6 +59,7 @@ static void renew_next(struct call *c)
         return;
     }
     size_t len = c->out.len;
+    store_metric_record(STORE_CLIENT_SENT_BYTES, (double)len);
     httpd_reply_take(c->req, 200, "application/json", buf_take(&c->out), len);
     call_free(c);
 }

@@ -31,11 +31,8 @@ static void on_message(void *userdata, struct rpc *r, char *message, size_t len)
     c->rpc = r;
     c->message = message;
     c->message_len = len;
-    struct server_status st;
-    if (!rpc_data(r) && rpc_metadata_is(r, "hasleader", "true") &&
-        (server_get_status(g->server, &st), !st.leader))
-        call_fail(c, KV_NO_LEADER);
-    else if (rpc_data(r) || !call_refused_by_learner(c, route->handler))
+    if (rpc_data(r) ||
+        (!call_refused_without_leader(c) && !call_refused_by_learner(c, route->handler)))
         route->handler(c);
 }
 
@@ -84,11 +81,24 @@ static const struct rpc_method methods[] = {
     {"/etcdserverpb.Auth/RoleRevokePermission", on_message, NULL, ROUTE(handle_auth_role, false)},
 };
 
+const char *gateway_rpc_path(gateway_handler *handler)
+{
+    const char *path = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(methods); i++) {
+        if (((const struct rpc_route *)methods[i].data)->handler != handler)
+            continue;
+        if (path)
+            return NULL;
+        path = methods[i].path;
+    }
+    return path;
+}
+
 void gateway_add_rpc(void *gateway, int fd)
 {
     struct gateway *g = gateway;
     pthread_mutex_lock(&g->rpc_lock);
-    if (!g->rpc && !g->rpc_failed && !atomic_load(&g->stopping)) {
+    if (!g->rpc && !g->rpc_failed && !g->monitors_only && !atomic_load(&g->stopping)) {
         cleanup_error struct error *e = NULL;
         g->rpc = rpc_server_start(&(struct rpc_server_options){.methods = methods,
                                                                .n_methods = ARRAY_LEN(methods),

@@ -92,6 +92,7 @@ static void send_message(struct download *d, const struct snapshot_response *res
     size_t len = b.len;
     d->piece = buf_take(&b);
     atomic_store(&d->to_come, 2);
+    store_metric_record(STORE_CLIENT_SENT_BYTES, (double)len);
     if (!httpd_stream_write_shared(d->http, d->piece, len, on_queued_or_sent, d))
         d->lost = true;
     on_queued_or_sent(d);

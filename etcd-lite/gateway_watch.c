@@ -19,7 +19,9 @@ struct watch_stream {
     /* One of them; NULL once ended; under g->lock when ending. */
     struct httpd_stream *http;
     struct rpc *rpc;
-    bool protobuf; /* rpc's form */
+    bool protobuf;             /* rpc's form */
+    struct call_metric metric; /* of http */
+    bool requires_leader;
     atomic_uint refs;
     atomic_size_t queued;
     atomic_bool full, gone, malformed;
@@ -28,8 +30,12 @@ struct watch_stream {
     struct watcher **watchers;
     size_t n_watchers;
     int64_t next_id;
-    bool ended;
+    bool ended, leader_lost;
+    struct watch_stream *next_requiring, **requiring_link;
 };
+
+/* The streams that end when there is no leader. Each has a reference. Raft thread. */
+static struct watch_stream *requiring_leader;
 
 static void unref(struct watch_stream *w)
 {
@@ -75,6 +81,7 @@ static void write_chunk(struct watch_stream *w, struct buf *b)
         rpc_send(w->rpc, data, c->len, on_sent, c);
     } else {
         c->data = data;
+        store_metric_record(STORE_CLIENT_SENT_BYTES, (double)c->len);
         httpd_stream_write_shared(w->http, data, c->len, on_sent, c);
     }
 }
@@ -311,25 +318,74 @@ static void end_stream(struct watch_stream *w)
             w->next->link = w->link;
     }
     pthread_mutex_unlock(&w->g->lock);
-    if (http)
+    const struct kv_status_info *i = kv_status_info(w->leader_lost               ? KV_NO_LEADER
+                                                    : atomic_load(&w->malformed) ? KV_INVALID_ARGUMENT
+                                                                                 : KV_STOPPED);
+    if (http) {
+        call_metric_end(&w->metric, atomic_load(&w->gone) ? CALL_CANCELED : i->grpc_code);
         httpd_stream_end(http);
-    if (rpc) {
-        const struct kv_status_info *i = 
-            kv_status_info(atomic_load(&w->malformed) ? KV_INVALID_ARGUMENT : KV_STOPPED);
-        rpc_finish(rpc, i->grpc_code, i->message);
     }
+    if (rpc)
+        rpc_finish(rpc, i->grpc_code, i->message);
     if (http || rpc)
         unref(w);
 }
 
+static void start_requiring_leader(struct watch_stream *w)
+{
+    atomic_fetch_add(&w->refs, 1);
+    w->next_requiring = requiring_leader;
+    if (w->next_requiring)
+        w->next_requiring->requiring_link = &w->next_requiring;
+    w->requiring_link = &requiring_leader;
+    requiring_leader = w;
+}
+
+static void stop_requiring_leader(struct watch_stream *w)
+{
+    if (!w->requiring_link)
+        return;
+    *w->requiring_link = w->next_requiring;
+    if (w->next_requiring)
+        w->next_requiring->requiring_link = w->requiring_link;
+    w->requiring_link = NULL;
+    unref(w);
+}
+
+/* Raft thread. The caller has a reference. */
+static void close_stream(struct watch_stream *w)
+{
+    while (w->n_watchers)
+        watch_remove(server_watches(w->g->server), w->watchers[--w->n_watchers]);
+    stop_requiring_leader(w);
+    end_stream(w);
+}
+
+void gateway_end_leader_watches(void)
+{
+    for (struct watch_stream *w; (w = requiring_leader);) {
+        atomic_fetch_add(&w->refs, 1);
+        w->leader_lost = true;
+        if (!w->protobuf) {
+            const struct kv_status_info *i = kv_status_info(KV_NO_LEADER);
+            struct buf b = {0};
+            buf_printf(&b,
+                       "{\"error\":{\"grpc_code\":%d,\"http_code\":%d,\"message\":\"%s\","
+                       "\"http_status\":\"Service Unavailable\"}}\n",
+                       i->grpc_code, i->http_status, i->message);
+            write_chunk(w, &b);
+        }
+        close_stream(w);
+        unref(w);
+    }
+}
+
 static void on_gone_here(struct server *s, struct op *op, enum kv_status status)
 {
+    (void)s;
     struct watch_stream *w = op->data;
-    if (!status) {
-        while (w->n_watchers)
-            watch_remove(server_watches(s), w->watchers[--w->n_watchers]);
-        end_stream(w);
-    }
+    if (!status)
+        close_stream(w);
     unref(w); /* when the server has stopped, gateway_end_streams does the rest */
 }
 
@@ -354,6 +410,7 @@ void gateway_end_streams(struct gateway *g)
         pthread_mutex_unlock(&g->lock);
         if (!w)
             return;
+        stop_requiring_leader(w);
         end_stream(w);
         unref(w);
     }
@@ -373,6 +430,8 @@ static void on_requests(struct server *s, struct op *op, enum kv_status status)
     const struct watch_request *r = c->many.items;
     for (size_t i = 0; i < c->many.n && !status && !w->ended; i++)
         run_request(s, w, &r[i]);
+    if (!status && !w->ended && w->requires_leader && !w->requiring_link)
+        start_requiring_leader(w);
     if (!status)
         server_wake_watches(s);
     if (!status && !w->ended && w->rpc)
@@ -396,6 +455,9 @@ static struct watch_stream *open_stream(struct call *c)
     struct gateway *g = c->g;
     struct watch_stream *w = mem_alloc(sizeof(*w));
     w->g = g;
+    w->requires_leader = call_requires_leader(c);
+    w->metric = c->metric;
+    c->metric.path = NULL;
     atomic_init(&w->refs, 2); /* the list's, and our caller's */
     pthread_mutex_lock(&g->lock);
     if (c->rpc && atomic_load(&g->stopping)) {
@@ -414,6 +476,11 @@ static struct watch_stream *open_stream(struct call *c)
         w->http = httpd_stream_start(c->req, 200, "application/json", MAX_QUEUED, on_gone, w);
     pthread_mutex_unlock(&g->lock);
     return w;
+}
+
+static void release_stream(void *stream)
+{
+    unref(stream);
 }
 
 void handle_watch(struct call *c)
@@ -440,9 +507,10 @@ void handle_watch(struct call *c)
             call_fail(c, KV_STOPPED);
             return;
         }
+        /* The call keeps our reference: a request may still arrive while the stream is ended. */
         rpc_set_data(c->rpc, w);
+        rpc_release_data_with(c->rpc, release_stream);
         submit(c, w);
-        unref(w);
     } else if (good) {
         submit(c, w);
     } else {

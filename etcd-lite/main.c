@@ -22,7 +22,7 @@
 #include "etcd-lite/restore.h"
 #include "etcd-lite/transport.h"
 
-#define MAX_LISTENERS 8
+#define MAX_LISTENERS 16
 #define DEFAULT_QUOTA ((size_t)2 << 30)
 
 /* Where a client URL listens, for httpd_listen(); caller frees. A Unix socket ("unix:///path") has
@@ -45,32 +45,33 @@ static char *client_address(const struct config *c, const char *text, bool *tls,
     return mem_printf(strchr(url.host, ':') ? "[%s]:%s" : "%s:%s", url.host, url.port);
 }
 
-/* One gateway a client URL. */
-static bool start_gateways(struct server *s, const struct config *c, struct gateway **gateways,
-                           struct error **err)
+/* Adds one gateway for each client URL, or for each metrics URL. */
+static bool start_gateways(struct server *s, const struct config *c, bool metrics,
+                           struct gateway **gateways, struct error **err)
 {
-    cleanup_free char *urls = mem_strdup(c->listen_client_urls);
+    const char *list = metrics ? c->listen_metrics_urls : c->listen_client_urls;
+    cleanup_free char *urls = mem_strdup(list ? list : "");
     char *save, *text;
     size_t n = 0;
+    while (n < MAX_LISTENERS && gateways[n])
+        n++;
     for (text = strtok_r(urls, ",", &save); text; text = strtok_r(NULL, ",", &save)) {
         bool tls;
         cleanup_free char *address = client_address(c, text, &tls, err);
         if (!address)
             return false;
         if (n == MAX_LISTENERS) {
-            error_setf(err, "too many client URLs");
+            error_setf(err, "too many client and metrics URLs");
             return false;
         }
         struct gateway_options o = {.address = address,
                                     .tls = tls ? &c->client : NULL,
                                     .max_request = (size_t)c->max_request_bytes,
-                                    .quota = c->quota_bytes < 0    ? 0
-                                             : c->quota_bytes == 0 ? DEFAULT_QUOTA
-                                                                   : (size_t)c->quota_bytes};
+                                    .monitors_only = metrics};
         gateways[n] = gateway_start(s, &o, err);
         if (!gateways[n])
             return false;
-        log_info("Serving clients", "url", text, "port", log_int(gateway_port(gateways[n])));
+        log_info(metrics ? "Serving metrics" : "Serving clients", "url", text, "port", log_int(gateway_port(gateways[n])));
         n++;
     }
     return true;
@@ -151,10 +152,16 @@ static bool run_member(const struct config *c, struct error **err)
                                    .initial_check = c->initial_check,
                                    .corrupt_check_ms = c->corrupt_check_ms,
                                    .compact_check_ms = c->compact_check ? c->compact_check_ms : 0,
-                                   .watch_sink = gateway_watch_sink()};
+                                   .watch_sink = gateway_watch_sink(),
+                                   .progress_interval_ms = c->progress_interval_ms,
+                                   .on_no_leader = gateway_end_leader_watches,
+                                   .quota = c->quota_bytes < 0    ? 0
+                                            : c->quota_bytes == 0 ? DEFAULT_QUOTA
+                                                                  : (size_t)c->quota_bytes};
         server = server_start(&o, err);
         ok = server != NULL && (!cluster.fresh || cluster_note(&cluster, err)) &&
-             (!server_check_initially(server) || start_gateways(server, c, gateways, err));
+             (!server_check_initially(server) || (start_gateways(server, c, false, gateways, err) &&
+                                                  start_gateways(server, c, true, gateways, err)));
     }
     if (ok) {
         service_watchdog_set_probe(probe_raft_thread, server);

@@ -8,6 +8,7 @@
 #include "common/buf.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "etcd-lite/metrics.h"
 
 #define RECONNECT_MIN   20
 #define RECONNECT_MAX   1000
@@ -91,6 +92,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *b)
     }
     struct peers *p = c->p;
     uint64_t serial = c->serial;
+    store_metric_record_peer(STORE_PEER_RECEIVED_BYTES, c->peer, (double)n);
     c->in.len += (size_t)n;
     size_t at = 0;
     while (c->in.len - at >= 5) {
@@ -162,6 +164,7 @@ static bool send_frame(struct connection *c, uint8_t type, const void *payload, 
         close_connection(c);
         return false;
     }
+    store_metric_record_peer(STORE_PEER_SENT_BYTES, c->peer, (double)buf.len);
     return true;
 }
 
@@ -319,7 +322,9 @@ void peers_accept(struct peers *p, uint64_t from, uv_stream_t *stream)
 bool peers_send(struct peers *p, uint64_t id, uint8_t type, const void *payload, size_t len)
 {
     struct remote *r = find_remote(p, id);
-    return r && r->connection && send_frame(r->connection, type, payload, len);
+    bool sent = r && r->connection && send_frame(r->connection, type, payload, len);
+    store_metric_record_peer(STORE_PEER_SEND_FAILURES, id, !sent);
+    return sent;
 }
 
 void peers_answer(struct peers *p, uint64_t connection, uint8_t type, const void *payload,

@@ -11,10 +11,12 @@
 #include "common/component.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 #include "etcd-lite/aio.h"
 #include "etcd-lite/corruption.h"
 #include "etcd-lite/log_files.h"
 #include "etcd-lite/members.h"
+#include "etcd-lite/metrics.h"
 #include "etcd-lite/raft_snapshot.h"
 #include "etcd-lite/server_internal.h"
 
@@ -41,6 +43,7 @@ struct split_append {
     struct raft_io_append *req;
     unsigned left;
     int status;
+    int64_t began_us;
     struct raft_io_append pieces[];
 };
 
@@ -133,6 +136,7 @@ static void on_piece(struct raft_io_append *piece, int status)
     if (--sp->left > 0)
         return;
     note_appended(s);
+    store_metric_record_since(STORE_LOG_SYNC_SECONDS, sp->began_us);
     if (sp->status != 0 && sp->status != RAFT_CANCELED && !s->closing) {
         hold_failed_append(s, sp);
         return;
@@ -161,6 +165,7 @@ static int split_append(struct raft_io *io, struct raft_io_append *req,
     sp->req = req;
     sp->server = s;
     sp->left = count;
+    sp->began_us = time_monotonic_us();
     req->cb = cb;
     if (s->appends++ == 0)
         s->appended_ms = server_now_ms();
@@ -319,6 +324,17 @@ static void on_message(struct raft_io *io, struct raft_message *msg)
         s->raft_recv(io, msg);
 }
 
+static int count_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *m,
+                      raft_io_send_cb cb)
+{
+    struct server *s = ((struct raft *)io->data)->data;
+    if (peers_is_up(s->peers, m->server_id))
+        store_metric_record_peer(STORE_PEER_SENT_BYTES, m->server_id, (double)raft_message_size(m));
+    else
+        store_metric_record_peer(STORE_PEER_SEND_FAILURES, m->server_id, 1);
+    return s->uv_send(io, req, m, cb);
+}
+
 static int capture_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                          raft_io_recv_cb recv)
 {
@@ -435,6 +451,8 @@ void node_look(struct server *s)
         if (role != s->role || leader != s->leader)
             log_info("Raft", "role", names[role], "term", log_int((long long)s->raft.current_term),
                      "leader", id_text(leader, text));
+        if (leader && leader != s->leader)
+            store_metric_record(STORE_LEADER_CHANGES, 1);
         s->role = role;
         s->term = s->raft.current_term;
         s->leader = leader;
@@ -457,6 +475,8 @@ void node_look(struct server *s)
     atomic_store(&s->seen_bytes, mvcc_bytes(s->state.kv));
     atomic_store(&s->seen_term, s->raft.current_term);
     atomic_store(&s->seen_index, raft_last_index(&s->raft));
+    atomic_store(&s->seen_committed, s->raft.commit_index);
+    atomic_store(&s->seen_pending, s->n_pending);
     atomic_store(&s->seen_applied, raft_last_applied(&s->raft));
     atomic_store(&s->ready, !atomic_load(&s->failed) && leader != 0 &&
                                 (role == RAFT_LEADER
@@ -632,6 +652,8 @@ bool node_init(struct server *s, struct error **err)
     s->io.append = split_append;
     s->uv_load = s->io.load;
     s->io.load = load_with_term_check;
+    s->uv_send = s->io.send;
+    s->io.send = count_send;
     s->uv_start = s->io.start;
     s->io.start = capture_start;
     snapshots_set_up(s->snapshots, &s->fsm, &s->io);

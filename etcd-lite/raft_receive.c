@@ -6,6 +6,7 @@
 #include <string.h>
 #include "common/log.h"
 #include "common/mem.h"
+#include "etcd-lite/metrics.h"
 #include "etcd-lite/raft_guard.h"
 #include "etcd-lite/transport.h"
 
@@ -125,6 +126,19 @@ static bool decode(uint64_t type, const uint8_t *p, size_t len, struct raft_mess
     default:
         return false;
     }
+}
+
+size_t raft_message_size(const struct raft_message *m)
+{
+    size_t size = RAFT_PREAMBLE;
+    if (m->type == RAFT_APPEND_ENTRIES) {
+        for (unsigned i = 0; i < m->append_entries.n_entries; i++)
+            size += ENTRY_BYTES + m->append_entries.entries[i].buf.len;
+        return size + 40 + UNUSED;
+    }
+    if (m->type == RAFT_INSTALL_SNAPSHOT)
+        return size + 48 + UNUSED + m->install_snapshot.data.len;
+    return size + (m->type == RAFT_REQUEST_VOTE ? 40 : 24);
 }
 
 bool raft_decode_header(uint64_t type, const uint8_t *header, size_t len, struct raft_message *msg,
@@ -306,6 +320,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     }
     size_t len;
     current_part(r, &len);
+    store_metric_record_peer(STORE_PEER_RECEIVED_BYTES, r->from, (double)n);
     r->have += (size_t)n;
     if (r->have < len || go_on(r))
         return;

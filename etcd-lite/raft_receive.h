@@ -12,6 +12,8 @@
 #define RAFT_PREAMBLE    16 /* type, length of the header; little-endian, as all integers */
 #define RAFT_HEADER_MAX  ((size_t)2 << 20)
 #define RAFT_PAYLOAD_MAX ((size_t)1 << 30)
+/* Its bytes on a connection, without a snapshot's configuration. */
+size_t raft_message_size(const struct raft_message *m);
 /* Fills in msg but for who sent it; payload: how many bytes follow the header. On failure nothing
  * is left behind. */
 bool raft_decode_header(uint64_t type, const uint8_t *header, size_t len, struct raft_message *msg,

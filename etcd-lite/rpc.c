@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/thread.h"
+#include "etcd-lite/metrics.h"
 #include "etcd-lite/rpc_library.h"
 
 #define WAITING_CALLS 32 /* requests for a new call that gRPC core holds of us */
@@ -34,11 +35,13 @@ struct rpc {
     struct rpc_server *server;
     grpc_call *call;
     const struct rpc_method *method;
+    struct call_metric metric;
     grpc_metadata_array metadata;
     struct event_tag call_tag, message_tag, sent_tag, closed_tag;
     grpc_byte_buffer *incoming;
     int cancelled;
     void *data;
+    void (*release_data)(void *data);
     atomic_uint refs; /* the owner's, and one for each event to come */
 
     pthread_mutex_t lock;
@@ -78,6 +81,8 @@ static void unref(struct rpc *r)
     s->lib->grpc_metadata_array_destroy(&r->metadata);
     s->lib->grpc_call_unref(r->call);
     pthread_mutex_destroy(&r->lock);
+    if (r->release_data)
+        r->release_data(r->data);
     free(r->status);
     free(r);
     pthread_mutex_lock(&s->lock);
@@ -171,6 +176,7 @@ static void free_outgoing_list(struct rpc *r, struct outgoing *list)
 void rpc_send(struct rpc *r, char *data, size_t len, void (*release)(void *owner), void *owner)
 {
     const struct rpc_library *lib = r->server->lib;
+    store_metric_record(STORE_CLIENT_SENT_BYTES, (double)len);
     struct outgoing *m = mem_alloc(sizeof(*m));
     grpc_slice slice = lib->grpc_slice_new_with_user_data(data, len, free, data);
     m->buffer = lib->grpc_raw_byte_buffer_create(&slice, 1);
@@ -196,6 +202,7 @@ bool rpc_is_gone(struct rpc *r)
 void rpc_finish(struct rpc *r, int code, const char *message)
 {
     pthread_mutex_lock(&r->lock);
+    call_metric_end(&r->metric, r->dead ? CALL_CANCELED : code);
     r->finished = true;
     r->code = code;
     r->status = code ? mem_strdup(message) : NULL;
@@ -251,6 +258,7 @@ static void on_message(struct rpc *r)
         lib->grpc_byte_buffer_destroy(r->incoming);
         r->incoming = NULL;
     }
+    store_metric_record(STORE_CLIENT_RECEIVED_BYTES, (double)len);
     r->method->on_message(r->server->o.userdata, r, data, len);
 }
 
@@ -273,6 +281,11 @@ void rpc_set_data(struct rpc *r, void *data)
     pthread_mutex_lock(&r->lock);
     r->data = data;
     pthread_mutex_unlock(&r->lock);
+}
+
+void rpc_release_data_with(struct rpc *r, void (*release)(void *data))
+{
+    r->release_data = release;
 }
 
 void *rpc_data(const struct rpc *r)
@@ -343,6 +356,7 @@ static void on_call(struct rpc_server *s, struct waiting *w)
     for (size_t i = 0; i < s->o.n_methods && !r->method; i++)
         if (strlen(s->o.methods[i].path) == len && memcmp(s->o.methods[i].path, path, len) == 0)
             r->method = &s->o.methods[i];
+    r->metric = call_metric_begin(r->method ? r->method->path : NULL);
     grpc_op close = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER};
     close.data.recv_close_on_server.cancelled = &r->cancelled;
     start_batch(r, &close, 1, &r->closed_tag);

@@ -35,6 +35,8 @@ void rpc_server_stop(struct rpc_server *s);
 
 const struct rpc_method *rpc_get_method(const struct rpc *r);
 void rpc_set_data(struct rpc *r, void *data);
+/* Calls release with the data once no callback can see the call any more, on any thread. */
+void rpc_release_data_with(struct rpc *r, void (*release)(void *data));
 void *rpc_data(const struct rpc *r);
 /* The value of a metadata entry is `value`. While the first message is handled. */
 bool rpc_metadata_is(const struct rpc *r, const char *name, const char *value);

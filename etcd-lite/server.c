@@ -11,6 +11,7 @@
 #include "common/timefmt.h"
 #include "etcd-lite/corruption.h"
 #include "etcd-lite/members.h"
+#include "etcd-lite/metrics.h"
 #include "etcd-lite/raft_snapshot.h"
 #include "etcd-lite/server_internal.h"
 
@@ -70,6 +71,8 @@ void op_set_command(struct op *op, const struct command *c)
 
 void op_finish(struct server *s, struct op *op, enum kv_status status)
 {
+    if (op->kind == OP_PROPOSE && status && !op->result)
+        store_metric_record(STORE_PROPOSALS_FAILED, 1);
     buf_free(&op->wire);
     op->done(s, op, status);
 }
@@ -415,6 +418,27 @@ static void on_wake(uv_async_t *async)
         stop_now(s);
 }
 
+static void watches_tick(struct server *s, int64_t now)
+{
+    if (!s->watches)
+        return;
+    if (s->leader)
+        s->had_leader_ms = now;
+    else if (s->o.on_no_leader && now - s->had_leader_ms >= 3 * (int64_t)s->o.election_ms)
+        s->o.on_no_leader();
+    bool renew =
+        s->o.progress_interval_ms && now - s->progress_renewed_ms >= s->o.progress_interval_ms;
+    if (renew) {
+        s->progress_renewed_ms = now;
+        watch_renew_progress(s->watches);
+    }
+    if (renew || now - s->last_progress_ms >= PROGRESS_MS) {
+        s->last_progress_ms = now;
+        watch_send_progress(s->watches, s->state.kv, NULL);
+        atomic_store(&s->wake_watches, true);
+    }
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct server *s = timer->data;
@@ -433,11 +457,7 @@ static void on_tick(uv_timer_t *timer)
     corruption_tick(s->corruption, now);
     expire_leases(s, now);
     publish(s);
-    if (s->watches && now - s->last_progress_ms >= PROGRESS_MS) {
-        s->last_progress_ms = now;
-        watch_send_progress(s->watches, s->state.kv, NULL);
-        atomic_store(&s->wake_watches, true);
-    }
+    watches_tick(s, now);
     server_work(s);
 }
 
@@ -455,6 +475,8 @@ struct server *server_start(const struct server_options *o, struct error **err)
     struct server *s = mem_alloc(sizeof(*s));
     s->o = *o;
     s->origin.member = o->member_id;
+    s->progress_renewed_ms = s->had_leader_ms = server_now_ms();
+    atomic_store(&s->seen_quota, o->quota);
     if (o->watch_sink)
         s->watches = watch_hub_new(o->watch_sink);
     if (getrandom(&s->origin.boot, sizeof(s->origin.boot), 0) != sizeof(s->origin.boot))
@@ -672,6 +694,9 @@ void server_get_status(struct server *s, struct server_status *out)
                                   .term = atomic_load(&s->seen_term),
                                   .index = atomic_load(&s->seen_index),
                                   .applied = atomic_load(&s->seen_applied),
+                                  .committed = atomic_load(&s->seen_committed),
+                                  .pending = atomic_load(&s->seen_pending),
+                                  .quota = atomic_load(&s->seen_quota),
                                   .bytes = atomic_load(&s->seen_bytes)};
     out->is_learner = atomic_load(&s->seen_learner);
     out->is_leader = out->leader == s->o.member_id;

@@ -81,6 +81,11 @@ struct server_options {
     int64_t compact_check_ms, corrupt_check_ms;
     unsigned snapshot_count; /* log entries, at most, between snapshots; 0: by their bytes only */
     const struct watch_sink *watch_sink; /* NULL: no watches */
+    int64_t progress_interval_ms;        /* of watchers without events; 0: never */
+    /* Called on the raft thread, again and again, after three election timeouts without a leader.
+     */
+    void (*on_no_leader)(void);
+    size_t quota; /* bytes that the store may take; 0: any */
 };
 struct server *server_start(const struct server_options *o, struct error **err);
 void server_stop(struct server *s); /* waits; outstanding operations end with KV_STOPPED */
@@ -99,8 +104,9 @@ void server_fill_header(struct server *s,
                         struct response_header *h); /* cluster, member, term; any thread */
 
 struct server_status { /* any thread */
-    uint64_t leader, term, index, applied;
-    size_t bytes; /* what the store takes */
+    uint64_t leader, term, index, committed, applied;
+    size_t bytes, quota; /* what the store takes, and may take (0: any) */
+    size_t pending;      /* proposals */
     bool is_leader, is_learner;
 };
 void server_get_status(struct server *s, struct server_status *out);

@@ -40,10 +40,11 @@ struct server {
     pthread_cond_t initial_check_done; /* with inbox_lock */
     atomic_bool initial_check_over;
     atomic_uint_fast64_t seen_leader, seen_term, seen_index, seen_applied, seen_bytes;
+    atomic_uint_fast64_t seen_committed, seen_pending, seen_quota;
 
     struct state state;
     struct watch_hub *watches;
-    int64_t last_progress_ms;
+    int64_t last_progress_ms, progress_renewed_ms, had_leader_ms, probed_ms;
 
     /* raft_node.c */
     struct transport *transport;
@@ -64,6 +65,8 @@ struct server {
     int (*uv_load)(struct raft_io *io, raft_term *term, raft_id *voted_for,
                    struct raft_snapshot **snapshot, raft_index *start_index,
                    struct raft_entry *entries[], size_t *n_entries);
+    int (*uv_send)(struct raft_io *io, struct raft_io_send *req, const struct raft_message *m,
+                   raft_io_send_cb cb);
     int (*uv_start)(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, raft_io_recv_cb recv);
     raft_index told[MAX_MEMBERS]; /* as the leader: what each member knows to be committed */
     bool raft_inited, stopping, closing;

@@ -14,6 +14,8 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/thread.h"
+#include "common/timefmt.h"
+#include "etcd-lite/metrics.h"
 
 #define LIST_MAGIC   "SKIFFSNP"
 #define LIST_VERSION 3
@@ -271,11 +273,13 @@ bool snapshot_out_finish(struct snapshot_out *o, struct error **err)
     size_t whole = (o->used + ALIGN - 1) / ALIGN * ALIGN;
     memset(o->data + o->used, 0, whole - o->used);
     bool ok = whole == 0 || write_out(o, whole, err);
+    int64_t began_us = time_monotonic_us();
     if (ok && (ftruncate(o->fd, (off_t)o->bytes) < 0 || fdatasync(o->fd) < 0 ||
                renameat(o->dir, tmp, o->dir, o->name) < 0 || fsync(o->dir) < 0)) {
         error_set_errno(err, errno, "cannot finish %s", o->name);
         ok = false;
     }
+    store_metric_record_since(STORE_SNAPSHOT_SYNC_SECONDS, began_us);
     if (ok)
         free_out(o);
     else

@@ -16,6 +16,7 @@ struct watcher {
     int64_t next_revision;        /* all before were sent or did not concern it */
     int64_t told_revision;        /* by an event, progress or creation */
     bool synced;
+    bool had_events; /* since watch_renew_progress() */
 };
 
 /* Synced watchers of single keys are found by hash, those of ranges by walking. */
@@ -219,6 +220,7 @@ static void send_or_fall_behind(struct watch_hub *h, struct watcher *w,
     }
     w->next_revision = revision + 1;
     w->told_revision = revision;
+    w->had_events = true;
     h->sink.events(h->sink.userdata, w, events, n, revision);
 }
 
@@ -333,6 +335,22 @@ static void notify_progress(struct watch_hub *h, struct watcher *w, int64_t revi
         return;
     w->told_revision = revision;
     h->sink.progress(h->sink.userdata, w, revision);
+}
+
+static void renew_progress(struct watcher *list)
+{
+    for (struct watcher *w = list; w; w = w->next) {
+        if (!w->had_events && w->o.progress_notify)
+            w->told_revision = 0;
+        w->had_events = false;
+    }
+}
+
+void watch_renew_progress(struct watch_hub *h)
+{
+    renew_progress(h->ranges);
+    for (size_t i = 0; h->n_single && i < h->n_buckets; i++)
+        renew_progress(h->single[i]);
 }
 
 void watch_send_progress(struct watch_hub *h, const struct mvcc *m, const void *force_stream)

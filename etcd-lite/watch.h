@@ -60,4 +60,7 @@ bool watch_catch_up(struct watch_hub *h, const struct mvcc *m);
 /* Tells synced watchers with progress_notify the revision, if they have not heard of it. force: all
  * of this stream. */
 void watch_send_progress(struct watch_hub *h, const struct mvcc *m, const void *force_stream);
+/* Makes the next watch_send_progress() repeat the revision to watchers that have had no event since
+ * the last call. */
+void watch_renew_progress(struct watch_hub *h);
 bool watch_is_synced(const struct watcher *w);
