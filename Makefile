@@ -190,7 +190,7 @@ install:
 	@deploy/package/prepare skiff skiff-kubectl skiff-sandbox
 	@deploy/package/files "$(DESTDIR)" "$(PREFIX)"
 uninstall:
-	rm -rf $(foreach path,lib/skiff bin/skiff share/doc/skiff share/doc/skiff-kubectl share/doc/skiff-sandbox share/man/man8/skiff.8.gz \
+	rm -rf $(foreach path,lib/skiff bin/skiff bin/kubectl-flow share/doc/skiff share/doc/skiff-kubectl share/doc/skiff-sandbox share/man/man8/skiff.8.gz \
 	  share/bash-completion/completions/skiff,"$(DESTDIR)$(PREFIX)/$(path)")
 test:
 	@tests/run $(SUITE)

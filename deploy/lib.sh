@@ -90,6 +90,7 @@ netns_of() { echo "skiff-$1"; }
 
 services_of() {
     ! is_control_plane "$1" || echo etcd-lite apiserver controller-manager scheduler
+    ! is_control_plane "$1" || [[ ${FLOW:-on} == off ]] || echo flow
     ! is_worker "$1" || echo containerd kubelet
     # On every host: the API server goes to pods and Services as well (proxy, webhooks).
     echo kube-proxy agent

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # The architecture that programs, images and packages are built for. Sourced after ../lib.sh, never run.
 
-NODE_PROGRAMS=(etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim skiff) # dns and ingress-controller are in images
+NODE_PROGRAMS=(etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim flow skiff) # dns and ingress-controller are in images
 NODE_IMAGES=(pause dns ingress_controller)
 SANDBOX_IMAGES=(busybox demo)
 NATIVE_BIN=$BIN

@@ -109,3 +109,18 @@ char *kind_path(const struct kind *kind, const char *namespace, const char *name
     return kube_path_new(kind->api_version, kind->resource, kind->namespaced ? namespace : NULL,
                          name, NULL);
 }
+
+char *kind_history_path(const struct kind *kind, const char *namespace, const char *name)
+{
+    const char *const parts[][2] = {{"?group=", kind->group},
+                                    {"&resource=", kind->resource},
+                                    {"&namespace=", kind->namespaced && namespace ? namespace : ""},
+                                    {"&name=", name}};
+    struct buf path = {0};
+    buf_adds(&path, "/flow/v1/tree");
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        buf_adds(&path, parts[i][0]);
+        buf_add_urlencoded(&path, parts[i][1]);
+    }
+    return buf_take(&path);
+}

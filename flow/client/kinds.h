@@ -27,3 +27,5 @@ const struct kind *kinds_find(const struct kinds *kinds, const char *api_version
 /* The API path of an object, or of the collection if name is NULL. The namespace is ignored for a
  * cluster-scoped kind. The caller frees it. */
 char *kind_path(const struct kind *kind, const char *namespace, const char *name);
+/* The path of the collector's tree for an object. The caller frees it. */
+char *kind_history_path(const struct kind *kind, const char *namespace, const char *name);

@@ -19,6 +19,7 @@ enum { REPLICAS_MAX = 2 };
     extern const char name[] __attribute__((visibility("hidden")))
 EMBED(bootstrap_manifest, "deploy/addons/bootstrap.yaml");
 EMBED(dns_manifest, "deploy/addons/dns.yaml");
+EMBED(flow_manifest, "deploy/addons/flow.yaml");
 EMBED(ingress_manifest, "deploy/addons/ingress-nginx.yaml");
 EMBED(storage_manifest, "deploy/addons/storage-class.yaml");
 
@@ -83,6 +84,11 @@ bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *c
     cleanup_free char *info = kubeconfig_cluster_info(server, err);
     cleanup_json cJSON *objects = info ? manifests_parse(bootstrap_manifest, err) : NULL;
     if (!objects)
+        return false;
+    /* Applied this early, because the components report their steps from the start. */
+    cleanup_json cJSON *flow = manifests_parse(flow_manifest, err);
+    bool has_flow = settings_bool(machine->settings, "addons.flow");
+    if (!flow || !(has_flow ? manifests_apply : manifests_delete)(client, flow, err))
         return false;
     cleanup_json cJSON *shared = settings_of_cluster(machine->settings);
     cleanup_free char *settings = json_text(shared);

@@ -140,7 +140,7 @@ static bool replace_data(struct machine *machine, struct error **err)
 {
     /* A running kubelet would not register again if the backup is older than its Node. */
     static const char *const stopped[] = {
-        "agent", "kubelet", "scheduler", "controller-manager", "apiserver", "etcd-lite"};
+        "agent", "kubelet", "scheduler", "controller-manager", "apiserver", "etcd-lite", "flow"};
     cleanup_json cJSON *keys = certificates_read_shared(UNPACKED_CONFIG "/pki", err);
     for (size_t i = 0; i < ARRAY_LEN(stopped); i++)
         if (!keys || !services_stop(machine, stopped[i], err))

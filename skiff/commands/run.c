@@ -22,7 +22,7 @@ const struct command command_run = {
         "this command.",
     .examples = "sudo systemctl stop skiff-kubelet && sudo skiff run kubelet",
     .subcommands =
-        "etcd-lite apiserver controller-manager scheduler containerd kubelet kube-proxy agent",
+        "etcd-lite apiserver controller-manager scheduler flow containerd kubelet kube-proxy agent",
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run,

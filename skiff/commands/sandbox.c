@@ -66,6 +66,11 @@ bool kubectl_run(const struct invocation *invocation, struct error **err)
                               "`skiff init` installs one");
         return false;
     }
+    /* kubectl refuses flags before a plugin's name. */
+    if (invocation->argv[1] && strcmp(invocation->argv[1], "flow") == 0) {
+        cleanup_free char *plugin = mem_printf("%s/flow", paths_programs());
+        return execute(plugin, option, invocation->argv + 2, err);
+    }
     cleanup_free char *shipped = paths_find_shipped("tools/kubectl");
     cleanup_free char *program = shipped ? mem_strdup(shipped) : process_find("kubectl");
     if (program)

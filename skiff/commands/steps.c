@@ -83,7 +83,8 @@ static bool local_api_is_ready(void *unused, struct error **err)
 
 static bool start_control_plane(struct machine *machine, struct error **err)
 {
-    if (!services_start(machine, "etcd-lite", err) || !services_start(machine, "apiserver", err))
+    if (!services_start(machine, "flow", err) || !services_start(machine, "etcd-lite", err) ||
+        !services_start(machine, "apiserver", err))
         return false;
     bool is_ready = wait_until(machine_timeout_ms(machine), local_api_is_ready, NULL, err);
     if (!is_ready) {

@@ -254,6 +254,11 @@ bool machine_runs_pods(const struct machine *machine)
            settings_bool(machine->settings, "nodeRegistration.enabled");
 }
 
+bool machine_runs_flow(const struct machine *machine)
+{
+    return machine_is_control_plane(machine) && settings_bool(machine->settings, "addons.flow");
+}
+
 bool machine_runs_store(const struct machine *machine)
 {
     return machine_is_control_plane(machine) &&

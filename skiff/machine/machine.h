@@ -53,6 +53,7 @@ bool machine_is_control_plane(const struct machine *machine);
 bool machine_is_worker(const struct machine *machine); /* not a control plane */
 bool machine_runs_pods(const struct machine *machine);
 bool machine_runs_store(const struct machine *machine);
+bool machine_runs_flow(const struct machine *machine); /* the collector */
 bool machine_uses_systemd(const struct machine *machine);
 /* Whether LoadBalancer Services are served on the nodes' own addresses. */
 bool machine_balances_on_nodes(const struct machine *machine);

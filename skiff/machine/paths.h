@@ -10,6 +10,7 @@
 #define ADMIN_KUBECONFIG     CONFIG_DIR "/admin.conf"
 #define KUBELET_KUBECONFIG   CONFIG_DIR "/kubelet.conf"
 #define PROXY_KUBECONFIG     CONFIG_DIR "/kube-proxy.conf"
+#define FLOW_KUBECONFIG      CONFIG_DIR "/flow.conf"
 #define BOOTSTRAP_KUBECONFIG CONFIG_DIR "/bootstrap-kubelet.conf"
 #define CONTAINERD_CONFIG    CONFIG_DIR "/containerd.toml"
 #define STATIC_PODS_DIR      CONFIG_DIR "/manifests"
@@ -30,6 +31,8 @@
 
 #define RUN_DIR         "/run/skiff"
 #define CNI_PLUGINS_DIR RUN_DIR "/cni"
+#define FLOW_DIR        RUN_DIR "/flow"
+#define FLOW_SOCKET     FLOW_DIR "/collector.sock"
 /* What the agent could not do in its last pass, for `skiff status`. */
 #define AGENT_PROBLEMS_FILE RUN_DIR "/agent-problems"
 

@@ -23,6 +23,8 @@ const struct component components[] = {
      flags_of_controller_manager, "controllerManager.extraArgs", "apiserver", PRIVILEGES_NONE, ""},
     {"scheduler", "scheduler", machine_is_control_plane, flags_of_scheduler, "scheduler.extraArgs",
      "apiserver", PRIVILEGES_NONE, ""},
+    {"flow", "flow collector", machine_runs_flow, flags_of_flow, "flow.extraArgs", "",
+     PRIVILEGES_NONE, FLOW_DIR},
     {"containerd", "container runtime", machine_runs_pods, flags_of_containerd, NULL, "",
      PRIVILEGES_ALL, ""},
     {"kubelet", "kubelet", machine_runs_pods, flags_of_kubelet, "nodeRegistration.kubeletExtraArgs",
@@ -117,6 +119,8 @@ cJSON *component_command(const struct component *component, const struct machine
     json_append_str(command, program);
     if (is(component, "agent"))
         json_append_str(command, "agent");
+    if (is(component, "flow"))
+        json_append_str(command, "collect");
     const cJSON *item;
     cJSON_ArrayForEach (item, flags)
         add_flag(command, item->string, item);

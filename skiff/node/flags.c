@@ -119,6 +119,8 @@ void flags_of_apiserver(const struct machine *machine, cJSON *flags)
     }
     if (!settings_bool(machine->settings, "addons.metrics"))
         set(flags, "enable-metrics-api", "false");
+    if (machine_runs_flow(machine))
+        set(flags, "flow-socket", FLOW_SOCKET);
 }
 
 static void set_health_server(cJSON *flags)
@@ -153,6 +155,19 @@ void flags_of_scheduler(const struct machine *machine, cJSON *flags)
     (void)machine;
     set(flags, "kubeconfig", CONFIG_DIR "/scheduler.conf");
     set_health_server(flags);
+}
+
+void flags_of_flow(const struct machine *machine, cJSON *flags)
+{
+    set(flags, "kubeconfig", FLOW_KUBECONFIG);
+    set(flags, "socket", FLOW_SOCKET);
+    set(flags, "hostname-override", machine_name(machine));
+    if (!machine_runs_store(machine))
+        return;
+    set_and_free(flags, "etcd-server", mem_printf("https://127.0.0.1:%d", STORE_CLIENT_PORT));
+    set(flags, "etcd-cafile", PKI_DIR "/etcd-ca.crt");
+    set(flags, "etcd-certfile", PKI_DIR "/apiserver-etcd-client.crt");
+    set(flags, "etcd-keyfile", PKI_DIR "/apiserver-etcd-client.key");
 }
 
 void flags_of_containerd(const struct machine *machine, cJSON *flags)

@@ -4,6 +4,7 @@
 #include "skiff/node/service_manager.h"
 #include <string.h>
 #include "common/mem.h"
+#include "common/text.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
 
@@ -45,7 +46,11 @@ static void add_restrictions(struct buf *unit, const struct component *component
                : files ? "CAP_DAC_OVERRIDE"
                        : "",
                files ? "yes" : "strict", files ? "no" : "yes", network ? "no" : "yes");
-    if (*component->writable)
+    /* /run is empty after a boot, and systemd refuses a path that does not exist. */
+    const char *in_run = text_after(component->writable, "/run/");
+    if (in_run)
+        buf_printf(unit, "RuntimeDirectory=%s\nRuntimeDirectoryMode=0700\n", in_run);
+    else if (*component->writable)
         buf_printf(unit, "ReadWritePaths=%s\n", component->writable);
 }
 

@@ -45,6 +45,7 @@ static const struct leaf {
     {"controller-manager", "ca", "system:kube-controller-manager", NULL, X509_CLIENT, NO_NAMES,
      NULL, CONFIG_DIR "/controller-manager.conf"},
     {"kube-proxy", "ca", "system:kube-proxy", NULL, X509_CLIENT, NO_NAMES, NULL, PROXY_KUBECONFIG},
+    {"flow", "ca", "system:flow", NULL, X509_CLIENT, NO_NAMES, machine_runs_flow, FLOW_KUBECONFIG},
     {"kubelet-client", "ca", NODE_USER, "system:nodes", X509_CLIENT, NO_NAMES, machine_runs_pods,
      KUBELET_KUBECONFIG},
     {"kubelet", "ca", NODE_USER, "system:nodes", X509_SERVER, HOST_NAMES, machine_runs_pods, NULL},

@@ -78,7 +78,7 @@ def configuration_section(program: str, kind: str) -> str:
 
 
 def reference() -> str:
-    contents = wrapped(f"[{name}](#{name.lower()})" for name in (*PROGRAMS, *CONFIGURATIONS.values()))
+    contents = wrapped(f"[{name}](#{name.lower().replace(' ', '-')})" for name in (*PROGRAMS, *CONFIGURATIONS.values()))
     return "\n".join([INTRODUCTION, contents, *map(program_section, PROGRAMS), *(configuration_section(*c) for c in CONFIGURATIONS.items())])
 
 

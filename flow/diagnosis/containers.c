@@ -1,0 +1,442 @@
+/* Why a container does not run, or is not ready. A container that keeps dying is Running and even
+ * Ready between its deaths, so its last termination is looked at in every state. */
+#include "common/timefmt.h"
+#include "flow/diagnosis/examine.h"
+
+enum { LOG_LINES = 8, LOG_BYTES = 65536, LOG_LINE_SHOWN = 300, LOG_TIMEOUT_MS = 4000 };
+enum { SIGNALLED = 128, SLOW_INIT_SECONDS = 20, STABLE_SECONDS = 600 };
+
+struct container {
+    struct inquiry *inquiry;
+    const cJSON *pod, *spec, *status;
+    const char *name;
+    const char *title; /* "container" or "init container" */
+    bool runs_to_completion;
+};
+
+static bool collect(void *text, const char *bytes, size_t length)
+{
+    buf_add(text, bytes, length);
+    return true;
+}
+
+static bool add_logs(const struct container *container, cJSON *finding, bool previous)
+{
+    if (!finding || container->inquiry->api_is_failing)
+        return false;
+    cleanup_buf struct buf path = {0}, text = {0};
+    buf_printf(&path, "/api/v1/namespaces/%s/pods/%s/log?container=%s&tailLines=%d&limitBytes=%d%s",
+               namespace_of(container->pod), name_of(container->pod), container->name, LOG_LINES,
+               LOG_BYTES, previous ? "&previous=true" : "");
+    cleanup_error struct error *err = NULL;
+    struct api_call call = {.path = path.data, .timeout_ms = LOG_TIMEOUT_MS};
+    if (!api_stream(container->inquiry->api, &call, collect, &text, &err) && err->code == 403)
+        strmap_add(&container->inquiry->unreadable, "logs");
+    cleanup_free char *lines = json_text_of_bytes(buf_str(&text), text.len);
+    char *rest = NULL;
+    for (char *line = strtok_r(lines, "\r\n", &rest); line; line = strtok_r(NULL, "\r\n", &rest)) {
+        cleanup_free char *shown =
+            mem_printf("%.*s%s", LOG_LINE_SHOWN, line, strlen(line) > LOG_LINE_SHOWN ? "..." : "");
+        cJSON *logs = json_ensure_array(finding, "logs");
+        json_append_str(logs, shown);
+        if (cJSON_GetArraySize(logs) > LOG_LINES)
+            cJSON_DeleteItemFromArray(logs, 0);
+    }
+    return !err;
+}
+
+static const cJSON *event_of(const struct container *container, const char *reasons,
+                             const char *containing)
+{
+    return inquiry_event(container->inquiry, container->pod,
+                         (struct event_filter){reasons, container->name, containing, false});
+}
+
+/* --- containers that cannot be created --- */
+
+/* Returns what stands between the prefix and the end, without case; the caller frees it. */
+static char *between(const char *text, const char *prefix, const char *end)
+{
+    const char *start = strcasestr(text, prefix);
+    const char *stop = start ? strstr(start += strlen(prefix), end) : NULL;
+    return stop ? mem_strndup(start, (size_t)(stop - start)) : NULL;
+}
+
+bool check_missing_reference(struct inquiry *inquiry, const cJSON *pod, const char *message)
+{
+    static const char *const kinds[][3] = {{"configmap \"", "ConfigMap", "missing-config-map"},
+                                           {"configmaps \"", "ConfigMap", "missing-config-map"},
+                                           {"secret \"", "Secret", "missing-secret"},
+                                           {"secrets \"", "Secret", "missing-secret"}};
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        cleanup_free char *name = between(message, kinds[i][0], "\" not found");
+        if (!name || strchr(name, '"'))
+            continue;
+        advise(
+            report(inquiry, pod, STUCK, kinds[i][2], "kubelet",
+                   "waits for the %s %s, which does not exist.", kinds[i][1], name),
+            "Create it in the namespace %s, or correct the name in the pod template. The pod then "
+            "starts by itself.",
+            namespace_of(pod));
+        return true;
+    }
+    if (!strstr(message, "couldn't find key") && !strstr(message, "references non-existent"))
+        return false;
+    cJSON *finding = report(inquiry, pod, STUCK, "missing-key", "kubelet",
+                            "needs a key that is missing from a ConfigMap or Secret.");
+    add_detail(finding, "%s", message);
+    advise(finding, "Add the key, or correct its name in the pod template.");
+    return true;
+}
+
+static const char *pull_advice(const char *reason, const char *error)
+{
+    static const char *const advice[][2] = {
+        {"unauthorized",
+         "Check the image's name, and give the pod the registry's credentials in imagePullSecrets."},
+        {"denied",
+         "Check the image's name, and give the pod the registry's credentials in imagePullSecrets."},
+        {"authoriz",
+         "Check the image's name, and give the pod the registry's credentials in imagePullSecrets."},
+        {"not found", "The registry has no such image. Correct its name or tag, or push it."},
+        {"x509",
+         "The node does not trust the registry's certificate. Set its CA in the setting `registries`."},
+        {"dial ",
+         "The node cannot reach that registry. Check the image's name and tag, then the node's "
+         "network. In the sandbox, `skiff image` puts an image on the nodes."},
+    };
+    if (same_text(reason, "InvalidImageName"))
+        return "Correct the image's name: it must be lowercase, as in registry/name:tag.";
+    if (same_text(reason, "ErrImageNeverPull"))
+        return "Put the image on the node, or change imagePullPolicy from Never.";
+    for (size_t i = 0; i < ARRAY_LEN(advice); i++)
+        if (strcasestr(error, advice[i][0]))
+            return advice[i][1];
+    return "Check the image's name and tag, and that the node can reach the registry.";
+}
+
+static void report_pull(const struct container *container, const cJSON *waiting)
+{
+    const char *reason = json_str_or(waiting, "reason", "");
+    const char *error = json_str_or(event_of(container, "Failed", "Failed to pull"), "message",
+                                    json_str_or(waiting, "message", reason));
+    cJSON *finding =
+        report(container->inquiry, container->pod, STUCK, "image-pull", "kubelet",
+               "cannot start: the image %s of its %s %s cannot be pulled.",
+               json_str_or(container->spec, "image", ""), container->title, container->name);
+    const cJSON *secret =
+        inquiry_event(container->inquiry, container->pod,
+                      (struct event_filter){.reasons = "FailedToRetrieveImagePullSecret"});
+    add_detail(finding, "%s", error);
+    add_detail(finding, "%s", json_str_or(secret, "message", ""));
+    advise(finding, "%s",
+           secret ? "Create the Secret that imagePullSecrets names." : pull_advice(reason, error));
+}
+
+static void report_start_error(const struct container *container, const char *message)
+{
+    bool is_command = strstr(message, "exec: ") || strstr(message, "executable file") ||
+                      strstr(message, "no command specified") || strstr(message, "exec format");
+    cJSON *finding = report(container->inquiry, container->pod, STUCK,
+                            is_command ? "bad-command" : "container-config", "kubelet",
+                            is_command ? "cannot start: the command of its %s %s cannot be run."
+                                       : "cannot start: its %s %s cannot be created.",
+                            container->title, container->name);
+    const char *last_part = is_command ? strstr(message, "exec: ") : NULL;
+    add_detail(finding, "%s", last_part ? last_part : message);
+    advise(finding, "%s",
+           is_command ? "Correct `command`: its first word must be a program that the image has."
+           : strstr(message, "runAsNonRoot")
+               ? "Set securityContext.runAsUser to a number other than 0."
+               : "Correct what the message names.");
+}
+
+/* --- probes --- */
+
+static void add_probe(cJSON *finding, const cJSON *probe)
+{
+    const cJSON *http = json_get(probe, "httpGet"), *word;
+    const cJSON *port = http ? json_get(http, "port") : json_path(probe, "tcpSocket.port");
+    cleanup_free char *number = json_text(port ? port : probe);
+    cleanup_buf struct buf command = {0};
+    cJSON_ArrayForEach (word, json_path(probe, "exec.command"))
+        buf_printf(&command, " %s", cJSON_IsString(word) ? word->valuestring : "");
+    if (http)
+        add_detail(finding, "The probe gets %s on port %s.", json_str_or(http, "path", "/"),
+                   number);
+    else if (port)
+        add_detail(finding, "The probe connects to port %s.", number);
+    else if (command.len)
+        add_detail(finding, "The probe runs:%s", command.data);
+}
+
+/* kind: "readiness", "liveness" or "startup". */
+static const cJSON *probe_of(const struct container *container, const char *kind)
+{
+    cleanup_free char *field = mem_printf("%sProbe", kind);
+    return json_get(container->spec, field);
+}
+
+static const cJSON *probe_failure(const struct container *container, const char *kind)
+{
+    cleanup_free char *words = mem_printf("%s probe ", kind);
+    return probe_of(container, kind) ? event_of(container, "Unhealthy", words) : NULL;
+}
+
+static cJSON *report_probe(const struct container *container, enum urgency urgency,
+                           const char *kind)
+{
+    cleanup_free char *cause = mem_printf("%s-probe", kind);
+    bool is_readiness = same_text(kind, "readiness");
+    cJSON *finding =
+        report(container->inquiry, container->pod, urgency, cause, "kubelet",
+               "%s: its %s %s fails its %s probe.",
+               is_readiness ? "is not ready and gets no traffic" : "is restarted by the kubelet",
+               container->title, container->name, kind);
+    add_detail(finding, "%s", json_str_or(probe_failure(container, kind), "message", ""));
+    add_probe(finding, probe_of(container, kind));
+    advise(
+        finding, "Check that the probe's port, path or command is what the program serves.%s",
+        is_readiness
+            ? " If it is, the program's log may say why it fails."
+            : " If the program only starts slowly, give it more time with a startupProbe's failureThreshold.");
+    return finding;
+}
+
+/* The probe for which the kubelet killed the container, or NULL. */
+static const char *killing_probe(const struct container *container, const cJSON *terminated)
+{
+    static const char *const kinds[] = {"liveness", "startup"};
+    int64_t code = json_int(terminated, "exitCode", 0);
+    bool signalled = code == SIGNALLED + 9 || code == SIGNALLED + 15;
+    const cJSON *kill = event_of(container, "Killing", " probe");
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+        if (strstr(json_str_or(kill, "message", ""), kinds[i]) &&
+            (signalled || event_time(kill) >= seconds_at(terminated, "startedAt")))
+            return kinds[i];
+    for (size_t i = ARRAY_LEN(kinds); signalled && !kill && i-- > 0;)
+        if (probe_of(container, kinds[i]) && strmap_has(&container->inquiry->unreadable, "events"))
+            return kinds[i];
+    return NULL;
+}
+
+static bool check_probes(const struct container *container, int64_t uptime)
+{
+    const char *kind =
+        probe_of(container, "startup") && !json_bool(container->status, "started", false)
+            ? "startup"
+        : probe_of(container, "readiness") && !json_bool(container->status, "ready", false)
+            ? "readiness"
+            : "liveness";
+    const cJSON *probe = probe_of(container, kind);
+    if (!probe)
+        return false;
+    int64_t delay = json_int(probe, "initialDelaySeconds", 0),
+            period = json_int(probe, "periodSeconds", 10);
+    int64_t since_failure =
+        api_now(container->inquiry->api) - event_time(probe_failure(container, kind));
+    bool is_overdue = uptime > delay + period * json_int(probe, "failureThreshold", 3);
+    if (same_text(kind, "liveness") && (since_failure > uptime || since_failure > 2 * period + 1))
+        return false;
+    if (since_failure > uptime + 1 && !is_overdue) {
+        cJSON *finding =
+            report(container->inquiry, container->pod, WORKING, delay ? "probe-delay" : "pending",
+                   "kubelet", "waits for the first %s probe of its %s %s.", kind, container->title,
+                   container->name);
+        if (delay)
+            add_detail(finding, "initialDelaySeconds is %lld.", (long long)delay);
+        return true;
+    }
+    if (same_text(kind, "startup")) {
+        cJSON *finding = report(container->inquiry, container->pod,
+                                uptime > delay + 3 * period ? STUCK : WORKING, "startup-probe",
+                                "kubelet", "is not ready: its %s %s fails its startup probe.",
+                                container->title, container->name);
+        add_detail(finding, "%s", json_str_or(probe_failure(container, kind), "message", ""));
+        add_probe(finding, probe);
+        advise(
+            finding,
+            "If the program is not just starting slowly, check the probe's port, path or command.");
+        add_logs(container, finding, false);
+        return true;
+    }
+    add_logs(container, report_probe(container, is_overdue ? STUCK : WORKING, kind), false);
+    return true;
+}
+
+/* --- containers that have ended --- */
+
+static cJSON *report_out_of_memory(const struct container *container, enum urgency urgency)
+{
+    const char *limit = json_str(container->spec, "resources.limits.memory");
+    cJSON *finding =
+        report(container->inquiry, container->pod, urgency, "out-of-memory", "kubelet",
+               "runs out of memory: its %s %s was killed (OOMKilled)%s%s.", container->title,
+               container->name, limit ? " at its limit of " : "", limit ? limit : "");
+    advise(
+        finding,
+        limit
+            ? "Raise resources.limits.memory, or make the program use less."
+            : "The node has too little memory. Set resources.requests.memory to what the program needs.");
+    return finding;
+}
+
+static cJSON *report_exit(const struct container *container, enum urgency urgency, int64_t code)
+{
+    struct inquiry *inquiry = container->inquiry;
+    bool is_command = code == 126 || code == 127;
+    if (code == 0) {
+        cJSON *finding = report(
+            inquiry, container->pod, urgency, "exits", "kubelet",
+            "keeps restarting: the program in its %s %s exits with code 0 instead of running on.",
+            container->title, container->name);
+        advise(finding, "Run the server in the foreground. For a task that ends, use a Job.");
+        return finding;
+    }
+    cJSON *finding = report(inquiry, container->pod, urgency,
+                            is_command                      ? "bad-command"
+                            : container->runs_to_completion ? "init-container"
+                                                            : "crash",
+                            "kubelet", "%s: its %s %s exits with code %lld%s.",
+                            container->runs_to_completion   ? "cannot start"
+                            : pod_has_ended(container->pod) ? "has failed"
+                                                            : "crashes",
+                            container->title, container->name, (long long)code,
+                            code == 127   ? " (command not found)"
+                            : code == 126 ? " (command not executable)"
+                                          : "");
+    if (code > SIGNALLED && code < SIGNALLED + 32)
+        add_detail(finding, "That code means the signal \"%s\".",
+                   strsignal((int)(code - SIGNALLED)));
+    advise(finding, "%s For the whole log: kubectl -n %s logs %s -c %s",
+           is_command ? "Correct `command` and `args`." : "Fix the error that the program reports.",
+           namespace_of(container->pod), name_of(container->pod), container->name);
+    return finding;
+}
+
+static void report_termination(const struct container *container, const cJSON *terminated,
+                               enum urgency urgency)
+{
+    const char *message = json_str_or(terminated, "message", ""),
+               *probe = killing_probe(container, terminated);
+    const cJSON *hook = event_of(container, "FailedPostStartHook", NULL);
+    cJSON *finding;
+    if (field_is(terminated, "reason", "OOMKilled") || strstr(message, "OOM-killed")) {
+        finding = report_out_of_memory(container, urgency);
+    } else if (field_is(terminated, "reason", "StartError,ContainerCannotRun")) {
+        report_start_error(container, message);
+        return;
+    } else if (probe) {
+        finding = report_probe(container, STUCK, probe);
+    } else if (hook && event_time(hook) >= seconds_at(terminated, "startedAt")) {
+        finding = report(container->inquiry, container->pod, STUCK, "hook", "kubelet",
+                         "is restarted by the kubelet: the postStart hook of its %s %s fails.",
+                         container->title, container->name);
+        advise(finding, "Correct lifecycle.postStart.");
+    } else {
+        finding = report_exit(container, urgency, json_int(terminated, "exitCode", 0));
+        add_detail(finding, "%s", message);
+    }
+    int64_t restarts = json_int(container->status, "restartCount", 0);
+    if (restarts)
+        add_detail(finding, "It has been restarted %lld time%s.", (long long)restarts,
+                   restarts == 1 ? "" : "s");
+    /* While it waits for its restart, the log without `previous` is that of the last run. */
+    bool is_running = json_path(container->status, "state.running") != NULL;
+    if (!add_logs(container, finding, is_running))
+        add_logs(container, finding, !is_running);
+}
+
+/* It counts as recovered when it has clearly outlived its last run. */
+static bool check_restarts(const struct container *container, int64_t uptime)
+{
+    const cJSON *last = json_path(container->status, "lastState.terminated");
+    if (!last || field_is(last, "reason", "Unknown,ContainerStatusUnknown"))
+        return false;
+    int64_t lived = seconds_at(last, "startedAt")
+                        ? seconds_at(last, "finishedAt") - seconds_at(last, "startedAt")
+                        : 0;
+    bool recovered = uptime > 2 * lived + 10 || uptime > STABLE_SECONDS;
+    if (recovered || (lived > STABLE_SECONDS && json_bool(container->status, "ready", false))) {
+        add_note(container->inquiry,
+                 "The %s %s of Pod %s was restarted; it last ended with code %lld (%s).",
+                 container->title, container->name, name_of(container->pod),
+                 (long long)json_int(last, "exitCode", 0), json_str_or(last, "reason", "Error"));
+        return false;
+    }
+    report_termination(container, last,
+                       json_int(container->status, "restartCount", 0) > 1 ? STUCK : WORKING);
+    return true;
+}
+
+static bool check_running(const struct container *container)
+{
+    int64_t uptime = inquiry_age(container->inquiry, container->status, "state.running.startedAt");
+    if (check_restarts(container, uptime))
+        return true;
+    if (!container->runs_to_completion)
+        return check_probes(container, uptime);
+    char running[TIME_TEXT_MAX];
+    cJSON *finding = report(
+        container->inquiry, container->pod, uptime > SLOW_INIT_SECONDS ? STUCK : WORKING,
+        "init-container", "kubelet", "waits for its init container %s to finish.", container->name);
+    add_detail(finding, "It has been running for %s.", time_human_duration(uptime, running));
+    advise(finding, "Its command and log show what it is doing or waiting for.");
+    add_logs(container, finding, false);
+    return true;
+}
+
+static bool check_container(const struct container *container)
+{
+    const cJSON *waiting = json_path(container->status, "state.waiting");
+    const cJSON *terminated = json_path(container->status, "state.terminated");
+    const cJSON *last = json_path(container->status, "lastState.terminated");
+    const char *message = json_str_or(waiting, "message", "");
+    bool is_sidecar = !same_text(container->title, "container") && !container->runs_to_completion;
+    bool may_end =
+        container->runs_to_completion || !field_is(container->pod, "spec.restartPolicy", "Always");
+    if (json_path(container->status, "state.running"))
+        return check_running(container);
+    if (is_sidecar && pod_has_ended(container->pod))
+        return false;
+    if (terminated && may_end && json_int(terminated, "exitCode", 0) == 0 &&
+        !field_is(terminated, "reason", "OOMKilled"))
+        return false;
+    if (terminated)
+        report_termination(container, terminated, STUCK);
+    else if (
+        field_is(
+            waiting, "reason",
+            "ErrImagePull,ImagePullBackOff,InvalidImageName,ErrImageNeverPull,ImageInspectError"))
+        report_pull(container, waiting);
+    else if (last && field_is(waiting, "reason", "CrashLoopBackOff,PostStartHookError"))
+        report_termination(container, last, STUCK);
+    else if (!waiting || field_is(waiting, "reason", "ContainerCreating,PodInitializing"))
+        return false;
+    else if (!check_missing_reference(container->inquiry, container->pod, message))
+        report_start_error(container, message);
+    return true;
+}
+
+bool examine_containers(struct inquiry *inquiry, const cJSON *pod)
+{
+    static const char *const lists[][3] = {
+        {"spec.initContainers", "status.initContainerStatuses", "init container"},
+        {"spec.containers", "status.containerStatuses", "container"}};
+    bool found = false;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        const cJSON *spec;
+        cJSON_ArrayForEach (spec, json_path(pod, lists[i][0])) {
+            const char *name = json_str_or(spec, "name", "");
+            struct container container = {inquiry,
+                                          pod,
+                                          spec,
+                                          find_named(json_path(pod, lists[i][1]), name),
+                                          name,
+                                          lists[i][2],
+                                          i == 0 && !field_is(spec, "restartPolicy", "Always")};
+            found |= check_container(&container);
+        }
+    }
+    return found;
+}

@@ -1,0 +1,80 @@
+/* What the files of the diagnosis offer each other. Functions that return bool say whether they
+ * have reported something. */
+#pragma once
+#include "flow/diagnosis/inquiry.h"
+
+/* An answer of a component normally takes milliseconds. Timestamps have whole seconds. */
+enum { PATIENCE_SECONDS = 3 };
+
+/* --- examine.c --- */
+/* Follows the chain down to this object, whatever its kind. Each is examined once. NULL is fine. */
+bool examine(struct inquiry *inquiry, const cJSON *object);
+/* Examines what the object owns. Returns how many such objects there are. */
+size_t examine_dependents(struct inquiry *inquiry, const cJSON *owner);
+/* Examines the workloads for whose pod template `matches` is true. Returns the first, or NULL. */
+const cJSON *examine_workloads(struct inquiry *inquiry, const char *namespace,
+                               bool (*matches)(const cJSON *template, const void *context),
+                               const void *context);
+
+/* --- liveness.c --- */
+/* component: "scheduler", "controller-manager", "kubelet" or "kube-proxy". host: NULL for the first
+ * two. action completes "waits for COMPONENT to". */
+struct duty {
+    const char *component, *host, *action;
+};
+/* Reports only if the component is known not to run. */
+bool check_component(struct inquiry *inquiry, const cJSON *object, struct duty duty);
+/* For something that the component has left undone for so many seconds. It always reports. */
+void report_waiting(struct inquiry *inquiry, const cJSON *object, struct duty duty,
+                    int64_t seconds);
+/* Reports the hosts that run without a kube-proxy. */
+bool check_proxies(struct inquiry *inquiry, const cJSON *object);
+/* Has the collector heard of this component, and is it now silent on every host? */
+bool is_silent_everywhere(struct inquiry *inquiry, const char *component);
+
+/* --- refusals.c --- */
+/* Explains why the API refused something. what completes "cannot", such as "create its pods". */
+void report_refusal(struct inquiry *inquiry, const cJSON *object, const char *what,
+                    const char *message);
+
+/* --- workloads.c, jobs.c --- */
+void examine_deployment(struct inquiry *inquiry, const cJSON *deployment);
+void examine_replica_set(struct inquiry *inquiry, const cJSON *set);
+void examine_stateful_set(struct inquiry *inquiry, const cJSON *set);
+void examine_daemon_set(struct inquiry *inquiry, const cJSON *set);
+/* For a workload that has fewer pods than it should. It always reports. */
+void report_missing_pods(struct inquiry *inquiry, const cJSON *workload);
+void examine_job(struct inquiry *inquiry, const cJSON *job);
+void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job);
+
+/* --- pod.c, scheduling.c, node_fit.c, containers.c --- */
+void examine_pod(struct inquiry *inquiry, const cJSON *pod);
+/* For a pod that has a node. Reports if that node or its kubelet is down. */
+bool check_node_of_pod(struct inquiry *inquiry, const cJSON *pod);
+void examine_unscheduled_pod(struct inquiry *inquiry, const cJSON *pod);
+/* Adds a detail for each node, saying why the pod (or template) does not fit there. verdicts: the
+ * scheduler's reasons by node, or NULL. Returns false if the nodes cannot be listed. */
+bool add_node_reasons(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
+                      const cJSON *verdicts);
+bool examine_containers(struct inquiry *inquiry, const cJSON *pod);
+/* For a kubelet's message that names a ConfigMap, a Secret or one of their keys as missing. */
+bool check_missing_reference(struct inquiry *inquiry, const cJSON *pod, const char *message);
+
+/* --- storage.c --- */
+void examine_claim(struct inquiry *inquiry, const cJSON *claim);
+void examine_volume(struct inquiry *inquiry, const cJSON *volume);
+bool examine_claims_of_pod(struct inquiry *inquiry, const cJSON *pod);
+bool pod_uses_claim(const cJSON *pod, const char *claim);
+
+/* --- network.c --- */
+void examine_service(struct inquiry *inquiry, const cJSON *service);
+void examine_ingress(struct inquiry *inquiry, const cJSON *ingress);
+/* Examines the Services that select a workload's pods. */
+void examine_services_of(struct inquiry *inquiry, const cJSON *workload);
+
+/* --- deletion.c, nodes.c --- */
+void examine_deletion(struct inquiry *inquiry, const cJSON *object);
+void examine_node(struct inquiry *inquiry, const cJSON *node);
+void examine_budget(struct inquiry *inquiry, const cJSON *budget);
+/* Reports if somebody wants to evict the pod, and a PodDisruptionBudget forbids that. */
+bool check_eviction(struct inquiry *inquiry, const cJSON *pod);

@@ -1,0 +1,346 @@
+/* Reads are cached for the length of one diagnosis, so a thousand pods that wait for the same
+ * thing cost the requests of one. What the user may not read is remembered for a note, and the
+ * diagnosis goes on with less. */
+#include "flow/diagnosis/inquiry.h"
+#include "common/selector.h"
+#include "common/timefmt.h"
+
+enum { FINDINGS_MAX = 50, NOTES_MAX = 10, COLLECTOR_TIMEOUT_MS = 4000 };
+
+#define FORMATTED(name, format)                                                                    \
+    va_list arguments;                                                                             \
+    va_start(arguments, format);                                                                   \
+    cleanup_free char *name = formatted(format, arguments);                                        \
+    va_end(arguments)
+
+__attribute__((format(printf, 1, 0))) static char *formatted(const char *format, va_list arguments)
+{
+    char *text;
+    if (vasprintf(&text, format, arguments) < 0)
+        abort();
+    return text;
+}
+
+void inquiry_init(struct inquiry *inquiry, struct api *api, const struct kinds *kinds)
+{
+    *inquiry = (struct inquiry){.api = api,
+                                .kinds = kinds,
+                                .chain = cJSON_CreateArray(),
+                                .findings = cJSON_CreateArray(),
+                                .notes = cJSON_CreateArray()};
+}
+
+static void free_json(void *json)
+{
+    cJSON_Delete(json);
+}
+
+void inquiry_clear(struct inquiry *inquiry)
+{
+    strmap_clear(&inquiry->events, free_json);
+    strmap_clear(&inquiry->answers, free_json);
+    strmap_clear(&inquiry->missing, NULL);
+    strmap_clear(&inquiry->unreadable, NULL);
+    strmap_clear(&inquiry->examined, NULL);
+    strmap_clear(&inquiry->folded, NULL);
+    cJSON_Delete(inquiry->chain);
+    cJSON_Delete(inquiry->findings);
+    cJSON_Delete(inquiry->notes);
+}
+
+/* --- reading --- */
+
+/* resource: NULL for the collector, whose absence is no failure. */
+static cJSON *read_once(struct inquiry *inquiry, const struct api_call *call, const char *resource)
+{
+    const struct strmap_entry *known = strmap_find(&inquiry->answers, call->path);
+    if (known || inquiry->api_is_failing)
+        return known ? known->value : NULL;
+    cleanup_error struct error *err = NULL;
+    cJSON *answer = api_request(inquiry->api, call, &err);
+    strmap_put(&inquiry->answers, call->path, answer);
+    if (answer || !resource)
+        return answer;
+    if (err->code == 404)
+        strmap_add(&inquiry->missing, call->path);
+    else if (err->code == 403)
+        strmap_add(&inquiry->unreadable, resource);
+    else
+        add_note(inquiry, "Cannot read %s: %s", resource, err->message);
+    inquiry->api_is_failing = err->code == 0;
+    return NULL;
+}
+
+const cJSON *inquiry_read(struct inquiry *inquiry, const char *path)
+{
+    return read_once(inquiry, &(struct api_call){.path = path, .timeout_ms = COLLECTOR_TIMEOUT_MS},
+                     NULL);
+}
+
+/* The content of Secrets is never needed, so it is not fetched. */
+static bool is_secret(const struct kind *kind)
+{
+    return !*kind->group && same_text(kind->resource, "secrets");
+}
+
+const cJSON *inquiry_get(struct inquiry *inquiry, const char *type, const char *namespace,
+                         const char *name, bool *missing)
+{
+    const struct kind *kind = *name ? kinds_resolve(inquiry->kinds, type, NULL) : NULL;
+    if (missing)
+        *missing = false;
+    if (!kind)
+        return NULL;
+    cleanup_free char *path = kind_path(kind, namespace, name);
+    struct api_call call = {.path = path};
+    if (is_secret(kind))
+        call.accept = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1";
+    const cJSON *object = read_once(inquiry, &call, kind->resource);
+    if (missing)
+        *missing = strmap_has(&inquiry->missing, path);
+    return object;
+}
+
+const cJSON *inquiry_list_kind(struct inquiry *inquiry, const struct kind *kind,
+                               const char *namespace, const char *query)
+{
+    cleanup_free char *collection = kind_path(kind, namespace, NULL);
+    cleanup_free char *path = mem_printf("%s?%s", collection, query ? query : "");
+    struct api_call call = {.path = path};
+    if (is_secret(kind))
+        call.accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
+    bool is_new = !strmap_has(&inquiry->answers, path);
+    cJSON *list = read_once(inquiry, &call, kind->resource);
+    cJSON *items = cJSON_IsObject(list) ? json_ensure_array(list, "items") : NULL;
+    for (cJSON *item = items && is_new ? items->child : NULL; item; item = item->next) {
+        json_set_str(item, "kind", kind->name);
+        json_set_str(item, "apiVersion", kind->api_version);
+    }
+    return items;
+}
+
+const cJSON *inquiry_list(struct inquiry *inquiry, const char *type, const char *namespace,
+                          const char *query)
+{
+    const struct kind *kind = kinds_resolve(inquiry->kinds, type, NULL);
+    return kind ? inquiry_list_kind(inquiry, kind, namespace, query) : NULL;
+}
+
+const cJSON *inquiry_pods(struct inquiry *inquiry, const char *namespace, const cJSON *selector)
+{
+    struct label_selector *parsed = selector ? label_selector_from_json(selector, NULL) : NULL;
+    if (!parsed)
+        return NULL;
+    cleanup_free char *text = label_selector_text(parsed);
+    label_selector_free(parsed);
+    cleanup_buf struct buf query = {0};
+    buf_adds(&query, "labelSelector=");
+    buf_add_urlencoded(&query, text);
+    return inquiry_list(inquiry, "pods", namespace, query.data);
+}
+
+const cJSON *inquiry_pods_on(struct inquiry *inquiry, const char *node)
+{
+    cleanup_buf struct buf query = {0};
+    buf_adds(&query, "fieldSelector=spec.nodeName%3D");
+    buf_add_urlencoded(&query, node);
+    return inquiry_list(inquiry, "pods", NULL, query.data);
+}
+
+const cJSON *inquiry_steps(struct inquiry *inquiry, const struct kind *kind, const char *namespace,
+                           const char *name)
+{
+    cleanup_free char *path = kind ? kind_history_path(kind, namespace, name) : NULL;
+    return path ? json_get(inquiry_read(inquiry, path), "steps") : NULL;
+}
+
+int64_t event_time(const cJSON *event)
+{
+    static const char *const paths[] = {"series.lastObservedTime", "lastTimestamp", "eventTime",
+                                        "metadata.creationTimestamp"};
+    int64_t seconds = 0;
+    for (size_t i = 0; i < ARRAY_LEN(paths) && !seconds; i++)
+        seconds = seconds_at(event, paths[i]);
+    return seconds;
+}
+
+static void index_events(struct inquiry *inquiry, const char *namespace)
+{
+    if (!strmap_add(&inquiry->events, namespace))
+        return;
+    cJSON *event;
+    cJSON_ArrayForEach (event, inquiry_list(inquiry, "events", namespace, NULL)) {
+        cleanup_free char *key = mem_printf("/%s", json_str_or(event, "involvedObject.uid", ""));
+        struct strmap_entry *entry = strmap_at(&inquiry->events, key);
+        if (!entry->value)
+            entry->value = cJSON_CreateArray();
+        cJSON_AddItemReferenceToArray(entry->value, event);
+    }
+}
+
+static bool event_matches(const cJSON *event, const struct event_filter *filter)
+{
+    cleanup_free char *field = filter->container ? mem_printf("{%s}", filter->container) : NULL;
+    return (!filter->reasons || field_is(event, "reason", filter->reasons)) &&
+           (!filter->warnings_only || field_is(event, "type", "Warning")) &&
+           (!filter->containing ||
+            strcasestr(json_str_or(event, "message", ""), filter->containing)) &&
+           (!field || strstr(json_str_or(event, "involvedObject.fieldPath", ""), field));
+}
+
+static long long version_of(const cJSON *event)
+{
+    return strtoll(json_str_or(event, "metadata.resourceVersion", "0"), NULL, 10);
+}
+
+const cJSON *inquiry_event(struct inquiry *inquiry, const cJSON *object, struct event_filter filter)
+{
+    index_events(inquiry, *namespace_of(object) ? namespace_of(object) : "default");
+    cleanup_free char *key = mem_printf("/%s", json_str_or(object, "metadata.uid", "none"));
+    const cJSON *events = strmap_get(&inquiry->events, key), *event, *newest = NULL;
+    cJSON_ArrayForEach (event, events)
+        if (event_matches(event, &filter) && version_of(event) >= version_of(newest))
+            newest = event;
+    return newest;
+}
+
+/* --- objects --- */
+
+const char *name_of(const cJSON *object)
+{
+    return json_str_or(object, "metadata.name", "");
+}
+
+const char *namespace_of(const cJSON *object)
+{
+    return json_str_or(object, "metadata.namespace", "");
+}
+
+const char *kind_of(const cJSON *object)
+{
+    return json_str_or(object, "kind", "");
+}
+
+bool is_owned_by(const cJSON *object, const cJSON *owner)
+{
+    const cJSON *reference;
+    cJSON_ArrayForEach (reference, json_path(object, "metadata.ownerReferences"))
+        if (same_text(json_str_or(reference, "uid", ""), json_str_or(owner, "metadata.uid", "-")))
+            return true;
+    return false;
+}
+
+bool is_being_deleted(const cJSON *object)
+{
+    return json_str(object, "metadata.deletionTimestamp") != NULL;
+}
+
+bool pod_has_ended(const cJSON *pod)
+{
+    return field_is(pod, "status.phase", "Succeeded,Failed");
+}
+
+bool field_is(const cJSON *object, const char *path, const char *values)
+{
+    const char *value = json_str(object, path);
+    return value && one_of(value, values);
+}
+
+const cJSON *find_named(const cJSON *items, const char *name)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach (item, items)
+        if (same_text(json_str_or(item, "name", ""), name))
+            return item;
+    return NULL;
+}
+
+int64_t seconds_at(const cJSON *object, const char *path)
+{
+    const char *text = json_str(object, path);
+    int64_t micros = 0;
+    return text && time_parse(text, &micros) ? micros / 1000000 : 0;
+}
+
+int64_t inquiry_age(struct inquiry *inquiry, const cJSON *object, const char *path)
+{
+    int64_t at = seconds_at(object, path);
+    return at ? api_now(inquiry->api) - at : 0;
+}
+
+int64_t inquiry_age_of_spec(struct inquiry *inquiry, const cJSON *object)
+{
+    int64_t age = inquiry_age(inquiry, object, "metadata.creationTimestamp");
+    const cJSON *entry;
+    cJSON_ArrayForEach (entry, json_path(object, "metadata.managedFields"))
+        if (json_str(entry, "time") && !field_is(entry, "subresource", "status") &&
+            inquiry_age(inquiry, entry, "time") < age)
+            age = inquiry_age(inquiry, entry, "time");
+    return age;
+}
+
+void add_labels(struct buf *out, const cJSON *labels)
+{
+    const cJSON *label;
+    cJSON_ArrayForEach (label, labels)
+        if (cJSON_IsString(label) && label->string)
+            buf_printf(out, "%s%s=%s", label == labels->child ? "" : ",", label->string,
+                       label->valuestring);
+}
+
+/* --- findings --- */
+
+cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency, const char *cause,
+              const char *component, const char *format, ...)
+{
+    FORMATTED(text, format);
+    inquiry->reported++;
+    const cJSON *owner = cJSON_GetArrayItem(json_path(object, "metadata.ownerReferences"), 0);
+    cleanup_free char *key = mem_printf("%s %s %s %s", kind_of(object),
+                                        json_str_or(owner, "uid", name_of(object)), cause, text);
+    cJSON *finding = strmap_get(&inquiry->folded, key);
+    if (finding) {
+        json_set_int(finding, "count", json_int(finding, "count", 0) + 1);
+        if (urgency == STUCK)
+            json_set_str(finding, "state", "stuck");
+        return NULL;
+    }
+    if (inquiry->folded.count >= (urgency == STUCK ? FINDINGS_MAX : FINDINGS_MAX / 2)) {
+        add_note(inquiry, "There are more findings than are shown.");
+        return NULL;
+    }
+    cJSON_AddItemToArray(inquiry->findings, finding = cJSON_CreateObject());
+    strmap_put(&inquiry->folded, key, finding);
+    cleanup_free char *message = mem_printf("%s %s %s", kind_of(object), name_of(object), text);
+    json_set_str(finding, "cause", cause);
+    json_set_str(finding, "state", urgency == STUCK ? "stuck" : "working");
+    json_set_str(finding, "component", component);
+    json_set_str(finding, "object.kind", kind_of(object));
+    json_set_str(finding, "object.namespace", json_str(object, "metadata.namespace"));
+    json_set_str(finding, "object.name", name_of(object));
+    json_set_int(finding, "count", 1);
+    json_set(finding, "chain", json_dup(inquiry->chain));
+    json_set_str(finding, "message", message);
+    return finding;
+}
+
+void add_detail(cJSON *finding, const char *format, ...)
+{
+    FORMATTED(text, format);
+    if (finding && *text)
+        json_append_str(json_ensure_array(finding, "details"), text);
+}
+
+void advise(cJSON *finding, const char *format, ...)
+{
+    FORMATTED(text, format);
+    if (finding)
+        json_set_str(finding, "advice", text);
+}
+
+void add_note(struct inquiry *inquiry, const char *format, ...)
+{
+    FORMATTED(text, format);
+    if (cJSON_GetArraySize(inquiry->notes) < NOTES_MAX && !json_has_str(inquiry->notes, text))
+        json_append_str(inquiry->notes, text);
+}

@@ -1,0 +1,88 @@
+/* One diagnosis in progress: what has been read from the API, and what has been found.
+ * Everything that it returns belongs to the inquiry. */
+#pragma once
+#include "common/conditions.h"
+#include "common/mem.h"
+#include "common/strmap.h"
+#include "common/text.h"
+#include "flow/client/kinds.h"
+
+#define PRINTF(format_index) __attribute__((format(printf, format_index, format_index + 1)))
+
+struct inquiry {
+    struct api *api;
+    const struct kinds *kinds;
+    struct strmap answers;    /* by path; NULL for what could not be read */
+    struct strmap missing;    /* the paths that were answered with 404 */
+    struct strmap unreadable; /* the resources that the user may not read */
+    struct strmap events;     /* by the uid of their object: arrays of references */
+    struct strmap examined;   /* by uid: whether something was found */
+    struct strmap folded;     /* the findings, by what makes them equal */
+    cJSON *chain;             /* from the object that was asked about to the one at hand */
+    cJSON *findings, *notes;
+    size_t reported; /* counts folded findings too */
+    size_t histories_read;
+    bool api_is_failing; /* after a timeout nothing more is asked */
+};
+void inquiry_init(struct inquiry *inquiry, struct api *api, const struct kinds *kinds);
+void inquiry_clear(struct inquiry *inquiry);
+
+/* --- reading. Each path is read once. NULL means that it is missing or cannot be read. --- */
+const cJSON *inquiry_read(struct inquiry *inquiry, const char *path);
+/* type: as kubectl takes it, such as "deployments.apps". *missing is set if the object is known
+ * not to exist; missing may be NULL. */
+const cJSON *inquiry_get(struct inquiry *inquiry, const char *type, const char *namespace,
+                         const char *name, bool *missing);
+/* The items, each with its kind and apiVersion. namespace and query may be NULL. */
+const cJSON *inquiry_list(struct inquiry *inquiry, const char *type, const char *namespace,
+                          const char *query);
+const cJSON *inquiry_list_kind(struct inquiry *inquiry, const struct kind *kind,
+                               const char *namespace, const char *query);
+/* The pods that a metav1.LabelSelector selects. */
+const cJSON *inquiry_pods(struct inquiry *inquiry, const char *namespace, const cJSON *selector);
+const cJSON *inquiry_pods_on(struct inquiry *inquiry, const char *node);
+/* The collector's steps about an object. */
+const cJSON *inquiry_steps(struct inquiry *inquiry, const struct kind *kind, const char *namespace,
+                           const char *name);
+
+/* NULL members match every Event. */
+struct event_filter {
+    const char *reasons; /* joined by commas */
+    const char *container, *containing;
+    bool warnings_only;
+};
+/* The object's newest Event that matches. */
+const cJSON *inquiry_event(struct inquiry *inquiry, const cJSON *object,
+                           struct event_filter filter);
+int64_t event_time(const cJSON *event); /* of its last occurrence, in seconds; 0 for NULL */
+
+/* --- objects --- */
+const char *name_of(const cJSON *object);
+const char *namespace_of(const cJSON *object);
+const char *kind_of(const cJSON *object);
+bool is_owned_by(const cJSON *object, const cJSON *owner);
+bool is_being_deleted(const cJSON *object);
+bool pod_has_ended(const cJSON *pod);
+/* Is the string at this path one of these, joined by commas? */
+bool field_is(const cJSON *object, const char *path, const char *values);
+/* The item of an array whose `name` this is. */
+const cJSON *find_named(const cJSON *items, const char *name);
+int64_t seconds_at(const cJSON *object, const char *path); /* a timestamp; 0 if it is absent */
+/* Seconds since that timestamp, by the API server's clock; 0 if it is absent. */
+int64_t inquiry_age(struct inquiry *inquiry, const cJSON *object, const char *path);
+/* Seconds since anything but its status was last written. */
+int64_t inquiry_age_of_spec(struct inquiry *inquiry, const cJSON *object);
+/* Appends "a=b,c=d". */
+void add_labels(struct buf *out, const cJSON *labels);
+
+/* --- findings --- */
+enum urgency { WORKING, STUCK };
+/* The message is the object's kind and name, followed by the formatted text. Returns NULL if an
+ * equal finding was reported for another object of that kind, which then only counts this one.
+ * component may be NULL. */
+cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency, const char *cause,
+              const char *component, const char *format, ...) PRINTF(6);
+/* These do nothing if the finding is NULL. */
+void add_detail(cJSON *finding, const char *format, ...) PRINTF(2);
+void advise(cJSON *finding, const char *format, ...) PRINTF(2);
+void add_note(struct inquiry *inquiry, const char *format, ...) PRINTF(2);

@@ -1,0 +1,112 @@
+/* Jobs and CronJobs. */
+#include "flow/diagnosis/examine.h"
+
+static bool check_suspended(struct inquiry *inquiry, const cJSON *object, const char *type)
+{
+    if (!json_bool(object, "spec.suspend", false))
+        return false;
+    cJSON *finding = report(inquiry, object, STUCK, "suspended", "controller-manager",
+                            "is suspended, so it starts nothing.");
+    advise(finding, "kubectl -n %s patch %s/%s -p '{\"spec\":{\"suspend\":false}}'",
+           namespace_of(object), type, name_of(object));
+    return true;
+}
+
+static const cJSON *newer(const cJSON *a, const cJSON *b)
+{
+    static const char path[] = "metadata.creationTimestamp";
+    return seconds_at(a, path) > seconds_at(b, path) ? a : b;
+}
+
+static void report_failed_job(struct inquiry *inquiry, const cJSON *job, const cJSON *condition,
+                              bool has_pod)
+{
+    bool is_deadline = field_is(condition, "reason", "DeadlineExceeded");
+    cJSON *finding = report(inquiry, job, STUCK, "job-failed", "controller-manager",
+                            "has failed and starts no more pods: %s.",
+                            json_str_or(condition, "message", "no reason is given"));
+    if (!has_pod && !is_deadline)
+        add_detail(finding,
+                   "Its pods are deleted. With restartPolicy: Never they keep their logs.");
+    advise(finding, "%s, then delete the Job and create it again.",
+           is_deadline ? "Raise activeDeadlineSeconds or make it finish sooner"
+                       : "Fix why its pods fail");
+}
+
+void examine_job(struct inquiry *inquiry, const cJSON *job)
+{
+    if (condition_is(job, "Complete", "True") || check_suspended(inquiry, job, "job"))
+        return;
+    size_t before = inquiry->reported;
+    const cJSON *pods = inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector"));
+    const cJSON *pod, *last_failed = NULL;
+    int64_t active = pods ? 0 : json_int(job, "status.active", 0), succeeded = 0;
+    cJSON_ArrayForEach (pod, pods) {
+        active += !pod_has_ended(pod);
+        succeeded += field_is(pod, "status.phase", "Succeeded");
+        if (field_is(pod, "status.phase", "Failed"))
+            last_failed = newer(last_failed, pod);
+        else if (!pod_has_ended(pod))
+            examine(inquiry, pod);
+    }
+    examine(inquiry, last_failed);
+    const char *manager = json_str_or(job, "spec.managedBy", "kubernetes.io/job-controller");
+    if (condition_is(job, "Failed", "True") || condition_is(job, "FailureTarget", "True")) {
+        const cJSON *condition = condition_of(job, "Failed");
+        report_failed_job(inquiry, job, condition ? condition : condition_of(job, "FailureTarget"),
+                          last_failed != NULL);
+    } else if (inquiry->reported != before) {
+        return;
+    } else if (active) {
+        report(inquiry, job, WORKING, "running", NULL, "is running.");
+    } else if (!same_text(manager, "kubernetes.io/job-controller")) {
+        advise(report(inquiry, job, STUCK, "operator", NULL, "waits for %s, which manages it.",
+                      manager),
+               "Check that this controller is running, or create the Job without spec.managedBy.");
+    } else if (json_int(job, "spec.parallelism", 1) == 0) {
+        advise(report(inquiry, job, STUCK, "suspended", NULL,
+                      "starts no pods, because its parallelism is 0."),
+               "Raise spec.parallelism.");
+    } else if (succeeded >= json_int(job, "spec.completions", 1) && succeeded) {
+        report_waiting(inquiry, job, (struct duty){"controller-manager", NULL, "mark it complete"},
+                       0);
+    } else {
+        report_missing_pods(inquiry, job);
+    }
+}
+
+void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
+{
+    if (check_suspended(inquiry, cron_job, "cronjob"))
+        return;
+    const cJSON *job, *latest = NULL;
+    cJSON_ArrayForEach (job, inquiry_list(inquiry, "jobs.batch", namespace_of(cron_job), NULL)) {
+        if (!is_owned_by(job, cron_job))
+            continue;
+        latest = newer(latest, job);
+        if (!condition_is(job, "Failed", "True"))
+            examine(inquiry, job);
+    }
+    examine(inquiry, latest);
+    const cJSON *warning = inquiry_event(
+        inquiry, cron_job,
+        (struct event_filter){
+            .reasons =
+                "FailedCreate,UnknownTimeZone,UnparseableSchedule,InvalidSchedule,MissSchedule"});
+    const char *message = json_str_or(warning, "message", "");
+    if (event_time(warning) <= seconds_at(latest, "metadata.creationTimestamp"))
+        check_component(inquiry, cron_job,
+                        (struct duty){"controller-manager", NULL, "start its Jobs"});
+    else if (field_is(warning, "reason", "FailedCreate"))
+        report_refusal(inquiry, cron_job, "create its Job", message);
+    else
+        advise(report(inquiry, cron_job, STUCK, "schedule", "controller-manager",
+                      "starts no Job: %s", message),
+               "Correct its schedule, timeZone or startingDeadlineSeconds.");
+    if (field_is(cron_job, "spec.concurrencyPolicy", "Forbid") &&
+        json_path(cron_job, "status.active"))
+        add_note(
+            inquiry,
+            "CronJob %s starts no other Job until the active one ends (concurrencyPolicy: Forbid).",
+            name_of(cron_job));
+}

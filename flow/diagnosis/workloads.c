@@ -1,0 +1,263 @@
+/* Deployments, ReplicaSets, StatefulSets and DaemonSets. Pods are counted here rather than taken
+ * from the status, which is out of date exactly when the controller-manager is down. */
+#include "flow/diagnosis/examine.h"
+
+enum { RECENT_FAILURE_SECONDS = 300 };
+
+static struct duty controller_duty(const char *action)
+{
+    return (struct duty){"controller-manager", NULL, action};
+}
+
+static bool check_observed(struct inquiry *inquiry, const cJSON *workload)
+{
+    int64_t observed = json_int(workload, "status.observedGeneration", 0);
+    if (observed >= json_int(workload, "metadata.generation", 0))
+        return false;
+    report_waiting(inquiry, workload,
+                   controller_duty(observed ? "act on its latest change" : "act on it"),
+                   inquiry_age_of_spec(inquiry, workload));
+    return true;
+}
+
+static const char *creation_failure(struct inquiry *inquiry, const cJSON *workload)
+{
+    const cJSON *event = inquiry_event(
+        inquiry, workload, (struct event_filter){.reasons = "FailedCreate,ReplicaSetCreateError"});
+    const cJSON *success =
+        inquiry_event(inquiry, workload, (struct event_filter){.reasons = "SuccessfulCreate"});
+    const cJSON *condition = condition_of(workload, "ReplicaFailure");
+    if (event && (condition || event_time(event) + 1 >= event_time(success)))
+        return json_str_or(event, "message", "");
+    return json_str(condition, "message");
+}
+
+void report_missing_pods(struct inquiry *inquiry, const cJSON *workload)
+{
+    const char *failure = creation_failure(inquiry, workload);
+    struct duty duty = controller_duty("create its pods");
+    if (failure) {
+        report_refusal(inquiry, workload, "create its pods", failure);
+        check_component(inquiry, workload, controller_duty("try again"));
+    } else if (!json_path(workload, "status.observedGeneration") &&
+               !json_path(workload, "status.startTime") &&
+               !strmap_has(&inquiry->unreadable, "events")) {
+        report_waiting(inquiry, workload, duty, inquiry_age_of_spec(inquiry, workload));
+    } else {
+        report_waiting(inquiry, workload, duty, 0);
+    }
+}
+
+static bool failed_recently(struct inquiry *inquiry, const cJSON *pod)
+{
+    const cJSON *ready = condition_of(pod, "Ready");
+    return inquiry_age(inquiry, ready ? ready : pod,
+                       ready ? "lastTransitionTime" : "metadata.creationTimestamp") <
+           RECENT_FAILURE_SECONDS;
+}
+
+/* Returns how many of the owner's pods are neither finished nor being deleted; -1 if unknown. */
+static int64_t examine_pods_of(struct inquiry *inquiry, const cJSON *owner, const cJSON *pods)
+{
+    int64_t active = 0;
+    const cJSON *pod;
+    cJSON_ArrayForEach (pod, pods) {
+        if (!is_owned_by(pod, owner))
+            continue;
+        active += !pod_has_ended(pod) && !is_being_deleted(pod);
+        if (!pod_has_ended(pod) || is_being_deleted(pod) || failed_recently(inquiry, pod))
+            examine(inquiry, pod);
+    }
+    return pods ? active : -1;
+}
+
+static const cJSON *pods_of(struct inquiry *inquiry, const cJSON *workload)
+{
+    if (field_is(workload, "kind", "ReplicationController"))
+        return inquiry_list(inquiry, "pods", namespace_of(workload), NULL);
+    return inquiry_pods(inquiry, namespace_of(workload), json_path(workload, "spec.selector"));
+}
+
+/* For when no pod has anything to say, or the user may not list pods. */
+static void report_progress(struct inquiry *inquiry, const cJSON *workload, int64_t wanted,
+                            int64_t updated, int64_t available)
+{
+    if ((updated >= wanted && available >= wanted) ||
+        check_component(inquiry, workload, controller_duty("go on with it")))
+        return;
+    const cJSON *progress = condition_of(workload, "Progressing");
+    cJSON *finding = report(
+        inquiry, workload, field_is(progress, "status", "False") ? STUCK : WORKING, "rollout",
+        "controller-manager", "has %lld of %lld pods up to date and %lld available.",
+        (long long)updated, (long long)wanted, (long long)available);
+    if (field_is(progress, "status", "False"))
+        add_detail(finding, "%s", json_str_or(progress, "message", ""));
+    if (json_int(workload, "spec.minReadySeconds", 0))
+        add_detail(finding, "A pod counts as available after it has been ready for %lld s.",
+                   (long long)json_int(workload, "spec.minReadySeconds", 0));
+}
+
+void examine_replica_set(struct inquiry *inquiry, const cJSON *set)
+{
+    size_t before = inquiry->reported;
+    int64_t wanted = json_int(set, "spec.replicas", 1);
+    int64_t active = examine_pods_of(inquiry, set, pods_of(inquiry, set));
+    if (active < 0)
+        active = json_int(set, "status.replicas", 0);
+    const cJSON *refusal =
+        active > wanted
+            ? inquiry_event(inquiry, set, (struct event_filter){.reasons = "FailedDelete"})
+            : NULL;
+    if (active < wanted && (creation_failure(inquiry, set) || !check_observed(inquiry, set)))
+        report_missing_pods(inquiry, set);
+    else if (refusal)
+        report_refusal(inquiry, set, "delete its surplus pods",
+                       json_str_or(refusal, "message", ""));
+    else if (active > wanted && !check_observed(inquiry, set))
+        report_waiting(inquiry, set, controller_duty("delete its surplus pods"), 0);
+    else if (inquiry->reported == before)
+        report_progress(inquiry, set, wanted, active, json_int(set, "status.availableReplicas", 0));
+}
+
+static bool owns_any(const cJSON *owner, const cJSON *items)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach (item, items)
+        if (is_owned_by(item, owner))
+            return true;
+    return false;
+}
+
+static void check_paused(struct inquiry *inquiry, const cJSON *deployment)
+{
+    if (json_int(deployment, "status.updatedReplicas", 0) >=
+        json_int(deployment, "spec.replicas", 1)) {
+        add_note(inquiry, "Deployment %s is paused: changes to its template are not rolled out.",
+                 name_of(deployment));
+        return;
+    }
+    cJSON *finding = report(inquiry, deployment, STUCK, "paused", "controller-manager",
+                            "is paused, so its pod template is not rolled out.");
+    advise(finding, "kubectl -n %s rollout resume deployment/%s", namespace_of(deployment),
+           name_of(deployment));
+}
+
+void examine_deployment(struct inquiry *inquiry, const cJSON *deployment)
+{
+    size_t before = inquiry->reported;
+    const cJSON *sets = inquiry_list(inquiry, "replicasets.apps", namespace_of(deployment), NULL);
+    const cJSON *pods = pods_of(inquiry, deployment), *set;
+    const cJSON *progress = condition_of(deployment, "Progressing");
+    if (field_is(progress, "reason", "ReplicaSetCreateError"))
+        report_refusal(inquiry, deployment, "create its ReplicaSet",
+                       json_str_or(progress, "message", ""));
+    else if (!check_observed(inquiry, deployment) && json_bool(deployment, "spec.paused", false))
+        check_paused(inquiry, deployment);
+    cJSON_ArrayForEach (set, sets)
+        if (is_owned_by(set, deployment) &&
+            (json_int(set, "spec.replicas", 1) || owns_any(set, pods)))
+            examine(inquiry, set);
+    const cJSON *pod;
+    for (pod = !sets && pods ? pods->child : NULL; pod; pod = pod->next)
+        examine(inquiry, pod);
+    const char *failure = json_str(condition_of(deployment, "ReplicaFailure"), "message");
+    if (!sets && failure)
+        report_refusal(inquiry, deployment, "create its pods", failure);
+    if (inquiry->reported == before)
+        report_progress(inquiry, deployment, json_int(deployment, "spec.replicas", 1),
+                        json_int(deployment, "status.updatedReplicas", 0),
+                        json_int(deployment, "status.availableReplicas", 0));
+}
+
+/* Such a pod is never replaced, because the rollout waits for it to become ready first. */
+static void check_broken_old_pod(struct inquiry *inquiry, const cJSON *set, const cJSON *pods)
+{
+    const char *revision = json_str_or(set, "status.updateRevision", "");
+    const cJSON *pod;
+    cJSON_ArrayForEach (pod, pods) {
+        const char *own =
+            json_map_str(json_path(pod, "metadata.labels"), "controller-revision-hash");
+        if (!is_owned_by(pod, set) || !own || same_text(own, revision) || is_being_deleted(pod) ||
+            condition_is(pod, "Ready", "True") ||
+            json_int(set, "spec.updateStrategy.rollingUpdate.partition", 0))
+            continue;
+        cJSON *finding = report(inquiry, set, STUCK, "old-pod-blocks-rollout", "controller-manager",
+                                "does not roll out its new template until the old pod %s is ready.",
+                                name_of(pod));
+        advise(finding, "If the new template fixes that pod: kubectl -n %s delete pod %s",
+               namespace_of(pod), name_of(pod));
+        return;
+    }
+}
+
+/* Returns how many pods are meant to be up to date. */
+static int64_t check_update_strategy(struct inquiry *inquiry, const cJSON *set, int64_t wanted,
+                                     int64_t updated)
+{
+    int64_t partition = json_int(set, "spec.updateStrategy.rollingUpdate.partition", 0);
+    bool on_delete = field_is(set, "spec.updateStrategy.type", "OnDelete");
+    if (updated >= wanted || (!on_delete && (!partition || updated < wanted - partition)))
+        return updated;
+    cJSON *finding =
+        report(inquiry, set, STUCK, "paused", "controller-manager",
+               "keeps %lld pods on the old template, because its update strategy %s.",
+               (long long)(wanted - updated), on_delete ? "is OnDelete" : "has a partition");
+    advise(finding, on_delete ? "Delete the old pods, or use the strategy RollingUpdate."
+                              : "Lower spec.updateStrategy.rollingUpdate.partition.");
+    return wanted;
+}
+
+void examine_stateful_set(struct inquiry *inquiry, const cJSON *set)
+{
+    size_t before = inquiry->reported;
+    const cJSON *pods = pods_of(inquiry, set);
+    int64_t wanted = json_int(set, "spec.replicas", 1),
+            active = examine_pods_of(inquiry, set, pods);
+    bool pods_wait = inquiry->reported != before;
+    bool in_order = !field_is(set, "spec.podManagementPolicy", "Parallel");
+    if (active < 0)
+        active = json_int(set, "status.replicas", 0);
+    if (active < wanted && !(pods_wait && in_order) && creation_failure(inquiry, set))
+        report_missing_pods(inquiry, set);
+    else if (check_observed(inquiry, set))
+        return;
+    else if (pods_wait && in_order)
+        check_broken_old_pod(inquiry, set, pods);
+    else if (active < wanted && !pods_wait)
+        report_missing_pods(inquiry, set);
+    if (inquiry->reported != before)
+        return;
+    int64_t updated = json_int(set, "status.updatedReplicas", 0);
+    report_progress(inquiry, set, wanted, check_update_strategy(inquiry, set, wanted, updated),
+                    json_int(set, "status.availableReplicas", 0));
+}
+
+static void report_no_node(struct inquiry *inquiry, const cJSON *set)
+{
+    cJSON *finding = report(inquiry, set, STUCK, "no-node-fits", "controller-manager",
+                            "has no pods, because no node matches its pod template.");
+    advise(finding, "Correct its nodeSelector, affinity or tolerations, or label a node.");
+    add_node_reasons(inquiry, finding, json_path(set, "spec.template"), NULL);
+}
+
+void examine_daemon_set(struct inquiry *inquiry, const cJSON *set)
+{
+    size_t before = inquiry->reported;
+    int64_t wanted = json_int(set, "status.desiredNumberScheduled", 0);
+    int64_t active = examine_pods_of(inquiry, set, pods_of(inquiry, set));
+    if (active < 0)
+        active = json_int(set, "status.currentNumberScheduled", 0);
+    if ((active < wanted || !active) && creation_failure(inquiry, set))
+        report_missing_pods(inquiry, set);
+    else if (check_observed(inquiry, set))
+        return;
+    else if (!wanted)
+        report_no_node(inquiry, set);
+    else if (active < wanted && inquiry->reported == before)
+        report_missing_pods(inquiry, set);
+    if (inquiry->reported != before)
+        return;
+    int64_t updated = json_int(set, "status.updatedNumberScheduled", 0);
+    report_progress(inquiry, set, wanted, check_update_strategy(inquiry, set, wanted, updated),
+                    json_int(set, "status.numberAvailable", 0));
+}
