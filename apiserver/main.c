@@ -23,6 +23,7 @@
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/object/validate.h"
 #include "apiserver/server/flow_route.h"
+#include "apiserver/tracing/writes.h"
 #include "apiserver/validation/common.h"
 #include "common/component.h"
 #include "common/log.h"
@@ -274,6 +275,7 @@ static bool run_apiserver(struct options *o, struct error **err)
                                       .request_timeout_ms = o->request_timeout_ms};
     if (o->encryption_config && !encryption_start(o->encryption_config, o->encryption_reload, err))
         return false;
+    write_spans_start(o->flow_socket);
     server.storage = storage_start(&storage, err);
     if (!server.storage)
         return false;
@@ -309,6 +311,7 @@ static bool run_apiserver(struct options *o, struct error **err)
     server_stop(&server);
     audit_stop();
     tracing_stop();
+    write_spans_stop();
     return true;
 }
 

@@ -1,5 +1,6 @@
 /* https://opentelemetry.io/docs/specs/otel/protocol/exporter/ */
 #include "common/span_collector.h"
+#include "common/http_client.h"
 #include "common/libcurl.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -9,6 +10,8 @@ enum { TIMEOUT_MS = 10000 };
 
 struct span_collector {
     char *url;
+    struct buf header_lines;  /* each ends with CRLF */
+    struct http_client *http; /* instead of libcurl, where that is missing */
     const struct libcurl *curl;
     CURLM *multi; /* keeps the connection */
     CURL *easy;
@@ -27,29 +30,6 @@ static const char *setting(const char *name)
 {
     const char *value = variable("TRACES_", name);
     return value ? value : variable("", name);
-}
-
-struct span_collector *span_collector_from_environment(void)
-{
-    static struct span_collector collector;
-    const char *endpoint = setting("ENDPOINT"), *protocol = setting("PROTOCOL");
-    if (!endpoint)
-        return NULL;
-    if (!text_after(endpoint, "http://") && !text_after(endpoint, "https://")) {
-        log_warn("Ignoring OTEL_EXPORTER_OTLP_ENDPOINT: it must begin with http:// or https://");
-        return NULL;
-    }
-    if (protocol && strcmp(protocol, "http/protobuf") != 0) {
-        log_warn("Ignoring OTEL_EXPORTER_OTLP_ENDPOINT: the only supported protocol is "
-                 "http/protobuf",
-                 "protocol", protocol);
-        return NULL;
-    }
-    const char *slash = endpoint[strlen(endpoint) - 1] == '/' ? "" : "/";
-    free(collector.url);
-    collector.url = variable("TRACES_", "ENDPOINT") ? mem_strdup(endpoint)
-                                                    : mem_printf("%s%sv1/traces", endpoint, slash);
-    return &collector;
 }
 
 /* The list is "name=value,name=value", with percent-encoded values. */
@@ -72,8 +52,34 @@ static void add_headers(struct span_collector *c, const char *list)
         }
         list += *list == ',';
         if (in_value)
-            c->headers = c->curl->slist_append(c->headers, line.data);
+            buf_printf(&c->header_lines, "%s\r\n", line.data);
     }
+}
+
+struct span_collector *span_collector_from_environment(void)
+{
+    static struct span_collector collector;
+    const char *endpoint = setting("ENDPOINT"), *protocol = setting("PROTOCOL");
+    if (!endpoint)
+        return NULL;
+    if (!text_after(endpoint, "http://") && !text_after(endpoint, "https://")) {
+        log_warn("Ignoring OTEL_EXPORTER_OTLP_ENDPOINT: it must begin with http:// or https://");
+        return NULL;
+    }
+    if (protocol && strcmp(protocol, "http/protobuf") != 0) {
+        log_warn("Ignoring OTEL_EXPORTER_OTLP_ENDPOINT: the only supported protocol is "
+                 "http/protobuf",
+                 "protocol", protocol);
+        return NULL;
+    }
+    const char *slash = endpoint[strlen(endpoint) - 1] == '/' ? "" : "/";
+    free(collector.url);
+    collector.url = variable("TRACES_", "ENDPOINT") ? mem_strdup(endpoint)
+                                                    : mem_printf("%s%sv1/traces", endpoint, slash);
+    buf_clear(&collector.header_lines);
+    buf_adds(&collector.header_lines, "Content-Type: application/x-protobuf\r\n");
+    add_headers(&collector, setting("HEADERS"));
+    return &collector;
 }
 
 static size_t discard(const char *bytes, size_t size, size_t count, void *userdata)
@@ -94,9 +100,11 @@ static bool prepare(struct span_collector *c, struct error **err)
         error_setf(err, "cannot initialize libcurl");
         return false;
     }
-    c->headers = curl->slist_append(NULL, "Content-Type: application/x-protobuf");
-    c->headers = curl->slist_append(c->headers, "Expect:");
-    add_headers(c, setting("HEADERS"));
+    c->headers = curl->slist_append(NULL, "Expect:");
+    cleanup_free char *lines = mem_strdup(c->header_lines.data);
+    char *rest = NULL;
+    for (char *line = strtok_r(lines, "\r\n", &rest); line; line = strtok_r(NULL, "\r\n", &rest))
+        c->headers = curl->slist_append(c->headers, line);
     curl->easy_setopt(c->easy, CURLOPT_HTTPHEADER, c->headers);
     curl->easy_setopt(c->easy, CURLOPT_USERAGENT, "skiff");
     curl->easy_setopt(c->easy, CURLOPT_NOSIGNAL, 1L);
@@ -127,10 +135,36 @@ static CURLcode perform(const struct span_collector *c, int stop_fd)
     }
 }
 
+static bool check_status(long status, struct error **err)
+{
+    if (status / 100 != 2)
+        error_set(err, (int)status, "", "the collector responded with the status code %ld", status);
+    return status / 100 == 2;
+}
+
+/* The images of the DNS server and the ingress controller have no libcurl. */
+static bool post_without_libcurl(struct span_collector *c, const struct buf *request, int stop_fd,
+                                 struct error **err)
+{
+    c->http = c->http ? c->http : http_client_new(NULL, 1, TIMEOUT_MS);
+    const struct http_request q = {.method = "POST",
+                                   .url = c->url,
+                                   .headers = c->header_lines.data,
+                                   .body = request->data,
+                                   .body_len = request->len,
+                                   .timeout_ms = TIMEOUT_MS,
+                                   .body_max = 65536,
+                                   .wake_fd = stop_fd};
+    cleanup_http_response struct http_response answer = {0};
+    return http_exchange(c->http, &q, &answer, err) && check_status(answer.status, err);
+}
+
 bool span_collector_post(void *collector, const struct buf *request, int stop_fd,
                          struct error **err)
 {
     struct span_collector *c = collector;
+    if (!libcurl_load(NULL) && text_after(c->url, "http://"))
+        return post_without_libcurl(c, request, stop_fd, err);
     if (!c->easy && !prepare(c, err))
         return false;
     c->curl->easy_setopt(c->easy, CURLOPT_URL, c->url);
@@ -145,7 +179,5 @@ bool span_collector_post(void *collector, const struct buf *request, int stop_fd
         c->curl->multi_remove_handle(c->multi, c->easy);
     if (result != CURLE_OK)
         error_setf(err, "%s", c->curl->easy_strerror(result));
-    else if (status / 100 != 2)
-        error_set(err, (int)status, "", "the collector responded with the status code %ld", status);
-    return result == CURLE_OK && status / 100 == 2;
+    return result == CURLE_OK && check_status(status, err);
 }

@@ -31,6 +31,9 @@ struct step {
     size_t wrote_count;
     char *failure;
     char *failed_request; /* what may be said about the last request that failed */
+    /* A deletion may be answered without the object, but controllers often read it first. */
+    uint64_t last_read_hash; /* of the path */
+    char last_read_kind[64];
     bool has_phases, is_about_secret;
 };
 
@@ -376,7 +379,7 @@ static void describe_write(const char *method, const struct span_object *object,
     if (object->kind)
         buf_printf(out, "%s %s", strchr("AEIO", *object->kind) ? "an" : "a", object->kind);
     else
-        buf_printf(out, "one of the %s", object->resource);
+        buf_printf(out, "%s %s", object->name ? "one of the" : "the", object->resource);
 }
 
 static void note_write(struct step *s, const struct step_request *r, struct span_object *object,
@@ -389,11 +392,17 @@ static void note_write(struct step *s, const struct step_request *r, struct span
     if (!revision && (r->revision || (same_text(r->method, "POST") && !subresource)))
         return; /* nothing has changed, or it was a review */
     const char *kind = json_str_or(r->answer, "kind", "");
-    if (*kind && !one_of(kind, "Status,Scale")) {
+    bool is_collection = !object->name && same_text(r->method, "DELETE");
+    if (*kind && !is_collection && !one_of(kind, "Status,Scale")) {
         object->kind = kind;
         object->name = json_str_or(r->answer, "metadata.name", object->name);
         object->uid = json_str(r->answer, "metadata.uid");
     }
+    if (same_text(kind, "Status"))
+        object->uid = json_str(r->answer, "details.uid");
+    if (!object->kind && *s->last_read_kind &&
+        s->last_read_hash == text_hash(TEXT_HASH_START, r->path))
+        object->kind = s->last_read_kind;
     if (!s->object.attributes.len)
         set_object(s, object);
     cleanup_buf struct buf words = {0};
@@ -408,12 +417,18 @@ static void note_write(struct step *s, const struct step_request *r, struct span
 void step_note_request(const struct step_request *request)
 {
     const struct error *err = request->error;
-    if (!current || (!err && same_text(request->method, "GET")))
+    cleanup_unlock struct step *s = lock_current();
+    if (!s)
         return;
+    if (!err && same_text(request->method, "GET")) {
+        s->last_read_hash = text_hash(TEXT_HASH_START, request->path);
+        snprintf(s->last_read_kind, sizeof s->last_read_kind, "%s",
+                 json_str_or(request->answer, "kind", ""));
+        return;
+    }
     cleanup_free char *path = mem_strdup(request->path);
     struct span_object object = {0};
     const char *subresource = split_path(path, &object);
-    cleanup_unlock struct step *s = lock_current();
     if (err) {
         free(s->failed_request);
         s->failed_request = mem_printf("could not %s %s: %s", verb_of(request->method, false),

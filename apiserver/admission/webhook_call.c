@@ -6,6 +6,7 @@
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "apiserver/admission/webhook.h"
+#include "apiserver/admission/webhook_observer.h"
 #include "apiserver/backend/client_config.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -147,6 +148,8 @@ static void apply_failure_policy(const struct webhook_question *q,
     error_free(why);
 }
 
+void (*webhook_observer)(const char *name, int64_t started_us, bool allowed);
+
 void webhooks_ask(struct webhook_question *questions, size_t count, struct admission_request *a,
                   struct webhook_answer *answers, struct error **errors)
 {
@@ -159,6 +162,7 @@ void webhooks_ask(struct webhook_question *questions, size_t count, struct admis
         if (!asked[i].error)
             question_of[n++] = i;
     }
+    int64_t started_us = time_monotonic_us();
     outbound_exchange(calls, n);
     for (size_t k = 0; k < n; k++) {
         size_t i = question_of[k];
@@ -172,6 +176,8 @@ void webhooks_ask(struct webhook_question *questions, size_t count, struct admis
             if (!answers[i].allowed)
                 webhook_denial(q->hook, &answers[i], &errors[i]);
         }
+        if (webhook_observer)
+            webhook_observer(q->hook->name, started_us, !asked[i].error && answers[i].allowed);
         outbound_call_clear(&calls[k]);
     }
     for (size_t i = 0; i < count; i++) {

@@ -11,10 +11,12 @@
 #include "apiserver/object/status.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/storage/cacher_internal.h"
+#include "apiserver/storage/observer.h"
 #include "apiserver/storage/stored_value.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 #include "common/timefmt.h"
 
 #define WRITE_TIMEOUT_MS 15000
@@ -263,6 +265,7 @@ static bool fetch(struct storage *s, const char *key, struct current *out, struc
 
 /* One transaction on one object and its claims. */
 struct change {
+    int64_t started_us; /* monotonic; set by commit() */
     const char *key;
     uint64_t expect;         /* mod revision that it must have; 0: it must not exist */
     const struct buf *value; /* NULL: delete */
@@ -368,10 +371,11 @@ static bool witness_changed(const struct change *c, const cJSON *answer)
 /* A lost answer leaves it open whether the change was made. As the transaction holds only if the
  * key is as expected, it can be sent again: if the first one was made after all, the second one
  * fails and shows our own value. */
-static enum commit commit(struct storage *s, const struct change *c, uint64_t *revision,
+static enum commit commit(struct storage *s, struct change *c, uint64_t *revision,
                           struct current *now, struct error **err)
 {
-    int64_t deadline = time_monotonic_ms() + s->timeout_ms;
+    c->started_us = time_monotonic_us();
+    int64_t deadline = c->started_us / 1000 + s->timeout_ms;
     bool resent = false;
     for (;;) {
         uint64_t lease = c->value && c->ttl ? upkeep_lease(s, c->ttl, err) : 0;
@@ -467,6 +471,18 @@ static void note_written(struct storage *s, const struct resource *r, struct sto
         sync_note_written(s, object);
 }
 
+static void notify_observer(const struct change *c, const struct resource *r, struct stored *old,
+                            struct stored *made, uint64_t revision)
+{
+    if (storage_observer && (made || !c->value))
+        storage_observer(&(struct storage_write){.resource = r,
+                                                 .old = old,
+                                                 .object = made,
+                                                 .revision = revision,
+                                                 .encrypted = c->value && text_after(c->value->data, "k8s:enc:"),
+                                                 .store_started_us = c->started_us});
+}
+
 struct stored *storage_create(struct storage *s, const struct resource *r, const cJSON *object,
                               const struct stored *witness, const struct storage_claim *claims,
                               int claim_count, struct error **err)
@@ -492,6 +508,7 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
     case COMMIT_DONE:
         made = as_stored(r, key, revision, &value, object, err);
         note_written(s, r, made);
+        notify_observer(&change, r, NULL, made, revision);
         break;
     case COMMIT_MISMATCH:
         if (now.exists)
@@ -604,10 +621,13 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
         enum commit result = commit(s, &change, &revision, &now, err);
         if (result == COMMIT_DONE) {
             current_clear(&now);
-            if (u->delete_instead)
+            if (u->delete_instead) {
+                notify_observer(&change, r, old, NULL, revision);
                 return stored_at_revision(old, revision);
+            }
             struct stored *made = as_stored(r, key, revision, &value, object, err);
             note_written(s, r, made);
+            notify_observer(&change, r, old, made, revision);
             return made;
         }
         struct stored *next = NULL;
@@ -670,6 +690,7 @@ struct stored *storage_delete(struct storage *s, const struct resource *r, const
         struct stored *next = NULL;
         if (result == COMMIT_DONE) {
             current_clear(&now);
+            notify_observer(&change, r, old, NULL, at);
             return stored_at_revision(old, at);
         }
         if (result == COMMIT_MISMATCH)

@@ -1,6 +1,7 @@
 /* The thread of a request only copies a few strings and takes references to the two objects. One
  * other thread compares the objects and encodes the spans, a batch at a time. */
 #include "apiserver/tracing/writes.h"
+#include "apiserver/admission/webhook_observer.h"
 #include "apiserver/storage/observer.h"
 #include "apiserver/tracing/changes.h"
 #include "common/http_client.h"
@@ -19,7 +20,19 @@ enum {
     CHUNK_BYTES = 32768,
     STRING_MAX = 256,
     MESSAGE_MAX = 500,
+    WEBHOOKS_MAX = 16,
     POST_TIMEOUT_MS = 3000,
+};
+
+struct webhook_call {
+    char name[128];
+    int64_t started_us, ended_us; /* monotonic */
+    bool allowed;
+};
+
+struct webhook_calls {
+    struct webhook_call *items;
+    size_t count;
 };
 
 struct record {
@@ -30,6 +43,7 @@ struct record {
     struct span_object about;
     const char *verb, *subresource, *user, *agent, *traceparent, *failure;
     bool confidential;
+    struct webhook_calls webhooks;
     char text[];
 };
 
@@ -37,6 +51,7 @@ static _Thread_local struct {
     const struct api_request *req;
     const char *traceparent;
     uint64_t revision; /* the last that it wrote */
+    struct webhook_calls webhooks;
 } request;
 
 static struct {
@@ -67,6 +82,7 @@ static void free_record(struct record *r)
 {
     stored_unref(r->old);
     stored_unref(r->object);
+    free(r->webhooks.items);
     free(r);
 }
 
@@ -116,6 +132,20 @@ static void describe_request(const struct api_request *req, struct record *r)
     r->user = req->user.name;
     r->agent = httpd_header(req->http, "User-Agent");
     r->started_us = req->started_us;
+    r->webhooks = request.webhooks;
+    request.webhooks = (struct webhook_calls){0};
+}
+
+static void observe_webhook(const char *name, int64_t started_us, bool allowed)
+{
+    struct webhook_calls *calls = &request.webhooks;
+    if (!request.req || calls->count == WEBHOOKS_MAX)
+        return;
+    ARRAY_GROW(calls->items, calls->count);
+    struct webhook_call *call = &calls->items[calls->count++];
+    *call = (struct webhook_call){
+        .started_us = started_us, .ended_us = time_monotonic_us(), .allowed = allowed};
+    snprintf(call->name, sizeof call->name, "%s", name);
 }
 
 static struct span_object object_of_kind(const struct resource *r)
@@ -154,6 +184,8 @@ void write_spans_set_request(const struct api_request *req)
     request.req = req;
     request.traceparent = req ? httpd_header(req->http, "Traceparent") : NULL;
     request.revision = 0;
+    free(request.webhooks.items);
+    request.webhooks = (struct webhook_calls){0};
 }
 
 static bool asks_to_store(const struct api_request *req)
@@ -273,6 +305,26 @@ static bool set_changes(struct encoder *e, const struct record *r)
     return any || !may_be_heartbeat;
 }
 
+/* They are phases of the write whose span has just been built. */
+static void encode_webhooks(struct encoder *e, const struct record *r)
+{
+    for (size_t i = 0; i < r->webhooks.count; i++) {
+        const struct webhook_call *call = &r->webhooks.items[i];
+        struct span phase = {.context = span_context_new(&e->span.context),
+                             .parent = &e->span.context,
+                             .name = "webhook",
+                             .failed = !call->allowed,
+                             .failure = "the webhook denied the request or did not answer",
+                             .start_us = call->started_us + e->to_wall_clock_us,
+                             .end_us = call->ended_us + e->to_wall_clock_us};
+        span_set_object(&phase, &r->about);
+        span_set_string(&phase, "skiff.summary", call->name);
+        span_encode(&phase, &e->spans);
+        buf_free(&phase.attributes);
+        e->count++;
+    }
+}
+
 static void encode_record(struct encoder *e, struct record *r)
 {
     struct span *span = &e->span;
@@ -308,6 +360,7 @@ static void encode_record(struct encoder *e, struct record *r)
     span->end_us = r->ended_us + e->to_wall_clock_us;
     span_encode(span, &e->spans);
     e->count++;
+    encode_webhooks(e, r);
 }
 
 static void encode_batch(struct record *first, size_t count)
@@ -386,10 +439,13 @@ void write_spans_start(const char *flow_socket)
         return;
     queue.end = &queue.first;
     queue.running = true;
-    if (thread_start(&queue.thread, run_encoder, NULL))
-        storage_observer = observe_write;
-    else
+    if (!thread_start(&queue.thread, run_encoder, NULL)) {
         log_warn("Cannot start the thread that reports writes");
+        return;
+    }
+    pthread_setname_np(queue.thread, "spans");
+    storage_observer = observe_write;
+    webhook_observer = observe_webhook;
 }
 
 void write_spans_stop(void)
