@@ -7,6 +7,7 @@
 #include "common/component.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_export.h"
 #include "common/timefmt.h"
 #include "dns/server.h"
 #include "dns/watch.h"
@@ -41,6 +42,7 @@ static const struct flag flags[] = {
      "Number of threads that answer queries; each can use a whole core"},
     {"lameduck", FLAG_DURATION_MS, &lameduck_ms,
      "How long to keep answering after SIGTERM, so that nodes can stop sending queries here"},
+    FLAG_FLOW,
     {"metrics-bind-address", FLAG_STRING, &metrics_address,
      "IP address for /healthz, /readyz and /metrics"},
     {"metrics-port", FLAG_INT, &metrics_port,
@@ -124,6 +126,7 @@ static bool serve_dns(struct error **err)
     if (!configure(&c, &servers, err) || !(client = connect_api(err)))
         return false;
     server_metrics();
+    span_export_start_client("dns", NULL, client);
     struct watch *w = watch_start(client, c.zone, c.pods == ANSWER_PODS_VERIFIED);
     struct server_options o = {.address = address,
                                .port = (int)port,
@@ -153,6 +156,7 @@ static bool serve_dns(struct error **err)
         server_stop(running[i]);
     watch_stop(w);
     zone_free(c.zone);
+    span_export_stop();
     kube_client_free(client);
     free(c.own_namespace);
     free(c.own_service);

@@ -9,6 +9,7 @@
 #include "common/informer.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/span_step.h"
 #include "common/thread.h"
 #include "common/workqueue.h"
 
@@ -141,6 +142,17 @@ static void sync_service(struct watch *w, const char *key)
     if (service)
         informer_by_index(w->slices, "service", key, &slices);
     zone_put_service(w->zone, key, service ? zone_service_new(service->json, &slices) : NULL);
+    if (!step_current())
+        return;
+    const char *slash = strchr(key, '/');
+    cleanup_free char *ns = slash ? mem_strndup(key, (size_t)(slash - key)) : NULL;
+    step_set_name("program-dns");
+    step_set_object(&(struct span_object){.resource = "services",
+                                          .kind = "Service",
+                                          .ns = ns,
+                                          .name = slash ? slash + 1 : key,
+                                          .uid = service ? service->uid : NULL});
+    step_summarize(service ? "DNS records are up to date" : "DNS records were removed");
 }
 
 static void *run_worker(void *arg)

@@ -33,7 +33,8 @@ static const char *const document_names[DOCUMENTS] = {"certificates", "backends"
 static void on_change(void *userdata, enum informer_event event, const struct kube_object *old,
                       const struct kube_object *new_object)
 {
-    (void)event, (void)old, (void)new_object;
+    (void)event;
+    steps_note_change(userdata, new_object ? new_object : old);
     workqueue_add(((struct controller *)userdata)->queue, SYNC_KEY);
 }
 
@@ -288,9 +289,9 @@ static cJSON *backends(struct round *r)
 }
 
 /* Gives a document to nginx unless it has it. */
-static bool post_if_changed(struct controller *c, int which, const cJSON *document,
-                            struct error **err)
+static bool post_if_changed(struct round *r, int which, const cJSON *document, struct error **err)
 {
+    struct controller *c = r->c;
     cleanup_free char *text = json_text(document);
     if (c->posted[which] && !strcmp(c->posted[which], text))
         return true;
@@ -298,6 +299,7 @@ static bool post_if_changed(struct controller *c, int which, const cJSON *docume
         return false;
     free(c->posted[which]);
     c->posted[which] = mem_strdup(text);
+    r->posted = true;
     log_debug(2, "Gave nginx a document", "name", document_names[which], "bytes",
               log_int((long long)strlen(text)));
     return true;
@@ -395,12 +397,13 @@ static bool sync_all(struct controller *c, struct error **err)
     json_map_set(certificate_document, "clients", clients_document(routes));
     if (!round_configure_relay(&r, backend_document, err))
         return false;
-    if (!post_if_changed(c, DOCUMENT_CERTIFICATES, certificate_document, err) ||
-        !post_if_changed(c, DOCUMENT_BACKENDS, backend_document, err) ||
-        !post_if_changed(c, DOCUMENT_GATEWAY, r.gateway.document ? r.gateway.document : no_gateway,
+    if (!post_if_changed(&r, DOCUMENT_CERTIFICATES, certificate_document, err) ||
+        !post_if_changed(&r, DOCUMENT_BACKENDS, backend_document, err) ||
+        !post_if_changed(&r, DOCUMENT_GATEWAY, r.gateway.document ? r.gateway.document : no_gateway,
                          err) ||
-        !post_if_changed(c, DOCUMENT_ROUTES, routes, err))
+        !post_if_changed(&r, DOCUMENT_ROUTES, routes, err))
         return false;
+    steps_report(&r, backend_document);
     if (!credentials_sweep(c->credentials))
         workqueue_add_after(c->queue, SYNC_KEY, CREDENTIALS_RETRY_MS);
     if (!atomic_exchange(&c->ready, true))
@@ -421,6 +424,7 @@ static void *process_queue(void *arg)
         if (!strcmp(key, ELECT_KEY)) {
             status_elect(c);
         } else if (atomic_load(&c->synced)) {
+            span_batch_begin(&c->steps, "program-ingress", "ingress");
             if (sync_all(c, &err)) {
                 workqueue_forget(c->queue, key);
             } else {
@@ -428,6 +432,7 @@ static void *process_queue(void *arg)
                     log_warn("Sync failed", "error", error_message(err));
                 workqueue_add_rate_limited(c->queue, key);
             }
+            steps_postpone(c);
         }
         workqueue_done(c->queue, key);
         free(key);
@@ -534,6 +539,7 @@ void controller_stop(struct controller *c, int64_t grace_ms)
     global_settings_clear(&c->global);
     free(c->global_version);
     workqueue_free(c->queue);
+    span_batch_clear(&c->steps);
     forget_posted(c);
     cJSON_Delete(c->key_pairs);
     cJSON_Delete(c->reported);

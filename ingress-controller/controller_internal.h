@@ -5,6 +5,7 @@
 #include "common/informer.h"
 #include "common/leader_election.h"
 #include "common/recorder.h"
+#include "common/span_batch.h"
 #include "common/workqueue.h"
 #include "ingress-controller/controller.h"
 #include "ingress-controller/credentials.h"
@@ -24,6 +25,7 @@ struct controller {
     struct credentials *credentials;
     struct gateway_api *gateway;
     struct workqueue *queue;
+    struct span_batch steps;
     struct recorder *recorder;
     struct nginx *nginx;
     struct relay *relay;
@@ -53,7 +55,14 @@ struct round {
     struct kube_object_list gateway_services;
     cJSON *gateway_addresses, *gateway_own;
     struct gateway_outcome gateway; /* all NULL: the Gateway API is not installed */
+    bool posted;                    /* nginx was given something new */
 };
+/* From an informer's handler: notes the Ingress or Service that a change is about. */
+void steps_note_change(struct controller *c, const struct kube_object *object);
+/* Reports a step for each of these that is served, once nginx has the round's documents. */
+void steps_report(struct round *r, const cJSON *backends);
+/* Leaves the steps that a round has not reported to the next round. */
+void steps_postpone(struct controller *c);
 /* What Gateways and HTTPRoutes come to. */
 void round_translate_gateways(struct round *r);
 /* Statuses, and Services that give Gateways addresses; by the leader. */

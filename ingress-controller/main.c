@@ -9,6 +9,7 @@
 #include "common/ingress/classes.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_export.h"
 #include "common/timefmt.h"
 #include "ingress-controller/controller.h"
 
@@ -51,6 +52,7 @@ static const struct flag flags[] = {
      "here"},
     {"drain-timeout", FLAG_DURATION_MS, &drain_ms,
      "How long requests in progress may take after --shutdown-grace-period"},
+    FLAG_FLOW,
     {0},
 };
 
@@ -81,6 +83,7 @@ static bool run_controller(struct error **err)
     struct kube_client *client = component_connect(&config, "ingress-controller", err);
     if (!client)
         return false;
+    span_export_start_client("ingress-controller", NULL, client);
     const char *ns = getenv("POD_NAMESPACE"), *pod = getenv("POD_NAME");
     if (!ns || !*ns)
         ns = "ingress-nginx";
@@ -119,6 +122,7 @@ static bool run_controller(struct error **err)
     log_info("Shutting down", "after", "grace period");
     time_sleep_ms(shutdown_grace_ms);
     controller_stop(c, drain_ms);
+    span_export_stop();
     kube_client_free(client);
     return true;
 }

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/service_notify.h"
+#include "common/span_export.h"
 #include "kube-proxy/api_servers.h"
 #include "kube-proxy/bridge.h"
 #include "kube-proxy/cleanup.h"
@@ -81,6 +82,7 @@ static const struct flag flags[] = {
     {"network-policy", FLAG_BOOL, &network_policy,
      "Enforce NetworkPolicies for this node's pods. Set to false if a network plugin enforces "
      "them"},
+    FLAG_FLOW,
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"bind-address-hard-fail,conntrack-tcp-be-liberal,ipvs-strict-arp,iptables-localhost-nodeports",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
@@ -193,6 +195,7 @@ static bool run_proxy(struct error **err)
     struct kube_client *client = component_connect(&config, "kube-proxy", err);
     if (!client)
         return false;
+    span_export_start_client("kube-proxy", node_name, client);
     bridge_see_to_netfilter();
     struct proxy *p = proxy_start(
         &(struct proxy_options){
@@ -213,6 +216,7 @@ static bool run_proxy(struct error **err)
     component_wait();
     api_servers_stop(api_servers);
     proxy_stop(p);
+    span_export_stop();
     kube_client_free(client);
     return true;
 }

@@ -11,6 +11,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_batch.h"
 #include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
@@ -50,6 +51,8 @@ struct proxy {
     struct enforcer *enforcer; /* NULL: NetworkPolicies are somebody else's */
     struct query_server *queries;
     bool everything;           /* the whole table must be written */
+    bool rules_changed;        /* the last sync had something to write */
+    struct span_batch steps;
     pthread_t thread;
     pthread_mutex_t lock; /* for what follows */
     pthread_cond_t changed;
@@ -76,6 +79,8 @@ static void wake(struct proxy *p)
 static void mark_service(struct proxy *p, const char *ns, const char *name)
 {
     pthread_mutex_lock(&p->lock);
+    span_batch_add(&p->steps, &(struct span_object){
+                                  .resource = "services", .kind = "Service", .ns = ns, .name = name});
     ARRAY_RESERVE(p->dirty, p->dirty_count, p->dirty_capacity);
     p->dirty[p->dirty_count++] = mem_printf("%s/%s", ns, name);
     wake(p);
@@ -244,6 +249,7 @@ static bool program_rules(struct proxy *p)
         take_all(p, &commands);
     for (size_t i = 0; i < p->family_count && !p->everything; i++)
         rules_take_changes(p->families[i].rules, &commands);
+    p->rules_changed = commands.len > 0;
     if (commands.len == 0)
         return true;
     log_debug(5, "Running nftables transaction", "commands", buf_str(&commands));
@@ -271,6 +277,20 @@ static bool program_rules(struct proxy *p)
     }
     p->everything = false;
     return true;
+}
+
+static void describe_step(void *proxy, const char *resource, const char *key)
+{
+    struct proxy *p = proxy;
+    if (!p->rules_changed)
+        return;
+    cleanup_object struct kube_object *service = informer_get(p->services, key);
+    if (service)
+        step_set_object_json(resource, service->json);
+    if (p->everything) /* after a failure */
+        step_fail("nftables did not accept the rules");
+    else
+        step_summarize(service ? "nftables rules are in place" : "nftables rules were removed");
 }
 
 static void clean_flows(struct proxy *p)
@@ -432,6 +452,7 @@ static void *sync_thread(void *arg)
     while (wait_for_changes(p, retry ? retry : look)) {
         if (last && time_monotonic_ms() < last + p->min_sync_ms)
             pause_until(p, last + p->min_sync_ms);
+        span_batch_begin(&p->steps, "program-service", "kube-proxy");
         char **names = p->dirty;
         size_t count = p->dirty_count;
         bool nodes = p->nodes_dirty || routes_failed;
@@ -460,6 +481,7 @@ static void *sync_thread(void *arg)
         }
         sync_services(p, names, count);
         bool ok = program_rules(p);
+        span_batch_end(&p->steps, !ok, describe_step, p);
         if (ok)
             clean_flows(p);
         if (ok && looking)
@@ -623,6 +645,7 @@ void proxy_stop(struct proxy *p)
     for (size_t i = 0; i < p->dirty_count; i++)
         free(p->dirty[i]);
     free(p->dirty);
+    span_batch_clear(&p->steps);
     free_families(p);
     health_checks_free(p->health);
     pod_network_free(p->network);

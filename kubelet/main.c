@@ -7,6 +7,7 @@
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_export.h"
 #include "common/text.h"
 #include "common/quantity.h"
 #include "common/recorder.h"
@@ -183,6 +184,7 @@ static const struct flag flag_table[] = {
      "--shutdown-* flags: priority=duration,..."},
     {"volume-stats-agg-period", FLAG_DURATION_MS, &flags.volume_stats_ms,
      "How often to ask CSI drivers for volume usage and health; 0 disables this"},
+    FLAG_FLOW,
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
      "serialize-image-pulls",
@@ -495,6 +497,7 @@ static bool run_kubelet(struct error **err)
         return false;
     clients.recorder = recorder_new(clients.client, "kubelet", flags.hostname);
 
+    span_export_start_client("kubelet", flags.hostname, clients.client);
     kubelet_metrics_init(flags.hostname);
     k.node_name = flags.hostname;
     k.node_ip = flags.node_ip;
@@ -611,6 +614,7 @@ static bool run_kubelet(struct error **err)
     informer_stop(nodes);
     cri_events_stop();
     recorder_flush(clients.recorder, 500);
+    span_export_stop();
     return true;
 }
 

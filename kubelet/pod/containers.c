@@ -5,6 +5,7 @@
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_step.h"
 #include "common/timefmt.h"
 #include "kubelet/files/resolv.h"
 #include "kubelet/metrics.h"
@@ -150,15 +151,20 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
     cleanup_free char *handler = NULL;
     if (k->policy_gate && !pod_host_network(o->json))
         policy_gate_prefetch(k->policy_gate, &p->policy_pass);
+    int64_t began_us = time_monotonic_us();
     if (!hostname_fits(config->hostname, &failure) || !runtime_handler(k, o->json, &handler, &failure) ||
         !cri_run_sandbox(&k->cri, config, handler, &id, &failure)) {
         kubelet_event(k, o->json, NULL, "Warning", "FailedCreatePodSandBox", "Failed to create pod sandbox: %s",
                       error_message(failure));
+        step_phase("sandbox", NULL, began_us, error_message(failure));
+        step_fail("could not create the sandbox");
         retry_later(p);
         return NULL;
     }
     retry_over(p);
     kubelet_metrics_started_pod();
+    step_phase("sandbox", NULL, began_us, NULL);
+    step_summarize("created the sandbox");
     if (!pod_refresh_runtime(p, &failure)) {
         log_warn("Could not list a pod's containers", "pod", p->key, "err", error_message(failure));
         pod_wake_after(p, 1000);
@@ -439,7 +445,12 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
     bool running = was && was->ready;
     pthread_mutex_unlock(&p->lock);
     /* A first mount shows what the API has now: it may be a minute until it is renewed. */
-    if (!volumes_ensure(&k->volumes, &downward, running ? 5000 : 0, &failure)) {
+    int64_t began_us = time_monotonic_us();
+    bool mounted = volumes_ensure(&k->volumes, &downward, running ? 5000 : 0, &failure);
+    if (!running && json_path(o->json, "spec.volumes"))
+        step_phase("volumes", NULL, began_us, mounted ? NULL : "FailedMount"); /* a driver may quote its secrets */
+    if (!mounted) {
+        step_fail("could not mount the volumes");
         kubelet_event(k, o->json, NULL, "Warning", "FailedMount", "%s", error_message(failure));
         if (!running) {
             retry_later(p);

@@ -9,6 +9,7 @@
 #include "kubelet/pod/pod.h"
 #include <ctype.h>
 #include <string.h>
+#include "kubelet/pod/steps.h"
 
 static const struct backoff_limits pull_limits = {10000, 300000};
 
@@ -153,6 +154,8 @@ static void pull_image(void *arg)
     pthread_mutex_lock(&p->lock);
     cleanup_object struct kube_object *o = kube_object_ref(p->object);
     pthread_mutex_unlock(&p->lock);
+    struct step *step = pod_step_begin(p);
+    int64_t pull_began_us = time_monotonic_us();
     cleanup_free char *pulling = mem_printf("Pulling image \"%s\"", j->shown);
     record_pull_event(j, "Normal", "Pulling", pulling);
     cleanup_arena struct arena a = {0};
@@ -176,6 +179,12 @@ static void pull_image(void *arg)
         ok ? mem_printf("Successfully pulled image \"%s\" in %.3gs (%.3gs including waiting)", j->shown, seconds, seconds)
            : mem_printf("Failed to pull image \"%s\": %s", j->shown, why);
     record_pull_event(j, ok ? "Normal" : "Warning", ok ? "Pulled" : "Failed", told);
+    step_phase("pull-image", j->container, pull_began_us, why);
+    if (ok)
+        step_summarize("pulled the image %s", j->shown);
+    else
+        step_fail(told);
+    step_end(step);
     cleanup_free char *path = NULL;
     pthread_mutex_lock(&p->lock);
     struct image_state *s = state_of(p, &(struct user){j->container, j->volume}, &path);
@@ -268,6 +277,7 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
             pthread_mutex_lock(&p->lock);
             set_found(s, ref);
             pthread_mutex_unlock(&p->lock);
+            step_summarize("image present");
             kubelet_event(p->kubelet, o->json, path, "Normal", "Pulled",
                           "Container image \"%s\" already present on machine", shown);
             return true;

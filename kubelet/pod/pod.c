@@ -8,6 +8,7 @@
 #include "common/timefmt.h"
 #include <stdarg.h>
 #include <string.h>
+#include "kubelet/pod/steps.h"
 
 void kubelet_event(struct kubelet *k, const cJSON *object, const char *field_path, const char *type, const char *reason,
                    const char *fmt, ...)
@@ -91,6 +92,7 @@ void pod_unref(struct pod *p)
     free(p->end_reason);
     free(p->end_message);
     free(p->ended_id);
+    free(p->cause);
     free(p->uid);
     free(p->key);
     pthread_mutex_destroy(&p->lock);
@@ -111,7 +113,9 @@ static void run_pod_worker(void *arg)
     p->queued = false;
     p->running = true;
     pthread_mutex_unlock(&p->lock);
+    struct step *step = pod_step_begin(p);
     pod_sync(p);
+    step_end(step);
     pthread_mutex_lock(&p->lock);
     p->running = false;
     bool again = p->again;
@@ -125,6 +129,7 @@ static void run_pod_worker(void *arg)
 void pod_wake(struct pod *p)
 {
     pthread_mutex_lock(&p->lock);
+    pod_note_cause(p);
     bool run = false;
     if (p->running)
         p->again = true;

@@ -68,6 +68,9 @@ struct pod {
     bool queued, running, again;
     char *ended_id; /* an event told its end, but the runtime's listing may not show it yet */
     int ended_looks;
+    struct span_causes *cause; /* of its steps: steps.h */
+    int64_t cause_generation;
+    bool cause_is_new;
     int64_t timer_at; /* monotonic ms of the earliest wake-up under way; 0: none */
 
     struct runtime_sandboxes sandboxes;   /* newest first; written by the worker only */

@@ -10,6 +10,7 @@
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/status.h"
 #include <string.h>
+#include "kubelet/pod/steps.h"
 
 /* Members that the kubelet owns: what is not in its status is removed. */
 static const char *const own_members[] = {
@@ -192,6 +193,7 @@ static void send_pod_status(void *arg)
     struct kubelet *k = p->kubelet;
     if (atomic_load(&k->stopping))
         return;
+    cleanup_step struct step *step = pod_step_begin(p);
     pthread_mutex_lock(&p->lock);
     p->status_dirty = false;
     cleanup_json cJSON *status = json_dup(p->status);
@@ -209,6 +211,7 @@ static void send_pod_status(void *arg)
         cleanup_json cJSON *answer =
             k->api.request(k->api.userdata, "PATCH", path, "application/strategic-merge-patch+json", patch, &failure);
         ok = answer || gone(failure);
+        pod_step_summarize_status(status);
         /* The watch brings the new object as well; but what is computed next compares with it. */
         if (answer && strcmp(json_str_or(answer, "metadata.uid", ""), o->uid) == 0) {
             struct kube_object *fresh = kube_object_new(answer);
@@ -237,6 +240,8 @@ static void send_pod_status(void *arg)
         json_set_str(options, "preconditions.uid", p->uid);
         cleanup_free char *path = kube_path_new("v1", "pods", o->ns, o->name, NULL);
         cleanup_json cJSON *answer = k->api.request(k->api.userdata, "DELETE", path, NULL, options, &failure);
+        if (answer)
+            step_summarize("removed the pod from the API, because nothing of it is left on the node");
         ok = answer || gone(failure);
     }
     pthread_mutex_lock(&p->lock);

@@ -4,6 +4,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/span_step.h"
 #include "common/timefmt.h"
 #include "kubelet/files/atomic.h"
 #include "kubelet/metrics.h"
@@ -27,6 +28,8 @@ static void create_fails(struct pod *p, const struct kube_object *o, struct pod_
                          const struct error *failure)
 {
     const char *message = error_message(failure);
+    cleanup_free char *outcome = mem_printf("could not start container %s: %s", s->name, reason);
+    step_fail(outcome); /* the message may quote the container's environment */
     pthread_mutex_lock(&p->lock);
     pod_set_waiting(s, reason, message);
     s->held_until_ms = time_monotonic_ms() + RETRY_MS;
@@ -359,6 +362,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_error struct error *failure = NULL;
     if (!images_are_here(p, o, s, spec))
         return false;
+    int64_t began_us = time_monotonic_us();
     if (!mount_images(p, o, spec, &failure)) {
         create_fails(p, o, s, "CreateContainerError", failure);
         return false;
@@ -425,6 +429,8 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     }
     kubelet_event(k, o->json, path, "Normal", "Started", "Started container %s", s->name);
     kubelet_metrics_started_container();
+    step_phase("start-container", s->name, began_us, NULL);
+    step_summarize("%s container %s", restart_count ? "restarted" : "started", s->name);
     log_debug(1, "Started container", "pod", p->key, "container", s->name, "id", id);
     link_log(o->json, s->name, id, log_path);
 

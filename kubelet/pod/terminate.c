@@ -13,6 +13,7 @@
 #include "kubelet/dra/claims.h"
 #include <string.h>
 #include <unistd.h>
+#include "kubelet/pod/steps.h"
 
 #define MINIMUM_GRACE 2 /* seconds that any container has for TERM, whatever its hook or its turn left of its grace */
 
@@ -41,7 +42,8 @@ static void stop_container(void *arg)
     struct pod *p = j->pod;
     const cJSON *spec = pod_find_container(j->object->json, j->container, NULL);
     const cJSON *handler = json_path(spec, "lifecycle.preStop");
-    int64_t grace = j->grace;
+    int64_t grace = j->grace, began_us = time_monotonic_us();
+    cleanup_step struct step *step = pod_step_begin(p);
     pthread_mutex_lock(&p->lock);
     struct pod_container_state *s = pod_state(p, j->container);
     cleanup_free char *path = s ? pod_field_path(s) : NULL;
@@ -69,6 +71,8 @@ static void stop_container(void *arg)
         grace = MINIMUM_GRACE;
     cleanup_error struct error *failure = NULL;
     bool ok = cri_stop_container(&p->kubelet->cri, j->id, grace, &failure);
+    step_phase("stop-container", j->container, began_us, ok || failure->code == 404 ? NULL : error_message(failure));
+    step_summarize("%s container %s", ok || failure->code == 404 ? "stopped" : "could not stop", j->container);
     if (!ok && failure->code != 404)
         log_warn("Could not stop a container", "pod", p->key, "container", j->container, "err", error_message(failure));
     pthread_mutex_lock(&p->lock);
@@ -267,6 +271,7 @@ void pod_sync_terminating(struct pod *p, const struct kube_object *o)
         p->settled = true;
         pthread_mutex_unlock(&p->lock);
         pods_retry_resizes(p->kubelet); /* there may be room now */
+        step_summarize("released the sandbox and the volumes");
         log_debug(1, "Pod ended", "pod", p->key, "uid", p->uid);
     }
     if (!delete)
