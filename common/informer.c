@@ -469,8 +469,14 @@ void informer_list(struct informer *i, struct kube_object_list *out)
 void informer_by_index(struct informer *i, const char *index_name, const char *value,
                        struct kube_object_list *out)
 {
+    informer_by_group(i, index_name, value, NULL, NULL, out);
+}
+
+void informer_by_group(struct informer *i, const char *index_name, const char *value, informer_group_fn *choose,
+                       void *ctx, struct kube_object_list *out)
+{
     pthread_mutex_lock(&i->lock);
-    store_by_index(&i->store, index_name, value, out);
+    store_by_index(&i->store, index_name, value, choose, ctx, out);
     pthread_mutex_unlock(&i->lock);
 }
 

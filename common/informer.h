@@ -72,6 +72,10 @@ struct kube_object *informer_get_ns(struct informer *i, const char *ns, const ch
 void informer_list(struct informer *i, struct kube_object_list *out);
 void informer_by_index(struct informer *i, const char *index_name, const char *value,
                        struct kube_object_list *out);
+/* The objects of the groups that `choose` selects; out may be NULL. An object without a group is a
+ * group of one. All groups are seen at one moment: `choose` runs under the informer's lock. */
+void informer_by_group(struct informer *i, const char *index_name, const char *value,
+                       informer_group_fn *choose, void *ctx, struct kube_object_list *out);
 size_t informer_count_by_index(struct informer *i, const char *index_name, const char *value);
 /* Resource version up to which the store is current (0 before the first list). */
 unsigned long long informer_resource_version(struct informer *i);

@@ -17,7 +17,9 @@ struct index_value {
     struct store_index *index;
     const char *text; /* its key in index->values */
     struct index_link *first, *last;
-    size_t count;
+    size_t count;                        /* with those of its groups */
+    struct index_value *parent;          /* of a group: the value that it belongs to */
+    struct index_value *previous, *next; /* a ring of the value and its groups, oldest first */
 };
 
 struct index_link {
@@ -39,18 +41,31 @@ struct found_values {
     size_t count;
 };
 
+static struct index_value *ensure_value(struct store_index *index, const char *text)
+{
+    struct strmap_entry *at = strmap_at(&index->values, text);
+    if (at->value)
+        return at->value;
+    struct index_value *value = at->value = mem_alloc(sizeof *value);
+    *value =
+        (struct index_value){.index = index, .text = at->key, .previous = value, .next = value};
+    const char *group = strchr(text, *INFORMER_GROUP);
+    if (group) {
+        cleanup_free char *parent_text = mem_strndup(text, (size_t)(group - text));
+        value->next = value->parent = ensure_value(index, parent_text);
+        value->previous = value->parent->previous;
+        value->previous->next = value->next->previous = value;
+    }
+    return value;
+}
+
 static void find_value(void *ctx, const char *text)
 {
     struct found_values *found = ctx;
     if (!text)
         return;
-    struct strmap_entry *at = strmap_at(&found->index->values, text);
-    if (!at->value) {
-        struct index_value value = {.index = found->index, .text = at->key};
-        at->value = mem_dup(&value, sizeof value);
-    }
     ARRAY_GROW(found->items, found->count);
-    found->items[found->count++] = at->value;
+    found->items[found->count++] = ensure_value(found->index, text);
 }
 
 static struct store_entry *entry_new(struct store *s, struct kube_object *o)
@@ -69,9 +84,20 @@ static struct store_entry *entry_new(struct store *s, struct kube_object *o)
         *(value->last ? &value->last->next : &value->first) = link;
         value->last = link;
         value->count++;
+        if (value->parent)
+            value->parent->count++;
     }
     free(found.items);
     return entry;
+}
+
+static void count_down(struct index_value *value)
+{
+    if (--value->count)
+        return;
+    value->previous->next = value->next;
+    value->next->previous = value->previous;
+    free(strmap_remove(&value->index->values, value->text));
 }
 
 /* Returns the entry's reference to its object; NULL for NULL. */
@@ -84,8 +110,10 @@ static struct kube_object *entry_free(struct store_entry *entry)
         struct index_value *value = link->value;
         *(link->previous ? &link->previous->next : &value->first) = link->next;
         *(link->next ? &link->next->previous : &value->last) = link->previous;
-        if (!--value->count)
-            free(strmap_remove(&value->index->values, value->text));
+        struct index_value *parent = value->parent;
+        count_down(value);
+        if (parent)
+            count_down(parent);
     }
     struct kube_object *o = entry->object;
     free(entry);
@@ -145,16 +173,27 @@ static const struct index_value *index_value_of(const struct store *s, const cha
     return x ? strmap_get(&x->values, text) : NULL;
 }
 
-void store_by_index(const struct store *s, const char *index, const char *value,
-                    struct kube_object_list *out)
+static void add_found(struct kube_object_list *out, struct kube_object *o)
 {
-    *out = (struct kube_object_list){0};
+    ARRAY_GROW(out->items, out->count);
+    out->items[out->count++] = kube_object_ref(o);
+}
+
+void store_by_index(const struct store *s, const char *index, const char *value,
+                    informer_group_fn *choose, void *ctx, struct kube_object_list *out)
+{
+    if (out)
+        *out = (struct kube_object_list){0};
     const struct index_value *found = index_value_of(s, index, value);
     if (!found)
         return;
-    out->items = mem_alloc(found->count * sizeof(struct kube_object *));
     for (const struct index_link *link = found->first; link; link = link->next)
-        out->items[out->count++] = kube_object_ref(link->object);
+        if ((!choose || choose(ctx, link->object->json, 1)) && out)
+            add_found(out, link->object);
+    for (const struct index_value *group = found->next; group != found; group = group->next)
+        if ((!choose || choose(ctx, group->first->object->json, group->count)) && out)
+            for (const struct index_link *link = group->first; link; link = link->next)
+                add_found(out, link->object);
 }
 
 size_t store_count_by_index(const struct store *s, const char *index, const char *value)

@@ -19,7 +19,8 @@ struct kube_object *store_put(struct store *s, struct kube_object *o);
 /* Takes the object out; its reference passes to the caller. */
 struct kube_object *store_remove(struct store *s, const char *key);
 void store_list(const struct store *s, struct kube_object_list *out);
+/* As informer_by_group(); choose NULL selects all. */
 void store_by_index(const struct store *s, const char *index, const char *value,
-                    struct kube_object_list *out);
+                    informer_group_fn *choose, void *ctx, struct kube_object_list *out);
 size_t store_count_by_index(const struct store *s, const char *index, const char *value);
 void store_free(struct store *s);

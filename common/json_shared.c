@@ -10,13 +10,18 @@
 #include "common/strmap.h"
 #include "common/text.h"
 
-/* The members of an object, of its metadata, spec and status are seldom another's: an entry of the
- * table would cost more than it saves. */
+/* The members of an object, of its metadata, spec and status are seldom all another's. Those that
+ * are its own go first, in a block outside the table, and the list continues in a shared block. */
 enum { SHARED_FROM_DEPTH = 3, KEY_SIZE = 12 };
+static const char *const own_members[] = {
+    "metadata",          "spec",     "status", "name",      "uid",        "resourceVersion",
+    "creationTimestamp", "nodeName", "podIP",  "startTime", "conditions", "hostname",
+    "renewTime"};
 
 struct block {
     uint32_t refs;
-    bool in_table;
+    uint32_t count : 31;
+    uint32_t in_table : 1;
     cJSON members[]; /* then their strings */
 };
 
@@ -76,8 +81,10 @@ static void release_members(cJSON *first)
         assert(removed == block_of(first)); /* else somebody has changed a shared tree */
         (void)removed;
     }
-    for (cJSON *m = first; m; m = m->next)
-        release_members(m->child);
+    size_t count = block_of(first)->count;
+    for (size_t i = 0; i < count; i++)
+        release_members(first[i].child);
+    release_members(first[count - 1].next);
     free(block_of(first));
 }
 
@@ -106,38 +113,71 @@ static char *put_text(char **room, const char *text)
     return copy;
 }
 
-/* Copies the members from `first` up to, but not including, `end`. */
-static cJSON *share_members(const cJSON *first, const cJSON *end, int depth)
+enum choice { ALL, OWN, COMMON, FIRST };
+
+static bool is_chosen(const cJSON *member, const cJSON *first, enum choice choice)
+{
+    if (choice == ALL || choice == FIRST)
+        return choice == ALL || member == first;
+    bool own = !member->string;
+    for (size_t i = 0; i < ARRAY_LEN(own_members) && !own; i++)
+        own = same_text(member->string, own_members[i]);
+    return own == (choice == OWN);
+}
+
+static cJSON *share_members(const cJSON *first, int depth);
+
+/* NULL when no member is chosen. */
+static struct block *copy_members(const cJSON *first, enum choice choice, int depth)
 {
     size_t count = 0, text_size = 0;
-    for (const cJSON *m = first; m != end; m = m->next, count++)
+    for (const cJSON *m = first; m; m = m->next) {
+        if (!is_chosen(m, first, choice))
+            continue;
+        count++;
         text_size += (own_name(m) ? strlen(m->string) + 1 : 0) +
                      (m->valuestring ? strlen(m->valuestring) + 1 : 0);
+    }
     if (!count)
         return NULL;
     struct block *block = mem_alloc(sizeof *block + count * sizeof(cJSON) + text_size);
     block->refs = 1;
+    block->count = (uint32_t)count;
     cJSON *copy = block->members, *last = copy + count - 1;
     char *room = (char *)(last + 1);
-    for (const cJSON *m = first; m != end; m = m->next, copy++) {
+    for (const cJSON *m = first; m; m = m->next) {
+        if (!is_chosen(m, first, choice))
+            continue;
         *copy = *m;
-        copy->prev = m == first ? last : copy - 1;
+        copy->prev = copy == block->members ? last : copy - 1;
         copy->next = copy == last ? NULL : copy + 1;
-        copy->child = share_members(m->child, NULL, depth + 1);
+        copy->child = share_members(m->child, depth + 1);
         if (own_name(m))
             copy->string = put_text(&room, m->string);
         if (m->valuestring)
             copy->valuestring = put_text(&room, m->valuestring);
+        copy++;
     }
-    return (depth < SHARED_FROM_DEPTH ? block : intern_block(block))->members;
+    return block;
+}
+
+static cJSON *share_members(const cJSON *first, int depth)
+{
+    struct block *own = depth < SHARED_FROM_DEPTH ? copy_members(first, OWN, depth) : NULL;
+    struct block *common = copy_members(first, own ? COMMON : ALL, depth);
+    cJSON *rest = common ? intern_block(common)->members : NULL;
+    if (!own)
+        return rest;
+    own->members[own->count - 1].next = rest;
+    return own->members;
 }
 
 cJSON *json_shared_new(const cJSON *tree)
 {
     pthread_mutex_lock(&lock);
-    cJSON *shared = share_members(tree, tree->next, 0);
+    struct block *root = copy_members(tree, FIRST, 0);
     pthread_mutex_unlock(&lock);
-    return shared;
+    return root ? root->members : NULL;
 }
 
 void json_shared_free(cJSON *shared)

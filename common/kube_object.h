@@ -34,6 +34,13 @@ struct kube_object_list {
 void kube_object_list_clear(struct kube_object_list *l);
 #define cleanup_objects __attribute__((cleanup(kube_object_list_clear)))
 
+/* An index value may be followed by INFORMER_GROUP and the name of a group. The objects are still
+ * found by the value alone, and informer_by_group() can deal with a group at a time. The byte never
+ * occurs in UTF-8. */
+#define INFORMER_GROUP "\xff"
+/* Gets one object of a group and the group's size; true selects the group. */
+typedef bool informer_group_fn(void *ctx, const cJSON *sample, size_t count);
+
 /* Index values of an object: calls add(ctx, value) for each. */
 typedef void informer_index_fn(const cJSON *object, void (*add)(void *ctx, const char *value),
                                void *ctx);

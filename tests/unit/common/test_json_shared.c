@@ -75,12 +75,28 @@ START_TEST(pods_of_one_template_have_their_containers_once)
 }
 END_TEST
 
+START_TEST(pods_have_their_common_metadata_once)
+{
+    static const char text[] =
+        "{\"kind\":\"Pod\",\"metadata\":{\"namespace\":\"x\",\"name\":\"a\"}}";
+    cJSON *a = shared_of_text(text);
+    cJSON *b =
+        shared_of_text("{\"kind\":\"Pod\",\"metadata\":{\"namespace\":\"x\",\"name\":\"b\"}}");
+    ck_assert_ptr_eq(json_path(a, "metadata.namespace"), json_path(b, "metadata.namespace"));
+    json_shared_free(b);
+    cleanup_json cJSON *original = json_parse(text, strlen(text), NULL), *copy = json_dup(a);
+    ck_assert(json_equal(a, original) && json_equal(original, copy));
+    json_shared_free(a);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("json_shared");
     TCase *t = tcase_create("json_shared");
     tcase_add_test(t, trees_stay_what_they_were);
     tcase_add_test(t, pods_of_one_template_have_their_containers_once);
+    tcase_add_test(t, pods_have_their_common_metadata_once);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
