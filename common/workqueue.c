@@ -34,6 +34,7 @@ struct workqueue {
     struct entry *head, **tail;
     int depth;
     struct heap delayed; /* earliest first */
+    struct strmap holds; /* key -> until when, in monotonic ms */
     int base_ms, max_ms;
     bool down;
     char *name;
@@ -168,6 +169,17 @@ static void push_ready(struct workqueue *q, struct entry *e)
     pthread_cond_signal(&q->ready);
 }
 
+static void add_entry_after(struct workqueue *q, struct entry *e, int64_t delay_ms);
+
+static void push_unless_held(struct workqueue *q, struct entry *e)
+{
+    int64_t until = strmap_number(&q->holds, e->key, 0), left = until ? until - time_monotonic_ms() : 0;
+    if (left > 0)
+        add_entry_after(q, e, left);
+    else
+        push_ready(q, e);
+}
+
 static void add_entry(struct workqueue *q, struct entry *e)
 {
     if (e->queued || e->dirty)
@@ -176,7 +188,7 @@ static void add_entry(struct workqueue *q, struct entry *e)
     if (e->working)
         e->dirty = true;
     else
-        push_ready(q, e);
+        push_unless_held(q, e);
 }
 
 static void add_entry_after(struct workqueue *q, struct entry *e, int64_t delay_ms)
@@ -235,6 +247,22 @@ void workqueue_add_rate_limited(struct workqueue *q, const char *key)
         span_causes_add(&e->causes);
         metric_add(q->retries, q->name, 1);
         add_entry_after(q, e, delay < q->max_ms ? delay : q->max_ms);
+    }
+    pthread_mutex_unlock(&q->lock);
+}
+
+void workqueue_hold(struct workqueue *q, const char *key, int64_t ms)
+{
+    enum { HOLD_MAX_MS = 1000 };
+    if (ms <= 0)
+        return;
+    int64_t now = time_monotonic_ms(), until = now + (ms < HOLD_MAX_MS ? ms : HOLD_MAX_MS);
+    pthread_mutex_lock(&q->lock);
+    while (q->holds.count && q->holds.first->number <= now)
+        strmap_remove(&q->holds, q->holds.first->key);
+    if (until > strmap_number(&q->holds, key, now)) {
+        strmap_remove(&q->holds, key); /* so that the oldest holds stay first */
+        strmap_at(&q->holds, key)->number = until;
     }
     pthread_mutex_unlock(&q->lock);
 }
@@ -318,7 +346,7 @@ void workqueue_done(struct workqueue *q, const char *key)
         metric_observe(q->works, q->name, monotonic_seconds() - e->since);
         if (e->dirty && !q->down) {
             e->dirty = false;
-            push_ready(q, e);
+            push_unless_held(q, e);
         } else {
             e->dirty = false;
             drop_if_idle(q, e);
@@ -355,6 +383,7 @@ void workqueue_free(struct workqueue *q)
     *at = q->next;
     pthread_mutex_unlock(&queues_lock);
     strmap_clear(&q->entries, free_entry);
+    strmap_clear(&q->holds, NULL);
     heap_clear(&q->delayed);
     free(q->name);
     pthread_mutex_destroy(&q->lock);

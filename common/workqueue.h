@@ -13,6 +13,9 @@ void workqueue_add(struct workqueue *q, const char *key);
 void workqueue_add_after(struct workqueue *q, const char *key,
                          int64_t delay_ms); /* keeps the earlier of two times */
 void workqueue_add_rate_limited(struct workqueue *q, const char *key);
+/* Called while the key is being worked on: it is not given out again for `ms` (at most a second),
+ * so changes that come meanwhile are handled together. */
+void workqueue_hold(struct workqueue *q, const char *key, int64_t ms);
 void workqueue_forget(struct workqueue *q,
                       const char *key); /* it succeeded: its next failure starts at base_ms */
 int workqueue_retries(struct workqueue *q, const char *key);

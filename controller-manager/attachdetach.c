@@ -126,6 +126,11 @@ static const char *volume_of(const cJSON *attachment)
     return json_str_or(attachment, "spec.source.persistentVolumeName", "");
 }
 
+static void index_volume(const cJSON *attachment, void (*add)(void *, const char *), void *ctx)
+{
+    add(ctx, volume_of(attachment));
+}
+
 /* A volume for one node at a time is on another still. */
 static bool is_elsewhere(struct attach *a, const struct wish *w, const char *node)
 {
@@ -133,10 +138,9 @@ static bool is_elsewhere(struct attach *a, const struct wish *w, const char *nod
     if (json_has_str(modes, "ReadWriteMany") || json_has_str(modes, "ReadOnlyMany"))
         return false;
     cleanup_objects struct kube_object_list all = {0};
-    informer_list(a->attachments, &all);
+    informer_by_index(a->attachments, "volume", w->volume->name, &all);
     for (size_t i = 0; i < all.count; i++)
-        if (!strcmp(volume_of(all.items[i]->json), w->volume->name) &&
-            strcmp(json_str_or(all.items[i]->json, "spec.nodeName", ""), node) != 0)
+        if (strcmp(json_str_or(all.items[i]->json, "spec.nodeName", ""), node) != 0)
             return true;
     return false;
 }
@@ -365,11 +369,11 @@ static bool sync_node_attachments(struct controller *c, const char *key, struct 
             add_attached(attached, wishes.items[i].unique);
     }
     cleanup_objects struct kube_object_list all = {0}, going = {0};
-    informer_list(a->attachments, &all);
+    informer_by_index(a->attachments, NODE_INDEX, key, &all);
     going.items = mem_alloc((all.count + 1) * sizeof(*going.items));
     for (size_t i = 0; i < all.count; i++) {
         struct kube_object *va = all.items[i];
-        if (strcmp(json_str_or(va->json, "spec.nodeName", ""), key) != 0 || !*volume_of(va->json) ||
+        if (!*volume_of(va->json) ||
             meta_deleting(va->json) || is_wished(&wishes, va->name) || !is_ours(a, va))
             continue;
         cleanup_free char *unique = unique_of(a, va->json);
@@ -500,6 +504,8 @@ static void setup_attach_detach(struct controller *c)
     a->attachments = manager_informer(c->manager, "storage.k8s.io/v1", "volumeattachments");
     manager_index(c->manager, a->pods, NODE_INDEX, informer_index_node_name);
     manager_index(c->manager, a->pods, CLAIM_INDEX, index_pod_claims);
+    manager_index(c->manager, a->attachments, NODE_INDEX, informer_index_node_name);
+    manager_index(c->manager, a->attachments, "volume", index_volume);
     informer_add_handler(a->nodes, on_node, c);
     informer_add_handler(a->pods, on_pod, c);
     informer_add_handler(a->claims, on_claim, c);

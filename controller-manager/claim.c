@@ -113,20 +113,62 @@ static bool matches(const struct claim *c, const cJSON *child)
            (!c->belongs || c->belongs(c->owner, child));
 }
 
+struct group_visit {
+    const struct claim *claim;
+    void (*count)(void *ctx, const cJSON *sample, size_t children);
+    void *ctx;
+    bool must_write;
+};
+
+static bool may_change_owner(const struct claim *c, const cJSON *child)
+{
+    return !meta_deleting(c->owner) && !meta_deleting(child) && (!c->eligible || c->eligible(child));
+}
+
+static bool visit_own(void *ctx, const cJSON *sample, size_t count)
+{
+    struct group_visit *v = ctx;
+    if (!label_selector_matches(v->claim->selector, meta_labels(sample))) {
+        v->must_write |= may_change_owner(v->claim, sample);
+        return true;
+    }
+    if (v->count)
+        v->count(v->ctx, sample, count);
+    return !v->claim->ignored || !v->claim->ignored(sample);
+}
+
+static bool visit_orphans(void *ctx, const cJSON *sample, size_t count)
+{
+    struct group_visit *v = ctx;
+    (void)count;
+    bool adoptable = label_selector_matches(v->claim->selector, meta_labels(sample)) && may_change_owner(v->claim, sample);
+    v->must_write |= adoptable;
+    return adoptable;
+}
+
+bool claim_count(const struct claim *c, struct informer *children,
+                 void (*count)(void *ctx, const cJSON *sample, size_t children), void *ctx)
+{
+    struct group_visit v = {.claim = c, .count = count, .ctx = ctx};
+    cleanup_free char *orphan_value = orphan_index_value(meta_ns(c->owner));
+    informer_by_group(children, "controller", meta_uid(c->owner), visit_own, &v, NULL);
+    informer_by_group(children, "controller", orphan_value, visit_orphans, &v, NULL);
+    return !v.must_write;
+}
+
 bool claim_children(const struct claim *c, struct informer *children, struct kube_object_list *out,
                     struct error **err)
 {
-    bool owner_deleting = meta_deleting(c->owner);
+    struct group_visit v = {.claim = c};
     struct error *first = NULL;
 
     cleanup_objects struct kube_object_list mine = {0};
-    informer_by_index(children, "controller", meta_uid(c->owner), &mine);
+    informer_by_group(children, "controller", meta_uid(c->owner), visit_own, &v, &mine);
     for (size_t i = 0; i < mine.count; i++) {
         struct kube_object *child = mine.items[i];
         if (matches(c, child->json)) {
             object_list_add(out, child);
-        } else if (!owner_deleting && !meta_deleting(child->json) &&
-                   (!c->eligible || c->eligible(child->json))) {
+        } else if (may_change_owner(c, child->json)) {
             struct error *e = NULL;
             if (!release(c, child, &e))
                 error_move(first ? NULL : &first, e);
@@ -135,13 +177,11 @@ bool claim_children(const struct claim *c, struct informer *children, struct kub
 
     cleanup_objects struct kube_object_list orphans = {0};
     cleanup_free char *orphan_value = orphan_index_value(meta_ns(c->owner));
-    if (!owner_deleting)
-        informer_by_index(children, "controller", orphan_value, &orphans);
+    informer_by_group(children, "controller", orphan_value, visit_orphans, &v, &orphans);
     int may_adopt = -1; /* not asked yet */
     for (size_t i = 0; i < orphans.count; i++) {
         struct kube_object *child = orphans.items[i];
-        if (meta_deleting(child->json) || !matches(c, child->json) ||
-            (c->eligible && !c->eligible(child->json)))
+        if (!matches(c, child->json))
             continue;
         struct error *e = NULL;
         if (may_adopt < 0)

@@ -14,7 +14,14 @@ struct claim {
     const char *finalizer; /* comes with adoption and goes with release; NULL: none */
     /* What a child must be beside having the labels; NULL: nothing. */
     bool (*belongs)(const cJSON *owner, const cJSON *child);
+    /* The owner's own children that need not be returned; it must hold for whole groups of the
+     * index. NULL: none. */
+    bool (*ignored)(const cJSON *child);
 };
+/* Counts the owner's children a group at a time, for claims without `belongs`. `count` runs under
+ * the informer's lock. False when a child must be adopted or released: call claim_children. */
+bool claim_count(const struct claim *c, struct informer *children,
+                 void (*count)(void *ctx, const cJSON *sample, size_t children), void *ctx);
 /* Looks at the children known by the informer (index "controller", see index_controller) and
  * appends those that the owner has or could adopt. False when a child could not be adopted or
  * released; what was found is in out nonetheless. */

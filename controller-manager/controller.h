@@ -119,6 +119,10 @@ struct recorder *manager_recorder(struct manager *m, const char *component);
 /* A controller by its type's name, or NULL if it does not run. */
 struct controller *manager_controller(struct manager *m, const char *name);
 
+/* After a write that sums up many pods and began at that monotonic time: delays the key's next sync
+ * by a multiple of what the write took, so a busy API server gets fewer and larger changes. */
+void controller_batch_after_write(struct controller *c, const char *key, int64_t began_ms);
+
 /* free_state for a state that is one allocation. */
 void controller_free_state(struct controller *c);
 /* A handler for controllers whose key is the object's own key; userdata: the struct controller. */

@@ -11,6 +11,7 @@
 #include "controller-manager/controller.h"
 #include "controller-manager/discovery.h"
 #include "controller-manager/objects.h"
+#include "controller-manager/pod_index.h"
 #include "controller-manager/requests.h"
 
 enum {
@@ -135,15 +136,8 @@ static bool expect(struct controller *c, const cJSON *budget, const struct kube_
 static void find_pods(struct disruption *d, const cJSON *budget, struct kube_object_list *out)
 {
     struct label_selector *s = label_selector_from_json(json_path(budget, "spec.selector"), NULL);
-    cleanup_objects struct kube_object_list all = {0};
     if (s)
-        informer_by_index(d->pods, "namespace", meta_ns(budget), &all);
-    for (size_t i = 0; i < all.count; i++) {
-        if (!label_selector_matches(s, meta_labels(all.items[i]->json)))
-            continue;
-        ARRAY_GROW(out->items, out->count);
-        out->items[out->count++] = kube_object_ref(all.items[i]);
-    }
+        pods_selected(d->pods, meta_ns(budget), s, out);
     label_selector_free(s);
 }
 
@@ -298,7 +292,7 @@ static void enqueue_budgets(struct controller *c, const cJSON *pod)
 {
     struct disruption *d = c->state;
     cleanup_objects struct kube_object_list budgets = {0};
-    informer_by_index(d->budgets, "namespace", meta_ns(pod), &budgets);
+    selector_candidates(d->budgets, pod, &budgets);
     for (size_t i = 0; i < budgets.count; i++) {
         struct label_selector *s =
             label_selector_from_json(json_path(budgets.items[i]->json, "spec.selector"), NULL);
@@ -342,6 +336,8 @@ static void setup_disruption_budgets(struct controller *c)
     d->sets = manager_informer(c->manager, "apps/v1", "replicasets");
     d->deployments = manager_informer(c->manager, "apps/v1", "deployments");
     d->recorder = manager_recorder(c->manager, "controllermanager");
+    manager_index(c->manager, d->pods, POD_LABELS_INDEX, index_pod_labels);
+    manager_index(c->manager, d->budgets, SELECTOR_INDEX, index_selector);
     informer_add_handler(d->budgets, controller_enqueue_object, c);
     informer_add_handler(d->pods, on_pod, c);
     informer_add_handler(d->deployments, on_scaled, c);

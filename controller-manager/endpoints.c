@@ -2,7 +2,6 @@
  * first IP family, cut off at 1000 addresses. A sync builds the subsets anew and writes only if
  * something differs. Endpoints have no owner reference, so they are deleted here when their Service
  * goes. */
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
@@ -11,7 +10,9 @@
 #include "controller-manager/claim.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
+#include "controller-manager/pod_index.h"
 #include "controller-manager/requests.h"
+#include "controller-manager/service_changes.h"
 #include "controller-manager/service_pods.h"
 #include "controller-manager/subsets.h"
 
@@ -24,8 +25,7 @@ struct endpoints {
     struct informer *services, *pods, *endpoints;
     struct recorder *recorder;
     struct expectations *expectations;
-    pthread_mutex_t lock; /* of triggers */
-    struct trigger_times triggers;
+    struct service_changes changes;
 };
 
 static cJSON *endpoint_address(const cJSON *pod, const cJSON *service, const char *ip)
@@ -93,7 +93,8 @@ static cJSON *wanted_subsets(const cJSON *service, const struct kube_object_list
         mem_alloc((pods->count * (port_count + 1) + 1) * sizeof(*entries));
     size_t count = 0;
     cJSON *owned = cJSON_CreateArray(); /* addresses and ports until they have been copied */
-    for (size_t i = 0; i < pods->count; i++) {
+    size_t ready_count = 0; /* of addresses: one more than fits shows that the rest is cut off */
+    for (size_t i = 0; i < pods->count && ready_count <= MAX_ADDRESSES; i++) {
         const cJSON *pod = pods->items[i]->json;
         const char *ip = pod_ip(pod, service_ip_family(service, 0));
         if (!ip || !pod_is_endpoint(pod, publish_not_ready))
@@ -114,6 +115,7 @@ static cJSON *wanted_subsets(const cJSON *service, const struct kube_object_list
             entries[count++] =
                 (struct subset_entry){.address = address, .port = port, .ready = ready};
         }
+        ready_count += ready && count && entries[count - 1].address == address;
     }
     *over_capacity = limit_addresses(entries, &count);
     cJSON *subsets = subsets_pack(entries, count);
@@ -154,39 +156,67 @@ static bool delete_endpoints(struct controller *c, const char *key, struct error
     return write_settled(gone || kube_error_is(e, "Conflict"), &e, "NotFound", err);
 }
 
+/* Is the object full of ready addresses, with more left over, and none of them of a changed pod? */
+static bool changes_are_cut_off(struct endpoints *s, const cJSON *service, const cJSON *endpoints,
+                                const struct strmap *changed)
+{
+    const cJSON *subset, *address;
+    if (!meta_annotation(endpoints, CAPACITY_ANNOTATION))
+        return false;
+    cJSON_ArrayForEach (subset, json_get(endpoints, "subsets")) {
+        if (json_get(subset, "notReadyAddresses"))
+            return false;
+        cJSON_ArrayForEach (address, json_get(subset, "addresses"))
+            if (strmap_has(changed, json_str(address, "targetRef.name")))
+                return false;
+    }
+    struct label_selector *selector = label_selector_from_map(json_path(service, "spec.selector"));
+    size_t ready = pods_selected_ready(s->pods, meta_ns(service), selector);
+    label_selector_free(selector);
+    return ready > MAX_ADDRESSES;
+}
+
 static bool sync_endpoints(struct controller *c, const char *key, struct error **err)
 {
     struct endpoints *s = c->state;
     cleanup_object struct kube_object *service = informer_get(s->services, key);
     if (!service) {
-        pthread_mutex_lock(&s->lock);
-        trigger_times_forget(&s->triggers, key);
-        pthread_mutex_unlock(&s->lock);
+        service_changes_forget(&s->changes, key);
         expectations_forget(s->expectations, key);
         return delete_endpoints(c, key, err);
     }
-    if (!service_has_selector(service->json))
+    if (!service_has_selector(service->json)) {
+        service_changes_forget(&s->changes, key);
         return true;
+    }
     if (!expectations_met(s->expectations, key, s->endpoints)) {
         workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS);
         return true;
     }
+    cleanup_service_change struct service_change change = service_changes_take(&s->changes, key);
+    cleanup_object struct kube_object *current = informer_get(s->endpoints, key);
+    uint64_t service_mark = version_mark(meta_version(service->json));
+    uint64_t mark = service_mark + (current ? version_mark(meta_version(current->json)) : 0);
+    if (current && mark == change.mark &&
+        (!change.pods.count || changes_are_cut_off(s, service->json, current->json, &change.pods))) {
+        service_changes_synced(&s->changes, key, mark);
+        return true;
+    }
     cleanup_objects struct kube_object_list pods = {0};
     service_pods(service->json, s->pods, &pods);
-    pthread_mutex_lock(&s->lock);
-    int64_t changed_at = trigger_time(&s->triggers, key, service->json, &pods);
-    pthread_mutex_unlock(&s->lock);
+    int64_t changed_at = service_change_trigger(&change, service->json, &pods);
 
     bool over_capacity = false;
     cleanup_json cJSON *subsets = wanted_subsets(service->json, &pods, &over_capacity);
     cleanup_json cJSON *labels = wanted_labels(service->json);
-    cleanup_object struct kube_object *current = informer_get(s->endpoints, key);
     if (current) {
         const cJSON *have = json_get(current->json, "subsets");
         bool same = have && have->child ? json_equal(have, subsets) : !subsets->child;
         bool marked = meta_annotation(current->json, CAPACITY_ANNOTATION) != NULL;
-        if (same && marked == over_capacity && json_equal(meta_labels(current->json), labels))
+        if (same && marked == over_capacity && json_equal(meta_labels(current->json), labels)) {
+            service_changes_synced(&s->changes, key, mark);
             return true;
+        }
     }
 
     cleanup_json cJSON *object = current ? json_dup(current->json) : cJSON_CreateObject();
@@ -206,6 +236,7 @@ static bool sync_endpoints(struct controller *c, const char *key, struct error *
 
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = NULL;
+    int64_t began_ms = time_monotonic_ms();
     if (current) {
         answer = update_object(c->client, "v1", "endpoints", object, &e);
     } else {
@@ -213,7 +244,9 @@ static bool sync_endpoints(struct controller *c, const char *key, struct error *
         answer = kube_create(c->client, path, object, &e);
     }
     if (answer) {
+        controller_batch_after_write(c, key, began_ms);
         expectations_wrote(s->expectations, key, meta_version(answer));
+        service_changes_synced(&s->changes, key, service_mark + version_mark(meta_version(answer)));
         return true;
     }
     if (refused_by_namespace_end(e))
@@ -224,15 +257,6 @@ static bool sync_endpoints(struct controller *c, const char *key, struct error *
                        "Failed to %s endpoint %s: %s", current ? "update" : "create for service",
                        key, error_message(e));
     return write_settled(false, &e, NULL, err);
-}
-
-static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
-                   const struct kube_object *new_object)
-{
-    struct controller *c = userdata;
-    struct endpoints *s = c->state;
-    (void)event;
-    enqueue_services_of_pod(c, s->services, old, new_object);
 }
 
 /* What we wrote may have been waited for, and a Service may have gone away while nobody watched. Others
@@ -254,23 +278,21 @@ static void setup_endpoints(struct controller *c)
 {
     struct endpoints *s = mem_alloc(sizeof(*s));
     c->state = s;
-    pthread_mutex_init(&s->lock, NULL);
     s->expectations = expectations_new();
     s->recorder = manager_recorder(c->manager, OUR_NAME);
     s->services = manager_informer(c->manager, "v1", "services");
     s->pods = manager_informer(c->manager, "v1", "pods");
     s->endpoints = manager_informer(c->manager, "v1", "endpoints");
     informer_add_handler(s->services, controller_enqueue_object, c);
-    informer_add_handler(s->pods, on_pod, c);
+    service_changes_init(&s->changes, c);
     informer_add_handler(s->endpoints, on_endpoints, c);
 }
 
 static void free_endpoints(struct controller *c)
 {
     struct endpoints *s = c->state;
-    trigger_times_clear(&s->triggers);
+    service_changes_clear(&s->changes);
     expectations_free(s->expectations);
-    pthread_mutex_destroy(&s->lock);
     free(s);
 }
 

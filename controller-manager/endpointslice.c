@@ -3,6 +3,7 @@
  * queue's keys are Services, and only slices with this controller's managed-by label are
  * touched. */
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
@@ -12,6 +13,7 @@
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
+#include "controller-manager/service_changes.h"
 #include "controller-manager/service_pods.h"
 #include "controller-manager/slice_writer.h"
 #include "controller-manager/slices.h"
@@ -21,14 +23,16 @@
 #define MANAGED_BY_LABEL   "endpointslice.kubernetes.io/managed-by"
 #define MANAGED_BY         "endpointslice-controller.k8s.io"
 #define HEADLESS_LABEL     "service.kubernetes.io/headless"
+#define ZONE_LABEL         "topology.kubernetes.io/zone"
 enum { STALE_CACHE_RECHECK_MS = 1000 };
 
 struct endpointslices {
     struct informer *services, *pods, *nodes, *slices;
     struct recorder *recorder;
     struct expectations *expectations;
-    pthread_mutex_t lock; /* of what follows */
-    struct trigger_times triggers;
+    struct service_changes changes;
+    atomic_uint node_changes; /* how often a node has gone or changed its zone */
+    pthread_mutex_t lock;     /* of what follows */
     struct strmap topology; /* Service and family -> what its last event about topology said */
 };
 
@@ -84,7 +88,7 @@ static cJSON *slice_endpoint(const cJSON *service, const cJSON *pod, const cJSON
     json_set_bool(e, "conditions.terminating", terminating);
     const char *node_name = json_str_or(pod, "spec.nodeName", ""),
                *hostname = pod_endpoint_hostname(pod, service);
-    const char *zone = json_map_str(meta_labels(node), "topology.kubernetes.io/zone");
+    const char *zone = json_map_str(meta_labels(node), ZONE_LABEL);
     if (hostname)
         json_map_set_str(e, "hostname", hostname);
     if (*node_name)
@@ -224,30 +228,112 @@ static void forget_topology(struct endpointslices *s, const char *key)
     }
 }
 
+/* --- only what has changed --- */
+
+static void add_selected_pod(struct endpointslices *s, const struct kube_object *service, const char *name,
+                             struct kube_object_list *pods)
+{
+    cleanup_object struct kube_object *pod = informer_get_ns(s->pods, service->ns, name);
+    if (pod && service_selects(service->json, pod->json))
+        object_list_add(pods, pod);
+}
+
+static const char *pod_of_endpoint(const cJSON *endpoint)
+{
+    return json_str_or(endpoint, "targetRef.name", "");
+}
+
+static int slice_size(const struct kube_object *slice)
+{
+    return cJSON_GetArraySize(json_get(slice->json, "endpoints"));
+}
+
+/* Chooses the slices of one family that hold changed pods, and for each set of ports the smallest
+ * of the others, for new endpoints. Even a full one is chosen, so that the plan makes no placeholder. */
+static void choose_slices(const struct kube_object_list *slices, const char *family, const struct strmap *changed,
+                          struct kube_object_list *chosen)
+{
+    cleanup_strmap struct strmap smallest = {0}; /* ports -> slice */
+    for (size_t i = 0; i < slices->count; i++) {
+        const cJSON *slice = slices->items[i]->json, *endpoint;
+        bool concerned = false;
+        if (strcmp(json_str_or(slice, "addressType", ""), family) != 0 || meta_deleting(slice))
+            continue;
+        cJSON_ArrayForEach (endpoint, json_get(slice, "endpoints"))
+            concerned = concerned || strmap_has(changed, pod_of_endpoint(endpoint));
+        if (concerned) {
+            object_list_add(chosen, slices->items[i]);
+            continue;
+        }
+        cleanup_free char *ports = json_canonical_text(json_get(slice, "ports"));
+        struct strmap_entry *best = strmap_at(&smallest, ports);
+        if (!best->value || slice_size(slices->items[i]) < slice_size(best->value))
+            best->value = slices->items[i];
+    }
+    STRMAP_EACH (best, &smallest)
+        object_list_add(chosen, best->value);
+}
+
+static bool reconcile_changed(struct endpointslices *s, struct slice_writer *w, const struct kube_object *service,
+                              const struct strmap *changed, const struct kube_object_list *slices,
+                              bool *nodes_missing, struct error **err)
+{
+    cleanup_objects struct kube_object_list chosen = {0}, pods = {0};
+    choose_slices(slices, w->family, changed, &chosen);
+    for (size_t i = 0; i < chosen.count; i++) {
+        const cJSON *endpoint;
+        cJSON_ArrayForEach (endpoint, json_get(chosen.items[i]->json, "endpoints"))
+            if (!strmap_has(changed, pod_of_endpoint(endpoint)))
+                add_selected_pod(s, service, pod_of_endpoint(endpoint), &pods);
+    }
+    STRMAP_EACH (name, changed)
+        add_selected_pod(s, service, name->key, &pods);
+    return reconcile_family(s, w, service->json, &pods, &chosen, nodes_missing, err);
+}
+
+static uint64_t mark_of(struct endpointslices *s, const cJSON *service, const struct kube_object_list *slices)
+{
+    uint64_t mark = version_mark(meta_version(service)) + atomic_load(&s->node_changes);
+    for (size_t i = 0; i < slices->count; i++)
+        mark += version_mark(meta_version(slices->items[i]->json));
+    return mark;
+}
+
+/* --- one sync --- */
+
 static bool sync_service_slices(struct controller *c, const char *key, struct error **err)
 {
     struct endpointslices *s = c->state;
     cleanup_object struct kube_object *service = informer_get(s->services, key);
     if (!service) {
+        service_changes_forget(&s->changes, key);
         pthread_mutex_lock(&s->lock);
-        trigger_times_forget(&s->triggers, key);
         forget_topology(s, key);
         pthread_mutex_unlock(&s->lock);
         expectations_forget(s->expectations, key);
         return true; /* its slices go by their owner reference */
     }
-    if (!service_has_selector(service->json) || meta_deleting(service->json))
+    if (!service_has_selector(service->json) || meta_deleting(service->json)) {
+        service_changes_forget(&s->changes, key);
         return true;
+    }
     if (!expectations_met(s->expectations, key, s->slices)) {
         workqueue_add_after(c->queue, key, STALE_CACHE_RECHECK_MS);
         return true;
     }
     cleanup_objects struct kube_object_list pods = {0}, slices = {0};
-    service_pods(service->json, s->pods, &pods);
+    cleanup_service_change struct service_change change = service_changes_take(&s->changes, key);
     informer_by_index(s->slices, "service", key, &slices);
-    pthread_mutex_lock(&s->lock);
-    int64_t changed_at = trigger_time(&s->triggers, key, service->json, &pods);
-    pthread_mutex_unlock(&s->lock);
+    uint64_t mark = mark_of(s, service->json, &slices);
+    /* Topology hints are shares of the whole. */
+    bool partial = mark == change.mark && !topology_wanted(service->json);
+    if (partial && !change.pods.count) {
+        service_changes_synced(&s->changes, key, mark);
+        return true;
+    }
+    if (!partial)
+        service_pods(service->json, s->pods, &pods);
+    int64_t changed_at = service_change_trigger(&change, service->json, &pods);
 
     char text[TIME_TEXT_MAX];
     cleanup_json cJSON *labels = wanted_labels(service->json),
@@ -259,12 +345,15 @@ static bool sync_service_slices(struct controller *c, const char *key, struct er
                              .service = service->name,
                              .owner = owner,
                              .labels = labels,
+                             .mark = mark,
                              .trigger = changed_at ? time_format(changed_at, text) : NULL};
     bool nodes_missing = false;
+    int64_t began_ms = time_monotonic_ms();
     cleanup_error struct error *e = NULL;
     bool ok = delete_other_families(&w, service->json, &slices, &e);
     for (int f = 0; ok && (w.family = service_ip_family(service->json, f)); f++)
-        ok = reconcile_family(s, &w, service->json, &pods, &slices, &nodes_missing, &e);
+        ok = partial ? reconcile_changed(s, &w, service, &change.pods, &slices, &nodes_missing, &e)
+                     : reconcile_family(s, &w, service->json, &pods, &slices, &nodes_missing, &e);
     if (!ok) {
         if (!kube_error_is(e, "Conflict"))
             recorder_event(s->recorder, service->json, "Warning", "FailedToUpdateEndpointSlices",
@@ -276,19 +365,13 @@ static bool sync_service_slices(struct controller *c, const char *key, struct er
         error_setf(err, "skipping Pods for Service %s: Node not found", key);
         return false;
     }
+    service_changes_synced(&s->changes, key, w.mark);
+    if (partial && w.mark != mark)
+        controller_batch_after_write(c, key, began_ms);
     return true;
 }
 
 /* --- what feeds the queue --- */
-
-static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
-                   const struct kube_object *new_object)
-{
-    struct controller *c = userdata;
-    struct endpointslices *s = c->state;
-    (void)event;
-    enqueue_services_of_pod(c, s->services, old, new_object);
-}
 
 static void enqueue_key(void *ctx, const char *key)
 {
@@ -307,20 +390,27 @@ static void on_slice(void *userdata, enum informer_event event, const struct kub
         index_service(new_object->json, enqueue_key, userdata);
 }
 
+static void index_topology(const cJSON *service, void (*add)(void *, const char *), void *ctx)
+{
+    if (topology_wanted(service))
+        add(ctx, "");
+}
+
 /* The shares of all zones change with a node. */
 static void on_node(void *userdata, enum informer_event event, const struct kube_object *old,
                     const struct kube_object *new_object)
 {
     struct controller *c = userdata;
     struct endpointslices *s = c->state;
-    (void)event;
+    if (event == INFORMER_DELETED ||
+        (old && !json_equal(json_get(meta_labels(old->json), ZONE_LABEL), json_get(meta_labels(new_object->json), ZONE_LABEL))))
+        atomic_fetch_add(&s->node_changes, 1);
     if (!topology_node_changed(old ? old->json : NULL, new_object ? new_object->json : NULL))
         return;
     cleanup_objects struct kube_object_list services = {0};
-    informer_list(s->services, &services);
+    informer_by_index(s->services, "topology", "", &services);
     for (size_t i = 0; i < services.count; i++)
-        if (topology_wanted(services.items[i]->json))
-            workqueue_add(c->queue, services.items[i]->key);
+        workqueue_add(c->queue, services.items[i]->key);
 }
 
 static void setup_endpoint_slices(struct controller *c)
@@ -335,8 +425,9 @@ static void setup_endpoint_slices(struct controller *c)
     s->nodes = manager_informer(c->manager, "v1", "nodes");
     s->slices = manager_informer(c->manager, "discovery.k8s.io/v1", "endpointslices");
     manager_index(c->manager, s->slices, "service", index_service);
+    manager_index(c->manager, s->services, "topology", index_topology);
     informer_add_handler(s->services, controller_enqueue_object, c);
-    informer_add_handler(s->pods, on_pod, c);
+    service_changes_init(&s->changes, c);
     informer_add_handler(s->nodes, on_node, c);
     informer_add_handler(s->slices, on_slice, c);
 }
@@ -344,7 +435,7 @@ static void setup_endpoint_slices(struct controller *c)
 static void free_endpoint_slices(struct controller *c)
 {
     struct endpointslices *s = c->state;
-    trigger_times_clear(&s->triggers);
+    service_changes_clear(&s->changes);
     strmap_clear(&s->topology, free);
     expectations_free(s->expectations);
     pthread_mutex_destroy(&s->lock);

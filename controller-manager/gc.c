@@ -483,34 +483,15 @@ static bool monitored(struct gc *gc, const struct api_resource *r)
     return false;
 }
 
-/* Of an object that only the garbage collector follows, all but what the graph is made of. */
-static void strip(cJSON *object)
-{
-    static const char *const kept[] = {"name",
-                                       "namespace",
-                                       "uid",
-                                       "resourceVersion",
-                                       "finalizers",
-                                       "ownerReferences",
-                                       "deletionTimestamp"};
-    cJSON *metadata = json_get(object, "metadata");
-    for (cJSON *m = metadata ? metadata->child : NULL, *next; m; m = next) {
-        next = m->next;
-        bool keep = false;
-        for (size_t i = 0; i < ARRAY_LEN(kept); i++)
-            keep = keep || strcmp(m->string, kept[i]) == 0;
-        if (!keep)
-            cJSON_Delete(cJSON_DetachItemViaPointer(metadata, m));
-    }
-}
+/* Of an object that only the garbage collector follows, what the graph is made of. */
+#define GRAPH_FIELDS "metadata.finalizers metadata.ownerReferences metadata.deletionTimestamp"
 
 static void add_monitor(struct gc *gc, const struct api_resource *r)
 {
     struct informer *i = informer_new(&(struct informer_options){.client = gc->deletions->client,
                                                                  .api_version = r->api_version,
                                                                  .resource = r->resource,
-                                                                 .metadata_only = true,
-                                                                 .strip = strip});
+                                                                 .fields = GRAPH_FIELDS});
     informer_add_handler(i, on_object, gc);
     pthread_mutex_lock(&gc->lock);
     ARRAY_GROW(gc->monitors, gc->monitor_count);

@@ -125,7 +125,7 @@ static void add_to_owner(struct gc_graph *g, struct gc_node *n, const struct gc_
         strmap_put(&owner->dependents, n->uid, n);
         /* Dependents that call one uid by different names: look, the API tells who is right. */
         if (!owner->is_virtual &&
-            (strcmp(owner->name, o->name) != 0 || strcmp(owner->kind, o->kind) != 0 ||
+            ((owner->deleting_dependents && o->blocks) || strcmp(owner->name, o->name) != 0 || strcmp(owner->kind, o->kind) != 0 ||
              (*owner->ns && strcmp(owner->ns, n->ns) != 0)))
             enqueue_node(g, n, GC_LOOK_DELETE);
         return;
@@ -149,12 +149,19 @@ static void remove_from_owner(struct gc_graph *g, const struct gc_node *n, const
         strmap_remove(&owner->dependents, n->uid);
 }
 
-/* A dependent that no longer holds up its owner's deletion wakes the owner. */
+/* The last dependent that held up its owner's deletion wakes the owner. */
 static void wake_unblocked_owner(struct gc_graph *g, const char *owner_uid)
 {
     const struct gc_node *owner = gc_graph_node(g, owner_uid);
-    if (owner && owner->deleting_dependents)
-        enqueue_node(g, owner, GC_LOOK_DELETE);
+    if (!owner || !owner->deleting_dependents)
+        return;
+    STRMAP_EACH (e, &owner->dependents) {
+        const struct gc_node *d = e->value;
+        const struct gc_owner *o = owner_with_uid(d->owners, d->owner_count, owner_uid);
+        if (o && o->blocks)
+            return;
+    }
+    enqueue_node(g, owner, GC_LOOK_DELETE);
 }
 
 static void replace_owners(struct gc_graph *g, struct gc_node *n, const cJSON *object)

@@ -16,6 +16,7 @@
 #include "controller-manager/job_status.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/pod_control.h"
+#include "controller-manager/pod_index.h"
 #include "controller-manager/requests.h"
 
 /* Runs pods until as many have succeeded as a Job wants. What its pods come to is read by
@@ -70,7 +71,7 @@ static void enqueue_matching(struct controller *c, const cJSON *pod)
 {
     struct jobs *s = c->state;
     cleanup_objects struct kube_object_list jobs = {0};
-    informer_by_index(s->jobs, "namespace", meta_ns(pod), &jobs);
+    selector_candidates(s->jobs, pod, &jobs);
     for (size_t i = 0; i < jobs.count; i++) {
         struct label_selector *selector =
             label_selector_from_json(json_path(jobs.items[i]->json, "spec.selector"), NULL);
@@ -418,6 +419,10 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
         label_selector_from_json(json_path(job->json, "spec.selector"), err);
     if (!selector)
         return true; /* validated by the API; waiting will not mend it */
+    /* Only the first count of failures in a row needs the pods that have been counted. */
+    pthread_mutex_lock(&s->lock);
+    bool knows_failures = strmap_has(&s->failures, job->uid);
+    pthread_mutex_unlock(&s->lock);
     const struct claim claim = {.client = c->client,
                                 .owner = job->json,
                                 .owner_api_version = "batch/v1",
@@ -426,7 +431,8 @@ static bool sync_job(struct controller *c, const char *key, struct error **err)
                                 .child_api_version = "v1",
                                 .child_resource = "pods",
                                 .selector = selector,
-                                .finalizer = JOB_TRACKING};
+                                .finalizer = JOB_TRACKING,
+                                .ignored = knows_failures ? pod_retired : NULL};
     cleanup_objects struct kube_object_list pods = {0};
     bool claimed = claim_children(&claim, s->pods, &pods, err);
     label_selector_free(selector);
@@ -460,6 +466,7 @@ static void setup_jobs(struct controller *c)
     s->jobs = manager_informer(c->manager, "batch/v1", "jobs");
     s->pods = manager_informer(c->manager, "v1", "pods");
     manager_index(c->manager, s->pods, "controller", index_controller);
+    manager_index(c->manager, s->jobs, SELECTOR_INDEX, index_selector);
     informer_add_handler(s->jobs, on_job, c);
     informer_add_handler(s->pods, on_pod, c);
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
+#include "common/kube_client_list.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
@@ -69,14 +70,32 @@ static bool names_secret(const cJSON *v, const char *name)
     return false;
 }
 
-static bool is_in_use(struct informer *pods, const cJSON *secret)
+struct secret_search {
+    const char *name;
+    bool found;
+};
+
+static void on_pod_list(void *search, const cJSON *head)
 {
-    cleanup_objects struct kube_object_list all = {0};
-    informer_by_index(pods, "namespace", meta_ns(secret), &all);
-    for (size_t i = 0; i < all.count; i++)
-        if (names_secret(json_get(all.items[i]->json, "spec"), meta_name(secret)))
-            return true;
-    return false;
+    (void)search, (void)head;
+}
+
+static bool on_listed_pod(void *userdata, const char *text, size_t len)
+{
+    struct secret_search *search = userdata;
+    cleanup_json cJSON *pod = json_parse(text, len, NULL);
+    search->found |= names_secret(json_get(pod, "spec"), search->name);
+    return true;
+}
+
+/* Asks the API, because the cache holds only part of each pod. True if that fails. */
+static bool is_in_use(struct kube_client *client, const cJSON *secret)
+{
+    struct secret_search search = {.name = meta_name(secret)};
+    const struct json_list_handlers handlers = {on_pod_list, on_listed_pod, &search};
+    cleanup_free char *path = kube_path_new("v1", "pods", meta_ns(secret), NULL, NULL);
+    cleanup_json cJSON *list = kube_list_items(client, path, &handlers, NULL);
+    return !list || search.found;
 }
 
 /* Marks or removes one that nobody has used since `limit`. */
@@ -87,7 +106,7 @@ static bool clean_unused_token(struct controller *c, const cJSON *secret, int64_
     int64_t invalid = date_seconds(json_map_str(meta_labels(secret), INVALID_SINCE));
     if (invalid >= limit || meta_created(secret) >= limit || meta_deleting(secret) ||
         (used && (date_seconds(used) < 0 || date_seconds(used) >= limit)) ||
-        !is_of_account(c, secret) || is_in_use(c->state, secret))
+        !is_of_account(c, secret) || is_in_use(c->client, secret))
         return true;
     cleanup_free char *path =
         kube_path_new("v1", "secrets", meta_ns(secret), meta_name(secret), NULL);
@@ -127,7 +146,7 @@ static bool clean_legacy_tokens(struct controller *c, const char *key, struct er
 
 static void setup_legacy_token_cleaner(struct controller *c)
 {
-    c->state = manager_informer(c->manager, "v1", "pods");
+    (void)c; /* it runs once a day, and asks the API */
 }
 
 static void start_legacy_token_cleaner(struct controller *c)

@@ -9,8 +9,11 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/pace.h"
 #include "common/span_step.h"
 #include "common/thread.h"
+#include "common/timefmt.h"
+#include "controller-manager/cached_fields.h"
 #include "controller-manager/certificates.h"
 #include "controller-manager/names.h"
 #include "controller-manager/objects.h"
@@ -74,7 +77,7 @@ static const struct controller_type *const controller_types[] = {
 
 enum {
     MAX_CONTROLLERS = ARRAY_LEN(controller_types),
-    MAX_INDEXES = 8,
+    MAX_INDEXES = 12,
     RETRY_BASE_MS = 5,
     RETRY_MAX_MS = 30000,
     PARALLEL = 4
@@ -165,12 +168,14 @@ static struct informer *shared_informer(struct manager *m, const char *api_versi
     struct informer *i = manager_find_informer(m, api_version, resource);
     if (i)
         return i;
-    i = informer_new(&(struct informer_options){.client = m->options.client,
-                                                .api_version = api_version,
-                                                .resource = resource,
-                                                .metadata_only = metadata_only,
-                                                .consistent = true,
-                                                .shares_json = true});
+    struct informer_options options = {.client = m->options.client,
+                                       .api_version = api_version,
+                                       .resource = resource,
+                                       .metadata_only = metadata_only,
+                                       .consistent = true,
+                                       .shares_json = true};
+    choose_cached_fields(&options);
+    i = informer_new(&options);
     ARRAY_GROW(m->informers, m->informer_count);
     m->informers[m->informer_count++] = (struct shared_informer){
         .api_version = mem_strdup(api_version), .resource = mem_strdup(resource), .informer = i};
@@ -273,6 +278,12 @@ struct manager *manager_new(const struct manager_options *o)
     return m;
 }
 
+void controller_batch_after_write(struct controller *c, const char *key, int64_t began_ms)
+{
+    enum { WRITE_TIMES = 4 };
+    workqueue_hold(c->queue, key, WRITE_TIMES * (time_monotonic_ms() - began_ms));
+}
+
 static void *run_worker(void *p)
 {
     struct controller *c = p;
@@ -285,6 +296,7 @@ static void *run_worker(void *p)
         cleanup_free char *owned = key;
         (void)owned;
         cleanup_error struct error *e = NULL;
+        struct pace pace = pace_begin();
         if (manager_stopping(c->manager)) {
             /* nothing more is begun */
         } else if (c->type->reconcile(c, key, &e)) {
@@ -300,6 +312,7 @@ static void *run_worker(void *p)
             workqueue_add_rate_limited(c->queue, key);
         }
         controller_describe_step(c, key, e);
+        workqueue_hold(c->queue, key, pace_pause_ms(pace));
         workqueue_done(c->queue, key);
     }
 }

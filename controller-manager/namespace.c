@@ -342,7 +342,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     if (event != INFORMER_DELETED)
         return;
     cleanup_object struct kube_object *ns = informer_get(s->namespaces, old->ns);
-    if (ns && meta_deleting(ns->json))
+    if (ns && meta_deleting(ns->json) && !informer_count_by_index(s->pods, "namespace", old->ns))
         workqueue_add(c->queue, ns->key);
 }
 

@@ -165,16 +165,6 @@ static cJSON *with_unknown_conditions(const cJSON *node)
     return NULL;
 }
 
-static void enqueue_pods_of(struct node_lifecycle *s, const char *node_name)
-{
-    if (!s->pods_controller)
-        return;
-    cleanup_objects struct kube_object_list pods = {0};
-    informer_by_index(s->pods, "node", node_name, &pods);
-    for (size_t i = 0; i < pods.count; i++)
-        workqueue_add(s->pods_controller->queue, pods.items[i]->key);
-}
-
 /* We could not see for a while: every node gets its whole time again. */
 static void restart_all_timers(struct node_lifecycle *s)
 {
@@ -227,7 +217,11 @@ static const char *check_node(struct controller *c, struct kube_object **node)
         return ready;
     bool was_ready = strcmp(ready, "True") == 0;
     cleanup_error struct error *e = NULL;
-    cJSON *answer = update_status(c->client, "v1", "nodes", changed, &e);
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    json_set_str(patch, "metadata.resourceVersion", (*node)->resource_version);
+    json_set(patch, "status.conditions", json_dup(json_path(changed, "status.conditions")));
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, (*node)->name, "status");
+    cJSON *answer = kube_merge_patch(c->client, path, patch, &e);
     if (!answer) {
         log_warn("Cannot update the status of a node", "node", (*node)->name, "err",
                  error_message(e));
@@ -239,7 +233,8 @@ static const char *check_node(struct controller *c, struct kube_object **node)
     if (was_ready) {
         recorder_event(s->recorder, (*node)->json, "Normal", "NodeNotReady",
                        "Node %s status is now: NodeNotReady", (*node)->name);
-        enqueue_pods_of(s, (*node)->name);
+        if (s->pods_controller)
+            workqueue_add(s->pods_controller->queue, (*node)->name);
     }
     return node_ready_status((*node)->json);
 }
@@ -264,18 +259,10 @@ static bool set_eviction_taint(struct controller *c, const struct kube_object *n
 
 static void forget_gone_nodes(struct node_lifecycle *s)
 {
-    bool again = true;
-    while (again) {
-        again = false;
-        STRMAP_EACH (e, &s->health) {
-            cleanup_object struct kube_object *node = informer_get(s->nodes, e->key);
-            if (node)
-                continue;
-            cleanup_free char *name = mem_strdup(e->key);
-            health_free(strmap_remove(&s->health, name));
-            again = true;
-            break;
-        }
+    STRMAP_EACH (e, &s->health) {
+        cleanup_object struct kube_object *node = informer_get(s->nodes, e->key);
+        if (!node)
+            health_free(strmap_remove(&s->health, e->key));
     }
 }
 
@@ -326,6 +313,12 @@ static bool reconcile_monitor(struct controller *c, const char *key, struct erro
 {
     struct node_lifecycle *s = c->state;
     (void)err;
+    if (strcmp(key, MONITOR_KEY) != 0) {
+        cleanup_object struct kube_object *added = informer_get(s->nodes, key);
+        if (added)
+            health_of(c, added);
+        return true;
+    }
     const struct manager_options *o = manager_config(c->manager);
     /* A tick that is very late (the process was stopped, or hung on the API) is blindness, too. */
     int64_t tick_ms = time_monotonic_ms();
@@ -377,41 +370,46 @@ static bool reconcile_monitor(struct controller *c, const char *key, struct erro
 
 /* --- pods --- */
 
-static bool reconcile_pod(struct controller *c, const char *key, struct error **err)
+struct lost_pods {
+    struct controller *c;
+    struct kube_object_list pods;
+};
+
+static bool mark_not_ready(void *ctx, int i, struct error **err)
+{
+    const struct lost_pods *lost = ctx;
+    const struct node_lifecycle *s = lost->c->state;
+    const cJSON *pod = lost->pods.items[i]->json;
+    if (!patch_pod_condition(lost->c->client, pod, NULL, "Ready", "False", NULL, NULL, err))
+        return false;
+    recorder_event(s->recorder, pod, "Warning", "NodeNotReady", "Node is not ready");
+    return true;
+}
+
+static bool is_ready(void *ctx, const cJSON *pod, size_t count)
+{
+    (void)ctx, (void)count;
+    return pod_ready(pod);
+}
+
+/* The key is a node. */
+static bool reconcile_pods(struct controller *c, const char *key, struct error **err)
 {
     struct node_lifecycle *s = c->state;
-    cleanup_object struct kube_object *pod = informer_get(s->pods, key);
-    if (!pod || !pod_ready(pod->json))
+    cleanup_objects struct kube_object_list pods = {0};
+    informer_by_group(s->pods, "node", key, is_ready, NULL, &pods);
+    if (!pods.count)
         return true;
-    const char *node_name = json_str_or(pod->json, "spec.nodeName", "");
     /* The clock may have written the node a moment ago; ask for the newest. */
-    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, node_name, NULL);
+    cleanup_free char *path = kube_path_new("v1", "nodes", NULL, key, NULL);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *node = *node_name ? kube_get(c->client, path, &e) : NULL;
-    if (!node || strcmp(node_ready_status(node), "") == 0 ||
-        strcmp(node_ready_status(node), "True") == 0)
+    cleanup_json cJSON *node = kube_get(c->client, path, &e);
+    if (!node)
+        return write_settled(false, &e, "NotFound", err);
+    if (strcmp(node_ready_status(node), "") == 0 || strcmp(node_ready_status(node), "True") == 0)
         return true;
-    cleanup_json cJSON *changed = json_dup(pod->json);
-    cJSON *ready = condition_of(changed, "Ready");
-    char now[TIME_TEXT_MAX];
-    json_map_set_str(ready, "status", "False");
-    json_map_set_str(ready, "lastTransitionTime", time_now_text(now));
-    cleanup_json cJSON *patch = cJSON_CreateObject();
-    json_set_str(patch, "metadata.uid", pod->uid);
-    json_set_str(patch, "metadata.resourceVersion", pod->resource_version);
-    json_set(patch, "status.conditions", json_dup(json_path(changed, "status.conditions")));
-    cleanup_free char *pod_path = kube_path_new("v1", "pods", pod->ns, pod->name, "status");
-    cleanup_error struct error *e2 = NULL;
-    cleanup_json cJSON *answer = kube_merge_patch(c->client, pod_path, patch, &e2);
-    if (answer) {
-        recorder_event(s->recorder, pod->json, "Warning", "NodeNotReady", "Node is not ready");
-        return true;
-    }
-    if (kube_error_is(e2, "NotFound"))
-        return true;
-    error_move(err, e2);
-    e2 = NULL;
-    return false;
+    struct lost_pods lost = {c, pods};
+    return run_parallel((int)pods.count, mark_not_ready, &lost, err) == (int)pods.count;
 }
 
 static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -426,7 +424,7 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
         return;
     cleanup_object struct kube_object *node = informer_get(s->nodes, node_name);
     if (node && strcmp(node_ready_status(node->json), "True") != 0)
-        workqueue_add(c->queue, new_object->key);
+        workqueue_add(c->queue, node_name);
 }
 
 /* --- setup: each of the three has its own small state, pointing to the shared informers --- */
@@ -468,9 +466,8 @@ static void on_new_node(void *userdata, enum informer_event event, const struct 
 {
     struct controller *c = userdata;
     (void)old;
-    (void)new_object;
     if (event == INFORMER_ADDED)
-        workqueue_add(c->queue, MONITOR_KEY);
+        workqueue_add(c->queue, new_object->key);
 }
 
 static void setup_monitor(struct controller *c)
@@ -520,5 +517,5 @@ const struct controller_type node_pods_controller = {.name = "node-lifecycle-pod
                                                      .queue = "node_lifecycle_controller_pods",
                                                      .workers = 1,
                                                      .setup = setup_pods,
-                                                     .reconcile = reconcile_pod,
+                                                     .reconcile = reconcile_pods,
                                                      .free_state = free_node_lifecycle};

@@ -9,6 +9,7 @@
 #include "common/mem.h"
 #include "common/text.h"
 #include "common/timefmt.h"
+#include "controller-manager/pod_index.h"
 
 /* Characters of Kubernetes' generated names: no vowels and no look-alikes, so that no words come
  * out. */
@@ -141,12 +142,11 @@ char *orphan_index_value(const char *ns)
 void index_controller(const cJSON *object, void (*add)(void *, const char *), void *ctx)
 {
     const char *uid = controller_uid(object);
-    if (uid) {
-        add(ctx, uid);
-        return;
-    }
-    cleanup_free char *value = orphan_index_value(meta_ns(object));
-    add(ctx, value);
+    cleanup_free char *orphan = uid ? NULL : orphan_index_value(meta_ns(object));
+    if (strcmp(string_member(object, "kind", ""), "Pod") == 0)
+        index_pod_group(object, uid ? uid : orphan, add, ctx);
+    else
+        add(ctx, uid ? uid : orphan);
 }
 
 /* --- conditions --- */

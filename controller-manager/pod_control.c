@@ -4,6 +4,7 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "controller-manager/objects.h"
+#include "controller-manager/pod_index.h"
 #include "controller-manager/requests.h"
 
 bool pod_control_create(const struct pod_control *p, cJSON *pod, struct error **err)
@@ -60,7 +61,7 @@ void enqueue_pod_owners(struct workqueue *queue, struct informer *owners, const 
     if (old_pod && !controller_ref(old_pod->json) && json_equal(meta_labels(old_pod->json), labels))
         return;
     cleanup_objects struct kube_object_list all = {0};
-    informer_by_index(owners, "namespace", new_pod->ns, &all);
+    selector_candidates(owners, new_pod->json, &all);
     for (size_t i = 0; i < all.count; i++) {
         struct label_selector *selector = selector_of(all.items[i]->json);
         if (selector && !label_selector_empty(selector) && label_selector_matches(selector, labels))

@@ -19,7 +19,7 @@ bool pod_control_delete(const struct pod_control *p, const cJSON *pod, struct er
 
 /* Queues whom a pod's change concerns: the owner that it had, the one that it has, and those that
  * could adopt it. kind: of the owners. selector_of: gives an owner's selector, or NULL. From an
- * informer's handler. */
+ * informer's handler; `owners` needs SELECTOR_INDEX. */
 void enqueue_pod_owners(struct workqueue *queue, struct informer *owners, const char *kind,
                         struct label_selector *(*selector_of)(const cJSON *owner),
                         const struct kube_object *old_pod, const struct kube_object *new_pod);

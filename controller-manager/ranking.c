@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
+#include "common/mem.h"
 #include "controller-manager/objects.h"
 
 static int phase_order(const cJSON *pod)
@@ -48,44 +49,61 @@ static int logarithm_of_age(int64_t since, int64_t now)
     return now <= since ? -1 : (int)log2((double)(now - since) * 1e9);
 }
 
-/* Negative: a goes first. */
-static int compare_times(const cJSON *a, int64_t ta, const cJSON *b, int64_t tb, int64_t now)
+/* What the order depends on, read from each pod once. */
+struct rank {
+    struct ranked_pod pod;
+    const char *uid;
+    bool assigned, ready;
+    int phase;
+    int64_t cost, ready_since, restarts, created;
+    int ready_age, age; /* logarithms */
+};
+
+static struct rank rank_of(struct ranked_pod pod, int64_t now)
 {
-    if (!ta || !tb)
-        return ta ? 1 : -1; /* unknown counts as just now */
-    int diff = logarithm_of_age(ta, now) - logarithm_of_age(tb, now);
-    return diff ? diff : strcmp(meta_uid(a), meta_uid(b));
+    struct rank r = {.pod = pod,
+                     .uid = meta_uid(pod.pod),
+                     .assigned = *json_str_or(pod.pod, "spec.nodeName", ""),
+                     .ready = pod_ready(pod.pod),
+                     .phase = phase_order(pod.pod),
+                     .cost = deletion_cost(pod.pod),
+                     .ready_since = ready_since(pod.pod),
+                     .restarts = restarts(pod.pod),
+                     .created = meta_created(pod.pod)};
+    /* Unknown counts as just now. */
+    r.ready_age = r.ready_since ? logarithm_of_age(r.ready_since, now) : -2;
+    r.age = r.created ? logarithm_of_age(r.created, now) : -2;
+    return r;
 }
 
-static int compare(const void *pa, const void *pb, void *ctx)
+/* Negative: a goes first. */
+static int compare(const void *pa, const void *pb)
 {
-    const struct ranked_pod *x = pa, *y = pb;
-    int64_t now = *(const int64_t *)ctx;
-    const cJSON *a = x->pod, *b = y->pod;
-    bool assigned_a = *json_str_or(a, "spec.nodeName", ""),
-         assigned_b = *json_str_or(b, "spec.nodeName", "");
-    if (assigned_a != assigned_b)
-        return assigned_a ? 1 : -1;
-    if (phase_order(a) != phase_order(b))
-        return phase_order(a) - phase_order(b);
-    bool ready_a = pod_ready(a), ready_b = pod_ready(b);
-    if (ready_a != ready_b)
-        return ready_a ? 1 : -1;
-    int64_t cost_a = deletion_cost(a), cost_b = deletion_cost(b);
-    if (cost_a != cost_b)
-        return cost_a < cost_b ? -1 : 1;
-    if (x->related_on_node != y->related_on_node)
-        return x->related_on_node > y->related_on_node ? -1 : 1;
-    if (ready_a && ready_since(a) != ready_since(b))
-        return compare_times(a, ready_since(a), b, ready_since(b), now);
-    if (restarts(a) != restarts(b))
-        return restarts(a) > restarts(b) ? -1 : 1;
-    if (meta_created(a) != meta_created(b))
-        return compare_times(a, meta_created(a), b, meta_created(b), now);
-    return strcmp(meta_uid(a), meta_uid(b));
+    const struct rank *a = pa, *b = pb;
+    int by_age = a->age - b->age;
+    if (a->assigned != b->assigned)
+        return a->assigned ? 1 : -1;
+    if (a->phase != b->phase)
+        return a->phase - b->phase;
+    if (a->ready != b->ready)
+        return a->ready ? 1 : -1;
+    if (a->cost != b->cost)
+        return a->cost < b->cost ? -1 : 1;
+    if (a->pod.related_on_node != b->pod.related_on_node)
+        return a->pod.related_on_node > b->pod.related_on_node ? -1 : 1;
+    if (a->ready && a->ready_since != b->ready_since)
+        by_age = a->ready_age - b->ready_age;
+    else if (a->restarts != b->restarts)
+        return a->restarts > b->restarts ? -1 : 1;
+    return by_age ? by_age : strcmp(a->uid, b->uid);
 }
 
 void rank_pods_for_deletion(struct ranked_pod *pods, size_t count, int64_t now)
 {
-    qsort_r(pods, count, sizeof(*pods), compare, &now);
+    cleanup_free struct rank *ranks = mem_alloc(count * sizeof(*ranks));
+    for (size_t i = 0; i < count; i++)
+        ranks[i] = rank_of(pods[i], now);
+    qsort(ranks, count, sizeof(*ranks), compare);
+    for (size_t i = 0; i < count; i++)
+        pods[i] = ranks[i].pod;
 }

@@ -6,11 +6,13 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "controller-manager/claim.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/pod_control.h"
+#include "controller-manager/pod_index.h"
 #include "controller-manager/ranking.h"
 #include "controller-manager/requests.h"
 
@@ -112,13 +114,12 @@ static void count_related(struct replicas *r, const struct kube_object *set,
             object_list_add(&related, pods.items[p]);
     }
     const struct kube_object_list *all = related.count ? &related : own;
-    for (size_t i = 0; i < count; i++) {
-        const char *node = json_str_or(ranked[i].pod, "spec.nodeName", "");
-        for (size_t n = 0; n < all->count; n++)
-            if (pod_active(all->items[n]->json) &&
-                strcmp(json_str_or(all->items[n]->json, "spec.nodeName", ""), node) == 0)
-                ranked[i].related_on_node++;
-    }
+    cleanup_strmap struct strmap on_node = {0};
+    for (size_t n = 0; n < all->count; n++)
+        if (pod_active(all->items[n]->json))
+            strmap_count(&on_node, json_str_or(all->items[n]->json, "spec.nodeName", ""), 1);
+    for (size_t i = 0; i < count; i++)
+        ranked[i].related_on_node = (int)strmap_number(&on_node, json_str_or(ranked[i].pod, "spec.nodeName", ""), 0);
 }
 
 /* diff: pods too many (positive) or too few. */
@@ -170,21 +171,55 @@ static bool labels_include(const cJSON *labels, const cJSON *wanted)
     return true;
 }
 
-static cJSON *new_status(const struct replicas *r, const cJSON *set,
-                         const struct kube_object_list *active, int64_t terminating, int64_t diff,
+struct pod_counts {
+    const cJSON *template_labels;
+    int64_t min_ready, now;
+    int64_t active, labeled, ready, available, terminating;
+};
+
+static void count_pods(void *ctx, const cJSON *pod, size_t alike)
+{
+    struct pod_counts *n = ctx;
+    int64_t count = (int64_t)alike;
+    if (!pod_active(pod)) {
+        n->terminating += pod_terminal(pod) ? 0 : count;
+        return;
+    }
+    n->active += count;
+    n->labeled += labels_include(meta_labels(pod), n->template_labels) * count;
+    n->ready += pod_ready(pod) * count;
+    n->available += pod_available(pod, n->min_ready, n->now) * count;
+}
+
+/* Counts by group where that is enough. `active` is filled where single pods matter: when some are
+ * to be deleted, adopted or released, or become available by their own times. */
+static bool find_pods(struct replicas *r, const struct claim *claim, bool may_delete, struct pod_counts *n,
+                      struct kube_object_list *active, struct error **err)
+{
+    const struct pod_counts none = {.template_labels = json_path(claim->owner, "spec.template.metadata.labels"),
+                                    .min_ready = json_int(claim->owner, "spec.minReadySeconds", 0),
+                                    .now = time_now_seconds()};
+    *n = none;
+    if (n->min_ready <= 0 && claim_count(claim, r->pods, count_pods, n) &&
+        (!may_delete || n->active <= json_int(claim->owner, "spec.replicas", 1)))
+        return true;
+    *n = none;
+    cleanup_objects struct kube_object_list pods = {0};
+    if (!claim_children(claim, r->pods, &pods, err))
+        return false;
+    for (size_t i = 0; i < pods.count; i++) {
+        count_pods(n, pods.items[i]->json, 1);
+        if (pod_active(pods.items[i]->json))
+            object_list_add(active, pods.items[i]);
+    }
+    return true;
+}
+
+static cJSON *new_status(const struct replicas *r, const cJSON *set, const struct pod_counts *counts, int64_t diff,
                          const struct error *failure)
 {
     const cJSON *old = json_get(set, "status");
     cJSON *status = cJSON_IsObject(old) ? json_dup(old) : cJSON_CreateObject();
-    int64_t now = time_now_seconds(), min_ready = json_int(set, "spec.minReadySeconds", 0);
-    int64_t labeled = 0, ready = 0, available = 0;
-    const cJSON *template_labels = json_path(set, "spec.template.metadata.labels");
-    for (size_t i = 0; i < active->count; i++) {
-        const cJSON *pod = active->items[i]->json;
-        labeled += labels_include(meta_labels(pod), template_labels);
-        ready += pod_ready(pod);
-        available += pod_available(pod, min_ready, now);
-    }
     cJSON *conditions = json_get(status, "conditions");
     cJSON *failed = condition_find(conditions, "ReplicaFailure");
     if (failure && !failed) {
@@ -195,12 +230,12 @@ static cJSON *new_status(const struct replicas *r, const cJSON *set,
         if (!conditions->child)
             json_remove(status, "conditions");
     }
-    json_set_int(status, "replicas", (int64_t)active->count);
-    json_set_nonzero(status, "fullyLabeledReplicas", labeled);
-    json_set_nonzero(status, "readyReplicas", ready);
-    json_set_nonzero(status, "availableReplicas", available);
+    json_set_int(status, "replicas", counts->active);
+    json_set_nonzero(status, "fullyLabeledReplicas", counts->labeled);
+    json_set_nonzero(status, "readyReplicas", counts->ready);
+    json_set_nonzero(status, "availableReplicas", counts->available);
     if (r->kind->counts_terminating)
-        json_set_int(status, "terminatingReplicas", terminating);
+        json_set_int(status, "terminatingReplicas", counts->terminating);
     json_set_nonzero(status, "observedGeneration", meta_generation(set));
     return status;
 }
@@ -227,22 +262,14 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
                                 .child_resource = "pods",
                                 .selector = selector,
                                 .eligible = pod_active};
-    cleanup_objects struct kube_object_list pods = {0};
-    bool claimed = claim_children(&claim, r->pods, &pods, err);
+    struct pod_counts counts;
+    cleanup_objects struct kube_object_list active = {0};
+    bool claimed = find_pods(r, &claim, fresh, &counts, &active, err);
     label_selector_free(selector);
     if (!claimed)
         return false;
-    cleanup_objects struct kube_object_list active = {0};
-    int64_t terminating = 0;
-    for (size_t i = 0; i < pods.count; i++) {
-        const cJSON *pod = pods.items[i]->json;
-        if (pod_active(pod))
-            object_list_add(&active, pods.items[i]);
-        else
-            terminating += meta_deleting(pod) && !pod_terminal(pod);
-    }
 
-    int64_t diff = (int64_t)active.count - json_int(set->json, "spec.replicas", 1);
+    int64_t diff = counts.active - json_int(set->json, "spec.replicas", 1);
     cleanup_error struct error *failure = NULL;
     if (!fresh)
         workqueue_add_after(c->queue, key,
@@ -251,9 +278,12 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
         manage_replicas(c, set, &active, diff, &failure);
 
     cleanup_error struct error *status_failure = NULL;
+    int64_t began_ms = time_monotonic_ms();
     bool written = write_counted_status(
         c->client, r->kind->api_version, r->kind->resource, set,
-        new_status(r, set->json, &active, terminating, diff, failure), NULL, &status_failure);
+        new_status(r, set->json, &counts, diff, failure), NULL, &status_failure);
+    if (counts.ready && !diff)
+        controller_batch_after_write(c, key, began_ms);
     if (failure || !written) {
         error_move(err, failure ? failure : status_failure);
         if (failure)
@@ -278,6 +308,7 @@ static void setup_kind(struct controller *c, const struct replicas_kind *kind)
     r->sets = manager_informer(c->manager, r->kind->api_version, r->kind->resource);
     r->pods = manager_informer(c->manager, "v1", "pods");
     manager_index(c->manager, r->sets, "controller", index_controller);
+    manager_index(c->manager, r->sets, SELECTOR_INDEX, index_selector);
     manager_index(c->manager, r->pods, "controller", index_controller);
     informer_add_handler(r->sets, on_set, c);
     informer_add_handler(r->pods, on_pod, c);

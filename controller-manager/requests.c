@@ -139,27 +139,28 @@ bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *ph
                          const char *type, const char *status, const char *reason,
                          const char *message, struct error **err)
 {
-    const cJSON *old = json_path(pod, "status.conditions");
-    cJSON *conditions = cJSON_IsArray(old) ? json_dup(old) : cJSON_CreateArray();
-    bool changed = condition_set(conditions, type, status, reason, message);
-    if (phase && strcmp(pod_phase(pod), phase) != 0)
-        changed = true;
-    if (!changed) {
-        cJSON_Delete(conditions);
+    const char *known_reason = json_str(condition_of(pod, type), "reason");
+    if (condition_is(pod, type, status) && strcmp(known_reason ? known_reason : "", reason ? reason : "") == 0 &&
+        (!phase || strcmp(pod_phase(pod), phase) == 0))
         return true;
-    }
-    json_set_int(condition_find(conditions, type), "observedGeneration", meta_generation(pod));
-    if (!meta_generation(pod))
-        json_remove(condition_find(conditions, type), "observedGeneration");
+    char now[TIME_TEXT_MAX];
+    cJSON *condition = cJSON_CreateObject();
+    json_set_str(condition, "type", type);
+    json_set_str(condition, "status", status);
+    if (!condition_is(pod, type, status))
+        json_set_str(condition, "lastTransitionTime", time_now_text(now));
+    json_set(condition, "reason", reason ? cJSON_CreateString(reason) : cJSON_CreateNull());
+    json_set(condition, "message", message ? cJSON_CreateString(message) : cJSON_CreateNull());
+    json_set_nonzero(condition, "observedGeneration", meta_generation(pod));
     cleanup_json cJSON *patch = cJSON_CreateObject();
     json_set_str(patch, "metadata.uid", meta_uid(pod));
     json_set_str(patch, "metadata.resourceVersion", json_str(pod, "metadata.resourceVersion"));
-    json_set(patch, "status.conditions", conditions);
+    cJSON_AddItemToArray(json_ensure_array(patch, "status.conditions"), condition);
     if (phase)
         json_set_str(patch, "status.phase", phase);
     cleanup_free char *path = kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), "status");
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *answer = kube_merge_patch(c, path, patch, &e);
+    cleanup_json cJSON *answer = kube_request(c, "PATCH", path, "application/strategic-merge-patch+json", patch, &e);
     return write_settled(answer != NULL, &e, "NotFound", err);
 }
 

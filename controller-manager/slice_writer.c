@@ -5,7 +5,7 @@
 #include "common/mem.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
-#include "controller-manager/service_pods.h"
+#include "controller-manager/service_changes.h"
 
 #define API "discovery.k8s.io/v1"
 
@@ -16,6 +16,7 @@ static bool written(struct slice_writer *w, cJSON *answer_taken, struct error *e
     cleanup_error struct error *e = e_taken;
     if (answer) {
         expectations_wrote(w->expectations, w->key, meta_version(answer));
+        w->mark += version_mark(meta_version(answer));
         return true;
     }
     if (refused_by_namespace_end(e) ||
@@ -61,6 +62,7 @@ static bool update_slice(struct slice_writer *w, const struct slice_change *ch, 
         json_map_set(slice, "ports", json_dup(ch->ports));
     }
     struct error *e = NULL;
+    w->mark -= version_mark(meta_version(slice));
     cJSON *answer = update_object(w->client, API, "endpointslices", slice, &e);
     return written(w, answer, e, "update", err);
 }
@@ -71,6 +73,7 @@ bool slice_delete(struct slice_writer *w, const cJSON *slice, struct error **err
         kube_path_new(API, "endpointslices", meta_ns(slice), meta_name(slice), NULL);
     cleanup_free char *key = mem_printf("%s/%s", meta_ns(slice), meta_name(slice));
     struct error *e = NULL;
+    w->mark -= version_mark(meta_version(slice));
     if (kube_delete(w->client, path, meta_uid(slice), -1, NULL, &e)) {
         expectations_deleted(w->expectations, w->key, key, meta_uid(slice));
         return true;

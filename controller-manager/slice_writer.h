@@ -17,6 +17,7 @@ struct slice_writer {
     const cJSON *labels; /* all of them */
     const char *trigger; /* text of the annotation, or NULL */
     const char *family;  /* "IPv4", "IPv6" */
+    uint64_t mark;       /* follows the writes: see service_changes.h */
 };
 /* slices: the existing ones, of any family. Takes the wanted endpoints and ports (frees them). */
 bool slices_write(struct slice_writer *w, const struct kube_object_list *slices,

@@ -6,15 +6,18 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 #include "common/timefmt.h"
 #include "controller-manager/claim.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/daemonset/backoff.h"
 #include "controller-manager/daemonset/nodes.h"
 #include "controller-manager/daemonset/pod.h"
+#include "controller-manager/daemonset/progress.h"
 #include "controller-manager/history.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/pod_control.h"
+#include "controller-manager/pod_index.h"
 #include "controller-manager/requests.h"
 
 enum { BURST = 250, STALE_CACHE_RECHECK_MS = 1000 };
@@ -25,6 +28,7 @@ struct daemon_sets {
     struct expectations *written_pods, *written_sets;
     struct history history;
     struct daemon_backoff *failures;
+    struct daemon_progress *progress;
 };
 
 /* One look at one set. */
@@ -96,10 +100,12 @@ static bool apply_changes(struct look *x, const struct daemon_changes *changes, 
 /* A rollout goes on when nothing else is to be done. */
 static bool manage_daemon_pods(struct look *x, struct error **err)
 {
+    struct daemon_sets *s = x->c->state;
     struct daemon_changes changes = {0};
     daemon_nodes_tend(&x->nodes, may_replace_failed, x, &changes);
     if (!changes.create_count && !changes.remove_count)
         daemon_nodes_roll(&x->nodes, &changes);
+    daemon_progress_record(s->progress, &x->nodes, &changes);
     bool done = apply_changes(x, &changes, err);
     daemon_changes_clear(&changes);
     return done;
@@ -107,8 +113,18 @@ static bool manage_daemon_pods(struct look *x, struct error **err)
 
 /* --- one look --- */
 
+static void note_revision(void *hashes, const cJSON *pod, size_t count)
+{
+    const char *hash = json_map_str(meta_labels(pod), DAEMON_HASH_LABEL);
+    (void)count;
+    if (hash)
+        strmap_add(hashes, hash);
+}
+
+/* Finds the revisions that the set's pods have. Pods that were adopted or released here have the
+ * wrong owner in the cache until their events come, which start the next sync: *stale tells. */
 static bool claim_pods(const struct look *x, const struct label_selector *selector,
-                       struct kube_object_list *out, struct error **err)
+                       struct strmap *hashes, bool *stale, struct error **err)
 {
     struct daemon_sets *s = x->c->state;
     const struct claim claim = {.client = x->c->client,
@@ -119,35 +135,33 @@ static bool claim_pods(const struct look *x, const struct label_selector *select
                                 .child_api_version = "v1",
                                 .child_resource = "pods",
                                 .selector = selector};
-    return claim_children(&claim, s->pods, out, err);
+    cleanup_objects struct kube_object_list pods = {0};
+    *stale = !claim_count(&claim, s->pods, note_revision, hashes);
+    return !*stale || claim_children(&claim, s->pods, &pods, err);
 }
 
 /* Revisions that pods have are not history yet. */
-static bool in_use(void *ctx, const cJSON *revision)
+static bool in_use(void *hashes, const cJSON *revision)
 {
-    const struct kube_object_list *pods = ctx;
-    const char *hash = json_map_str(meta_labels(revision), DAEMON_HASH_LABEL);
-    for (size_t i = 0; hash && i < pods->count; i++) {
-        const char *have = json_map_str(meta_labels(pods->items[i]->json), DAEMON_HASH_LABEL);
-        if (have && strcmp(have, hash) == 0)
-            return true;
-    }
-    return false;
+    return strmap_has(hashes, json_map_str(meta_labels(revision), DAEMON_HASH_LABEL));
 }
 
 /* Whatever stops the changes, the status tells how far they came. */
 static bool sync_pods_and_status(struct look *x, const struct revisions *revisions,
-                                 struct kube_object_list *pods, struct error **err)
+                                 struct strmap *hashes, struct error **err)
 {
     struct daemon_sets *s = x->c->state;
-    cleanup_objects struct kube_object_list nodes = {0};
-    informer_list(s->nodes, &nodes);
-    daemon_nodes_init(&x->nodes, &nodes, pods);
+    struct daemon_subset subset = {0};
+    int64_t step = daemon_nodes_step_size(
+        &x->nodes, (int64_t)informer_count_by_index(s->nodes, "namespace", ""));
+    daemon_progress_choose(s->progress, &x->nodes, step < BURST ? (size_t)step : BURST, &subset);
+    daemon_nodes_init(&x->nodes, &subset.nodes, &subset.pods);
     cleanup_error struct error *e = NULL;
     manage_daemon_pods(x, &e);
     cJSON *status = daemon_nodes_status(&x->nodes, revisions->collision_count);
     daemon_nodes_clear(&x->nodes);
-    int64_t next = pods_next_available(pods, x->nodes.min_ready);
+    int64_t next = pods_next_available(&subset.pods, x->nodes.min_ready);
+    daemon_subset_clear(&subset);
     if (next)
         workqueue_add_after(x->c->queue, x->set->key, next * 1000);
     bool written = write_counted_status(x->c->client, "apps/v1", "daemonsets", x->set, status,
@@ -155,7 +169,7 @@ static bool sync_pods_and_status(struct look *x, const struct revisions *revisio
     if (written && !e)
         history_truncate(&s->history, revisions,
                          json_int(x->set->json, "spec.revisionHistoryLimit", 10), true, in_use,
-                         pods, &e);
+                         hashes, &e);
     return write_settled(!e, &e, NULL, err);
 }
 
@@ -163,7 +177,8 @@ static bool sync_pods_and_history(struct controller *c, const struct kube_object
                                   const struct label_selector *selector, struct error **err)
 {
     struct daemon_sets *s = c->state;
-    cleanup_objects struct kube_object_list pods = {0};
+    cleanup_strmap struct strmap hashes = {0};
+    bool stale = false;
     cleanup_revisions struct revisions revisions = {0};
     cleanup_json cJSON *spec = daemon_pod_spec(set->json);
     struct look x = {.c = c,
@@ -172,15 +187,18 @@ static bool sync_pods_and_history(struct controller *c, const struct kube_object
                                  .recorder = s->recorder,
                                  .expectations = s->written_pods,
                                  .owner = set}};
-    if (!claim_pods(&x, selector, &pods, err) ||
-        !history_sync(&s->history, set, selector, &revisions, err))
+    if (!claim_pods(&x, selector, &hashes, &stale, err))
+        return false;
+    if (stale)
+        return true;
+    if (!history_sync(&s->history, set, selector, &revisions, err))
         return false;
     x.nodes = (struct daemon_nodes){.set = set->json,
                                     .spec = spec,
                                     .hash = revision_hash(&s->history, revisions.newest),
                                     .min_ready = json_int(set->json, "spec.minReadySeconds", 0),
                                     .now = time_now_seconds()};
-    return sync_pods_and_status(&x, &revisions, &pods, err);
+    return sync_pods_and_status(&x, &revisions, &hashes, err);
 }
 
 static struct label_selector *selector_of(const cJSON *set)
@@ -218,6 +236,7 @@ static void on_set(void *userdata, enum informer_event event, const struct kube_
     const char *key = new_object ? new_object->key : old->key;
     if (event == INFORMER_DELETED ||
         (old && new_object && strcmp(old->uid, new_object->uid) != 0)) {
+        daemon_progress_forget(s->progress, old->uid);
         expectations_forget(s->written_pods, key);
         expectations_forget(s->written_sets, key);
         expectations_forget(s->history.written, key);
@@ -230,7 +249,12 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 {
     struct controller *c = userdata;
     struct daemon_sets *s = c->state;
+    const struct kube_object *states[] = {old, new_object};
     (void)event;
+    for (size_t i = 0; i < ARRAY_LEN(states); i++)
+        if (states[i] && controller_uid(states[i]->json))
+            daemon_progress_touch(s->progress, controller_uid(states[i]->json),
+                                  daemon_pod_node(states[i]->json));
     enqueue_pod_owners(c->queue, s->sets, "DaemonSet", selector_of, old, new_object);
 }
 
@@ -244,6 +268,7 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
         json_equal(meta_labels(old->json), meta_labels(new_object->json)) &&
         json_equal_at(old->json, new_object->json, "spec.taints"))
         return;
+    daemon_progress_touch(s->progress, NULL, (new_object ? new_object : old)->name);
     cleanup_objects struct kube_object_list sets = {0};
     informer_list(s->sets, &sets);
     for (size_t i = 0; i < sets.count; i++)
@@ -262,6 +287,8 @@ static void setup_daemonsets(struct controller *c)
     s->pods = manager_informer(c->manager, "v1", "pods");
     s->nodes = manager_informer(c->manager, "v1", "nodes");
     manager_index(c->manager, s->pods, "controller", index_controller);
+    manager_index(c->manager, s->sets, SELECTOR_INDEX, index_selector);
+    s->progress = daemon_progress_new(c);
     informer_add_handler(s->sets, on_set, c);
     informer_add_handler(s->pods, on_pod, c);
     informer_add_handler(s->nodes, on_node, c);
@@ -274,6 +301,7 @@ static void free_daemonsets(struct controller *c)
     expectations_free(s->written_pods);
     expectations_free(s->written_sets);
     daemon_backoff_free(s->failures);
+    daemon_progress_free(s->progress);
     history_clear(&s->history);
     free(s);
 }

@@ -80,6 +80,7 @@ void daemon_nodes_init(struct daemon_nodes *n, const struct kube_object_list *no
         qsort(sorted, nodes->count, sizeof(*sorted), by_name);
     n->nodes = mem_alloc((nodes->count + pod_count + 1) * sizeof(*n->nodes));
     n->pods = mem_alloc((pod_count + 1) * sizeof(*n->pods));
+    n->desired = n->settled.updated + n->settled.old;
     for (size_t i = 0, p = 0; i < nodes->count || p < pod_count;) {
         struct daemon_node *node = &n->nodes[n->count++];
         node->exists =
@@ -148,6 +149,12 @@ static int64_t rollout_limit(const struct daemon_nodes *n, const char *which, in
 static bool surges(const struct daemon_nodes *n)
 {
     return rollout_limit(n, "maxSurge", 1) > 0;
+}
+
+int64_t daemon_nodes_step_size(const struct daemon_nodes *n, int64_t node_count)
+{
+    int64_t limit = rollout_limit(n, surges(n) ? "maxSurge" : "maxUnavailable", node_count);
+    return limit > 1 ? limit : 1;
 }
 
 /* --- tending --- */
@@ -259,7 +266,7 @@ static void leave_unwanted_nodes(const struct daemon_nodes *n, int64_t available
 
 static void roll_by_surge(const struct daemon_nodes *n, int64_t budget, struct daemon_changes *out)
 {
-    int64_t available_count = 0;
+    int64_t available_count = n->settled.updated + n->settled.old;
     for (size_t i = 0; i < n->count; i++) {
         const struct daemon_node *node = &n->nodes[i];
         if (node->crowded) {
@@ -304,7 +311,8 @@ void daemon_nodes_roll(const struct daemon_nodes *n, struct daemon_changes *out)
 
 cJSON *daemon_nodes_status(const struct daemon_nodes *n, int64_t collision_count)
 {
-    int64_t current = 0, misscheduled = 0, ready = 0, updated = 0, up = 0;
+    int64_t current = n->settled.updated + n->settled.old, ready = current, up = current;
+    int64_t misscheduled = 0, updated = n->settled.updated;
     for (size_t i = 0; i < n->count; i++) {
         const struct daemon_node *node = &n->nodes[i];
         if (!node->exists || !node->pod_count)

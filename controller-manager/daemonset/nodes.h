@@ -16,9 +16,13 @@ struct daemon_node {
 struct daemon_nodes {
     const cJSON *set, *spec; /* spec: from daemon_pod_spec */
     const char *hash;
-    struct daemon_node *nodes; /* by name: all that exist, and others that pods name */
+    struct daemon_node *nodes; /* by name: those given, and others that pods name */
     size_t count;
     const cJSON **pods;
+    /* Further nodes, which each run one available pod as they should (progress.h). */
+    struct {
+        int64_t updated, old;
+    } settled;
     int64_t desired; /* nodes that should run a pod */
     int64_t min_ready, now;
 };
@@ -43,5 +47,7 @@ void daemon_nodes_tend(const struct daemon_nodes *n,
                        void *ctx, struct daemon_changes *out);
 /* The next step of a rolling update, where nothing else was to be done. */
 void daemon_nodes_roll(const struct daemon_nodes *n, struct daemon_changes *out);
+/* The most nodes that one step of a rolling update can begin with, in a cluster of that size. */
+int64_t daemon_nodes_step_size(const struct daemon_nodes *n, int64_t node_count);
 /* The set's status. collision_count: of its history. Caller frees. */
 cJSON *daemon_nodes_status(const struct daemon_nodes *n, int64_t collision_count);

@@ -16,6 +16,7 @@
 #include "common/timefmt.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
+#include "controller-manager/pod_index.h"
 #include "controller-manager/podautoscaler/behavior.h"
 #include "controller-manager/podautoscaler/sources.h"
 #include "controller-manager/podautoscaler/target.h"
@@ -48,7 +49,7 @@ struct look {
     struct memory *memory;
     cJSON *hpa; /* a copy with the new status */
     struct scale_target target;
-    struct kube_object_list all_pods; /* of the namespace */
+    struct kube_object_list all_pods; /* that the selector matches */
     struct json_list pods;            /* of the target */
 };
 
@@ -130,11 +131,10 @@ static bool find_pods(struct look *x, struct error **err)
         error_wrap(&e, "couldn't convert selector into a corresponding internal selector object");
         return refuse_selector(x, "InvalidSelector", error_message(e), err);
     }
-    informer_by_index(x->s->pods, "namespace", x->ns, &x->all_pods);
+    pods_selected(x->s->pods, x->ns, selector, &x->all_pods);
     x->pods.items = mem_alloc((x->all_pods.count + 1) * sizeof(*x->pods.items));
     for (size_t i = 0; i < x->all_pods.count; i++)
-        if (label_selector_matches(selector, meta_labels(x->all_pods.items[i]->json)))
-            x->pods.items[x->pods.count++] = x->all_pods.items[i]->json;
+        x->pods.items[x->pods.count++] = x->all_pods.items[i]->json;
     pthread_mutex_lock(&x->s->lock);
     label_selector_free(x->memory->selector);
     x->memory->selector = selector;
@@ -481,6 +481,7 @@ static void setup_autoscalers(struct controller *c)
     s->recorder = manager_recorder(c->manager, "horizontal-pod-autoscaler");
     s->autoscalers = manager_informer(c->manager, API, RESOURCE);
     s->pods = manager_informer(c->manager, "v1", "pods");
+    manager_index(c->manager, s->pods, POD_LABELS_INDEX, index_pod_labels);
     informer_add_handler(s->autoscalers, on_autoscaler, c);
 }
 

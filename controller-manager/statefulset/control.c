@@ -221,7 +221,12 @@ bool stateful_settle_pod(const struct stateful_control *c, const cJSON *pod, int
         return false;
     if (conforms)
         return true;
-    cleanup_json cJSON *changed = json_dup(pod);
+    /* The cache holds only part of a pod. */
+    cleanup_free char *path = kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), NULL);
+    cleanup_json cJSON *changed = kube_get(c->client, path, err);
+    if (!changed)
+        return false;
+    json_set_str(changed, "metadata.resourceVersion", json_str(pod, "metadata.resourceVersion"));
     stateful_pod_conform(c->set->json, changed, ordinal);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *answer = update_object(c->client, "v1", "pods", changed, &e);

@@ -11,6 +11,7 @@
 #include "controller-manager/history.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/pod_control.h"
+#include "controller-manager/pod_index.h"
 #include "controller-manager/requests.h"
 #include "controller-manager/statefulset/control.h"
 #include "controller-manager/statefulset/pod.h"
@@ -564,6 +565,7 @@ static void setup_statefulsets(struct controller *c)
     s->recorder = manager_recorder(c->manager, "statefulset-controller");
     s->sets = manager_informer(c->manager, "apps/v1", "statefulsets");
     s->pods = manager_informer(c->manager, "v1", "pods");
+    manager_index(c->manager, s->sets, SELECTOR_INDEX, index_selector);
     s->claims = manager_informer(c->manager, "v1", "persistentvolumeclaims");
     manager_index(c->manager, s->pods, "controller", index_controller);
     informer_add_handler(s->sets, on_set, c);

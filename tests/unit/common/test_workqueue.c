@@ -164,6 +164,22 @@ START_TEST(shutdown_drains)
 }
 END_TEST
 
+START_TEST(a_held_key_comes_after_its_hold)
+{
+    struct workqueue *q = workqueue_new("t", 5, 1000);
+    workqueue_add(q, "a");
+    cleanup_free char *key = workqueue_get(q);
+    int64_t held_at = time_monotonic_ms();
+    workqueue_hold(q, key, 100);
+    workqueue_add(q, key);
+    workqueue_done(q, key);
+    workqueue_add(q, key);
+    EXPECT(q, "a");
+    ck_assert_int_ge(time_monotonic_ms() - held_at, 100);
+    workqueue_free(q);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("workqueue");
@@ -172,6 +188,7 @@ int main(void)
     tcase_add_test(t, order_and_uniqueness);
     tcase_add_test(t, delays);
     tcase_add_test(t, back_off);
+    tcase_add_test(t, a_held_key_comes_after_its_hold);
     tcase_add_test(t, concurrency);
     tcase_add_test(t, shutdown_drains);
     suite_add_tcase(s, t);

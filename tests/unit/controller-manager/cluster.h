@@ -207,6 +207,19 @@ static void cluster_take_finalizers(cJSON *o, cJSON *patch_meta)
     map_remove(patch_meta, directive);
 }
 
+/* And conditions, which are merged by their type. */
+static void cluster_merge_conditions(cJSON *o, cJSON *patch)
+{
+    const cJSON *change;
+    cJSON_ArrayForEach (change, json_path(patch, "status.conditions")) {
+        cJSON *condition = condition_of(o, json_str_or(change, "type", ""));
+        if (!condition)
+            cJSON_AddItemToArray(conditions_ensure(o), condition = cJSON_CreateObject());
+        fake_merge(condition, change);
+    }
+    json_remove(patch, "status.conditions");
+}
+
 static void cluster_do_write(struct fake_api *a, struct httpd_request *r, const struct fake_path *p)
 {
     const char *method = httpd_method(r);
@@ -246,6 +259,8 @@ static void cluster_do_write(struct fake_api *a, struct httpd_request *r, const 
     if (!strcmp(method, "PATCH")) {
         cJSON *merged = json_dup(o->json);
         cluster_take_finalizers(merged, json_get(body, "metadata"));
+        if (strstr(httpd_header(r, "Content-Type"), "strategic"))
+            cluster_merge_conditions(merged, body);
         fake_merge(merged, body);
         cluster_replace(a, o, merged, p->sub);
     } else {

@@ -1,0 +1,152 @@
+/* Controllers that look only at what has changed reach the same result as those that read
+ * everything: seeded changes to many pods, compared with the pods that the API has. */
+#include <check.h>
+#include "common/strmap.h"
+#include "tests/unit/controller-manager/cluster.h"
+#include "tests/unit/suite.h"
+
+#define SLICES "discovery.k8s.io/v1/endpointslices"
+enum { ROUNDS = 12, CHANGES = 15, ENDPOINTS_MAX = 1000 };
+
+/* Which state each pod of the test is in. */
+enum state { ABSENT, READY, UNREADY, UNSELECTED, STATES };
+struct pods {
+    int count;
+    enum state states[ENDPOINTS_MAX + 60];
+};
+
+static void set_pod(struct cluster *c, struct pods *pods, int i, enum state state)
+{
+    cleanup_free char *name = mem_printf("p%d", i);
+    cleanup_free char *text = mem_printf(
+        "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"%s\",\"namespace\":\"x\","
+        "\"labels\":{\"app\":\"%s\"}},\"spec\":{\"containers\":[{\"ports\":[{\"name\":\"http\","
+        "\"containerPort\":%d}]}]},\"status\":{\"phase\":\"Running\",\"podIP\":\"10.0.%d.%d\","
+        "\"conditions\":[{\"type\":\"Ready\",\"status\":\"%s\"}]}}",
+        name, state == UNSELECTED ? "other" : "web", i % 7 ? 80 : 81, i / 250, i % 250 + 1,
+        state == UNREADY ? "False" : "True");
+    if (pods->states[i] == ABSENT && state != ABSENT)
+        cluster_add(c, "v1/pods", text);
+    else if (pods->states[i] != ABSENT && state == ABSENT)
+        fake_delete(c->api, "v1/pods", "x", name);
+    else if (state != ABSENT)
+        fake_change(c->api, "v1/pods", "x", name, text);
+    pods->states[i] = state;
+}
+
+static struct cluster *begin(const char *controller, struct pods *pods)
+{
+    struct cluster *c = cluster_new();
+    for (int i = 0; i < pods->count; i++)
+        set_pod(c, pods, i, READY);
+    cluster_add(c, "v1/services",
+                "{\"apiVersion\":\"v1\",\"kind\":\"Service\",\"metadata\":{\"name\":\"web\","
+                "\"namespace\":\"x\"},\"spec\":{\"clusterIP\":\"10.96.0.9\",\"selector\":{\"app\":"
+                "\"web\"},\"ports\":[{\"port\":80,\"targetPort\":\"http\"}]}}");
+    cluster_start(c, controller, NULL);
+    return c;
+}
+
+static int count_in(const struct pods *pods, enum state state)
+{
+    int n = 0;
+    for (int i = 0; i < pods->count; i++)
+        n += pods->states[i] == state;
+    return n;
+}
+
+/* True if the endpoint is of a pod in that state, and the first of that pod. */
+static bool is_right(const struct pods *pods, const cJSON *endpoint, bool ready,
+                     struct strmap *seen)
+{
+    const char *name = json_str_or(endpoint, "targetRef.name", "p0");
+    return strmap_add(seen, name) &&
+           pods->states[strtol(name + 1, NULL, 10)] == (ready ? READY : UNREADY);
+}
+
+static bool slices_are_right(struct cluster *c, const struct pods *pods)
+{
+    cleanup_strmap struct strmap seen = {0};
+    bool right = true;
+    pthread_mutex_lock(&c->api->lock);
+    for (const struct fake_object *o = c->api->objects; o; o = o->next) {
+        const cJSON *endpoints = json_get(o->json, "endpoints"), *e;
+        right &= strcmp(o->collection, SLICES) != 0 || cJSON_GetArraySize(endpoints) > 0;
+        cJSON_ArrayForEach (e, endpoints)
+            right &= is_right(pods, e, json_bool(e, "conditions.ready", false), &seen);
+    }
+    pthread_mutex_unlock(&c->api->lock);
+    return right && (int)seen.count == count_in(pods, READY) + count_in(pods, UNREADY);
+}
+
+static void change_pods(struct cluster *c, struct pods *pods, unsigned *seed)
+{
+    for (int n = 0; n < CHANGES; n++) {
+        int i = rand_r(seed) % pods->count;
+        set_pod(c, pods, i, (enum state)(rand_r(seed) % STATES));
+    }
+}
+
+START_TEST(slices_follow_their_pods)
+{
+    unsigned seed = (unsigned)_i;
+    struct pods pods = {.count = 350};
+    struct cluster *c = begin("endpointslice-controller", &pods);
+    for (int round = 0; round < ROUNDS; round++) {
+        fake_eventually(slices_are_right(c, &pods));
+        if (round % 4 == 3) { /* somebody else's change */
+            cleanup_json cJSON *slice = cluster_find(c, SLICES, NULL, NULL);
+            fake_change(c->api, SLICES, "x", meta_name(slice), "{\"endpoints\":[]}");
+        }
+        change_pods(c, &pods, &seed);
+    }
+    fake_eventually(slices_are_right(c, &pods));
+    ck_assert_int_le(cluster_count(c, SLICES, "x"), 6);
+    cluster_free(c);
+}
+END_TEST
+
+static bool endpoints_are_right(struct cluster *c, const struct pods *pods)
+{
+    cleanup_json cJSON *endpoints = cluster_find(c, "v1/endpoints", NULL, NULL);
+    cleanup_strmap struct strmap seen = {0};
+    const cJSON *subset, *address;
+    bool right = true;
+    int ready = 0, all = count_in(pods, READY) + count_in(pods, UNREADY);
+    cJSON_ArrayForEach (subset, json_get(endpoints, "subsets")) {
+        ready += cJSON_GetArraySize(json_get(subset, "addresses"));
+        cJSON_ArrayForEach (address, json_get(subset, "addresses"))
+            right &= is_right(pods, address, true, &seen);
+        cJSON_ArrayForEach (address, json_get(subset, "notReadyAddresses"))
+            right &= is_right(pods, address, false, &seen);
+    }
+    bool marked = meta_annotation(endpoints, "endpoints.kubernetes.io/over-capacity");
+    return right && marked == (all > ENDPOINTS_MAX) &&
+           (int)seen.count == (marked ? ENDPOINTS_MAX : all) &&
+           (ready == ENDPOINTS_MAX || ready == count_in(pods, READY));
+}
+
+START_TEST(endpoints_shrink_below_their_capacity)
+{
+    unsigned seed = 1;
+    struct pods pods = {.count = ENDPOINTS_MAX + 40};
+    struct cluster *c = begin("endpoints-controller", &pods);
+    while (count_in(&pods, READY) + count_in(&pods, UNREADY) >= ENDPOINTS_MAX) {
+        fake_eventually(endpoints_are_right(c, &pods));
+        change_pods(c, &pods, &seed);
+    }
+    fake_eventually(endpoints_are_right(c, &pods));
+    cluster_free(c);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("large_sets");
+    TCase *t = tcase_create("large_sets");
+    tcase_set_timeout(t, 120);
+    tcase_add_loop_test(t, slices_follow_their_pods, 1, 3);
+    tcase_add_test(t, endpoints_shrink_below_their_capacity);
+    suite_add_tcase(s, t);
+    return suite_run(s);
+}
