@@ -23,3 +23,6 @@ $(KMS_MESSAGES): apiserver/encryption/kms.proto
 $(BUILD)/obj/gen/apiserver/kms.pb-c.o: $(KMS_MESSAGES)
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CFLAGS_all) -c $(<:.h=.c) -o $@
+
+# The watch cache compresses the objects of large clusters.
+LIBS_apiserver += -llz4

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "apiserver/admission/admission.h"
 #include "apiserver/storage/cacher.h"
+#include "apiserver/storage/packed.h"
 #include "common/json.h"
 
 bool admission_each(struct storage *storage, const char *group, const char *plural, const char *ns,
@@ -11,7 +12,7 @@ bool admission_each(struct storage *storage, const char *group, const char *plur
     struct cache *c = r ? storage_cache(storage, r) : NULL;
     if (!c)
         return true;
-    cleanup_buf struct buf prefix = {0};
+    cleanup_buf struct buf prefix = {0}, unpacked = {0};
     cache_prefix(c, r->namespaced ? ns : "", &prefix);
     uint64_t revision;
     struct tree_root *root = cache_snapshot(c, &revision);
@@ -20,7 +21,7 @@ bool admission_each(struct storage *storage, const char *group, const char *plur
     bool go_on = true;
     tree_seek(&cursor, root, buf_str(&prefix), false);
     while (go_on && (s = tree_next(&cursor)) && !strncmp(s->key, buf_str(&prefix), prefix.len)) {
-        cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
+        cleanup_json cJSON *object = json_parse(stored_text(s, &unpacked), s->len, NULL);
         go_on = !object || fn(ctx, object);
     }
     tree_root_unref(root);

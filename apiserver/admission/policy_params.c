@@ -2,13 +2,15 @@
 #include <string.h>
 #include "apiserver/admission/policy.h"
 #include "apiserver/admission/view.h"
+#include "apiserver/storage/packed.h"
 #include "common/json.h"
 #include "common/text.h"
 
 static bool add_param(const struct resource *r, const struct stored *s, cJSON *found,
                       struct error **err)
 {
-    cJSON *object = json_parse(s->json, s->len, err);
+    cleanup_buf struct buf unpacked = {0};
+    cJSON *object = json_parse(stored_text(s, &unpacked), s->len, err);
     if (object && r->from_stored) {
         cleanup_json cJSON *as_stored = object;
         object = resource_from_stored(r, as_stored, err);

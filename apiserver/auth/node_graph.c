@@ -9,7 +9,9 @@
 #include "apiserver/auth/auth.h"
 #include "apiserver/auth/pod_references.h"
 #include "apiserver/storage/cacher.h"
+#include "apiserver/storage/packed.h"
 #include "common/json.h"
+#include "common/json_fields.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/strmap.h"
@@ -29,6 +31,7 @@ static struct {
     bool behind;   /* events were missed: the set must be built anew */
     bool building; /* events wait in the queue until the snapshot was read */
     struct pending *first, **last;
+    struct json_fields fields; /* of a pod; set at the start */
     struct cache *cache; /* of pods */
     struct cache *volumes, *attachments, *slices;
 } graph = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
@@ -60,7 +63,8 @@ static void count_pod(struct strmap *set, const struct stored *pod, int by)
 {
     if (!*node_of(pod))
         return;
-    cleanup_json cJSON *json = json_parse(pod->json, pod->len, NULL);
+    cleanup_buf struct buf unpacked = {0};
+    cleanup_json cJSON *json = json_parse_fields(stored_text(pod, &unpacked), pod->len, &graph.fields, NULL);
     struct references r = {.set = set, .node = node_of(pod), .ns = pod->ns, .by = by};
     pod_visit_references(json, count_reference, &r);
 }
@@ -183,6 +187,7 @@ bool node_graph_start(struct storage *storage, struct error **err)
     graph.cache = storage_cache(storage, resource_find("", "v1", "pods"));
     if (!graph.cache)
         return true;
+    json_fields_add(&graph.fields, pod_reference_fields);
     return thread_start_detached(maintain_graph, NULL, err);
 }
 

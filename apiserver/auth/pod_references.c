@@ -97,6 +97,17 @@ static void visit_resource_claims(const struct visitor *v, const cJSON *pod)
         v->visit(v->ctx, "resourceclaims", extended);
 }
 
+#define CONTAINER_FIELDS(list) list ".env.valueFrom " list ".envFrom "
+
+// clang-format off
+const char pod_reference_fields[] =
+    "metadata.name spec.serviceAccountName spec.imagePullSecrets spec.volumes spec.resourceClaims "
+    CONTAINER_FIELDS("spec.initContainers")
+    CONTAINER_FIELDS("spec.containers")
+    CONTAINER_FIELDS("spec.ephemeralContainers")
+    "status.resourceClaimStatuses status.extendedResourceClaimStatus";
+// clang-format on
+
 void pod_visit_references(const cJSON *pod,
                           void (*visit)(void *ctx, const char *resource, const char *name),
                           void *ctx)

@@ -2,6 +2,9 @@
 #pragma once
 #include <cjson/cJSON.h>
 
+/* All that pod_visit_references() reads, as paths of json_fields.h. */
+extern const char pod_reference_fields[];
+
 /* Calls visit with each reference of the pod to another object of the API: its resource ("secrets",
  * "configmaps", "persistentvolumeclaims", "serviceaccounts", "resourceclaims", all of the pod's
  * namespace, or "clustertrustbundles") and its name, "" when the reference has none. */

@@ -10,6 +10,7 @@
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/server/server.h"
+#include "apiserver/storage/packed.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -113,6 +114,9 @@ struct list {
     size_t count, cap;
     int64_t remaining; /* -1: not said */
     char *token;
+    const struct stored *shown; /* the item that item_text() gave last */
+    const char *shown_text;
+    struct buf unpacked;
 };
 
 static void list_free(void *p)
@@ -126,6 +130,7 @@ static void list_free(void *p)
     list_options_clear(&l->options);
     filter_clear(&l->filter);
     buf_free(&l->type);
+    buf_free(&l->unpacked);
     free(l->token);
     free(l);
 }
@@ -219,21 +224,31 @@ static void set_item_type(struct list *l, const struct resource *r)
                *r->group ? "/" : "", r->version);
 }
 
-/* An item's text behind its opening brace. */
-static const char *item_rest(const struct list *l, size_t i, size_t *len)
+/* Where an item's text goes on behind its opening brace. */
+static size_t item_start(const struct list *l, const struct stored *s)
 {
-    const struct stored *s = l->items[i];
-    size_t skip = 1;
-    if (s->len > skip + l->type.len && l->type.len &&
-        !memcmp(s->json + skip, l->type.data, l->type.len))
-        skip += l->type.len;
-    *len = s->len - skip;
-    return s->json + skip;
+    bool has_type = l->type.len && s->revision_at > l->type.len && !memcmp(stored_head(s) + 1, l->type.data, l->type.len);
+    return 1 + (has_type ? l->type.len : 0);
 }
 
-static cJSON *parse_item(const struct resource *r, const struct stored *s)
+/* Valid until another item is asked for. */
+static const char *item_text(struct list *l, size_t i)
 {
-    cJSON *object = json_parse(s->json, s->len, NULL);
+    if (l->shown != l->items[i])
+        l->shown_text = stored_text(l->shown = l->items[i], &l->unpacked);
+    return l->shown_text;
+}
+
+static const char *item_rest(struct list *l, size_t i, size_t *len)
+{
+    size_t start = item_start(l, l->items[i]);
+    *len = l->items[i]->len - start;
+    return item_text(l, i) + start;
+}
+
+static cJSON *parse_item(const struct resource *r, struct list *l, size_t i)
+{
+    cJSON *object = json_parse(item_text(l, i), l->items[i]->len, NULL);
     if (!r->from_stored || !object)
         return object;
     cJSON *converted = r->from_stored(r, object);
@@ -241,7 +256,7 @@ static cJSON *parse_item(const struct resource *r, const struct stored *s)
     return converted;
 }
 
-static void print_objects(const struct server_request *q, const struct list *l, struct buf *b)
+static void print_objects(const struct server_request *q, struct list *l, struct buf *b)
 {
     const struct resource *r = q->pub.resource;
     size_t size = 256;
@@ -258,7 +273,7 @@ static void print_objects(const struct server_request *q, const struct list *l, 
             buf_addc(b, '{');
             buf_add(b, rest, len);
         } else {
-            cleanup_json cJSON *object = parse_item(r, l->items[i]);
+            cleanup_json cJSON *object = parse_item(r, l, i);
             if (l->type.len) {
                 json_remove(object, "kind");
                 json_remove(object, "apiVersion");
@@ -330,11 +345,8 @@ static bool reply_long_list(struct server_request *q)
 {
     struct list *l = q->state;
     size_t size = 0; /* of the items, each with a comma and the brace that item_rest is without */
-    for (size_t i = 0; i < l->count; i++) {
-        size_t len;
-        item_rest(l, i, &len);
-        size += len + 2;
-    }
+    for (size_t i = 0; i < l->count; i++)
+        size += l->items[i]->len - item_start(l, l->items[i]) + 2;
     if (q->pub.accept.form != FORM_OBJECT || q->pub.resource->from_stored || size < LONG_LIST ||
         !reply_is_plain(&q->pub, size))
         return false;
@@ -349,20 +361,20 @@ static bool reply_long_list(struct server_request *q)
     return true;
 }
 
-static void print_partial(const struct server_request *q, const struct list *l, struct buf *b)
+static void print_partial(const struct server_request *q, struct list *l, struct buf *b)
 {
     cleanup_free char *version = mem_printf("meta.k8s.io/%s", q->pub.accept.meta_version);
     print_list_meta(l, "PartialObjectMetadataList", version, b);
     for (size_t i = 0; i < l->count; i++) {
         if (i)
             buf_addc(b, ',');
-        cleanup_json cJSON *object = parse_item(q->pub.resource, l->items[i]);
+        cleanup_json cJSON *object = parse_item(q->pub.resource, l, i);
         table_partial_metadata(b, q->pub.accept.meta_version, object);
     }
     buf_adds(b, "]}");
 }
 
-static void print_table(const struct server_request *q, const struct list *l, struct buf *b)
+static void print_table(const struct server_request *q, struct list *l, struct buf *b)
 {
     const struct resource *r = q->pub.resource;
     char revision[24];
@@ -370,15 +382,15 @@ static void print_table(const struct server_request *q, const struct list *l, st
     table_open(b, r, q->pub.accept.meta_version, revision, l->token, l->token ? l->remaining : -1,
                true);
     for (size_t i = 0; i < l->count; i++) {
-        cleanup_json cJSON *object = parse_item(r, l->items[i]);
+        cleanup_json cJSON *object = parse_item(r, l, i);
         table_row(b, r, q->pub.accept.meta_version, object,
-                  r->from_stored ? NULL : l->items[i]->json, l->items[i]->len, l->include, i == 0);
+                  r->from_stored ? NULL : item_text(l, i), l->items[i]->len, l->include, i == 0);
     }
     table_close(b);
 }
 
 /* Item by item: a long list as one document in memory would be many times its size. */
-static bool reply_protobuf(struct server_request *q, const struct list *l)
+static bool reply_protobuf(struct server_request *q, struct list *l)
 {
     const struct resource *r = q->pub.resource;
     bool partial = q->pub.accept.form == FORM_PARTIAL_METADATA;
@@ -395,7 +407,7 @@ static bool reply_protobuf(struct server_request *q, const struct list *l)
     if (!protobuf_list_open(&p, list, &b))
         return false;
     for (size_t i = 0; i < l->count; i++) {
-        cleanup_json cJSON *object = parse_item(r, l->items[i]);
+        cleanup_json cJSON *object = parse_item(r, l, i);
         protobuf_list_add(&p, object); /* of PartialObjectMetadata: what it has, the metadata */
     }
     protobuf_list_close(&p);

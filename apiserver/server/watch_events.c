@@ -4,6 +4,7 @@
 
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/server/watch_internal.h"
+#include "apiserver/storage/packed.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -126,8 +127,9 @@ static void release_stored(void *s)
     stored_unref(s);
 }
 
-void watch_send_initial(struct watch *w, struct stored *s)
+void watch_send_initial(struct watch *w, struct stored *cached)
 {
+    cleanup_stored struct stored *s = stored_unpack(cached);
     if (!watch_shares_bytes(w) || w->accept.protobuf) {
         watch_write(w, "ADDED", json_parse(s->json, s->len, NULL));
         return;

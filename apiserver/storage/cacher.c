@@ -9,6 +9,7 @@
 
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/storage/cacher_internal.h"
+#include "apiserver/storage/packed.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -171,6 +172,7 @@ struct cache *cache_new(struct storage *s, const struct resource *r)
     pthread_mutex_init(&c->watchers_mutex, NULL);
     pthread_mutex_init(&c->tree_mutex, NULL);
     tree_init(&c->tree);
+    c->packer = packer_new(r);
     return c;
 }
 
@@ -189,6 +191,7 @@ void cache_free(struct cache *c)
     free(c->ring.items);
     forget_snapshots(c);
     tree_clear(&c->tree);
+    packer_free(c->packer);
     free(c->name);
     free(c->prefix);
     pthread_mutex_destroy(&c->tree_mutex);
@@ -254,12 +257,15 @@ static struct cache_event *new_event(enum event_type type, uint64_t revision, st
 
 void cache_apply(struct cache *c, const char *key, struct stored *object, uint64_t revision)
 {
+    /* No other thread changes the tree. */
+    bool is_large = c->packer && tree_count(c->tree.root) >= PACK_FROM_COUNT;
+    struct stored *kept = object ? packer_pack(is_large ? c->packer : NULL, object) : NULL;
     pthread_mutex_lock(&c->watchers_mutex);
     pthread_mutex_lock(&c->tree_mutex);
-    struct stored *old =
-        object ? tree_put(&c->tree, stored_ref(object)) : tree_remove(&c->tree, key);
+    cleanup_stored struct stored *replaced = kept ? tree_put(&c->tree, kept) : tree_remove(&c->tree, key);
     c->revision = revision;
     pthread_mutex_unlock(&c->tree_mutex);
+    struct stored *old = stored_unpack(replaced);
     struct cache_event *e = NULL;
     if (object)
         e = new_event(old ? EVENT_MODIFIED : EVENT_ADDED, revision, object, old);
@@ -283,9 +289,9 @@ struct stored *cache_get(struct cache *c, const char *ns, const char *name)
     cache_prefix(c, ns, &key);
     buf_adds(&key, name);
     pthread_mutex_lock(&c->tree_mutex);
-    struct stored *s = stored_ref(tree_find(c->tree.root, key.data));
+    cleanup_stored struct stored *s = stored_ref(tree_find(c->tree.root, key.data));
     pthread_mutex_unlock(&c->tree_mutex);
-    return s;
+    return stored_unpack(s);
 }
 
 /* With the tree's lock: what the cache is known to show. Other resources' changes count, because
@@ -374,6 +380,7 @@ void cache_tidy(struct cache *c)
     int64_t now = time_monotonic_ms();
     struct tree_root *drop[REMEMBER_MAX];
     size_t drops = 0;
+    packer_tidy(c->packer);
     pthread_mutex_lock(&c->watchers_mutex);
     trim(&c->ring, now);
     pthread_mutex_unlock(&c->watchers_mutex);

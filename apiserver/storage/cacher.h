@@ -67,7 +67,7 @@ uint64_t storage_revision(struct storage *s);
 bool cache_readable(const struct cache *c, const char *ns, const char *name, struct error **err);
 /* A reference, or NULL. */
 struct stored *cache_get(struct cache *c, const char *ns, const char *name);
-/* All objects as of *revision. */
+/* All objects as of *revision. Those of a snapshot may be packed: see packed.h. */
 struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision);
 /* Goes through all objects of this moment, in the order of their keys; they are borrowed. */
 struct cache_walk {

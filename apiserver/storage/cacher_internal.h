@@ -39,6 +39,7 @@ struct cache {
     char *name;   /* "pods", "deployments.apps" */
     char *prefix; /* "/registry/pods/" */
     size_t prefix_len;
+    struct packer *packer; /* may be NULL */
     /* Lock order: watchers_mutex, then tree_mutex. */
     pthread_mutex_t watchers_mutex;
     struct cache_watcher *watchers;
@@ -127,6 +128,11 @@ void sync_stop(struct storage *s);
 /* Keeps a reference for when the store's watch tells of it. */
 void sync_note_written(struct storage *s, struct stored *object);
 
+/* --- load.c --- */
+struct load;
+/* Fills the load's trees and sets its revision. */
+bool load_all_objects(struct storage *storage, struct load *load, struct error **err);
+
 /* --- added.c --- */
 /* A change that the store tells of, and a new load of everything; on the thread that follows the
  * store. object and tree are taken. */
@@ -144,6 +150,14 @@ struct caches {
 struct caches storage_all_caches(struct storage *s);
 void caches_release(struct caches *all);
 #define cleanup_caches __attribute__((cleanup(caches_release)))
+
+/* All objects at one revision, before they replace the caches' contents. */
+struct load {
+    struct caches caches;
+    struct tree *trees; /* one per cache */
+    uint64_t revision;
+    struct strmap unserved;
+};
 
 /* --- unreadable.c --- */
 /* sealed: the value that could not be decrypted; NULL if it could not be decoded. */

@@ -12,6 +12,7 @@
 #include "apiserver/schema/schema.h"
 #include "apiserver/storage/cacher_internal.h"
 #include "apiserver/storage/observer.h"
+#include "apiserver/storage/packed.h"
 #include "apiserver/storage/stored_value.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -194,7 +195,7 @@ bool storage_list(struct storage *s, const struct resource *r, const char *ns,
     struct stored *o;
     while ((o = tree_next(&cursor)) && !strncmp(o->key, prefix.data, prefix.len)) {
         ARRAY_RESERVE(*items, *count, cap);
-        (*items)[(*count)++] = stored_ref(o);
+        (*items)[(*count)++] = stored_unpack(o);
     }
     tree_root_unref(root);
     if (revision)

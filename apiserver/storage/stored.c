@@ -9,7 +9,9 @@
 #include "apiserver/storage/stored.h"
 #include "apiserver/object/resource.h"
 #include "apiserver/schema/go_escapes.h"
+#include "apiserver/storage/packed.h"
 #include "common/json.h"
+#include "common/json_fields.h"
 #include "common/mem.h"
 
 struct stored *stored_ref(struct stored *s)
@@ -21,8 +23,10 @@ struct stored *stored_ref(struct stored *s)
 
 void stored_unref(struct stored *s)
 {
-    if (s && __atomic_sub_fetch(&s->refs, 1, __ATOMIC_ACQ_REL) == 0)
+    if (s && __atomic_sub_fetch(&s->refs, 1, __ATOMIC_ACQ_REL) == 0) {
+        dictionary_unref(s->dictionary);
         free(s); /* one allocation */
+    }
 }
 
 void stored_cleanup(struct stored **s)
@@ -221,10 +225,29 @@ static void collect_labels(const cJSON *object, struct parts *p)
     }
 }
 
+/* Of a long value in the written form, just what is kept beside the text. NULL for other values. */
+static cJSON *parse_selectable(const struct resource *r, const char *value, size_t len)
+{
+    if (len < USUAL_SIZE || r->origin || r->field_value || !metadata_members(value, len))
+        return NULL;
+    struct json_fields fields = {0};
+    json_fields_add(&fields, "metadata.name metadata.namespace metadata.uid metadata.labels metadata.resourceVersion");
+    for (const char *const *f = r->field_selectors; f && *f; f++)
+        json_fields_add(&fields, *f);
+    cJSON *part = json_parse_fields(value, len, &fields, NULL);
+    json_fields_clear(&fields);
+    if (!json_path(part, "metadata.resourceVersion"))
+        return part;
+    cJSON_Delete(part);
+    return NULL;
+}
+
 struct stored *stored_new(const struct resource *r, const char *key, uint64_t revision,
                           const char *value, size_t len, const cJSON *dom)
 {
     cleanup_json cJSON *parsed = NULL;
+    if (!dom)
+        dom = parsed = parse_selectable(r, value, len);
     if (!dom)
         dom = parsed = json_parse(value, len, NULL);
     if (!cJSON_IsObject(dom))
@@ -269,6 +292,35 @@ struct stored *stored_new(const struct resource *r, const char *key, uint64_t re
 static size_t field_count(const struct stored *s)
 {
     return (size_t)((const char **)(void *)s->key - s->fields);
+}
+
+struct stored *stored_copy_keys(const struct stored *s, size_t size, char **body)
+{
+    const char *from = (const char *)s;
+    size_t keys_size = (size_t)((s->json ? s->json : s->packed) - from);
+    struct stored *copy = mem_realloc(NULL, keys_size + size);
+    char *to = (char *)copy;
+    memcpy(copy + 1, s + 1, keys_size - sizeof *s);
+#define MOVED(pointer) (void *)(to + ((const char *)(pointer) - from))
+    *copy = (struct stored){.refs = 1,
+                            .stale = s->stale,
+                            .revision = s->revision,
+                            .key = MOVED(s->key),
+                            .ns = MOVED(s->ns),
+                            .name = MOVED(s->name),
+                            .uid = MOVED(s->uid),
+                            .len = s->len,
+                            .labels = MOVED(s->labels),
+                            .fields = MOVED(s->fields),
+                            .revision_at = s->revision_at,
+                            .revision_len = s->revision_len};
+    for (size_t i = 0; s->labels[i]; i++)
+        copy->labels[i] = MOVED(s->labels[i]);
+    for (size_t i = 0; i < field_count(s); i++)
+        copy->fields[i] = MOVED(s->fields[i]);
+#undef MOVED
+    *body = to + keys_size;
+    return copy;
 }
 
 struct stored *stored_at_revision(const struct stored *s, uint64_t revision)

@@ -12,11 +12,14 @@ struct stored {
     uint64_t revision; /* etcd mod revision = metadata.resourceVersion */
     char *key;         /* etcd key */
     const char *ns, *name, *uid;
-    char *json; /* with metadata.resourceVersion, apiVersion and kind */
+    char *json; /* with metadata.resourceVersion, apiVersion and kind; NULL if packed (packed.h) */
     size_t len;
     const char **labels;              /* key, value, key, value, ..., NULL */
     const char **fields;              /* values of resource->field_selectors, in their order */
     size_t revision_at, revision_len; /* where in json the digits of metadata.resourceVersion are */
+    struct dictionary *dictionary;    /* of a packed object, with the two below */
+    const char *packed;
+    uint32_t packed_len;
 };
 struct stored *stored_ref(struct stored *s);
 void stored_unref(struct stored *s);
@@ -27,6 +30,8 @@ bool stored_has_label(const struct stored *s, const char *key, const char *value
 struct stored *stored_with(const struct stored *s, const cJSON *object);
 /* The same object with another resourceVersion (what a DELETED event shows). */
 struct stored *stored_at_revision(const struct stored *s, uint64_t revision);
+/* A copy of everything but the text, with `size` bytes at *body for another form of it. */
+struct stored *stored_copy_keys(const struct stored *s, size_t size, char **body);
 #define cleanup_stored __attribute__((cleanup(stored_cleanup)))
 
 struct resource;

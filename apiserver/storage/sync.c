@@ -18,7 +18,6 @@
 #include "common/thread.h"
 #include "common/timefmt.h"
 
-#define LOAD_PAGE           500
 #define GAP_MAX_US          300
 #define GAP_EACH_US         40 /* what a question costs, over those who share it */
 #define SLOW_ANSWER_US      20000
@@ -296,65 +295,6 @@ static void *run_timer(void *arg)
 
 /* --- loading --- */
 
-struct load {
-    struct caches caches;
-    struct tree *trees; /* one per cache */
-    uint64_t revision;
-    struct strmap unserved;
-};
-
-static bool load_kv(struct load *l, const cJSON *kv, struct buf *key, struct error **err)
-{
-    buf_clear(key);
-    if (!etcd_bytes(kv, "key", key))
-        return true;
-    size_t i = 0;
-    while (i < l->caches.count && !cache_has_key(l->caches.items[i], buf_str(key)))
-        i++;
-    struct stored *object = NULL;
-    if (i == l->caches.count)
-        unserved_count(&l->unserved, buf_str(key));
-    else if (!storage_read_kv(l->caches.items[i], key->data, kv, true, &object, err))
-        return false;
-    if (object)
-        stored_unref(tree_put(&l->trees[i], object));
-    return true;
-}
-
-static bool load_pages(struct storage *s, struct load *l, struct error **err)
-{
-    cleanup_buf struct buf from = {0}, key = {0};
-    buf_adds(&from, REGISTRY);
-    for (bool more = true; more;) {
-        cleanup_buf struct buf body = {0};
-        buf_addc(&body, '{');
-        etcd_add_bytes(&body, "key", from.data, from.len);
-        buf_addc(&body, ',');
-        etcd_add_bytes(&body, "range_end", "/registry0", 10);
-        buf_printf(&body, ",\"limit\":\"%d\"", LOAD_PAGE);
-        if (l->revision)
-            buf_printf(&body, ",\"revision\":\"%" PRIu64 "\"", l->revision);
-        buf_addc(&body, '}');
-        cleanup_json cJSON *answer = NULL;
-        if (etcd_call(s->etcd, "/v3/kv/range", body.data, true, 60000, &answer, err) != ETCD_DONE)
-            return false;
-        if (!l->revision)
-            l->revision = etcd_header_revision(answer);
-        const cJSON *kvs = json_get(answer, "kvs"), *kv;
-        cJSON_ArrayForEach(kv, kvs)
-        {
-            if (!load_kv(l, kv, &key, err))
-                return false;
-        }
-        more = json_bool(answer, "more", false) && cJSON_GetArraySize(kvs) > 0;
-        if (more) {
-            buf_clear(&from);
-            buf_add(&from, key.data, key.len + 1); /* with its NUL: the next possible key */
-        }
-    }
-    return true;
-}
-
 /* Another store, or one from a backup, gives the same revisions to other changes. */
 static void forget_written(struct storage *s)
 {
@@ -375,7 +315,7 @@ static bool load(struct storage *s, struct error **err)
     for (size_t i = 0; i < l.caches.count; i++)
         tree_init(&l.trees[i]);
     unreadable_begin_load(s);
-    bool ok = load_pages(s, &l, err);
+    bool ok = load_all_objects(s, &l, err);
     if (ok) {
         size_t objects = 0;
         for (size_t i = 0; i < l.caches.count; i++) {
