@@ -107,10 +107,11 @@ struct found {
     struct route route;
     uint32_t metric;
     bool ours;
+    bool wanted; /* its destination is: it is replaced, never missing in between */
 };
 struct found_list {
-    struct found *items;
-    size_t count;
+    struct found *items; /* the others' first, then ours by their destinations */
+    size_t count, others;
 };
 
 static int on_route(const struct nlmsghdr *h, void *data)
@@ -154,6 +155,19 @@ static int on_route(const struct nlmsghdr *h, void *data)
     return MNL_CB_OK;
 }
 
+static int compare_destinations(const struct route *a, const struct route *b)
+{
+    if (a->prefix != b->prefix)
+        return a->prefix - b->prefix;
+    return memcmp(&a->destination, &b->destination, sizeof a->destination);
+}
+
+static int compare_found(const void *pa, const void *pb)
+{
+    const struct found *a = pa, *b = pb;
+    return a->ours != b->ours ? a->ours - b->ours : compare_destinations(&a->route, &b->route);
+}
+
 static bool list_routes(struct routes *r, struct found_list *l)
 {
     char buffer[256];
@@ -163,21 +177,22 @@ static bool list_routes(struct routes *r, struct found_list *l)
     h->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
     struct rtmsg *m = mnl_nlmsg_put_extra_header(h, sizeof *m);
     m->rtm_family = AF_UNSPEC;
-    return netlink_exchange(&r->netlink, h, on_route, l);
-}
-
-static bool same_destination(const struct route *a, const struct route *b)
-{
-    return a->prefix == b->prefix && address_equal(&a->destination, &b->destination);
+    if (!netlink_exchange(&r->netlink, h, on_route, l))
+        return false;
+    if (l->count)
+        qsort(l->items, l->count, sizeof *l->items, compare_found);
+    while (l->others < l->count && !l->items[l->others].ours)
+        l->others++;
+    return true;
 }
 
 /* Does a route of somebody else lead there, or to a part of it? */
 static bool is_others(const struct route *wanted, const struct found_list *l)
 {
     uint8_t widest = wanted->network_prefix ? wanted->network_prefix : wanted->prefix;
-    for (size_t i = 0; i < l->count; i++) {
+    for (size_t i = 0; i < l->others; i++) {
         const struct route *r = &l->items[i].route;
-        if (!l->items[i].ours && r->prefix >= widest &&
+        if (r->prefix >= widest &&
             (r->prefix <= wanted->prefix
                  ? address_within(&wanted->destination, &r->destination, r->prefix)
                  : address_within(&r->destination, &wanted->destination, wanted->prefix)))
@@ -186,26 +201,26 @@ static bool is_others(const struct route *wanted, const struct found_list *l)
     return false;
 }
 
-static bool is_there(const struct route *wanted, const struct found_list *l)
+/* Marks our routes to that destination. True if one of them is as wanted. */
+static bool mark_wanted(const struct route *wanted, struct found_list *l)
 {
-    for (size_t i = 0; i < l->count; i++) {
-        const struct found *f = &l->items[i];
-        if (f->ours && f->metric == ROUTE_METRIC && same_destination(&f->route, wanted) &&
-            (!wanted->interface || f->route.interface == wanted->interface) &&
-            address_equal(&f->route.gateway, &wanted->gateway) &&
-            address_equal(&f->route.source, &wanted->source))
-            return true;
+    size_t low = l->others, high = l->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (compare_destinations(&l->items[middle].route, wanted) < 0)
+            low = middle + 1;
+        else
+            high = middle;
     }
-    return false;
-}
-
-/* Is it one that only changes? It is replaced, never missing in between. */
-static bool is_wanted(const struct found *f, const struct route *const *wanted, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        if (f->metric == ROUTE_METRIC && same_destination(&f->route, wanted[i]))
-            return true;
-    return false;
+    bool there = false;
+    for (; low < l->count && !compare_destinations(&l->items[low].route, wanted); low++) {
+        struct found *f = &l->items[low];
+        f->wanted = f->metric == ROUTE_METRIC;
+        there |= f->wanted && (!wanted->interface || f->route.interface == wanted->interface) &&
+                 address_equal(&f->route.gateway, &wanted->gateway) &&
+                 address_equal(&f->route.source, &wanted->source);
+    }
+    return there;
 }
 
 static void describe(struct buf *out, const struct route *route)
@@ -258,7 +273,7 @@ bool routes_sync(struct routes *r, const struct route *wanted, size_t count, str
             ours[our_count++] = &wanted[i];
     /* New ones first: those of an earlier version have another metric. */
     for (size_t i = 0; i < our_count; i++) {
-        if (is_there(ours[i], &have) || add_or_delete_route(r, true, ours[i], ROUTE_METRIC))
+        if (mark_wanted(ours[i], &have) || add_or_delete_route(r, true, ours[i], ROUTE_METRIC))
             continue;
         if (ours[i]->gateway.family && (errno == ENETUNREACH || errno == EHOSTUNREACH)) {
             buf_adds(far, far->len ? ", " : "");
@@ -269,7 +284,7 @@ bool routes_sync(struct routes *r, const struct route *wanted, size_t count, str
     }
     for (size_t i = 0; i < have.count; i++) {
         const struct found *f = &have.items[i];
-        if (f->ours && !is_wanted(f, ours, our_count) &&
+        if (f->ours && !f->wanted &&
             !add_or_delete_route(r, false, &f->route, f->metric) && errno != ESRCH)
             tell_first(err, &ok, "removing", &f->route);
     }

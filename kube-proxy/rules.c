@@ -321,15 +321,17 @@ static void keep_places(const struct proxy_group *old, struct proxy_group *g)
 {
     struct proxy_endpoint *placed = mem_alloc((g->count + 1) * sizeof *placed);
     bool *taken = mem_alloc(g->count + 1), *filled = mem_alloc(g->count + 1);
+    struct proxy_group_index index = proxy_group_index_new(old->count);
+    for (size_t j = 0; j < old->count && j < g->count; j++)
+        *proxy_group_index_slot(&index, old, &old->endpoints[j]) = (uint32_t)j + 1;
     for (size_t i = 0; i < g->count; i++) {
-        for (size_t j = 0; j < old->count && j < g->count; j++) {
-            if (!filled[j] && proxy_endpoint_equal(&g->endpoints[i], &old->endpoints[j])) {
-                placed[j] = g->endpoints[i];
-                filled[j] = taken[i] = true;
-                break;
-            }
+        uint32_t place = *proxy_group_index_slot(&index, old, &g->endpoints[i]);
+        if (place && !filled[place - 1]) {
+            placed[place - 1] = g->endpoints[i];
+            filled[place - 1] = taken[i] = true;
         }
     }
+    free(index.slots);
     size_t next = 0;
     for (size_t i = 0; i < g->count; i++) {
         if (taken[i])

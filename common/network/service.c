@@ -7,6 +7,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/text.h"
 
 static bool parse_ip(const char *text, int family, struct address *ip)
 {
@@ -36,20 +37,43 @@ bool proxy_endpoint_equal(const struct proxy_endpoint *a, const struct proxy_end
     return a->port == b->port && address_equal(&a->ip, &b->ip);
 }
 
-static bool contains(const struct proxy_group *g, const struct proxy_endpoint *e)
+struct proxy_group_index proxy_group_index_new(size_t most)
 {
-    for (size_t i = 0; i < g->count; i++)
-        if (proxy_endpoint_equal(&g->endpoints[i], e))
-            return true;
-    return false;
+    size_t size = 8;
+    while (size < 2 * most)
+        size *= 2;
+    return (struct proxy_group_index){mem_alloc(size * sizeof(uint32_t)), size};
+}
+
+uint32_t *proxy_group_index_slot(const struct proxy_group_index *index, const struct proxy_group *g,
+                                 const struct proxy_endpoint *e)
+{
+    size_t at = fnv32(FNV32_START ^ e->port, e->ip.bytes, address_size(&e->ip)) & (index->size - 1);
+    while (index->slots[at] && !proxy_endpoint_equal(&g->endpoints[index->slots[at] - 1], e))
+        at = (at + 1) & (index->size - 1);
+    return &index->slots[at];
 }
 
 static void add_endpoint(struct proxy_group *g, struct proxy_endpoint e)
 {
-    if (contains(g, &e))
-        return;
     ARRAY_GROW(g->endpoints, g->count);
     g->endpoints[g->count++] = e;
+}
+
+/* An endpoint can be in two slices for a moment. */
+static void remove_duplicates(struct proxy_group *g)
+{
+    struct proxy_group_index index = proxy_group_index_new(g->count);
+    size_t kept = 0;
+    for (size_t i = 0; i < g->count; i++) {
+        uint32_t *slot = proxy_group_index_slot(&index, g, &g->endpoints[i]);
+        if (*slot)
+            continue;
+        g->endpoints[kept++] = g->endpoints[i];
+        *slot = (uint32_t)kept;
+    }
+    g->count = kept;
+    free(index.slots);
 }
 
 /* Which endpoints count: those that are ready; if there is none in the whole group, those that
@@ -189,6 +213,7 @@ static size_t add_group(struct builder *b, const char *port_name, uint8_t protoc
     collect_endpoints(b, g, port_name, only_local, PASS_READY, hints);
     if (g->count == 0)
         collect_endpoints(b, g, port_name, only_local, PASS_SERVING_TERMINATING, NULL);
+    remove_duplicates(g);
     return s->group_count++;
 }
 
@@ -331,6 +356,7 @@ static size_t count_local_ready(const struct builder *b)
                 add_endpoint(&pods, (struct proxy_endpoint){.ip = ip});
         }
     }
+    remove_duplicates(&pods);
     free(pods.endpoints);
     return pods.count;
 }

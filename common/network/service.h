@@ -30,6 +30,16 @@ struct proxy_group {
     size_t count;
 };
 
+/* A hash table over a group's endpoints. The caller fills it, and frees `slots`. */
+struct proxy_group_index {
+    uint32_t *slots; /* an endpoint's position plus one; 0: empty */
+    size_t size;
+};
+struct proxy_group_index proxy_group_index_new(size_t most);
+/* The slot of the equal endpoint, or the empty one where it belongs. */
+uint32_t *proxy_group_index_slot(const struct proxy_group_index *index, const struct proxy_group *g,
+                                 const struct proxy_endpoint *e);
+
 /* An address and port at which a group is reached. */
 struct proxy_frontend {
     struct address ip; /* none: a node port, at any address of the node */

@@ -72,35 +72,17 @@ static void on_namespace(void *userdata, enum informer_event event, const struct
 
 /* --- what is kept of a pod --- */
 
-static void strip_pod(cJSON *pod)
-{
-    static const char *const metadata[] = {"name",   "namespace",         "uid", "resourceVersion",
-                                           "labels", "deletionTimestamp", NULL};
-    static const char *const spec[] = {"nodeName", "hostNetwork", "containers", "initContainers",
-                                       NULL};
-    static const char *const container[] = {"ports", "restartPolicy", NULL};
-    static const char *const status[] = {"phase", "podIP", "podIPs", NULL};
-    json_keep_only(json_get(pod, "metadata"), metadata);
-    json_keep_only(json_get(pod, "spec"), spec);
-    json_keep_only(json_get(pod, "status"), status);
-    static const char *const lists[] = {"spec.containers", "spec.initContainers"};
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        cJSON *c;
-        cJSON_ArrayForEach(c, json_path(pod, lists[i])) json_keep_only(c, container);
-    }
-}
-
-static void strip_metadata(cJSON *object)
-{
-    json_remove(object, "metadata.managedFields");
-    json_remove(object, "metadata.annotations");
-}
+static const char pod_fields[] =
+    "metadata.labels metadata.deletionTimestamp spec.nodeName spec.hostNetwork "
+    "spec.containers.ports spec.containers.restartPolicy spec.initContainers.ports "
+    "spec.initContainers.restartPolicy status.phase status.podIP status.podIPs";
+static const char all_but_annotations[] = "* -metadata.annotations";
 
 static void start_informer(struct enforcer *e, enum kind kind, const char *api_version,
-                           const char *resource, informer_handler *handler, void (*strip)(cJSON *))
+                           const char *resource, informer_handler *handler, const char *fields)
 {
     struct informer *i = informer_new(&(struct informer_options){
-        .client = e->client, .api_version = api_version, .resource = resource, .strip = strip});
+        .client = e->client, .api_version = api_version, .resource = resource, .fields = fields, .shares_json = kind == POD});
     informer_add_handler(i, handler, e);
     pthread_mutex_lock(&e->lock);
     e->informers[kind] = i;
@@ -111,8 +93,8 @@ static void start_informer(struct enforcer *e, enum kind kind, const char *api_v
 /* False when stopping. */
 static bool watch_pods(struct enforcer *e)
 {
-    start_informer(e, NAMESPACE, "v1", "namespaces", on_namespace, strip_metadata);
-    start_informer(e, POD, "v1", "pods", on_pod, strip_pod);
+    start_informer(e, NAMESPACE, "v1", "namespaces", on_namespace, all_but_annotations);
+    start_informer(e, POD, "v1", "pods", on_pod, pod_fields);
     return informer_wait_synced(e->informers[NAMESPACE]) && informer_wait_synced(e->informers[POD]);
 }
 
@@ -313,7 +295,7 @@ struct enforcer *enforcer_start(struct kube_client *client, const char *node_nam
     pthread_mutex_init(&e->lock, NULL);
     pthread_mutex_init(&e->state_lock, NULL);
     thread_cond_init(&e->changed);
-    start_informer(e, POLICY, "networking.k8s.io/v1", "networkpolicies", on_policy, strip_metadata);
+    start_informer(e, POLICY, "networking.k8s.io/v1", "networkpolicies", on_policy, all_but_annotations);
     pthread_create(&e->thread, NULL, enforce, e);
     return e;
 }
