@@ -6,3 +6,12 @@ POLL=0.05 start_apiserver && POLL=0.05 wait_until api_holds '/api/v1/pods?limit=
 end_measuring "The apiserver restarts" 1 restart
 sleep "${SCALE_IDLE_SECONDS:-20}"
 memory_figures "Memory after that"
+
+# kube-controller-manager logs no line when all its controllers run.
+[[ $SIDE == skiff ]] || return 0
+stop_program controller-manager
+: >"$LOGS/controller-manager.log"
+begin_measuring
+start_controller-manager && POLL=0.05 wait_until grep -q 'Started controllers' "$LOGS/controller-manager.log" || return
+end_measuring "The controller-manager restarts" 1 restart
+figure "  its peak of resident memory, MB" "$(awk '/^VmHWM/ {printf "%d", $2 / 1024}' "/proc/${PID[controller-manager]}/status")"

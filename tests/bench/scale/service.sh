@@ -3,6 +3,8 @@
 changes=50 slices=/apis/discovery.k8s.io/v1/namespaces/service/endpointslices
 all_ready="[.items[].endpoints[]? | select(.conditions.ready)] | length == $NODES"
 create_namespace service && api_post /api/v1/namespaces/service/services "$(service web)" || return
+[[ $SIDE != skiff ]] || start_program dns build/bin/dns --kubeconfig="$KUBECONFIG" --bind-address=127.0.0.1 --port=31553 \
+    --upstream=127.0.0.1:31554 --metrics-port=0
 begin_measuring
 api_post /apis/apps/v1/namespaces/service/deployments "$(workload web "\"replicas\":$NODES")" &&
     wait_until rolled_out service web && wait_until api_holds "$slices" "$all_ready" || return
@@ -15,4 +17,5 @@ for pod in $victims; do
 done
 wait_until rolled_out service web && wait_until api_holds "$slices" "$all_ready" || return
 end_measuring "$changes of its pods replaced, one at a time" "$changes" pod
+[[ $SIDE != skiff ]] || stop_program dns
 delete_namespace service
