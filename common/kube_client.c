@@ -84,6 +84,7 @@ void kube_client_free(struct kube_client *c)
 {
     if (!c)
         return;
+    account_tokens_free(c->account);
     kube_servers_free(c->servers);
     http_client_free(c->http);
     tls_client_free(c->tls);
@@ -206,6 +207,8 @@ bool kube_error_is(const struct error *e, const char *reason)
 
 char *kube_client_authorization(struct kube_client *c)
 {
+    if (c->account)
+        return account_tokens_authorization(c->account);
     if (c->config.token)
         return mem_printf("Authorization: Bearer %s", c->config.token);
     if (!c->config.token_file)

@@ -20,7 +20,8 @@ struct kube_client {
     struct tls_client *tls;
     struct http_client *http;
     struct kube_servers *servers;
-    pthread_mutex_t lock; /* of what follows */
+    struct account_tokens *account; /* of a client that acts as a ServiceAccount, or NULL */
+    pthread_mutex_t lock;           /* of what follows */
     struct stream_wake *streams;
     char *token;
     struct timespec token_mtime;
@@ -41,3 +42,6 @@ void kube_client_status_error(long http_status, const char *body, size_t len, st
 /* The bearer token as an Authorization header, or NULL. Service account tokens are rotated in
  * place. The caller wipes and frees it. */
 char *kube_client_authorization(struct kube_client *c);
+/* The same for a ServiceAccount; blocks if a new token has to be requested. */
+char *account_tokens_authorization(struct account_tokens *a);
+void account_tokens_free(struct account_tokens *a); /* accepts NULL */

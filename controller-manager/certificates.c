@@ -83,7 +83,13 @@ static bool sign(struct controller *c, const char *key, struct error **err)
         condition_of(cached->json, "Failed") || has_certificate(cached->json))
         return true;
     const char *signer = json_str_or(cached->json, "spec.signerName", "");
-    if (!signer_known(signer) || !o->cluster_signing_cert_file || !o->cluster_signing_key_file)
+    const char *cert_file = o->cluster_signing_cert_file, *key_file = o->cluster_signing_key_file;
+    for (const struct signer_files *own = o->signers; own && own->signer; own++)
+        if (own->cert_file && !strcmp(own->signer, signer)) {
+            cert_file = own->cert_file;
+            key_file = own->key_file;
+        }
+    if (!signer_known(signer) || !cert_file || !key_file)
         return true;
     cleanup_csr struct csr csr = {0};
     if (!csr_parse_base64(json_str(cached->json, "spec.request"), &csr, err)) {
@@ -94,8 +100,8 @@ static bool sign(struct controller *c, const char *key, struct error **err)
     cleanup_free const char **usages = csr_usages(request);
     cleanup_free char *why = NULL, *pem = NULL;
     if (signer_accepts(signer, &csr, usages, &why)) {
-        const struct signer_terms terms = {.ca_cert_file = o->cluster_signing_cert_file,
-                                           .ca_key_file = o->cluster_signing_key_file,
+        const struct signer_terms terms = {.ca_cert_file = cert_file,
+                                           .ca_key_file = key_file,
                                            .usages = usages,
                                            .now = time_now_seconds(),
                                            .seconds = seconds_for(c, request)};

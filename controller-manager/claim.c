@@ -310,7 +310,7 @@ static bool resolve_doubts(struct expectations *e, const char *key)
     bool resolved = true;
     STRMAP_EACH (doubt, &doubts) {
         cleanup_error struct error *why = NULL;
-        cleanup_json cJSON *object = kube_get(doubt->value, doubt->key, &why);
+        cleanup_json cJSON *object = get_or_list(doubt->value, doubt->key, &why);
         if (object) {
             expectations_wrote(e, key, meta_version(object));
         } else if (outcome_unknown(why) || why->code == 429) {

@@ -58,9 +58,19 @@ struct autoscaler_options {
     double tolerance; /* by this part metrics may miss their target, unless it says */
 };
 
+/* The CA of one signer, in place of the cluster's. */
+struct signer_files {
+    const char *signer;
+    char *cert_file, *key_file; /* NULL: the cluster's */
+};
+
 struct manager_options {
+    /* Informers and events use this client, and so do the reads that a controller's role in
+     * Kubernetes does not allow, because its controller takes them from an informer. */
     struct kube_client *client;
-    const char *controllers;      /* which of them run, see names.h; NULL is "*" */
+    bool use_service_accounts;
+    const struct signer_files *signers; /* ended by a NULL signer; may be NULL */
+    const char *controllers;            /* which of them run, see names.h; NULL is "*" */
     const char *cluster_cidr;     /* for nodeipam: one range, or one of each IP family joined by a
                                      comma; NULL     or "": none is assigned */
     const char *service_cidr;     /* kept free of pod CIDRs; may be NULL */

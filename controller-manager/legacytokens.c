@@ -48,7 +48,7 @@ static bool is_of_account(struct controller *c, const cJSON *secret)
     if (!name)
         return false;
     cleanup_free char *path = kube_path_new("v1", "serviceaccounts", meta_ns(secret), name, NULL);
-    cleanup_json cJSON *account = kube_get(c->client, path, NULL);
+    cleanup_json cJSON *account = kube_get(manager_config(c->manager)->client, path, NULL);
     const cJSON *ref;
     if (!account || (uid && strcmp(uid, meta_uid(account)) != 0))
         return false;
@@ -136,7 +136,7 @@ static bool clean_legacy_tokens(struct controller *c, const char *key, struct er
     int64_t since = date_seconds(json_str(tracking, "data.since"));
     if (since < 0 || since + DAY_S + unused_s > now) /* not long enough to know */
         return write_settled(tracking != NULL, &e, "NotFound", err);
-    cleanup_json cJSON *tokens = kube_get(c->client, TOKENS_PATH, err);
+    cleanup_json cJSON *tokens = kube_get(manager_config(c->manager)->client, TOKENS_PATH, err);
     const cJSON *secret;
     bool ok = tokens;
     cJSON_ArrayForEach (secret, json_get(tokens, "items"))

@@ -17,6 +17,7 @@
 #include "controller-manager/controller.h"
 #include "controller-manager/names.h"
 #include "controller-manager/servicelb_ports.h"
+#include "controller-manager/signer.h"
 
 enum { STOP_LIMIT_S = 6 };
 
@@ -34,7 +35,7 @@ struct flags {
     int64_t legacy_token_clean_up_ms;
     char *node_eviction_rate, *signing_cert_file, *signing_key_file;
     int64_t signing_duration_ms;
-    bool leader_elect, allocate_node_cidrs;
+    bool leader_elect, allocate_node_cidrs, use_service_accounts;
 };
 
 struct process {
@@ -73,6 +74,27 @@ static struct worker_count worker_counts[] = {
     {"statefulset-controller", 5},   {"daemonset-controller", 2},
     {"cronjob-controller", 2},
     {0}};
+
+static struct signer_files signers[] = {{.signer = SIGNER_CLIENT},
+                                        {.signer = SIGNER_KUBELET_CLIENT},
+                                        {.signer = SIGNER_KUBELET_SERVER},
+                                        {.signer = SIGNER_LEGACY},
+                                        {0}};
+#define SIGNER_FLAGS(index, name)                                                                  \
+    {"cluster-signing-" name "-cert-file", FLAG_STRING, &signers[index].cert_file,                 \
+     "Takes the place of --cluster-signing-cert-file for the " name " signer"},                    \
+    {                                                                                              \
+        "cluster-signing-" name "-key-file", FLAG_STRING, &signers[index].key_file,                \
+            "Private key file for --cluster-signing-" name "-cert-file"                            \
+    }
+
+static bool signer_files_are_paired(void)
+{
+    for (const struct signer_files *s = signers; s->signer; s++)
+        if (!s->cert_file != !s->key_file)
+            return false;
+    return true;
+}
 
 static bool worker_counts_are_good(void)
 {
@@ -143,6 +165,13 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "Certificate file of the CA that signs CertificateSigningRequests"},
         {"cluster-signing-key-file", FLAG_STRING, &f->signing_key_file,
          "Private key file for --cluster-signing-cert-file"},
+        SIGNER_FLAGS(0, "kube-apiserver-client"),
+        SIGNER_FLAGS(1, "kubelet-client"),
+        SIGNER_FLAGS(2, "kubelet-serving"),
+        SIGNER_FLAGS(3, "legacy-unknown"),
+        {"use-service-account-credentials", FLAG_BOOL, &f->use_service_accounts,
+         "Let each controller act as its own ServiceAccount in kube-system, as Kubernetes' default "
+         "roles expect"},
         {"cluster-signing-duration", FLAG_DURATION_MS, &f->signing_duration_ms,
          "Maximum lifetime of a signed certificate"},
         {"node-monitor-period", FLAG_DURATION_MS, &f->node_monitor_period_ms,
@@ -201,10 +230,22 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         FLAG_FLOW,
         FLAGS_MEANINGLESS_EVERYWHERE,
         FLAGS_MEANINGLESS_FOR_CLIENTS,
-        {"use-service-account-credentials,configure-cloud-routes,enable-garbage-collector,"
+        {"configure-cloud-routes,enable-garbage-collector,enable-leader-migration,"
+         "disable-http2-serving,disable-attach-detach-reconcile-sync,"
+         "disable-force-detach-on-timeout,"
          "enable-dynamic-provisioning,enable-hostpath-provisioner",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},
         {"service-account-private-key-file,cluster-name,cloud-provider,cloud-config,"
+         "leader-migration-config,cidr-allocator-type,external-cloud-volume-plugin,"
+         "route-reconciliation-period,attach-detach-reconcile-sync-period,"
+         "endpoint-updates-batch-period,endpointslice-updates-batch-period,"
+         "max-endpoints-per-slice,mirroring-endpointslice-updates-batch-period,"
+         "mirroring-max-endpoints-per-subset,namespace-sync-period,large-cluster-size-threshold,"
+         "secondary-node-eviction-rate,unhealthy-zone-threshold,flex-volume-plugin-dir,"
+         "pv-recycler-increment-timeout-nfs,pv-recycler-minimum-timeout-hostpath,"
+         "pv-recycler-minimum-timeout-nfs,pv-recycler-pod-template-filepath-hostpath,"
+         "pv-recycler-pod-template-filepath-nfs,pv-recycler-timeout-increment-hostpath,"
+         "pvclaimbinder-sync-period,resource-quota-sync-period,"
          "concurrent-ephemeralvolume-syncs,"
          "concurrent-resource-quota-syncs,"
          "concurrent-service-syncs,concurrent-serviceaccount-token-syncs,"
@@ -232,6 +273,8 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
              f->node_startup_grace_period_ms <= 0)
         error_setf(err, "--node-monitor-period, --node-monitor-grace-period and "
                         "--node-startup-grace-period must be positive");
+    else if (!signer_files_are_paired())
+        error_setf(err, "--cluster-signing-*-cert-file and -key-file must be given together");
     else if (!worker_counts_are_good())
         error_setf(err, "--concurrent-*-syncs must be between 1 and %d", WORKERS_MAX);
     else if (f->autoscaler.sync_period_ms <= 0)
@@ -250,6 +293,8 @@ static void use_flags(const struct flags *f, struct manager_options *o)
 {
     o->controllers = f->controllers;
     o->worker_counts = worker_counts;
+    o->signers = signers;
+    o->use_service_accounts = f->use_service_accounts;
     o->cluster_cidr = f->allocate_node_cidrs ? f->cluster_cidr : NULL;
     o->service_cidr = f->service_cidr;
     o->node_cidr_mask_size = (int)f->node_cidr_mask_size;

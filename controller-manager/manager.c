@@ -14,6 +14,7 @@
 #include "common/thread.h"
 #include "common/timefmt.h"
 #include "controller-manager/cached_fields.h"
+#include "controller-manager/accounts.h"
 #include "controller-manager/certificates.h"
 #include "controller-manager/names.h"
 #include "controller-manager/objects.h"
@@ -266,10 +267,11 @@ struct manager *manager_new(const struct manager_options *o)
         const struct controller_type *type = controller_types[i];
         if (!controller_is_chosen(o->controllers, type->part_of ? type->part_of : type->name))
             continue;
+        struct kube_client *own = o->use_service_accounts ? account_client_new(o->client, type) : NULL;
         m->controllers[m->controller_count++] =
             (struct controller){.type = type,
                                 .manager = m,
-                                .client = o->client,
+                                .client = own ? own : o->client,
                                 .workers = workers_of(type, o->worker_counts),
                                 .queue = workqueue_new(type->queue, RETRY_BASE_MS, RETRY_MAX_MS)};
     }
@@ -317,13 +319,38 @@ static void *run_worker(void *p)
     }
 }
 
+/* Waits for an informer's first list. Kubernetes' apiserver may be older than ours, or have an API
+ * turned off: such an informer is stopped, and its controllers see no objects. */
+static bool wait_unless_unserved(struct manager *m, const struct shared_informer *s)
+{
+    enum { POLL_MS = 2, ASK_EVERY = 250 };
+    cleanup_free char *path = kube_path_new(s->api_version, s->resource, NULL, NULL, NULL);
+    cleanup_free char *one = mem_printf("%s?limit=1", path);
+    for (int round = 1; !informer_synced(s->informer) && !manager_stopping(m); round++) {
+        time_sleep_ms(POLL_MS);
+        if (round % ASK_EVERY)
+            continue;
+        cleanup_error struct error *e = NULL;
+        cleanup_json cJSON *list = kube_get_metadata(m->options.client, one, &e);
+        if (list)
+            return informer_wait_synced(s->informer);
+        if (e->code == 404) {
+            log_warn("The API server does not serve a resource; its controllers stay idle",
+                     "apiVersion", s->api_version, "resource", s->resource);
+            informer_stop(s->informer);
+            return true;
+        }
+    }
+    return !manager_stopping(m);
+}
+
 static void *start_all(void *p)
 {
     struct manager *m = p;
     for (size_t i = 0; i < m->informer_count; i++)
         informer_start(m->informers[i].informer);
     for (size_t i = 0; i < m->informer_count; i++)
-        if (!informer_wait_synced(m->informers[i].informer))
+        if (!wait_unless_unserved(m, &m->informers[i]))
             return NULL;
     size_t total = 0;
     for (size_t i = 0; i < m->controller_count; i++)
@@ -386,8 +413,11 @@ void manager_free(struct manager *m)
     for (size_t i = m->controller_count; i-- > 0;)
         if (m->controllers[i].type->free_state)
             m->controllers[i].type->free_state(&m->controllers[i]);
-    for (size_t i = 0; i < m->controller_count; i++)
+    for (size_t i = 0; i < m->controller_count; i++) {
         workqueue_free(m->controllers[i].queue);
+        if (m->controllers[i].client != m->options.client)
+            kube_client_free(m->controllers[i].client);
+    }
     for (size_t i = 0; i < m->recorder_count; i++) {
         recorder_free(m->recorders[i].recorder);
         free(m->recorders[i].component);

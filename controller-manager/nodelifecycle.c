@@ -181,7 +181,7 @@ static bool really_silent(struct controller *c, struct node_health *h, const cha
     cleanup_free char *path =
         kube_path_new("coordination.k8s.io/v1", "leases", LEASE_NAMESPACE, name, NULL);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *lease = kube_get(c->client, path, &e);
+    cleanup_json cJSON *lease = get_or_list(manager_config(c->manager)->client, path, &e);
     if (!lease && !kube_error_is(e, "NotFound")) {
         s->blind = true;
         return false;

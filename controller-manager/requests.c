@@ -27,6 +27,26 @@ cJSON *update_object(struct kube_client *c, const char *api_version, const char 
     return kube_update(c, path, object, err);
 }
 
+cJSON *get_or_list(struct kube_client *c, const char *path, struct error **err)
+{
+    struct error *e = NULL;
+    cJSON *object = kube_get(c, path, &e);
+    if (object || e->code != 403) {
+        if (e)
+            error_move(err, e);
+        return object;
+    }
+    error_free(e);
+    const char *name = strrchr(path, '/') + 1;
+    cleanup_free char *query =
+        mem_printf("%.*s?fieldSelector=metadata.name%%3D%s", (int)(name - 1 - path), path, name);
+    cleanup_json cJSON *list = kube_get(c, query, err);
+    object = cJSON_DetachItemFromArray(json_get(list, "items"), 0);
+    if (list && !object)
+        error_set(err, 404, "NotFound", "%s not found", path);
+    return object;
+}
+
 bool write_settled(bool done, struct error **e, const char *fine, struct error **err)
 {
     if (done || (fine && kube_error_is(*e, fine)))
@@ -116,7 +136,7 @@ cJSON *create_pod(struct kube_client *c, cJSON *pod, struct error **err)
             cleanup_free char *path =
                 kube_path_new("v1", "pods", meta_ns(pod), meta_name(pod), NULL);
             cleanup_error struct error *get_error = NULL;
-            cleanup_json cJSON *existing = kube_get(c, path, &get_error);
+            cleanup_json cJSON *existing = get_or_list(c, path, &get_error);
             const char *theirs = controller_uid(existing), *ours = controller_uid(pod);
             if (existing && theirs && ours && strcmp(theirs, ours) == 0)
                 return json_dup(existing);

@@ -39,3 +39,5 @@ bool patch_pod_condition(struct kube_client *c, const cJSON *pod, const char *ph
                          const char *message, struct error **err);
 bool delete_pod(struct kube_client *c, const cJSON *pod, int64_t grace_seconds,
                 struct error **err); /* true if gone already */
+/* Reads one object. Several of Kubernetes' default roles may list a resource but not get it. */
+cJSON *get_or_list(struct kube_client *c, const char *path, struct error **err);

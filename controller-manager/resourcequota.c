@@ -106,7 +106,7 @@ static bool sync_quota(struct controller *c, const char *key, struct error **err
     /* The API server changes it all the time: begin with the newest. */
     cleanup_free char *path = kube_path_new("v1", "resourcequotas", cached->ns, cached->name, NULL);
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *quota = kube_get(c->client, path, &e), *answer = NULL;
+    cleanup_json cJSON *quota = get_or_list(c->client, path, &e), *answer = NULL;
     bool asked = false;
     if (quota) {
         cJSON *status = cJSON_CreateObject();

@@ -47,7 +47,7 @@ static bool sync_root_ca(struct controller *c, const char *key, struct error **e
     cleanup_object struct kube_object *have = informer_get_ns(s->configmaps, key, CONFIGMAP_NAME);
     if (have) {
         cleanup_free char *path = kube_path_new("v1", "configmaps", key, CONFIGMAP_NAME, NULL);
-        cleanup_json cJSON *live = kube_get(c->client, path, &e);
+        cleanup_json cJSON *live = kube_get(manager_config(c->manager)->client, path, &e);
         const cJSON *data = json_get(live, "data");
         const char *description = meta_annotation(live, "kubernetes.io/description");
         if (live && json_equal(data, json_get(cm, "data")) && description &&

@@ -183,7 +183,10 @@ static bool sync_migration(struct controller *c, const char *key, struct error *
 static void setup_migrations(struct controller *c)
 {
     c->state = informer_new(&(struct informer_options){
-        .client = c->client, .api_version = API, .resource = MIGRATIONS, .metadata_only = true});
+        .client = manager_config(c->manager)->client,
+        .api_version = API,
+        .resource = MIGRATIONS,
+        .metadata_only = true});
     informer_add_handler(c->state, controller_enqueue_object, c);
 }
 
