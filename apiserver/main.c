@@ -13,6 +13,7 @@
 #include "apiserver/admission/plugins.h"
 #include "apiserver/admission/policy.h"
 #include "apiserver/admission/webhook.h"
+#include "apiserver/admission/default_tolerations.h"
 #include "apiserver/aggregator/aggregator.h"
 #include "apiserver/auth/auth.h"
 #include "apiserver/auth/options.h"
@@ -38,6 +39,7 @@ struct options {
     char *encryption_config;
     bool encryption_reload;
     char *bind_address, *tls_cert, *tls_key;
+    int64_t event_ttl_ms, not_ready_seconds, unreachable_seconds;
     int64_t compaction_ms, request_timeout_ms, max_requests, max_mutating;
     struct authentication_options authentication;
     struct authorization_options authorization;
@@ -85,6 +87,9 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
 {
     *o = (struct options){
         .bind_address = mem_strdup("0.0.0.0"),
+        .event_ttl_ms = 3600000,
+        .not_ready_seconds = 300,
+        .unreachable_seconds = 300,
         .compaction_ms = 300000,
         .request_timeout_ms = 60000,
         .allow_privileged = true,
@@ -187,6 +192,11 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "Default admission plugins to turn off"},
         {"admission-control-config-file", FLAG_STRING, &o->admission_config,
          "AdmissionConfiguration file for EventRateLimit and PodSecurity"},
+        {"event-ttl", FLAG_DURATION_MS, &o->event_ttl_ms, "How long Events are kept"},
+        {"default-not-ready-toleration-seconds", FLAG_INT, &o->not_ready_seconds,
+         "How long a pod without a toleration of its own stays on a node that is not ready"},
+        {"default-unreachable-toleration-seconds", FLAG_INT, &o->unreachable_seconds,
+         "How long a pod without a toleration of its own stays on a node that is unreachable"},
         {"allow-privileged", FLAG_BOOL, &o->allow_privileged, "Allow privileged containers"},
         {"enable-metrics-api", FLAG_BOOL, &o->metrics_api,
          "Serve metrics.k8s.io, which kubectl top and autoscalers read"},
@@ -194,12 +204,16 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"enable-aggregator-routing,enable-garbage-collector,"
          "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
          "service-account-lookup,service-account-extend-token-expiration,shutdown-send-retry-after,"
-         "watch-cache",
+         "watch-cache,aggregator-reject-forwarding-redirect",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},
         {"apiserver-count,cert-dir,default-watch-cache-size,delete-collection-workers,"
          "endpoint-reconciler-type,etcd-count-metric-poll-period,etcd-db-metric-poll-interval,"
          "etcd-healthcheck-timeout,etcd-readycheck-timeout,external-hostname,goaway-chance,"
          "http2-max-streams-per-connection,kubelet-preferred-address-types,kubelet-timeout,"
+         "coordinated-leadership-lease-duration,coordinated-leadership-renew-deadline,"
+         "coordinated-leadership-retry-period,debug-socket-path,lease-reuse-duration-seconds,"
+         "max-connection-bytes-per-sec,peer-advertise-ip,peer-advertise-port,peer-ca-file,"
+         "shutdown-watch-termination-grace-period,storage-initialization-timeout,"
          "livez-grace-period,min-request-timeout,"
          "runtime-config,shutdown-delay-duration,storage-backend,storage-media-type,"
          "watch-cache-sizes",
@@ -263,6 +277,12 @@ static bool run_apiserver(struct options *o, struct error **err)
         (o->tracing_config && !tracing_start(o->tracing_config, err)) ||
         !admission_configure(o->enable_plugins, o->disable_plugins, o->admission_config, err))
         return false;
+    if (o->event_ttl_ms < 1000 || o->not_ready_seconds < 0 || o->unreachable_seconds < 0) {
+        error_setf(err, "--event-ttl must be at least 1s, and --default-*-toleration-seconds must "
+                        "not be negative");
+        return false;
+    }
+    default_tolerations_configure(o->not_ready_seconds, o->unreachable_seconds);
     if (!o->allow_privileged)
         validation_forbid_privileged();
     static struct api_server server; /* threads use it until the process ends */
@@ -272,6 +292,7 @@ static bool run_apiserver(struct options *o, struct error **err)
                                       .cert_file = o->etcd_cert,
                                       .key_file = o->etcd_key,
                                       .compaction_interval_ms = o->compaction_ms,
+                                      .event_ttl_seconds = o->event_ttl_ms / 1000,
                                       .request_timeout_ms = o->request_timeout_ms};
     if (o->encryption_config && !encryption_start(o->encryption_config, o->encryption_reload, err))
         return false;

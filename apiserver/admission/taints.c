@@ -2,6 +2,7 @@
  * a node that is lost. */
 #include <string.h>
 #include "apiserver/admission/builtin.h"
+#include "apiserver/admission/default_tolerations.h"
 #include "common/json.h"
 #include "common/mem.h"
 
@@ -37,6 +38,14 @@ static bool tolerates(const cJSON *tolerations, const char *taint)
     return false;
 }
 
+static int64_t toleration_seconds[] = {300, 300}; /* not ready, unreachable */
+
+void default_tolerations_configure(int64_t not_ready_seconds, int64_t unreachable_seconds)
+{
+    toleration_seconds[0] = not_ready_seconds;
+    toleration_seconds[1] = unreachable_seconds;
+}
+
 bool default_tolerations_mutate(struct admission_request *a, struct error **err)
 {
     (void)err;
@@ -48,7 +57,7 @@ bool default_tolerations_mutate(struct admission_request *a, struct error **err)
         json_map_set_str(t, "key", taints[i]);
         json_map_set_str(t, "operator", "Exists");
         json_map_set_str(t, "effect", "NoExecute");
-        json_set_int(t, "tolerationSeconds", 300);
+        json_set_int(t, "tolerationSeconds", toleration_seconds[i]);
         cJSON_AddItemToArray(json_ensure_array(a->object, "spec.tolerations"), t);
     }
     return true;

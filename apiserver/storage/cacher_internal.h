@@ -95,7 +95,7 @@ struct storage {
     atomic_uint_fast64_t revision;
     atomic_uint_fast64_t compacted; /* lists of earlier revisions are the store's to refuse */
     pthread_t sync_thread, timer_thread, readers[READERS], upkeep_thread;
-    int64_t compaction_interval_ms;
+    int64_t compaction_interval_ms, event_ttl_seconds;
     int timeout_ms; /* of a request's question to the store */
 
     pthread_mutex_t mutex;  /* all below */

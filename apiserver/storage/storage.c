@@ -74,6 +74,7 @@ struct storage *storage_start(const struct storage_options *o, struct error **er
     s->etcd = etcd;
     s->watch = etcd_watch_new(etcd);
     s->compaction_interval_ms = o->compaction_interval_ms;
+    s->event_ttl_seconds = o->event_ttl_seconds;
     s->timeout_ms = o->request_timeout_ms > 0 && o->request_timeout_ms < WRITE_TIMEOUT_MS
                         ? (int)o->request_timeout_ms
                         : WRITE_TIMEOUT_MS;
@@ -422,6 +423,12 @@ static enum commit commit(struct storage *s, struct change *c, uint64_t *revisio
     }
 }
 
+static int64_t ttl_of(const struct cache *c)
+{
+    int64_t configured = c->storage->event_ttl_seconds;
+    return c->resource->ttl_seconds && configured ? configured : c->resource->ttl_seconds;
+}
+
 static char *object_key(const struct cache *c, const char *ns, const char *name)
 {
     struct buf b = {0};
@@ -498,7 +505,7 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
         return NULL;
     struct change change = {.key = key,
                             .value = &sealed,
-                            .ttl = c->resource->ttl_seconds,
+                            .ttl = ttl_of(c),
                             .witness = witness,
                             .claims = claims,
                             .claim_count = claim_count};
@@ -614,7 +621,7 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
         struct change change = {.key = key,
                                 .expect = old->revision,
                                 .value = u->delete_instead ? NULL : &sealed,
-                                .ttl = c->resource->ttl_seconds,
+                                .ttl = ttl_of(c),
                                 .claims = u->claims,
                                 .claim_count = unchanged ? 0 : u->claim_count};
         struct current now = {0};

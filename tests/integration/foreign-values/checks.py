@@ -94,6 +94,15 @@ def check_revision_bytes():
         check(f"a ControllerRevision's data is escaped as Go does it in {media_type}", rb'"a \u0026\u0026 b \u003e c"' in api.http.getresponse().read())
 
 
+def check_flags():
+    api.must("POST", "/api/v1/namespaces/default/serviceaccounts", named("default"))
+    pod = api.must("POST", "/api/v1/namespaces/default/pods?dryRun=All", named("p", spec={"containers": [{"name": "c", "image": "c"}]}))
+    check_equal("a default toleration has the configured time", [300, 7], [t["tolerationSeconds"] for t in pod["spec"]["tolerations"]])
+    api.must("POST", "/api/v1/namespaces/default/events", named("e", involvedObject={"namespace": "default"}))
+    lease = store.api.must("POST", "/v3/kv/range", {"key": encoded("/registry/events/default/e")})["kvs"][0]["lease"]
+    check_equal("and so has an Event", "7260", store.api.must("POST", "/v3/lease/timetolive", {"ID": lease})["grantedTTL"])
+
+
 def is_ready(server):
     try:
         return server.ask("GET", "/readyz").status == 200
@@ -107,6 +116,7 @@ check_unreadable_values()
 check_node_ports()
 check_definition_formats()
 check_revision_bytes()
+check_flags()
 for recorded in recording:
     store.put(recorded["key"], base64.b64decode(recorded["value"]))
 compare_recording(api, "while it runs")
