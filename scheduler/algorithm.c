@@ -1,107 +1,320 @@
+/* One scheduling cycle. Like kube-scheduler, it filters nodes from where the last cycle stopped
+ * until it has enough feasible ones, lets the extenders narrow them down, and takes the one with
+ * the highest score. If there is none, it tries preemption. */
 #include "scheduler/algorithm.h"
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include "common/buf.h"
+#include "common/json.h"
 #include "common/mem.h"
-#include "common/text.h"
 #include "scheduler/devices/plan.h"
+#include "scheduler/extender.h"
+#include "scheduler/volumes.h"
 
-#define NOMINATED_MAX 64
+enum { ENOUGH_NODES_MIN = 100, EXPLAINED_SCORES = 5, EXPLAINED_REJECTIONS = 20, LOOK_AHEAD = 4 };
 
-char *fit_message(size_t node_count, const struct reasons *r)
+struct search {
+    struct cycle cycle; /* its `nodes` are the feasible ones */
+    struct reasons reasons;
+    struct node_info **contested; /* where preemption may help */
+    size_t contested_count;
+    cJSON *rejections; /* NULL unless the decision is to be explained */
+    size_t rejection_count;
+    struct outcome *out;
+};
+
+/* --- filtering --- */
+
+static size_t enough_nodes(const struct algorithm *a, const struct profile *p, size_t count)
 {
-    struct buf b = {0};
-    cleanup_free char **lines = mem_alloc((r->count + 1) * sizeof(*lines));
-    for (size_t i = 0; i < r->count; i++)
-        lines[i] = mem_printf("%d %s", r->items[i].count, r->items[i].text);
-    qsort(lines, r->count, sizeof(*lines), text_compare);
-    buf_printf(&b, "0/%zu nodes are available:", node_count);
-    for (size_t i = 0; i < r->count; i++) {
-        buf_printf(&b, "%s %s", i ? "," : "", lines[i]);
-        free(lines[i]);
-    }
-    if (r->count)
-        buf_addc(&b, '.');
-    return buf_take(&b);
+    if (!p->scorer_count && !a->extender_count)
+        return 1;
+    size_t percentage = (size_t)p->node_percentage;
+    if (!percentage) /* from half of a small cluster down to 5% */
+        percentage = count / 125 < 45 ? 50 - count / 125 : 5;
+    size_t enough = count * percentage / 100;
+    return enough < ENOUGH_NODES_MIN ? ENOUGH_NODES_MIN : enough;
 }
 
-enum verdict filter_with_nominated(struct cycle *c, struct node_info *n, const struct plugin **refused_by)
+static bool explains_more(const struct search *s)
 {
-    struct pod_info *nominated[NOMINATED_MAX];
-    size_t count =
-        cache_nominated_pods(c->cache, n->name, c->pod->priority, c->pod->uid, nominated, NOMINATED_MAX);
-    if (count) {
-        for (size_t i = 0; i < count; i++)
-            node_info_add(n, nominated[i]);
-        enum verdict v = cycle_filter(c, n, refused_by);
-        for (size_t i = 0; i < count; i++)
-            node_info_remove(n, nominated[i]);
-        if (v != VERDICT_FITS)
-            return v;
-        /* They may never arrive, so it must fit without them too. */
-    }
-    return cycle_filter(c, n, refused_by);
+    return s->rejections && s->rejection_count < EXPLAINED_REJECTIONS;
 }
 
-void schedule_pod(const struct pod_info *pod, struct cache *cache, const struct owners *owners,
-                  unsigned *seed, struct outcome *out)
+static void explain_rejection(struct search *s, const struct node_info *n, const char *reason)
+{
+    if (!explains_more(s))
+        return;
+    json_map_set_str(s->rejections, n->name, reason);
+    s->rejection_count++;
+}
+
+static void filter_node(struct search *s, struct node_info *n)
+{
+    struct cycle *c = &s->cycle;
+    struct buf why = {0};
+    s->reasons.of_node = explains_more(s) ? &why : NULL;
+    enum verdict verdict = cycle_filter(c, n, &s->out->events);
+    s->reasons.of_node = NULL;
+    if (verdict == VERDICT_FITS)
+        c->nodes[c->node_count++] = n;
+    else if (verdict == VERDICT_UNSCHEDULABLE)
+        s->contested[s->contested_count++] = n;
+    if (why.len) {
+        explain_rejection(s, n, why.data);
+        buf_free(&why);
+    }
+}
+
+static void filter_nodes(struct algorithm *a, struct search *s)
+{
+    struct cycle *c = &s->cycle;
+    struct node_info **nodes = c->named_nodes ? c->named_nodes : c->cache->nodes;
+    size_t count = c->named_nodes ? c->named_count : c->cache->node_count, done = 0;
+    size_t enough = enough_nodes(a, c->profile, count), at = count ? a->next_node % count : 0;
+    for (; done < count && c->node_count < enough; done++) {
+        if (at + LOOK_AHEAD < count)
+            for (size_t line = 0; line < offsetof(struct node_info, volume_limit); line += 64)
+                __builtin_prefetch((const char *)nodes[at + LOOK_AHEAD] + line);
+        filter_node(s, nodes[at]);
+        at = at + 1 < count ? at + 1 : 0;
+    }
+    s->out->evaluated += done;
+    if (!c->named_nodes) {
+        a->next_node = at;
+        return;
+    }
+    reasons_add_count(&s->reasons, "node(s) didn't satisfy plugin(s) [NodeAffinity]",
+                      c->cache->node_count - count);
+    s->out->events |= plugin_node_affinity.events;
+}
+
+static void refused_by_extender(void *search, struct node_info *n, const char *reason,
+                                bool resolvable)
+{
+    struct search *s = search;
+    if (*reason)
+        reasons_add_count(&s->reasons, reason, 1);
+    explain_rejection(s, n, reason);
+    if (resolvable)
+        s->contested[s->contested_count++] = n;
+    /* Nothing tells what an extender waits for. */
+    s->out->events |= EVENT_ALL & ~EVENT_POD_ADD;
+}
+
+/* The cache was unlocked while an extender was called, and may have changed. */
+static void filter_again(struct search *s, uint64_t generation)
+{
+    struct cycle *c = &s->cycle;
+    if (c->cache->generation == generation)
+        return;
+    cycle_pre_filter(c);
+    size_t count = c->node_count;
+    c->node_count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (c->nodes[i]->known)
+            filter_node(s, c->nodes[i]);
+}
+
+static bool tries_nominated_node(struct search *s)
+{
+    struct cycle *c = &s->cycle;
+    const struct nomination *nomination = cache_nomination(c->cache, c->pod->uid);
+    if (!nomination || !nomination->node->known)
+        return false;
+    unsigned events = 0;
+    c->reasons = NULL;
+    s->out->evaluated++;
+    if (cycle_filter(c, nomination->node, &events) == VERDICT_FITS)
+        c->nodes[c->node_count++] = nomination->node;
+    c->reasons = &s->reasons;
+    return c->node_count;
+}
+
+static bool ask_extenders(struct algorithm *a, struct search *s, struct error **err)
+{
+    uint64_t generation = a->cache->generation;
+    for (size_t i = 0; i < a->extender_count && s->cycle.node_count; i++)
+        if (!extender_filter(&a->extenders[i], &s->cycle, refused_by_extender, s, err))
+            return false;
+    filter_again(s, generation);
+    return true;
+}
+
+static void make_room_for_nodes(struct search *s)
+{
+    struct cycle *c = &s->cycle;
+    size_t size = (c->cache->node_count + 1) * sizeof(struct node_info *);
+    c->nodes = mem_realloc(c->nodes, size);
+    s->contested = mem_realloc(s->contested, size);
+    s->contested_count = 0;
+    reasons_clear(&s->reasons);
+}
+
+static bool find_feasible_nodes(struct algorithm *a, struct search *s, struct error **err)
+{
+    make_room_for_nodes(s);
+    /* A pod that has made room for itself goes where it did. */
+    if (tries_nominated_node(s)) {
+        if (!ask_extenders(a, s, err))
+            return false;
+        if (s->cycle.node_count)
+            return true;
+        make_room_for_nodes(s);
+    }
+    filter_nodes(a, s);
+    return ask_extenders(a, s, err);
+}
+
+/* --- scoring --- */
+
+static char *explain_scores(const struct cycle *c, int64_t *totals, size_t chosen)
+{
+    cleanup_json cJSON *best = cJSON_CreateObject();
+    for (size_t shown = 0; shown < EXPLAINED_SCORES && shown < c->node_count; shown++) {
+        for (size_t i = 0; shown && i < c->node_count; i++)
+            if (totals[i] > totals[chosen])
+                chosen = i;
+        json_map_set(best, c->nodes[chosen]->name, json_create_number(totals[chosen]));
+        totals[chosen] = INT64_MIN;
+    }
+    return json_text(best);
+}
+
+/* NULL if the feasible nodes were lost while an extender was called. */
+static struct node_info *pick_node(struct algorithm *a, struct search *s)
+{
+    struct cycle *c = &s->cycle;
+    cleanup_strmap struct strmap bonus = {0};
+    uint64_t generation = a->cache->generation;
+    for (size_t i = 0; i < a->extender_count && c->node_count > 1; i++)
+        extender_prioritize(&a->extenders[i], c, &bonus);
+    filter_again(s, generation);
+    if (!c->node_count || (c->node_count == 1 && !s->rejections))
+        return c->node_count ? c->nodes[0] : NULL;
+    int64_t *totals = CYCLE_ARRAY(c, int64_t, c->node_count);
+    cycle_score(c, totals);
+    size_t best = 0;
+    unsigned ties = 0;
+    for (size_t i = 0; i < c->node_count; i++) {
+        if (bonus.count)
+            totals[i] = amount_add(totals[i], strmap_number(&bonus, c->nodes[i]->name, 0), 1);
+        if (totals[i] > totals[best])
+            ties = 0;
+        if (totals[i] >= totals[best] && (unsigned)rand_r(&a->seed) % ++ties == 0)
+            best = i;
+    }
+    if (s->rejections)
+        s->out->scores = explain_scores(c, totals, best);
+    return c->nodes[best];
+}
+
+/* --- outcomes --- */
+
+static void fail_with_error(struct outcome *out, const char *message)
+{
+    out->message = mem_strdup(message);
+    out->is_error = true;
+    out->events = 0;
+}
+
+static void reserve_node(struct cycle *c, struct node_info *n, struct outcome *out)
+{
+    if (!volume_plan_new(c, n, &out->volumes)) {
+        fail_with_error(out, "running Reserve plugin \"VolumeBinding\": a volume is no longer "
+                             "available");
+        return;
+    }
+    out->node = n;
+    out->devices = device_plan_new(c, n);
+}
+
+static void handle_no_fit(struct algorithm *a, struct search *s)
+{
+    struct cycle *c = &s->cycle;
+    struct outcome *out = s->out;
+    size_t count = c->cache->node_count;
+    cleanup_free char *why = c->rejected
+                                 ? mem_printf("0/%zu nodes are available: %s.", count, c->rejected)
+                                 : reasons_message(&s->reasons, count);
+    if (c->rejected)
+        out->events = c->rejected_until;
+    if (c->profile->deallocates_claims)
+        out->deallocate = device_claim_in_the_way(c);
+    cleanup_free char *tail =
+        c->profile->preempts ? preempt(a, c, s->contested, s->contested_count, out) : NULL;
+    out->message = tail ? mem_printf("%s preemption: %s", why, tail) : mem_strdup(why);
+}
+
+static void run_cycle(struct algorithm *a, struct search *s)
+{
+    struct cycle *c = &s->cycle;
+    cleanup_error struct error *err = NULL;
+    cycle_pre_filter(c);
+    if (!c->rejected && !find_feasible_nodes(a, s, &err)) {
+        fail_with_error(s->out, error_message(err));
+        return;
+    }
+    s->out->feasible = c->node_count;
+    struct node_info *n = pick_node(a, s);
+    if (n)
+        reserve_node(c, n, s->out);
+    else
+        handle_no_fit(a, s);
+}
+
+/* Where a failure of this pod is remembered; NULL if it depends on more than the cache. */
+static struct remembered_failure *memory_of(struct algorithm *a, const struct pod_info *pod,
+                                            const struct profile *profile)
+{
+    if (!pod_is_interchangeable(pod) || a->extender_count || profile->has_hard_defaults ||
+        cache_nomination(a->cache, pod->uid))
+        return NULL;
+    return &a->failures[pod->template->interned.id % REMEMBERED_FAILURES];
+}
+
+static void forget_failure(struct remembered_failure *f)
+{
+    free(f->message);
+    free(f->rejections);
+    *f = (struct remembered_failure){0};
+}
+
+void schedule_pod(struct algorithm *a, const struct pod_info *pod, const struct profile *profile,
+                  bool explain, struct outcome *out)
 {
     *out = (struct outcome){0};
-    size_t count = cache->node_count;
-    if (!count) {
+    if (!a->cache->node_count) {
         out->message = mem_strdup("no nodes available to schedule pods");
         out->events = EVENT_NODE_ADD;
         return;
     }
-    struct reasons reasons = {0};
-    struct cycle c;
-    cycle_begin(&c, pod, cache, owners, &reasons);
-    cycle_pre_filter(&c);
-    cleanup_free struct node_info **fitting = mem_alloc(count * sizeof(*fitting));
-    cleanup_free enum verdict *verdicts = mem_alloc(count * sizeof(*verdicts));
-    if (c.rejected)
-        out->events = c.rejected_until;
-    for (size_t i = 0; i < count; i++) {
-        struct node_info *n = cache->nodes[i];
-        const struct plugin *by = NULL;
-        if (c.rejected) {
-            verdicts[i] = VERDICT_UNRESOLVABLE;
-            continue;
-        }
-        if (node_affinity_excludes_by_name(pod->spec, n->name)) {
-            reasons_add(&reasons, "node(s) didn't satisfy plugin(s) [NodeAffinity]");
-            verdicts[i] = VERDICT_UNRESOLVABLE;
-            by = &plugin_node_affinity;
-        } else {
-            out->evaluated++;
-            verdicts[i] = filter_with_nominated(&c, n, &by);
-        }
-        if (verdicts[i] == VERDICT_FITS)
-            fitting[out->feasible++] = n;
-        else
-            out->events |= by->events;
+    struct remembered_failure *known = memory_of(a, pod, profile);
+    uint32_t id = pod->template->interned.id;
+    if (known && known->template_id == id && known->generation == a->cache->generation) {
+        out->message = mem_strdup(known->message);
+        out->rejections = mem_strdup(known->rejections);
+        out->events = known->events;
+        return;
     }
-    /* A pod that made room for itself goes where it did. */
-    const char *nominated = cache_nominated_node(cache, pod->uid);
-    for (size_t i = 0; nominated && i < out->feasible; i++)
-        if (!strcmp(fitting[i]->name, nominated))
-            out->node = fitting[i];
-    if (!out->node)
-        out->node = cycle_pick(&c, fitting, out->feasible, seed);
-    if (out->node)
-        out->devices = device_plan_new(&c, out->node);
-    else
-        out->deallocate = device_claim_in_the_way(&c);
-    cleanup_free char *rejected = mem_strdup(c.rejected);
-    cycle_end(&c);
-    if (!out->node) {
-        cleanup_free char *why =
-            rejected ? mem_printf("0/%zu nodes are available: %s.", count, rejected) : fit_message(count, &reasons);
-        cleanup_free char *tail = preempt(pod, cache, owners, verdicts, out);
-        out->message = tail ? mem_printf("%s preemption: %s", why, tail) : mem_strdup(why);
+    struct search s = {.out = out, .rejections = explain ? cJSON_CreateObject() : NULL};
+    cycle_begin(&s.cycle, pod, profile, a->cache, a->owners);
+    s.cycle.reasons = &s.reasons;
+    run_cycle(a, &s);
+    out->rejections = s.rejection_count ? json_text(s.rejections) : NULL;
+    cycle_end(&s.cycle);
+    cJSON_Delete(s.rejections);
+    reasons_clear(&s.reasons);
+    free(s.cycle.nodes);
+    free(s.contested);
+    if (known && !out->node && !out->nominated && !out->is_error) {
+        forget_failure(known);
+        *known = (struct remembered_failure){id, a->cache->generation, out->events,
+                                             mem_strdup(out->message), mem_strdup(out->rejections)};
     }
-    reasons_clear(&reasons);
+}
+
+void algorithm_clear(struct algorithm *a)
+{
+    for (size_t i = 0; i < REMEMBERED_FAILURES; i++)
+        forget_failure(&a->failures[i]);
 }
 
 void outcome_clear(struct outcome *o)
@@ -109,6 +322,8 @@ void outcome_clear(struct outcome *o)
     kube_object_unref(o->deallocate);
     free(o->message);
     free(o->nominated);
+    free(o->scores);
+    free(o->rejections);
     for (size_t i = 0; i < o->victim_count; i++)
         pod_info_unref(o->victims[i]);
     free(o->victims);

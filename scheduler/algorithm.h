@@ -1,33 +1,55 @@
 /* Finds a node for one pod, or says why there is none. */
 #pragma once
+#include "scheduler/config/config.h"
 #include "scheduler/framework.h"
 
+enum { REMEMBERED_FAILURES = 64 };
+
+/* What lasts from one pod to the next. It starts zeroed, except for the first five members. */
+struct algorithm {
+    struct cache *cache;
+    const struct owners *owners; /* may be NULL */
+    struct extender *extenders;
+    size_t extender_count;
+    unsigned seed;
+    size_t next_node; /* where the next search begins */
+    /* Until the cache changes, an identical pod fails for the same reasons. */
+    struct remembered_failure {
+        uint32_t template_id;
+        uint64_t generation;
+        unsigned events;
+        char *message, *rejections;
+    } failures[REMEMBERED_FAILURES];
+};
+void algorithm_clear(struct algorithm *a);
+
 struct outcome {
-    struct node_info *node;      /* NULL: none fits */
-    char *message;               /* then: what FailedScheduling says; owned */
-    unsigned events;             /* then: what may help */
-    struct device_plan *devices; /* with a node: assumed in the cache, for the binder; or NULL */
-    struct kube_object
-        *deallocate; /* without: a claim that may fit when it is allocated anew; or NULL */
     size_t evaluated, feasible;
-    /* Preemption: pods to remove so that the pod fits nominated. */
-    char *nominated; /* owned; NULL: none */
+    char *scores, *rejections; /* JSON objects by node name, if they were asked for; or NULL */
+
+    struct node_info *node;      /* NULL: none fits */
+    struct volume_plan *volumes; /* these two are assumed in the cache, for the binder; or NULL */
+    struct device_plan *devices;
+
+    /* Without a node. */
+    char *message;                  /* what FailedScheduling says */
+    bool is_error;                  /* the attempt failed, and says nothing about the nodes */
+    unsigned events;                /* what may help; 0: the end of the pod's backoff */
+    struct kube_object *deallocate; /* a claim that may fit when it is allocated anew; or NULL */
+    char *nominated;                /* where preemption makes room; or NULL */
     struct pod_info **victims;
     size_t victim_count;
+    bool tried_preemption;
 };
-/* With the cache locked. */
-void schedule_pod(const struct pod_info *pod, struct cache *cache, const struct owners *owners,
-                  unsigned *seed, struct outcome *out);
+
+/* The cache must be locked. It is unlocked while an extender is called. */
+void schedule_pod(struct algorithm *a, const struct pod_info *pod, const struct profile *profile,
+                  bool explain, struct outcome *out);
+/* Frees all but the plans. */
 void outcome_clear(struct outcome *o);
 
-/* Looks for the node where removing pods of lower priority helps, at the least cost. refused[i] is
- * the verdict on cache->nodes[i]. Sets out->nominated and out->victims; otherwise returns what to
- * append to the message (owned). */
-char *preempt(const struct pod_info *pod, struct cache *cache, const struct owners *owners,
-              const enum verdict *refused, struct outcome *out);
-/* "0/2 nodes are available: 1 a, 1 b." */
-char *fit_message(size_t node_count, const struct reasons *r);
-/* As cycle_filter(), also with the pods that are nominated for the node and may not be overtaken.
- */
-enum verdict filter_with_nominated(struct cycle *c, struct node_info *n,
-                                   const struct plugin **refused_by);
+/* Looks among `nodes` for the one where removing pods of lower priority helps at the least cost,
+ * and sets out->nominated and out->victims. Returns why there is none, which the caller frees, or
+ * NULL. */
+char *preempt(struct algorithm *a, struct cycle *c, struct node_info *const *nodes, size_t count,
+              struct outcome *out);

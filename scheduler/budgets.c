@@ -1,64 +1,85 @@
 #include "scheduler/budgets.h"
-#include <stdlib.h>
-#include <string.h>
+#include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "scheduler/selector_index.h"
 
 struct budget {
     struct kube_object *object;
     struct label_selector *selector;
-    int64_t allowed;
+    const cJSON *disrupted;
+    int64_t allowed, left;
+    unsigned round; /* for which `left` holds */
 };
 
-static void read_all(struct budgets *out)
+static struct budget *budget_of(struct budgets *b, struct kube_object *object)
 {
-    cleanup_objects struct kube_object_list all = {0};
-    out->read = true;
-    if (out->informer)
-        informer_list(out->informer, &all);
-    if (!all.count)
-        return;
-    out->items = mem_alloc(all.count * sizeof(*out->items));
-    for (size_t i = 0; i < all.count; i++) {
-        const cJSON *o = all.items[i]->json;
-        struct label_selector *selector =
-            label_selector_from_json(json_path(o, "spec.selector"), NULL);
-        if (selector)
-            out->items[out->count++] =
-                (struct budget){.object = kube_object_ref(all.items[i]),
-                                .selector = selector,
-                                .allowed = json_int(o, "status.disruptionsAllowed", 0)};
+    struct strmap_entry *entry = strmap_at(&b->by_key, object->key);
+    if (!entry->value) {
+        const struct budget budget = {
+            .object = kube_object_ref(object),
+            .selector = label_selector_from_json(json_path(object->json, "spec.selector"), NULL),
+            .disrupted = json_path(object->json, "status.disruptedPods"),
+            .allowed = json_int(object->json, "status.disruptionsAllowed", 0),
+        };
+        entry->value = mem_dup(&budget, sizeof budget);
     }
+    return entry->value;
 }
 
-void budgets_clear(struct budgets *b)
+/* The list ends with NULL. As in kube-scheduler, an empty selector selects nothing here, and
+ * nothing selects a pod without labels. */
+static struct budget **budgets_of(struct budgets *b, const struct pod_info *p, struct buf *key)
 {
-    for (size_t i = 0; i < b->count; i++) {
-        kube_object_unref(b->items[i].object);
-        label_selector_free(b->items[i].selector);
+    buf_clear(key);
+    buf_add_uint(key, p->labels->interned.id);
+    buf_addc(key, ' ');
+    buf_adds(key, p->ns);
+    struct strmap_entry *entry = strmap_at(&b->by_labels, key->data);
+    if (entry->value)
+        return entry->value;
+    cleanup_objects struct kube_object_list found = {0};
+    if (p->labels->count)
+        selector_index_find(b->informer, p, &found);
+    struct budget **list = entry->value = mem_alloc((found.count + 1) * sizeof(struct budget *));
+    for (size_t i = 0, count = 0; i < found.count; i++) {
+        struct budget *budget = budget_of(b, found.items[i]);
+        if (budget->selector && !label_selector_empty(budget->selector) &&
+            label_selector_matches_flat(budget->selector, p->labels->flat))
+            list[count++] = budget;
     }
-    free(b->items);
-    *b = (struct budgets){0};
+    return list;
 }
 
 void budgets_mark_violations(struct budgets *b, struct pod_info *const *pods, size_t count,
                              bool *violates)
 {
-    if (!b->read)
-        read_all(b);
-    memset(violates, 0, count * sizeof(*violates));
-    for (size_t i = 0; i < b->count; i++) {
-        const struct budget *budget = &b->items[i];
-        int64_t left = budget->allowed;
-        for (size_t n = 0; n < count; n++) {
-            /* One that is disrupted already was taken out of what is allowed. */
-            if (strcmp(pods[n]->ns, budget->object->ns) != 0 ||
-                !label_selector_matches(budget->selector, pods[n]->labels) ||
-                json_map_str(json_path(budget->object->json, "status.disruptedPods"),
-                             pods[n]->name))
-                continue;
-            if (left-- <= 0)
-                violates[n] = true;
+    cleanup_buf struct buf key = {0};
+    b->round++;
+    for (size_t i = 0; i < count; i++) {
+        violates[i] = false;
+        for (struct budget **at = budgets_of(b, pods[i], &key); *at; at++) {
+            struct budget *budget = *at;
+            if (budget->round != b->round)
+                budget->left = budget->allowed;
+            budget->round = b->round;
+            /* A pod that is disrupted already was taken out of what is allowed. */
+            if (!json_get(budget->disrupted, pods[i]->name) && budget->left-- <= 0)
+                violates[i] = true;
         }
     }
+}
+
+static void budget_free(void *p)
+{
+    struct budget *budget = p;
+    kube_object_unref(budget->object);
+    label_selector_free(budget->selector);
+    free(budget);
+}
+
+void budgets_clear(struct budgets *b)
+{
+    strmap_clear(&b->by_key, budget_free);
+    strmap_clear(&b->by_labels, free);
 }

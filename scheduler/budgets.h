@@ -1,22 +1,18 @@
-/* PodDisruptionBudgets, as preemption minds them.
+/* PodDisruptionBudgets, as preemption considers them.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/#poddisruptionbudget-is-supported-but-not-guaranteed
  */
 #pragma once
-#include <stdbool.h>
-#include <stddef.h>
 #include "common/informer.h"
-#include "scheduler/pod_info.h"
+#include "scheduler/records/pod_info.h"
 
-struct budget;
-/* All that there are, read at the first question: most pods that find no room have nobody to push
- * out. */
+/* What one preemption has read. It starts zeroed, except for the informer. */
 struct budgets {
     struct informer *informer; /* NULL: there are none */
-    struct budget *items;
-    size_t count;
-    bool read;
+    struct strmap by_key;
+    struct strmap by_labels; /* those that select the pods with some namespace and labels */
+    unsigned round;
 };
-/* If all these pods went, the most important ones first: whose end would a budget not allow? */
+/* If these pods were deleted in this order, which deletions would a budget not allow? */
 void budgets_mark_violations(struct budgets *b, struct pod_info *const *pods, size_t count,
                              bool *violates);
 void budgets_clear(struct budgets *b);

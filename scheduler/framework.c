@@ -1,101 +1,92 @@
 #include "scheduler/framework.h"
-#include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
-#include "common/json.h"
+#include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
 
-/* In the order of Kubernetes' default profile. */
-static const struct plugin *const plugins[] = {
-    &plugin_node_unschedulable,  &plugin_node_name,          &plugin_taint_toleration,
-    &plugin_node_affinity,       &plugin_node_ports,         &plugin_node_resources_fit,
-    &plugin_volume_limits,       &plugin_volume_binding,     &plugin_volume_zone,
-    &plugin_pod_topology_spread,
-    &plugin_inter_pod_affinity,  &plugin_balanced_allocation, &plugin_image_locality,
-    &plugin_dynamic_resources,
-};
+/* kube-scheduler logs the same line at this verbosity. */
+enum { LOG_SCORES = 10 };
 
-void reasons_add(struct reasons *r, const char *fmt, ...)
+void cycle_begin(struct cycle *c, const struct pod_info *pod, const struct profile *profile,
+                 struct cache *cache, const struct owners *owners)
 {
-    char text[512];
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof(text), fmt, ap);
-    va_end(ap);
-    for (size_t i = 0; i < r->count; i++) {
-        if (!strcmp(r->items[i].text, text)) {
-            r->items[i].count++;
-            return;
-        }
-    }
-    ARRAY_GROW(r->items, r->count);
-    r->items[r->count++] = (struct reason){mem_strdup(text), 1};
-}
-
-void reasons_clear(struct reasons *r)
-{
-    for (size_t i = 0; i < r->count; i++)
-        free(r->items[i].text);
-    free(r->items);
-    *r = (struct reasons){0};
-}
-
-void cycle_begin(struct cycle *c, const struct pod_info *pod, struct cache *cache,
-                 const struct owners *owners, struct reasons *reasons)
-{
-    *c = (struct cycle){.pod = pod, .cache = cache, .owners = owners, .reasons = reasons};
+    static const struct owners none;
+    *c = (struct cycle){.pod = pod,
+                        .template = pod->template,
+                        .profile = profile,
+                        .cache = cache,
+                        .owners = owners ? owners : &none};
+    cache_begin_cycle(cache);
 }
 
 void cycle_pre_filter(struct cycle *c)
 {
-    for (size_t i = 0; i < ARRAY_LEN(plugins); i++)
-        if (plugins[i]->pre_filter)
-            plugins[i]->pre_filter(c);
+    c->filter_count = 0;
+    for (size_t i = 0; i < c->profile->filter_count && !c->rejected; i++) {
+        const struct plugin *p = c->profile->filters[i];
+        if (!p->pre_filter || p->pre_filter(c))
+            c->filters[c->filter_count++] = p;
+    }
 }
 
-enum verdict cycle_filter(struct cycle *c, const struct node_info *n, const struct plugin **refused_by)
+void cycle_move_pod(struct cycle *c, struct pod_info *p, struct node_info *n, int sign)
 {
-    for (size_t i = 0; i < ARRAY_LEN(plugins); i++) {
-        if (!plugins[i]->filter)
-            continue;
-        enum verdict v = plugins[i]->filter(c, n);
-        if (v != VERDICT_FITS) {
-            if (refused_by)
-                *refused_by = plugins[i];
-            return v;
+    if (sign > 0)
+        node_info_add(n, p);
+    else
+        node_info_remove(n, p);
+    for (size_t i = 0; i < c->filter_count; i++)
+        if (c->filters[i]->move_pod)
+            c->filters[i]->move_pod(c, p, n, sign);
+}
+
+static enum verdict run_filters(struct cycle *c, struct node_info *n, unsigned *events)
+{
+    for (size_t i = 0; i < c->filter_count; i++) {
+        enum verdict verdict = c->filters[i]->filter(c, n);
+        if (verdict != VERDICT_FITS) {
+            *events |= c->filters[i]->events;
+            return verdict;
         }
     }
     return VERDICT_FITS;
 }
 
-struct node_info *cycle_pick(struct cycle *c, struct node_info **nodes, size_t count, unsigned *seed)
+static void move_nominated_pods(struct cycle *c, struct node_info *n, int sign)
 {
-    if (count <= 1)
-        return count ? nodes[0] : NULL;
-    c->nodes = nodes;
-    c->node_count = count;
-    cleanup_free int64_t *total = mem_alloc(count * sizeof(*total));
-    cleanup_free int64_t *scores = mem_alloc(count * sizeof(*scores));
-    for (size_t i = 0; i < ARRAY_LEN(plugins); i++) {
-        const struct plugin *p = plugins[i];
-        if (!p->score || (p->pre_score && !p->pre_score(c)))
+    for (const struct nomination *other = n->nominations; other; other = other->next)
+        if (other->pod->priority >= c->pod->priority && !same_text(other->pod->uid, c->pod->uid))
+            cycle_move_pod(c, other->pod, n, sign);
+}
+
+enum verdict cycle_filter(struct cycle *c, struct node_info *n, unsigned *events)
+{
+    if (n->nominations) {
+        move_nominated_pods(c, n, 1);
+        enum verdict verdict = run_filters(c, n, events);
+        move_nominated_pods(c, n, -1);
+        if (verdict != VERDICT_FITS)
+            return verdict;
+        /* They may never arrive, so the pod must fit without them too. */
+    }
+    return run_filters(c, n, events);
+}
+
+void cycle_score(struct cycle *c, int64_t *totals)
+{
+    int64_t *scores = CYCLE_ARRAY(c, int64_t, c->node_count);
+    for (size_t i = 0; i < c->profile->scorer_count; i++) {
+        const struct plugin *p = c->profile->scorers[i];
+        int64_t weight = c->profile->weights[i];
+        memset(scores, 0, c->node_count * sizeof *scores);
+        if (!p->score(c, scores))
             continue;
-        memset(scores, 0, count * sizeof(*scores));
-        p->score(c, scores);
-        for (size_t n = 0; n < count; n++)
-            total[n] += scores[n] * p->weight;
+        for (size_t n = 0; n < c->node_count; n++)
+            totals[n] += scores[n] * weight;
+        for (size_t n = 0; log_verbosity >= LOG_SCORES && n < c->node_count; n++)
+            log_info("Plugin scored node for pod", "pod", c->pod->key, "plugin", p->name, "node",
+                     c->nodes[n]->name, "score", log_int(scores[n] * weight));
     }
-    size_t best = 0;
-    unsigned ties = 1;
-    for (size_t n = 1; n < count; n++) {
-        if (total[n] > total[best]) {
-            best = n;
-            ties = 1;
-        } else if (total[n] == total[best] && (unsigned)rand_r(seed) % ++ties == 0) {
-            best = n;
-        }
-    }
-    return nodes[best];
 }
 
 void cycle_end(struct cycle *c)
@@ -103,14 +94,8 @@ void cycle_end(struct cycle *c)
     strmap_clear(&c->csi_volumes, free);
     volume_state_free(c->volumes);
     device_state_free(c->devices);
-    c->devices = NULL;
-    free(c->rejected);
-    c->volumes = NULL;
-    c->rejected = NULL;
-    spread_state_free(c->spread);
-    pod_affinity_state_free(c->affinity);
-    c->spread = NULL;
-    c->affinity = NULL;
+    arena_free(&c->arena);
+    cache_end_cycle(c->cache);
 }
 
 void scores_normalize(int64_t *scores, size_t count, bool reverse)
@@ -120,7 +105,7 @@ void scores_normalize(int64_t *scores, size_t count, bool reverse)
         if (scores[i] > max)
             max = scores[i];
     for (size_t i = 0; i < count; i++) {
-        int64_t v = max ? SCORE_MAX * scores[i] / max : 0;
+        int64_t v = scores[i] ? SCORE_MAX * scores[i] / max : 0;
         scores[i] = reverse ? SCORE_MAX - v : v;
     }
 }

@@ -1,18 +1,12 @@
 /* The scheduler as a whole: watches pods and nodes, and binds pods to nodes while it is told to
  * run. */
 #pragma once
-#include <stdbool.h>
 #include "common/kube_client.h"
-#include "scheduler/queue.h"
+#include "scheduler/config/config.h"
 
 struct scheduler;
-struct scheduler_options {
-    struct kube_client *client;
-    const char *scheduler_name; /* "default-scheduler" */
-    struct queue_options queue;
-};
-/* Starts watching at once. */
-struct scheduler *scheduler_new(const struct scheduler_options *o);
+/* Starts watching at once. The client and the configuration are borrowed. */
+struct scheduler *scheduler_new(struct kube_client *client, const struct config *config);
 /* Starts assigning pods: only the leader may. */
 void scheduler_run(struct scheduler *s);
 bool scheduler_synced(const struct scheduler *s);

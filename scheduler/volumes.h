@@ -1,10 +1,35 @@
-/* Volumes that wait for their pod to be scheduled: which PersistentVolume, or which node to make
- * one on, each unbound claim of a pod gets when the pod goes to a node; and what was decided so but
- * is not in the API yet.
+/* A pod's PersistentVolumeClaims, and the plan for those that wait for their pod to be scheduled:
+ * which PersistentVolume each gets, or on which node one is to be provisioned.
  * https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode */
 #pragma once
 #include "common/kube_client.h"
 #include "scheduler/framework.h"
+
+/* The index of VolumeAttachments by node name. */
+#define ATTACHMENTS_BY_NODE "node"
+
+struct wanted_claim {
+    struct kube_object *claim;
+    struct kube_object *volume; /* of a bound claim; NULL if it does not exist */
+    struct kube_object *class;  /* of a claim that waits for its pod */
+
+    /* Prepared by VolumeBinding. */
+    const struct node_matcher *nodes; /* that can reach the volume, or have one provisioned */
+    bool can_provision;
+    const char *selected_node;          /* where it is being provisioned, or NULL */
+    struct kube_object_list candidates; /* volumes that are not tied to one host */
+    bool has_candidates;                /* they have been looked up */
+};
+struct volume_state {
+    struct wanted_claim *items;
+    size_t count;
+    bool binds; /* VolumeBinding is enabled */
+};
+/* Looks the pod's claims up, once for each cycle. NULL if it has none, or was rejected because one
+ * cannot be used. */
+struct volume_state *cycle_volumes(struct cycle *c);
+/* Adds the index that VolumeBinding needs to the informer of PersistentVolumes. */
+void volume_binding_add_index(struct informer *volumes);
 
 struct volume_step {
     char *claim;                /* "namespace/name" */
@@ -15,12 +40,12 @@ struct volume_step {
 struct volume_plan {
     struct volume_step *steps;
     size_t count;
-    int64_t deadline_ms; /* monotonic; set when the first write is done */
+    int64_t deadline_ms; /* monotonic */
 };
-/* With the cache locked, when the pod was given this node: what is to be done for its claims, noted
- * in the cache so that no other pod is given the same volumes. NULL: nothing. */
-struct volume_plan *volume_plan_new(const struct pod_info *p, struct cache *cache,
-                                    const struct owners *owners, const struct node_info *n);
+/* For a node that passed the filters: what is to be done for the pod's claims. It is noted in the
+ * cache, so that no other pod is given the same volumes. *out is NULL if there is nothing to do.
+ * Returns false if a volume has been taken since the filter ran. */
+bool volume_plan_new(struct cycle *c, const struct node_info *n, struct volume_plan **out);
 /* With the cache locked: it was carried out, or given up. */
 void volume_plan_free(struct volume_plan *plan, struct cache *cache);
 /* Carries it out as far as it can be now. */

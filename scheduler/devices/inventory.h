@@ -2,7 +2,7 @@
  * scheduling cycle. Amounts are in thousandths. */
 #pragma once
 #include "common/informer.h"
-#include "scheduler/cache.h"
+#include "scheduler/cache/cache.h"
 
 struct device {
     const cJSON *json;

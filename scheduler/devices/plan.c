@@ -10,7 +10,6 @@
 #include "common/timefmt.h"
 
 #define FINALIZER "resource.kubernetes.io/delete-protection"
-enum { BIND_TIMEOUT_MS = 600000 };
 
 bool device_claim_is_reserved_for(const cJSON *claim, const struct pod_info *pod)
 {
@@ -162,8 +161,6 @@ static bool watch_shows(struct informer *claims, const struct device_step *step)
 bool device_plan_advance(struct device_plan *plan, struct kube_client *client,
                          struct informer *claims, const struct pod_info *pod, struct error **err)
 {
-    if (!plan->deadline_ms)
-        plan->deadline_ms = time_monotonic_ms() + BIND_TIMEOUT_MS;
     bool late = time_monotonic_ms() > plan->deadline_ms, ready = true;
     struct error *why = NULL;
     for (size_t i = 0; i < plan->count && !why; i++) {

@@ -5,7 +5,7 @@
 #include "scheduler/framework.h"
 
 struct device_plan {
-    int64_t deadline_ms; /* monotonic; set when it is first advanced */
+    int64_t deadline_ms; /* monotonic */
     size_t count;
     struct device_step {
         struct kube_object *claim;  /* as the decision saw it */

@@ -11,9 +11,8 @@
 #include "common/volumes.h"
 #include "scheduler/devices/allocator.h"
 #include "scheduler/devices/plan.h"
-#include "scheduler/queue.h"
 
-enum { USERS_MAX = 256, FILTER_TIMEOUT_MS = 10000 };
+enum { USERS_MAX = 256 };
 
 struct device_state {
     struct kube_object_list claims; /* the pod's, each once */
@@ -42,9 +41,10 @@ static const cJSON *allocation_of(const struct kube_object *claim)
 static bool claim_is_usable(const struct cycle *c, const struct kube_object *claim,
                             bool from_template, struct error **err)
 {
+    cleanup_json cJSON *pod = pod_info_identity(c->pod);
     if (json_path(claim->json, "metadata.deletionTimestamp"))
         error_setf(err, "resourceclaim \"%s\" is being deleted", claim->name);
-    else if (from_template && !claim_is_of_pod(claim->json, c->pod->object->json))
+    else if (from_template && !claim_is_of_pod(claim->json, pod))
         error_setf(err, "ResourceClaim %s was not created for pod %s (pod is not owner)",
                    claim->key, c->pod->key);
     else if (device_claim_other_users(claim->json, c->pod) >= USERS_MAX)
@@ -61,8 +61,7 @@ static bool add_claim(struct cycle *c, const cJSON *pod_claim, struct error **er
 {
     const cJSON *named = pod_claim;
     if (!json_get(pod_claim, "resourceClaimName"))
-        cJSON_ArrayForEach (named,
-                            json_path(c->pod->object->json, "status.resourceClaimStatuses")) {
+        cJSON_ArrayForEach (named, c->pod->extras->claim_statuses) {
             if (json_equal(json_get(named, "name"), json_get(pod_claim, "name")))
                 break;
         }
@@ -106,7 +105,7 @@ static bool prepare_state(struct cycle *c, struct error **err)
 {
     struct device_state *s = c->devices;
     const cJSON *pod_claim;
-    cJSON_ArrayForEach (pod_claim, json_get(c->pod->spec, "resourceClaims")) {
+    cJSON_ArrayForEach (pod_claim, json_get(c->template->spec, "resourceClaims")) {
         if (!add_claim(c, pod_claim, err))
             return false;
     }
@@ -118,32 +117,27 @@ static bool prepare_state(struct cycle *c, struct error **err)
             return false;
     if (s->allocator.request_count)
         take_inventory(c, &s->allocator.inventory);
-    s->allocator.deadline_ms = time_monotonic_ms() + FILTER_TIMEOUT_MS;
+    int64_t timeout_ms = c->profile->device_filter_timeout_ms;
+    s->allocator.deadline_ms = timeout_ms ? time_monotonic_ms() + timeout_ms : INT64_MAX;
     return true;
 }
 
 /* --- the plugin --- */
 
-/* The state does not depend on the pods of nodes, so preemption's experiments share one. */
-static void pre_filter(struct cycle *c)
+/* The state does not depend on the pods of nodes, so it is made only once. */
+static bool pre_filter(struct cycle *c)
 {
-    const struct owners *o = c->owners;
-    if (!c->pod->claims_devices || c->devices || c->rejected || !o || !o->resource_claims)
-        return;
-    if (!informer_synced(o->resource_claims) || !informer_synced(o->resource_slices) ||
-        !informer_synced(o->device_classes)) {
-        c->rejected = mem_strdup("the cluster's devices are not known yet");
-        c->rejected_until = 0;
-        return;
-    }
+    if (!c->template->claims_devices || c->devices || !c->owners->resource_claims)
+        return c->template->claims_devices;
     cleanup_error struct error *why = NULL;
     c->devices = mem_alloc(sizeof *c->devices);
     if (prepare_state(c, &why))
-        return;
+        return true;
     device_state_free(c->devices);
     c->devices = NULL;
-    c->rejected = mem_strdup(error_message(why));
+    c->rejected = arena_strdup(&c->arena, error_message(why));
     c->rejected_until = EVENT_DEVICE;
+    return false;
 }
 
 static int64_t subrequest_score(const struct allocator *a)
@@ -157,11 +151,9 @@ static int64_t subrequest_score(const struct allocator *a)
     return sum;
 }
 
-static enum verdict filter(struct cycle *c, const struct node_info *n)
+static enum verdict filter(struct cycle *c, struct node_info *n)
 {
     struct device_state *s = c->devices;
-    if (!c->pod->claims_devices)
-        return VERDICT_FITS;
     for (size_t i = 0; s && i < s->claims.count; i++) {
         struct kube_object *claim = s->claims.items[i];
         if (node_selector_matches(json_get(allocation_of(claim), "nodeSelector"), n->labels,
@@ -169,28 +161,25 @@ static enum verdict filter(struct cycle *c, const struct node_info *n)
             continue;
         if (!device_claim_other_users(claim->json, c->pod))
             s->in_the_way = claim;
-        reasons_add(c->reasons, "resourceclaim not available on the node");
-        return VERDICT_UNRESOLVABLE;
+        return cycle_refuse(c, VERDICT_UNRESOLVABLE, "resourceclaim not available on the node");
     }
     cleanup_error struct error *why = NULL;
     if (!s || !allocator_search(&s->allocator, n, &why)) {
-        reasons_add(c->reasons, "%s", why ? error_message(why) : "cannot allocate all claims");
+        reasons_add_count(c->reasons, why ? error_message(why) : "cannot allocate all claims", 1);
         return VERDICT_UNRESOLVABLE;
     }
     strmap_at(&s->scores, n->name)->number = subrequest_score(&s->allocator);
     return VERDICT_FITS;
 }
 
-static bool pre_score(struct cycle *c)
+static bool score(struct cycle *c, int64_t *scores)
 {
-    return c->devices != NULL;
-}
-
-static void score(struct cycle *c, int64_t *scores)
-{
+    if (!c->devices)
+        return false;
     for (size_t i = 0; i < c->node_count; i++)
         scores[i] = strmap_at(&c->devices->scores, c->nodes[i]->name)->number;
     scores_normalize(scores, c->node_count, false);
+    return true;
 }
 
 const struct plugin plugin_dynamic_resources = {
@@ -199,7 +188,6 @@ const struct plugin plugin_dynamic_resources = {
     .pre_filter = pre_filter,
     .filter = filter,
     .weight = 2,
-    .pre_score = pre_score,
     .score = score,
 };
 
@@ -214,6 +202,7 @@ struct device_plan *device_plan_new(struct cycle *c, const struct node_info *n)
     bool found = allocator_search(&s->allocator, n, NULL);
     assert(found); /* the filter has made the same search */
     struct device_plan *plan = mem_alloc(sizeof *plan + s->claims.count * sizeof *plan->steps);
+    plan->deadline_ms = time_monotonic_ms() + c->profile->device_timeout_ms;
     for (; plan->count < s->claims.count; plan->count++) {
         struct device_step *step = &plan->steps[plan->count];
         step->claim = kube_object_ref(s->claims.items[plan->count]);

@@ -1,204 +1,197 @@
-/* Pods that want to be near, or far from, other pods.
+/* Pods that want to be near, or far from, other pods. The pod's own terms are answered by the
+ * cache's counters, and those of the other pods by its shared terms (cache/pod_index.h).
  * https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/#inter-pod-affinity-and-anti-affinity
  */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include "common/json.h"
-#include "common/mem.h"
 #include "scheduler/framework.h"
 
-/* Counts are kept for each pair of topology key and value. */
-#define PAIR_MAX 512
-
-struct pod_affinity_state {
-    struct strmap refused;  /* domains that existing pods' anti-affinity closes to this pod */
-    struct strmap affinity; /* domains with pods that match all affinity terms of this pod */
-    struct strmap
-        anti_affinity; /* domains with pods that match an anti-affinity term of this pod */
-    struct strmap score;
+struct term_count {
+    const struct pod_counter *counter;
+    int32_t moved; /* by the current trial */
 };
 
-void pod_affinity_state_free(struct pod_affinity_state *s)
+struct repelling_term {
+    const struct pod_counter *term;
+    struct repelling_term *next;
+};
+
+struct pod_affinity_state {
+    struct term_count *affinity, *anti_affinity; /* one for each of the pod's terms */
+    bool selects_itself;                         /* with all of its affinity terms */
+    struct repelling_term *repelling;            /* other pods' anti-affinity to this pod */
+    int32_t repelling_moved;
+};
+
+static bool matches(const struct cycle *c, const struct pod_term *t, const struct pod_info *p)
 {
-    if (!s)
+    return pod_matcher_matches(t->matcher, p->ns, p->labels, &c->cache->namespaces);
+}
+
+static const struct pod_counter *counter_of(struct cycle *c, const struct pod_term *term,
+                                            const struct pod_matcher *const *matchers, size_t count)
+{
+    const struct counter_rules rules = {.matchers = matchers,
+                                        .matcher_count = count,
+                                        .topology = topology_get(c->cache, term->topology_key)};
+    return pod_counter_get(c->cache, &rules);
+}
+
+static uint32_t domain_in(const struct pod_counter *counter, const struct node_info *n)
+{
+    return topology_domain(counter->rules.topology, n);
+}
+
+/* --- required terms --- */
+
+static void note_repelling_term(void *cycle, const struct pod_counter *term)
+{
+    struct cycle *c = cycle;
+    if (!term->terms[TERM_ANTI_AFFINITY].size)
         return;
-    strmap_clear(&s->refused, NULL);
-    strmap_clear(&s->affinity, NULL);
-    strmap_clear(&s->anti_affinity, NULL);
-    strmap_clear(&s->score, NULL);
-    free(s);
+    struct repelling_term first = {term, c->affinity->repelling};
+    c->affinity->repelling = arena_dup(&c->arena, &first, sizeof first);
 }
 
-/* The pair of a key and the node's value for it; NULL when the node lacks the label. */
-static const char *pair(char out[PAIR_MAX], const char *key, const struct node_info *n)
+static bool pre_filter(struct cycle *c)
 {
-    const char *value = json_map_str(n->labels, key);
-    if (!value)
-        return NULL;
-    snprintf(out, PAIR_MAX, "%s=%s", key, value);
-    return out;
-}
+    const struct pod_terms *near = &c->template->terms[TERM_AFFINITY];
+    const struct pod_terms *far = &c->template->terms[TERM_ANTI_AFFINITY];
+    struct pod_affinity_state *s = c->affinity = arena_alloc(&c->arena, sizeof *s);
+    s->affinity = CYCLE_ARRAY(c, struct term_count, near->count);
+    s->anti_affinity = CYCLE_ARRAY(c, struct term_count, far->count);
 
-static void count(struct strmap *m, const char *key, const struct node_info *n, int64_t by)
-{
-    char text[PAIR_MAX];
-    if (pair(text, key, n))
-        strmap_at(m, text)->number += by;
-}
-
-static bool counted(const struct strmap *m, const char *key, const struct node_info *n)
-{
-    char text[PAIR_MAX];
-    const struct strmap_entry *v = pair(text, key, n) ? strmap_find(m, text) : NULL;
-    return v && v->number > 0;
-}
-
-static bool matches(const struct cycle *c, const struct pod_term *t, const struct pod_info *owner,
-                    const struct pod_info *other)
-{
-    return pod_term_matches(t, owner, other,
-                            t->ns_selector ? cache_namespace_labels(c->cache, other->ns) : NULL);
-}
-
-static bool matches_all(const struct cycle *c, const struct pod_terms *terms, const struct pod_info *owner,
-                        const struct pod_info *other)
-{
-    for (size_t i = 0; i < terms->count; i++)
-        if (!matches(c, &terms->items[i], owner, other))
-            return false;
-    return terms->count > 0;
-}
-
-static void pre_filter(struct cycle *c)
-{
-    pod_affinity_state_free(c->affinity);
-    struct pod_affinity_state *s = c->affinity = mem_alloc(sizeof(*s));
-    const struct pod_info *pod = c->pod;
-    for (size_t i = 0; i < c->cache->node_count; i++) {
-        const struct node_info *n = c->cache->nodes[i];
-        for (size_t k = 0; k < n->pod_count; k++) {
-            const struct pod_info *other = n->pods[k];
-            for (size_t t = 0; t < other->anti_affinity.count; t++)
-                if (matches(c, &other->anti_affinity.items[t], other, pod))
-                    count(&s->refused, other->anti_affinity.items[t].topology_key, n, 1);
-            if (matches_all(c, &pod->affinity, pod, other))
-                for (size_t t = 0; t < pod->affinity.count; t++)
-                    count(&s->affinity, pod->affinity.items[t].topology_key, n, 1);
-            for (size_t t = 0; t < pod->anti_affinity.count; t++)
-                if (matches(c, &pod->anti_affinity.items[t], pod, other))
-                    count(&s->anti_affinity, pod->anti_affinity.items[t].topology_key, n, 1);
-        }
+    /* For affinity, a pod counts only if it matches all terms. */
+    const struct pod_matcher **all = CYCLE_ARRAY(c, const struct pod_matcher *, near->count);
+    s->selects_itself = true;
+    for (size_t i = 0; i < near->count; i++) {
+        all[i] = near->items[i].matcher;
+        s->selects_itself &= matches(c, &near->items[i], c->pod);
     }
+    for (size_t i = 0; i < near->count; i++)
+        s->affinity[i].counter = counter_of(c, &near->items[i], all, near->count);
+    for (size_t i = 0; i < far->count; i++)
+        s->anti_affinity[i].counter = counter_of(c, &far->items[i], &far->items[i].matcher, 1);
+    shared_terms_each(c->cache, c->pod, note_repelling_term, c);
+    return near->count || far->count || s->repelling;
 }
 
-static bool affinity_satisfied(struct cycle *c, const struct node_info *n)
+static void move_in_counts(struct cycle *c, struct term_count *counts, size_t count,
+                           const struct pod_info *p, const struct node_info *n, int sign)
 {
-    const struct pod_terms *terms = &c->pod->affinity;
-    bool all = true;
-    for (size_t i = 0; i < terms->count; i++) {
-        if (!json_map_str(n->labels, terms->items[i].topology_key))
+    for (size_t i = 0; i < count; i++)
+        if (domain_in(counts[i].counter, n) &&
+            pod_counter_counts(c->cache, counts[i].counter, p, n))
+            counts[i].moved += sign;
+}
+
+static void move_pod(struct cycle *c, const struct pod_info *p, const struct node_info *n, int sign)
+{
+    struct pod_affinity_state *s = c->affinity;
+    move_in_counts(c, s->affinity, c->template->terms[TERM_AFFINITY].count, p, n, sign);
+    move_in_counts(c, s->anti_affinity, c->template->terms[TERM_ANTI_AFFINITY].count, p, n, sign);
+    const struct pod_terms *its = &p->template->terms[TERM_ANTI_AFFINITY];
+    for (size_t i = 0; i < its->count; i++)
+        if (matches(c, &its->items[i], c->pod) &&
+            topology_domain(topology_get(c->cache, its->items[i].topology_key), n))
+            s->repelling_moved += sign;
+}
+
+static bool affinity_satisfied(const struct cycle *c, const struct node_info *n)
+{
+    bool all_here = true, any_elsewhere = false, any_here = false;
+    for (size_t i = 0; i < c->template->terms[TERM_AFFINITY].count; i++) {
+        const struct term_count *t = &c->affinity->affinity[i];
+        uint32_t domain = domain_in(t->counter, n);
+        if (!domain)
             return false;
-        all = all && counted(&c->affinity->affinity, terms->items[i].topology_key, n);
+        int32_t count = count_map_get(&t->counter->pods, domain);
+        all_here &= count + t->moved > 0;
+        any_here |= count + t->moved > 0;
+        any_elsewhere |= t->counter->pods.size > (count > 0);
     }
     /* The first of a group of pods that want to be with each other has nobody to go to. */
-    return all || (!c->affinity->affinity.count && matches_all(c, terms, c->pod, c->pod));
+    return all_here || (!any_here && !any_elsewhere && c->affinity->selects_itself);
 }
 
-static bool refused_here(struct cycle *c, const struct node_info *n)
+static enum verdict filter(struct cycle *c, struct node_info *n)
 {
-    if (!c->affinity->refused.count)
-        return false;
-    const cJSON *label;
-    cJSON_ArrayForEach(label, n->labels) {
-        if (label->string && counted(&c->affinity->refused, label->string, n))
-            return true;
+    const struct pod_affinity_state *s = c->affinity;
+    if (!affinity_satisfied(c, n))
+        return cycle_refuse(c, VERDICT_UNRESOLVABLE, "node(s) didn't match pod affinity rules");
+    for (size_t i = 0; i < c->template->terms[TERM_ANTI_AFFINITY].count; i++) {
+        const struct term_count *t = &s->anti_affinity[i];
+        if (count_map_get(&t->counter->pods, domain_in(t->counter, n)) + t->moved > 0)
+            return cycle_refuse(c, VERDICT_UNSCHEDULABLE,
+                                "node(s) didn't match pod anti-affinity rules");
     }
-    return false;
-}
-
-static enum verdict filter(struct cycle *c, const struct node_info *n)
-{
-    if (!affinity_satisfied(c, n)) {
-        reasons_add(c->reasons, "node(s) didn't match pod affinity rules");
-        return VERDICT_UNRESOLVABLE;
-    }
-    for (size_t i = 0; i < c->pod->anti_affinity.count; i++) {
-        if (counted(&c->affinity->anti_affinity, c->pod->anti_affinity.items[i].topology_key, n)) {
-            reasons_add(c->reasons, "node(s) didn't match pod anti-affinity rules");
-            return VERDICT_UNSCHEDULABLE;
-        }
-    }
-    if (refused_here(c, n)) {
-        reasons_add(c->reasons, "node(s) didn't satisfy existing pods anti-affinity rules");
-        return VERDICT_UNSCHEDULABLE;
-    }
+    int64_t repelling = s->repelling_moved;
+    for (const struct repelling_term *r = s->repelling; r; r = r->next)
+        repelling += count_map_get(&r->term->terms[TERM_ANTI_AFFINITY], domain_in(r->term, n));
+    if (repelling > 0)
+        return cycle_refuse(c, VERDICT_UNSCHEDULABLE,
+                            "node(s) didn't satisfy existing pods anti-affinity rules");
     return VERDICT_FITS;
 }
 
-static void score_terms(struct cycle *c, const struct pod_terms *terms, const struct pod_info *owner,
-                        const struct pod_info *other, const struct node_info *n, int sign, int fixed_weight)
+/* --- preferred terms --- */
+
+struct scoring {
+    struct cycle *cycle;
+    int64_t *scores;
+    bool has_opinion;
+};
+
+static void add_counts(struct scoring *s, const struct pod_counter *counter,
+                       const struct count_map *counts, int64_t weight)
 {
-    for (size_t i = 0; i < terms->count; i++)
-        if (matches(c, &terms->items[i], owner, other))
-            count(&c->affinity->score, terms->items[i].topology_key, n,
-                  sign * (int64_t)(fixed_weight ? fixed_weight : terms->items[i].weight));
+    if (!counts->size || !weight)
+        return;
+    s->has_opinion = true;
+    for (size_t i = 0; i < s->cycle->node_count; i++)
+        s->scores[i] += weight * count_map_get(counts, domain_in(counter, s->cycle->nodes[i]));
 }
 
-static bool pre_score(struct cycle *c)
+/* Other pods like to have this pod near or far as well; what they require counts a little. */
+static void add_shared_term(void *scoring, const struct pod_counter *term)
 {
-    if (!c->affinity)
+    struct scoring *s = scoring;
+    add_counts(s, term, &term->terms[TERM_PREFERRED], 1);
+    add_counts(s, term, &term->terms[TERM_AFFINITY], s->cycle->profile->hard_affinity_weight);
+}
+
+static bool score(struct cycle *c, int64_t *scores)
+{
+    const struct pod_terms *preferred = &c->template->terms[TERM_PREFERRED];
+    if (!preferred->count && c->profile->ignores_existing_preferences)
         return false;
-    strmap_clear(&c->affinity->score, NULL);
-    for (size_t i = 0; i < c->cache->node_count; i++) {
-        const struct node_info *n = c->cache->nodes[i];
-        for (size_t k = 0; k < n->pod_count; k++) {
-            const struct pod_info *other = n->pods[k], *pod = c->pod;
-            score_terms(c, &pod->preferred_affinity, pod, other, n, 1, 0);
-            score_terms(c, &pod->preferred_anti_affinity, pod, other, n, -1, 0);
-            /* Others like to have this pod near as well; what they require counts a little. */
-            score_terms(c, &other->affinity, other, pod, n, 1, 1);
-            score_terms(c, &other->preferred_affinity, other, pod, n, 1, 0);
-            score_terms(c, &other->preferred_anti_affinity, other, pod, n, -1, 0);
-        }
+    struct scoring scoring = {.cycle = c, .scores = scores};
+    for (size_t i = 0; i < preferred->count; i++) {
+        const struct pod_term *t = &preferred->items[i];
+        const struct pod_counter *counter = counter_of(c, t, &t->matcher, 1);
+        add_counts(&scoring, counter, &counter->pods, t->weight);
     }
-    return c->affinity->score.count > 0;
-}
-
-/* weights: by "label=value". */
-static int64_t sum_of_weights(const struct strmap *weights, const struct node_info *node)
-{
-    int64_t sum = 0;
-    STRMAP_EACH (e, weights) {
-        const char *equals = strchr(e->key, '=');
-        char name[PAIR_MAX];
-        snprintf(name, sizeof(name), "%.*s", (int)(equals - e->key), e->key);
-        const char *value = json_map_str(node->labels, name);
-        if (value && !strcmp(value, equals + 1))
-            sum += e->number;
-    }
-    return sum;
-}
-
-static void score(struct cycle *c, int64_t *scores)
-{
+    shared_terms_each(c->cache, c->pod, add_shared_term, &scoring);
+    if (!scoring.has_opinion)
+        return false;
     int64_t min = INT64_MAX, max = INT64_MIN;
     for (size_t i = 0; i < c->node_count; i++) {
-        scores[i] = sum_of_weights(&c->affinity->score, c->nodes[i]);
-        if (scores[i] < min)
-            min = scores[i];
-        if (scores[i] > max)
-            max = scores[i];
+        min = scores[i] < min ? scores[i] : min;
+        max = scores[i] > max ? scores[i] : max;
     }
+    /* Kubernetes divides as floating point here, which sometimes gives one point less. */
     for (size_t i = 0; i < c->node_count; i++)
-        scores[i] = max > min ? SCORE_MAX * (scores[i] - min) / (max - min) : 0;
+        scores[i] = max > min
+                        ? (int64_t)(SCORE_MAX * ((double)(scores[i] - min) / (double)(max - min)))
+                        : 0;
+    return true;
 }
 
-const struct plugin plugin_inter_pod_affinity = {.name = "InterPodAffinity",
-                                                 .events = EVENT_NODE_ADD | EVENT_NODE_LABEL | EVENT_POD_ADD |
-                                                           EVENT_POD_LABEL | EVENT_POD_DELETE,
-                                                 .pre_filter = pre_filter,
-                                                 .filter = filter,
-                                                 .weight = 2,
-                                                 .pre_score = pre_score,
-                                                 .score = score};
+const struct plugin plugin_inter_pod_affinity = {
+    .name = "InterPodAffinity",
+    .events = EVENT_NODE_ADD | EVENT_NODE_LABEL | EVENT_NODE_DELETE | EVENT_POD_ADD |
+              EVENT_POD_LABEL | EVENT_POD_DELETE | EVENT_NAMESPACE,
+    .pre_filter = pre_filter,
+    .filter = filter,
+    .move_pod = move_pod,
+    .weight = 2,
+    .score = score,
+};

@@ -1,138 +1,136 @@
-/* What a node says of itself: name, spec.unschedulable, taints, host ports in use, images. */
-#include <math.h>
-#include <string.h>
+/* What a node says of itself: spec.unschedulable, taints, host ports in use, images. */
 #include "common/json.h"
-#include "common/mem.h"
 #include "common/taints.h"
+#include "common/text.h"
 #include "scheduler/framework.h"
 
-/* --- NodeName --- */
+/* --- TaintToleration --- */
 
-static enum verdict filter_name(struct cycle *c, const struct node_info *n)
+static enum verdict filter_taints(struct cycle *c, struct node_info *n)
 {
-    const char *wanted = c->pod->node_name;
-    if (!*wanted || !strcmp(wanted, n->name))
+    if (!n->taints || !taint_set_check(n->taints, c->template).repels)
         return VERDICT_FITS;
-    reasons_add(c->reasons, "node(s) didn't match the requested node name");
-    return VERDICT_UNRESOLVABLE;
-}
-const struct plugin plugin_node_name = {.name = "NodeName", .events = EVENT_NODE_ADD, .filter = filter_name};
-
-/* --- taints --- */
-
-static enum verdict filter_taints(struct cycle *c, const struct node_info *n)
-{
-    const cJSON *taint = untolerated_taint(n->taints, json_get(c->pod->spec, "tolerations"), false);
-    if (!taint)
-        return VERDICT_FITS;
-    reasons_add(c->reasons, "node(s) had untolerated taint {%s: %s}", json_str_or(taint, "key", ""),
-                json_str_or(taint, "value", ""));
-    return VERDICT_UNRESOLVABLE;
+    /* The taint is not named, because those who read the pod may not be allowed to read nodes. */
+    return cycle_refuse(c, VERDICT_UNRESOLVABLE, "node(s) had untolerated taint(s)");
 }
 
 /* Fewer untolerated PreferNoSchedule taints are better. */
-static void score_taints(struct cycle *c, int64_t *scores)
+static bool score_taints(struct cycle *c, int64_t *scores)
 {
-    const cJSON *tolerations = json_get(c->pod->spec, "tolerations"), *item;
-    for (size_t i = 0; i < c->node_count; i++) {
-        cJSON_ArrayForEach(item, c->nodes[i]->taints) {
-            struct taint t = taint_from_json(item);
-            if (!strcmp(t.effect, "PreferNoSchedule") && !taint_tolerated(tolerations, &t))
-                scores[i]++;
-        }
-    }
+    for (size_t i = 0; i < c->node_count; i++)
+        if (c->nodes[i]->taints)
+            scores[i] = taint_set_check(c->nodes[i]->taints, c->template).disliked;
     scores_normalize(scores, c->node_count, true);
+    return true;
 }
-const struct plugin plugin_taint_toleration = {.name = "TaintToleration",
-                                               .events = EVENT_NODE_ADD | EVENT_NODE_TAINT,
-                                               .filter = filter_taints,
-                                               .weight = 3,
-                                               .score = score_taints};
+
+const struct plugin plugin_taint_toleration = {
+    .name = "TaintToleration",
+    .events = EVENT_NODE_ADD | EVENT_NODE_TAINT,
+    .filter = filter_taints,
+    .weight = 3,
+    .score = score_taints,
+};
 
 /* --- NodeUnschedulable: kubectl cordon --- */
 
-static enum verdict filter_unschedulable(struct cycle *c, const struct node_info *n)
+static bool pre_filter_unschedulable(struct cycle *c)
 {
-    if (!n->unschedulable)
-        return VERDICT_FITS;
-    static const struct taint cordoned = {"node.kubernetes.io/unschedulable", "", "NoSchedule", NULL};
-    if (taint_tolerated(json_get(c->pod->spec, "tolerations"), &cordoned))
-        return VERDICT_FITS;
-    reasons_add(c->reasons, "node(s) were unschedulable");
-    return VERDICT_UNRESOLVABLE;
+    static const struct taint cordoned = {"node.kubernetes.io/unschedulable", "", "NoSchedule",
+                                          NULL};
+    return !taint_tolerated(c->template->tolerations, &cordoned);
 }
+
+static enum verdict filter_unschedulable(struct cycle *c, struct node_info *n)
+{
+    return n->unschedulable ? cycle_refuse(c, VERDICT_UNRESOLVABLE, "node(s) were unschedulable")
+                            : VERDICT_FITS;
+}
+
 const struct plugin plugin_node_unschedulable = {
-    .name = "NodeUnschedulable", .events = EVENT_NODE_ADD | EVENT_NODE_TAINT, .filter = filter_unschedulable};
+    .name = "NodeUnschedulable",
+    .events = EVENT_NODE_ADD | EVENT_NODE_TAINT,
+    .pre_filter = pre_filter_unschedulable,
+    .filter = filter_unschedulable,
+};
 
 /* --- NodePorts --- */
 
 static bool ports_conflict(const struct host_port *a, const struct host_port *b)
 {
-    if (a->port != b->port || strcmp(a->protocol, b->protocol))
-        return false;
-    return !strcmp(a->ip, "0.0.0.0") || !strcmp(b->ip, "0.0.0.0") || !strcmp(a->ip, b->ip);
+    return a->port == b->port && same_text(a->protocol, b->protocol) &&
+           (!*a->ip || !*b->ip || same_text(a->ip, b->ip));
 }
 
-static enum verdict filter_ports(struct cycle *c, const struct node_info *n)
+static bool pre_filter_ports(struct cycle *c)
 {
-    for (size_t i = 0; c->pod->port_count && i < n->pod_count; i++) {
-        const struct pod_info *other = n->pods[i];
-        for (size_t a = 0; a < other->port_count; a++) {
-            for (size_t b = 0; b < c->pod->port_count; b++) {
-                if (!ports_conflict(&other->ports[a], &c->pod->ports[b]))
-                    continue;
-                reasons_add(c->reasons, "node(s) didn't have free ports for the requested pod ports");
-                return VERDICT_UNSCHEDULABLE;
-            }
-        }
-    }
+    return c->template->port_count;
+}
+
+static enum verdict filter_ports(struct cycle *c, struct node_info *n)
+{
+    for (size_t used = 0; used < n->port_count; used++)
+        for (size_t wanted = 0; wanted < c->template->port_count; wanted++)
+            if (ports_conflict(n->ports[used], &c->template->ports[wanted]))
+                return cycle_refuse(c, VERDICT_UNSCHEDULABLE,
+                                    "node(s) didn't have free ports for the requested pod ports");
     return VERDICT_FITS;
 }
+
 const struct plugin plugin_node_ports = {
-    .name = "NodePorts", .events = EVENT_NODE_ADD | EVENT_POD_DELETE, .filter = filter_ports};
+    .name = "NodePorts",
+    .events = EVENT_NODE_ADD | EVENT_ROOM,
+    .pre_filter = pre_filter_ports,
+    .filter = filter_ports,
+};
 
-/* --- ImageLocality: nodes that have the images already, more so for big ones that many nodes have --- */
+/* --- ImageLocality: prefers nodes that have the images, above all large and widespread ones --- */
 
-#define IMAGE_MIN (23.0 * 1024 * 1024)
-#define IMAGE_MAX (1000.0 * 1024 * 1024) /* a container */
+#define IMAGE_MIN (INT64_C(23) << 20)
+#define IMAGE_MAX (INT64_C(1000) << 20) /* for each container */
 
-/* "nginx" and "docker.io/library/nginx:latest" may be written differently: only the tag is completed here. */
-static int64_t image_size(const struct node_info *n, const char *image)
+/* As in Kubernetes, only a missing tag is completed, and not the registry. */
+static const struct image *find_image(struct cycle *c, const char *name)
 {
-    const char *slash = strrchr(image, '/');
-    bool tagged = strchr(slash ? slash : image, ':') || strchr(image, '@');
-    size_t len = strlen(image);
-    const cJSON *entry, *name;
-    cJSON_ArrayForEach(entry, json_path(n->object->json, "status.images")) {
-        cJSON_ArrayForEach(name, json_get(entry, "names")) {
-            if (!cJSON_IsString(name) || strncmp(name->valuestring, image, len))
-                continue;
-            if (!strcmp(name->valuestring + len, tagged ? "" : ":latest"))
-                return json_int(entry, "sizeBytes", 0);
-        }
-    }
-    return 0;
+    const char *slash = strrchr(name, '/');
+    if (!strchr(slash ? slash : name, ':'))
+        name = arena_printf(&c->arena, "%s:latest", name);
+    return strmap_get(&c->cache->images, name);
 }
 
-static void score_images(struct cycle *c, int64_t *scores)
+static void add_image_sizes(struct cycle *c, const struct image *image, int64_t max, int64_t *sums)
 {
-    const cJSON *containers = json_get(c->pod->spec, "containers"), *container;
-    int count = cJSON_GetArraySize(containers) + cJSON_GetArraySize(json_get(c->pod->spec, "initContainers"));
-    double max = IMAGE_MAX * (count > 0 ? count : 1);
-    cleanup_free double *sums = mem_alloc(c->node_count * sizeof(*sums));
-    cleanup_free int64_t *sizes = mem_alloc(c->node_count * sizeof(*sizes));
-    cJSON_ArrayForEach(container, containers) {
-        size_t have = 0;
-        for (size_t i = 0; i < c->node_count; i++) {
-            sizes[i] = image_size(c->nodes[i], json_str_or(container, "image", ""));
-            have += sizes[i] > 0;
-        }
-        for (size_t i = 0; have && i < c->node_count; i++)
-            sums[i] += (double)sizes[i] * (double)have / (double)c->cache->node_count;
-    }
-    for (size_t i = 0; i < c->node_count; i++) {
-        double v = fmin(fmax(sums[i], IMAGE_MIN), max);
-        scores[i] = (int64_t)(SCORE_MAX * (v - IMAGE_MIN) / (max - IMAGE_MIN));
-    }
+    double share = (double)image->nodes.size / (double)c->cache->node_count;
+    double scaled = (double)image->size * share;
+    int64_t size = scaled < (double)max ? (int64_t)scaled : max;
+    for (size_t i = 0; i < c->node_count; i++)
+        if (count_map_get(&image->nodes, c->nodes[i]->id))
+            sums[i] = sums[i] + size < max ? sums[i] + size : max;
 }
-const struct plugin plugin_image_locality = {.name = "ImageLocality", .weight = 1, .score = score_images};
+
+static bool score_images(struct cycle *c, int64_t *scores)
+{
+    const cJSON *lists[] = {json_get(c->template->spec, "initContainers"),
+                            json_get(c->template->spec, "containers")};
+    int64_t max = IMAGE_MAX * (cJSON_GetArraySize(lists[0]) + cJSON_GetArraySize(lists[1]));
+    bool found = false;
+    for (size_t list = 0; list < 2; list++) {
+        const cJSON *container;
+        cJSON_ArrayForEach (container, lists[list]) {
+            const struct image *image = find_image(c, json_str_or(container, "image", ""));
+            if (image)
+                add_image_sizes(c, image, max, scores);
+            found |= image != NULL;
+        }
+    }
+    for (size_t i = 0; found && i < c->node_count; i++)
+        scores[i] =
+            scores[i] > IMAGE_MIN ? SCORE_MAX * (scores[i] - IMAGE_MIN) / (max - IMAGE_MIN) : 0;
+    return found;
+}
+
+const struct plugin plugin_image_locality = {
+    .name = "ImageLocality",
+    .weight = 1,
+    .score = score_images,
+};

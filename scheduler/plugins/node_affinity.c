@@ -1,75 +1,95 @@
-/* nodeSelector and nodeAffinity.
+/* nodeSelector and nodeAffinity, and the affinity that a profile adds to all of its pods.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/ */
-#include <string.h>
 #include "common/json.h"
-#include "common/node_selector.h"
+#include "common/mem.h"
+#include "common/text.h"
+#include "scheduler/cache/node_matcher.h"
 #include "scheduler/framework.h"
 
-bool node_affinity_matches(const cJSON *spec, const struct node_info *n)
+/* The values of a term's first requirement that the node has one of some names; or NULL. */
+static const cJSON *names_in(const cJSON *term)
 {
-    return node_suits_pod(spec, n->labels, n->name);
+    const cJSON *field;
+    cJSON_ArrayForEach (field, json_get(term, "matchFields"))
+        if (same_text(json_str_or(field, "key", ""), "metadata.name") &&
+            same_text(json_str_or(field, "operator", ""), "In"))
+            return json_get(field, "values");
+    return NULL;
 }
 
-/* Does one term name this node by metadata.name (or name none)? As DaemonSet pods do. */
-static bool term_may_be(const cJSON *term, const char *name)
+/* When every term names its nodes, as for the pods of a DaemonSet, no others are looked at. */
+static void find_named_nodes(struct cycle *c)
 {
-    const cJSON *f;
-    cJSON_ArrayForEach(f, json_get(term, "matchFields")) {
-        if (strcmp(json_str_or(f, "key", ""), "metadata.name") ||
-            strcmp(json_str_or(f, "operator", ""), "In"))
+    const cJSON *terms = json_get(c->template->required_nodes, "nodeSelectorTerms"), *term, *name;
+    cleanup_strmap struct strmap names = {0};
+    cJSON_ArrayForEach (term, terms) {
+        if (!names_in(term))
+            return;
+        cJSON_ArrayForEach (name, names_in(term))
+            if (cJSON_IsString(name))
+                strmap_add(&names, name->valuestring);
+    }
+    if (!names.count)
+        return;
+    c->named_nodes = CYCLE_ARRAY(c, struct node_info *, names.count);
+    c->named_count = 0;
+    STRMAP_EACH (e, &names) {
+        struct node_info *n = cache_node(c->cache, e->key);
+        if (n && n->known)
+            c->named_nodes[c->named_count++] = n;
+    }
+}
+
+static bool pre_filter(struct cycle *c)
+{
+    c->added_nodes =
+        node_matcher_of_selector(&c->arena, c->cache, NULL, c->profile->added_required);
+    c->required_nodes = node_matcher_of_selector(&c->arena, c->cache, c->template->node_selector,
+                                                 c->template->required_nodes);
+    find_named_nodes(c);
+    return c->added_nodes || c->required_nodes;
+}
+
+static enum verdict filter(struct cycle *c, struct node_info *n)
+{
+    if (!node_matcher_matches(c->added_nodes, n))
+        return cycle_refuse(c, VERDICT_UNRESOLVABLE,
+                            "node(s) didn't match scheduler-enforced node affinity");
+    if (!node_matcher_matches(c->required_nodes, n))
+        return cycle_refuse(c, VERDICT_UNRESOLVABLE,
+                            "node(s) didn't match Pod's node affinity/selector");
+    return VERDICT_FITS;
+}
+
+static void add_preferences(struct cycle *c, const cJSON *preferences, int64_t *scores)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach (item, preferences) {
+        int64_t weight = json_int(item, "weight", 0);
+        if (weight <= 0 || weight > INT32_MAX)
             continue;
-        if (!json_has_str(json_get(f, "values"), name))
-            return false;
+        const struct node_matcher *m =
+            node_matcher_of_term(&c->arena, c->cache, json_get(item, "preference"));
+        for (size_t i = 0; i < c->node_count; i++)
+            scores[i] += node_matcher_matches(m, c->nodes[i]) ? weight : 0;
     }
-    return true;
 }
 
-static enum verdict filter(struct cycle *c, const struct node_info *n)
+static bool score(struct cycle *c, int64_t *scores)
 {
-    if (node_affinity_matches(c->pod->spec, n))
-        return VERDICT_FITS;
-    reasons_add(c->reasons, "node(s) didn't match Pod's node affinity/selector");
-    return VERDICT_UNRESOLVABLE;
-}
-
-bool node_affinity_excludes_by_name(const cJSON *spec, const char *name)
-{
-    const cJSON *terms =
-                    json_path(spec, "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution."
-                                    "nodeSelectorTerms"),
-                *term;
-    if (!cJSON_GetArraySize(terms))
+    if (!c->template->preferred_nodes && !c->profile->added_preferred)
         return false;
-    cJSON_ArrayForEach(term, terms) {
-        if (term_may_be(term, name))
-            return false;
-    }
+    add_preferences(c, c->profile->added_preferred, scores);
+    add_preferences(c, c->template->preferred_nodes, scores);
+    scores_normalize(scores, c->node_count, false);
     return true;
 }
 
-static void score(struct cycle *c, int64_t *scores)
-{
-    const cJSON *preferred = json_path(
-                    c->pod->spec, "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution"),
-                *p;
-    for (size_t i = 0; i < c->node_count; i++) {
-        cJSON_ArrayForEach(p, preferred) {
-            if (node_selector_term_matches(json_get(p, "preference"), c->nodes[i]->labels, c->nodes[i]->name))
-                scores[i] += json_int(p, "weight", 0);
-        }
-    }
-    scores_normalize(scores, c->node_count, false);
-}
-
-static bool pre_score(struct cycle *c)
-{
-    return cJSON_GetArraySize(json_path(
-               c->pod->spec, "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution")) > 0;
-}
-
-const struct plugin plugin_node_affinity = {.name = "NodeAffinity",
-                                            .events = EVENT_NODE_ADD | EVENT_NODE_LABEL,
-                                            .filter = filter,
-                                            .weight = 2,
-                                            .pre_score = pre_score,
-                                            .score = score};
+const struct plugin plugin_node_affinity = {
+    .name = "NodeAffinity",
+    .events = EVENT_NODE_ADD | EVENT_NODE_LABEL,
+    .pre_filter = pre_filter,
+    .filter = filter,
+    .weight = 2,
+    .score = score,
+};

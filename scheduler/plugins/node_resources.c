@@ -1,101 +1,181 @@
-/* Does the pod fit into what is left of a node, and where does it leave the most, in the best proportion? */
+/* NodeResourcesFit checks that the pod fits into what is left of a node, and scores nodes by how
+ * full they would be. NodeResourcesBalancedAllocation prefers nodes whose resources would be used
+ * in equal proportions. */
 #include <math.h>
 #include <string.h>
+#include "common/json.h"
 #include "scheduler/framework.h"
 
-static enum verdict check_resource_fits(struct cycle *c, const char *name, int64_t asked,
-                                        int64_t allocatable, int64_t requested)
+/* --- the filter --- */
+
+/* Only extended resources can be ignored. */
+static bool is_ignored(struct cycle *c, const char *name)
 {
-    if (asked <= 0 || asked <= allocatable - requested)
-        return VERDICT_FITS;
-    reasons_add(c->reasons, "Insufficient %s", name);
-    return asked > allocatable ? VERDICT_UNRESOLVABLE : VERDICT_UNSCHEDULABLE;
+    const char *slash = strchr(name, '/');
+    if (!slash || strstr(name, "kubernetes.io/"))
+        return false;
+    return json_has_str(c->profile->ignored_resources, name) ||
+           json_has_str(c->profile->ignored_groups,
+                        arena_strndup(&c->arena, name, (size_t)(slash - name)));
 }
 
-static enum verdict worse(enum verdict a, enum verdict b)
+static bool pre_filter(struct cycle *c)
 {
-    return a > b ? a : b;
+    const struct resources *asked = &c->template->requests;
+    c->insufficient = CYCLE_ARRAY(c, const char *, asked->scalar_count);
+    for (size_t i = 0; i < asked->scalar_count; i++)
+        if (!is_ignored(c, asked->scalars[i].name))
+            c->insufficient[i] = arena_printf(&c->arena, "Insufficient %s", asked->scalars[i].name);
+    return true;
 }
 
-static enum verdict filter(struct cycle *c, const struct node_info *n)
+static inline void check_resource(struct cycle *c, const char *reason, int64_t asked,
+                                  int64_t allocatable, int64_t requested, enum verdict *worst)
 {
-    const struct resources *asked = &c->pod->requests, *all = &n->allocatable, *used = &n->requested;
+    if (amount_fits(asked, allocatable, requested))
+        return;
+    reasons_add(c->reasons, reason);
+    if (*worst != VERDICT_UNRESOLVABLE)
+        *worst = asked > allocatable ? VERDICT_UNRESOLVABLE : VERDICT_UNSCHEDULABLE;
+}
+
+static enum verdict filter(struct cycle *c, struct node_info *n)
+{
+    const struct resources *asked = &c->template->requests;
+    const struct resources *all = &n->allocatable, *used = &n->requested;
     enum verdict v = VERDICT_FITS;
-    if ((int64_t)n->pod_count + 1 > all->pods) {
-        reasons_add(c->reasons, "Too many pods");
-        v = VERDICT_UNSCHEDULABLE;
-    }
-    v = worse(v, check_resource_fits(c, "cpu", asked->cpu, all->cpu, used->cpu));
-    v = worse(v, check_resource_fits(c, "memory", asked->memory, all->memory, used->memory));
-    v = worse(v, check_resource_fits(c, "ephemeral-storage", asked->ephemeral_storage,
-                                     all->ephemeral_storage, used->ephemeral_storage));
+    if (n->pod_count >= all->pods)
+        v = cycle_refuse(c, VERDICT_UNSCHEDULABLE, "Too many pods");
+    check_resource(c, "Insufficient cpu", asked->cpu, all->cpu, used->cpu, &v);
+    check_resource(c, "Insufficient memory", asked->memory, all->memory, used->memory, &v);
+    check_resource(c, "Insufficient ephemeral-storage", asked->ephemeral_storage,
+                   all->ephemeral_storage, used->ephemeral_storage, &v);
     for (size_t i = 0; i < asked->scalar_count; i++) {
-        const char *name = asked->scalars[i].name;
-        v = worse(v,
-                  check_resource_fits(c, name, asked->scalars[i].value, resources_scalar(all, name),
-                                      resources_scalar(used, name)));
+        const struct scalar *s = &asked->scalars[i];
+        if (c->insufficient[i])
+            check_resource(c, c->insufficient[i], s->value, resources_scalar(all, s->name),
+                           resources_scalar(used, s->name), &v);
     }
     return v;
 }
 
-static int64_t least(int64_t requested, int64_t capacity)
+/* --- scores --- */
+
+static inline int64_t amount_of(const struct resources *r, const struct scored_resource *which)
 {
-    if (capacity <= 0 || requested > capacity)
+    switch (which->kind) {
+    case RESOURCE_CPU:
+        return r->cpu;
+    case RESOURCE_MEMORY:
+        return r->memory;
+    case RESOURCE_STORAGE:
+        return r->ephemeral_storage;
+    default:
+        return resources_scalar(r, which->name);
+    }
+}
+
+struct usage {
+    int64_t used;     /* with the pod; at most the capacity */
+    int64_t capacity; /* 0: the resource does not count on this node */
+};
+
+/* With `nonzero`, containers without CPU or memory requests count with defaults. */
+static inline struct usage usage_of(const struct cycle *c, const struct node_info *n,
+                                    const struct scored_resource *which, bool nonzero)
+{
+    int64_t asked = amount_of(&c->template->requests, which), used;
+    int64_t capacity = amount_of(&n->allocatable, which);
+    if (capacity <= 0 || (which->kind == RESOURCE_SCALAR && !asked))
+        return (struct usage){0};
+    if (nonzero && which->kind == RESOURCE_CPU)
+        used = amount_add(n->nonzero_cpu, c->template->nonzero_cpu, 1);
+    else if (nonzero && which->kind == RESOURCE_MEMORY)
+        used = amount_add(n->nonzero_memory, c->template->nonzero_memory, 1);
+    else
+        used = amount_add(amount_of(&n->requested, which), asked, 1);
+    return (struct usage){used < 0 ? 0 : used < capacity ? used : capacity, capacity};
+}
+
+static inline int64_t percentage(int64_t part, int64_t whole)
+{
+    return part < INT64_MAX / 100 ? part * 100 / whole : (int64_t)((__int128)part * 100 / whole);
+}
+
+static int64_t score_node(const struct cycle *c, const struct node_info *n)
+{
+    const struct profile *p = c->profile;
+    bool by_shape = p->strategy == REQUESTED_TO_CAPACITY_RATIO;
+    uint32_t sum = 0, weights = 0;
+    for (size_t i = 0; i < p->fit_resources.count; i++) {
+        const struct scored_resource *which = &p->fit_resources.items[i];
+        struct usage u = usage_of(c, n, which, true);
+        if (!u.capacity)
+            continue;
+        int64_t score =
+            percentage(p->strategy == LEAST_ALLOCATED ? u.capacity - u.used : u.used, u.capacity);
+        if (by_shape && !(score = p->shape[score]))
+            continue; /* Kubernetes leaves such a resource out of the mean */
+        sum += (uint32_t)(score * which->weight);
+        weights += (uint32_t)which->weight;
+    }
+    if (!weights)
         return 0;
-    return (int64_t)((__int128)(capacity - requested) * SCORE_MAX / capacity);
+    return by_shape ? (2 * sum + weights) / (2 * weights) : sum / weights;
 }
 
-static void score_least_allocated(struct cycle *c, int64_t *scores)
+static bool score_fit(struct cycle *c, int64_t *scores)
 {
+    for (size_t i = 0; i < c->node_count; i++)
+        scores[i] = score_node(c, c->nodes[i]);
+    return true;
+}
+
+const struct plugin plugin_node_resources_fit = {
+    .name = "NodeResourcesFit",
+    .events = EVENT_NODE_ADD | EVENT_NODE_ALLOCATABLE | EVENT_ROOM,
+    .pre_filter = pre_filter,
+    .filter = filter,
+    .weight = 1,
+    .score = score_fit,
+};
+
+static double standard_deviation(const double *values, size_t count)
+{
+    if (count <= 2)
+        return count < 2 ? 0 : fabs((values[0] - values[1]) / 2);
+    double mean = 0, sum = 0;
+    for (size_t i = 0; i < count; i++)
+        mean += values[i];
+    mean /= (double)count;
+    for (size_t i = 0; i < count; i++)
+        sum += (values[i] - mean) * (values[i] - mean);
+    return sqrt(sum / (double)count);
+}
+
+static bool score_balanced(struct cycle *c, int64_t *scores)
+{
+    const struct scored_resources *resources = &c->profile->balanced_resources;
+    bool asks = false;
+    for (size_t k = 0; k < resources->count; k++)
+        asks |= amount_of(&c->template->requests, &resources->items[k]) != 0;
+    if (!asks) /* the pod changes no node's balance */
+        return false;
     for (size_t i = 0; i < c->node_count; i++) {
-        const struct node_info *n = c->nodes[i];
-        int64_t sum = 0, weights = 0;
-        if (n->allocatable.cpu > 0) {
-            sum += least(n->nonzero_cpu + c->pod->nonzero_cpu, n->allocatable.cpu);
-            weights++;
+        double fractions[SCORED_RESOURCES_MAX];
+        size_t count = 0;
+        for (size_t k = 0; k < resources->count; k++) {
+            struct usage u = usage_of(c, c->nodes[i], &resources->items[k], false);
+            if (u.capacity)
+                fractions[count++] = (double)u.used / (double)u.capacity;
         }
-        if (n->allocatable.memory > 0) {
-            sum += least(n->nonzero_memory + c->pod->nonzero_memory, n->allocatable.memory);
-            weights++;
-        }
-        scores[i] = weights ? sum / weights : 0;
+        scores[i] = (int64_t)((1 - standard_deviation(fractions, count)) * SCORE_MAX);
     }
+    return true;
 }
 
-const struct plugin plugin_node_resources_fit = {.name = "NodeResourcesFit",
-                                                 .events = EVENT_NODE_ADD | EVENT_NODE_ALLOCATABLE |
-                                                           EVENT_POD_DELETE | EVENT_POD_SCALE_DOWN,
-                                                 .filter = filter,
-                                                 .weight = 1,
-                                                 .score = score_least_allocated};
-
-/* A pod that asks for nothing does not change a node's balance. */
-static bool pre_score_balanced(struct cycle *c)
-{
-    return !c->pod->best_effort;
-}
-
-static double fraction(int64_t requested, int64_t capacity)
-{
-    double f = (double)requested / (double)capacity;
-    return f > 1 ? 1 : f;
-}
-
-/* The standard deviation of two fractions is half their difference. */
-static void score_balanced(struct cycle *c, int64_t *scores)
-{
-    for (size_t i = 0; i < c->node_count; i++) {
-        const struct node_info *n = c->nodes[i];
-        double deviation = 0;
-        if (n->allocatable.cpu > 0 && n->allocatable.memory > 0) {
-            double cpu = fraction(n->requested.cpu + c->pod->requests.cpu, n->allocatable.cpu);
-            double memory = fraction(n->requested.memory + c->pod->requests.memory, n->allocatable.memory);
-            deviation = fabs(cpu - memory) / 2;
-        }
-        scores[i] = (int64_t)((1 - deviation) * SCORE_MAX);
-    }
-}
-const struct plugin plugin_balanced_allocation = {.name = "NodeResourcesBalancedAllocation",
-                                                  .weight = 1,
-                                                  .pre_score = pre_score_balanced,
-                                                  .score = score_balanced};
+const struct plugin plugin_balanced_allocation = {
+    .name = "NodeResourcesBalancedAllocation",
+    .weight = 1,
+    .score = score_balanced,
+};

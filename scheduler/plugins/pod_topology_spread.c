@@ -1,279 +1,234 @@
 /* PodTopologySpread: DoNotSchedule constraints filter out nodes whose domain would exceed maxSkew,
- * and ScheduleAnyway ones score emptier domains higher. A pod without constraints is softly spread
- * over hosts and zones among the pods of its Services and ReplicaSet.
+ * and ScheduleAnyway ones score emptier domains higher. The numbers of pods come from the cache's
+ * counters (cache/pod_index.h).
  * https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/ */
 #include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include "common/json.h"
-#include "common/mem.h"
-#include "common/taints.h"
+#include "common/text.h"
 #include "scheduler/framework.h"
+#include "scheduler/plugins/spread_defaults.h"
 
-#define HOSTNAME "kubernetes.io/hostname"
-#define ZONE     "topology.kubernetes.io/zone"
-
-struct spread_state {
-    struct strmap *counts; /* one for each hard constraint: pods in each domain */
-    int64_t *minimum;
-    size_t hard_count;
-    /* Scoring. */
-    struct spread_constraints defaults; /* owned; when the pod has none of its own */
-    const struct spread_constraints *soft;
-    bool all_keys; /* nodes that lack a key are left out */
+struct counted_constraint {
+    int max_skew, min_domains;
+    bool selects_itself;
+    bool by_node; /* a soft constraint on the host name, which counts each node's own pods */
+    struct topology *topology;
+    const struct node_set *nodes;      /* NULL: all */
+    const struct pod_counter *counter; /* NULL: an empty selector, which counts nothing */
+    /* Of hard constraints. */
+    int32_t lowest, second_lowest; /* counts of two different domains */
+    int32_t moved;                 /* by the current trial */
 };
 
-void spread_state_free(struct spread_state *s)
-{
-    if (!s)
-        return;
-    for (size_t i = 0; i < s->hard_count; i++)
-        strmap_clear(&s->counts[i], NULL);
-    free(s->counts);
-    free(s->minimum);
-    spread_constraints_clear(&s->defaults);
-    free(s);
-}
+struct spread_state {
+    struct counted_constraint *items;
+    size_t count;
+    bool needs_all_keys; /* nodes that lack one of the topology keys do not count */
+};
 
-static struct spread_state *state(struct cycle *c)
-{
-    if (!c->spread)
-        c->spread = mem_alloc(sizeof(*c->spread));
-    return c->spread;
-}
+/* --- counting --- */
 
-static bool has_all_keys(const struct spread_constraints *list, const struct node_info *n)
+static struct counted_constraint count_constraint(struct cycle *c,
+                                                  const struct spread_constraint *k,
+                                                  struct topology **required, size_t required_count)
 {
-    for (size_t i = 0; i < list->count; i++)
-        if (!json_map_str(n->labels, list->items[i].topology_key))
-            return false;
-    return true;
-}
-
-/* Do the pod's node affinity and taints leave this node in, as the constraint wants it? */
-static bool node_counts(const struct cycle *c, const struct spread_constraint *k, const struct node_info *n)
-{
-    if (k->honor_affinity && !node_affinity_matches(c->pod->spec, n))
-        return false;
-    return !k->honor_taints || !untolerated_taint(n->taints, json_get(c->pod->spec, "tolerations"), false);
-}
-
-static int64_t matching_pods(const struct cycle *c, const struct spread_constraint *k,
-                             const struct node_info *n)
-{
-    int64_t count = 0;
-    for (size_t i = 0; i < n->pod_count; i++) {
-        const struct pod_info *p = n->pods[i];
-        if (!p->terminating && !strcmp(p->ns, c->pod->ns) && label_selector_matches(k->selector, p->labels))
-            count++;
+    const struct pod_template *t = c->template;
+    struct counted_constraint counted = {
+        .max_skew = k->max_skew,
+        .min_domains = k->min_domains,
+        .selects_itself = label_selector_matches_flat(k->matcher->selector, c->pod->labels->flat),
+        .by_node = !k->hard && same_text(k->topology_key, "kubernetes.io/hostname"),
+        .topology = topology_get(c->cache, k->topology_key),
+    };
+    const struct node_set_rules eligible = {
+        .pod = t,
+        .honor_affinity = k->honor_affinity && (t->node_selector || t->required_nodes),
+        .honor_taints = k->honor_taints,
+        .topology = counted.topology,
+        .required = required,
+        .required_count = required_count,
+    };
+    struct counter_rules rules = {
+        .matchers = &k->matcher, .matcher_count = 1, .skips_terminating = true};
+    if (!counted.by_node) {
+        rules.topology = counted.topology;
+        if (required_count || eligible.honor_affinity || eligible.honor_taints)
+            counted.nodes = rules.nodes = node_set_get(c->cache, &eligible);
     }
-    return count;
+    if (!label_selector_empty(k->matcher->selector))
+        counted.counter = pod_counter_get(c->cache, &rules);
+    return counted;
+}
+
+static struct spread_state *count_constraints(struct cycle *c, const struct spread_constraint *all,
+                                              size_t count, bool hard)
+{
+    struct spread_state *s = arena_alloc(&c->arena, sizeof *s);
+    s->items = CYCLE_ARRAY(c, struct counted_constraint, count);
+    /* With the system's defaults, a cluster without zones is still spread over its hosts. */
+    s->needs_all_keys = c->template->spread_count || !c->profile->system_spreading;
+    struct topology **required = CYCLE_ARRAY(c, struct topology *, count);
+    size_t required_count = 0;
+    for (size_t i = 0; s->needs_all_keys && i < count; i++)
+        if (all[i].hard == hard)
+            required[required_count++] = topology_get(c->cache, all[i].topology_key);
+    for (size_t i = 0; i < count; i++)
+        if (all[i].hard == hard)
+            s->items[s->count++] = count_constraint(c, &all[i], required, required_count);
+    return s;
+}
+
+/* The pod's hard or soft constraints, or else the profile's. NULL if there are none. */
+static struct spread_state *prepare(struct cycle *c, bool hard)
+{
+    struct spread_state *s = NULL;
+    if (c->template->spread_count) {
+        s = count_constraints(c, c->template->spread, c->template->spread_count, hard);
+    } else if (!hard || c->profile->has_hard_defaults) {
+        const struct pod_matcher *matcher = spread_default_matcher(c);
+        if (!matcher)
+            return NULL;
+        size_t count;
+        struct spread_constraint *defaults = spread_default_constraints(c, &count);
+        for (size_t i = 0; i < count; i++)
+            defaults[i].matcher = matcher;
+        s = count_constraints(c, defaults, count, hard);
+        intern_unref(matcher);
+    }
+    return s && s->count ? s : NULL;
+}
+
+static int32_t pods_in(const struct counted_constraint *k, uint32_t domain)
+{
+    return k->counter ? count_map_get(&k->counter->pods, domain) : 0;
 }
 
 /* --- hard constraints --- */
 
-static int64_t least_count(const struct strmap *counts)
+static void find_lowest_counts(struct counted_constraint *k)
 {
-    int64_t least = 0;
-    STRMAP_EACH (e, counts)
-        if (!e->previous || e->number < least)
-            least = e->number;
-    return least;
-}
-
-static void pre_filter(struct cycle *c)
-{
-    const struct spread_constraints *hard = &c->pod->spread_hard;
-    spread_state_free(c->spread);
-    c->spread = NULL;
-    if (!hard->count)
+    static const struct count_map none;
+    const struct count_map *pods = k->counter ? &k->counter->pods : &none;
+    int64_t domains = k->nodes->domains.size, empty = domains - pods->size;
+    /* With too few domains, the ones to come count as empty. */
+    if (empty > 1 || !domains || domains < k->min_domains)
         return;
-    struct spread_state *s = state(c);
-    s->hard_count = hard->count;
-    s->counts = mem_alloc(hard->count * sizeof(*s->counts));
-    s->minimum = mem_alloc(hard->count * sizeof(*s->minimum));
-    for (size_t i = 0; i < c->cache->node_count; i++) {
-        const struct node_info *n = c->cache->nodes[i];
-        if (!has_all_keys(hard, n))
+    k->lowest = empty ? 0 : INT32_MAX;
+    k->second_lowest = INT32_MAX;
+    for (uint32_t i = 0; i < pods->capacity; i++) {
+        int32_t count = pods->slots[i].count;
+        if (!count || count >= k->second_lowest)
             continue;
-        for (size_t k = 0; k < hard->count; k++)
-            if (node_counts(c, &hard->items[k], n))
-                strmap_at(&s->counts[k], json_map_str(n->labels, hard->items[k].topology_key))
-                    ->number += matching_pods(c, &hard->items[k], n);
-    }
-    for (size_t k = 0; k < hard->count; k++) {
-        /* With too few domains, the ones to come count as empty. */
-        s->minimum[k] =
-            (int)s->counts[k].count < hard->items[k].min_domains ? 0 : least_count(&s->counts[k]);
+        k->second_lowest = count < k->lowest ? k->lowest : count;
+        k->lowest = count < k->lowest ? count : k->lowest;
     }
 }
 
-static enum verdict filter(struct cycle *c, const struct node_info *n)
+static bool pre_filter(struct cycle *c)
 {
-    const struct spread_constraints *hard = &c->pod->spread_hard;
-    for (size_t k = 0; k < hard->count; k++) {
-        const struct spread_constraint *constraint = &hard->items[k];
-        const char *domain = json_map_str(n->labels, constraint->topology_key);
-        if (!domain) {
-            reasons_add(c->reasons,
-                        "node(s) didn't match pod topology spread constraints (missing required label)");
-            return VERDICT_UNRESOLVABLE;
+    c->spread = prepare(c, true);
+    for (size_t i = 0; c->spread && i < c->spread->count; i++)
+        find_lowest_counts(&c->spread->items[i]);
+    return c->spread;
+}
+
+static void move_pod(struct cycle *c, const struct pod_info *p, const struct node_info *n, int sign)
+{
+    for (size_t i = 0; i < c->spread->count; i++) {
+        struct counted_constraint *k = &c->spread->items[i];
+        if (k->counter && pod_counter_counts(c->cache, k->counter, p, n))
+            k->moved += sign;
+    }
+}
+
+static enum verdict filter(struct cycle *c, struct node_info *n)
+{
+    for (size_t i = 0; i < c->spread->count; i++) {
+        const struct counted_constraint *k = &c->spread->items[i];
+        uint32_t domain = topology_domain(k->topology, n);
+        if (!domain)
+            return cycle_refuse(
+                c, VERDICT_UNRESOLVABLE,
+                "node(s) didn't match pod topology spread constraints (missing required label)");
+        int64_t count = pods_in(k, domain), lowest = k->lowest;
+        if (k->moved) {
+            int64_t elsewhere = count == k->lowest ? k->second_lowest : k->lowest;
+            count += k->moved;
+            lowest = count < elsewhere ? count : elsewhere;
         }
-        int64_t self = label_selector_matches(constraint->selector, c->pod->labels);
-        const struct strmap_entry *count = strmap_find(&c->spread->counts[k], domain);
-        if ((count ? count->number : 0) + self - c->spread->minimum[k] > constraint->max_skew) {
-            reasons_add(c->reasons, "node(s) didn't match pod topology spread constraints");
-            return VERDICT_UNSCHEDULABLE;
-        }
+        if (count + k->selects_itself - lowest > k->max_skew)
+            return cycle_refuse(c, VERDICT_UNSCHEDULABLE,
+                                "node(s) didn't match pod topology spread constraints");
     }
     return VERDICT_FITS;
 }
 
 /* --- soft constraints --- */
 
-static void add_match_labels(cJSON *selector, const cJSON *labels)
+static size_t find_ignored_nodes(const struct cycle *c, const struct spread_state *s, bool *ignored)
 {
-    const cJSON *l;
-    cJSON_ArrayForEach(l, labels)
-        if (cJSON_IsString(l) && l->string)
-            json_map_set_str(json_ensure_object(selector, "matchLabels"), l->string, l->valuestring);
+    size_t count = 0;
+    for (size_t i = 0; s->needs_all_keys && i < c->node_count; i++) {
+        for (size_t k = 0; k < s->count; k++)
+            ignored[i] |= !topology_domain(s->items[k].topology, c->nodes[i]);
+        count += ignored[i];
+    }
+    return count;
 }
 
-/* What groups this pod with others: the Services that select it and the ReplicaSet that owns it. NULL when
- * nothing does. */
-static struct label_selector *default_selector(const struct cycle *c)
+/* The nodes that lack the label are one domain. */
+static size_t count_domains(const struct cycle *c, const struct topology *t, const bool *ignored)
 {
-    cleanup_json cJSON *selector = cJSON_CreateObject();
-    if (c->owners && c->owners->services) {
-        cleanup_objects struct kube_object_list services = {0};
-        informer_by_index(c->owners->services, "namespace", c->pod->ns, &services);
-        for (size_t i = 0; i < services.count; i++) {
-            const cJSON *map = json_path(services.items[i]->json, "spec.selector");
-            if (!cJSON_GetArraySize(map))
-                continue;
-            struct label_selector *s = label_selector_from_map(map);
-            if (label_selector_matches(s, c->pod->labels))
-                add_match_labels(selector, map);
-            label_selector_free(s);
-        }
-    }
-    const cJSON *owner, *e;
-    cJSON_ArrayForEach(owner, json_path(c->pod->object->json, "metadata.ownerReferences")) {
-        if (!json_bool(owner, "controller", false) || strcmp(json_str_or(owner, "kind", ""), "ReplicaSet") ||
-            !c->owners || !c->owners->replica_sets)
-            continue;
-        cleanup_object struct kube_object *rs =
-            informer_get_ns(c->owners->replica_sets, c->pod->ns, json_str_or(owner, "name", ""));
-        const cJSON *rs_selector = rs ? json_path(rs->json, "spec.selector") : NULL;
-        add_match_labels(selector, json_get(rs_selector, "matchLabels"));
-        cJSON_ArrayForEach(e, json_get(rs_selector, "matchExpressions"))
-            cJSON_AddItemToArray(json_ensure_array(selector, "matchExpressions"), json_dup(e));
-    }
-    return selector->child ? label_selector_from_json(selector, NULL) : NULL;
-}
-
-/* Kubernetes' system defaults: evenly over hosts, and less strictly over zones. */
-static void build_defaults(struct cycle *c, struct spread_state *s)
-{
-    static const struct {
-        const char *key;
-        int max_skew;
-    } defaults[] = {{HOSTNAME, 3}, {ZONE, 5}};
-    for (size_t i = 0; i < ARRAY_LEN(defaults); i++) {
-        struct label_selector *selector = default_selector(c);
-        if (!selector)
-            return;
-        ARRAY_GROW(s->defaults.items, i);
-        s->defaults.items[s->defaults.count++] = (struct spread_constraint){.topology_key = defaults[i].key,
-                                                                            .selector = selector,
-                                                                            .max_skew = defaults[i].max_skew,
-                                                                            .honor_affinity = true};
-    }
-}
-
-static bool pre_score(struct cycle *c)
-{
-    struct spread_state *s = state(c);
-    spread_constraints_clear(&s->defaults);
-    s->soft = &c->pod->spread_soft;
-    s->all_keys = true;
-    if (!c->pod->has_constraints) {
-        build_defaults(c, s);
-        s->soft = &s->defaults;
-        s->all_keys = false; /* a cluster without zones is still spread over its hosts */
-    }
-    return s->soft->count > 0;
-}
-
-/* Pods in each domain of one constraint, over the domains of the nodes that are left; returns the number of
- * domains. */
-static size_t count_domains(struct cycle *c, const struct spread_constraint *k, const bool *ignored,
-                            struct strmap *counts)
-{
+    struct count_map seen = {0};
     for (size_t i = 0; i < c->node_count; i++) {
-        const char *domain = ignored[i] ? NULL : json_map_str(c->nodes[i]->labels, k->topology_key);
-        if (domain)
-            strmap_at(counts, domain);
+        uint32_t key = topology_domain(t, c->nodes[i]) + 1;
+        if (!ignored[i] && !count_map_get(&seen, key))
+            count_map_add(&seen, key, 1);
     }
-    for (size_t i = 0; i < c->cache->node_count; i++) {
-        const struct node_info *n = c->cache->nodes[i];
-        if ((c->spread->all_keys && !has_all_keys(c->spread->soft, n)) || !node_counts(c, k, n))
-            continue;
-        const char *domain = json_map_str(n->labels, k->topology_key);
-        struct strmap_entry *v = domain ? strmap_find(counts, domain) : NULL;
-        if (v)
-            v->number += matching_pods(c, k, n);
-    }
-    return counts->count;
+    size_t count = seen.size;
+    count_map_clear(&seen);
+    return count;
 }
 
-static void score(struct cycle *c, int64_t *scores)
+static bool score(struct cycle *c, int64_t *scores)
 {
-    const struct spread_constraints *soft = c->spread->soft;
-    cleanup_free bool *ignored = mem_alloc(c->node_count * sizeof(*ignored));
-    cleanup_free double *raw = mem_alloc(c->node_count * sizeof(*raw));
-    size_t considered = 0;
-    for (size_t i = 0; i < c->node_count; i++) {
-        ignored[i] = c->spread->all_keys && !has_all_keys(soft, c->nodes[i]);
-        considered += !ignored[i];
-    }
-    for (size_t k = 0; k < soft->count; k++) {
-        const struct spread_constraint *constraint = &soft->items[k];
-        bool by_host = !strcmp(constraint->topology_key, HOSTNAME);
-        struct strmap counts = {0};
-        size_t domains = by_host ? considered : count_domains(c, constraint, ignored, &counts);
+    const struct spread_state *s = prepare(c, false);
+    if (!s)
+        return false;
+    bool *ignored = CYCLE_ARRAY(c, bool, c->node_count);
+    double *raw = CYCLE_ARRAY(c, double, c->node_count);
+    size_t considered = c->node_count - find_ignored_nodes(c, s, ignored);
+    for (const struct counted_constraint *k = s->items; k < s->items + s->count; k++) {
         /* A topology with many domains weighs more, or hosts could never outweigh zones. */
+        size_t domains = k->by_node ? considered : count_domains(c, k->topology, ignored);
         double weight = log((double)domains + 2);
         for (size_t i = 0; i < c->node_count; i++) {
-            const char *domain =
-                ignored[i] ? NULL : json_map_str(c->nodes[i]->labels, constraint->topology_key);
-            if (!domain)
-                continue;
-            const struct strmap_entry *v = by_host ? NULL : strmap_find(&counts, domain);
-            int64_t count = by_host ? matching_pods(c, constraint, c->nodes[i]) : v ? v->number : 0;
-            raw[i] += (double)count * weight + (constraint->max_skew - 1);
+            uint32_t domain = topology_domain(k->topology, c->nodes[i]);
+            if (domain)
+                raw[i] +=
+                    pods_in(k, k->by_node ? c->nodes[i]->id : domain) * weight + (k->max_skew - 1);
         }
-        strmap_clear(&counts, NULL);
     }
     int64_t min = INT64_MAX, max = 0;
     for (size_t i = 0; i < c->node_count; i++) {
-        scores[i] = (int64_t)round(raw[i]);
-        if (!ignored[i] && scores[i] < min)
-            min = scores[i];
-        if (!ignored[i] && scores[i] > max)
-            max = scores[i];
+        if (ignored[i])
+            continue;
+        scores[i] = llround(raw[i]);
+        min = scores[i] < min ? scores[i] : min;
+        max = scores[i] > max ? scores[i] : max;
     }
     for (size_t i = 0; i < c->node_count; i++)
-        scores[i] = ignored[i] ? 0 : max == 0 ? SCORE_MAX : SCORE_MAX * (max + min - scores[i]) / max;
+        if (!ignored[i])
+            scores[i] = scores[i] == min ? SCORE_MAX : SCORE_MAX * (max + min - scores[i]) / max;
+    return true;
 }
 
 const struct plugin plugin_pod_topology_spread = {
     .name = "PodTopologySpread",
-    .events = EVENT_NODE_ADD | EVENT_NODE_LABEL | EVENT_NODE_TAINT | EVENT_NODE_DELETE | EVENT_POD_ADD |
-              EVENT_POD_LABEL | EVENT_POD_DELETE,
+    .events = EVENT_NODE_ADD | EVENT_NODE_LABEL | EVENT_NODE_TAINT | EVENT_NODE_DELETE |
+              EVENT_POD_ADD | EVENT_POD_LABEL | EVENT_POD_DELETE,
     .pre_filter = pre_filter,
     .filter = filter,
+    .move_pod = move_pod,
     .weight = 2,
-    .pre_score = pre_score,
-    .score = score};
+    .score = score,
+};

@@ -1,380 +1,313 @@
 /* VolumeBinding: a node fits if it can reach the pod's bound volumes and each WaitForFirstConsumer
- * claim can be matched or provisioned there; ReadWriteOncePod is enforced here too. The choice for
- * the winning node becomes a plan, assumed in the cache at once. A binder thread then writes it to
- * the API and gives the claims ten minutes to be bound. */
+ * claim can be matched or provisioned there. The choice for the winning node becomes a plan, which
+ * is assumed in the cache at once and carried out by volume_plan.c. */
 #include "scheduler/volumes.h"
-#include <stdlib.h>
-#include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/quantity.h"
+#include "common/text.h"
 #include "common/timefmt.h"
 #include "common/volumes.h"
+#include "scheduler/cache/node_matcher.h"
 
 #define NO_PROVISIONER "kubernetes.io/no-provisioner"
+#define HOSTNAME       "kubernetes.io/hostname"
 
-/* One claim of the pod. */
-struct wanted {
-    struct kube_object *claim, *volume, *class; /* volume: of a bound claim; class: of one that waits */
-    bool once_per_pod;                          /* ReadWriteOncePod */
-};
-struct volume_state {
-    struct wanted *items;
-    size_t count;
-    struct kube_object_list volumes; /* all; only when a claim waits */
-};
+/* --- the pod's claims --- */
 
 void volume_state_free(struct volume_state *s)
 {
-    if (!s)
-        return;
-    for (size_t i = 0; i < s->count; i++) {
+    for (size_t i = 0; s && i < s->count; i++) {
         kube_object_unref(s->items[i].claim);
         kube_object_unref(s->items[i].volume);
         kube_object_unref(s->items[i].class);
+        kube_object_list_clear(&s->items[i].candidates);
     }
-    free(s->items);
-    kube_object_list_clear(&s->volumes);
-    free(s);
 }
 
-static bool has_once_per_pod(const cJSON *claim)
+/* Returns why the pod cannot be scheduled anywhere, or NULL. */
+static const char *look_up_claim(struct cycle *c, const struct pod_claim *named,
+                                 struct wanted_claim *w)
 {
-    const cJSON *m;
-    cJSON_ArrayForEach(m, json_path(claim, "spec.accessModes")) {
-        if (cJSON_IsString(m) && !strcmp(m->valuestring, "ReadWriteOncePod"))
-            return true;
-    }
-    return false;
-}
-
-/* Finds what one claim needs; false with the reason why the pod cannot be scheduled anywhere. */
-static bool look_up(const struct pod_info *p, const struct owners *o, const char *name, bool ephemeral,
-                    struct volume_state *s, char **why)
-{
-    struct kube_object *claim = informer_get_ns(o->claims, p->ns, name);
-    if (!claim) {
-        *why = ephemeral ? mem_printf("waiting for ephemeral volume controller to create the persistentvolumeclaim \"%s\"", name)
-                         : mem_printf("persistentvolumeclaim \"%s\" not found", name);
-        return false;
-    }
-    ARRAY_GROW(s->items, s->count);
-    struct wanted *w = &s->items[s->count++];
-    *w = (struct wanted){.claim = claim, .once_per_pod = has_once_per_pod(claim->json)};
-    if (ephemeral && !claim_is_of_pod(claim->json, p->object->json)) {
-        *why = mem_printf("PVC \"%s\" was not created for pod \"%s\" (pod is not owner)", claim->key, p->key);
-        return false;
-    }
-    if (json_str(claim->json, "metadata.deletionTimestamp")) {
-        *why = mem_printf("persistentvolumeclaim \"%s\" is being deleted", name);
-        return false;
-    }
-    const char *volume = json_str_or(claim->json, "spec.volumeName", "");
-    if (!strcmp(json_str_or(claim->json, "status.phase", ""), "Lost")) {
-        *why = mem_printf("persistentvolumeclaim \"%s\" bound to non-existent persistentvolume \"%s\"", name, volume);
-        return false;
-    }
-    if (claim_is_bound(claim->json)) {
-        w->volume = informer_get(o->volumes, volume);
-        return true; /* without the volume: refused on each node */
-    }
-    const char *class = volume_class(claim->json, NULL);
-    w->class = *class && !*volume ? informer_get(o->classes, class) : NULL;
-    if (w->class && !strcmp(json_str_or(w->class->json, "volumeBindingMode", ""), "WaitForFirstConsumer"))
-        return true;
-    *why = mem_strdup("pod has unbound immediate PersistentVolumeClaims");
-    return false;
-}
-
-static struct volume_state *state_of(const struct pod_info *p, const struct owners *o, char **why)
-{
-    const cJSON *v;
-    struct volume_state *s = NULL;
-    if (!o || !o->claims)
+    struct arena *a = &c->arena;
+    w->claim = informer_get(c->owners->claims, named->key);
+    if (!w->claim && named->ephemeral)
+        return arena_printf(
+            a, "waiting for ephemeral volume controller to create the persistentvolumeclaim \"%s\"",
+            named->name);
+    if (!w->claim)
+        return arena_printf(a, "persistentvolumeclaim \"%s\" not found", named->name);
+    const cJSON *claim = w->claim->json;
+    cleanup_json cJSON *pod = named->ephemeral ? pod_info_identity(c->pod) : NULL;
+    if (pod && !claim_is_of_pod(claim, pod))
+        return arena_printf(a, "PVC \"%s\" was not created for pod \"%s\" (pod is not owner)",
+                            named->key, c->pod->key);
+    if (json_str(claim, "metadata.deletionTimestamp"))
+        return arena_printf(a, "persistentvolumeclaim \"%s\" is being deleted", named->name);
+    const char *volume = json_str_or(claim, "spec.volumeName", "");
+    if (same_text(json_str_or(claim, "status.phase", ""), "Lost"))
+        return arena_printf(
+            a, "persistentvolumeclaim \"%s\" bound to non-existent persistentvolume \"%s\"",
+            named->name, volume);
+    if (claim_is_bound(claim)) {
+        w->volume = informer_get(c->owners->volumes, volume);
         return NULL;
-    cJSON_ArrayForEach(v, json_get(p->spec, "volumes")) {
-        bool ephemeral;
-        cleanup_free char *claim = pod_volume_claim(p->object->json, v, &ephemeral);
-        if (!claim)
-            continue;
-        if (!s)
-            s = mem_alloc(sizeof(*s));
-        if (!look_up(p, o, claim, ephemeral, s, why))
-            break;
     }
-    for (size_t i = 0; s && i < s->count; i++)
-        if (s->items[i].class && !s->volumes.items)
-            informer_list(o->volumes, &s->volumes);
-    return s;
+    const char *class = volume_class(claim, NULL);
+    w->class = *class && !*volume ? informer_get(c->owners->classes, class) : NULL;
+    if (w->class &&
+        same_text(json_str_or(w->class->json, "volumeBindingMode", ""), "WaitForFirstConsumer"))
+        return NULL;
+    return "pod has unbound immediate PersistentVolumeClaims";
 }
 
-/* --- a volume for a claim that waits --- */
+struct volume_state *cycle_volumes(struct cycle *c)
+{
+    const struct pod_extras *extras = c->pod->extras;
+    if (!c->volumes && extras->claim_count && c->owners->claims) {
+        struct volume_state *s = c->volumes = arena_alloc(&c->arena, sizeof *s);
+        s->items = CYCLE_ARRAY(c, struct wanted_claim, extras->claim_count);
+        for (; s->count < extras->claim_count && !c->rejected; s->count++)
+            c->rejected = look_up_claim(c, &extras->claims[s->count], &s->items[s->count]);
+        c->rejected_until = EVENT_CLAIM | EVENT_STORAGE_CLASS;
+    }
+    return c->rejected ? NULL : c->volumes;
+}
 
-struct choice {
-    struct cache *cache;
-    const struct node_info *node;
-    const char *claim;                 /* key */
-    const struct kube_object **chosen; /* for claims of the pod before this one */
-    size_t chosen_count;
+/* --- volumes for claims that wait ---
+ * Volumes are indexed as "claim NAMESPACE/NAME" if they name a claim. Free ones are indexed as
+ * "CLASS on HOST" if they are tied to hosts, as local volumes are, and otherwise as "CLASS". */
+
+#define VOLUME_INDEX "candidates"
+
+static const cJSON *hosts_of(const cJSON *volume)
+{
+    const cJSON *terms = json_path(volume, "spec.nodeAffinity.required.nodeSelectorTerms"), *e;
+    if (cJSON_GetArraySize(terms) != 1)
+        return NULL;
+    cJSON_ArrayForEach (e, json_get(terms->child, "matchExpressions"))
+        if (same_text(json_str_or(e, "key", ""), HOSTNAME) &&
+            same_text(json_str_or(e, "operator", ""), "In"))
+            return json_get(e, "values");
+    return NULL;
+}
+
+static void index_volume(const cJSON *volume, void (*add)(void *, const char *), void *context)
+{
+    const cJSON *claim = json_path(volume, "spec.claimRef"), *hosts = hosts_of(volume), *host;
+    if (claim) {
+        cleanup_free char *value = mem_printf("claim %s/%s", json_str_or(claim, "namespace", ""),
+                                              json_str_or(claim, "name", ""));
+        add(context, value);
+        return;
+    }
+    if (!hosts)
+        add(context, volume_class(volume, NULL));
+    cJSON_ArrayForEach (host, hosts) {
+        cleanup_free char *value = mem_printf("%s on %s", volume_class(volume, NULL),
+                                              cJSON_IsString(host) ? host->valuestring : "");
+        add(context, value);
+    }
+}
+
+void volume_binding_add_index(struct informer *volumes)
+{
+    informer_add_index(volumes, VOLUME_INDEX, index_volume);
+}
+
+struct ranked_volume {
+    struct kube_object *volume;
+    int64_t size;
 };
 
-static bool usable(void *ctx, const struct kube_object *volume)
+static int compare_sizes(const void *a, const void *b)
 {
-    const struct choice *x = ctx;
-    const struct strmap_entry *taken = strmap_find(&x->cache->assumed_volumes, volume->name);
-    if (taken && strcmp(taken->value, x->claim) != 0)
+    const struct ranked_volume *x = a, *y = b;
+    return x->size != y->size ? (x->size > y->size) - (x->size < y->size)
+                              : strcmp(x->volume->name, y->volume->name);
+}
+
+/* The volumes that name the claim, then the free ones of its class from the smallest up. */
+static void find_candidates(struct cycle *c, struct wanted_claim *w)
+{
+    struct kube_object_list named = {0}, unused = {0};
+    informer_by_index(c->owners->volumes, VOLUME_INDEX,
+                      arena_printf(&c->arena, "claim %s", w->claim->key), &named);
+    informer_by_index(c->owners->volumes, VOLUME_INDEX, w->class->name, &unused);
+    size_t count = named.count + unused.count;
+    struct ranked_volume *ranked = CYCLE_ARRAY(c, struct ranked_volume, count);
+    for (size_t i = 0; i < count; i++) {
+        ranked[i].volume = i < named.count ? named.items[i] : unused.items[i - named.count];
+        const char *size = json_str(ranked[i].volume->json, "spec.capacity.storage");
+        ranked[i].size = i < named.count ? -1 : quantity_text_value(size);
+    }
+    qsort(ranked, count, sizeof *ranked, compare_sizes);
+    w->candidates.items = mem_alloc((count + 1) * sizeof(struct kube_object *));
+    for (size_t i = 0; i < count; i++) {
+        const struct kube_object_list one = {&ranked[i].volume, 1};
+        if (volume_best(&one, w->claim->json, false, NULL, NULL))
+            w->candidates.items[w->candidates.count++] = ranked[i].volume;
+        else
+            kube_object_unref(ranked[i].volume);
+    }
+    free(named.items);
+    free(unused.items);
+    w->has_candidates = true;
+}
+
+struct choice {
+    const struct cache *cache;
+    const struct node_info *node;
+    const char *claim;                     /* its key */
+    const struct kube_object_list *chosen; /* for the pod's earlier claims; items may be NULL */
+};
+
+static bool is_usable(void *choice, const struct kube_object *volume)
+{
+    const struct choice *x = choice;
+    const char *taken_by = strmap_get(&x->cache->assumed_volumes, volume->name);
+    if (taken_by && !same_text(taken_by, x->claim))
         return false;
-    for (size_t i = 0; i < x->chosen_count; i++)
-        if (x->chosen[i] == volume)
+    for (size_t i = 0; i < x->chosen->count; i++)
+        if (x->chosen->items[i] && same_text(x->chosen->items[i]->name, volume->name))
             return false;
     return volume_fits_node(volume->json, x->node->labels, x->node->name);
 }
 
-static bool topology_allows(const cJSON *class, const struct node_info *n)
+/* A reference to the best existing volume for the claim on this node, or NULL. */
+static struct kube_object *choose_volume(struct cycle *c, struct wanted_claim *w,
+                                         const struct node_info *n,
+                                         const struct kube_object_list *chosen)
 {
-    const cJSON *topologies = json_get(class, "allowedTopologies"), *t, *e, *v;
-    if (!cJSON_GetArraySize(topologies))
-        return true;
-    cJSON_ArrayForEach(t, topologies) {
-        bool all = true;
-        cJSON_ArrayForEach(e, json_get(t, "matchLabelExpressions")) {
-            const char *have = json_map_str(n->labels, json_str_or(e, "key", ""));
-            bool found = false;
-            cJSON_ArrayForEach(v, json_get(e, "values"))
-                found = found || (have && cJSON_IsString(v) && !strcmp(v->valuestring, have));
-            all = all && found;
-        }
-        if (all)
-            return true;
-    }
-    return false;
+    if (!w->has_candidates)
+        find_candidates(c, w);
+    struct choice choice = {c->cache, n, w->claim->key, chosen};
+    struct kube_object *best[2];
+    struct kube_object_list finalists = {.items = best};
+    for (size_t i = 0; i < w->candidates.count && !finalists.count; i++)
+        if (is_usable(&choice, w->candidates.items[i]))
+            best[finalists.count++] = w->candidates.items[i];
+
+    const char *host = json_map_str(n->labels, HOSTNAME);
+    cleanup_free char *value = mem_printf("%s on %s", w->class->name, host ? host : "");
+    cleanup_objects struct kube_object_list local = {0};
+    informer_by_index(c->owners->volumes, VOLUME_INDEX, value, &local);
+    best[finalists.count] = volume_best(&local, w->claim->json, false, is_usable, &choice);
+    finalists.count += best[finalists.count] != NULL;
+    if (finalists.count == 2)
+        return kube_object_ref(volume_best(&finalists, w->claim->json, false, NULL, NULL));
+    return finalists.count ? kube_object_ref(best[0]) : NULL;
 }
 
-/* True when all claims that wait can be had on the node; chosen[i]: the volume for items[i], NULL: to be provisioned. */
-static bool choose_volumes(const struct volume_state *s, struct cache *cache,
-                           const struct node_info *n, const struct kube_object **chosen)
+static bool can_provision_on(const struct wanted_claim *w, const struct node_info *n)
 {
-    for (size_t i = 0; i < s->count; i++) {
-        const struct wanted *w = &s->items[i];
-        chosen[i] = NULL;
-        if (!w->class)
-            continue;
-        const struct strmap_entry *assumed = strmap_find(&cache->assumed_claims, w->claim->key);
-        if (assumed && strcmp(assumed->value, n->name) != 0)
-            return false; /* decided a moment ago, for another pod that shares it */
-        struct choice x = {cache, n, w->claim->key, chosen, i};
-        chosen[i] = volume_best(&s->volumes, w->claim->json, false, usable, &x);
-        if (chosen[i])
-            continue;
-        const char *selected = json_map_str(json_path(w->claim->json, "metadata.annotations"), CLAIM_SELECTED_NODE);
-        if ((selected && strcmp(selected, n->name) != 0) ||
-            !strcmp(json_str_or(w->class->json, "provisioner", ""), NO_PROVISIONER) ||
-            !topology_allows(w->class->json, n))
-            return false;
+    return w->can_provision && (!w->selected_node || same_text(w->selected_node, n->name)) &&
+           node_matcher_matches(w->nodes, n);
+}
+
+/* Can all claims that wait be satisfied on the node? `chosen` gets an item for each claim: its
+ * volume, or NULL. With `any_way`, existing volumes are not searched where provisioning will do. */
+static bool choose_volumes(struct cycle *c, const struct node_info *n, bool any_way,
+                           struct kube_object_list *chosen)
+{
+    for (size_t i = 0; i < c->volumes->count; i++) {
+        struct wanted_claim *w = &c->volumes->items[i];
+        struct kube_object *volume = NULL;
+        if (w->class) {
+            const char *assumed = strmap_get(&c->cache->assumed_claims, w->claim->key);
+            if (assumed && !same_text(assumed, n->name))
+                return false; /* decided a moment ago, for another pod that shares the claim */
+            bool provisions = can_provision_on(w, n);
+            volume = provisions && any_way ? NULL : choose_volume(c, w, n, chosen);
+            if (!volume && !provisions)
+                return false;
+        }
+        if (volume || !any_way) {
+            ARRAY_GROW(chosen->items, chosen->count);
+            chosen->items[chosen->count++] = volume;
+        }
     }
     return true;
 }
 
 /* --- the plugin --- */
 
-static void pre_filter(struct cycle *c)
+static bool pre_filter(struct cycle *c)
 {
-    volume_state_free(c->volumes);
-    free(c->rejected);
-    c->rejected = NULL;
-    c->volumes = state_of(c->pod, c->owners, &c->rejected);
-    c->rejected_until = plugin_volume_binding.events;
-}
-
-/* Another pod has the one claim that only one pod may have. */
-static bool used_by_other(const struct cycle *c, const struct wanted *w, const struct node_info *n)
-{
-    for (size_t i = 0; w->once_per_pod && i < n->pod_count; i++) {
-        const struct pod_info *other = n->pods[i];
-        const cJSON *v;
-        if (!strcmp(other->uid, c->pod->uid) || strcmp(other->ns, c->pod->ns) != 0)
+    struct volume_state *s = cycle_volumes(c);
+    if (!s)
+        return false;
+    s->binds = true;
+    for (struct wanted_claim *w = s->items; w < s->items + s->count; w++) {
+        if (w->volume)
+            w->nodes =
+                node_matcher_of_selector(&c->arena, c->cache, NULL,
+                                         json_path(w->volume->json, "spec.nodeAffinity.required"));
+        if (!w->class)
             continue;
-        cJSON_ArrayForEach(v, json_get(other->spec, "volumes")) {
-            cleanup_free char *claim = pod_volume_claim(other->object->json, v, NULL);
-            if (claim && !strcmp(claim, w->claim->name))
-                return true;
-        }
+        const cJSON *topologies = json_get(w->class->json, "allowedTopologies");
+        if (cJSON_GetArraySize(topologies))
+            w->nodes = node_matcher_new(&c->arena, c->cache, NULL, topologies);
+        w->can_provision =
+            !same_text(json_str_or(w->class->json, "provisioner", ""), NO_PROVISIONER);
+        w->selected_node =
+            json_map_str(json_path(w->claim->json, "metadata.annotations"), CLAIM_SELECTED_NODE);
     }
-    return false;
+    return true;
 }
 
-static bool used_anywhere(const struct cycle *c, const struct wanted *w)
+static enum verdict filter(struct cycle *c, struct node_info *n)
 {
-    for (size_t i = 0; w->once_per_pod && i < c->cache->node_count; i++)
-        if (used_by_other(c, w, c->cache->nodes[i]))
-            return true;
-    return false;
-}
-
-static enum verdict filter(struct cycle *c, const struct node_info *n)
-{
-    const struct volume_state *s = c->volumes;
-    for (size_t i = 0; s && i < s->count; i++) {
-        const struct wanted *w = &s->items[i];
-        if (used_by_other(c, w, n) || used_anywhere(c, w)) {
-            reasons_add(c->reasons, "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode");
-            return used_by_other(c, w, n) ? VERDICT_UNSCHEDULABLE : VERDICT_UNRESOLVABLE;
-        }
-        if (w->class)
-            continue;
-        if (!w->volume) {
-            reasons_add(c->reasons, "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)");
-            return VERDICT_UNRESOLVABLE;
-        }
-        if (!volume_fits_node(w->volume->json, n->labels, n->name)) {
-            reasons_add(c->reasons, "node(s) didn't match PersistentVolume's node affinity");
-            return VERDICT_UNRESOLVABLE;
-        }
+    for (size_t i = 0; i < c->volumes->count; i++) {
+        const struct wanted_claim *w = &c->volumes->items[i];
+        if (!w->class && !w->volume)
+            return cycle_refuse(
+                c, VERDICT_UNRESOLVABLE,
+                "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)");
+        if (!w->class && !node_matcher_matches(w->nodes, n))
+            return cycle_refuse(c, VERDICT_UNRESOLVABLE,
+                                "node(s) didn't match PersistentVolume's node affinity");
     }
-    if (!s || !s->count)
+    cleanup_objects struct kube_object_list chosen = {0};
+    if (choose_volumes(c, n, true, &chosen))
         return VERDICT_FITS;
-    cleanup_free const struct kube_object **chosen = mem_alloc(s->count * sizeof(*chosen));
-    if (choose_volumes(s, c->cache, n, chosen))
-        return VERDICT_FITS;
-    reasons_add(c->reasons, "node(s) didn't find available persistent volumes to bind");
-    return VERDICT_UNRESOLVABLE;
+    return cycle_refuse(c, VERDICT_UNRESOLVABLE,
+                        "node(s) didn't find available persistent volumes to bind");
 }
 
-const struct plugin plugin_volume_binding = {.name = "VolumeBinding",
-                                             .events = EVENT_VOLUME | EVENT_NODE_ADD | EVENT_NODE_LABEL | EVENT_POD_DELETE,
-                                             .pre_filter = pre_filter,
-                                             .filter = filter};
+const struct plugin plugin_volume_binding = {
+    .name = "VolumeBinding",
+    .events = EVENT_VOLUME | EVENT_CLAIM | EVENT_STORAGE_CLASS | EVENT_NODE_ADD | EVENT_NODE_LABEL,
+    .pre_filter = pre_filter,
+    .filter = filter,
+};
 
-const cJSON *cycle_bound_volume(const struct cycle *c, size_t i)
+/* --- after the decision --- */
+
+static void add_step(struct volume_plan *plan, struct cache *cache, const char *claim,
+                     const struct kube_object *volume, const char *node)
 {
-    const struct volume_state *s = c->volumes;
-    for (size_t n = 0; s && n < s->count; n++)
-        if (s->items[n].volume && !i--)
-            return s->items[n].volume->json;
-    return NULL;
+    ARRAY_GROW(plan->steps, plan->count);
+    plan->steps[plan->count++] = (struct volume_step){
+        .claim = mem_strdup(claim), .volume = volume ? mem_strdup(volume->name) : NULL};
+    free(strmap_put(&cache->assumed_claims, claim, mem_strdup(node)));
+    if (volume)
+        free(strmap_put(&cache->assumed_volumes, volume->name, mem_strdup(claim)));
 }
 
-/* --- plans --- */
-
-struct volume_plan *volume_plan_new(const struct pod_info *p, struct cache *cache, const struct owners *owners,
-                                    const struct node_info *n)
+bool volume_plan_new(struct cycle *c, const struct node_info *n, struct volume_plan **out)
 {
-    cleanup_free char *why = NULL;
-    struct volume_state *s = state_of(p, owners, &why);
-    struct volume_plan *plan = NULL;
-    cleanup_free const struct kube_object **chosen = mem_alloc(((s ? s->count : 0) + 1) * sizeof(*chosen));
-    if (s && !why && choose_volumes(s, cache, n, chosen)) {
-        for (size_t i = 0; i < s->count; i++) {
-            if (!s->items[i].class)
-                continue;
-            if (!plan)
-                plan = mem_alloc(sizeof(*plan));
-            ARRAY_GROW(plan->steps, plan->count);
-            plan->steps[plan->count++] =
-                (struct volume_step){.claim = mem_strdup(s->items[i].claim->key),
-                                     .volume = chosen[i] ? mem_strdup(chosen[i]->name) : NULL};
-            struct strmap_entry *at = strmap_at(&cache->assumed_claims, s->items[i].claim->key);
-            free(at->value);
-            at->value = mem_strdup(n->name);
-            if (chosen[i]) {
-                at = strmap_at(&cache->assumed_volumes, chosen[i]->name);
-                free(at->value);
-                at->value = mem_strdup(s->items[i].claim->key);
-            }
-        }
-    }
-    volume_state_free(s);
-    return plan;
-}
-
-void volume_plan_free(struct volume_plan *plan, struct cache *cache)
-{
-    if (!plan)
-        return;
-    for (size_t i = 0; i < plan->count; i++) {
-        free(strmap_remove(&cache->assumed_claims, plan->steps[i].claim));
-        if (plan->steps[i].volume)
-            free(strmap_remove(&cache->assumed_volumes, plan->steps[i].volume));
-        free(plan->steps[i].claim);
-        free(plan->steps[i].volume);
-    }
-    free(plan->steps);
-    free(plan);
-}
-
-static bool reserve_volume(struct kube_client *client, const struct kube_object *volume, const struct kube_object *claim,
-                           struct error **err)
-{
-    if (volume_is_bound_to(volume->json, claim->json))
+    *out = NULL;
+    if (!c->volumes || !c->volumes->binds)
         return true;
-    cleanup_json cJSON *changed = json_dup(volume->json);
-    if (!json_path(changed, "spec.claimRef"))
-        json_map_set_str(json_ensure_object(changed, "metadata.annotations"), BOUND_BY_CONTROLLER, "yes");
-    cJSON *ref = json_ensure_object(changed, "spec.claimRef");
-    json_set_str(ref, "kind", "PersistentVolumeClaim");
-    json_set_str(ref, "apiVersion", "v1");
-    json_set_str(ref, "namespace", claim->ns);
-    json_set_str(ref, "name", claim->name);
-    json_set_str(ref, "uid", claim->uid);
-    json_set_str(ref, "resourceVersion", claim->resource_version);
-    cleanup_free char *path = kube_path_new("v1", "persistentvolumes", NULL, volume->name, NULL);
-    cleanup_json cJSON *answer = kube_update(client, path, changed, err);
-    return answer != NULL;
-}
-
-static bool select_node(struct kube_client *client, const struct kube_object *claim, const char *node,
-                        struct volume_step *step, struct error **err)
-{
-    const char *selected = json_map_str(json_path(claim->json, "metadata.annotations"), CLAIM_SELECTED_NODE);
-    if (selected && !strcmp(selected, node)) {
-        step->written = strtoull(claim->resource_version, NULL, 10);
-        return true;
-    }
-    cleanup_json cJSON *changed = json_dup(claim->json);
-    json_map_set_str(json_ensure_object(changed, "metadata.annotations"), CLAIM_SELECTED_NODE, node);
-    cleanup_free char *path = kube_path_new("v1", "persistentvolumeclaims", claim->ns, claim->name, NULL);
-    cleanup_json cJSON *answer = kube_update(client, path, changed, err);
-    if (answer)
-        step->written = strtoull(json_str_or(answer, "metadata.resourceVersion", "0"), NULL, 10);
-    return answer != NULL;
-}
-
-enum volume_progress volume_plan_advance(struct volume_plan *plan, struct kube_client *client, const struct owners *owners,
-                                         const char *node, struct error **err)
-{
-    enum { BIND_TIMEOUT_MS = 600000 };
-    if (!plan->deadline_ms)
-        plan->deadline_ms = time_monotonic_ms() + BIND_TIMEOUT_MS;
-    bool all = true;
-    for (size_t i = 0; i < plan->count; i++) {
-        struct volume_step *step = &plan->steps[i];
-        cleanup_object struct kube_object *claim = informer_get(owners->claims, step->claim);
-        if (!claim) {
-            error_setf(err, "persistentvolumeclaim \"%s\" not found", step->claim);
-            return VOLUMES_FAILED;
-        }
-        if (claim_is_bound(claim->json))
-            continue;
-        if (!step->done) {
-            cleanup_object struct kube_object *volume = step->volume ? informer_get(owners->volumes, step->volume) : NULL;
-            if (step->volume && !volume) {
-                error_setf(err, "persistentvolume \"%s\" not found", step->volume);
-                return VOLUMES_FAILED;
-            }
-            if (!(volume ? reserve_volume(client, volume, claim, err) : select_node(client, claim, node, step, err)))
-                return VOLUMES_FAILED;
-            step->done = true;
-        }
-        const char *selected = json_map_str(json_path(claim->json, "metadata.annotations"), CLAIM_SELECTED_NODE);
-        if (!step->volume && strtoull(claim->resource_version, NULL, 10) >= step->written &&
-            (!selected || strcmp(selected, node) != 0)) {
-            error_setf(err, "provisioning failed for PVC \"%s\"", claim->name);
-            return VOLUMES_FAILED;
-        }
-        all = false;
-    }
-    if (!all && time_monotonic_ms() > plan->deadline_ms) {
-        error_setf(err, "timed out waiting for the condition");
-        return VOLUMES_FAILED;
-    }
-    return all ? VOLUMES_BOUND : VOLUMES_WAIT;
+    cleanup_objects struct kube_object_list chosen = {0};
+    if (!choose_volumes(c, n, false, &chosen))
+        return false;
+    struct volume_plan plan = {.deadline_ms = time_monotonic_ms() + c->profile->volume_timeout_ms};
+    for (size_t i = 0; i < c->volumes->count; i++)
+        if (c->volumes->items[i].class)
+            add_step(&plan, c->cache, c->volumes->items[i].claim->key, chosen.items[i], n->name);
+    if (plan.count)
+        *out = mem_dup(&plan, sizeof plan);
+    return true;
 }

@@ -4,62 +4,66 @@
 #include "common/mem.h"
 #include "common/strmap.h"
 #include "common/volumes.h"
-#include "scheduler/framework.h"
+#include "scheduler/volumes.h"
 #include <string.h>
 
 /* Volumes of a pod or node, each once: unique name -> driver's name, owned. */
-static void add_unique_volume(struct strmap *volumes, const char *driver, const char *handle)
+static bool add_unique_volume(struct strmap *volumes, const char *driver, const char *handle)
 {
     if (!driver)
-        return;
+        return false;
     cleanup_free char *unique = volume_unique_name(driver, handle);
     struct strmap_entry *at = strmap_at(volumes, unique);
     if (!at->value)
         at->value = mem_strdup(driver);
+    return true;
 }
 
-static void note_volume(struct strmap *volumes, const struct kube_object *pv)
+/* False if there is no such volume of a CSI driver. */
+static bool add_volume(const struct owners *o, const char *name, struct strmap *volumes)
 {
-    if (pv)
-        add_unique_volume(volumes, json_str(pv->json, "spec.csi.driver"),
-                          json_str_or(pv->json, "spec.csi.volumeHandle", ""));
+    cleanup_object struct kube_object *pv = informer_get(o->volumes, name);
+    return pv && add_unique_volume(volumes, json_str(pv->json, "spec.csi.driver"),
+                                   json_str_or(pv->json, "spec.csi.volumeHandle", ""));
 }
 
-static void add_pod(const struct owners *o, const struct pod_info *p, struct strmap *volumes)
+static bool add_claim(const struct owners *o, const char *key, struct strmap *volumes)
 {
-    const cJSON *v;
-    cJSON_ArrayForEach (v, json_get(p->spec, "volumes")) {
-        cleanup_free char *name = pod_volume_claim(p->object->json, v, NULL);
-        cleanup_object struct kube_object *claim =
-            name ? informer_get_ns(o->claims, p->ns, name) : NULL;
-        if (!claim)
-            continue;
-        const char *volume = json_str_or(claim->json, "spec.volumeName", "");
-        if (*volume) {
-            cleanup_object struct kube_object *pv = informer_get(o->volumes, volume);
-            note_volume(volumes, pv);
-        } else { /* it waits for its pod: there will be one */
-            cleanup_object struct kube_object *class =
-                informer_get(o->classes, volume_class(claim->json, NULL));
-            add_unique_volume(volumes, class ? json_str(class->json, "provisioner") : NULL,
-                              claim->key);
-        }
+    cleanup_object struct kube_object *claim = informer_get(o->claims, key);
+    if (!claim)
+        return false;
+    const char *volume = json_str_or(claim->json, "spec.volumeName", "");
+    if (*volume)
+        return add_volume(o, volume, volumes);
+    /* It waits for its pod, and will have a volume of its class. */
+    cleanup_object struct kube_object *class =
+        informer_get(o->classes, volume_class(claim->json, NULL));
+    return add_unique_volume(volumes, class ? json_str(class->json, "provisioner") : NULL, key);
+}
+
+/* Returns the number of the pod's claims whose driver is not known. */
+static int64_t add_pod(const struct owners *o, const struct pod_info *p, struct strmap *volumes)
+{
+    int64_t unknown = 0;
+    for (size_t i = 0; i < p->extras->claim_count; i++)
+        unknown += !add_claim(o, p->extras->claims[i].key, volumes);
+    return unknown;
+}
+
+/* Also tightens the node's upper bound, which spares the next pods this work. */
+static void add_node(const struct owners *o, struct node_info *n, struct strmap *volumes)
+{
+    int64_t unknown = 0;
+    for (size_t i = 0; i < n->pod_count; i++)
+        unknown += add_pod(o, n->pods[i], volumes);
+    /* What is still attached though its pod is gone takes up room, too. */
+    cleanup_objects struct kube_object_list attached = {0};
+    informer_by_index(o->attachments, ATTACHMENTS_BY_NODE, n->name, &attached);
+    for (size_t i = 0; i < attached.count; i++) {
+        const char *volume = json_str(attached.items[i]->json, "spec.source.persistentVolumeName");
+        unknown += volume && !add_volume(o, volume, volumes);
     }
-}
-
-/* What is still attached though its pod is gone takes up room, too. */
-static void add_attached(const struct owners *o, const char *node, struct strmap *volumes)
-{
-    cleanup_objects struct kube_object_list all = {0};
-    informer_list(o->attachments, &all);
-    for (size_t i = 0; i < all.count; i++) {
-        const cJSON *a = all.items[i]->json;
-        const char *volume = json_str(a, "spec.source.persistentVolumeName");
-        if (!volume || strcmp(json_str_or(a, "spec.nodeName", ""), node) != 0)
-            continue;
-        cleanup_object struct kube_object *pv = informer_get(o->volumes, volume);
-        note_volume(volumes, pv);
-    }
+    n->volumes_at_most = (int64_t)volumes->count + unknown;
 }
 
 /* The driver's, without those in `except` (which may be NULL). */
@@ -72,16 +76,17 @@ static int64_t count_volumes(const struct strmap *volumes, const char *driver,
     return count;
 }
 
-static void pre_filter(struct cycle *c)
+static bool pre_filter(struct cycle *c)
 {
     strmap_clear(&c->csi_volumes, free);
-    if (c->owners && c->owners->csi_nodes)
+    if (c->owners->csi_nodes)
         add_pod(c->owners, c->pod, &c->csi_volumes);
+    return c->csi_volumes.count;
 }
 
-static enum verdict filter(struct cycle *c, const struct node_info *n)
+static enum verdict filter(struct cycle *c, struct node_info *n)
 {
-    if (!c->csi_volumes.count)
+    if (n->volumes_at_most + (int64_t)c->csi_volumes.count <= n->volume_limit)
         return VERDICT_FITS;
     cleanup_object struct kube_object *node = informer_get(c->owners->csi_nodes, n->name);
     const cJSON *drivers = node ? json_path(node->json, "spec.drivers") : NULL, *d;
@@ -92,23 +97,20 @@ static enum verdict filter(struct cycle *c, const struct node_info *n)
         const char *driver = json_str_or(d, "name", "");
         if (limit < 0 || !count_volumes(&c->csi_volumes, driver, NULL))
             continue;
-        for (size_t i = 0; !looked && i < n->pod_count; i++)
-            add_pod(c->owners, n->pods[i], &present);
         if (!looked)
-            add_attached(c->owners, n->name, &present);
+            add_node(c->owners, n, &present);
         looked = true;
         int64_t more = count_volumes(&c->csi_volumes, driver, &present);
         fits = fits && (!more || count_volumes(&present, driver, NULL) + more <= limit);
     }
     strmap_clear(&present, free);
-    if (fits)
-        return VERDICT_FITS;
-    reasons_add(c->reasons, "node(s) exceed max volume count");
-    return VERDICT_UNSCHEDULABLE;
+    return fits ? VERDICT_FITS
+                : cycle_refuse(c, VERDICT_UNSCHEDULABLE, "node(s) exceed max volume count");
 }
 
-const struct plugin plugin_volume_limits = {.name = "NodeVolumeLimits",
-                                            .events =
-                                                EVENT_VOLUME | EVENT_NODE_ADD | EVENT_POD_DELETE,
-                                            .pre_filter = pre_filter,
-                                            .filter = filter};
+const struct plugin plugin_volume_limits = {
+    .name = "NodeVolumeLimits",
+    .events = EVENT_VOLUME | EVENT_CLAIM | EVENT_NODE_ADD | EVENT_ROOM,
+    .pre_filter = pre_filter,
+    .filter = filter,
+};

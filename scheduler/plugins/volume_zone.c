@@ -2,7 +2,7 @@
  * https://kubernetes.io/docs/reference/labels-annotations-taints/#topologykubernetesiozone */
 #include <string.h>
 #include "common/json.h"
-#include "scheduler/framework.h"
+#include "scheduler/volumes.h"
 
 static const struct {
     const char *label, *today; /* what nodes call it now, if that is another name */
@@ -38,26 +38,43 @@ static bool has_zones(const struct node_info *n)
     return false;
 }
 
-static enum verdict filter(struct cycle *c, const struct node_info *n)
+static const cJSON *labels_of(const struct wanted_claim *w)
 {
-    const cJSON *volume;
-    for (size_t v = 0; (volume = cycle_bound_volume(c, v)); v++) {
-        const cJSON *of_volume = json_path(volume, "metadata.labels");
+    return w->volume ? json_path(w->volume->json, "metadata.labels") : NULL;
+}
+
+static bool pre_filter(struct cycle *c)
+{
+    const struct volume_state *s = cycle_volumes(c);
+    for (size_t v = 0; s && v < s->count; v++)
+        for (size_t i = 0; i < LABELS; i++)
+            if (json_map_str(labels_of(&s->items[v]), labels[i].label))
+                return true;
+    return false;
+}
+
+static enum verdict filter(struct cycle *c, struct node_info *n)
+{
+    for (size_t v = 0; v < c->volumes->count; v++) {
+        const cJSON *of_volume = labels_of(&c->volumes->items[v]);
         for (size_t i = 0; of_volume && i < LABELS; i++) {
-            const char *wanted = json_map_str(of_volume, labels[i].label),
-                       *have = json_map_str(n->labels, labels[i].label);
+            const char *wanted = json_map_str(of_volume, labels[i].label);
+            if (!wanted)
+                continue;
+            const char *have = json_map_str(n->labels, labels[i].label);
             if (!have && labels[i].today)
                 have = json_map_str(n->labels, labels[i].today);
-            if (!wanted || is_among(wanted, have) || !has_zones(n))
-                continue;
-            reasons_add(c->reasons, "node(s) had no available volume zone");
-            return VERDICT_UNRESOLVABLE;
+            if (!is_among(wanted, have) && has_zones(n))
+                return cycle_refuse(c, VERDICT_UNRESOLVABLE,
+                                    "node(s) had no available volume zone");
         }
     }
     return VERDICT_FITS;
 }
 
-const struct plugin plugin_volume_zone = {.name = "VolumeZone",
-                                          .events =
-                                              EVENT_VOLUME | EVENT_NODE_ADD | EVENT_NODE_LABEL,
-                                          .filter = filter};
+const struct plugin plugin_volume_zone = {
+    .name = "VolumeZone",
+    .events = EVENT_VOLUME | EVENT_CLAIM | EVENT_NODE_ADD | EVENT_NODE_LABEL,
+    .pre_filter = pre_filter,
+    .filter = filter,
+};

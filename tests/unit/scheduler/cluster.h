@@ -7,12 +7,15 @@
 #include "common/mem.h"
 #include "scheduler/algorithm.h"
 
+#define CONFIG_HEAD "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n"
+
 struct cluster {
     struct cache cache;
-    unsigned seed;
+    struct algorithm algorithm;
+    struct config *config;
 };
 
-__attribute__((unused)) static cJSON *parse_json(const char *text)
+static inline cJSON *parse_json(const char *text)
 {
     struct error *err = NULL;
     cJSON *o = json_parse(text, strlen(text), &err);
@@ -20,16 +23,40 @@ __attribute__((unused)) static cJSON *parse_json(const char *text)
     return o;
 }
 
-__attribute__((unused)) static void cluster_init(struct cluster *c)
+/* `yaml` follows the configuration's apiVersion and kind. */
+static inline void cluster_configure(struct cluster *c, const char *yaml)
 {
+    struct error *err = NULL;
+    cleanup_free char *text = mem_printf(CONFIG_HEAD "%s", yaml);
+    config_free(c->config);
+    algorithm_clear(&c->algorithm);
+    c->config = config_parse(text, strlen(text), &err);
+    ck_assert_msg(c->config != NULL, "%s", error_message(err));
+}
+
+static inline void cluster_init(struct cluster *c)
+{
+    *c = (struct cluster){.algorithm = {.cache = &c->cache, .seed = 1}};
     cache_init(&c->cache);
-    c->seed = 1;
+    cluster_configure(c, "");
+}
+
+static inline void cluster_clear(struct cluster *c)
+{
+    algorithm_clear(&c->algorithm);
+    cache_destroy(&c->cache);
+    config_free(c->config);
+}
+
+static inline unsigned set_node(struct cluster *c, const char *name, const char *text)
+{
+    return cache_set_node(&c->cache, name, text, strlen(text), false);
 }
 
 /* A node of 4 cpus, 8Gi and 10 pods. more: further members of the object; labels: members of its
  * labels. */
-__attribute__((unused)) static void add_node(struct cluster *c, const char *name,
-                                             const char *labels, const char *more)
+static inline void add_node(struct cluster *c, const char *name, const char *labels,
+                            const char *more)
 {
     cleanup_free char *text =
         mem_printf("{\"metadata\":{\"name\":\"%s\",\"labels\":{\"kubernetes.io/"
@@ -37,26 +64,28 @@ __attribute__((unused)) static void add_node(struct cluster *c, const char *name
                    "{\"cpu\":\"4\",\"memory\":\"8Gi\",\"ephemeral-storage\":\"10Gi\","
                    "\"pods\":\"10\",\"example.com/gpu\":\"2\"}}%s%s}",
                    name, name, *labels ? "," : "", labels, *more ? "," : "", more);
-    cleanup_object struct kube_object *o = kube_object_new(parse_json(text));
-    cache_set_node(&c->cache, o);
+    set_node(c, name, text);
+}
+
+static inline struct pod_info *parse_pod(const char *text)
+{
+    return pod_info_parse(text, strlen(text), POD_TEXT_NONE);
 }
 
 /* spec: members of the pod's spec; meta: further members of its metadata. */
-__attribute__((unused)) static struct pod_info *make_pod(const char *name, const char *meta,
-                                                         const char *spec)
+static inline struct pod_info *make_pod(const char *name, const char *meta, const char *spec)
 {
     cleanup_free char *text =
         mem_printf("{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"%"
                    "s\",\"namespace\":\"default\",\"uid\":\"%s\"%s%s},"
                    "\"spec\":{%s}}",
                    name, name, *meta ? "," : "", meta, spec);
-    cleanup_object struct kube_object *o = kube_object_new(parse_json(text));
-    return pod_info_new(o);
+    return parse_pod(text);
 }
 
 /* A pod that runs on a node. */
-__attribute__((unused)) static void add_pod(struct cluster *c, const char *node, const char *name,
-                                            const char *meta, const char *spec)
+static inline void add_pod(struct cluster *c, const char *node, const char *name, const char *meta,
+                           const char *spec)
 {
     cleanup_free char *with_node =
         mem_printf("\"nodeName\":\"%s\"%s%s", node, *spec ? "," : "", spec);
@@ -64,12 +93,17 @@ __attribute__((unused)) static void add_pod(struct cluster *c, const char *node,
     cache_set_pod(&c->cache, p);
 }
 
+static inline void decide(struct cluster *c, const struct pod_info *p, struct outcome *out)
+{
+    schedule_pod(&c->algorithm, p, c->config->profiles, false, out);
+}
+
 /* The node where the pod would go, or the message why none; caller frees. */
-__attribute__((unused)) static char *place_of(struct cluster *c, const char *meta, const char *spec)
+static inline char *place_of(struct cluster *c, const char *meta, const char *spec)
 {
     cleanup_pod struct pod_info *p = make_pod("incoming", meta, spec);
     struct outcome o;
-    schedule_pod(p, &c->cache, NULL, &c->seed, &o);
+    decide(c, p, &o);
     char *result = mem_strdup(o.node ? o.node->name : o.message);
     outcome_clear(&o);
     return result;

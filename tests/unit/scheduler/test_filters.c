@@ -10,7 +10,7 @@ START_TEST(no_nodes)
     struct cluster c;
     cluster_init(&c);
     EXPECT_PLACE(&c, "", "", "no nodes available to schedule pods");
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -56,7 +56,7 @@ START_TEST(resources)
     cache_remove_pod(&c.cache, "p3");
     cache_unlock(&c.cache);
     EXPECT_PLACE(&c, "", "", "n1");
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -65,16 +65,16 @@ START_TEST(sidecar_math)
     struct resources r = {0};
     /* Sidecar 1 (100m), init (500m, runs beside it), sidecar 2 (200m), containers 300m: max(600,
      * 100+200+300). */
-    cleanup_json cJSON *spec =
-        parse_json("{\"containers\":[{\"resources\":{\"requests\":{\"cpu\":\"300m\"}}}],\"initContainers\":["
+    cleanup_json cJSON *pod =
+        parse_json("{\"spec\":{\"containers\":[{\"resources\":{\"requests\":{\"cpu\":\"300m\"}}}],\"initContainers\":["
                    "{\"restartPolicy\":\"Always\",\"resources\":{\"requests\":{\"cpu\":\"100m\"}}},"
                    "{\"resources\":{\"requests\":{\"cpu\":\"550m\",\"memory\":\"1Gi\"}}},"
-                   "{\"restartPolicy\":\"Always\",\"resources\":{\"requests\":{\"cpu\":\"200m\"}}}]}");
-    resources_of_pod(&r, spec, 0);
+                   "{\"restartPolicy\":\"Always\",\"resources\":{\"requests\":{\"cpu\":\"200m\"}}}]}}");
+    resources_of_pod(&r, pod, false);
     ck_assert_int_eq(r.cpu, 650);
     ck_assert_int_eq(r.memory, 1 << 30);
     resources_clear(&r);
-    resources_of_pod(&r, spec, 1);
+    resources_of_pod(&r, pod, true);
     ck_assert_int_eq(r.memory, (1 << 30) + (200 << 20));
     resources_clear(&r);
 }
@@ -90,8 +90,7 @@ START_TEST(taints)
              "\"spec\":{\"taints\":[{\"key\":\"node.kubernetes.io/unreachable\",\"effect\":\"NoExecute\"}]}");
     EXPECT_PLACE(
         &c, "", "",
-        "0/2 nodes are available: 1 node(s) had untolerated taint {k: v}, 1 node(s) had untolerated taint "
-        "{node.kubernetes.io/unreachable: }." NO_HELP2);
+        "0/2 nodes are available: 2 node(s) had untolerated taint(s)." NO_HELP2);
 #define TOLERATE(members) "\"tolerations\":[{" members "}]"
     EXPECT_PLACE(&c, "",
                  TOLERATE("\"key\":\"k\",\"operator\":\"Equal\",\"value\":\"v\",\"effect\":\"NoSchedule\""),
@@ -109,7 +108,7 @@ START_TEST(taints)
     }
     cleanup_free char *anywhere = place_of(&c, "", TOLERATE("\"operator\":\"Exists\""));
     ck_assert(!strcmp(anywhere, "n1") || !strcmp(anywhere, "n2"));
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -122,17 +121,15 @@ START_TEST(mixed_message)
         &c, "n2", "",
         "\"spec\":{\"taints\":[{\"key\":\"node.kubernetes.io/unreachable\",\"effect\":\"NoSchedule\"}]}");
     EXPECT_PLACE(&c, "", ASK("\"cpu\":\"5\""),
-                 "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) had untolerated taint "
-                 "{node.kubernetes.io/unreachable: }." NO_HELP2);
+                 "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) had untolerated taint(s)." NO_HELP2);
     EXPECT_PLACE(&c, "", ASK("\"cpu\":\"4\"") ",\"nodeSelector\":{\"a\":\"b\"}",
                  "0/2 nodes are available: 1 node(s) didn't match Pod's node affinity/selector, 1 node(s) "
-                 "had untolerated taint "
-                 "{node.kubernetes.io/unreachable: }." NO_HELP2);
-    cache_destroy(&c.cache);
+                 "had untolerated taint(s)." NO_HELP2);
+    cluster_clear(&c);
 }
 END_TEST
 
-START_TEST(unschedulable_and_name)
+START_TEST(unschedulable)
 {
     struct cluster c;
     cluster_init(&c);
@@ -140,9 +137,7 @@ START_TEST(unschedulable_and_name)
     EXPECT_PLACE(&c, "", "", "0/1 nodes are available: 1 node(s) were unschedulable." NO_HELP1);
     EXPECT_PLACE(&c, "", TOLERATE("\"key\":\"node.kubernetes.io/unschedulable\",\"operator\":\"Exists\""),
                  "n1");
-    EXPECT_PLACE(&c, "", TOLERATE("\"operator\":\"Exists\"") ",\"nodeName\":\"other\"",
-                 "0/1 nodes are available: 1 node(s) didn't match the requested node name." NO_HELP1);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -153,7 +148,7 @@ START_TEST(claimed_devices)
     add_node(&c, "n1", "", "\"spec\":{}");
     EXPECT_PLACE(&c, "", "\"resourceClaims\":[{\"name\":\"gpu\",\"resourceClaimName\":\"mine\"}]",
                  "0/1 nodes are available: 1 cannot allocate all claims." NO_HELP1);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -212,7 +207,7 @@ START_TEST(node_affinity)
                                           "\"values\":[\"n2\"]}]}"),
         "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) didn't satisfy plugin(s) "
         "[NodeAffinity]." NO_HELP2);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -231,7 +226,7 @@ START_TEST(ports)
     EXPECT_PLACE(&c, "", PORT("\"hostPort\":8080,\"protocol\":\"UDP\""), "n1");
     EXPECT_PLACE(&c, "", PORT("\"hostPort\":8081"), "n1");
     EXPECT_PLACE(&c, "", PORT("\"name\":\"x\""), "n1");
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -276,7 +271,7 @@ START_TEST(topology_spread)
                  "0/3 nodes are available: 1 node(s) didn't match pod topology spread constraints (missing",
                  80),
         "%s", got);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -313,7 +308,7 @@ START_TEST(pod_affinity)
                  "pods anti-affinity rules. preemption: 0/2 nodes are available: 1 No preemption victims "
                  "found for incoming pod, 1 "
                  "Preemption is not helpful for scheduling.");
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -322,13 +317,11 @@ START_TEST(affinity_namespaces)
     struct cluster c;
     cluster_init(&c);
     add_node(&c, "n1", "\"zone\":\"a\"", "");
-    cleanup_object struct kube_object *ns =
-        kube_object_new(parse_json("{\"metadata\":{\"name\":\"team\",\"labels\":{\"kind\":\"team\"}}}"));
-    cache_set_namespace(&c.cache, ns, "team");
-    cleanup_object struct kube_object *o =
-        kube_object_new(parse_json("{\"metadata\":{\"name\":\"w\",\"namespace\":\"team\",\"uid\":\"w\","
-                                   "\"labels\":{\"app\":\"web\"}},\"spec\":{\"nodeName\":\"n1\"}}"));
-    cleanup_pod struct pod_info *p = pod_info_new(o);
+    cleanup_json cJSON *labels = parse_json("{\"kind\":\"team\"}");
+    cache_set_namespace(&c.cache, "team", labels);
+    cleanup_pod struct pod_info *p =
+        parse_pod("{\"metadata\":{\"name\":\"w\",\"namespace\":\"team\",\"uid\":\"w\","
+                  "\"labels\":{\"app\":\"web\"}},\"spec\":{\"nodeName\":\"n1\"}}");
     cache_set_pod(&c.cache, p);
 #define TERM(more) "{\"labelSelector\":{\"matchLabels\":{\"app\":\"web\"}},\"topologyKey\":\"zone\"" more "}"
     static const struct {
@@ -347,7 +340,7 @@ START_TEST(affinity_namespaces)
         cleanup_free char *got = place_of(&c, "", spec);
         ck_assert_msg((got[0] == 'n') == cases[i].fits, "%s: %s", cases[i].more, got);
     }
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -368,7 +361,7 @@ START_TEST(nodes_come_and_go)
     cache_remove_node(&c.cache, "n1");
     cache_remove_node(&c.cache, "n1");
     ck_assert_uint_eq(c.cache.nodes_by_name.count, 0);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -379,22 +372,22 @@ START_TEST(assumed_pods)
     add_node(&c, "n1", "", "");
     cleanup_pod struct pod_info *p = make_pod("a", "", ASK("\"cpu\":\"4\""));
     cache_assume(&c.cache, p, cache_node(&c.cache, "n1"));
-    ck_assert(cache_has_pod(&c.cache, "a"));
+    ck_assert(cache_pod(&c.cache, "a"));
     EXPECT_PLACE(&c, "", ASK("\"cpu\":\"1\""), "0/1 nodes are available: 1 Insufficient cpu." NO_VICTIM1);
     cache_forget(&c.cache, "a");
-    ck_assert(!cache_has_pod(&c.cache, "a"));
+    ck_assert(!cache_pod(&c.cache, "a"));
     EXPECT_PLACE(&c, "", ASK("\"cpu\":\"4\""), "n1");
     /* Confirmed by the API, it is not forgotten; it counts once. */
     cache_assume(&c.cache, p, cache_node(&c.cache, "n1"));
     cleanup_pod struct pod_info *confirmed = make_pod("a", "", ASK("\"cpu\":\"4\"") ",\"nodeName\":\"n1\"");
     ck_assert_uint_eq(cache_set_pod(&c.cache, confirmed), EVENT_POD_ADD);
     cache_forget(&c.cache, "a");
-    ck_assert(cache_has_pod(&c.cache, "a"));
+    ck_assert(cache_pod(&c.cache, "a"));
     ck_assert_int_eq(cache_node(&c.cache, "n1")->requested.cpu, 4000);
     cleanup_pod struct pod_info *smaller = make_pod("a", "", ASK("\"cpu\":\"1\"") ",\"nodeName\":\"n1\"");
-    ck_assert_uint_eq(cache_set_pod(&c.cache, smaller), EVENT_POD_SCALE_DOWN);
+    ck_assert_uint_eq(cache_set_pod(&c.cache, smaller), EVENT_ROOM);
     ck_assert_int_eq(cache_node(&c.cache, "n1")->requested.cpu, 1000);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -418,10 +411,9 @@ START_TEST(node_events)
          EVENT_NODE_TAINT | EVENT_NODE_ALLOCATABLE},
     };
     for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
-        cleanup_object struct kube_object *o = kube_object_new(parse_json(steps[i].node));
-        ck_assert_uint_eq(cache_set_node(&c.cache, o), steps[i].events);
+        ck_assert_uint_eq(set_node(&c, "n", steps[i].node), steps[i].events);
     }
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -434,7 +426,7 @@ int main(void)
     tcase_add_test(t, sidecar_math);
     tcase_add_test(t, taints);
     tcase_add_test(t, mixed_message);
-    tcase_add_test(t, unschedulable_and_name);
+    tcase_add_test(t, unschedulable);
     tcase_add_test(t, claimed_devices);
     tcase_add_test(t, node_affinity);
     tcase_add_test(t, ports);

@@ -100,25 +100,24 @@ static void try_one(cJSON *pod, cJSON *node)
     struct cluster c;
     cluster_init(&c);
     add_node(&c, "n0", "", "");
-    pod_info_strip(pod);
-    cleanup_object struct kube_object *n = kube_object_new(node);
-    cleanup_object struct kube_object *o = kube_object_new(pod);
-    cache_set_node(&c.cache, n);
+    cleanup_free char *text_of_pod = json_text(pod), *text_of_node = json_text(node);
+    cJSON_Delete(pod);
+    cJSON_Delete(node);
+    set_node(&c, "n1", text_of_node);
     add_pod(&c, "n0", "neighbour", "\"labels\":{\"app\":\"web\"}",
             "\"affinity\":{\"podAntiAffinity\":{\"requiredDuringSchedulingIgnoredDuringExecution\":[{"
             "\"labelSelector\":{},\"topologyKey\":"
             "\"zone\"}]}}");
-    cleanup_pod struct pod_info *p = pod_info_new(o);
+    cleanup_pod struct pod_info *p = parse_pod(text_of_pod);
     struct outcome out;
-    schedule_pod(p, &c.cache, NULL, &c.seed, &out);
+    decide(&c, p, &out);
     ck_assert(out.node || out.message);
     if (out.node) {
         cache_assume(&c.cache, p, out.node);
         cache_forget(&c.cache, p->uid);
     }
     outcome_clear(&out);
-    pod_object_terminal(o->json);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 
 START_TEST(any_value_of_a_pod)

@@ -18,8 +18,7 @@ static struct pod_info *pod(const char *name, int priority, const char *spec_mor
     cleanup_free char *text = mem_printf(
         "{\"metadata\":{\"name\":\"%s\",\"namespace\":\"x\",\"uid\":\"%s\"},\"spec\":{\"priority\":%d%s}}",
         name, name, priority, spec_more);
-    cleanup_object struct kube_object *o = kube_object_new(json_parse(text, strlen(text), NULL));
-    return pod_info_new(o);
+    return pod_info_parse(text, strlen(text), POD_TEXT_NONE);
 }
 
 static void add(struct queue *q, const char *name, int priority)
@@ -57,11 +56,11 @@ START_TEST(unschedulable_waits_for_its_event)
 {
     struct queue *q = queue_new(&slow);
     add(q, "a", 0);
-    queue_retry(q, expect(q, "a"), EVENT_NODE_ADD | EVENT_POD_DELETE);
+    queue_retry(q, expect(q, "a"), EVENT_NODE_ADD | EVENT_POD_DELETE, false);
     ck_assert_int_eq(queue_count(q).unschedulable, 1);
-    queue_event(q, EVENT_NODE_LABEL);
+    queue_event(q, EVENT_NODE_LABEL, NULL, NULL);
     ck_assert_int_eq(queue_count(q).unschedulable, 1);
-    queue_event(q, EVENT_POD_DELETE);
+    queue_event(q, EVENT_POD_DELETE, NULL, NULL);
     ck_assert_int_eq(queue_count(q).unschedulable, 0);
     ck_assert_int_eq(queue_count(q).backoff, 1);
     /* Nothing else to do: taken before its back-off ends. */
@@ -77,12 +76,12 @@ START_TEST(event_while_in_flight_counts)
     struct queue *q = queue_new(&slow);
     add(q, "a", 0);
     struct queued_pod *qp = expect(q, "a");
-    queue_event(q, EVENT_NODE_ADD);
-    queue_retry(q, qp, EVENT_NODE_ADD);
+    queue_event(q, EVENT_NODE_ADD, NULL, NULL);
+    queue_retry(q, qp, EVENT_NODE_ADD, false);
     ck_assert_int_eq(queue_count(q).unschedulable, 0);
     qp = expect(q, "a");
-    queue_event(q, EVENT_NODE_LABEL); /* not one that helps */
-    queue_retry(q, qp, EVENT_NODE_ADD);
+    queue_event(q, EVENT_NODE_LABEL, NULL, NULL); /* not one that helps */
+    queue_retry(q, qp, EVENT_NODE_ADD, false);
     ck_assert_int_eq(queue_count(q).unschedulable, 1);
     queue_free(q);
 }
@@ -96,20 +95,20 @@ START_TEST(errors_back_off)
     for (int i = 0; i < 3; i++) {
         struct queued_pod *qp = expect(q, "a");
         int64_t start = time_monotonic_ms();
-        queue_retry(q, qp, 0);
+        queue_retry(q, qp, 0, false);
         qp = expect(q, "a");
         int64_t took = time_monotonic_ms() - start;
         ck_assert_int_ge(took, least[i] - 1);
-        queue_retry(q, qp, EVENT_NODE_ADD);
-        queue_event(q, EVENT_NODE_ADD);
+        queue_retry(q, qp, EVENT_NODE_ADD, false);
+        queue_event(q, EVENT_NODE_ADD, NULL, NULL);
         if (i == 0) {
             /* attempts: 1, 2 -> the next error waits 2^2 times */
             qp = expect(q, "a");
             ck_assert_int_eq(qp->attempts, 3);
             queue_done(q, qp);
             add(q, "a", 0);
-            queue_retry(q, expect(q, "a"), EVENT_NODE_ADD);
-            queue_event(q, EVENT_NODE_ADD);
+            queue_retry(q, expect(q, "a"), EVENT_NODE_ADD, false);
+            queue_event(q, EVENT_NODE_ADD, NULL, NULL);
         }
     }
     queue_free(q);
@@ -121,7 +120,7 @@ START_TEST(flushed_after_a_while)
     struct queue *q = queue_new(&fast);
     add(q, "a", 0);
     int64_t start = time_monotonic_ms();
-    queue_retry(q, expect(q, "a"), EVENT_NODE_ADD);
+    queue_retry(q, expect(q, "a"), EVENT_NODE_ADD, false);
     struct queued_pod *qp = expect(q, "a");
     ck_assert_int_ge(time_monotonic_ms() - start, 399);
     queue_done(q, qp);
@@ -133,7 +132,7 @@ START_TEST(updates)
 {
     struct queue *q = queue_new(&fast);
     add(q, "a", 0);
-    queue_retry(q, expect(q, "a"), EVENT_NODE_ADD);
+    queue_retry(q, expect(q, "a"), EVENT_NODE_ADD, false);
     /* The same spec again (a status that we wrote ourselves): stays. */
     add(q, "a", 0);
     ck_assert_int_eq(queue_count(q).unschedulable, 1);
@@ -146,12 +145,12 @@ START_TEST(updates)
     cleanup_pod struct pod_info *again = pod("a", 0, ",\"nodeSelector\":{}");
     queue_set(q, again);
     ck_assert_ptr_eq(qp->pod, changed);
-    queue_retry(q, qp, EVENT_NODE_ADD);
+    queue_retry(q, qp, EVENT_NODE_ADD, false);
     qp = expect(q, "a");
     ck_assert_ptr_eq(qp->pod, again);
     /* Removed while in flight. */
     queue_remove(q, "a");
-    queue_retry(q, qp, EVENT_NODE_ADD);
+    queue_retry(q, qp, EVENT_NODE_ADD, false);
     struct queue_counts c = queue_count(q);
     ck_assert_int_eq(c.active + c.backoff + c.unschedulable, 0);
     add(q, "b", 0);
@@ -169,10 +168,41 @@ START_TEST(gates)
     queue_set(q, gated);
     ck_assert_int_eq(queue_count(q).gated, 1);
     ck_assert_int_eq(queue_count(q).active, 0);
-    queue_event(q, EVENT_ALL);
+    queue_event(q, EVENT_ALL, NULL, NULL);
     ck_assert_int_eq(queue_count(q).gated, 1);
     add(q, "a", 0);
     queue_done(q, expect(q, "a"));
+    queue_free(q);
+}
+END_TEST
+
+static bool never_helps(const void *context, const struct pod_info *waiting, unsigned events)
+{
+    (void)context, (void)waiting, (void)events;
+    return false;
+}
+
+START_TEST(identical_pods_wake_one_another)
+{
+    static const char *const names[] = {"a", "b", "c", "d", "e"};
+    struct queue *q = queue_new(&slow);
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        add(q, names[i], 0);
+        queue_retry(q, expect(q, names[i]), EVENT_ROOM, false);
+    }
+    queue_event(q, EVENT_ROOM, never_helps, NULL);
+    ck_assert_int_eq(queue_count(q).unschedulable, 5);
+    /* The first one fails, so the others stay. */
+    queue_event(q, EVENT_ROOM, NULL, NULL);
+    queue_retry(q, expect(q, "a"), EVENT_ROOM, false);
+    ck_assert_int_eq(queue_count(q).unschedulable, 5);
+    /* One that is bound wakes two more, and so does one that is deleted before its attempt. */
+    queue_event(q, EVENT_ROOM, NULL, NULL);
+    queue_done(q, expect(q, "b"));
+    ck_assert_int_eq(queue_count(q).backoff, 2);
+    queue_remove(q, "c");
+    ck_assert_int_eq(queue_count(q).backoff, 3);
+    ck_assert_int_eq(queue_count(q).unschedulable, 0);
     queue_free(q);
 }
 END_TEST
@@ -213,6 +243,7 @@ int main(void)
     tcase_add_test(t, flushed_after_a_while);
     tcase_add_test(t, updates);
     tcase_add_test(t, gates);
+    tcase_add_test(t, identical_pods_wake_one_another);
     tcase_add_test(t, pop_wakes);
     suite_add_tcase(s, t);
     return suite_run(s);

@@ -7,6 +7,7 @@
 struct world {
     struct fake_api *api;
     struct kube_client *client;
+    struct config *config;
     struct scheduler *scheduler;
 };
 
@@ -19,11 +20,10 @@ static void begin(struct world *w)
 /* What was added before is in the first lists. Later changes of different kinds reach the scheduler in any order. */
 static void make_scheduler(struct world *w)
 {
-    const struct scheduler_options o = {
-        .client = w->client,
-        .scheduler_name = "default-scheduler",
-        .queue = {.backoff_initial_ms = 50, .backoff_max_ms = 200, .unschedulable_max_ms = 300000}};
-    w->scheduler = scheduler_new(&o);
+    w->config = config_parse(NULL, 0, NULL);
+    w->config->queue.backoff_initial_ms = 50;
+    w->config->queue.backoff_max_ms = 200;
+    w->scheduler = scheduler_new(w->client, w->config);
 }
 
 static void start_scheduler(struct world *w)
@@ -35,6 +35,7 @@ static void start_scheduler(struct world *w)
 static void end(struct world *w)
 {
     scheduler_free(w->scheduler);
+    config_free(w->config);
     kube_client_free(w->client);
     fake_api_free(w->api);
 }

@@ -6,7 +6,6 @@ static void scores_of(struct cluster *c, const struct plugin *p, const char *met
                       int64_t *out)
 {
     cleanup_pod struct pod_info *pod = make_pod("incoming", meta, spec);
-    struct reasons reasons = {0};
     struct cycle cycle;
     struct node_info *nodes[8];
     size_t count = c->cache.node_count;
@@ -17,16 +16,13 @@ static void scores_of(struct cluster *c, const struct plugin *p, const char *met
         ck_assert_ptr_nonnull(nodes[i]);
         out[i] = 0;
     }
-    cycle_begin(&cycle, pod, &c->cache, NULL, &reasons);
+    cycle_begin(&cycle, pod, c->config->profiles, &c->cache, NULL);
     cycle_pre_filter(&cycle);
     cycle.nodes = nodes;
     cycle.node_count = count;
-    if (!p->pre_score || p->pre_score(&cycle))
-        p->score(&cycle, out);
-    else
+    if (!p->score(&cycle, out))
         out[0] = -1;
     cycle_end(&cycle);
-    reasons_clear(&reasons);
 }
 
 #define ASK(requests) "\"containers\":[{\"image\":\"app:1\",\"resources\":{\"requests\":{" requests "}}}]"
@@ -47,7 +43,7 @@ START_TEST(least_allocated)
     scores_of(&c, &plugin_node_resources_fit, "", "\"containers\":[{}]", s);
     ck_assert_int_eq(s[1], (97 + 97) / 2);
     EXPECT_PLACE(&c, "", ASK("\"cpu\":\"1\""), "n2");
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -64,7 +60,7 @@ START_TEST(balanced)
     ck_assert_int_eq(s[1], 75);
     scores_of(&c, &plugin_balanced_allocation, "", "\"containers\":[{}]", s);
     ck_assert_int_eq(s[0], -1); /* nothing to say */
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -85,7 +81,7 @@ START_TEST(prefer_no_schedule)
     EXPECT_PLACE(&c, "", "", "n3");
     scores_of(&c, &plugin_taint_toleration, "", "\"tolerations\":[{\"operator\":\"Exists\"}]", s);
     ck_assert_int_eq(s[0], 100);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -107,7 +103,7 @@ START_TEST(preferred_node_affinity)
     ck_assert_int_eq(s[1], 50);
     ck_assert_int_eq(s[2], 100);
     EXPECT_PLACE(&c, "", spec, "n3");
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -132,7 +128,7 @@ START_TEST(soft_spread)
     ck_assert_int_eq(s[2], 0); /* has no zone */
     scores_of(&c, &plugin_pod_topology_spread, LABEL_WEB, "", s);
     ck_assert_int_eq(s[0], -1); /* nobody owns the pod, no Service selects it */
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -163,7 +159,7 @@ START_TEST(preferred_pod_affinity)
     scores_of(&c, &plugin_inter_pod_affinity, LABEL_WEB, "", s);
     ck_assert_int_eq(s[0], 100);
     ck_assert_int_eq(s[1], 0);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -173,14 +169,11 @@ START_TEST(image_locality)
     int64_t s[8];
     cluster_init(&c);
     add_node(&c, "n1", "", "");
-    cleanup_object struct kube_object *o =
-        kube_object_new(parse_json("{\"metadata\":{\"name\":\"n2\"},\"status\":{\"images\":[{\"names\":["
-                                   "\"app:1\"],\"sizeBytes\":1048576000}]}}"));
-    cache_set_node(&c.cache, o);
+    set_node(&c, "n2", "{\"status\":{\"images\":[{\"names\":[\"app:1\"],\"sizeBytes\":1048576000}]}}");
     scores_of(&c, &plugin_image_locality, "", ASK(""), s);
     ck_assert_int_eq(s[0], 0);
     ck_assert_int_eq(s[1], (int64_t)(100.0 * (500 - 23) / (1000 - 23)));
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -197,7 +190,7 @@ START_TEST(ties_are_broken_by_chance)
     }
     ck_assert_int_gt(first, 50);
     ck_assert_int_lt(first, 150);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -206,7 +199,7 @@ END_TEST
 static void preempting(struct cluster *c, const char *spec, struct outcome *o)
 {
     cleanup_pod struct pod_info *p = make_pod("vip", "", spec);
-    schedule_pod(p, &c->cache, NULL, &c->seed, o);
+    decide(c, p, o);
     ck_assert_ptr_null(o->node);
 }
 
@@ -255,7 +248,7 @@ START_TEST(preemption_picks_the_least_harm)
         "0/2 nodes are available: 2 Insufficient example.com/gpu. preemption: 0/2 nodes are available: 2 "
         "Insufficient example.com/gpu.");
     outcome_clear(&o);
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 
@@ -274,7 +267,7 @@ START_TEST(nominated_pods_keep_their_room)
     EXPECT_PLACE(&c, "", "\"priority\":200," ASK("\"cpu\":\"4\""), "n1"); /* more important: may overtake */
     cache_nominate(&c.cache, vip, NULL);
     EXPECT_PLACE(&c, "", "\"priority\":10," ASK("\"cpu\":\"2\""), "n1");
-    cache_destroy(&c.cache);
+    cluster_clear(&c);
 }
 END_TEST
 

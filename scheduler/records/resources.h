@@ -1,6 +1,7 @@
 /* Amounts of resources: what a pod asks for, what a node has. */
 #pragma once
 #include <cjson/cJSON.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -15,11 +16,24 @@ struct resources {
     struct scalar *scalars;
     size_t scalar_count;
 };
+/* a + sign * b, where sign is 1 or -1. The result saturates. */
+static inline int64_t amount_add(int64_t a, int64_t b, int sign)
+{
+    int64_t v;
+    if (sign > 0 ? __builtin_add_overflow(a, b, &v) : __builtin_sub_overflow(a, b, &v))
+        return sign > 0 ? INT64_MAX : INT64_MIN;
+    return v;
+}
+static inline bool amount_fits(int64_t asked, int64_t allocatable, int64_t requested)
+{
+    return asked <= 0 || asked <= amount_add(allocatable, requested, -1);
+}
 /* From a ResourceList ({"cpu": "100m", ...}); r must be zero. */
 void resources_from_json(struct resources *r, const cJSON *list);
 void resources_add(struct resources *r, const struct resources *other, int sign);
 void resources_max(struct resources *r, const struct resources *other);
 int64_t resources_scalar(const struct resources *r, const char *name);
+bool resources_equal(const struct resources *a, const struct resources *b);
 void resources_clear(struct resources *r);
 
 /* What a pod asks for: the sum of its containers or the peak of its init phase, with sidecars,
@@ -27,4 +41,5 @@ void resources_clear(struct resources *r);
  * and 200Mi, as scoring wants it.
  * https://kubernetes.io/docs/concepts/workloads/pods/init-containers/#resource-sharing-within-containers
  */
-void resources_of_pod(struct resources *r, const cJSON *spec, int nonzero);
+void resources_of_pod(struct resources *r, const cJSON *pod, bool nonzero);
+bool container_is_sidecar(const cJSON *init_container);

@@ -1,12 +1,13 @@
 /* Arithmetic on resource lists, and a pod's effective requests. CPU, memory, ephemeral storage and
  * pods have fields of their own; every other resource is a named scalar in a short list, zero when
  * absent. Sums saturate, so that a huge request cannot wrap around and fit. */
-#include "scheduler/resources.h"
+#include "scheduler/records/resources.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/quantity.h"
+#include "common/strmap.h"
 
 #define DEFAULT_CPU    100
 #define DEFAULT_MEMORY (INT64_C(200) << 20)
@@ -24,7 +25,7 @@ static int64_t *scalar_at(struct resources *r, const char *name)
 void resources_from_json(struct resources *r, const cJSON *list)
 {
     const cJSON *item;
-    cJSON_ArrayForEach(item, list) {
+    cJSON_ArrayForEach (item, list) {
         /* The API writes quantities as strings, but clients may send numbers. */
         char number[32];
         const char *text = item->valuestring;
@@ -50,30 +51,22 @@ void resources_from_json(struct resources *r, const cJSON *list)
     }
 }
 
-static int64_t add_capped(int64_t a, int64_t b, int sign)
-{
-    int64_t v;
-    if (sign > 0 ? __builtin_add_overflow(a, b, &v) : __builtin_sub_overflow(a, b, &v))
-        return sign > 0 ? INT64_MAX : INT64_MIN;
-    return v;
-}
-
 void resources_add(struct resources *r, const struct resources *other, int sign)
 {
-    r->cpu = add_capped(r->cpu, other->cpu, sign);
-    r->memory = add_capped(r->memory, other->memory, sign);
-    r->ephemeral_storage = add_capped(r->ephemeral_storage, other->ephemeral_storage, sign);
-    r->pods = add_capped(r->pods, other->pods, sign);
+    r->cpu = amount_add(r->cpu, other->cpu, sign);
+    r->memory = amount_add(r->memory, other->memory, sign);
+    r->ephemeral_storage = amount_add(r->ephemeral_storage, other->ephemeral_storage, sign);
+    r->pods = amount_add(r->pods, other->pods, sign);
     for (size_t i = 0; i < other->scalar_count; i++) {
         int64_t *v = scalar_at(r, other->scalars[i].name);
-        *v = add_capped(*v, other->scalars[i].value, sign);
+        *v = amount_add(*v, other->scalars[i].value, sign);
     }
 }
 
-#define RAISE(to, from)                                                                                      \
-    do {                                                                                                     \
-        if ((from) > (to))                                                                                   \
-            (to) = (from);                                                                                   \
+#define RAISE(to, from)                                                                            \
+    do {                                                                                           \
+        if ((from) > (to))                                                                         \
+            (to) = (from);                                                                         \
     } while (0)
 
 void resources_max(struct resources *r, const struct resources *other)
@@ -104,31 +97,83 @@ void resources_clear(struct resources *r)
     *r = (struct resources){0};
 }
 
-static void container_requests(struct resources *r, const cJSON *container, int nonzero)
+bool resources_equal(const struct resources *a, const struct resources *b)
 {
-    const cJSON *requests = json_path(container, "resources.requests");
-    resources_from_json(r, requests);
-    if (nonzero && !json_get(requests, "cpu"))
+    if (a->cpu != b->cpu || a->memory != b->memory ||
+        a->ephemeral_storage != b->ephemeral_storage || a->pods != b->pods ||
+        a->scalar_count != b->scalar_count)
+        return false;
+    for (size_t i = 0; i < a->scalar_count; i++)
+        if (resources_scalar(b, a->scalars[i].name) != a->scalars[i].value)
+            return false;
+    return true;
+}
+
+bool container_is_sidecar(const cJSON *init_container)
+{
+    return !strcmp(json_str_or(init_container, "restartPolicy", ""), "Always");
+}
+
+/* What the kubelet reports about the resources of a pod's containers. */
+struct resize {
+    struct strmap statuses; /* by container name; only those that report resources */
+    bool infeasible;        /* the spec will never be applied */
+};
+
+static void resize_from_status(struct resize *resize, const cJSON *status)
+{
+    static const char *const lists[] = {"containerStatuses", "initContainerStatuses"};
+    const cJSON *item;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        cJSON_ArrayForEach (item, json_get(status, lists[i]))
+            if (cJSON_IsObject(json_get(item, "resources")))
+                strmap_put(&resize->statuses, json_str_or(item, "name", ""), item);
+    cJSON_ArrayForEach (item, json_get(status, "conditions"))
+        resize->infeasible |= !strcmp(json_str_or(item, "reason", ""), "Infeasible");
+}
+
+/* While a container is being resized, it holds the larger of its old and new requests. */
+static void container_requests(struct resources *r, const cJSON *container,
+                               const struct resize *resize, bool nonzero)
+{
+    const cJSON *status = strmap_get(&resize->statuses, json_str(container, "name"));
+    const cJSON *lists[] = {
+        status && resize->infeasible ? NULL : json_path(container, "resources.requests"),
+        json_path(status, "resources.requests"),
+        json_get(status, "allocatedResources"),
+    };
+    bool has_cpu = false, has_memory = false;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        struct resources listed = {0};
+        resources_from_json(&listed, lists[i]);
+        resources_max(r, &listed);
+        resources_clear(&listed);
+        has_cpu |= json_get(lists[i], "cpu") != NULL;
+        has_memory |= json_get(lists[i], "memory") != NULL;
+    }
+    if (nonzero && !has_cpu)
         r->cpu = DEFAULT_CPU;
-    if (nonzero && !json_get(requests, "memory"))
+    if (nonzero && !has_memory)
         r->memory = DEFAULT_MEMORY;
 }
 
-void resources_of_pod(struct resources *r, const cJSON *spec, int nonzero)
+void resources_of_pod(struct resources *r, const cJSON *pod, bool nonzero)
 {
-    const cJSON *container;
-    cJSON_ArrayForEach(container, json_get(spec, "containers")) {
+    const cJSON *spec = json_get(pod, "spec"), *container;
+    struct resize resize = {0};
+    resize_from_status(&resize, json_get(pod, "status"));
+    cJSON_ArrayForEach (container, json_get(spec, "containers")) {
         struct resources one = {0};
-        container_requests(&one, container, nonzero);
+        container_requests(&one, container, &resize, nonzero);
         resources_add(r, &one, 1);
         resources_clear(&one);
     }
     /* Init containers run one after the other, beside the sidecars started before them. */
     struct resources sidecars = {0}, peak = {0};
-    cJSON_ArrayForEach(container, json_get(spec, "initContainers")) {
+    cJSON_ArrayForEach (container, json_get(spec, "initContainers")) {
         struct resources one = {0};
-        container_requests(&one, container, nonzero);
-        if (!strcmp(json_str_or(container, "restartPolicy", ""), "Always")) {
+        container_requests(&one, container, &resize, nonzero);
+        if (container_is_sidecar(container)) {
             resources_add(r, &one, 1);
             resources_add(&sidecars, &one, 1);
             resources_max(&peak, &sidecars);
@@ -141,8 +186,10 @@ void resources_of_pod(struct resources *r, const cJSON *spec, int nonzero)
     resources_max(r, &peak);
     resources_clear(&peak);
     resources_clear(&sidecars);
+    strmap_clear(&resize.statuses, NULL);
 
-    /* Requests of the pod as a whole replace the containers' sums, for the resources that it names. */
+    /* Requests of the pod as a whole replace the containers' sums, for the resources that it names.
+     */
     const cJSON *pod_level = json_path(spec, "resources.requests");
     if (pod_level) {
         struct resources whole = {0};

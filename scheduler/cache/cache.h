@@ -1,0 +1,88 @@
+/* What the scheduler believes of the cluster: nodes, with the pods that are on them or were just
+ * sent there.
+ *
+ * A pod that was given a node is assumed to be there before the API has said so; the watch confirms
+ * it, or its deletion or a failed binding takes it away again. So nothing needs to expire. The
+ * caller holds the lock for all functions but the first four. */
+#pragma once
+#include <pthread.h>
+#include "common/buf.h"
+#include "scheduler/cache/events.h"
+#include "scheduler/cache/pod_index.h"
+
+/* A container image that nodes have. */
+struct image {
+    const char *name;
+    int64_t size;
+    struct count_map nodes; /* by node id */
+};
+
+struct cache {
+    pthread_mutex_t lock;
+    uint64_t generation;      /* grows with every change that could alter a decision */
+    struct node_info **nodes; /* the known ones */
+    size_t node_count, node_capacity;
+    bool nodes_in_order;
+    struct strmap nodes_by_name;
+    uint32_t last_node_id, *free_ids;
+    size_t free_id_count;
+    struct strmap pods_by_uid; /* struct placed_pod */
+    struct strmap nominated;   /* struct nomination, by the pod's UID */
+    struct strmap namespaces;  /* their labels */
+    struct strmap images;
+    struct strmap claim_users; /* the number of pods for each PersistentVolumeClaim's key */
+
+    /* Decided, but not in the API yet. */
+    struct strmap assumed_volumes;     /* PersistentVolume -> claim's key (volumes.h) */
+    struct strmap assumed_claims;      /* claim's key -> node */
+    struct strmap assumed_allocations; /* ResourceClaim's UID -> its result (devices/plan.h) */
+
+    /* Derived from the above on demand, and kept up to date. */
+    struct strmap topologies, node_sets, postings, counters, shared_terms;
+    unsigned cycles;
+    bool in_cycle;
+    struct strmap released; /* the names of entries to free when the cycle ends */
+    struct buf scratch;
+};
+
+void cache_init(struct cache *c);
+void cache_destroy(struct cache *c);
+void cache_lock(struct cache *c);
+void cache_unlock(struct cache *c);
+/* Prepares for scheduling one pod: orders the nodes and frees derived data that is not used. */
+void cache_begin_cycle(struct cache *c);
+/* Until this is called no node's entry is freed, even if the cache is unlocked in between. */
+void cache_end_cycle(struct cache *c);
+
+/* --- nodes (nodes.c) --- */
+/* Takes a Node in JSON, and returns the cluster events that the change means. */
+unsigned cache_set_node(struct cache *c, const char *name, const char *text, size_t len,
+                        bool keep_text);
+void cache_remove_node(struct cache *c, const char *name);
+/* NULL if there is no entry. An entry need not be `known`. */
+struct node_info *cache_node(const struct cache *c, const char *name);
+/* The entry, which is created if necessary. Call cache_release_node() after changing it. */
+struct node_info *cache_node_at(struct cache *c, const char *name);
+/* Frees the entry if nothing refers to it. */
+void cache_release_node(struct cache *c, struct node_info *n);
+/* Makes the zones alternate in the list of nodes, so that any part of it is a fair sample. */
+void cache_order_nodes(struct cache *c);
+
+/* --- pods --- */
+/* For a pod that the API shows on a node. Returns the cluster events that this means. */
+unsigned cache_set_pod(struct cache *c, struct pod_info *p);
+void cache_remove_pod(struct cache *c, const char *uid);
+void cache_assume(struct cache *c, struct pod_info *p, struct node_info *node);
+/* Removes a pod whose binding failed, if it is still only assumed. */
+void cache_forget(struct cache *c, const char *uid);
+/* NULL if the pod is on no node. */
+struct placed_pod *cache_pod(const struct cache *c, const char *uid);
+
+/* Reserves room for a pod against pods of the same or lower priority. With the node NULL or "",
+ * ends the reservation. Returns true if that freed room on some node. */
+bool cache_nominate(struct cache *c, struct pod_info *p, const char *node);
+/* NULL if the pod has none. */
+const struct nomination *cache_nomination(const struct cache *c, const char *uid);
+
+/* Copies the labels; NULL removes them. Returns true if they changed. */
+bool cache_set_namespace(struct cache *c, const char *name, const cJSON *labels);

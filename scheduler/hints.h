@@ -1,0 +1,14 @@
+/* Decides which waiting pods a change can help, so that the others are not retried. */
+#pragma once
+#include "scheduler/cache/cache.h"
+#include "scheduler/config/config.h"
+
+struct cluster_change {
+    const struct cache *cache; /* already changed; locked, except for a change of a claim */
+    const struct config *config;
+    const struct node_info *node;     /* where room was freed; NULL if that is not known */
+    const struct pod_info *old, *now; /* the versions of a changed pod; each may be NULL */
+    const char *claim;                /* the key of a changed PersistentVolumeClaim */
+};
+/* A queue_hint whose context is a cluster_change. */
+bool change_may_help(const void *change, const struct pod_info *waiting, unsigned events);
