@@ -47,6 +47,29 @@ static void adapt_ingress(const struct machine *machine, cJSON *object)
         json_set_str(object, "spec.type", "LoadBalancer");
 }
 
+static cJSON *add_variable(cJSON *container, const char *name)
+{
+    cJSON *variable = cJSON_CreateObject();
+    json_set_str(variable, "name", name);
+    cJSON_AddItemToArray(json_ensure_array(container, "env"), variable);
+    return variable;
+}
+
+/* Makes an add-on's pods report their steps to the collectors that the settings name. */
+static void add_tracing(const struct machine *machine, cJSON *deployment)
+{
+    cJSON *container = json_path(deployment, "spec.template.spec.containers")->child;
+    const char *endpoint = settings_text(machine->settings, "tracing.endpoint");
+    bool has_flow = settings_bool(machine->settings, "addons.flow");
+    if (has_flow)
+        json_append_str(json_ensure_array(container, "args"), "--flow");
+    if (*endpoint)
+        json_set_str(add_variable(container, "OTEL_EXPORTER_OTLP_ENDPOINT"), "value", endpoint);
+    if (has_flow || *endpoint)
+        json_set_str(add_variable(container, "NODE_NAME"), "valueFrom.fieldRef.fieldPath",
+                     "spec.nodeName");
+}
+
 static const struct addon {
     const char *setting, *manifest;
     void (*adapt)(const struct machine *machine, cJSON *object);
@@ -140,6 +163,7 @@ static bool apply_addon(const struct machine *machine, struct kube_client *clien
             addon->adapt(machine, object);
         if (!is_kind(object, "Deployment"))
             continue;
+        add_tracing(machine, object);
         int chosen = chosen_replicas(client, addon);
         set_replicas(object, chosen > replicas ? chosen : replicas);
         /* The image keeps its name, so its stamp is what makes a new one roll out. */

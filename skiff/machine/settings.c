@@ -128,6 +128,8 @@ static const struct setting table[] = {
     {"addons.metrics", BOOLEAN, CLUSTER, "true", NULL, "the metrics API that `kubectl top` reads"},
     {"addons.flow", BOOLEAN, CLUSTER, "false", NULL,
      "record what each component does, for `kubectl flow`"},
+    {"tracing.endpoint", TEXT, CLUSTER, "", check_url,
+     "an OpenTelemetry collector for the components' steps, such as http://collector:4318"},
     {"apiServer.certSANs", LIST, CLUSTER, "[]", check_certificate_name,
      "more names and addresses for the API's certificate"},
     {"apiServer.extraArgs", ARGUMENTS, CLUSTER, "{}", NULL, NULL},

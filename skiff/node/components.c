@@ -66,6 +66,19 @@ static char *program_of(const struct component *component, const struct machine 
     return mem_printf("%s/%s", paths_programs(), is(component, "agent") ? "skiff" : name);
 }
 
+/* These report their steps as spans. */
+static bool reports_steps(const struct component *component)
+{
+    return one_of(component->name, "apiserver,controller-manager,scheduler,kubelet,kube-proxy");
+}
+
+/* "" if the component sends nothing to an OpenTelemetry collector. */
+static const char *tracing_endpoint(const struct component *component,
+                                    const struct machine *machine)
+{
+    return reports_steps(component) ? settings_text(machine->settings, "tracing.endpoint") : "";
+}
+
 static void add_flag(cJSON *command, const char *name, const cJSON *value)
 {
     cleanup_free char *printed = cJSON_IsString(value) ? NULL : json_text(value);
@@ -114,6 +127,9 @@ cJSON *component_command(const struct component *component, const struct machine
     cleanup_free char *program = program_of(component, machine);
     if (component->set_flags)
         component->set_flags(machine, flags);
+    if (reports_steps(component) && !is(component, "apiserver") &&
+        settings_bool(machine->settings, "addons.flow"))
+        json_set_str(flags, "flow", "true");
     add_extra_flags(component, machine, flags, extra);
     cJSON *command = cJSON_CreateArray();
     json_append_str(command, program);
@@ -167,6 +183,8 @@ char *component_fingerprint(const struct component *component, const struct mach
         cJSON_AddItemToArray(inputs, json_dup(json_get(machine->settings, "registries")));
         cJSON_AddItemToArray(inputs, json_dup(json_get(machine->settings, "httpProxy")));
     }
+    if (*tracing_endpoint(component, machine))
+        json_append_str(inputs, tracing_endpoint(component, machine));
     cleanup_free char *text = json_text(inputs);
     hash = hash_named_files(text_hash(hash, text), component, machine);
     return mem_printf("SKIFF_FINGERPRINT=%016" PRIx64, hash);
@@ -198,6 +216,10 @@ void component_exec(const struct component *component, const struct machine *mac
         if (!kernel_prepare(machine, err) || !containerd_prepare(machine, err))
             return;
     }
+    if (reports_steps(component))
+        setenv("NODE_NAME", machine_name(machine), 1);
+    if (*tracing_endpoint(component, machine))
+        setenv("OTEL_EXPORTER_OTLP_ENDPOINT", tracing_endpoint(component, machine), 1);
     cleanup_free char *fingerprint = component_fingerprint(component, machine);
     char *equals = strchr(fingerprint, '=');
     *equals = '\0';
