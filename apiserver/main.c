@@ -37,7 +37,7 @@ enum { INFLIGHT_MAX = 1000000000 }; /* seats times shares must fit 64 bits */
 struct options {
     char *etcd_servers, *etcd_ca, *etcd_cert, *etcd_key;
     char *encryption_config;
-    bool encryption_reload;
+    bool encryption_reload, disable_http2;
     char *bind_address, *tls_cert, *tls_key;
     int64_t event_ttl_ms, not_ready_seconds, unreachable_seconds;
     int64_t compaction_ms, request_timeout_ms, max_requests, max_mutating;
@@ -198,6 +198,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"default-unreachable-toleration-seconds", FLAG_INT, &o->unreachable_seconds,
          "How long a pod without a toleration of its own stays on a node that is unreachable"},
         {"allow-privileged", FLAG_BOOL, &o->allow_privileged, "Allow privileged containers"},
+        {"disable-http2-serving", FLAG_BOOL, &o->disable_http2, "Serve HTTP/1.1 only"},
         {"enable-metrics-api", FLAG_BOOL, &o->metrics_api,
          "Serve metrics.k8s.io, which kubectl top and autoscalers read"},
         FLAGS_MEANINGLESS_EVERYWHERE,
@@ -315,6 +316,7 @@ static bool run_apiserver(struct options *o, struct error **err)
                                          .cert_file = o->tls_cert,
                                          .key_file = o->tls_key,
                                          .client_ca_file = o->config.client_ca_file,
+                                         .disable_http2 = o->disable_http2,
                                          .io_threads = io_threads(),
                                          .worker_threads = 32,
                                          .request_timeout_ms = o->request_timeout_ms,

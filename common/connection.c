@@ -79,6 +79,7 @@ struct connection {
     gnutls_session_t tls; /* NULL: plain */
     struct tls_credentials *credentials;
     char *authority;
+    bool offers_http2;
     struct read_ahead ahead; /* for TLS */
     char *room;              /* where it is read to; there while somebody reads */
 };
@@ -120,13 +121,23 @@ void connection_cleanup(struct connection **c)
     connection_close(*c);
 }
 
+bool connection_is_http2(const struct connection *c)
+{
+    gnutls_datum_t protocol;
+    return c->tls && gnutls_alpn_get_selected_protocol(c->tls, &protocol) == 0 && protocol.size == 2;
+}
+
+bool connection_has_input(const struct connection *c)
+{
+    return c->tls && (c->ahead.len || gnutls_record_check_pending(c->tls));
+}
+
 enum connection_event connection_wait(const struct connection *c,
                                       enum connection_direction direction, int64_t deadline_ms,
                                       int wake_fd)
 {
     static const short events[] = {POLLIN, POLLOUT, POLLIN | POLLOUT};
-    if (direction != CONNECTION_WRITE && c->tls &&
-        (c->ahead.len || gnutls_record_check_pending(c->tls)))
+    if (direction != CONNECTION_WRITE && connection_has_input(c))
         return CONNECTION_READY;
     for (;;) {
         int64_t left = deadline_ms == INT64_MAX ? -1 : deadline_ms - time_monotonic_ms();
@@ -269,6 +280,9 @@ static bool start_tls(struct connection *c, struct tls_client *t, const char *ho
         gnutls_session_enable_compatibility_mode(c->tls);
     if (rc >= 0)
         rc = gnutls_credentials_set(c->tls, GNUTLS_CRD_CERTIFICATE, c->credentials->x509);
+    const gnutls_datum_t protocols[] = {{(unsigned char *)"h2", 2}, {(unsigned char *)"http/1.1", 8}};
+    if (rc >= 0 && c->offers_http2)
+        rc = gnutls_alpn_set_protocols(c->tls, protocols, ARRAY_LEN(protocols), 0);
     if (rc >= 0 && !numeric)
         rc = gnutls_server_name_set(c->tls, GNUTLS_NAME_DNS, host, strlen(host));
     if (rc < 0)
@@ -306,8 +320,8 @@ static bool start_tls(struct connection *c, struct tls_client *t, const char *ho
     return true;
 }
 
-struct connection *connection_open(const char *url, struct tls_client *tls, int timeout_ms,
-                                   int wake_fd, struct error **err)
+static struct connection *open_url(const char *url, struct tls_client *tls, bool offers_http2,
+                                   int timeout_ms, int wake_fd, struct error **err)
 {
     bool secure = !strncasecmp(url, "https://", 8);
     if (!secure && strncasecmp(url, "http://", 7) != 0) {
@@ -317,6 +331,7 @@ struct connection *connection_open(const char *url, struct tls_client *tls, int 
     const char *rest = url + (secure ? 8 : 7);
     cleanup_connection struct connection *c = mem_alloc(sizeof *c);
     *c = (struct connection){.fd = -1, .authority = mem_strndup(rest, strcspn(rest, "/?#"))};
+    c->offers_http2 = offers_http2;
     cleanup_free char *copy = mem_strdup(c->authority);
     char *host = copy, *port = strrchr(copy, ':');
     if (*host == '[') {
@@ -339,6 +354,18 @@ struct connection *connection_open(const char *url, struct tls_client *tls, int 
     struct connection *done = c;
     c = NULL;
     return done;
+}
+
+struct connection *connection_open(const char *url, struct tls_client *tls, int timeout_ms,
+                                   int wake_fd, struct error **err)
+{
+    return open_url(url, tls, false, timeout_ms, wake_fd, err);
+}
+
+struct connection *connection_open_http2(const char *url, struct tls_client *tls, int timeout_ms,
+                                         int wake_fd, struct error **err)
+{
+    return open_url(url, tls, true, timeout_ms, wake_fd, err);
 }
 
 struct connection *connection_open_unix(const char *path, int timeout_ms, int wake_fd,

@@ -28,6 +28,10 @@ struct connection;
  * gives up; -1 for none. tls: for https. NULL with an error. */
 struct connection *connection_open(const char *url, struct tls_client *tls, int timeout_ms,
                                    int wake_fd, struct error **err);
+/* The same, but offers HTTP/2 beside HTTP/1.1 in the TLS handshake. */
+struct connection *connection_open_http2(const char *url, struct tls_client *tls, int timeout_ms,
+                                         int wake_fd, struct error **err);
+bool connection_is_http2(const struct connection *c);
 /* The same for a plain connection to a Unix socket. */
 struct connection *connection_open_unix(const char *path, int timeout_ms, int wake_fd,
                                         struct error **err);
@@ -41,6 +45,8 @@ int connection_fd(const struct connection *c);
 ssize_t connection_write(struct connection *c, const void *bytes, size_t len);
 /* Bytes got; 0: wait first; -1: ended or broken. */
 ssize_t connection_read(struct connection *c, void *bytes, size_t len);
+/* Has TLS read bytes ahead, of which polling the socket would not tell? */
+bool connection_has_input(const struct connection *c);
 enum connection_event { CONNECTION_READY, CONNECTION_TIMEOUT, CONNECTION_WOKEN };
 enum connection_direction { CONNECTION_READ, CONNECTION_WRITE, CONNECTION_BOTH };
 /* Until the connection can be read (written; either) or is broken, or the deadline (monotonic ms;

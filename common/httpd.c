@@ -13,7 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/httpd_internal.h"
+#include "common/httpd_http2.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "common/tls_policy.h"
@@ -131,8 +131,8 @@ static void free_closed_connections(struct httpd_loop *l)
             continue;
         }
         *link = c->next;
+        atomic_fetch_sub(&l->server->connection_count, !c->is_exchange);
         httpd_connection_free(c);
-        atomic_fetch_sub(&l->server->connection_count, 1);
     }
 }
 
@@ -148,6 +148,8 @@ static bool is_late(const struct httpd_connection *c, int64_t now)
         return silent_ms > GREETING_MS;
     case HTTPD_LEAVING:
         return silent_ms > LEAVE_MS;
+    case HTTPD_HTTP2:
+        return !c->http2->exchanges && patience_ms && silent_ms > patience_ms;
     case HTTPD_READING:
         if (c->request)
             return silent_ms > (int64_t)o->read_timeout_seconds * 1000;
@@ -163,8 +165,23 @@ static bool is_late(const struct httpd_connection *c, int64_t now)
 static bool must_end(const struct httpd_connection *c, int64_t now)
 {
     const struct httpd *h = c->loop->server;
+    bool sending = c->phase == HTTPD_SENDING || (c->http2 && c->http2->exchanges);
     return atomic_load(&h->ending) &&
-           (c->phase != HTTPD_SENDING || now - atomic_load(&h->ending_ms) > LAST_ANSWERS_MS);
+           (!sending || now - atomic_load(&h->ending_ms) > LAST_ANSWERS_MS);
+}
+
+static void close_late_among(struct httpd_connection *first, int64_t now)
+{
+    for (struct httpd_connection *c = first, *next; c; c = next) {
+        next = c->next;
+        if (c->http2)
+            close_late_among(c->http2->exchanges, now);
+        pthread_mutex_lock(&c->mutex);
+        bool end = is_ours(c) && (is_late(c, now) || must_end(c, now));
+        pthread_mutex_unlock(&c->mutex);
+        if (end)
+            httpd_close(c);
+    }
 }
 
 static void close_late_connections(struct httpd_loop *l)
@@ -173,14 +190,7 @@ static void close_late_connections(struct httpd_loop *l)
     if (now - l->swept_ms < l->server->sweep_ms && !atomic_load(&l->server->ending))
         return;
     l->swept_ms = now;
-    for (struct httpd_connection *c = l->connections, *next; c; c = next) {
-        next = c->next;
-        pthread_mutex_lock(&c->mutex);
-        bool end = is_ours(c) && (is_late(c, now) || must_end(c, now));
-        pthread_mutex_unlock(&c->mutex);
-        if (end)
-            httpd_close(c);
-    }
+    close_late_among(l->connections, now);
 }
 
 /* --- new clients --- */
@@ -242,7 +252,7 @@ static void *serve_connections(void *arg)
     struct httpd *h = l->server;
     bool first = l == h->loops, deaf = false;
     pthread_setname_np(pthread_self(), "httpd");
-    while (!atomic_load(&h->ending) || l->connections) {
+    while (!atomic_load(&h->ending) || l->connections || l->exchange_count) {
         struct epoll_event events[64];
         int n = epoll_wait(l->epoll, events, ARRAY_LEN(events), may_sleep(l, deaf));
         pthread_mutex_lock(&l->mutex);

@@ -1,4 +1,4 @@
-/* An HTTP/1.1 server over TLS or plain TCP (http_reader, GnuTLS, epoll threads).
+/* An HTTP server over TLS or plain TCP (http_reader, nghttp2, GnuTLS, epoll threads).
  *
  * A handler runs on an I/O thread when headers and body have arrived. It must not block. It either
  * answers at once (httpd_reply*), or keeps the request and answers later from any thread, or turns
@@ -31,6 +31,7 @@ struct httpd_options {
     bool require_client_cert;    /* refuse connections without a valid client certificate */
     const struct tls_allowed
         *allowed_clients; /* then: only these; outlives the server; NULL: any */
+    bool http2;           /* offer HTTP/2 in the TLS handshake; upgrades need HTTP/1.1 */
     unsigned threads;     /* I/O threads, at least 1 */
     size_t max_body;      /* bytes; a larger body never reaches the handler but is answered 413 */
     unsigned idle_timeout_seconds; /* keep-alive connections; 0 for none */

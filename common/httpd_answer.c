@@ -185,8 +185,8 @@ void httpd_hold_answer(struct httpd_request *r, void (*held)(void *, struct http
 void httpd_send_held(struct httpd_connection *c)
 {
     httpd_answered(c->loop->server);
-    /* Pieces need the I/O thread's buffer. */
-    if (httpd_on_thread_of(c) || (!busy && !c->body.fill))
+    /* Pieces need the I/O thread's buffer, and HTTP/2 its session. */
+    if (!c->is_exchange && (httpd_on_thread_of(c) || (!busy && !c->body.fill)))
         httpd_continue_answer(c);
     else
         httpd_hand_back(c, HTTPD_SENDING, true);

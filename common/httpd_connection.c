@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/connection.h"
-#include "common/httpd_internal.h"
+#include "common/httpd_http2.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "common/tls_policy.h"
@@ -79,11 +79,13 @@ static bool start_tls(struct httpd_connection *c)
     if (!c->credentials ||
         gnutls_init(&c->tls, GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL) < 0)
         return false;
-    const gnutls_datum_t protocol = {(unsigned char *)"http/1.1", 8};
+    const gnutls_datum_t protocols[] = {{(unsigned char *)"h2", 2},
+                                        {(unsigned char *)"http/1.1", 8}};
     gnutls_priority_set(c->tls, c->credentials->priority);
     tls_policy_attach(c->tls);
     gnutls_credentials_set(c->tls, GNUTLS_CRD_CERTIFICATE, c->credentials->x509);
-    gnutls_alpn_set_protocols(c->tls, &protocol, 1, 0);
+    gnutls_alpn_set_protocols(c->tls, protocols + !h->options.http2, 1 + h->options.http2,
+                              GNUTLS_ALPN_SERVER_PRECEDENCE);
     if (h->asks_certificate)
         gnutls_certificate_server_set_request(c->tls, GNUTLS_CERT_REQUEST);
     gnutls_transport_set_ptr(c->tls, c);
@@ -110,6 +112,7 @@ static char *subject_part(gnutls_x509_crt_t cert, const char *oid, unsigned inde
 
 static void read_subject(struct httpd_peer *p, gnutls_x509_crt_t cert)
 {
+    p->valid_until = gnutls_x509_crt_get_expiration_time(cert);
     p->cn = subject_part(cert, GNUTLS_OID_X520_COMMON_NAME, 0);
     if (!p->cn)
         p->cn = mem_strdup("");
@@ -265,6 +268,8 @@ struct httpd_connection *httpd_connection_new(struct httpd_loop *l, int fd,
 
 void httpd_connection_free(struct httpd_connection *c)
 {
+    if (c->is_exchange)
+        http2_exchange_clear(c);
     if (c->tls)
         gnutls_deinit(c->tls);
     tls_credentials_release(c->credentials);
@@ -290,19 +295,30 @@ void httpd_say_goodbye(struct httpd_connection *c)
     shutdown(c->fd, SHUT_WR);
 }
 
-void httpd_close(struct httpd_connection *c)
+static void close_socket(struct httpd_connection *c)
 {
-    if (c->phase == HTTPD_READING)
+    if (c->http2)
+        http2_end(c);
+    else if (c->phase == HTTPD_READING)
         httpd_say_goodbye(c);
-    httpd_body_clear(c);
-    c->phase = HTTPD_CLOSED;
     *c->link = c->next;
     if (c->next)
         c->next->link = c->link;
-    c->next = c->loop->closed;
-    c->loop->closed = c;
     close(c->fd); /* now: its number may come again, so nobody must find it here any more */
     c->fd = -1;
+}
+
+void httpd_close(struct httpd_connection *c)
+{
+    if (c->is_exchange)
+        http2_exchange_detach(c);
+    else
+        close_socket(c);
+    c->loop->exchange_count -= c->is_exchange;
+    httpd_body_clear(c);
+    c->phase = HTTPD_CLOSED;
+    c->next = c->loop->closed;
+    c->loop->closed = c;
     struct httpd_stream *s = c->stream;
     c->stream = NULL;
     if (s)
@@ -342,7 +358,10 @@ static bool shake_hands(struct httpd_connection *c)
         httpd_close(c);
         return false;
     }
+    gnutls_datum_t protocol;
     c->phase = HTTPD_READING;
+    if (gnutls_alpn_get_selected_protocol(c->tls, &protocol) == 0 && protocol.size == 2)
+        http2_start(c);
     return true;
 }
 
@@ -366,11 +385,16 @@ void httpd_step(struct httpd_connection *c, uint32_t events)
     if (events & (EPOLLIN | EPOLLRDHUP | EPOLLHUP | EPOLLERR))
         c->drained = false;
     c->ended |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+    if (c->is_exchange) {
+        http2_exchange_step(c);
+        return;
+    }
+    if (c->phase == HTTPD_HANDSHAKE && !shake_hands(c))
+        return;
     switch (c->phase) {
-    case HTTPD_HANDSHAKE:
-        if (!shake_hands(c))
-            return;
-        /* fall through */
+    case HTTPD_HTTP2:
+        http2_step(c);
+        return;
     case HTTPD_READING:
         httpd_read_request(c);
         return;
@@ -389,6 +413,7 @@ void httpd_step(struct httpd_connection *c, uint32_t events)
     case HTTPD_BROKEN:
         httpd_close(c);
         return;
+    case HTTPD_HANDSHAKE:
     case HTTPD_HANDED:
     case HTTPD_UPGRADED:
     case HTTPD_CLOSED:

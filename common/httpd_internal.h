@@ -6,6 +6,7 @@
  *   httpd_answer.c       answers
  *   httpd_stream.c       streams of unknown length    httpd_messages.c   the same as a WebSocket
  *   httpd_upgrade.c      connections that become tunnels
+ *   httpd_http2.h        HTTP/2
  *
  * Who has a connection. Each belongs to one I/O thread for good, but is only one thread's at any
  * time: while its request is with a handler or whoever answers (HANDED), it is theirs, and whoever
@@ -25,11 +26,17 @@
 #include "common/read_ahead.h"
 #include "common/tls_files.h"
 
-#define HTTPD_RECORD ((size_t)16384)      /* bytes that TLS takes at once */
-#define HTTPD_CIPHER (HTTPD_RECORD + 512) /* and what they become at most */
+#define HTTPD_RECORD   ((size_t)16384)      /* bytes that TLS takes at once */
+#define HTTPD_CIPHER   (HTTPD_RECORD + 512) /* and what they become at most */
+#define HTTPD_HEAD_MAX ((size_t)80 * 1024)  /* of a request */
+/* A client that sends a body beyond the limit gets its 413 after the body, because answering and
+ * closing amid its writes would reset the connection and lose the answer; past this much it is cut
+ * off. */
+#define HTTPD_DISCARD_MAX ((size_t)64 * 1024 * 1024)
 
 enum httpd_phase {
     HTTPD_HANDSHAKE,
+    HTTPD_HTTP2,     /* its exchanges go through the phases below */
     HTTPD_READING,   /* a request, or waiting for one */
     HTTPD_HANDED,    /* a request is being answered: not the I/O thread's now */
     HTTPD_SENDING,   /* the rest of an answer */
@@ -46,7 +53,8 @@ struct httpd_peer {
     bool invalid; /* showed a certificate that is not good */
     char *cn;
     char **orgs;
-    char sha256[65]; /* of the certificate, in hex */
+    char sha256[65];     /* of the certificate, in hex */
+    int64_t valid_until; /* the certificate, in seconds since 1970 */
 };
 
 /* A body: bytes, or what fill() makes of them. */
@@ -65,6 +73,8 @@ struct httpd_connection {
     gnutls_session_t tls; /* NULL: plain */
     struct tls_credentials *credentials;
     struct httpd_peer peer;
+    struct http2_session *http2;           /* in the phase HTTPD_HTTP2 */
+    bool is_exchange;                      /* it is one stream of such a connection */
     struct httpd_connection *next, **link; /* among the loop's */
 
     pthread_mutex_t mutex; /* of the next two, and whose the connection is */
@@ -86,6 +96,7 @@ struct httpd_connection {
     http_reader parser;
     struct httpd_request *request; /* while it arrives */
     bool arrived;                  /* it is complete */
+    bool head_too_large;           /* only in HTTP/2 does such a request arrive */
     bool keep;                     /* goes on after the answer */
     bool chunked;                  /* the client knows HTTP/1.1 */
     bool head_only;                /* HEAD */
@@ -99,6 +110,7 @@ struct httpd_loop {
     pthread_t thread;
     int epoll, wake;
     struct httpd_connection *connections, *closed;
+    unsigned exchange_count; /* of HTTP/2 streams that are not closed */
     char *plain, *cipher; /* what was read last; no connection's for longer than it is looked at */
     int64_t swept_ms;
     pthread_mutex_t mutex; /* of what others write */
@@ -195,6 +207,13 @@ void httpd_say_goodbye(struct httpd_connection *c);
 /* Reads until a request is complete, and hands it over. */
 void httpd_read_request(struct httpd_connection *c);
 void httpd_request_free(struct httpd_request *r);
+/* The steps of reading one, whatever the protocol. `text` has the target and the headers. */
+void httpd_request_finish_head(struct httpd_request *r);
+void httpd_request_add_body(struct httpd_request *r, const char *data, size_t n);
+/* Hands the request over without its body, and returns true, if the headers are enough to refuse
+ * it. */
+bool httpd_refuse_unwanted_body(struct httpd_connection *c);
+void httpd_hand_over(struct httpd_connection *c);
 
 /* --- httpd_answer.c --- */
 void httpd_print_head(const struct httpd_request *r, int status, const char *content_type,
@@ -244,6 +263,8 @@ struct httpd_stream *httpd_stream_new(size_t max_queued, void (*gone)(void *), v
 /* All that is queued; with the mutex held. */
 struct chunk *httpd_stream_take(struct httpd_stream *s);
 void httpd_chunks_free(struct chunk *c);
+/* Moves queued bytes; -1 if the stream has been cut off. *finished: no more will follow. */
+ssize_t httpd_stream_read(struct httpd_stream *s, char *out, size_t max, bool *finished);
 /* Sends what is queued. */
 void httpd_stream_continue(struct httpd_connection *c);
 /* Nothing more can be sent: tells the owner, and gives the sender's reference up. */

@@ -10,11 +10,6 @@
 #include "common/text.h"
 #include "common/timefmt.h"
 
-/* A client that sends a body beyond the limit gets its 413 after the body, because answering and
- * closing amid its writes would reset the connection and lose the answer; past this much it is cut
- * off. */
-#define DISCARD_LIMIT ((size_t)64 * 1024 * 1024)
-#define HEAD_MAX      ((size_t)80 * 1024)
 #define READS_MAX     64 /* then others have their turn */
 
 /* In place. "%00" stays as it is, because strings end at NUL. */
@@ -49,7 +44,7 @@ static int on_begin(http_reader *parser)
 static int add_to_head(struct httpd_request *r, const char *p, size_t n)
 {
     buf_add(&r->text, p, n);
-    return r->text.len > HEAD_MAX || memchr(p, 0, n) ? -1 : 0;
+    return r->text.len > HTTPD_HEAD_MAX || memchr(p, 0, n) ? -1 : 0;
 }
 
 static int on_url(http_reader *parser, const char *p, size_t n)
@@ -116,6 +111,13 @@ static void split_target(struct httpd_request *r)
     }
 }
 
+void httpd_request_finish_head(struct httpd_request *r)
+{
+    buf_add(&r->text, "\0", 2); /* behind the last value, which may be missing */
+    find_headers(r);
+    split_target(r);
+}
+
 static bool wants_body(struct httpd_request *r)
 {
     const struct httpd_options *o = &r->connection->loop->server->options;
@@ -128,9 +130,7 @@ static int on_headers(http_reader *parser)
     struct httpd_connection *c = parser->data;
     struct httpd_request *r = c->request;
     size_t max = c->loop->server->options.max_body;
-    buf_add(&r->text, "\0", 2); /* behind the last value, which may be missing */
-    find_headers(r);
-    split_target(r);
+    httpd_request_finish_head(r);
     r->method = http_reader_method(parser);
     c->chunked = parser->http_major > 1 || (parser->http_major == 1 && parser->http_minor >= 1);
     c->head_only = parser->method == HTTP_HEAD;
@@ -153,10 +153,9 @@ static int on_headers(http_reader *parser)
     return httpd_send(c, go_on, sizeof go_on - 1) ? 0 : -1;
 }
 
-static int on_body(http_reader *parser, const char *data, size_t n)
+void httpd_request_add_body(struct httpd_request *r, const char *data, size_t n)
 {
-    struct httpd_connection *c = parser->data;
-    struct httpd_request *r = c->request;
+    const struct httpd_connection *c = r->connection;
     if (!r->too_large && n > c->loop->server->options.max_body - r->body_len) {
         r->too_large = true;
         r->discarded = r->body_len;
@@ -166,7 +165,7 @@ static int on_body(http_reader *parser, const char *data, size_t n)
     }
     if (r->too_large) {
         r->discarded += n;
-        return r->discarded > DISCARD_LIMIT ? -1 : 0;
+        return;
     }
     if (r->body_len + n + 1 > r->body_cap) {
         size_t cap = r->body_cap ? r->body_cap * 2 : 512;
@@ -178,7 +177,13 @@ static int on_body(http_reader *parser, const char *data, size_t n)
     memcpy(r->body + r->body_len, data, n);
     r->body_len += n;
     r->body[r->body_len] = 0;
-    return 0;
+}
+
+static int on_body(http_reader *parser, const char *data, size_t n)
+{
+    struct httpd_request *r = ((struct httpd_connection *)parser->data)->request;
+    httpd_request_add_body(r, data, n);
+    return r->discarded > HTTPD_DISCARD_MAX ? -1 : 0;
 }
 
 static int on_complete(http_reader *parser)
@@ -199,7 +204,7 @@ static const http_callbacks settings = {.on_message_begin = on_begin,
 
 /* --- reading --- */
 
-static void hand_over(struct httpd_connection *c)
+void httpd_hand_over(struct httpd_connection *c)
 {
     struct httpd *h = c->loop->server;
     struct httpd_request *r = c->request;
@@ -217,7 +222,9 @@ static void hand_over(struct httpd_connection *c)
     pthread_mutex_lock(&c->mutex);
     c->phase = HTTPD_HANDED;
     pthread_mutex_unlock(&c->mutex);
-    if (!r->too_large)
+    if (c->head_too_large)
+        httpd_reply(r, 431, "text/plain", "request header fields too large\n", 32);
+    else if (!r->too_large)
         h->options.handler(r, h->options.userdata);
     else if (h->options.too_large)
         h->options.too_large(r, h->options.userdata);
@@ -225,23 +232,25 @@ static void hand_over(struct httpd_connection *c)
         httpd_reply(r, 413, "text/plain", "request body too large\n", 23);
 }
 
-/* The headers are enough to refuse the request. */
-static void hand_over_without_body(struct httpd_connection *c)
+bool httpd_refuse_unwanted_body(struct httpd_connection *c)
 {
     struct httpd_request *r = c->request;
+    if (!r || !r->headers || r->judged || wants_body(r))
+        return false;
     free(r->body);
     r->body = NULL;
     r->body_len = r->body_cap = 0;
     r->too_large = false;
     r->unsent = true;
     c->keep = false;
-    hand_over(c);
+    httpd_hand_over(c);
+    return true;
 }
 
 /* What is no HTTP gets an answer, and the connection ends. */
 static void refuse_malformed(struct httpd_connection *c)
 {
-    const char *why = c->request && c->request->text.len > HEAD_MAX
+    const char *why = c->request && c->request->text.len > HTTPD_HEAD_MAX
                           ? "431 Request Header Fields Too Large"
                           : "400 Bad Request";
     cleanup_buf struct buf answer = {0};
@@ -277,17 +286,15 @@ void httpd_read_request(struct httpd_connection *c)
         if (c->arrived) {
             if (used < (size_t)n)
                 buf_add(&c->unparsed, bytes + used, (size_t)n - used);
-            hand_over(c);
+            httpd_hand_over(c);
             return;
         }
         if (http_reader_error(&c->parser) || used != (size_t)n) {
             refuse_malformed(c);
             return;
         }
-        if (c->request && c->request->headers && !c->request->judged && !wants_body(c->request)) {
-            hand_over_without_body(c);
+        if (httpd_refuse_unwanted_body(c))
             return;
-        }
     }
     httpd_keep_input(c);
     httpd_look(c);

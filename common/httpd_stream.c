@@ -88,6 +88,17 @@ static size_t take_bytes(struct httpd_stream *s, char *out, size_t max, struct c
     return n;
 }
 
+ssize_t httpd_stream_read(struct httpd_stream *s, char *out, size_t max, bool *finished)
+{
+    struct chunk *done = NULL;
+    pthread_mutex_lock(&s->mutex);
+    ssize_t n = s->dead ? -1 : (ssize_t)take_bytes(s, out, max, &done);
+    *finished = s->ended && !s->head;
+    pthread_mutex_unlock(&s->mutex);
+    httpd_chunks_free(done);
+    return n;
+}
+
 static bool send_chunk(struct httpd_connection *c, char *record, size_t n)
 {
     if (!c->chunked)
@@ -121,20 +132,16 @@ void httpd_stream_continue(struct httpd_connection *c)
         buf_free(&c->head);
     }
     while (ok && !c->blocked) {
-        struct chunk *done = NULL;
-        pthread_mutex_lock(&s->mutex);
-        size_t n = s->dead ? 0 : take_bytes(s, record + CHUNK_HEAD, CHUNK_MAX, &done);
-        bool ended = s->ended;
-        ok = !s->dead;
-        pthread_mutex_unlock(&s->mutex);
-        httpd_chunks_free(done);
+        bool ended;
+        ssize_t n = httpd_stream_read(s, record + CHUNK_HEAD, CHUNK_MAX, &ended);
+        ok = n >= 0;
         if (ok && (c->head_only || (!n && ended))) {
             finish_response(c);
             return;
         }
-        if (!n)
+        if (n <= 0)
             break;
-        ok = send_chunk(c, record, n);
+        ok = send_chunk(c, record, (size_t)n);
     }
     if (!ok)
         httpd_close(c);

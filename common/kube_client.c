@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/connection.h"
+#include "common/http2_client.h"
 #include "common/http_client.h"
 #include "common/json.h"
 #include "common/kube_client_flow.h"
@@ -71,6 +72,7 @@ struct kube_client *kube_client_new(const struct kube_client_config *config, str
     }
     c->tls = tls_client_new(k->ca_file, k->cert_file, k->key_file, k->insecure);
     c->http = http_client_new(c->tls, IDLE_MAX, IDLE_MS);
+    c->watches = http2_client_new(c->tls);
     bool has_file = config->servers_file && *config->servers_file;
     c->servers = kube_servers_new(&(struct kube_servers_options){.first_url = k->server,
                                                                  .file = has_file ? config->servers_file : NULL,
@@ -87,6 +89,7 @@ void kube_client_free(struct kube_client *c)
     account_tokens_free(c->account);
     kube_servers_free(c->servers);
     http_client_free(c->http);
+    http2_client_free(c->watches);
     tls_client_free(c->tls);
     int fds[] = {c->ca_fd, c->cert_fd, c->key_fd};
     for (size_t i = 0; i < ARRAY_LEN(fds); i++)
@@ -101,6 +104,7 @@ void kube_client_free(struct kube_client *c)
 void kube_client_reconnect(struct kube_client *c)
 {
     http_client_drop_connections(c->http);
+    http2_client_retire_connection(c->watches);
 }
 
 bool kube_client_server_certificate(struct kube_client *c, struct buf *out, struct error **err)

@@ -19,6 +19,7 @@ struct kube_client {
     int ca_fd, cert_fd, key_fd; /* memory files of inline credentials; -1 */
     struct tls_client *tls;
     struct http_client *http;
+    struct http2_client *watches;
     struct kube_servers *servers;
     struct account_tokens *account; /* of a client that acts as a ServiceAccount, or NULL */
     pthread_mutex_t lock;           /* of what follows */

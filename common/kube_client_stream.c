@@ -1,6 +1,6 @@
-/* Watches: a response without end, given out line by line on the caller's thread. Each has a
- * connection of its own, outside the client's pool, and registers an eventfd with the client, by
- * which another thread can interrupt its wait. */
+/* Watches: a response without end, given out line by line on the caller's thread. All share one
+ * HTTP/2 connection; with a server that lacks HTTP/2, each has a connection of its own. A watch
+ * registers an eventfd with the client, by which another thread can interrupt its wait. */
 #include "common/http_reader.h"
 #include "common/kube_client_internal.h"
 #include <errno.h>
@@ -9,6 +9,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 #include "common/connection.h"
+#include "common/http2_client.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/thread.h"
@@ -27,17 +28,19 @@ struct stream {
     http_reader parser;
     struct buf pending; /* an unfinished line, or the body of an error */
     bool stopped, too_long, complete;
-    int64_t last_data_ms;
+    int status; /* 0 until the headers have come */
+    int64_t last_data_ms, released_ms;
+    const volatile bool *stop;
+    int event_fd, poll_ms, idle_timeout_ms;
 };
 
-static int on_body(http_reader *parser, const char *p, size_t n)
+static int take_body(struct stream *s, const char *p, size_t n)
 {
-    struct stream *s = parser->data;
     if (s->pending.len + n > LINE_MAX_LEN) {
         s->too_long = true;
         return -1;
     }
-    if (parser->status_code >= 400) {
+    if (s->status >= 400) {
         buf_add(&s->pending, p, n);
         return 0;
     }
@@ -64,6 +67,11 @@ static int on_body(http_reader *parser, const char *p, size_t n)
     return 0;
 }
 
+static int on_body(http_reader *parser, const char *p, size_t n)
+{
+    return take_body(parser->data, p, n);
+}
+
 static int on_complete(http_reader *parser)
 {
     struct stream *s = parser->data;
@@ -73,8 +81,9 @@ static int on_complete(http_reader *parser)
 
 static int on_headers(http_reader *parser)
 {
-    const struct stream *s = parser->data;
-    kube_client_count_request(s->server->url, "GET", (int)parser->status_code, 0);
+    struct stream *s = parser->data;
+    s->status = (int)parser->status_code;
+    kube_client_count_request(s->server->url, "GET", s->status, 0);
     return 0;
 }
 
@@ -131,19 +140,15 @@ static void clear_wake(int event_fd)
     eventfd_read(event_fd, &n);
 }
 
-static char *request_text(struct kube_client *c, const char *server, const char *authority,
-                          const char *path_and_query)
+static char *request_text(const struct http2_get *get, const char *authority)
 {
-    const char *prefix = strchr(strstr(server, "://") + 3, '/');
-    char *auth = kube_client_authorization(c);
-    char *text = mem_printf(
-        "GET %s%s HTTP/1.1\r\nHost: %s\r\nUser-Agent: %s\r\nAccept: application/json\r\n%s%s\r\n",
-        prefix ? prefix : "", path_and_query, authority, c->config.user_agent, auth ? auth : "",
-        auth ? "\r\n" : "");
-    if (auth)
-        explicit_bzero(auth, strlen(auth));
-    free(auth);
-    return text;
+    struct buf text = {0};
+    buf_reserve(&text, 4096 + strlen(get->target)); /* no realloc, which would copy the token */
+    buf_printf(&text, "GET %s HTTP/1.1\r\nHost: %s\r\n", get->target, authority);
+    for (const char *const *pair = get->headers; *pair; pair += 2)
+        buf_printf(&text, "%s: %s\r\n", pair[0], pair[1]);
+    buf_adds(&text, "\r\n");
+    return buf_take(&text);
 }
 
 static bool send_all(struct connection *to, const char *text, int event_fd, int64_t deadline_ms)
@@ -159,36 +164,77 @@ static bool send_all(struct connection *to, const char *text, int event_fd, int6
     return true;
 }
 
-/* Reads the answer to its end. False with an error; s->stopped tells of the other endings. */
-static bool read_response(struct stream *s, struct connection *from, const volatile bool *stop,
-                          int event_fd, int poll_ms, int idle_timeout_ms, struct error **err)
+/* False if the watch must end: with an error, or with s->stopped. */
+static bool may_go_on(struct stream *s, struct error **err)
 {
-    char bytes[READ_SIZE];
-    int64_t released = 0;
-    while (!s->complete) {
-        if (is_set(stop)) {
-            s->stopped = true;
+    s->stopped |= is_set(s->stop);
+    if (!s->stopped && atomic_load(&s->server->abandoned)) {
+        error_setf(err, "%s is not ready", s->server->url);
+        return false;
+    }
+    return !s->stopped;
+}
+
+/* from: NULL in HTTP/2, where the eventfd also tells of data. */
+static bool wait_for_data(struct stream *s, const struct connection *from, struct error **err)
+{
+    int64_t now = time_monotonic_ms(), until = now + s->poll_ms,
+            silent = s->last_data_ms + s->idle_timeout_ms;
+    if (s->idle_timeout_ms > 0 && now >= silent) {
+        error_setf(err, "no data received for %d ms", s->idle_timeout_ms);
+        return false;
+    }
+    if (now - s->released_ms > RELEASE_MS) {
+        s->released_ms = now;
+        thread_release_stack();
+    }
+    if (s->idle_timeout_ms > 0 && silent < until)
+        until = silent;
+    struct pollfd event = {.fd = s->event_fd, .events = POLLIN};
+    if (from ? connection_wait(from, CONNECTION_READ, until, s->event_fd) == CONNECTION_WOKEN
+             : poll(&event, 1, (int)(until - now)) > 0)
+        clear_wake(s->event_fd);
+    return true;
+}
+
+static bool read_http2_response(struct stream *s, struct http2_stream *from, struct error **err)
+{
+    while (may_go_on(s, err)) {
+        cleanup_buf struct buf bytes = {0};
+        int before = s->status;
+        enum http2_state state = http2_stream_take(from, &s->status, &bytes);
+        if (s->status != before)
+            kube_client_count_request(s->server->url, "GET", s->status, 0);
+        if (bytes.len)
+            take_body(s, bytes.data, bytes.len);
+        if (bytes.len || s->status != before)
+            s->last_data_ms = time_monotonic_ms();
+        buf_free(&bytes);
+        if (s->stopped || (state == HTTP2_COMPLETE && !s->too_long))
             return true;
-        }
-        if (atomic_load(&s->server->abandoned)) {
-            error_setf(err, "%s is not ready", s->server->url);
+        if (s->too_long || state == HTTP2_BROKEN) {
+            error_setf(err, s->too_long ? "line too long"
+                            : s->status ? "unexpected EOF"
+                                        : "connection reset by peer");
             return false;
         }
+        if (!wait_for_data(s, NULL, err))
+            return false;
+    }
+    return s->stopped;
+}
+
+/* Reads the answer to its end. False with an error; s->stopped tells of the other endings. */
+static bool read_response(struct stream *s, struct connection *from, struct error **err)
+{
+    char bytes[READ_SIZE];
+    while (!s->complete) {
+        if (!may_go_on(s, err))
+            return s->stopped;
         ssize_t n = connection_read(from, bytes, sizeof bytes);
         if (n == 0) {
-            int64_t now = time_monotonic_ms(), until = now + poll_ms,
-                    silent = s->last_data_ms + idle_timeout_ms;
-            if (idle_timeout_ms > 0 && now >= silent) {
-                error_setf(err, "no data received for %d ms", idle_timeout_ms);
+            if (!wait_for_data(s, from, err))
                 return false;
-            }
-            if (now - released > RELEASE_MS) {
-                released = now;
-                thread_release_stack();
-            }
-            if (connection_wait(from, CONNECTION_READ, idle_timeout_ms > 0 && silent < until ? silent : until,
-                                event_fd) == CONNECTION_WOKEN)
-                clear_wake(event_fd);
             continue;
         }
         s->last_data_ms = time_monotonic_ms();
@@ -211,12 +257,45 @@ static bool read_response(struct stream *s, struct connection *from, const volat
     return true;
 }
 
+static bool request_and_read(struct kube_client *c, struct stream *s, const char *path_and_query,
+                             struct error **err)
+{
+    const char *scheme = strstr(s->server->url, "://"), *prefix = scheme ? strchr(scheme + 3, '/') : NULL;
+    cleanup_free char *target = mem_printf("%s%s", prefix ? prefix : "", path_and_query);
+    cleanup_free char *auth = kube_client_authorization(c);
+    const char *const headers[] = {"User-Agent", c->config.user_agent, "Accept", "application/json",
+                                   auth ? "Authorization" : NULL, auth ? strchr(auth, ' ') + 1 : NULL, NULL};
+    const struct http2_get get = {s->server->url, target, headers, CONNECT_TIMEOUT_MS, s->event_fd};
+    cleanup_connection struct connection *own = NULL;
+    struct http2_stream *shared = http2_stream_open(c->watches, &get, &own, err);
+    bool ok = shared != NULL;
+    if (own) {
+        cleanup_free char *text = request_text(&get, connection_authority(own));
+        ok = send_all(own, text, s->event_fd, time_monotonic_ms() + CONNECT_TIMEOUT_MS);
+        if (!ok)
+            error_setf(err, "the request could not be sent");
+        explicit_bzero(text, strlen(text));
+    }
+    if (auth)
+        explicit_bzero(auth, strlen(auth));
+    ok = ok && (own ? read_response(s, own, err) : read_http2_response(s, shared, err));
+    http2_stream_close(shared);
+    /* The connection may be dead without knowing it, or have a certificate that is refused. */
+    if (shared && (!ok || s->status == 401))
+        http2_client_retire_connection(c->watches);
+    return ok;
+}
+
 static bool stream(struct kube_client *c, const char *path_and_query,
                    bool (*on_line)(void *userdata, const char *line, size_t len), void *userdata,
                    const volatile bool *stop, int poll_ms, int idle_timeout_ms, struct error **err)
 {
-    struct stream s = {
-        .on_line = on_line, .userdata = userdata, .last_data_ms = time_monotonic_ms()};
+    struct stream s = {.on_line = on_line,
+                       .userdata = userdata,
+                       .last_data_ms = time_monotonic_ms(),
+                       .stop = stop,
+                       .poll_ms = poll_ms,
+                       .idle_timeout_ms = idle_timeout_ms};
     http_reader_start(&s.parser, HTTP_RESPONSE, &s);
     struct stream_wake wake = {.stop = stop, .event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     if (wake.event_fd < 0) {
@@ -227,17 +306,8 @@ static bool stream(struct kube_client *c, const char *path_and_query,
     cleanup_kube_server struct kube_server *server = kube_servers_current(c->servers);
     s.server = server;
     struct error *why = NULL;
-    cleanup_connection struct connection *to =
-        connection_open(server->url, c->tls, CONNECT_TIMEOUT_MS, wake.event_fd, &why);
-    bool ok = to != NULL;
-    if (ok) {
-        cleanup_free char *text = request_text(c, server->url, connection_authority(to), path_and_query);
-        ok = send_all(to, text, wake.event_fd, time_monotonic_ms() + CONNECT_TIMEOUT_MS);
-        if (!ok)
-            error_setf(&why, "the request could not be sent");
-        explicit_bzero(text, strlen(text));
-    }
-    ok = ok && read_response(&s, to, stop, wake.event_fd, poll_ms, idle_timeout_ms, &why);
+    s.event_fd = wake.event_fd;
+    bool ok = request_and_read(c, &s, path_and_query, &why);
     unregister_stream(c, &wake);
     close(wake.event_fd);
 
@@ -245,15 +315,15 @@ static bool stream(struct kube_client *c, const char *path_and_query,
         error_free(why); /* asked for */
         ok = true;
     } else if (!ok) {
-        if (!s.parser.status_code)
+        if (!s.status)
             kube_client_count_request(server->url, "GET", 0, 0);
         kube_servers_fail_over(c->servers, server, 0);
         error_wrap(&why, "watching %s", path_and_query);
         error_move(err, why);
-    } else if (s.parser.status_code >= 400) {
-        if (s.parser.status_code >= 500)
+    } else if (s.status >= 400) {
+        if (s.status >= 500)
             kube_servers_fail_over(c->servers, server, 0);
-        kube_client_status_error(s.parser.status_code, buf_str(&s.pending), s.pending.len, err);
+        kube_client_status_error(s.status, buf_str(&s.pending), s.pending.len, err);
         ok = false;
     } else if (s.pending.len) {
         on_line(userdata, s.pending.data, s.pending.len); /* a last line without its newline */

@@ -182,11 +182,10 @@ static bool sync_migration(struct controller *c, const char *key, struct error *
  * it. */
 static void setup_migrations(struct controller *c)
 {
-    c->state = informer_new(&(struct informer_options){
-        .client = manager_config(c->manager)->client,
-        .api_version = API,
-        .resource = MIGRATIONS,
-        .metadata_only = true});
+    c->state = informer_new(&(struct informer_options){.client = manager_config(c->manager)->client,
+                                                       .api_version = API,
+                                                       .resource = MIGRATIONS,
+                                                       .metadata_only = true});
     informer_add_handler(c->state, controller_enqueue_object, c);
 }
 

@@ -413,6 +413,7 @@ bool server_start(struct api_server *s, const struct api_server_options *o, stru
         .cert_file = o->cert_file,
         .key_file = o->key_file,
         .client_ca_file = o->client_ca_file,
+        .http2 = !o->disable_http2,
         .threads = o->io_threads,
         .max_body = MAX_BODY,
         .idle_timeout_seconds = 180,

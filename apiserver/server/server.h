@@ -19,6 +19,7 @@ struct api_server_options {
     const char *bind_address;
     int64_t secure_port;
     const char *cert_file, *key_file, *client_ca_file;
+    bool disable_http2;
     unsigned io_threads, worker_threads;
     int64_t request_timeout_ms;
     int64_t max_reads, max_writes; /* at once; 0: any number. Watches and streams do not count */

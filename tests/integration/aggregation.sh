@@ -74,7 +74,7 @@ check_equal "or with who is impersonated" '[["ann"],["system:masters","system:au
     "$(api_get $FISH/flounders "$WHO" -H 'Impersonate-User: ann' -H 'Impersonate-Group: system:masters' -H 'Impersonate-Extra-a%2Fb: c')"
 check_equal "only when RBAC allows them" 403 "$(api_status $FISH/flounders -H 'Impersonate-User: ann')"
 check_output "events of a watch come at once" ADDED up_to 10 ADDED "${CURL[@]}" -N "$API$FISH/flounders?watch=1"
-check_output "an upgrade is a tunnel" 'tunnel for kubernetes-admin' "${CURL[@]}" -H 'Connection: Upgrade' -H 'Upgrade: echo' "$API$FISH/flounders/flo/console"
+check_output "an upgrade is a tunnel" 'tunnel for kubernetes-admin' "${CURL[@]}" --http1.1 -H 'Connection: Upgrade' -H 'Upgrade: echo' "$API$FISH/flounders/flo/console"
 check_equal "a redirection is not passed on" 502 "$(api_status $FISH/moved)"
 check_equal "another version is not its" 404 "$(api_status ${FISH}0/flounders)"
 register metrics.k8s.io v1beta1 'insecureSkipTLSVerify: true'

@@ -15,7 +15,7 @@ D=/apis/apps/v1/namespaces/default/deployments
 JSON='Content-Type: application/json' APPLY='Content-Type: application/apply-patch+yaml'
 MERGE='Content-Type: application/merge-patch+json' STRATEGIC='Content-Type: application/strategic-merge-patch+json'
 c() { # method, path, curl's arguments
-    "${CURL[@]}" -A test -X "$1" "$API$2" "${@:3}"
+    "${CURL[@]}" --http1.1 -A test -X "$1" "$API$2" "${@:3}"
 }
 names() { jq -r '[.items[].metadata.name] | join(" ")'; }
 answers() { # what, the answer's jq expression, what it gives, method, path, curl's arguments

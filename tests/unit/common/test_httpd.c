@@ -124,7 +124,7 @@ static const char *file(const char *name)
 /* --- the server under test --- */
 
 static struct httpd *server;
-static bool tls;
+static bool tls, http2;
 static atomic_int gone_count, released;
 static struct httpd_stream *held_stream;
 static struct httpd_request *held_request;
@@ -303,6 +303,8 @@ static void handle(struct httpd_request *r, void *userdata)
         buf_adds(&b, httpd_client_cert_invalid(r) ? "|invalid" : "");
         size_t len = b.len;
         httpd_reply_take(r, 200, "text/plain", buf_take(&b), len);
+    } else if (!strcmp(path, "/address")) {
+        httpd_reply(r, 200, "text/plain", httpd_client_address(r), strlen(httpd_client_address(r)));
     } else if (!strcmp(path, "/later")) {
         start_thread(answer_later, r);
     } else if (!strcmp(path, "/shared")) {
@@ -364,6 +366,7 @@ static void start_server(bool with_tls, bool require)
     signal(SIGPIPE, SIG_IGN);
     tls = with_tls;
     struct httpd_options o = {.address = "127.0.0.1:0",
+                              .http2 = http2,
                               .threads = 3,
                               .max_body = MAX_BODY,
                               .idle_timeout_seconds = 30,
@@ -392,10 +395,17 @@ static void setup_tls(void)
     start_server(true, false);
 }
 
+static void setup_http2(void)
+{
+    http2 = true;
+    start_server(true, false);
+}
+
 static void teardown(void)
 {
     httpd_stop(server);
     server = NULL;
+    http2 = false;
 }
 
 /* --- the client --- */
@@ -434,6 +444,8 @@ static long perform(CURL *c)
     CURLcode rc = curl_easy_perform(c);
     ck_assert_msg(rc == CURLE_OK, "%s", curl_easy_strerror(rc));
     long status = 0;
+    curl_easy_getinfo(c, CURLINFO_HTTP_VERSION, &status);
+    ck_assert(!http2 || status == CURL_HTTP_VERSION_2_0);
     curl_easy_getinfo(c, CURLINFO_RESPONSE_CODE, &status);
     return status;
 }
@@ -1069,6 +1081,8 @@ START_TEST(test_bad_addresses)
 }
 END_TEST
 
+#include "tests/unit/common/http2_tests.h"
+
 static void add_common(TCase *t)
 {
     tcase_set_timeout(t, 60);
@@ -1086,6 +1100,10 @@ static void add_common(TCase *t)
     tcase_add_test(t, test_slow_client_is_cut_off);
     tcase_add_test(t, test_stop_ends_streams);
     tcase_add_test(t, test_stop_waits_for_answers);
+}
+
+static void add_upgrades(TCase *t)
+{
     tcase_add_test(t, test_upgrade_echoes);
     tcase_add_test(t, test_upgrade_loses_no_last_words);
     tcase_add_test(t, test_tunnel_passes_refusals);
@@ -1099,6 +1117,7 @@ int main(void)
     TCase *t = tcase_create("plain");
     tcase_add_checked_fixture(t, setup_plain, teardown);
     add_common(t);
+    add_upgrades(t);
     suite_add_tcase(s, t);
     tcase_add_test(t, test_unfinished_body_is_not_waited_for);
     tcase_add_test(t, test_slow_request_is_cut_off);
@@ -1106,7 +1125,14 @@ int main(void)
     t = tcase_create("tls");
     tcase_add_checked_fixture(t, setup_tls, teardown);
     add_common(t);
+    add_upgrades(t);
     tcase_add_test(t, test_client_certificates);
+    suite_add_tcase(s, t);
+    t = tcase_create("http2");
+    tcase_add_checked_fixture(t, setup_http2, teardown);
+    add_common(t);
+    tcase_add_test(t, test_client_certificates);
+    add_http2(t);
     suite_add_tcase(s, t);
     t = tcase_create("start");
     tcase_add_checked_fixture(t, NULL, teardown);
