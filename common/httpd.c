@@ -18,7 +18,7 @@
 #include "common/timefmt.h"
 #include "common/tls_policy.h"
 
-#define CONNECTION_LIMIT 16384U
+#define CONNECTION_LIMIT 65536U
 #define ACCEPTS_MAX      64    /* at one go */
 #define DEAF_MS          100   /* after running out of descriptors */
 #define SWEEP_MS         5000  /* how often silent clients are looked for, at least */

@@ -13,7 +13,7 @@ struct http2_exchange {
     int32_t id;                    /* 0: the stream has been closed */
     char method[16];
     struct buf authority, cookies; /* while the headers arrive */
-    size_t discarded; /* of a body that was refused */
+    size_t discarded;              /* of a body that was refused */
     bool responding;               /* the response's headers have been submitted */
     size_t head_sent;              /* how much of base.head has been used */
 };

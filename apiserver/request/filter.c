@@ -116,6 +116,21 @@ bool filter_matches(const struct object_filter *f, const struct stored *s)
     return !f->labels || label_selector_matches_flat(f->labels, s->labels);
 }
 
+struct cache_selection filter_selection(const struct object_filter *f)
+{
+    struct cache_selection selection = {.ns = *f->ns ? f->ns : NULL};
+    for (int i = 0; i < f->fields.count; i++) {
+        const char *value = f->fields.terms[i].value;
+        if (!f->fields.terms[i].equals || !*value)
+            continue;
+        if (f->field_at[i] == FILTER_NAME)
+            selection.name = value;
+        else if (f->field_at[i] >= 0 && !strcmp(f->fields.terms[i].field, "spec.nodeName"))
+            selection.node = value;
+    }
+    return selection;
+}
+
 void filter_clear(struct object_filter *f)
 {
     label_selector_free(f->labels);

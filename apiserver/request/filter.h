@@ -1,6 +1,7 @@
 /* Which objects a request selects. */
 #pragma once
 #include "apiserver/request/request.h"
+#include "apiserver/storage/cacher.h"
 #include "common/selector.h"
 
 struct object_filter {
@@ -19,4 +20,6 @@ enum {
 bool filter_parse(const struct resource *r, const char *ns, const char *labels, const char *fields,
                   struct object_filter *out, struct error **err);
 bool filter_matches(const struct object_filter *f, const struct stored *s);
+/* It borrows from the filter. */
+struct cache_selection filter_selection(const struct object_filter *f);
 void filter_clear(struct object_filter *f);

@@ -493,7 +493,13 @@ static void list_ready(void *userdata, const struct error *failed)
     struct list *l = q->state;
     if (!read_may_go_on(q, failed))
         return;
-    l->root = cache_snapshot(l->cache, &l->revision);
+    const struct cache_selection selection = filter_selection(&l->filter);
+    l->root = cache_snapshot_of(l->cache, &selection, &l->revision);
+    /* The snapshot of a list with several pages is remembered, and may then serve other lists. */
+    if (selection.node && l->options.limit && tree_count(l->root) > (size_t)l->options.limit) {
+        tree_root_unref(l->root);
+        l->root = cache_snapshot(l->cache, &l->revision);
+    }
     list_here_or_on_worker(q);
 }
 

@@ -24,6 +24,7 @@
  * events that come while the snapshot is written wait in `pending`. One thread, the keeper, sends
  * bookmarks, ends what has lasted long enough, and buries what is gone. */
 
+#define WATCHES_PER_PAUSE_MS 200
 #define PENDING_MAX      100000
 #define BOOKMARK_LAST_MS 2000 /* one more so long before the end */
 #define FUTURE_MS        5000 /* how long the store may take to reach what the client has seen */
@@ -144,7 +145,8 @@ static void *run_keeper(void *arg)
     for (;;) {
         int64_t now = time_monotonic_ms();
         struct watch *dead = NULL;
-        for (struct watch *w = all->list, *next; w; w = next) {
+        int count = 0;
+        for (struct watch *w = all->list, *next; w; w = next, count++) {
             next = w->next;
             if (!atomic_load(&w->ready))
                 continue;
@@ -168,6 +170,8 @@ static void *run_keeper(void *arg)
             free_ended_watch(dead);
             dead = next;
         }
+        if (count >= WATCHES_PER_PAUSE_MS) /* many that end one after another share a pass */
+            time_sleep_ms(count / WATCHES_PER_PAUSE_MS);
         pthread_mutex_lock(&all->mutex);
         if (all->stopping && !all->list)
             break;
@@ -387,8 +391,11 @@ static bool prepare_watch(struct server_request *q, struct watch_request *r, str
     cleanup_free char *named = NULL;
     if (*req->info.name && (!fields || !*fields)) /* the old path /watch/.../<name> */
         fields = named = mem_printf("metadata.name=%s", req->info.name);
-    return filter_parse(req->resource, w->ns, httpd_query(req->http, "labelSelector"), fields,
-                        &w->filter, err);
+    if (!filter_parse(req->resource, w->ns, httpd_query(req->http, "labelSelector"), fields,
+                      &w->filter, err))
+        return false;
+    w->base.selection = filter_selection(&w->filter);
+    return true;
 }
 
 void serve_watch(struct server_request *q)

@@ -102,6 +102,7 @@ static struct cache *new_cache(struct storage *s, const struct resource *r)
     static const struct resource any;
     struct cache *c = cache_new(s, r);
     c->resource = &any;
+    cache_index_init(&c->index, &any);
     c->custom = c->loading = true;
     c->holders = 1;
     c->waiting_end = &c->waiting;

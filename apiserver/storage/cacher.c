@@ -172,6 +172,7 @@ struct cache *cache_new(struct storage *s, const struct resource *r)
     pthread_mutex_init(&c->watchers_mutex, NULL);
     pthread_mutex_init(&c->tree_mutex, NULL);
     tree_init(&c->tree);
+    cache_index_init(&c->index, r);
     c->packer = packer_new(r);
     return c;
 }
@@ -191,6 +192,7 @@ void cache_free(struct cache *c)
     free(c->ring.items);
     forget_snapshots(c);
     tree_clear(&c->tree);
+    cache_index_free(&c->index);
     packer_free(c->packer);
     free(c->name);
     free(c->prefix);
@@ -219,8 +221,7 @@ void cache_end_watches(struct cache *c, uint64_t revision)
     while (c->ring.count)
         drop_oldest(&c->ring);
     c->ring.floor = revision;
-    for (struct cache_watcher *w = c->watchers; w; w = w->next)
-        w->reset(w);
+    cache_index_reset_watchers(&c->index);
     pthread_mutex_unlock(&c->watchers_mutex);
 }
 
@@ -233,11 +234,12 @@ void cache_load(struct cache *c, struct tree *tree, uint64_t revision)
     pthread_mutex_lock(&c->tree_mutex);
     struct tree old = c->tree;
     c->tree = *tree;
+    cache_index_clear_objects(&c->index);
+    cache_index_add_all(&c->index, c->tree.root);
     c->revision = revision;
     forget_snapshots(c);
     pthread_mutex_unlock(&c->tree_mutex);
-    for (struct cache_watcher *w = c->watchers; w; w = w->next)
-        w->reset(w);
+    cache_index_reset_watchers(&c->index);
     pthread_mutex_unlock(&c->watchers_mutex);
     tree_clear(&old);
 }
@@ -263,6 +265,7 @@ void cache_apply(struct cache *c, const char *key, struct stored *object, uint64
     pthread_mutex_lock(&c->watchers_mutex);
     pthread_mutex_lock(&c->tree_mutex);
     cleanup_stored struct stored *replaced = kept ? tree_put(&c->tree, kept) : tree_remove(&c->tree, key);
+    cache_index_replace(&c->index, replaced, kept);
     c->revision = revision;
     pthread_mutex_unlock(&c->tree_mutex);
     struct stored *old = stored_unpack(replaced);
@@ -272,9 +275,7 @@ void cache_apply(struct cache *c, const char *key, struct stored *object, uint64
     else if (old)
         e = new_event(EVENT_DELETED, revision, stored_at_revision(old, revision), old);
     if (e) {
-        for (struct cache_watcher *w = c->watchers; w; w = w->next)
-            if (revision > w->since)
-                w->deliver(w, e);
+        cache_index_deliver(&c->index, e);
         forget_encodings(e);
         remember_event(&c->ring, e);
     }
@@ -309,6 +310,30 @@ struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision)
     *revision = shown_revision(c);
     pthread_mutex_unlock(&c->tree_mutex);
     return root;
+}
+
+struct tree_root *cache_snapshot_of(struct cache *c, const struct cache_selection *selection,
+                                    uint64_t *revision)
+{
+    bool is_one = selection->name && !c->custom && (selection->ns || !c->resource->namespaced);
+    cleanup_buf struct buf key = {0};
+    struct tree found = {0};
+    pthread_mutex_lock(&c->tree_mutex);
+    if (is_one) {
+        cache_prefix(c, selection->ns, &key);
+        buf_adds(&key, selection->name);
+        struct stored *object = tree_find(c->tree.root, key.data);
+        tree_init(&found);
+        if (object)
+            tree_put(&found, stored_ref(object));
+    } else if (selection->node) {
+        found.root = cache_index_objects_of(&c->index, selection->node);
+    }
+    if (!found.root)
+        found.root = tree_snapshot(&c->tree);
+    *revision = shown_revision(c);
+    pthread_mutex_unlock(&c->tree_mutex);
+    return found.root;
 }
 
 void cache_walk_start(struct cache_walk *walk, struct cache *c)
@@ -399,15 +424,6 @@ void cache_tidy(struct cache *c)
 
 /* --- watchers --- */
 
-static void link_watcher(struct cache *c, struct cache_watcher *w)
-{
-    w->next = c->watchers;
-    w->link = &c->watchers;
-    if (w->next)
-        w->next->link = &w->next;
-    c->watchers = w;
-}
-
 bool cache_watch(struct cache *c, struct cache_watcher *w, struct error **err)
 {
     pthread_mutex_lock(&c->watchers_mutex);
@@ -429,7 +445,7 @@ bool cache_watch(struct cache *c, struct cache_watcher *w, struct error **err)
             w->deliver(w, r->items[(r->first + lo) % r->cap]);
             forget_encodings(r->items[(r->first + lo) % r->cap]);
         }
-        link_watcher(c, w);
+        cache_index_link(&c->index, w);
     }
     pthread_mutex_unlock(&c->watchers_mutex);
     return ok;
@@ -438,9 +454,9 @@ bool cache_watch(struct cache *c, struct cache_watcher *w, struct error **err)
 struct tree_root *cache_watch_list(struct cache *c, struct cache_watcher *w, uint64_t *revision)
 {
     pthread_mutex_lock(&c->watchers_mutex);
-    struct tree_root *root = cache_snapshot(c, revision);
+    struct tree_root *root = cache_snapshot_of(c, &w->selection, revision);
     w->since = *revision;
-    link_watcher(c, w);
+    cache_index_link(&c->index, w);
     pthread_mutex_unlock(&c->watchers_mutex);
     return root;
 }
@@ -448,13 +464,8 @@ struct tree_root *cache_watch_list(struct cache *c, struct cache_watcher *w, uin
 void cache_unwatch(struct cache *c, struct cache_watcher *w)
 {
     pthread_mutex_lock(&c->watchers_mutex);
-    if (w->link) {
-        *w->link = w->next;
-        if (w->next)
-            w->next->link = w->link;
-        w->link = NULL;
-        w->next = NULL;
-    }
+    if (w->link)
+        cache_index_unlink(&c->index, w);
     pthread_mutex_unlock(&c->watchers_mutex);
 }
 
@@ -474,10 +485,8 @@ void cache_unlock_watchers(struct cache *c)
 
 size_t cache_watcher_count(struct cache *c)
 {
-    size_t n = 0;
     pthread_mutex_lock(&c->watchers_mutex);
-    for (const struct cache_watcher *w = c->watchers; w; w = w->next)
-        n++;
+    size_t n = c->index.watcher_count;
     pthread_mutex_unlock(&c->watchers_mutex);
     return n;
 }

@@ -45,8 +45,15 @@ struct encoded *cache_event_line(struct cache_event *e, enum event_type as);
 /* The same as a frame of a protobuf watch; empty when the object's kind has no such form. */
 struct encoded *cache_event_frame(struct cache_event *e, enum event_type as);
 
+/* What all objects that a request selects have in common; NULL where they may differ. The cache
+ * uses it to skip other objects, but may still hand out some. The strings are borrowed. */
+struct cache_selection {
+    const char *ns, *name, *node;
+};
+
 /* Somebody who is told of events. */
 struct cache_watcher {
+    struct cache_selection selection;   /* constant while it is registered */
     struct cache_watcher *next, **link; /* NULL link: not registered */
     uint64_t since;                     /* only events after this revision */
     /* In order, on the cache's thread (or in cache_watch), under the watchers' lock: must not block
@@ -69,6 +76,9 @@ bool cache_readable(const struct cache *c, const char *ns, const char *name, str
 struct stored *cache_get(struct cache *c, const char *ns, const char *name);
 /* All objects as of *revision. Those of a snapshot may be packed: see packed.h. */
 struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision);
+/* The same, but possibly without objects outside the selection. */
+struct tree_root *cache_snapshot_of(struct cache *c, const struct cache_selection *selection,
+                                    uint64_t *revision);
 /* Goes through all objects of this moment, in the order of their keys; they are borrowed. */
 struct cache_walk {
     struct tree_root *root;
@@ -86,7 +96,7 @@ void cache_remember(struct cache *c, struct tree_root *root, uint64_t revision);
 /* Registers, after delivering the events since w->since that are still known. False with 410
  * Expired otherwise. */
 bool cache_watch(struct cache *c, struct cache_watcher *w, struct error **err);
-/* Registers and gives what there is; w->since is set. */
+/* Registers and gives what there is of its selection; w->since is set. */
 struct tree_root *cache_watch_list(struct cache *c, struct cache_watcher *w, uint64_t *revision);
 /* After this, deliver and reset are not called any more. */
 void cache_unwatch(struct cache *c, struct cache_watcher *w);

@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include <string.h>
 #include "apiserver/object/resource.h"
-#include "apiserver/storage/cacher.h"
+#include "apiserver/storage/cache_index.h"
 #include "apiserver/storage/etcd_client.h"
 #include "common/strmap.h"
 
@@ -42,7 +42,7 @@ struct cache {
     struct packer *packer; /* may be NULL */
     /* Lock order: watchers_mutex, then tree_mutex. */
     pthread_mutex_t watchers_mutex;
-    struct cache_watcher *watchers;
+    struct cache_index index;
     struct event_ring ring;
     pthread_mutex_t tree_mutex;
     struct tree tree;

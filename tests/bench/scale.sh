@@ -25,10 +25,10 @@ fi
 . tests/bench/scale/lib/load.sh
 . tests/bench/scale/lib/figures.sh
 
-all_cases() { # "fill" leaves its pods, and the two cases after it need them
+all_cases() { # "fill" leaves its pods, and the cases after it need them
     local file
-    for file in tests/bench/scale/*.sh; do basename "$file" .sh; done | grep -vx 'fill\|restart\|lost-nodes'
-    echo fill restart lost-nodes
+    for file in tests/bench/scale/*.sh; do basename "$file" .sh; done | grep -vx 'fill\|reconnect\|restart\|lost-nodes'
+    echo fill reconnect restart lost-nodes
 }
 
 failed=0

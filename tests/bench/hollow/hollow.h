@@ -26,6 +26,9 @@ struct node {
     atomic_bool registered, silent;
     atomic_bool must_report; /* its status is due now */
 
+    atomic_bool must_list; /* its watch has been cut */
+    int watch_fd;          /* 0: none */
+
     /* Of its heartbeat thread. */
     char *uid, *lease_version;
 
@@ -75,3 +78,5 @@ bool watches_start(struct error **err);
 /* Has the node's worker list its pods and watch them. */
 void watch_node(struct node *node);
 int watches_open(void);
+/* Cuts all nodes' watches, and waits until they have listed their pods and watch again. */
+void watches_reconnect(void);

@@ -15,7 +15,7 @@ struct node *nodes;
 static const char description[] =
     "Plays many kubelets that run no containers, and prints \"ready\" when all have registered.\n"
     "SIGHUP prints the requests' latencies (ms) since the last SIGHUP. SIGUSR1 silences the last\n"
-    "--lose nodes for good.";
+    "--lose nodes for good. SIGUSR2 makes all nodes reconnect, and prints \"reconnected\".";
 
 static const struct flag flags[] = {
     {"kubeconfig", FLAG_STRING, &settings.kubeconfig, "An administrator's kubeconfig"},
@@ -66,6 +66,7 @@ int main(int argc, char **argv)
     sigemptyset(&signals);
     sigaddset(&signals, SIGHUP);
     sigaddset(&signals, SIGUSR1);
+    sigaddset(&signals, SIGUSR2);
     sigaddset(&signals, SIGPIPE);
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
     setvbuf(stdout, NULL, _IOLBF, 0);
@@ -80,6 +81,10 @@ int main(int argc, char **argv)
     for (int received; !sigwait(&signals, &received);) {
         if (received == SIGHUP)
             client_print_latencies();
+        if (received == SIGUSR2) {
+            watches_reconnect();
+            puts("reconnected");
+        }
         for (int64_t i = 1; received == SIGUSR1 && i <= settings.lose; i++)
             atomic_store(&nodes[settings.nodes - i].silent, true);
     }

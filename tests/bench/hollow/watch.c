@@ -3,6 +3,7 @@
  * nodes. Either way the events go to the queue of the node's worker. */
 #include <stdio.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include "common/connection.h"
 #include "common/informer.h"
 #include "common/json_fields.h"
@@ -33,6 +34,7 @@ static struct worker workers[WORKERS + BINDERS];
 static struct json_fields fields, event_fields;
 static int epoll_fd;
 static atomic_int open_count;
+static pthread_mutex_t cut_lock = PTHREAD_MUTEX_INITIALIZER; /* of the nodes' watch_fd */
 
 int watches_open(void)
 {
@@ -101,6 +103,20 @@ static int on_complete(http_reader *reader)
     return 0;
 }
 
+static void close_watch(struct node *node)
+{
+    pthread_mutex_lock(&cut_lock);
+    connection_close(node->watch);
+    node->watch = NULL;
+    node->watch_fd = 0;
+    pthread_mutex_unlock(&cut_lock);
+    buf_free(&node->line);
+    atomic_fetch_sub(&open_count, 1);
+    if (atomic_exchange(&node->must_list, false))
+        set_version(node, "");
+    add_job(CONNECT, node, NULL);
+}
+
 static void read_watch(struct node *node)
 {
     static const http_callbacks callbacks = {.on_body = on_body,
@@ -114,11 +130,7 @@ static void read_watch(struct node *node)
             (n && http_reader_feed(&node->reader, &callbacks, bytes, (size_t)n) != (size_t)n))
             break;
     }
-    connection_close(node->watch);
-    node->watch = NULL;
-    buf_free(&node->line);
-    atomic_fetch_sub(&open_count, 1);
-    add_job(CONNECT, node, NULL);
+    close_watch(node);
 }
 
 static void *read_watches(void *unused)
@@ -172,10 +184,30 @@ static bool connect_node(struct node *node)
     node->watch_ended = false;
     http_reader_start(&node->reader, HTTP_RESPONSE, node);
     atomic_fetch_add(&open_count, 1);
+    pthread_mutex_lock(&cut_lock);
+    node->watch_fd = connection_fd(node->watch);
+    pthread_mutex_unlock(&cut_lock);
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = node};
     if (epoll_ctl(epoll_fd, EPOLL_CTL_ADD, connection_fd(node->watch), &event))
         abort();
     return true;
+}
+
+void watches_reconnect(void)
+{
+    pthread_mutex_lock(&cut_lock);
+    for (int64_t i = 0; i < settings.nodes; i++) {
+        if (!nodes[i].watch_fd)
+            continue;
+        atomic_store(&nodes[i].must_list, true);
+        shutdown(nodes[i].watch_fd, SHUT_RDWR);
+    }
+    pthread_mutex_unlock(&cut_lock);
+    for (int64_t i = 0; i < settings.nodes; i++)
+        while (atomic_load(&nodes[i].must_list))
+            time_sleep_ms(10);
+    while (!settings.shared_watch && watches_open() < settings.nodes)
+        time_sleep_ms(10);
 }
 
 /* --- one watch for all --- */

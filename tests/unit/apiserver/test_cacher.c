@@ -502,11 +502,73 @@ START_TEST(test_readers_beside_the_writer)
 }
 END_TEST
 
+/* --- the index --- */
+
+struct counting_watcher {
+    struct cache_watcher base;
+    int events;
+};
+
+static void count_event(struct cache_watcher *w, struct cache_event *e)
+{
+    (void)e;
+    ((struct counting_watcher *)w)->events++;
+}
+
+static void put_pod(struct cache *c, const char *name, const char *node, uint64_t revision)
+{
+    cleanup_free char *key = mem_printf("/registry/pods/a/%s", name);
+    cleanup_free char *json = mem_printf(
+        "{\"metadata\":{\"name\":\"%s\",\"namespace\":\"a\"},\"spec\":{\"nodeName\":\"%s\"}}", name,
+        node ? node : "");
+    cache_apply(c, key, node ? stored_new(&pods, key, revision, json, strlen(json), NULL) : NULL, revision);
+}
+
+static size_t count_selected(struct cache *c, struct cache_selection selection)
+{
+    uint64_t revision;
+    struct tree_root *root = cache_snapshot_of(c, &selection, &revision);
+    size_t count = tree_count(root);
+    tree_root_unref(root);
+    return count;
+}
+
+START_TEST(test_an_event_reaches_only_the_watchers_that_it_concerns)
+{
+    static struct storage storage;
+    struct cache *c = cache_new(&storage, &pods);
+    const struct cache_selection selections[] = {{0},           {.ns = "a"},   {.ns = "b"},
+                                                 {.node = "1"}, {.node = "2"}, {.ns = "a", .name = "q"}};
+    struct counting_watcher watchers[ARRAY_LEN(selections)];
+    for (size_t i = 0; i < ARRAY_LEN(watchers); i++) {
+        watchers[i] = (struct counting_watcher){{.selection = selections[i], .deliver = count_event}, 0};
+        ck_assert(cache_watch(c, &watchers[i].base, NULL));
+    }
+    put_pod(c, "p", "", 1);
+    put_pod(c, "p", "1", 2);
+    put_pod(c, "q", "1", 3);
+    ck_assert_uint_eq(count_selected(c, selections[3]), 2);
+    put_pod(c, "q", "2", 4); /* both nodes must hear of it */
+    put_pod(c, "p", NULL, 5);
+    const int events[] = {5, 5, 0, 4, 1, 2};
+    for (size_t i = 0; i < ARRAY_LEN(watchers); i++) {
+        ck_assert_int_eq(watchers[i].events, events[i]);
+        cache_unwatch(c, &watchers[i].base);
+    }
+    ck_assert_uint_eq(count_selected(c, selections[3]), 0);
+    ck_assert_uint_eq(count_selected(c, selections[4]), 1);
+    ck_assert_uint_eq(count_selected(c, selections[5]), 1);
+    ck_assert_uint_eq(cache_watcher_count(c), 0);
+    cache_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("cacher");
     TCase *t = tcase_create("tree");
     tcase_set_timeout(t, 60);
+    tcase_add_test(t, test_an_event_reaches_only_the_watchers_that_it_concerns);
     tcase_add_test(t, test_tree_against_a_model);
     tcase_add_test(t, test_tree_seek);
     tcase_add_test(t, test_stored_forms);
