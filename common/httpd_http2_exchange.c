@@ -146,7 +146,7 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const ui
         return x->discarded > HTTPD_DISCARD_MAX ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
     }
     httpd_request_add_body(x->base.request, (const char *)data, len);
-    if (x->base.request->too_large)
+    if (x->base.request->too_large && !httpd_refuse_unwanted_body(&x->base))
         httpd_hand_over(&x->base);
     return 0;
 }
