@@ -10,7 +10,8 @@
  *
  * It makes room for a segment of 8 MB before it is needed, by posix_fallocate(). Room alone is not
  * enough: the first write to each block would have to note, on disk too, that the block has content
- * now, and wait for that. Zeros are content: an entry is on disk a quarter sooner. */
+ * now, and wait for that. Zeros are content: an entry is on disk a quarter sooner. If the disk is
+ * full, libraft 0.15 would fail for good, so the allocation waits for room (reserve.h). */
 #include "etcd-lite/aio.h"
 #include <dlfcn.h>
 #include <errno.h>
@@ -21,6 +22,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "common/thread.h"
+#include "etcd-lite/reserve.h"
 
 typedef long syscall_fn(long number, ...);
 
@@ -68,6 +70,9 @@ __attribute__((visibility("default"))) int posix_fallocate(int fd, off_t offset,
     allocate_fn *allocate;
     *(void **)&allocate = dlsym(RTLD_NEXT, "posix_fallocate");
     int rc = allocate(fd, offset, len);
+    while ((rc == ENOSPC || rc == EDQUOT) && reserve_wait())
+        rc = allocate(fd, offset, len);
+    reserve_done();
     off_t end = (off_t)atomic_load(&expected);
     end = end < len ? end : len;
     if (rc != 0 || end == 0)

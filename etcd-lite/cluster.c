@@ -1,7 +1,7 @@
 /* Opens and locks the data directory, and settles the cluster's and the member's ID, which are kept
  * in member/identity.json. All of it happens before raft starts, and may block while other members
- * are asked (join.c). A member that has run before and comes without its data is refused: it has
- * forgotten its votes. */
+ * are asked (join.c). A member that has run before and comes without its data is reported as
+ * damaged: it has forgotten its votes. */
 #include "etcd-lite/cluster.h"
 #include <dirent.h>
 #include <errno.h>
@@ -19,6 +19,8 @@
 #include "common/mem.h"
 #include "common/text.h"
 #include "common/timefmt.h"
+#include "etcd-lite/commit_mark.h"
+#include "etcd-lite/durable.h"
 
 #define MAX_MEMBERS  9
 #define LOCK_WAIT_MS 10000
@@ -26,6 +28,7 @@
 #define ASK_MS        500
 #define JOIN_MS       10000
 #define JOIN_RETRY_MS 250
+#define CALLERS_MS    150 /* a leader calls a member that it misses every 50 ms */
 #define UNFINISHED    "restoring"
 
 char **cluster_split(const char *list)
@@ -101,27 +104,19 @@ static bool parse_members(struct cluster *c, const char *name, const char *initi
     return true;
 }
 
-static bool make_dir(const char *path, struct error **err)
-{
-    if (mkdir(path, 0700) == 0 || errno == EEXIST)
-        return true;
-    error_set_errno(err, errno, "cannot make the directory %s", path);
-    return false;
-}
-
 static bool make_dirs(const char *data_dir, struct error **err)
 {
     cleanup_free char *path = mem_strdup(data_dir);
     for (char *p = path + 1; *p; p++)
         if (*p == '/') {
             *p = '\0';
-            if (!make_dir(path, err))
+            if (!durable_mkdir(path, err))
                 return false;
             *p = '/';
         }
     cleanup_free char *member = mem_printf("%s/member", data_dir),
                       *raft = mem_printf("%s/member/raft", data_dir);
-    return make_dir(data_dir, err) && make_dir(member, err) && make_dir(raft, err);
+    return durable_mkdir(data_dir, err) && durable_mkdir(member, err) && durable_mkdir(raft, err);
 }
 
 /* --- asking members that run --- */
@@ -133,6 +128,17 @@ static char **other_urls(const struct cluster *c, const char *own)
         if (strcmp(c->members[i].peer_url, own) != 0)
             urls[n++] = c->members[i].peer_url;
     return urls;
+}
+
+void cluster_add_flag_urls(const struct cluster_options *o, struct url_list *urls)
+{
+    char **items = cluster_split(o->initial_cluster);
+    for (char **p = items; *p; p++) {
+        const char *url = strchr(*p, '=');
+        if (url && strcmp(url + 1, o->advertise_peer_url) != 0)
+            url_list_add(urls, url + 1, strlen(url + 1));
+    }
+    text_list_free(items);
 }
 
 static const struct member *find_member(const struct member_list_response *answer, uint64_t id)
@@ -164,10 +170,12 @@ static bool on_compare(void *userdata, const struct member_list_response *answer
 static bool on_new(void *userdata, const struct member_list_response *answer)
 {
     struct judgement *j = userdata;
-    const struct member *self =
-        (uint64_t)answer->header->cluster_id == j->c->id ? find_member(answer, j->c->self) : NULL;
-    j->started |= self && self->client_urls.n > 0;
-    return self != NULL;
+    if ((uint64_t)answer->header->cluster_id != j->c->id)
+        return false;
+    const struct member *self = find_member(answer, j->c->self);
+    /* Another ID at our URL is what an earlier replacement has left. */
+    j->started |= self ? self->client_urls.n > 0 : join_find_member(answer, j->own_url) != NULL;
+    return j->started || self != NULL;
 }
 
 static void clear_members(struct cluster *c)
@@ -181,28 +189,17 @@ static void clear_members(struct cluster *c)
     c->n_members = 0;
 }
 
-static bool is_url(const struct bytes *b, const char *url)
+void cluster_adopt(struct cluster *c, const struct member_list_response *answer,
+                   const struct member *self)
 {
-    return b->n == strlen(url) && memcmp(b->p, url, b->n) == 0;
-}
-
-/* Who are we in the cluster that is to be joined? */
-static bool on_join(void *userdata, const struct member_list_response *answer)
-{
-    struct judgement *j = userdata;
-    const struct member *m = answer->members.items, *self = NULL;
-    j->answered = true;
-    for (size_t i = 0; i < answer->members.n; i++)
-        for (size_t u = 0; u < m[i].peer_urls.n; u++)
-            if (is_url((const struct bytes *)m[i].peer_urls.items + u, j->own_url))
-                self = &m[i];
-    if (!self)
-        return false;
-    struct cluster *c = j->c;
+    const struct member *m = answer->members.items;
     clear_members(c);
-    c->id = (uint64_t)answer->header->cluster_id;
-    c->self = (uint64_t)self->id;
-    j->started = self->client_urls.n > 0;
+    free(c->token);
+    *c = (struct cluster){.id = (uint64_t)answer->header->cluster_id,
+                          .self = (uint64_t)self->id,
+                          .joining = true,
+                          .identity_file = c->identity_file,
+                          .lock_fd = c->lock_fd};
     c->members = mem_alloc((answer->members.n + 1) * sizeof(*c->members));
     for (size_t i = 0; i < answer->members.n; i++) {
         const struct bytes *url = m[i].peer_urls.items;
@@ -211,24 +208,38 @@ static bool on_join(void *userdata, const struct member_list_response *answer)
                 (uint64_t)m[i].id, mem_strndup(m[i].name.n ? m[i].name.p : "", m[i].name.n),
                 mem_strndup(url->p, url->n)};
     }
+}
+
+/* Who are we in the cluster that is to be joined? */
+static bool on_join(void *userdata, const struct member_list_response *answer)
+{
+    struct judgement *j = userdata;
+    const struct member *self = join_find_member(answer, j->own_url);
+    j->answered = true;
+    if (!self)
+        return false;
+    j->started = self->client_urls.n > 0;
+    cluster_adopt(j->c, answer, self);
     return true;
 }
 
 static bool join(struct cluster *c, const struct cluster_options *o, struct error **err)
 {
-    char **urls = other_urls(c, o->advertise_peer_url);
+    struct url_list urls = {0};
+    cluster_add_flag_urls(o, &urls);
     struct judgement j = {c, o->advertise_peer_url, false, false, false, false};
     bool found = false, asked = true;
     cleanup_error struct error *e = NULL;
     /* On a slow machine or link, the TLS handshake alone takes longer than the first attempts wait. */
     unsigned timeout_ms = JOIN_RETRY_MS * 4;
-    for (int64_t end = time_monotonic_ms() + JOIN_MS; !found && asked && time_monotonic_ms() < end;
-         time_sleep_ms(found ? 0 : JOIN_RETRY_MS)) {
-        found = join_ask(&o->tls, urls, timeout_ms, on_join, &j, &e);
+    for (int64_t end = time_monotonic_ms() + JOIN_MS; !found && asked && time_monotonic_ms() < end;) {
+        found = join_ask(&o->tls, urls.urls, timeout_ms, on_join, &j, &e);
         timeout_ms = timeout_ms < JOIN_MS / 2 ? 2 * timeout_ms : JOIN_MS;
         asked = !e;
+        if (!found)
+            join_listen(&o->tls, o->listen_peer_url, 0, JOIN_RETRY_MS, &urls);
     }
-    free(urls);
+    url_list_clear(&urls);
     if (e) {
         error_move(err, e);
         e = NULL;
@@ -246,10 +257,9 @@ static bool join(struct cluster *c, const struct cluster_options *o, struct erro
     else if (j.started)
         error_setf(err,
                    "member %016" PRIx64
-                   " of the cluster has been started before, and its data is not "
-                   "in %s: take that data directory, or remove the member, add it again (etcdctl "
-                   "member remove, member add), and start it then",
+                   " of the cluster has been started before, and its data is not in %s",
                    c->self, o->data_dir);
+    c->damaged = found && j.started;
     return found && !j.started;
 }
 
@@ -257,6 +267,7 @@ static bool join(struct cluster *c, const struct cluster_options *o, struct erro
 static bool read_identity(struct cluster *c, struct error **err)
 {
     cleanup_buf struct buf text = {0};
+    c->damaged = access(c->identity_file, R_OK) == 0;
     if (!buf_read_file(&text, c->identity_file, err))
         return false;
     cleanup_json cJSON *json = json_parse(text.data, text.len, err);
@@ -269,7 +280,11 @@ static bool read_identity(struct cluster *c, struct error **err)
     c->token = mem_strdup(json_str_or(json, "token", ""));
     c->removed = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "removed"));
     c->joining = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "joining"));
-    return true;
+    c->restored = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "restored"));
+    c->damaged = !c->id || !c->self;
+    if (c->damaged)
+        error_setf(err, "%s is damaged", c->identity_file);
+    return !c->damaged;
 }
 
 static bool check_identity(struct cluster *c, const struct cluster_options *o, struct error **err)
@@ -316,15 +331,17 @@ static bool check_new(struct cluster *c, const struct cluster_options *o, struct
     cleanup_error struct error *e = NULL;
     join_ask(&o->tls, urls, ASK_MS, on_new, &j, &e);
     free(urls);
+    /* The first member of a cluster that has grown names only itself, but the others call it. */
+    struct url_list callers = {0};
+    if (c->n_members == 1)
+        j.started = join_listen(&o->tls, o->listen_peer_url, c->id, CALLERS_MS, &callers);
+    url_list_clear(&callers);
+    c->damaged = j.started;
     if (e)
         error_move(err, e);
     else if (j.started)
-        error_setf(
-            err,
-            "member %s has already been bootstrapped, and its data is not in %s: take that "
-            "data directory, or remove the member, add it again (etcdctl member remove, member "
-            "add), and start it with --initial-cluster-state=existing",
-            o->name, o->data_dir);
+        error_setf(err, "member %s has already been bootstrapped, and its data is not in %s",
+                   o->name, o->data_dir);
     bool ok = !e && !j.started;
     e = NULL;
     return ok;
@@ -339,6 +356,13 @@ static bool is_empty(const char *dir)
     if (d)
         closedir(d);
     return empty;
+}
+
+bool cluster_has_data(const char *data_dir)
+{
+    cleanup_free char *raft = mem_printf("%s/member/raft", data_dir),
+                      *snap = mem_printf("%s/member/snap", data_dir);
+    return !is_empty(raft) || !is_empty(snap);
 }
 
 /* A process that was killed may still be on its way out. */
@@ -380,21 +404,19 @@ bool cluster_create(struct cluster *c, const struct cluster_options *o, struct e
                    o->data_dir);
         return false;
     }
-    c->fresh = true;
+    c->fresh = c->restored = true;
     c->token = mem_strdup(o->token);
     cleanup_free char *mark = mem_printf("%s/member/" UNFINISHED, o->data_dir);
-    return buf_write_file_atomic(mark, "", 0, 0600, err);
+    cleanup_free char *committed = mem_printf("%s/" COMMIT_MARK_FILE, o->data_dir),
+                      *repairing = mem_printf("%s/" REPAIR_FILE, o->data_dir);
+    return durable_write(mark, "", 0, err) && durable_remove(committed, err) &&
+           durable_remove(repairing, err);
 }
 
 bool cluster_created(struct cluster *c, const struct cluster_options *o, struct error **err)
 {
     cleanup_free char *mark = mem_printf("%s/member/" UNFINISHED, o->data_dir);
-    if (!cluster_note(c, err))
-        return false;
-    if (unlink(mark) == 0)
-        return true;
-    error_set_errno(err, errno, "cannot remove %s", mark);
-    return false;
+    return cluster_note(c, err) && durable_remove(mark, err);
 }
 
 /* etcd keeps its log in member/wal and its data in member/snap/db. */
@@ -417,6 +439,26 @@ static bool is_etcds(const struct cluster_options *o, struct error **err)
     return true;
 }
 
+/* For a repair: the IDs in the data directory, else those of a new cluster's flags, else none. */
+static void recall_identity(struct cluster *c, const struct cluster_options *o)
+{
+    if (!read_identity(c, NULL) &&
+        (o->existing ||
+         !parse_members(c, o->name, o->initial_cluster, o->token, o->advertise_peer_url, NULL)))
+        c->id = c->self = 0;
+    c->damaged = true;
+}
+
+static bool is_known_damaged(const struct cluster_options *o, struct error **err)
+{
+    cleanup_free char *path = mem_printf("%s/" REPAIR_FILE, o->data_dir);
+    cleanup_buf struct buf reason = {0};
+    if (!o->damage && !buf_read_file(&reason, path, NULL))
+        return false;
+    error_setf(err, "%s", o->damage ? o->damage : buf_str(&reason));
+    return true;
+}
+
 bool cluster_open(struct cluster *c, const struct cluster_options *o, struct error **err)
 {
     *c = (struct cluster){.lock_fd = -1};
@@ -430,8 +472,13 @@ bool cluster_open(struct cluster *c, const struct cluster_options *o, struct err
                    o->data_dir);
         return false;
     }
-    if (access(c->identity_file, F_OK) == 0)
-        return read_identity(c, err) && check_identity(c, o, err);
+    bool known = access(c->identity_file, F_OK) == 0;
+    if (is_known_damaged(o, err) || (known && !read_identity(c, err) && c->damaged)) {
+        recall_identity(c, o);
+        return false;
+    }
+    if (known)
+        return c->self && check_identity(c, o, err);
     if (!parse_members(c, o->name, o->initial_cluster, o->token, o->advertise_peer_url, err))
         return false;
     c->fresh = !o->existing;
@@ -451,9 +498,10 @@ bool cluster_note(struct cluster *c, struct error **err)
         buf_adds(&text, ",\"token\":");
         json_print_string(c->token, strlen(c->token), &text);
     }
-    buf_printf(&text, "%s%s}\n", c->joining ? ",\"joining\":true" : "",
+    buf_printf(&text, "%s%s%s}\n", c->joining ? ",\"joining\":true" : "",
+               c->restored ? ",\"restored\":true" : "",
                c->removed ? ",\"removed\":true" : "");
-    return buf_write_file_atomic(c->identity_file, text.data, text.len, 0600, err);
+    return durable_write(c->identity_file, text.data, text.len, err);
 }
 
 void cluster_close(struct cluster *c)

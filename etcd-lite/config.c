@@ -60,6 +60,29 @@ static bool apply_feature_gates(struct config *c, struct error **err)
     return true;
 }
 
+static bool parse_retention(struct config *c, struct error **err)
+{
+    const char *mode = c->compaction_mode && *c->compaction_mode ? c->compaction_mode : "periodic";
+    const char *text = c->compaction_retention ? c->compaction_retention : "0";
+    if (!one_of(mode, "periodic,revision")) {
+        error_setf(err, "--auto-compaction-mode must be periodic or revision");
+        return false;
+    }
+    bool periodic = strcmp(mode, "periodic") == 0;
+    size_t digits = strspn(text, "0123456789");
+    if (!text[digits] && digits <= 12) {
+        int64_t number = strtoll(text, NULL, 10);
+        c->retention_ms = periodic ? number * 3600000 : 0;
+        c->retention_revisions = periodic ? 0 : number;
+        return true;
+    }
+    if (periodic && component_parse_duration(text, &c->retention_ms) && c->retention_ms >= 0)
+        return true;
+    error_setf(err, "--auto-compaction-retention: \"%s\" is not %s", text,
+               periodic ? "a duration or a number of hours" : "a number of revisions");
+    return false;
+}
+
 bool config_parse(int argc, char **argv, struct config *c, struct error **err)
 {
     *c = (struct config){.name = mem_strdup("default"),
@@ -71,6 +94,7 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                          .election_ms = 500,
                          .max_request_bytes = 1536 * 1024,
                          .compact_check = true,
+                         .auto_repair = true,
                          .compact_check_ms = 60000,
                          .progress_interval_ms = 600000};
     const struct flag flags[] = {
@@ -127,12 +151,17 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
         {"quota-backend-bytes", FLAG_INT, &c->quota_bytes,
          "Bytes of memory that the store may use before it refuses to grow; 0 means 2 GB, a "
          "negative value no limit"},
+        {"auto-compaction-mode", FLAG_STRING, &c->compaction_mode,
+         "Whether --auto-compaction-retention is a time (\"periodic\", the default) or a number of "
+         "revisions (\"revision\")"},
+        {"auto-compaction-retention", FLAG_STRING, &c->compaction_retention,
+         "How much history to keep, such as 30m; a plain number means hours. With 0, the default, "
+         "the store compacts itself only when space runs short"},
         {"snapshot-count", FLAG_INT, &c->snapshot_count,
          "Number of log entries after which changes are saved to a snapshot and the log is "
          "truncated; 0 decides by size"},
         {"experimental-initial-corrupt-check", FLAG_BOOL, &c->initial_check,
-         "Compare this member's data with the other members' before serving clients, and exit if "
-         "it differs"},
+         "Compare this member's data with the other members' before serving clients"},
         {"experimental-corrupt-check-time", FLAG_DURATION_MS, &c->corrupt_check_ms,
          "How often the leader compares all members' data; 0 disables the check"},
         {"experimental-compact-hash-check-enabled", FLAG_BOOL, &c->compact_check,
@@ -151,6 +180,9 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "if that has not changed"},
         {"experimental-watch-progress-notify-interval", FLAG_DURATION_MS, &c->progress_interval_ms,
          "The same as --watch-progress-notify-interval"},
+        {"auto-repair", FLAG_BOOL, &c->auto_repair,
+         "If this member's data is damaged or gone, replace the member and fetch the data from a "
+         "healthy majority"},
         {"skip-hash-check", FLAG_BOOL, &c->skip_hash_check,
          "For restore: accept a database file that has no hash"},
         {"bump-revision", FLAG_INT, &c->bump_revision,
@@ -173,7 +205,7 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
             "sets --data-dir.",
             err) ||
         !component_read_environment(argc, argv, flags, "ETCD_", err) ||
-        !apply_feature_gates(c, err))
+        !apply_feature_gates(c, err) || !parse_retention(c, err))
         return false;
     if (!c->data_dir)
         c->data_dir = mem_printf("%s.etcd", c->name);
@@ -232,6 +264,8 @@ void config_clear(struct config *c)
                     &c->advertise_client_urls,
                     &c->listen_metrics_urls,
                     &c->feature_gates,
+                    &c->compaction_mode,
+                    &c->compaction_retention,
                     &c->listen_peer_urls,
                     &c->initial_advertise_peer_urls,
                     &c->initial_cluster,

@@ -10,7 +10,8 @@
 struct config {
     char *name, *data_dir, *listen_client_urls, *advertise_client_urls, *listen_peer_urls,
         *initial_advertise_peer_urls;
-    char *listen_metrics_urls, *feature_gates;
+    char *listen_metrics_urls, *feature_gates, *compaction_mode, *compaction_retention;
+    int64_t retention_ms, retention_revisions; /* made of the last two */
     char *initial_cluster, *initial_cluster_state, *initial_cluster_token;
     char *cert_file, *key_file, *trusted_ca_file, *client_crl_file, *client_allowed_hostname;
     char *peer_cert_file, *peer_key_file, *peer_trusted_ca_file, *peer_crl_file, *peer_allowed_cn,
@@ -18,7 +19,7 @@ struct config {
     bool client_cert_auth, peer_client_cert_auth;
     struct client_tls client; /* made of these */
     struct member_tls peer;
-    bool mark_compacted, skip_hash_check, initial_check, compact_check;
+    bool mark_compacted, skip_hash_check, initial_check, compact_check, auto_repair;
     int64_t bump_revision, heartbeat_ms, election_ms, max_request_bytes, quota_bytes,
         snapshot_count, corrupt_check_ms, compact_check_ms, progress_interval_ms;
 };

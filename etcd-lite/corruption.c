@@ -255,6 +255,11 @@ static void conclude(struct corruption *c, int64_t now)
     }
     log_member_hashes(c);
     bool self = !v.certain || c->answers[0].hash != v.right;
+    if (mode == MODE_INITIAL && self && v.certain && s->o.auto_repair) {
+        server_repair(s, "This member's data differ from those of other members",
+                      "a majority has other data");
+        return;
+    }
     if (mode == MODE_INITIAL && self) {
         server_fail_advised(s, "This member's data differ from those of other members",
                             v.certain ? "a majority has other data"

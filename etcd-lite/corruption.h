@@ -4,7 +4,8 @@
  *  - The leader compares after compactions (--experimental-compact-hash-check-time), and every
  *    --experimental-corrupt-check-time; a difference raises the alarm CORRUPT.
  *  - A member that starts with --experimental-initial-corrupt-check compares before it serves
- *    clients, if need be after it has caught up with their compaction; one that is damaged ends.
+ *    clients, if need be after it has caught up with their compaction; one that is damaged is
+ *    repaired, or ends.
  * All on the raft thread, but for the sums. */
 #pragma once
 #include <stdbool.h>

@@ -7,6 +7,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "etcd-lite/durable.h"
 
 struct known {
     uint64_t member, heard, kept;
@@ -49,7 +50,7 @@ static bool save(const struct data_ids *d, struct error **err)
         comma = ",";
     }
     buf_adds(&text, "}}\n");
-    return buf_write_file_atomic(d->path, text.data, text.len, 0600, err);
+    return durable_write(d->path, text.data, text.len, err);
 }
 
 static bool load_data_ids(struct data_ids *d, struct error **err)
@@ -73,13 +74,14 @@ static bool load_data_ids(struct data_ids *d, struct error **err)
     return true;
 }
 
-struct data_ids *data_ids_open(const char *data_dir, struct error **err)
+struct data_ids *data_ids_open(const char *data_dir, bool *damaged, struct error **err)
 {
     struct data_ids *d = mem_alloc(sizeof(*d));
     d->path = mem_printf("%s/member/data.json", data_dir);
     bool ok;
     if (access(d->path, F_OK) == 0) {
         ok = load_data_ids(d, err);
+        *damaged = !ok && access(d->path, R_OK) == 0;
     } else {
         while (d->own == 0)
             if (gnutls_rnd(GNUTLS_RND_NONCE, &d->own, sizeof(d->own)) < 0)
@@ -109,6 +111,15 @@ bool data_ids_knows_others(const struct data_ids *d)
         if (d->members[i].kept)
             return true;
     return false;
+}
+
+bool data_ids_had_peers(const char *data_dir)
+{
+    struct data_ids *d = mem_alloc(sizeof(*d));
+    d->path = mem_printf("%s/member/data.json", data_dir);
+    bool had = !load_data_ids(d, NULL) || data_ids_knows_others(d);
+    data_ids_free(d);
+    return had;
 }
 
 void data_ids_heard(struct data_ids *d, uint64_t member, uint64_t id)

@@ -57,6 +57,15 @@ bool entry_to_raft(const void *data, size_t len, struct raft_buffer *out)
     return true;
 }
 
+bool entry_is_newer(const void *data, size_t len)
+{
+    struct header h;
+    if (len < sizeof(h))
+        return false;
+    memcpy(&h, data, sizeof(h));
+    return h.magic == MAGIC && h.version > ENTRY_VERSION;
+}
+
 bool entry_open(struct entry_reader *r, const void *data, size_t len)
 {
     struct header h;

@@ -30,3 +30,5 @@ bool entry_open(struct entry_reader *r, const void *data, size_t len);
 bool entry_next(struct entry_reader *r, uint64_t *seq, struct command *c, struct arena *a);
 /* Skips decoding. */
 bool entry_next_seq(struct entry_reader *r, uint64_t *seq);
+/* Whether entry_open fails because a later release wrote the entry. */
+bool entry_is_newer(const void *data, size_t len);

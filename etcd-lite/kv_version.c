@@ -7,6 +7,7 @@
 #include "common/crc32c.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "etcd-lite/damage.h"
 #include "etcd-lite/value_file.h"
 
 #define SHORT_VALUE 64 /* a place in a file costs nearly as much */
@@ -57,8 +58,8 @@ struct bytes kv_value(const struct kv_version *v)
     if (v->file && crc32c(0, v->value, v->value_len) != v->sum) {
         struct bytes key = kv_key_bytes(v->key);
         cleanup_free char *name = mem_strndup(key.p, key.n);
-        log_error("A value that was saved is damaged on this member's disk", "key", name, "advice",
-                  "replace this member by a fresh one (etcdctl member remove, member add)");
+        log_error("A value that was saved is damaged on this member's disk", "key", name);
+        damage_restart("a value in a snapshot file is damaged");
         abort();
     }
     return (struct bytes){v->value, v->value_len};

@@ -7,11 +7,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include "common/log.h"
 #include "common/mem.h"
+#include "etcd-lite/durable.h"
 
 #define SEGMENT_BYTES  (8 << 20) /* libraft's default */
 #define SECTOR         512
@@ -104,8 +106,10 @@ struct segment_scan log_segment_scan(const uint8_t *data, size_t len)
     if (len < FORMAT_BYTES)
         return scan;
     size_t size;
-    while ((size = batch_size(data, len, scan.intact_end)))
+    while ((size = batch_size(data, len, scan.intact_end))) {
+        scan.entries += u64(data + scan.intact_end + 8);
         scan.intact_end += size;
+    }
     scan.broken = !zeros(data + scan.intact_end, len - scan.intact_end);
     scan.no_format =
         u64(data) > MAX_FORMAT || (!u64(data) && (scan.broken || scan.intact_end > FORMAT_BYTES));
@@ -193,38 +197,159 @@ static void close_dir(DIR **d)
         closedir(*d);
 }
 
-bool log_files_check(const char *path, bool alone, struct error **err)
+struct closed_segment {
+    char name[NAME_MAX + 1];
+    unsigned long long first, last;
+};
+
+struct listing {
+    struct segment_file *open;
+    struct closed_segment *closed;
+    size_t n_open, n_closed;
+    unsigned long long snapshot; /* the index of the latest */
+};
+
+static void clear_listing(struct listing *l)
+{
+    free(l->open);
+    free(l->closed);
+}
+
+static int by_number(const void *a, const void *b)
+{
+    const struct segment_file *x = a, *y = b;
+    return (x->number > y->number) - (x->number < y->number);
+}
+
+static int by_range(const void *a, const void *b)
+{
+    const struct closed_segment *x = a, *y = b;
+    return x->first != y->first ? (x->first > y->first) - (x->first < y->first)
+                                : (x->last > y->last) - (x->last < y->last);
+}
+
+/* libraft uses a snapshot if both of its files are there. */
+static bool is_whole_snapshot(DIR *d, const char *name)
+{
+    cleanup_free char *meta = mem_printf("%s.meta", name);
+    struct stat st;
+    return faccessat(dirfd(d), meta, F_OK, 0) == 0 && fstatat(dirfd(d), name, &st, 0) == 0 &&
+           st.st_size > 0;
+}
+
+static void list_files(DIR *d, struct listing *l)
+{
+    for (struct dirent *e; (e = readdir(d));) {
+        unsigned long long a, b;
+        int end = 0;
+        if (sscanf(e->d_name, "open-%llu%n", &a, &end) == 1 && !e->d_name[end]) {
+            ARRAY_GROW(l->open, l->n_open);
+            l->open[l->n_open] = (struct segment_file){.number = a};
+            strcpy(l->open[l->n_open++].name, e->d_name);
+        } else if (sscanf(e->d_name, "%llu-%llu%n", &a, &b, &end) == 2 && !e->d_name[end]) {
+            ARRAY_GROW(l->closed, l->n_closed);
+            l->closed[l->n_closed] = (struct closed_segment){.first = a, .last = b};
+            strcpy(l->closed[l->n_closed++].name, e->d_name);
+        } else if (sscanf(e->d_name, "snapshot-%llu-%llu-", &a, &b) == 2 && b > l->snapshot &&
+                   is_whole_snapshot(d, e->d_name)) {
+            l->snapshot = b;
+        }
+    }
+    if (l->n_open)
+        qsort(l->open, l->n_open, sizeof(*l->open), by_number);
+    if (l->n_closed)
+        qsort(l->closed, l->n_closed, sizeof(*l->closed), by_range);
+}
+
+bool log_files_exist(const char *path)
 {
     __attribute__((cleanup(close_dir))) DIR *d = opendir(path);
+    __attribute__((cleanup(clear_listing))) struct listing l = {0};
+    if (d)
+        list_files(d, &l);
+    return l.n_open || l.n_closed || l.snapshot;
+}
+
+/* How many of the closed segments belong to the log. libraft truncates by writing a shorter copy of
+ * a segment and then removing the rest, and it installs a snapshot before it removes the old log. */
+static size_t valid_closed_segments(const struct listing *l)
+{
+    for (size_t i = 0; i < l->n_open; i++)
+        if (l->open[i].scan.entries)
+            return l->n_closed;
+    size_t n = l->n_closed ? 1 : 0;
+    while (n < l->n_closed && l->closed[n].first != l->closed[n - 1].first)
+        n++;
+    return n && l->closed[n - 1].last < l->snapshot ? 0 : n;
+}
+
+static bool check_log(const struct listing *l, size_t n_closed,
+                      struct log_expectation *expected, struct error **err)
+{
+    unsigned long long last = n_closed ? l->closed[n_closed - 1].last : l->snapshot, last_in_use = 0;
+    for (size_t i = 0; i < l->n_open; i++)
+        if (l->open[i].scan.entries)
+            last_in_use = l->open[i].number;
+    for (size_t i = 0; i < l->n_open; i++) {
+        const struct segment_file *f = &l->open[i];
+        struct segment_scan scan = f->scan;
+        last += scan.entries;
+        if (expected->alone && (int64_t)last + 1 == expected->committed && !scan.intact_after &&
+            (scan.broken || scan.no_format)) {
+            expected->last_entry_lost = true;
+            expected->committed--;
+        }
+        bool uncommitted = expected->committed >= 0 && (int64_t)last >= expected->committed;
+        scan.unwritten_sector |= uncommitted;
+        if (uncommitted && !expected->alone)
+            scan.intact_after = 0;
+        int64_t damage = log_segment_damage(&scan, f->number < last_in_use, expected->alone);
+        if (damage < 0 && (int64_t)last < expected->committed && (scan.broken || scan.no_format))
+            damage = scan.no_format ? 0 : (int64_t)scan.intact_end;
+        if (damage >= 0) {
+            error_setf(err, "%s is corrupted at byte %lld, among entries that were on disk", f->name,
+                       (long long)damage);
+            return false;
+        }
+    }
+    if ((int64_t)last >= expected->committed)
+        return true;
+    error_setf(err, "the log ends at entry %llu, but entries up to %lld were committed", last,
+               (long long)expected->committed);
+    return false;
+}
+
+bool log_files_check(const char *path, struct log_expectation *expected, bool *damaged,
+                     struct error **err)
+{
+    __attribute__((cleanup(close_dir))) DIR *d = opendir(path);
+    __attribute__((cleanup(clear_listing))) struct listing l = {0};
     if (!d) {
         error_set_errno(err, errno, "cannot open %s", path);
         return false;
     }
-    cleanup_free struct segment_file *files = NULL;
-    size_t count = 0;
-    unsigned long long last_in_use = 0;
-    for (struct dirent *e; (e = readdir(d));) {
-        if (strncmp(e->d_name, "open-", 5) != 0)
-            continue;
-        ARRAY_GROW(files, count);
-        struct segment_file *f = &files[count++];
-        *f = (struct segment_file){.number = strtoull(e->d_name + 5, NULL, 10)};
-        snprintf(f->name, sizeof(f->name), "%s", e->d_name);
-        if (!scan_file(dirfd(d), f, err))
+    list_files(d, &l);
+    for (size_t i = 0; i < l.n_open; i++)
+        if (!scan_file(dirfd(d), &l.open[i], err))
             return false;
-        if (f->scan.intact_end > FORMAT_BYTES && f->number > last_in_use)
-            last_in_use = f->number;
-    }
-    for (const struct segment_file *f = files; f && f < files + count; f++) {
-        int64_t damage = log_segment_damage(&f->scan, f->number < last_in_use, alone);
-        if (damage < 0)
-            continue;
-        error_setf(err, "%s is corrupted at byte %lld, and what follows is intact", f->name,
-                   (long long)damage);
+    size_t n_closed = valid_closed_segments(&l);
+    if (!check_log(&l, n_closed, expected, err)) {
+        if (damaged)
+            *damaged = true;
         return false;
     }
-    for (size_t i = 0; i < count; i++)
-        if (!prepare_file(dirfd(d), &files[i], err))
+    if (expected->last_entry_lost)
+        log_error("The last entry of the log is damaged, and its writes are lost although they were "
+                  "acknowledged", "entry", log_int(expected->committed + 1), "advice",
+                  "check the disk; restore a backup if these writes matter");
+    for (size_t i = l.n_closed; i > n_closed; i--) { /* in an order that may be interrupted */
+        cleanup_free char *segment = mem_printf("%s/%s", path, l.closed[i - 1].name);
+        log_info("Removing a log segment that was about to be removed", "file", segment);
+        if (!durable_remove(segment, err))
+            return false;
+    }
+    for (size_t i = 0; i < l.n_open; i++)
+        if (!prepare_file(dirfd(d), &l.open[i], err))
             return false;
     return true;
 }

@@ -20,12 +20,29 @@
  * can hold. Whatever is cut off is logged.
  *
  * libraft refuses a segment whose first write was torn so that it has no format version. Nothing in
- * such a segment was acknowledged, and it is emptied. */
-bool log_files_check(const char *dir, bool alone, struct error **err);
+ * such a segment was acknowledged, and it is emptied.
+ *
+ * If it is known how far the log was committed, a log that ends earlier is damaged, and a break
+ * behind that point needs no sector of zeros to count as torn.
+ *
+ * It also completes a truncation or the installation of a snapshot that was interrupted. On failure
+ * *damaged (may be NULL) says whether the files' content is the cause. */
+struct log_expectation {
+    bool alone;
+    int64_t committed; /* see commit_mark.h; -1 if it is not known */
+    /* Set by the check. A disk that lies about flushes tears the last write although it was
+     * acknowledged. A member that is alone has no other copy, so it reports that and continues. */
+    bool last_entry_lost;
+};
+bool log_files_check(const char *dir, struct log_expectation *expected, bool *damaged,
+                     struct error **err);
+/* Whether the directory has a log segment or a snapshot. */
+bool log_files_exist(const char *dir);
 
 /* What the bytes of one open segment hold. */
 struct segment_scan {
     size_t intact_end;     /* of the unbroken run of batches at the start */
+    size_t entries;        /* in that run */
     bool broken;           /* what follows that run is not all zeros */
     bool no_format;        /* the segment has content, but no format version */
     unsigned intact_after; /* batches behind the break, counting stops at a small limit */

@@ -18,7 +18,9 @@
 #include "common/timefmt.h"
 #include "etcd-lite/cluster.h"
 #include "etcd-lite/config.h"
+#include "etcd-lite/damage.h"
 #include "etcd-lite/gateway.h"
+#include "etcd-lite/repair.h"
 #include "etcd-lite/restore.h"
 #include "etcd-lite/transport.h"
 
@@ -95,7 +97,9 @@ static struct cluster_options cluster_options(const struct config *c)
                                     .token = c->initial_cluster_token,
                                     .advertise_peer_url = c->initial_advertise_peer_urls,
                                     .existing = strcmp(c->initial_cluster_state, "existing") == 0,
-                                    .tls = c->peer};
+                                    .tls = c->peer,
+                                    .listen_peer_url = c->listen_peer_urls,
+                                    .election_ms = c->election_ms};
 }
 
 static void on_probe_done(struct server *s, struct op *op, enum kv_status status)
@@ -117,14 +121,29 @@ static void probe_raft_thread(void *server)
     sem_destroy(&done);
 }
 
-static bool run_member(const struct config *c, struct error **err)
+static bool open_or_repair(struct cluster *cluster, const struct config *c, const char *damage,
+                           struct error **err)
+{
+    struct cluster_options co = cluster_options(c);
+    co.damage = damage;
+    cleanup_error struct error *e = NULL;
+    if (cluster_open(cluster, &co, &e))
+        return true;
+    if (cluster->damaged && c->auto_repair)
+        return repair_member(cluster, &co, error_message(e), err);
+    error_setf(err, "%s%s", error_message(e), cluster->damaged ? ": " LOST_DATA_ADVICE : "");
+    return false;
+}
+
+static bool run_member(const struct config *c, const char *damage, struct error **err)
 {
     struct cluster cluster = {0};
     struct server *server = NULL;
     struct gateway *gateways[MAX_LISTENERS] = {0};
     char **client_urls = NULL;
-    struct cluster_options co = cluster_options(c);
-    bool ok = cluster_open(&cluster, &co, err);
+    bool ok = open_or_repair(&cluster, c, damage, err);
+    if (c->auto_repair)
+        damage_enable_restart();
     if (ok && cluster.removed) {
         log_warn("This member was removed from the cluster and is exiting", "advice", REMOVED_ADVICE);
         cluster_close(&cluster);
@@ -140,6 +159,8 @@ static bool run_member(const struct config *c, struct error **err)
                                    .n_members = cluster.n_members,
                                    .fresh = cluster.fresh,
                                    .joining = cluster.joining,
+                                   .restored = cluster.restored,
+                                   .auto_repair = c->auto_repair,
                                    .note = on_note,
                                    .note_data = &cluster,
                                    .listen_peer_url = c->listen_peer_urls,
@@ -154,6 +175,8 @@ static bool run_member(const struct config *c, struct error **err)
                                    .compact_check_ms = c->compact_check ? c->compact_check_ms : 0,
                                    .watch_sink = gateway_watch_sink(),
                                    .progress_interval_ms = c->progress_interval_ms,
+                                   .retention_ms = c->retention_ms,
+                                   .retention_revisions = c->retention_revisions,
                                    .on_no_leader = gateway_end_leader_watches,
                                    .quota = c->quota_bytes < 0    ? 0
                                             : c->quota_bytes == 0 ? DEFAULT_QUOTA
@@ -184,6 +207,7 @@ static bool run_member(const struct config *c, struct error **err)
 
 int main(int argc, char **argv)
 {
+    const char *damage = damage_init(argv);
     mem_tune(argv, MEM_BUSY);
     component_init_signals();
     struct config c;
@@ -201,7 +225,7 @@ int main(int argc, char **argv)
         struct restore_options ro = {backup, c.skip_hash_check, c.bump_revision};
         ok = restore_member(&ro, &co, &e);
     } else if (ok) {
-        ok = run_member(&c, &e);
+        ok = run_member(&c, damage, &e);
     }
     if (!ok && e)
         log_error(backup ? "Cannot restore" : "Cannot run", "err", error_message(e));

@@ -120,7 +120,12 @@ static void goodbye(struct server *s)
 void members_on_refused(void *userdata, uint64_t by, enum transport_refusal why)
 {
     struct server *s = userdata;
-    if (why == REFUSED_REMOVED)
+    /* An emptied directory takes its ID from the flags, though a repair may have replaced that. */
+    if (why == REFUSED_REMOVED && s->o.auto_repair && !s->o.joining && !s->ever_had_leader &&
+        raft_last_index(&s->raft) == 1)
+        server_repair(s, "This member has been started before, and its data is not here",
+                      "the cluster has removed the ID that follows from the flags");
+    else if (why == REFUSED_REMOVED)
         goodbye(s);
     if (why != REFUSED_OTHER_CLUSTER || s->ever_had_leader)
         return;
@@ -524,6 +529,7 @@ void members_tick(struct server *s, int64_t now)
     queue_expire(s, &s->changes, now);
     queue_expire(s, &s->asked_changes, now);
     queue_expire(s, &s->settling, now);
+    members_check_alarm(s);
     if (s->removed && now - s->removed_at_ms >= GOODBYE_MS)
         component_request_stop();
 }
@@ -534,41 +540,4 @@ void members_fail_all(struct server *s, enum kv_status status)
     for (size_t i = 0; i < ARRAY_LEN(queues); i++)
         for (struct op *op; (op = queue_pop(queues[i]));)
             op_finish(s, op, status);
-}
-
-/* --- somebody who wants to join asks who belongs to the cluster --- */
-struct reply {
-    uv_write_t req;
-    uv_stream_t *stream;
-    struct buf data;
-};
-
-static void on_replied(uv_write_t *w, int status)
-{
-    (void)status;
-    struct reply *r = (struct reply *)w;
-    transport_close_stream(r->stream);
-    buf_free(&r->data);
-    free(r);
-}
-
-void members_on_query(void *userdata, uv_stream_t *stream)
-{
-    struct server *s = userdata;
-    cleanup_arena struct arena a = {0};
-    struct response_header h = {0};
-    struct member_list_response resp = {.header = &h};
-    server_fill_header(s, &h);
-    members_list(&s->state, &a, &resp.members);
-    struct reply *r = mem_alloc(sizeof(*r));
-    uint32_t len = (uint32_t)msg_wire_size(&member_list_response_type, &resp);
-    buf_add(&r->data, &len, sizeof(len));
-    msg_encode(&member_list_response_type, &resp, &r->data);
-    r->stream = stream;
-    uv_buf_t b = uv_buf_init(r->data.data, (unsigned)r->data.len);
-    if (uv_write(&r->req, stream, &b, 1, on_replied) != 0) {
-        transport_close_stream(stream);
-        buf_free(&r->data);
-        free(r);
-    }
 }

@@ -1,10 +1,16 @@
 /* Members that lost their disks and are started as if nothing had been: no vote of theirs counts,
- * nothing that they begin anew replaces what others still have. */
+ * nothing that they begin anew replaces what others still have. A member that learns this of
+ * itself, or that the leader has found corrupt, starts its repair from here. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include "common/log.h"
 #include "common/mem.h"
+#include "etcd-lite/join.h"
 #include "etcd-lite/members.h"
 #include "etcd-lite/server_internal.h"
+
+#define ASK_CALLER_MS 2000
+#define ASK_AGAIN_MS  250
 
 uint64_t members_data_of(void *userdata, uint64_t id)
 {
@@ -36,6 +42,9 @@ void members_on_other_data(void *userdata, uint64_t peer, uint64_t lost)
         return;
     s->lost[s->n_lost++] = lost;
     if (lost == s->o.member_id && !s->ever_had_leader) {
+        if (s->o.auto_repair && !s->o.restored)
+            server_repair(s, "This member has been started before, and its data is not here",
+                          "another member remembers other data");
         server_fail_advised(s, "This member has been started before, and its data is not here",
                             "another member remembers other data", LOST_DATA_ADVICE);
         return;
@@ -61,4 +70,72 @@ void members_keep_data(struct server *s)
     for (size_t i = 0; i < s->state.n_members; i++)
         if (*s->state.members[i].client_urls)
             data_ids_keep(s->data_ids, s->state.members[i].id);
+}
+
+void members_check_alarm(struct server *s)
+{
+    if (!s->o.auto_repair || !atomic_load(&s->ready) || node_voters(s) < 3)
+        return;
+    for (size_t i = 0; i < s->state.n_alarms; i++)
+        if (s->state.alarms[i].alarm == ALARM_CORRUPT &&
+            (uint64_t)s->state.alarms[i].member_id == s->o.member_id)
+            server_repair(s, "This member's data differ from those of other members",
+                          "the alarm CORRUPT names it");
+}
+
+/* --- a member that started empty while the others were away, and began a cluster of its own --- */
+struct caller_check {
+    uv_work_t work;
+    struct server *server;
+    char *url;
+    bool leads;
+};
+
+static bool on_leader_answer(void *userdata, const struct member_list_response *answer)
+{
+    (void)userdata;
+    (void)answer; /* a leader answers only if it misses a member at our URL */
+    return true;
+}
+
+static void ask_caller(uv_work_t *work)
+{
+    struct caller_check *c = work->data;
+    const struct server_options *o = &c->server->o;
+    struct join_request request = {&o->peer_tls,  CONNECTION_LEADER, ASK_CALLER_MS,
+                                   o->cluster_id, o->member_id,      o->advertise_peer_url};
+    c->leads = join_request(&request, (char *[]){c->url, NULL}, on_leader_answer, NULL, NULL);
+}
+
+static void on_caller_asked(uv_work_t *work, int status)
+{
+    (void)status;
+    struct caller_check *c = work->data;
+    c->server->asking_caller = false;
+    if (c->leads && !c->server->stopping)
+        server_repair(c->server, "This member has been started before, and its data is not here",
+                      "its cluster runs without it");
+    free(c->url);
+    free(c);
+}
+
+/* Only a leader calls on a raft connection for long, so the others need not be asked. */
+void members_on_caller(void *userdata, const struct transport_caller *caller)
+{
+    struct server *s = userdata;
+    int64_t now = server_now_ms();
+    if (!s->o.auto_repair || s->o.restored || s->stopping || caller->kind != CONNECTION_RAFT ||
+        caller->cluster_id != s->o.cluster_id || s->asking_caller ||
+        now - s->asked_caller_ms < ASK_AGAIN_MS)
+        return;
+    bool stranger = s->state.members_known && !state_member(&s->state, caller->from) &&
+                    !state_member_removed(&s->state, caller->from);
+    if (!is_known_lost(s, s->o.member_id) &&
+        !(stranger && s->raft.configuration.n == 1 && node_is_leader(s)))
+        return;
+    struct caller_check *c = mem_alloc(sizeof(*c));
+    *c = (struct caller_check){.work.data = c, .server = s, .url = mem_strdup(caller->url)};
+    s->asking_caller = true;
+    s->asked_caller_ms = now;
+    uv_queue_work(&s->loop, &c->work, ask_caller, on_caller_asked);
 }

@@ -2,27 +2,24 @@
  * handing over the lead. Changes of role, term and leader are found by looking after each turn of
  * the raft thread's loop, and published in atomics for other threads. Snapshots stand in
  * raft_snapshot.c, workarounds for libraft in raft_guard.c. */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include "common/component.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "etcd-lite/aio.h"
 #include "etcd-lite/corruption.h"
+#include "etcd-lite/damage.h"
+#include "etcd-lite/durable.h"
 #include "etcd-lite/log_files.h"
 #include "etcd-lite/members.h"
 #include "etcd-lite/metrics.h"
+#include "etcd-lite/raft_metadata.h"
 #include "etcd-lite/raft_snapshot.h"
 #include "etcd-lite/server_internal.h"
-
-#define DAMAGE_ADVICE                                                                              \
-    "its data is damaged: check the disk; replace this member by a fresh one (etcdctl member "     \
-    "remove, member add), or restore a backup"
 
 /* Until the first leader is known, elections are tried fast: there is nobody to disturb (and
  * pre-votes keep a member that comes back from disturbing a leader that it has not heard of yet).
@@ -241,7 +238,10 @@ static int on_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **
     *result = NULL;
     struct entry_reader r;
     if (!entry_open(&r, buf->base, buf->len)) {
-        server_fail(s, "A log entry cannot be read", "it is damaged or of a newer version");
+        if (entry_is_newer(buf->base, buf->len))
+            server_fail(s, "A log entry cannot be read", "it is of a newer version");
+        else
+            server_repair(s, "A log entry cannot be read", "it is damaged");
         return RAFT_MALFORMED;
     }
     bool ours = r.origin.member == s->origin.member && r.origin.boot == s->origin.boot;
@@ -258,6 +258,8 @@ static int on_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **
             noop = (uint64_t)c.noop->term;
         state_apply(&s->state, &c, &arena, &res);
         s->members_changed |= members_is_command(&c);
+        if (!c.noop && !c.publish && !c.members_init)
+            s->client_index = raft_last_applied(&s->raft) + 1;
         struct op *op = ours ? pending_take(s, seq) : NULL;
         if (op)
             outcomes[n++] = (struct outcome){op, res};
@@ -298,6 +300,15 @@ void server_fail_advised(struct server *s, const char *what, const char *why, co
 void server_fail(struct server *s, const char *what, const char *why)
 {
     server_fail_advised(s, what, why, DAMAGE_ADVICE);
+}
+
+void server_repair(struct server *s, const char *what, const char *why)
+{
+    if (s->o.auto_repair && !s->stopping && !atomic_load(&s->failed)) {
+        cleanup_free char *reason = mem_printf("%s: %s", what, why);
+        damage_restart(reason);
+    }
+    server_fail(s, what, why);
 }
 
 bool node_is_leader(const struct server *s)
@@ -439,6 +450,29 @@ static const char *id_text(uint64_t id, char text[20])
     return id ? text : "none";
 }
 
+/* A new member's first snapshot may be from before it was added, and it votes only later. */
+static bool has_joined(const struct server *s)
+{
+    const struct member_info *self = state_member(&s->state, s->o.member_id);
+    if (!s->state.members_known || (self && self->learner))
+        return true;
+    for (unsigned i = 0; i < s->raft.configuration.n; i++)
+        if (s->raft.configuration.servers[i].id == s->o.member_id)
+            return s->raft.configuration.servers[i].role == RAFT_VOTER;
+    return false;
+}
+
+/* Without other voters, nobody relies on the entries that a member writes for itself. */
+static void advance_commit_mark(struct server *s)
+{
+    raft_index index = s->raft.commit_index;
+    if (index > s->raft.last_stored)
+        index = s->raft.last_stored;
+    if (index > s->client_index && node_voters(s) < 2)
+        index = s->client_index;
+    commit_mark_advance(s->commit_mark, index);
+}
+
 void node_look(struct server *s)
 {
     raft_id leader = 0;
@@ -471,6 +505,7 @@ void node_look(struct server *s)
     members_look(s);
     if (role == RAFT_LEADER && s->noop_proposed != s->raft.current_term)
         propose_noop(s);
+    advance_commit_mark(s);
     atomic_store(&s->seen_leader, leader);
     atomic_store(&s->seen_bytes, mvcc_bytes(s->state.kv));
     atomic_store(&s->seen_term, s->raft.current_term);
@@ -481,7 +516,7 @@ void node_look(struct server *s)
     atomic_store(&s->ready, !atomic_load(&s->failed) && leader != 0 &&
                                 (role == RAFT_LEADER
                                      ? s->noop_applied == s->raft.current_term
-                                     : raft_last_applied(&s->raft) > 0 &&
+                                     : raft_last_applied(&s->raft) > 0 && has_joined(s) &&
                                            raft_last_applied(&s->raft) >= s->raft.commit_index));
 }
 
@@ -553,17 +588,42 @@ static void on_down(void *userdata, uint64_t peer)
 }
 
 /* --- start and stop --- */
+/* libraft reports a file that is too short or unreadable like any other failed system call. */
+static bool means_damage(int rc, const char *message)
+{
+    return rc == RAFT_CORRUPT || rc == RAFT_MALFORMED ||
+           (rc == RAFT_IOERR && (strstr(message, "short read") || strstr(message, "has only") ||
+                                 strstr(message, "i/o error")));
+}
+
+/* Returns false, unless the process is restarted for a repair. */
+static bool fail_as_damaged(const char *why, struct error **err)
+{
+    cleanup_free char *reason = mem_printf("the data on disk is corrupted: %s", why);
+    damage_restart(reason);
+    error_setf(err, "%s; " DAMAGE_ADVICE, reason);
+    return false;
+}
+
 static bool check_rc(struct server *s, int rc, const char *what, struct error **err)
 {
     if (rc == 0)
         return true;
-    error_setf(err, "%s: %s (%s)%s", what, raft_errmsg(&s->raft), raft_strerror(rc),
-               rc == RAFT_CORRUPT ? "; " DAMAGE_ADVICE : "");
+    if (means_damage(rc, raft_errmsg(&s->raft)))
+        return fail_as_damaged(raft_errmsg(&s->raft), err);
+    error_setf(err, "%s: %s (%s)", what, raft_errmsg(&s->raft), raft_strerror(rc));
     return false;
 }
 
+static int store_term(struct raft_io *io, raft_term term, raft_id vote)
+{
+    int rc = io->set_term(io, term);
+    return rc != 0 ? rc : io->set_vote(io, vote);
+}
+
 /* A term is on disk before any entry of that term. If the log is ahead, a metadata file was lost,
- * and with it perhaps a vote: the member takes the log's term, and votes for nobody else in it. */
+ * and with it perhaps a vote: the member takes the log's term, and votes for nobody else in it.
+ * If both files were lost, that is safe only without other voters, so it is left to load_log(). */
 static int load_with_term_check(struct raft_io *io, raft_term *term, raft_id *voted_for,
                                 struct raft_snapshot **snapshot, raft_index *start_index,
                                 struct raft_entry *entries[], size_t *n_entries)
@@ -572,6 +632,10 @@ static int load_with_term_check(struct raft_io *io, raft_term *term, raft_id *vo
     int rc = s->uv_load(io, term, voted_for, snapshot, start_index, entries, n_entries);
     if (rc != 0)
         return rc;
+    if (!*snapshot && *n_entries && (*start_index != 1 || (*entries)->type != RAFT_CHANGE)) {
+        snprintf(io->errmsg, sizeof(io->errmsg), "the snapshot before the log is missing");
+        return RAFT_CORRUPT;
+    }
     raft_term of_log = *n_entries ? (*entries)[*n_entries - 1].term : 0;
     if (*snapshot && (*snapshot)->term > of_log)
         of_log = (*snapshot)->term;
@@ -581,8 +645,7 @@ static int load_with_term_check(struct raft_io *io, raft_term *term, raft_id *vo
              "found", log_int((long long)*term), "term", log_int((long long)of_log));
     *term = of_log;
     *voted_for = s->o.member_id;
-    rc = io->set_term(io, *term);
-    return rc != 0 ? rc : io->set_vote(io, *voted_for);
+    return s->votes_lost ? 0 : store_term(io, *term, *voted_for);
 }
 
 static bool bootstrap(struct server *s, struct error **err)
@@ -600,12 +663,51 @@ static bool bootstrap(struct server *s, struct error **err)
     return rc == RAFT_CANTBOOTSTRAP || check_rc(s, rc, "cannot start a new cluster", err);
 }
 
+/* Repairs what a power cut has left, and finds damage, before libraft reads the directory. */
+static bool check_files(struct server *s, const char *dir, struct error **err)
+{
+    cleanup_error struct error *e = NULL;
+    bool damaged = false;
+    s->data_ids = data_ids_open(s->o.data_dir, &damaged, &e);
+    struct log_expectation expected = {.alone = !s->o.joining && s->o.n_members < 2 &&
+                                                s->data_ids && !data_ids_knows_others(s->data_ids),
+                                       .committed = commit_mark_read(s->o.data_dir)};
+    if (!s->data_ids || !log_files_check(dir, &expected, &damaged, &e)) {
+        if (damaged)
+            return fail_as_damaged(error_message(e), err);
+        error_setf(err, "cannot start from the data on disk: %s", error_message(e));
+        return false;
+    }
+    cleanup_free char *mark = mem_printf("%s/" COMMIT_MARK_FILE, s->o.data_dir);
+    if (expected.last_entry_lost && !durable_remove(mark, err))
+        return false;
+    bool has_log = log_files_exist(dir);
+    if (s->o.fresh && !has_log) /* libraft bootstraps only without a term */
+        return raft_metadata_remove(dir, err);
+    bool ok = raft_metadata_repair(dir, s->o.member_id, &s->votes_lost, err);
+    s->votes_lost &= has_log;
+    return ok;
+}
+
+static bool load_log(struct server *s, struct error **err)
+{
+    if (!check_rc(s, raft_start(&s->raft), "cannot start from the log on disk", err))
+        return false;
+    raft_guard_started(&s->guard);
+    if (s->raft.configuration.n == 0 && !s->o.joining)
+        return fail_as_damaged("the data directory has lost its log", err);
+    if (s->votes_lost && node_voters(s) > 1)
+        return fail_as_damaged("metadata1 and metadata2, which hold the votes, are lost", err);
+    s->commit_mark = commit_mark_open(s->o.data_dir, &s->loop);
+    return !s->votes_lost || check_rc(s, store_term(&s->io, s->raft.current_term, s->o.member_id),
+                                      "cannot store the term", err);
+}
+
 bool node_init(struct server *s, struct error **err)
 {
     aio_init();
     cleanup_free char *dir = mem_printf("%s/member/raft", s->o.data_dir);
-    s->data_ids = data_ids_open(s->o.data_dir, err);
-    if (!s->data_ids)
+    if (!check_files(s, dir, err))
         return false;
     struct transport_options to = {
         .loop = &s->loop,
@@ -624,6 +726,7 @@ bool node_init(struct server *s, struct error **err)
         .on_data = members_on_data,
         .on_other_data = members_on_other_data,
         .on_query = members_on_query,
+        .on_caller = members_on_caller,
         .handshake_ms = 10 * s->o.election_ms, /* who set that knows how slow members are */
         .userdata = s};
     s->transport = transport_new(&to, err);
@@ -632,10 +735,8 @@ bool node_init(struct server *s, struct error **err)
     s->peers =
         peers_new(&(struct peers_options){&s->loop, s->transport, on_frame, on_up, on_down, s});
     cleanup_free char *snapshots = mem_printf("%s/member/snap", s->o.data_dir);
-    if (mkdir(snapshots, 0700) < 0 && errno != EEXIST) {
-        error_set_errno(err, errno, "cannot make the directory %s", snapshots);
+    if (!durable_mkdir(snapshots, err))
         return false;
-    }
     s->snapshots = snapshots_new(s, snapshots, dir);
     s->corruption = corruption_new(s);
     s->fsm = (struct raft_fsm){.version = 2, .data = s, .apply = on_apply};
@@ -677,22 +778,8 @@ bool node_init(struct server *s, struct error **err)
     raft_set_snapshot_threshold(&s->raft, 1u << 30); /* entries; raft_snapshot.c counts bytes */
     raft_set_install_snapshot_timeout(&s->raft, 3000);
     raft_set_max_catch_up_round_duration(&s->raft, CATCH_UP_MS);
-    cleanup_error struct error *damage = NULL;
-    bool alone = !s->o.joining && s->o.n_members < 2 && !data_ids_knows_others(s->data_ids);
-    if (!log_files_check(dir, alone, &damage)) {
-        error_setf(err, "cannot start from the log on disk: %s; " DAMAGE_ADVICE,
-                   error_message(damage));
+    if (!load_log(s, err))
         return false;
-    }
-    if (!check_rc(s, raft_start(&s->raft), "cannot start from the log on disk", err))
-        return false;
-    raft_guard_started(&s->guard);
-    if (s->raft.configuration.n == 0 && !s->o.joining) {
-        error_setf(
-            err, "the data directory %s has lost its log: remove it and let this member join again",
-            s->o.data_dir);
-        return false;
-    }
     snapshots_started(s->snapshots);
     s->members_changed = true;
     members_look(s);
@@ -782,4 +869,5 @@ void node_free(struct server *s)
     peers_free(s->peers);
     transport_free(s->transport);
     data_ids_free(s->data_ids);
+    commit_mark_close(s->commit_mark);
 }

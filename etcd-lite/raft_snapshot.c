@@ -31,6 +31,10 @@
 #define TRAILING_MAX   8192
 #define BASE_BYTES_MIN ((uint64_t)16 << 20) /* changes that are worth no new base */
 #define CHANGES_MAX    200                  /* files */
+/* libraft keeps two lists, and files are removed when the next snapshot begins. */
+#define SNAPSHOTS_TO_SWEEP 3
+#define SWEEP_STEP_MS  500
+#define SHRINK_MS      5000
 #define UNMAP_MS       10000 /* how often files without references are unmapped */
 
 #define FORMAT_ADVICE                                                                              \
@@ -54,7 +58,7 @@ struct snapshots {
     size_t log_bytes; /* since the last snapshot */
     unsigned log_entries;
     int64_t saved_ms; /* when the last one began */
-    int64_t unmapped_ms;
+    int64_t unmapped_ms, nudged_ms;
     unsigned names; /* given to files so far */
     struct snapshot_list saved;
     bool started;
@@ -74,10 +78,13 @@ struct snapshots {
 
     /* A new base. */
     uv_work_t base_work;
-    bool base_running, base_ok, base_ready;
+    bool base_running, base_ok, base_ready, sweep_soon;
     atomic_bool base_stop, base_wanted;
     struct snapshot_file base, base_made; /* the second is its thread's, */
     struct snapshot_values base_values;   /* and so are these while it runs */
+
+    int64_t shrunk_compaction, shrunk_ms; /* when a base was last begun to free disk space */
+    unsigned snapshots_due;               /* until the files before a new base are gone */
 
     struct fetch *fetch;
 };
@@ -112,6 +119,9 @@ static void on_base_written(uv_work_t *work, int status)
         return;
     }
     sn->base = sn->base_made;
+    if (sn->sweep_soon)
+        sn->snapshots_due = SNAPSHOTS_TO_SWEEP;
+    sn->sweep_soon = false;
     raft_set_snapshot_threshold(&sn->server->raft, 1); /* the base is used by the next list */
 }
 
@@ -283,6 +293,8 @@ static int on_snapshot_finalize(struct raft_fsm *fsm, struct raft_buffer *bufs[]
     *n_bufs = 0;
     snapshot_changes_end(sn->changes);
     sn->changes = NULL;
+    if (sn->snapshots_due)
+        sn->snapshots_due--;
     if (!sn->taken_ok)
         return 0;
     if (sn->taking.files[0].kind == SNAPSHOT_BASE &&
@@ -317,7 +329,7 @@ static int on_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
     if (!snapshot_list_decode(&l, buf->base, buf->len, &e) ||
         !snapshot_load(&s->state, &l, sn->dir, &e)) {
         snapshot_list_clear(&l);
-        server_fail(s, "Cannot restore from a snapshot", error_message(e));
+        server_repair(s, "Cannot restore from a snapshot", error_message(e));
         return RAFT_CORRUPT;
     }
     raft_free(buf->base);
@@ -358,6 +370,35 @@ static void unmap_unused(void *unused)
     value_files_unmap_unused();
 }
 
+/* Whether compactions have freed more than half of what the files hold. */
+static bool should_shrink(struct snapshots *sn, int64_t now_ms)
+{
+    const struct mvcc *kv = sn->server->state.kv;
+    if (mvcc_compact_revision(kv) == sn->shrunk_compaction || sn->base_running || sn->base_ready ||
+        sn->changes || sn->server->collecting || now_ms - sn->shrunk_ms < SHRINK_MS)
+        return false;
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < sn->saved.n; i++)
+        bytes += sn->saved.files[i].bytes;
+    if (bytes < 2 * (uint64_t)mvcc_bytes(kv) + BASE_BYTES_MIN / 2)
+        return false;
+    sn->shrunk_compaction = mvcc_compact_revision(kv);
+    sn->shrunk_ms = now_ms;
+    return true;
+}
+
+/* A snapshot needs a new entry, which an idle store would never get. */
+static void take_due_snapshot(struct snapshots *sn, int64_t now_ms)
+{
+    struct server *s = sn->server;
+    if (!sn->snapshots_due || sn->changes || !atomic_load(&s->ready) ||
+        now_ms - sn->saved_ms < SWEEP_STEP_MS || now_ms - sn->nudged_ms < SWEEP_STEP_MS)
+        return;
+    sn->nudged_ms = now_ms;
+    raft_set_snapshot_threshold(&s->raft, 1);
+    server_propose(s, &(struct command){.noop = &(struct noop_request){1}});
+}
+
 void snapshots_tick(struct snapshots *sn, int64_t now_ms)
 {
     fetch_tick(sn->fetch, now_ms);
@@ -367,11 +408,14 @@ void snapshots_tick(struct snapshots *sn, int64_t now_ms)
         sn->unmapped_ms = now_ms;
         server_offload(sn->server, unmap_unused, NULL);
     }
+    take_due_snapshot(sn, now_ms);
+    if (should_shrink(sn, now_ms))
+        snapshots_want_base(sn);
     if (sn->base_running || sn->changes || sn->server->stopping ||
         !atomic_exchange(&sn->base_wanted, false))
         return;
-    /* A base waits for the next write to get into a list, which in an idle store may be never. */
-    if (sn->base_ready) {
+    sn->sweep_soon = true;
+    if (sn->base_ready) { /* it is in no list yet */
         cleanup_free char *unused = mem_printf("%s/%s", sn->dir, sn->base.name);
         drop_base(sn);
         unlink(unused);

@@ -17,6 +17,7 @@
 #include "etcd-lite/libraft.h"
 #include "etcd-lite/log_files.h"
 #include "etcd-lite/members.h"
+#include "etcd-lite/raft_metadata.h"
 #include "etcd-lite/snapshot.h"
 #include "etcd-lite/transport.h"
 
@@ -189,7 +190,9 @@ bool restore_read_dir(const char *data_dir, const char *scratch, struct state *s
     cleanup_free char *raft = mem_printf("%s/member/raft", data_dir),
                       *snapshots = mem_printf("%s/member/snap", data_dir);
     struct log l = {0};
-    bool ok = copy_dir(raft, scratch, err) && log_files_check(scratch, false, err);
+    struct log_expectation expected = {.committed = -1};
+    bool ok = copy_dir(raft, scratch, err) && log_files_check(scratch, &expected, NULL, err) &&
+              raft_metadata_remove(scratch, err);
     if (ok) {
         ok = load_log(&l, scratch, err) && apply_log(&l, snapshots, s, err);
         free_log(&l);

@@ -13,7 +13,9 @@
 #include "etcd-lite/members.h"
 #include "etcd-lite/metrics.h"
 #include "etcd-lite/raft_snapshot.h"
+#include "etcd-lite/reserve.h"
 #include "etcd-lite/server_internal.h"
+#include "etcd-lite/space.h"
 
 #define TICK_MS 100
 #define PROGRESS_MS                                                                                \
@@ -221,6 +223,8 @@ void proposals_flush(struct server *s)
     cleanup_buf struct buf entry = {0};
     while (s->unsent.head && s->in_flight < MAX_IN_FLIGHT && !s->stopping) {
         bool leader = node_is_leader(s);
+        if (leader && s->appends_stall) /* more entries would only pile up in memory */
+            return;
         if (!leader && (!s->leader || s->leader == s->o.member_id || s->forward_blocked))
             return;
         struct op_queue batch = {0};
@@ -444,6 +448,8 @@ static void on_tick(uv_timer_t *timer)
     struct server *s = timer->data;
     int64_t now = server_now_ms();
     s->forward_blocked = false;
+    if (s->appends_stall && reserve_is_exhausted() && node_is_leader(s))
+        queue_fail(s, &s->unsent, KV_NO_SPACE);
     queue_expire(s, &s->unsent, now);
     struct op_queue late = {0};
     pending_collect(s, 0, now, &late);
@@ -455,6 +461,7 @@ static void on_tick(uv_timer_t *timer)
     members_tick(s, now);
     snapshots_tick(s->snapshots, now);
     corruption_tick(s->corruption, now);
+    space_tick(s->space, now);
     expire_leases(s, now);
     publish(s);
     watches_tick(s, now);
@@ -491,6 +498,8 @@ struct server *server_start(const struct server_options *o, struct error **err)
     uv_check_init(&s->loop, &s->check);
     uv_idle_init(&s->loop, &s->collector);
     s->wake.data = s->tick.data = s->check.data = s->collector.data = s;
+    s->space = space_new(s);
+    reserve_init(o->data_dir);
     bool ok = node_init(s, err);
     if (ok) {
         uv_timer_start(&s->tick, on_tick, TICK_MS, TICK_MS);
@@ -566,6 +575,7 @@ void server_free(struct server *s)
     if (!s)
         return;
     node_free(s);
+    free(s->space);
     watch_hub_free(s->watches);
     uv_loop_close(&s->loop);
     state_clear(&s->state);

@@ -53,6 +53,9 @@ void op_set_command(struct op *op, const struct command *c);
 #define LOST_DATA_ADVICE                                                                           \
     "take the data directory that belongs to it, or remove the member, add it anew (etcdctl "      \
     "member remove, member add), and start it with --initial-cluster-state=existing"
+#define DAMAGE_ADVICE                                                                              \
+    "its data is damaged: check the disk; replace this member by a fresh one (etcdctl member "     \
+    "remove, member add), or restore a backup"
 #define LAST_COPY_ADVICE                                                                           \
     "keep this data directory: it may be the last good copy; stop all members, and begin a new "   \
     "cluster with it (etcd-lite restore DATA-DIRECTORY)"
@@ -65,8 +68,10 @@ struct server_options {
         char *name, *peer_url;
     } * members; /* of a new cluster, or of the one that is joined; self included */
     size_t n_members;
-    bool fresh;   /* the data directory is new: bootstrap */
-    bool joining; /* the members send us the log */
+    bool fresh;    /* the data directory is new: bootstrap */
+    bool joining;  /* the members send us the log */
+    bool restored; /* it began with a backup, which an older cluster must not replace */
+    bool auto_repair;
     /* Something is to be remembered in the data directory: this member was removed, or it has the
      * log that it joined for. Raft thread. */
     void (*note)(void *data, bool removed);
@@ -85,7 +90,8 @@ struct server_options {
     /* Called on the raft thread, again and again, after three election timeouts without a leader.
      */
     void (*on_no_leader)(void);
-    size_t quota; /* bytes that the store may take; 0: any */
+    int64_t retention_ms, retention_revisions; /* the history to keep; both 0: all that fits */
+    size_t quota;                              /* bytes that the store may take; 0: any */
 };
 struct server *server_start(const struct server_options *o, struct error **err);
 void server_stop(struct server *s); /* waits; outstanding operations end with KV_STOPPED */

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <raft/uv.h>
 #include <stdatomic.h>
+#include "etcd-lite/commit_mark.h"
 #include "etcd-lite/data_ids.h"
 #include "etcd-lite/entry.h"
 #include "etcd-lite/libraft.h"
@@ -53,6 +54,9 @@ struct server {
     struct raft_io io;
     struct raft_fsm fsm;
     struct raft_guard guard;
+    struct commit_mark *commit_mark;
+    raft_index client_index; /* the last applied entry that a client may know of */
+    bool votes_lost;         /* no metadata file was usable */
     struct split_append *failed_appends;
     unsigned appends; /* that the disk has not taken yet */
     int64_t appended_ms;
@@ -74,6 +78,7 @@ struct server {
     void (*handed_over)(struct server *s);
     struct snapshots *snapshots;
     struct corruption *corruption;
+    struct space *space;
     struct raft_receivers receivers;
     raft_io_recv_cb raft_recv;
     bool restored_state; /* a snapshot replaced the state: look after it */
@@ -94,6 +99,8 @@ struct server {
     size_t n_lost;
     uint64_t strangers[MAX_MEMBERS]; /* members that say we belong to another cluster */
     size_t n_strangers;
+    bool asking_caller; /* whether it leads the cluster that this member has lost */
+    int64_t asked_caller_ms;
 
     /* What we last saw of raft. */
     int role;
@@ -134,7 +141,9 @@ int64_t server_now_ms(void);
  * its timeout) and 5 s, as with etcd. */
 int64_t server_deadline_ms(const struct server *s);
 void op_finish(struct server *s, struct op *op, enum kv_status status);
-void server_fail(struct server *s, const char *what, const char *why); /* data are damaged */
+void server_fail(struct server *s, const char *what, const char *why);
+/* The data is damaged: restarts the process for a repair, or fails if that is turned off. */
+void server_repair(struct server *s, const char *what, const char *why);
 void server_fail_advised(struct server *s, const char *what, const char *why, const char *advice);
 void server_note_initial_check(struct server *s); /* it is over */
 /* Does whatever can be done now; after every turn of the event loop. */
@@ -175,10 +184,14 @@ void members_on_frame(struct server *s, uint64_t connection, uint8_t type, const
 const char *members_resolve(void *userdata, uint64_t id, unsigned attempt);
 bool members_is_removed(void *userdata, uint64_t id);
 void members_on_refused(void *userdata, uint64_t by, enum transport_refusal why);
-void members_on_query(void *userdata, uv_stream_t *stream);
+
+/* member_replace.c; for the transport */
+void members_on_query(void *userdata, const struct transport_caller *caller, uv_stream_t *stream);
 
 /* member_data.c; for the transport, too */
 void members_keep_data(struct server *s); /* remembers which data the members have that started */
+void members_on_caller(void *userdata, const struct transport_caller *caller);
+void members_check_alarm(struct server *s); /* repairs this member if a CORRUPT alarm names it */
 uint64_t members_data_of(void *userdata, uint64_t id);
 void members_on_data(void *userdata, uint64_t id, uint64_t data_id);
 void members_on_other_data(void *userdata, uint64_t peer, uint64_t lost);

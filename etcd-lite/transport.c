@@ -144,6 +144,13 @@ static void on_poll_closed(uv_handle_t *handle)
     release(h);
 }
 
+static struct transport_caller caller_of(const struct handshake *h)
+{
+    struct greeting g;
+    memcpy(&g, h->in, sizeof(g));
+    return (struct transport_caller){h->kind, g.cluster_id, g.from, g.to, h->in + sizeof(g)};
+}
+
 static void finish_handshake(struct handshake *h, bool ok)
 {
     if (h->finished)
@@ -170,8 +177,9 @@ static void finish_handshake(struct handshake *h, bool ok)
         h->done(h->userdata, stream);
     } else if (stream && h->kind == CONNECTION_RPC) {
         h->t->o.on_rpc(h->t->o.userdata, h->peer, stream);
-    } else if (stream && h->kind == CONNECTION_MEMBERS) {
-        h->t->o.on_query(h->t->o.userdata, stream);
+    } else if (stream && h->kind >= CONNECTION_MEMBERS) {
+        struct transport_caller caller = caller_of(h);
+        h->t->o.on_query(h->t->o.userdata, &caller, stream);
     } else if (stream && h->t->raft_listens) {
         h->in[h->in_len] = '\0';
         h->t->o.on_raft(h->t->o.userdata, h->peer, h->in + sizeof(struct greeting), stream);
@@ -297,7 +305,7 @@ static void answer_greeting(struct handshake *h)
 {
     struct greeting g;
     memcpy(&g, h->in, sizeof(g));
-    if (g.magic != GREETING_MAGIC || g.kind < CONNECTION_RAFT || g.kind > CONNECTION_MEMBERS ||
+    if (g.magic != GREETING_MAGIC || g.kind < CONNECTION_RAFT || g.kind > CONNECTION_REPLACE ||
         g.url_len >= URL_MAX) {
         finish_handshake(h, false);
         return;
@@ -310,11 +318,18 @@ static void answer_greeting(struct handshake *h)
     h->peer = g.from;
     h->out[0] = GREETING_OK;
     h->out_len = 1;
-    if (g.kind == CONNECTION_MEMBERS) {
+    h->in[h->in_len] = '\0';
+    struct transport_caller caller = caller_of(h);
+    if (g.kind < CONNECTION_MEMBERS && h->t->o.on_caller)
+        h->t->o.on_caller(h->t->o.userdata, &caller);
+    if (!h->t->o.on_rpc) {
+        finish_handshake(h, false);
+        return;
+    }
+    if (g.kind >= CONNECTION_MEMBERS) {
         write_out(h);
         return;
     }
-    h->in[h->in_len] = '\0';
     if (g.cluster_id != h->t->o.cluster_id) {
         log_error("Refusing a member of another cluster: cluster ID mismatch", "url",
                   h->in + sizeof(g));
@@ -603,6 +618,11 @@ struct transport *transport_new(const struct transport_options *o, struct error 
     t->listening = true;
     uv_poll_start(&t->listener, UV_READABLE, on_incoming);
     return t;
+}
+
+bool transport_is_greeting(const struct transport *t)
+{
+    return t->n_incoming > 0;
 }
 
 void transport_stop(struct transport *t)

@@ -14,7 +14,10 @@
 enum connection_kind {
     CONNECTION_RAFT = 1,
     CONNECTION_RPC = 2,
-    CONNECTION_MEMBERS = 3 /* from whom is not a member yet: who belongs to the cluster? */
+    CONNECTION_MEMBERS = 3, /* from whom is not a member yet: who belongs to the cluster? */
+    /* From a member that repairs itself. Only a leader that a majority confirms answers these. */
+    CONNECTION_LEADER = 4,
+    CONNECTION_REPLACE = 5
 };
 enum transport_refusal {
     REFUSED_OTHER_CLUSTER = 'C',
@@ -28,6 +31,13 @@ enum transport_refusal {
 struct member_tls {
     struct tls_files_options files;
     struct tls_allowed allowed;
+};
+
+/* What the greeting of an incoming connection says. */
+struct transport_caller {
+    enum connection_kind kind;
+    uint64_t cluster_id, from, to;
+    const char *url;
 };
 
 struct transport_options {
@@ -51,7 +61,10 @@ struct transport_options {
     /* What one of us has is not what the other remembers: lost is who has lost it. */
     void (*on_other_data)(void *userdata, uint64_t peer, uint64_t lost);
     /* Somebody asks for the members; the stream is the receiver's. */
-    void (*on_query)(void *userdata, uv_stream_t *stream);
+    void (*on_query)(void *userdata, const struct transport_caller *caller, uv_stream_t *stream);
+    /* A member calls, before it is accepted or refused. If on_rpc is NULL, this is all that happens
+     * to incoming connections. May be NULL. */
+    void (*on_caller)(void *userdata, const struct transport_caller *caller);
     unsigned handshake_ms; /* how long a member may take for one; at least 5 s */
     void *userdata;
 };
@@ -65,6 +78,7 @@ struct raft_uv_transport *transport_raft(struct transport *t);
 typedef void transport_connected(void *userdata, uv_stream_t *stream);
 bool transport_connect(struct transport *t, enum connection_kind kind, uint64_t to, const char *url,
                        transport_connected *done, void *userdata);
+bool transport_is_greeting(const struct transport *t); /* an incoming handshake is under way */
 void transport_close_stream(uv_stream_t *stream);
 /* Ends listening and pending connects (whose done is called); free when the loop has run dry. */
 void transport_stop(struct transport *t);

@@ -1,7 +1,7 @@
 /* Values that stand in the snapshot's files need not stand in memory too: the files are mapped, and
  * what is read of them is the page cache's, which the kernel takes back when it needs the room. A
  * file may be removed from its directory meanwhile; its blocks are free soon after its last value
- * has gone elsewhere. A disk that cannot be read ends the process (SIGBUS). */
+ * has gone elsewhere. A disk that cannot be read raises SIGBUS (damage.h). */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>

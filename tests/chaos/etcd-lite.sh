@@ -292,7 +292,7 @@ fault_tail() {
     fi
     start "$v"
 }
-# A damaged middle of the log: the member must say so and not start. It is tried on a copy; then the member goes on with its own.
+# A damaged middle of the log: without repair, the member must say so and not start. It is tried on a copy; then the member goes on with its own.
 fault_middle() {
     victim; local v=$REPLY segment middle
     what="member $v is killed, and a copy of its log damaged in the middle"
@@ -321,7 +321,7 @@ fault_middle() {
     if [ -n "$segment" ]; then
         flip "$segment" $middle
         : >copy.log
-        (run_member "$v" copy copy.log) &
+        (ETCD_AUTO_REPAIR=false run_member "$v" copy copy.log) &
         local p=$!
         if eventually 10 gone $p && wait $p; [ $? -ne 0 ] && grep -q 'damaged.*restore a backup' copy.log; then
             pass "a log damaged in its middle is refused, with advice"
@@ -335,6 +335,14 @@ fault_middle() {
     rm -rf copy
     start "$v"
 }
+fault_ruin() {
+    victim; local v=$REPLY parts=(raft/metadata raft/open- raft/0 snap/ "")
+    below ${#parts[@]}
+    what="member $v is killed and loses member/${parts[REPLY]}*"
+    kill_9 "$v"
+    rm -rf "disk$v/data/member/${parts[REPLY]}"*
+    start "$v"
+}
 gone() { ! kill -0 "$1" 2>/dev/null; }
 flip() { # FILE OFFSET: all bits of one byte
     printf "\\x$(printf %02x $((0xff ^ $(od -An -tu1 -j "$2" -N 1 "$1"))))" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none
@@ -343,7 +351,7 @@ flip() { # FILE OFFSET: all bits of one byte
 printf '{"compare":[{"target":"VERSION","key":"eA==","version":"1"}],"success":[{"request_put":{"key":"eA==","value":"%s"}}]}' \
     "$(head -c 900000 /dev/zero | tr '\0' x | base64 -w0)" >large
 
-read -ra FAULTS <<<"${FAULTS:-kill away pause power halves oneway link flapping slow disk torn tail middle}" # FAULTS="disk kill" tries these only
+read -ra FAULTS <<<"${FAULTS:-kill away pause power halves oneway link flapping slow disk torn tail middle ruin}" # FAULTS="disk kill" tries these only
 
 # --- the run ---
 start 1 2 3

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/store.sh
 store_begin etcd-lite-corrupt 22300
 export ETCDCTL_COMMAND_TIMEOUT=$((10 * PATIENCE))s
-CHECK=(--experimental-compact-hash-check-time=300ms)
+CHECK=(--auto-repair=false --experimental-compact-hash-check-time=300ms)
 for i in 1 2 3; do store_start $i "${CHECK[@]}"; done
 check "three members start" eventually 15 healthy 1 2 3
 store_endpoints 1 2 3
@@ -148,4 +148,11 @@ check "a bit of the leader's memory changes" damage "$leader" $secret 3141592653
 compact >/dev/null
 check "a follower's word is taken: the alarm is raised" eventually 20 raised
 check_equal "it names the leader" "$(printf 'memberID:%u alarm:CORRUPT' "0x$(id "$leader")")" "$(E alarm list | xargs)"
+
+# --- by default, the member repairs itself ---
+store_stop "$leader"
+store_start "$leader" --experimental-initial-corrupt-check
+check "the alarm is cleared" eventually 30 prints_nothing E alarm list
+check "the member serves again" eventually 30 healthy "$leader"
+check "with the others' data" eventually 20 same
 finish

@@ -18,6 +18,7 @@ yes garbage | head -c 512 >"$DIR/garbage"
 start_single
 eventually 10 healthy 4
 post_each 4 'range(100) | ["kv/put", {key: "k/\(.)", value: ("v" * 500)}]'
+sleep 0.3 # for member/committed, which may be a tick behind
 save long
 start_single # closes that segment and begins another
 eventually 10 writes 4
@@ -26,6 +27,7 @@ save short
 for source in /dev/zero "$DIR/garbage"; do
     load short
     overwrite "$source" 0
+    cp "$DIR/long/member/committed" "$DIR/m4/member/" # as it was before that write
     start_single
     comes_to "starts with all earlier keys when a segment's first write is torn (${source##*/})" '^100$' keys 4
     check_output "and logs what it discards" 'Discarding the end of the log.*open-1' cat "$DIR/m4.log"
@@ -40,6 +42,23 @@ for sector in 0 60; do
         timeout $((10 * PATIENCE)) "${STORE_COMMAND[@]}"
     check_equal "and leaves the segment as it is" "$sum" "$(cksum <"$raft/open-1")"
 done
+load long
+dd if=/dev/zero of="$raft/open-1" bs=512 seek=100 count=100 conv=notrunc status=none
+check_fails "refuses to start when the last acknowledged writes are zeroed" 'corrupted at byte.*restore a backup' \
+    timeout $((10 * PATIENCE)) "${STORE_COMMAND[@]}"
+rm "$raft"/open-*
+check_fails "or when their segment is missing" 'the log ends at entry 1, but.*restore a backup' timeout $((10 * PATIENCE)) "${STORE_COMMAND[@]}"
+load long
+printf x | dd of="$raft/open-1" bs=1 seek="$(grep -abo vvvv "$raft/open-1" | tail -n 1 | cut -d: -f1)" conv=notrunc status=none
+start_single
+comes_to "starts without the last write if only that is damaged" '^99$' keys 4
+check_output "and reports the loss" 'writes are lost although they were acknowledged' cat "$DIR/m4.log"
+store_kill 4
+load long
+head -c 32 "$DIR/garbage" >"$raft/metadata1"
+start_single
+comes_to "starts with a torn metadata file" '^100$' keys 4
+store_kill 4
 load long
 truncate -s 0 "$raft"/metadata*
 start_single
@@ -57,6 +76,8 @@ touch "$DIR/stall$leader"
 check "writes resume when the leader's disk stalls" eventually 10 writes $((leader % 3 + 1))
 touch "$DIR"/stall{1,2,3}
 writes $((leader % 3 + 1))
+sleep 8 # ten seconds in all
 rm "$DIR"/stall?
 for i in 1 2 3; do check "member $i accepts writes after all disks have stalled" eventually 10 writes $i; done
+check_equal "none has restarted" 3 "$(cat "$DIR"/m[123].log | grep -c 'Serving clients')"
 finish

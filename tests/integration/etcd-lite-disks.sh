@@ -14,7 +14,7 @@ all_keys() { # N: how many of them the member has
 }
 has_all() { [ "$(all_keys "$1")" = $KEYS ]; }
 serves() { post "$1" kv/put "{\"key\":\"$(b64 new)\"}" | grep -q revision; }
-ended() { ! kill -0 "${pid[$1]}" 2>/dev/null; }
+ended() { [ -z "${pid[$1]:-}" ] || ! kill -0 "${pid[$1]}" 2>/dev/null; }
 said() { grep -q "$2" "$DIR/m$1.log"; }
 
 store_start 1
@@ -46,7 +46,7 @@ come_back() { # ORDER: small letters have lost their disks
         [[ $i != 2 || $1 != [abc][abc]* ]] || eventually 10 healthy "$n"
     done
 }
-said_something() { said "$1" 'Serving clients' || ended "$1"; }
+said_something() { said "$1" 'Serving clients\|Looking for a healthy majority' || ended "$1"; }
 
 check_restored() { # N: all is in the directory of the member, which does not run
     ended "$1" || store_stop "$1"
@@ -65,8 +65,8 @@ for order in aBC BaC BCa abC bCa Cab abc; do
     1)
         check "$order: the two others serve" eventually 20 serves "${kept:0:1}"
         check "$order: with all that was written" has_all "${kept:1:1}"
-        check "$order: who has lost its disk ends" eventually 10 ended "$lost"
-        check "$order: and says why" said "$lost" 'etcdctl member remove'
+        check "$order: who has lost its disk is repaired" eventually 20 has_all "$lost"
+        check "$order: and says so" said "$lost" 'This member was replaced'
         ;;
     2)
         if [ $order = abC ]; then

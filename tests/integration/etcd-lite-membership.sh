@@ -144,7 +144,7 @@ victim=$(($(leader) % 5 + 1))
 store_kill $victim
 rm -rf "$DIR/m$victim"
 check "writes go on without it" writes_go_on 10
-check_fails "its disk is lost: it is not taken back with an empty one" 'has been started before' try $victim --initial-cluster "$(cluster 1 2 3 4 5)" --initial-cluster-state existing
+check_fails "its disk is lost: without repair, it is not taken back with an empty one" 'has been started before' try $victim --auto-repair=false --initial-cluster "$(cluster 1 2 3 4 5)" --initial-cluster-state existing
 check_output "the dead member is removed" "removed from cluster" etcdctl member remove "$(id m$victim)"
 added6() { etcdctl member add m6 --peer-urls "$(peer 6)"; }
 check "a fresh one is added" eventually 10 added6

@@ -1,0 +1,14 @@
+/* What happens when a member finds its data damaged. Damage can show on any thread, in the middle
+ * of any operation, so the process does not unwind: it executes itself again, which is as safe as a
+ * crash, and the new process begins with the repair (repair.h). */
+#pragma once
+
+/* Saves the arguments and the environment. Call it before anything changes them. Returns the reason
+ * if this process was started by damage_restart(), else NULL. */
+const char *damage_init(char **argv);
+/* Until this is called, damage_restart() does nothing. It also handles SIGBUS, which is how an
+ * unreadable snapshot file shows. */
+void damage_enable_restart(void);
+/* Returns only if restarts are not enabled, or if the program cannot be executed. It is
+ * async-signal-safe. */
+void damage_restart(const char *reason);

@@ -1,0 +1,15 @@
+/* Keeps the log going on a disk that something else has filled. The file member/reserve holds space
+ * for two log segments, and is removed when the log needs it. If that is not enough, the log waits
+ * for room instead of failing. There is one reserve in a process. */
+#pragma once
+#include <stdbool.h>
+
+/* Call it before the log is opened. It releases the reserve if the disk is full. */
+void reserve_init(const char *data_dir);
+/* Creates the file if it is missing and the disk has plenty of room. It waits for the disk. */
+void reserve_refill(void);
+/* For a thread whose allocation has failed for lack of space: releases the reserve, or waits a
+ * moment. Returns false if the thread should give up. It calls reserve_done() in the end. */
+bool reserve_wait(void);
+void reserve_done(void);
+bool reserve_is_exhausted(void); /* a thread is waiting for room */

@@ -1,0 +1,149 @@
+/* What the store makes of its directory after a power cut, before libraft reads it. */
+#include <check.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/buf.h"
+#include "common/mem.h"
+#include "etcd-lite/commit_mark.h"
+#include "etcd-lite/durable.h"
+#include "etcd-lite/log_files.h"
+#include "etcd-lite/raft_metadata.h"
+#include "tests/unit/suite.h"
+
+#define SELF 77
+
+static char dir[64];
+
+static void enter_directory(void)
+{
+    strcpy(dir, "/tmp/data-files.XXXXXX");
+    ck_assert(mkdtemp(dir) && chdir(dir) == 0);
+}
+
+static void remove_directory(void)
+{
+    ck_assert(chdir("/") == 0 && durable_remove(dir, NULL));
+}
+
+static void create(const char *name)
+{
+    ck_assert(durable_write(name, "x", 1, NULL));
+}
+
+static bool exists(const char *name)
+{
+    return access(name, F_OK) == 0;
+}
+
+static bool is_intact(int64_t committed)
+{
+    bool damaged = false;
+    bool ok =
+        log_files_check(".", &(struct log_expectation){.committed = committed}, &damaged, NULL);
+    ck_assert(ok != damaged);
+    return ok;
+}
+
+START_TEST(an_interrupted_truncation_is_completed)
+{
+    create("1-9");
+    create("10-14");
+    create("10-20");
+    create("21-30");
+    ck_assert(!is_intact(15));
+    ck_assert(exists("10-20"));
+    ck_assert(is_intact(14));
+    ck_assert(exists("1-9") && exists("10-14") && !exists("10-20") && !exists("21-30"));
+}
+END_TEST
+
+START_TEST(the_log_before_an_installed_snapshot_is_removed)
+{
+    create("1-9");
+    create("snapshot-2-50-123.meta");
+    ck_assert(is_intact(9));
+    ck_assert(exists("1-9"));
+    create("snapshot-2-50-123");
+    ck_assert(!is_intact(51));
+    ck_assert(is_intact(50));
+    ck_assert(!exists("1-9"));
+}
+END_TEST
+
+static void write_metadata(uint64_t version, uint64_t term, uint64_t vote)
+{
+    uint64_t content[] = {1, version, term, vote};
+    ck_assert(durable_write(version % 2 ? "metadata1" : "metadata2", content, 32, NULL));
+}
+
+static void assert_metadata(uint64_t version, uint64_t term, uint64_t vote)
+{
+    uint64_t content[] = {1, version, term, vote};
+    cleanup_buf struct buf b = {0};
+    ck_assert(buf_read_file(&b, version % 2 ? "metadata1" : "metadata2", NULL));
+    ck_assert_uint_eq(b.len, sizeof(content));
+    ck_assert_mem_eq(b.data, content, sizeof(content));
+}
+
+static bool are_votes_lost(void)
+{
+    bool lost;
+    ck_assert(raft_metadata_repair(".", SELF, &lost, NULL));
+    return lost;
+}
+
+START_TEST(a_lost_vote_cannot_be_cast_again)
+{
+    write_metadata(5, 3, 0);
+    write_metadata(6, 3, 42);
+    ck_assert(!are_votes_lost());
+    assert_metadata(6, 3, 42);
+    create("metadata1");
+    ck_assert(!are_votes_lost());
+    assert_metadata(7, 3, 42);
+    write_metadata(8, 4, 0);
+    unlink("metadata1");
+    ck_assert(!are_votes_lost());
+    assert_metadata(9, 4, SELF);
+    write_metadata(9, 2, 0);
+    ck_assert(are_votes_lost());
+}
+END_TEST
+
+START_TEST(the_commit_mark_survives_one_torn_slot)
+{
+    uv_loop_t loop;
+    uv_loop_init(&loop);
+    ck_assert(durable_mkdir("member", NULL));
+    ck_assert_int_eq(commit_mark_read("."), -1);
+    for (uint64_t index = 10; index <= 30; index += 10) {
+        struct commit_mark *mark = commit_mark_open(".", &loop);
+        commit_mark_advance(mark, index);
+        commit_mark_advance(mark, 1);
+        uv_run(&loop, UV_RUN_DEFAULT);
+        commit_mark_close(mark);
+        ck_assert_int_eq(commit_mark_read("."), index);
+    }
+    uv_loop_close(&loop);
+    cleanup_buf struct buf b = {0};
+    ck_assert(buf_read_file(&b, COMMIT_MARK_FILE, NULL));
+    b.data[b.data[0] == 30 ? 0 : 512] ^= 0x40;
+    ck_assert(durable_write(COMMIT_MARK_FILE, b.data, b.len, NULL));
+    ck_assert_int_eq(commit_mark_read("."), 20);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *s = suite_create("data_files");
+    TCase *t = tcase_create("power cuts");
+    tcase_set_timeout(t, 60);
+    tcase_add_checked_fixture(t, enter_directory, remove_directory);
+    tcase_add_test(t, an_interrupted_truncation_is_completed);
+    tcase_add_test(t, the_log_before_an_installed_snapshot_is_removed);
+    tcase_add_test(t, a_lost_vote_cannot_be_cast_again);
+    tcase_add_test(t, the_commit_mark_survives_one_torn_slot);
+    suite_add_tcase(s, t);
+    return suite_run(s);
+}
