@@ -1,4 +1,6 @@
-/* https://opentelemetry.io/docs/specs/otel/protocol/exporter/ */
+/* Posts spans to an OpenTelemetry collector, configured by the standard environment variables. It
+ * uses libcurl's multi interface, because a request must end at once when the process stops.
+ * https://opentelemetry.io/docs/specs/otel/protocol/exporter/ */
 #include "common/span_collector.h"
 #include "common/http_client.h"
 #include "common/libcurl.h"

@@ -1,3 +1,7 @@
+/* Causes and steps. The delivered revision and the current step are thread-local, so that code deep
+ * inside a controller can describe its step without a parameter. Several threads may work for one
+ * step, which therefore has a lock. Most steps change nothing, and are freed without being
+ * encoded. */
 #include "common/span_step.h"
 #include <pthread.h>
 #include <stdarg.h>

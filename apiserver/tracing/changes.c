@@ -1,5 +1,7 @@
-/* Both texts were printed by this server, so equal values nearly always have equal text. Whatever
- * has equal text is skipped without looking inside. */
+/* Compares two objects as JSON text, without building trees. Both texts were printed by this
+ * server, so equal values nearly always have equal text, and whatever has equal text is skipped
+ * without looking inside. Depth, width and output are limited, so the cost is linear in the
+ * objects' size. */
 #include "apiserver/tracing/changes.h"
 #include <stdio.h>
 #include "common/mem.h"

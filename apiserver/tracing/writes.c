@@ -1,5 +1,6 @@
-/* The thread of a request only copies a few strings and takes references to the two objects. One
- * other thread compares the objects and encodes the spans, a batch at a time. */
+/* Turns what the storage layer has written, and the refusals that requests were answered with, into
+ * spans. The thread of a request only copies a few strings and takes references to the two objects.
+ * One other thread compares the objects and encodes the spans, a batch at a time. */
 #include "apiserver/tracing/writes.h"
 #include "apiserver/admission/webhook_observer.h"
 #include "apiserver/storage/observer.h"
@@ -59,7 +60,7 @@ static struct {
     pthread_cond_t changed;
     pthread_t thread;
     struct record *first, **end;
-    size_t count;
+    atomic_size_t offered; /* writes since this batch began, with those that were dropped */
     bool running;
     struct http_client *http;
 } queue = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
@@ -108,7 +109,7 @@ static void enqueue(const struct record *draft)
     local.ended_us = time_monotonic_us();
     *r = local;
     pthread_mutex_lock(&queue.lock);
-    bool accepted = queue.running, is_first = accepted && !queue.count++;
+    bool accepted = queue.running, is_first = accepted && !queue.first;
     if (accepted) {
         *queue.end = r;
         queue.end = &r->next;
@@ -156,7 +157,10 @@ static struct span_object object_of_kind(const struct resource *r)
 static void observe_write(const struct storage_write *w)
 {
     request.revision = w->revision;
-    if (!is_recorded(w->resource) || !span_export_admit())
+    if (!is_recorded(w->resource))
+        return;
+    queue.offered++;
+    if (!span_export_admit())
         return;
     struct record r = {.old = w->old ? stored_ref(w->old) : NULL,
                        .object = w->object ? stored_ref(w->object) : NULL,
@@ -363,11 +367,11 @@ static void encode_record(struct encoder *e, struct record *r)
     encode_webhooks(e, r);
 }
 
-static void encode_batch(struct record *first, size_t count)
+static void encode_batch(struct record *first, size_t offered)
 {
     struct encoder e = {.span = {.name = "write", .is_server = true},
                         .to_wall_clock_us = time_now_micros() - time_monotonic_us(),
-                        .detailed = count <= DETAILED_BATCH_MAX};
+                        .detailed = offered <= DETAILED_BATCH_MAX};
     for (struct record *r = first, *next; r; r = next) {
         next = r->next;
         encode_record(&e, r);
@@ -391,16 +395,16 @@ static void *run_encoder(void *unused)
     while (queue.running || queue.first) {
         while (queue.running && !queue.first)
             pthread_cond_wait(&queue.changed, &queue.lock);
+        queue.offered = 0;
         int64_t due_ms = time_monotonic_ms() + BATCH_MS;
         while (queue.running && thread_cond_wait_until(&queue.changed, &queue.lock, due_ms))
             continue;
         struct record *first = queue.first;
-        size_t count = queue.count;
+        size_t offered = queue.offered;
         queue.first = NULL;
         queue.end = &queue.first;
-        queue.count = 0;
         pthread_mutex_unlock(&queue.lock);
-        encode_batch(first, count);
+        encode_batch(first, offered);
         pthread_mutex_lock(&queue.lock);
     }
     pthread_mutex_unlock(&queue.lock);

@@ -3,6 +3,7 @@
 #include "common/mem.h"
 #include "common/span_export.h"
 #include "common/text.h"
+#include "kubelet/pod/pod.h"
 
 void pod_note_cause(struct pod *p)
 {

@@ -5,7 +5,8 @@
  * binding, a new spec, or its deletion. */
 #pragma once
 #include "common/span_step.h"
-#include "kubelet/pod/pod.h"
+
+struct pod;
 
 /* Keeps the revision that is being delivered, if it is such a change. With the pod's lock held. */
 void pod_note_cause(struct pod *p);

@@ -1,0 +1,139 @@
+#!/usr/bin/env bash
+# What it costs that the components report their steps to the flow collector.
+#   spans.sh api     two control planes on loopback, with and without it, take turns under wrk
+#   spans.sh pods    two sandboxes of its own take turns at starting pods
+# Without an argument, both.
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
+cd "$(dirname "$0")/../.." || exit 1
+. tests/bench/lib.sh
+ROUNDS=${ROUNDS:-10}
+
+# Nanoseconds of processor time that the threads for spans and the collectors have used.
+reporting_time() {
+    grep -lsxE 'spans|flow' /proc/[0-9]*/comm /proc/[0-9]*/task/*/comm | sed -E 's|^(/proc/[0-9]+)/comm|\1/task/*/comm|; s|comm$|schedstat|' |
+        while read -r pattern; do compgen -G "$pattern"; done | sort -u | xargs -r cat 2>/dev/null | awk '{sum += $1} END {printf "%.0f", sum}'
+}
+row() { printf '%-34s %9s %9s %9s %9s %11s %10s\n' "$@"; }
+# report NAME FILE: its lines are "off|on FIGURE OPERATIONS NANOSECONDS NANOSECONDS-REPORTING".
+report() {
+    local figures
+    read -ra figures < <(awk '{count[$1] += $3; used[$1] += $4; reporting[$1] += $5}
+        END {off = used["off"] / count["off"]; on = used["on"] / count["on"]
+             printf "%.1f %.1f %+.1f%% %.1f%%\n", off / 1000, on / 1000, (on / off - 1) * 100, reporting["on"] / used["on"] * 100}' "$2")
+    # shellcheck disable=SC2046 # one argument for each round
+    row "$1" "$(median $(awk '$1 == "off" {print $2}' "$2"))" "$(median $(awk '$1 == "on" {print $2}' "$2"))" "${figures[@]}"
+}
+
+api() {
+    . tests/lib.sh
+    . tests/tools/control-plane.sh
+    local work mode kind round before reporting count
+    declare -A url pids
+    work=$(mktemp -d) CP_STORE=lite CP_SINGLE=1 CP_PORT=31400
+    echo 'token,bench,1,"system:masters"' >"$work/tokens.csv"
+    cat >"$work/load.lua" <<'LUA'
+local kind, round, n = os.getenv("KIND"), os.getenv("ROUND"), 0
+local base, filler = "/api/v1/namespaces/default/configmaps", string.rep("x", 700)
+local headers = {["Authorization"] = "Bearer token", ["Content-Type"] = "application/json"}
+if kind == "slow" then function delay() return 50 end end
+function request()
+  n = n + 1
+  local name = kind == "create" and round .. "-" .. n or "0-" .. (n % 200 + 2)
+  local body = string.format('{"metadata":{"name":"%s"},"data":{"i":"%s-%d","a":"%s"}}', name, round, n, filler)
+  if kind == "get" then return wrk.format("GET", base .. "/" .. name, headers) end
+  return kind == "create" and wrk.format("POST", base, headers, body) or wrk.format("PUT", base .. "/" .. name, headers, body)
+end
+LUA
+    load() { KIND=$2 ROUND=$3 wrk -t1 -c16 -d2s -s "$work/load.lua" "${url[$1]}" | awk '/requests in/ {n = $1} /Non-2xx/ {n -= $NF} END {print n}'; }
+    used() { for pid in ${pids[$1]}; do cat /proc/"$pid"/task/*/schedstat; done | awk '{sum += $1} END {printf "%.0f", sum}'; }
+    for mode in off on; do
+        CP_DIR=$work/$mode CP_PORT=$((CP_PORT + 20)) API=https://127.0.0.1:$((CP_PORT + 10))
+        CP_APISERVER_FLAGS=(--token-auth-file="$work/tokens.csv")
+        control_plane_pki "$CP_DIR/pki"
+        if [ $mode = on ]; then
+            CP_APISERVER_FLAGS+=(--flow-socket="$work/flow.sock")
+            build/bin/flow collect --kubeconfig="$CP_DIR/pki/admin.kubeconfig" --socket="$work/flow.sock" 2>"$work/flow.log" &
+            CP_PIDS+=($!) pids[on]=$!
+        fi
+        control_plane_member 0
+        control_plane_apiserver 0
+        url[$mode]=$API pids[$mode]+=" ${CP_MEMBER[0]} ${CP_APISERVER[0]}"
+        eventually 60 curl -sfk -H 'Authorization: Bearer token' "$API/api/v1/namespaces/default" || exit 1
+        load $mode create 0 >/dev/null
+    done
+    echo "API with spans off and on: requests/s, and microseconds of processor time per request in API server, store and collector"
+    row "" off/s on/s "off us" "on us" difference reporting
+    for kind in create update get slow; do
+        for ((round = 1; round <= ROUNDS; round++)); do
+            for mode in $( ((round % 2)) && echo off on || echo on off); do
+                before=$(used "$mode") reporting=$(reporting_time)
+                count=$(load "$mode" $kind "$round")
+                sleep 0.6 # the last batch
+                echo "$mode $count $count $(($(used "$mode") - before)) $(($(reporting_time) - reporting))"
+            done
+        done >"$work/rounds"
+        report "${kind/slow/update, slowly: nothing is shed}" "$work/rounds"
+    done
+    control_plane_stop 2>/dev/null
+    rm -rf "$work"
+}
+
+# Starts a sandbox, and then 30 pods for each line of input.
+start_pods() { # off or on
+    . tests/tools/cluster.sh
+    local log before reporting started
+    NS=default
+    used() { cat /sys/fs/cgroup/cpuacct/cpuacct.usage 2>/dev/null || awk '$1 == "usage_usec" {print $2 "000"}' /sys/fs/cgroup/cpu.stat; }
+    log=$(FLOW=$1 deploy/up 2>&1 </dev/null) || { tail <<<"$log" >&2; exit 1; }
+    while read -r; do
+        {
+            reporting=$(reporting_time) before=$(used) started=$(now_ms)
+            kn create deployment d --image="$BUSYBOX" --replicas=30 -- sleep 100000
+            kn wait deployment/d --for=jsonpath='{.status.readyReplicas}'=30 --timeout=120s || exit 1
+            log="$1 $(($(now_ms) - started)) 30"
+            sleep 0.6 # the last batch
+            log+=" $(($(used) - before)) $(($(reporting_time) - reporting))"
+            kn delete deployment d
+            kn delete pods --all --grace-period=1 2>&1
+            eventually 60 prints_nothing kn get pods -o name
+        } >/dev/null </dev/null
+        echo "$log"
+    done
+}
+
+pods() {
+    local work mode round line fd
+    declare -A ask answer
+    work=$(mktemp -d)
+    mkfifo "$work"/{off,on}.{in,out}
+    for mode in off on; do
+        tests/tools/apart bash "$0" apart-pods $mode <"$work/$mode.in" >"$work/$mode.out" &
+    done
+    for mode in off on; do
+        exec {fd}>"$work/$mode.in"
+        ask[$mode]=$fd
+        exec {fd}<"$work/$mode.out"
+        answer[$mode]=$fd
+    done
+    for ((round = 0; round <= ROUNDS; round++)); do # the first one warms up
+        for mode in $( ((round % 2)) && echo off on || echo on off); do
+            echo >&"${ask[$mode]}"
+            read -r -u "${answer[$mode]}" line || exit 1
+            ((round == 0)) || echo "$line"
+        done
+    done >"$work/rounds"
+    echo "Pod start with spans off and on: ms until 30 pods are ready, and microseconds of processor time per pod in the whole sandbox"
+    row "" "off ms" "on ms" "off us" "on us" difference reporting
+    report "30 pods" "$work/rounds"
+    for fd in "${ask[@]}"; do exec {fd}>&-; done
+    wait
+    rm -rf "$work"
+}
+
+case ${1:-} in
+api) exec tests/tools/apart bash "$0" apart-api ;;
+pods) pods ;;
+apart-api) api ;;
+apart-pods) start_pods "$2" ;;
+*) bash "$0" api && echo && pods ;;
+esac
