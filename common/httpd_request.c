@@ -190,7 +190,9 @@ static int on_complete(http_reader *parser)
 {
     struct httpd_connection *c = parser->data;
     c->arrived = true;
-    c->keep = http_reader_keeps_alive(parser) && !c->request->unsent;
+    /* A certificate is verified once for each connection. One that is refused now may be good for
+     * the next connection, for example when our clock has been set. */
+    c->keep = http_reader_keeps_alive(parser) && !c->request->unsent && !c->peer.invalid;
     return http_reader_pause(parser); /* what follows is the next request's, or a tunnel's */
 }
 

@@ -1054,6 +1054,20 @@ START_TEST(test_client_certificates)
 }
 END_TEST
 
+START_TEST(test_refused_certificate_is_verified_again)
+{
+    cleanup_buf struct buf out = {0};
+    CURL *c = client("/facts", "stranger", &out);
+    for (int i = 0; i < 2; i++) {
+        long connects = 0;
+        ck_assert_int_eq(perform(c), 200);
+        curl_easy_getinfo(c, CURLINFO_NUM_CONNECTS, &connects);
+        ck_assert_int_eq(connects, 1);
+    }
+    curl_easy_cleanup(c);
+}
+END_TEST
+
 START_TEST(test_required_client_certificate)
 {
     start_server(true, true);
@@ -1127,6 +1141,7 @@ int main(void)
     add_common(t);
     add_upgrades(t);
     tcase_add_test(t, test_client_certificates);
+    tcase_add_test(t, test_refused_certificate_is_verified_again);
     suite_add_tcase(s, t);
     t = tcase_create("http2");
     tcase_add_checked_fixture(t, setup_http2, teardown);
