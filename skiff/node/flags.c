@@ -4,6 +4,7 @@
 #include "skiff/node/flags.h"
 #include <string.h>
 #include "common/mem.h"
+#include "common/text.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/node/containerd.h"
@@ -131,10 +132,24 @@ static void set_health_server(cJSON *flags)
     set(flags, "client-ca-file", CA_FILE);
 }
 
+/* With Kubernetes' 15 and 10 seconds, a leader exits when the store's disks stall for 10. */
+static void set_leader_election(cJSON *flags, const struct machine *machine, const char *extra_args)
+{
+    /* The two must fit together, so a user who sets one gets Kubernetes' default for the other. */
+    const cJSON *extra = json_path(machine->settings, extra_args), *flag;
+    cJSON_ArrayForEach (flag, extra)
+        if (one_of(flag->string ? flag->string : json_str_or(flag, "name", ""),
+                   "leader-elect-lease-duration,leader-elect-renew-deadline,config"))
+            return;
+    set(flags, "leader-elect-lease-duration", "25s");
+    set(flags, "leader-elect-renew-deadline", "20s");
+}
+
 void flags_of_controller_manager(const struct machine *machine, cJSON *flags)
 {
     set(flags, "kubeconfig", CONFIG_DIR "/controller-manager.conf");
     set_health_server(flags);
+    set_leader_election(flags, machine, "controllerManager.extraArgs");
     set(flags, "controllers",
         "*,bootstrap-signer-controller,token-cleaner-controller,"
         "node-certificate-approver-controller");
@@ -152,9 +167,9 @@ void flags_of_controller_manager(const struct machine *machine, cJSON *flags)
 
 void flags_of_scheduler(const struct machine *machine, cJSON *flags)
 {
-    (void)machine;
     set(flags, "kubeconfig", CONFIG_DIR "/scheduler.conf");
     set_health_server(flags);
+    set_leader_election(flags, machine, "scheduler.extraArgs");
 }
 
 void flags_of_flow(const struct machine *machine, cJSON *flags)
