@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/component.h"
 #include "common/json.h"
+#include "common/durable.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
@@ -53,7 +54,8 @@ static bool install_certificate(void *unused, struct error **err)
         self.options.installed(self.options.userdata);
     if (!self.kubeconfig.len)
         return true;
-    if (!write_file_durably(self.options.kubeconfig, &self.kubeconfig, err))
+    if (!durable_write(self.options.kubeconfig, self.kubeconfig.data, self.kubeconfig.len, 0600,
+                       err))
         return false;
     log_info("Wrote the kubeconfig", "path", self.options.kubeconfig);
     buf_free(&self.kubeconfig);

@@ -1,11 +1,9 @@
 /* The file names and the layout are those of Kubernetes' kubelet. Certificate and key share one
  * file so that they are replaced together. */
 #include "kubelet/certificate/key_pair.h"
-#include <errno.h>
-#include <fcntl.h>
-#include <libgen.h>
 #include <string.h>
 #include <time.h>
+#include "common/durable.h"
 #include "common/mem.h"
 
 void wipe_buffer(struct buf *secret)
@@ -89,31 +87,6 @@ bool key_pair_load(const char *dir, const char *prefix, struct key_pair *out, st
     return false;
 }
 
-static bool sync_directory(const char *dir, struct error **err)
-{
-    cleanup_close int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0 && fsync(fd) == 0)
-        return true;
-    error_set_errno(err, errno, "syncing %s", dir);
-    return false;
-}
-
-bool write_file_durably(const char *path, const struct buf *content, struct error **err)
-{
-    cleanup_free char *copy = mem_strdup(path);
-    char *dir = dirname(copy);
-    if (!make_directories(dir, 0755, err) ||
-        !buf_write_file_atomic(path, content->data, content->len, 0600, err) ||
-        !sync_directory(dir, err))
-        return false;
-    /* The directories above may be new too. They may also be unreadable, which is no error. */
-    while (strcmp(dir, "/") != 0 && strcmp(dir, ".") != 0) {
-        dir = dirname(dir);
-        sync_directory(dir, NULL);
-    }
-    return true;
-}
-
 bool key_pair_store(const struct key_pair *pair, const char *dir, const char *prefix,
                     struct error **err)
 {
@@ -126,14 +99,7 @@ bool key_pair_store(const struct key_pair *pair, const char *dir, const char *pr
     }
     cleanup_free char *name = mem_printf("%s-%s.pem", prefix, stamp);
     cleanup_free char *path = mem_printf("%s/%s", dir, name);
-    cleanup_free char *new_link = mem_printf("%s/%s-updated.pem", dir, prefix);
     cleanup_free char *current = key_pair_path(dir, prefix);
-    if (!write_file_durably(path, &pair->pem, err))
-        return false;
-    unlink(new_link); /* left by an interrupted attempt */
-    if (symlink(name, new_link) != 0 || rename(new_link, current) != 0) {
-        error_set_errno(err, errno, "linking %s", current);
-        return false;
-    }
-    return sync_directory(dir, err);
+    return durable_write(path, pair->pem.data, pair->pem.len, 0600, err) &&
+           durable_link(name, current, err);
 }

@@ -28,8 +28,6 @@ bool key_pair_load(const char *dir, const char *prefix, struct key_pair *out, st
 bool key_pair_store(const struct key_pair *pair, const char *dir, const char *prefix,
                     struct error **err);
 
-/* Writes a private file atomically, creating its directory, and waits until it is on the disk. */
-bool write_file_durably(const char *path, const struct buf *content, struct error **err);
 /* Overwrites and frees a buffer that holds a private key. */
 void wipe_buffer(struct buf *secret);
 #define cleanup_secret __attribute__((cleanup(wipe_buffer)))

@@ -10,7 +10,7 @@
 #include "common/quota.h"
 #include "common/timefmt.h"
 #include "kubelet/cgroup/slices.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/spec/spec.h"
 #include <dirent.h>
 #include <errno.h>

@@ -10,7 +10,7 @@
 #include "kubelet/csi/csi.h"
 #include "kubelet/csi/csi.pb-c.h"
 #include "kubelet/files/mounts.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/spec/spec.h"
 #include <errno.h>
 #include <string.h>

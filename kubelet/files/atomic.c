@@ -5,7 +5,7 @@
 #include "kubelet/files/atomic.h"
 #include "common/buf.h"
 #include "common/mem.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "common/buf.h"
 #include "common/log.h"
+#include "common/durable.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "kubelet/bus.h"
@@ -40,19 +41,10 @@ static bool set_longest_delay(struct session *s, struct error **err)
     const struct logind_options *o = s->options;
     uint64_t now, wanted = (uint64_t)o->delay_ms * 1000;
     cleanup_free char *path = mem_printf("%s/99-kubelet.conf", o->conf_dir);
-    if (!make_directories(o->conf_dir, 0755, err))
+    cleanup_free char *text = mem_printf("# Kubelet logind override\n[Login]\nInhibitDelayMaxSec=%lld\n",
+                                         (long long)(o->delay_ms + 999) / 1000);
+    if (!durable_write(path, text, strlen(text), 0644, err))
         return false;
-    FILE *f = fopen(path, "we");
-    if (!f) {
-        error_set_errno(err, errno, "open %s", path);
-        return false;
-    }
-    fprintf(f, "# Kubelet logind override\n[Login]\nInhibitDelayMaxSec=%lld\n",
-            (long long)(o->delay_ms + 999) / 1000);
-    if (fclose(f) != 0) {
-        error_set_errno(err, errno, "write %s", path);
-        return false;
-    }
     if (bus_failed(s->library.call(s->bus, "org.freedesktop.systemd1", "/org/freedesktop/systemd1",
                                "org.freedesktop.systemd1.Manager", "KillUnit", NULL, NULL, "ssi",
                                "systemd-logind.service", "all", SIGHUP),

@@ -2,12 +2,13 @@
  * skiff.dev/local-path are created at their first mount, and removed only when no pod has them and
  * the API shows the volume as Released with the reclaim policy Delete.
  * https://kubernetes.io/docs/concepts/storage/volumes/#local */
+#include "common/durable.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/text.h"
 #include "common/volumes.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/volume/volume.h"
 #include <dirent.h>
 #include <errno.h>
@@ -42,7 +43,8 @@ bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSO
     *mounted = false;
     if (json_bool(volume, VOLUME_OURS, false)) {
         bool there = access(path, F_OK) == 0;
-        if (!make_ours(path, err))
+        /* What the application syncs in a new volume must not be lost with the volume's directory. */
+        if (!make_ours(path, err) || (!there && !durable_sync_name(path, err)))
             return false;
         if (!there && n->local_changed)
             n->local_changed(n->userdata);

@@ -11,7 +11,7 @@
 #include "common/quantity.h"
 #include "kubelet/files/atomic.h"
 #include "kubelet/files/mounts.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include "common/buf.h"
+#include "common/durable.h"
 #include "common/error.h"
 
 bool file_exists(const char *path);
@@ -11,15 +12,10 @@ bool file_exists(const char *path);
 char *file_text(const char *path);
 /* Creates missing parent directories. A file that already has this content is not touched. */
 bool file_write(const char *path, const char *text, unsigned mode, struct error **err);
-/* Renames, and syncs the directory of the new name. */
-bool file_rename(const char *from, const char *to, struct error **err);
-/* Replaces whatever is at `path` with a symbolic link. */
-bool file_link(const char *target, const char *path, struct error **err);
 /* Returns the sorted names in a directory, without those that begin with a dot, ended by NULL. The
  * list is empty if the directory is missing. Free it with text_list_free(). */
 char **directory_names(const char *path);
-/* Removes a file or a directory tree. It follows no symbolic link and enters no mount below `path`;
- * such mounts stay, and are appended to `skipped` (which may be NULL), one per line. */
+/* Like remove_tree_around_mounts(), but a power cut does not bring `path` back. */
 bool tree_remove(const char *path, struct buf *skipped, struct error **err);
 
 void names_cleanup(char ***names);

@@ -52,7 +52,7 @@ static bool write_in(const struct machine *machine, const char *work, const char
         error_set_errno(err, errno, "write %s", path);
         return false;
     }
-    return file_rename(archive, path, err);
+    return durable_rename(archive, path, err);
 }
 
 bool backup_write(const struct machine *machine, const char *path, struct error **err)

@@ -133,7 +133,8 @@ static bool restore_own_files(const struct machine *machine, struct error **err)
         if (!tree_remove(path, NULL, err))
             return false;
     }
-    return process_run(ARGV("cp", "-a", UNPACKED_CONFIG "/.", CONFIG_DIR), -1, NULL, err);
+    return process_run(ARGV("cp", "-a", UNPACKED_CONFIG "/.", CONFIG_DIR), -1, NULL, err) &&
+           durable_sync_file_system(CONFIG_DIR, err);
 }
 
 static bool replace_data(struct machine *machine, struct error **err)
@@ -151,8 +152,8 @@ static bool replace_data(struct machine *machine, struct error **err)
     return machine_save(machine, err) && make_directories(PKI_DIR, 0700, err) &&
            certificates_write_shared(keys, err) && restore_own_files(machine, err) &&
            (!store_has_data() ||
-            (tree_remove(OLD_DATA, NULL, err) && file_rename(STORE_DATA_DIR, OLD_DATA, err))) &&
-           file_rename(NEW_DATA, STORE_DATA_DIR, err);
+            (tree_remove(OLD_DATA, NULL, err) && durable_rename(STORE_DATA_DIR, OLD_DATA, err))) &&
+           durable_rename(NEW_DATA, STORE_DATA_DIR, err);
 }
 static const struct step step_replace_data = {"Replace the store's data and the keys", replace_data,
                                               NULL};

@@ -196,7 +196,7 @@ static bool link_plugin(const char *directory, const char *program, const char *
 {
     cleanup_free char *target = mem_printf("%s/%s", directory, program);
     cleanup_free char *path = mem_printf(CNI_PLUGINS_DIR "/%s", name);
-    return file_link(target, path, err);
+    return durable_link(target, path, err);
 }
 
 /* Ours, and the machine's for whoever configures those. */

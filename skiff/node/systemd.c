@@ -106,7 +106,7 @@ static bool set_unit(const struct component *component, bool wanted, bool *chang
     cleanup_free char *text = unit_text(component);
     *changed |= !old || strcmp(old, text) != 0;
     return (!*component->writable || make_directories(component->writable, 0700, err)) &&
-           file_write(path, text, 0644, err) && (file_exists(link) || file_link(path, link, err));
+           file_write(path, text, 0644, err) && (file_exists(link) || durable_link(path, link, err));
 }
 
 static bool install(const struct machine *machine,

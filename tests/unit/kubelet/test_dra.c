@@ -8,7 +8,7 @@
 #include "common/yaml.h"
 #include "kubelet/dra/cdi.h"
 #include "kubelet/dra/claims.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parsed(const char *text)

@@ -13,7 +13,7 @@
 #include "kubelet/backoff.h"
 #include "kubelet/cgroup/cgroup.h"
 #include "kubelet/cgroup/slices.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/pool.h"
 #include "tests/unit/suite.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "common/buf.h"
 #include "common/mem.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/node/address.h"
 #include "kubelet/server/certificate.h"
 #include "tests/unit/suite.h"

@@ -12,7 +12,7 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "fake_runtime.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/server/certificate.h"

@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include "common/mem.h"
 #include "kubelet/cgroup/slices.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/shutdown/logind.h"
 #include "kubelet/shutdown/shutdown.h"
 #include "tests/unit/suite.h"

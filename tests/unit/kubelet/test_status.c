@@ -7,7 +7,7 @@
 #include <unistd.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/node/node.h"
 #include "kubelet/pod/status.h"
 #include "tests/unit/suite.h"

@@ -15,7 +15,7 @@
 #include "common/timefmt.h"
 #include "kubelet/files/atomic.h"
 #include "kubelet/files/mounts.h"
-#include "kubelet/files/remove.h"
+#include "common/remove_tree.h"
 #include "kubelet/volume/volume.h"
 #include "tests/unit/suite.h"
 

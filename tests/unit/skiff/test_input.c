@@ -127,7 +127,7 @@ START_TEST(removal_follows_no_link)
     ck_assert_int_eq(chdir(directory), 0);
     ck_assert(file_write("kept/file", "x", 0600, NULL));
     ck_assert(file_write("gone/deep/file", "x", 0600, NULL));
-    ck_assert(file_link("../../kept", "gone/deep/link", NULL));
+    ck_assert(durable_link("../../kept", "gone/deep/link", NULL));
     ck_assert(tree_remove("gone", NULL, NULL));
     ck_assert(!file_exists("gone") && file_exists("kept/file"));
     ck_assert(tree_remove("gone", NULL, NULL));
