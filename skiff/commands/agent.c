@@ -1,7 +1,7 @@
 /* `skiff agent`: the service that does a machine's periodic work.
- * On every machine it renews certificates. On a control plane it also writes backups, keeps the
- * manifests of /etc/kubernetes/addons applied, and scales the add-ons when a second node comes.
- * What fails is logged, tried again soon, and shown by `skiff status`. */
+ * On every machine it renews certificates and syncs new image layers. On a control plane it also
+ * writes backups, keeps the manifests of /etc/kubernetes/addons applied, and scales the add-ons
+ * when a second node comes. What fails is logged, tried again soon, and shown by `skiff status`. */
 #include <poll.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -15,6 +15,7 @@
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/commands/command.h"
+#include "skiff/node/layers.h"
 #include "skiff/pki/certificates.h"
 
 /* If this file exists, the next pass renews all certificates that the agent is responsible for. */
@@ -76,6 +77,9 @@ static void run_pass(struct buf *problems)
         maintain_files(&machine, problems);
     }
     close(lock);
+    if (is_active && machine_runs_pods(&machine))
+        layers_record(&machine, &err);
+    note(problems, "sync the images' layers", &err);
     if (is_active && machine_is_control_plane(&machine))
         maintain_objects(&machine, problems);
 }

@@ -13,6 +13,7 @@
 #include "skiff/node/containerd.h"
 #include "skiff/node/flags.h"
 #include "skiff/node/kernel.h"
+#include "skiff/node/layers.h"
 
 const struct component components[] = {
     {"etcd-lite", "store", machine_runs_store, flags_of_store, "etcd.local.extraArgs", "",
@@ -213,13 +214,16 @@ void component_exec(const struct component *component, const struct machine *mac
 {
     if (is(component, "containerd")) {
         set_proxy_variables(machine);
-        if (!kernel_prepare(machine, err) || !containerd_prepare(machine, err))
+        if (!kernel_prepare(machine, err) || !containerd_prepare(machine, err) ||
+            !layers_note_boot(machine, err))
             return;
     }
     if (reports_steps(component))
         setenv("NODE_NAME", machine_name(machine), 1);
     if (*tracing_endpoint(component, machine))
         setenv("OTEL_EXPORTER_OTLP_ENDPOINT", tracing_endpoint(component, machine), 1);
+    if (is(component, "kubelet") && !layers_recover(machine, err))
+        return;
     cleanup_free char *fingerprint = component_fingerprint(component, machine);
     char *equals = strchr(fingerprint, '=');
     *equals = '\0';

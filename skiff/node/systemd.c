@@ -41,11 +41,12 @@ static void add_restrictions(struct buf *unit, const struct component *component
                "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK\n"
                "# Through these sockets even a root without capabilities controls the machine.\n"
                "InaccessiblePaths=-/run/systemd/private -/run/dbus -/run/docker.sock "
-               "-/run/containerd -" RUN_DIR "/containerd\n",
+               "-/run/containerd%s\n",
                network ? "CAP_NET_ADMIN"
                : files ? "CAP_DAC_OVERRIDE"
                        : "",
-               files ? "yes" : "strict", files ? "no" : "yes", network ? "no" : "yes");
+               files ? "yes" : "strict", files ? "no" : "yes", network ? "no" : "yes",
+               files ? "" : " -" RUN_DIR "/containerd"); /* The agent lists the images' layers. */
     /* /run is empty after a boot, and systemd refuses a path that does not exist. */
     const char *in_run = text_after(component->writable, "/run/");
     if (in_run)
@@ -106,7 +107,8 @@ static bool set_unit(const struct component *component, bool wanted, bool *chang
     cleanup_free char *text = unit_text(component);
     *changed |= !old || strcmp(old, text) != 0;
     return (!*component->writable || make_directories(component->writable, 0700, err)) &&
-           file_write(path, text, 0644, err) && (file_exists(link) || durable_link(path, link, err));
+           file_write(path, text, 0644, err) &&
+           (file_exists(link) || durable_link(path, link, err));
 }
 
 static bool install(const struct machine *machine,

@@ -1,0 +1,178 @@
+#include "skiff/node/layers.h"
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include "common/log.h"
+#include "common/mem.h"
+#include "common/strmap.h"
+#include "skiff/base/console.h"
+#include "skiff/base/files.h"
+#include "skiff/base/process.h"
+#include "skiff/node/containerd.h"
+
+#define RECOVERY_REQUEST RUN_DIR "/recover-layers"
+
+static const char *root_of(const struct machine *machine)
+{
+    return settings_text(machine->settings, "containerd.root");
+}
+
+/* The file has one layer's name on each line. */
+static char *record_path(const struct machine *machine)
+{
+    return mem_printf("%s/skiff-synced-layers", root_of(machine));
+}
+
+/* argument and output may be NULL. */
+static bool run_on_snapshots(const struct machine *machine, const char *verb, const char *argument,
+                             struct buf *output, struct error **err)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    if (!file_exists(socket)) { /* ctr would wait a second before it tries again */
+        error_setf(err, "containerd has not created %s", socket);
+        return false;
+    }
+    return process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "snapshots",
+                            "--snapshotter", containerd_snapshotter(machine), verb, argument),
+                       -1, output, err);
+}
+
+struct snapshots {
+    const struct machine *machine;
+    struct snapshot {
+        char name[256], parent[256];
+        bool is_layer; /* or else a container's or a volume's view of its parent */
+    } * items;
+    size_t count;
+};
+
+static void snapshots_clear(struct snapshots *list)
+{
+    free(list->items);
+}
+#define cleanup_snapshots __attribute__((cleanup(snapshots_clear)))
+
+/* ctr prints the columns KEY, PARENT and KIND. The parent may be empty. */
+static bool list_snapshots(void *argument, struct error **err)
+{
+    struct snapshots *list = argument;
+    cleanup_buf struct buf output = {0};
+    if (!run_on_snapshots(list->machine, "list", NULL, &output, err))
+        return false;
+    for (char *rest = output.data, *line; (line = strsep(&rest, "\n"));) {
+        struct snapshot s = {0};
+        char kind[256] = "";
+        int columns = sscanf(line, "%255s %255s %255s", s.name, s.parent, kind);
+        if (columns < 2)
+            continue;
+        s.is_layer = strcmp(columns == 2 ? s.parent : kind, "Committed") == 0;
+        ARRAY_GROW(list->items, list->count);
+        list->items[list->count++] = s;
+    }
+    return true;
+}
+
+static bool is_unrecorded(const struct snapshot *s, const char *record)
+{
+    return s->is_layer && !(record && strstr(record, s->name));
+}
+
+/* Whatever is built on a snapshot must go first. Its containers have ended with the last boot. */
+static void remove_with_children(struct snapshots *list, struct snapshot *s)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (*list->items[i].name && strcmp(list->items[i].parent, s->name) == 0)
+            remove_with_children(list, &list->items[i]);
+    cleanup_error struct error *err = NULL;
+    if (!run_on_snapshots(list->machine, "delete", s->name, NULL, &err))
+        log_warn("Could not remove a snapshot", "name", s->name, "err", error_message(err));
+    *s = (struct snapshot){0};
+}
+
+/* containerd would unpack an image for its next container, but not for an image volume. The third
+ * column of the listing is the digest, and the last says whether the image is unpacked. */
+static void unpack_images(const struct machine *machine)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    cleanup_buf struct buf output = {0};
+    process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "check",
+                     "--snapshotter", containerd_snapshotter(machine)),
+                -1, &output, NULL);
+    struct strmap done = {0};
+    for (char *rest = output.data, *line; (line = strsep(&rest, "\n"));) {
+        char digest[256];
+        if (sscanf(line, "%*s %*s %255s", digest) != 1 || !strstr(line, " false") ||
+            !strmap_add(&done, digest))
+            continue;
+        cleanup_error struct error *err = NULL;
+        if (!run_on_snapshots(machine, "unpack", digest, NULL, &err))
+            log_warn("Could not unpack an image", "digest", digest, "err", error_message(err));
+    }
+    strmap_clear(&done, NULL);
+}
+
+static bool is_first_start(const struct machine *machine)
+{
+    cleanup_free char *tasks = mem_printf("%s/io.containerd.runtime.v2.task",
+                                          settings_text(machine->settings, "containerd.state"));
+    return !file_exists(tasks);
+}
+
+bool layers_note_boot(const struct machine *machine, struct error **err)
+{
+    return !is_first_start(machine) || file_write(RECOVERY_REQUEST, "\n", 0600, err);
+}
+
+bool layers_recover(const struct machine *machine, struct error **err)
+{
+    /* containerd's service makes the request before containerd creates its directories. */
+    if (!is_first_start(machine) && !file_exists(RECOVERY_REQUEST))
+        return true;
+    cleanup_snapshots struct snapshots list = {.machine = machine};
+    if (!wait_until(machine_timeout_ms(machine), list_snapshots, &list, err))
+        return false;
+    /* A command and the kubelet's service may both get here. */
+    cleanup_close int request = open(RECOVERY_REQUEST, O_RDONLY | O_CLOEXEC);
+    if (request < 0 || flock(request, LOCK_EX) != 0 || !file_exists(RECOVERY_REQUEST))
+        return true;
+    cleanup_free char *path = record_path(machine), *record = file_text(path);
+    size_t removed = 0;
+    for (size_t i = 0; i < list.count; i++)
+        if (is_unrecorded(&list.items[i], record)) {
+            remove_with_children(&list, &list.items[i]);
+            removed++;
+        }
+    if (removed) {
+        log_info("Unpacking layers again that may not have reached the disk before this boot");
+        unpack_images(machine);
+    }
+    unlink(RECOVERY_REQUEST);
+    return true;
+}
+
+bool layers_record(const struct machine *machine, struct error **err)
+{
+    static struct timespec handled;
+    cleanup_free char *database = mem_printf("%s/io.containerd.snapshotter.v1.%s/metadata.db",
+                                             root_of(machine), containerd_snapshotter(machine));
+    struct stat status = {0};
+    bool is_unchanged = stat(database, &status) == 0 && status.st_mtim.tv_sec == handled.tv_sec &&
+                        status.st_mtim.tv_nsec == handled.tv_nsec;
+    if (is_unchanged || is_first_start(machine) || file_exists(RECOVERY_REQUEST))
+        return true;
+    cleanup_snapshots struct snapshots list = {.machine = machine};
+    if (!list_snapshots(&list, err))
+        return false;
+    cleanup_buf struct buf names = {0};
+    for (size_t i = 0; i < list.count; i++)
+        if (list.items[i].is_layer)
+            buf_printf(&names, "%s\n", list.items[i].name);
+    cleanup_free char *path = record_path(machine), *record = file_text(path);
+    if ((!record || strcmp(record, buf_str(&names)) != 0) &&
+        !(durable_sync_file_system(root_of(machine), err) &&
+          file_write(path, buf_str(&names), 0600, err)))
+        return false;
+    handled = status.st_mtim;
+    return true;
+}
