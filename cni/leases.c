@@ -6,8 +6,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include "common/buf.h"
@@ -16,6 +18,8 @@
 
 /* Longer than any ADD: a lease so old whose container has no interface will never get one. */
 enum { SETTLED_SECONDS = 60 };
+#define BOOT_LINK "boot"
+enum { BOOT_TEXT_MAX = 60 };
 
 bool leases_open(struct leases *l, const char *data_dir, const char *network, struct error **err)
 {
@@ -235,6 +239,55 @@ bool leases_release(struct leases *l, const char *container, const char *interfa
         return true;
     error_set_errno(err, errno, "releasing addresses in %s", l->dir);
     return false;
+}
+
+static bool is_any(void *userdata, const struct stat *file, const char *owner)
+{
+    (void)userdata, (void)file, (void)owner;
+    return true;
+}
+
+bool leases_release_all(struct leases *l, struct error **err)
+{
+    if (sweep(l->dir, is_any, NULL))
+        return true;
+    error_set_errno(err, errno, "releasing addresses in %s", l->dir);
+    return false;
+}
+
+/* A node that is a container reboots without its kernel, but gets a new network namespace. Kernels
+ * before 5.14 have no cookie for it. The text is empty if the boot is unknown. */
+static void describe_boot(char out[BOOT_TEXT_MAX])
+{
+    char id[512];
+    uint64_t cookie = 0;
+    cleanup_close int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    out[0] = '\0';
+    if (fd < 0 || !read_owner(AT_FDCWD, "/proc/sys/kernel/random/boot_id", id))
+        return;
+    getsockopt(fd, SOL_SOCKET, SO_NETNS_COOKIE, &cookie, &(socklen_t){sizeof cookie});
+    snprintf(out, BOOT_TEXT_MAX, "%.36s-%" PRIx64, id, cookie);
+}
+
+/* The record is a short symbolic link, because that is written with its inode and needs no sync. */
+bool leases_are_from_earlier_boot(const struct leases *l)
+{
+    cleanup_free char *path = mem_printf("%s/" BOOT_LINK, l->dir);
+    char now[BOOT_TEXT_MAX], recorded[BOOT_TEXT_MAX] = "";
+    describe_boot(now);
+    return *now && readlink(path, recorded, sizeof recorded - 1) > 0 && strcmp(now, recorded) != 0;
+}
+
+void leases_record_boot(struct leases *l)
+{
+    cleanup_free char *path = mem_printf("%s/" BOOT_LINK, l->dir);
+    char now[BOOT_TEXT_MAX];
+    describe_boot(now);
+    if (leases_are_from_earlier_boot(l))
+        unlink(path);
+    /* It usually exists. Without it, stale leases are reclaimed when the range is full. */
+    if (symlink(now, path) != 0)
+        return;
 }
 
 bool leases_has(const struct leases *l, const struct address *ip, const char *container,

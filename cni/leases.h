@@ -31,6 +31,10 @@ bool leases_take(struct leases *l, size_t index, const struct cni_range *range,
 /* Gives back whatever this interface of the container has. */
 bool leases_release(struct leases *l, const char *container, const char *interface,
                     struct error **err);
+bool leases_release_all(struct leases *l, struct error **err);
+/* True if leases_record_boot was last called before the node was rebooted. */
+bool leases_are_from_earlier_boot(const struct leases *l);
+void leases_record_boot(struct leases *l);
 /* Is the address this container's? */
 bool leases_has(const struct leases *l, const struct address *ip, const char *container,
                 const char *interface);

@@ -14,25 +14,6 @@
 #include "common/mem.h"
 #include "common/pod_bridge.h"
 
-/* Where the runtime's library keeps the results of what it added and has not deleted. */
-#define RESULTS "/var/lib/cni/results"
-
-/* The host's end of a pod's pair is named by whose it is, so that it is found without asking the
- * pod's namespace. */
-static void name_outside(const struct cni_config *c, const char *container, const char *interface,
-                         char out[16])
-{
-    uint64_t hash = 0xcbf29ce484222325; /* FNV-1a */
-    const char *const parts[] = {c->name, container, interface};
-    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        for (const char *p = parts[i];; p++) {
-            hash = (hash ^ (uint8_t)*p) * 0x100000001b3;
-            if (!*p)
-                break;
-        }
-    pod_bridge_port_name(hash, out);
-}
-
 static int open_netns(const struct cni_call *call, struct error **err)
 {
     int fd = call->netns && *call->netns ? open(call->netns, O_RDONLY | O_CLOEXEC) : -1;
@@ -71,10 +52,10 @@ static bool lives(void *userdata, const char *container, const char *interface)
 {
     const struct network *w = userdata;
     cleanup_free char *result =
-        mem_printf(RESULTS "/%s-%s-%s", w->config->name, container, interface);
+        mem_printf(POD_BRIDGE_RESULTS_DIR "/%s-%s-%s", w->config->name, container, interface);
     char outside[16];
     struct link link;
-    name_outside(w->config, container, interface, outside);
+    pod_bridge_port_name(w->config->name, container, interface, outside);
     return access(result, F_OK) == 0 || !link_find(w->netlink, outside, &link, NULL) || link.index;
 }
 
@@ -136,12 +117,25 @@ static cJSON *describe(const struct cni_config *c, const struct cni_call *call,
     return cni_result(c->version, interfaces, ARRAY_LEN(interfaces), list, c->range_count);
 }
 
+/* No pod outlives a reboot, but a power cut can damage its files or undo their removal, and then no
+ * DEL removes them. */
+static bool open_leases(struct leases *l, const struct cni_config *c, struct error **err)
+{
+    if (!leases_open(l, c->data_dir, c->name, err))
+        return false;
+    if (leases_are_from_earlier_boot(l) &&
+        !(ports_close_all(l->dir, c, err) && leases_release_all(l, err)))
+        return false;
+    leases_record_boot(l);
+    return true;
+}
+
 /* Under the lock: the bridge, addresses, and the ports of the host that lead to them. */
 static bool reserve(struct netlink *n, const struct cni_config *c, const struct cni_call *call,
                     struct link *bridge, struct address *ips, struct error **err)
 {
     cleanup_leases struct leases l;
-    if (!leases_open(&l, c->data_dir, c->name, err) || !prepare_bridge(n, c, bridge, err))
+    if (!open_leases(&l, c, err) || !prepare_bridge(n, c, bridge, err))
         return false;
     bool ok = true;
     for (size_t i = 0; ok && i < c->range_count; i++)
@@ -171,7 +165,7 @@ cJSON *network_add(const struct cni_config *c, const struct cni_call *call, stru
     struct link bridge, port;
     struct address ips[CNI_MAX_RANGES];
     char outside[16];
-    name_outside(c, call->container, call->interface, outside);
+    pod_bridge_port_name(c->name, call->container, call->interface, outside);
     if (netns < 0 || !netlink_open(&n, NETLINK_ROUTE, err) || !link_find(&n, outside, &port, err))
         return NULL;
     if (port.index) {
@@ -214,14 +208,13 @@ bool network_delete(const struct cni_config *c, const struct cni_call *call, str
     cleanup_netlink struct netlink n = {0};
     char outside[16];
     struct link port;
-    name_outside(c, call->container, call->interface, outside);
+    pod_bridge_port_name(c->name, call->container, call->interface, outside);
     if (!netlink_open(&n, NETLINK_ROUTE, err) || !link_find(&n, outside, &port, err) ||
         !(port.index ? link_delete(&n, outside, err) : delete_inside(call, err)))
         return false;
     /* Only now, so that nobody gets an address that still answers. */
     cleanup_leases struct leases l;
-    return leases_open(&l, c->data_dir, c->name, err) &&
-           ports_close(l.dir, c, call->container, err) &&
+    return open_leases(&l, c, err) && ports_close(l.dir, c, call->container, err) &&
            leases_release(&l, call->container, call->interface, err);
 }
 
@@ -242,7 +235,7 @@ bool network_check(const struct cni_config *c, const struct cni_call *call, stru
     cleanup_leases struct leases l = {.lock = -1};
     struct link bridge, port, link;
     char outside[16];
-    name_outside(c, call->container, call->interface, outside);
+    pod_bridge_port_name(c->name, call->container, call->interface, outside);
     if (netns < 0 || !netlink_open(&n, NETLINK_ROUTE, err) ||
         !link_find(&n, c->bridge, &bridge, err) || !link_find(&n, outside, &port, err) ||
         !leases_open(&l, c->data_dir, c->name, err))

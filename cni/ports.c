@@ -11,6 +11,7 @@
 #include "common/host_port_tables.h"
 #include "common/mem.h"
 #include "common/netlink_link.h"
+#include "common/remove_tree.h"
 
 void ports_print_rules(struct buf *out, const struct cni_config *c, const struct address *ips)
 {
@@ -133,6 +134,13 @@ bool ports_open(const char *dir, const struct cni_config *c, const char *contain
         return false;
     conntrack_forget_udp(c->ports, c->port_count);
     return true;
+}
+
+bool ports_close_all(const char *dir, const struct cni_config *c, struct error **err)
+{
+    cleanup_free char *folder = mem_printf("%s/" HOST_PORTS_DIRECTORY, dir);
+    return access(folder, F_OK) != 0 ||
+           (remove_tree(folder, err) && update_tables(folder, c->bridge, err));
 }
 
 bool ports_close(const char *dir, const struct cni_config *c, const char *container,

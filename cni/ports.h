@@ -14,6 +14,8 @@ void ports_print_rules(struct buf *out, const struct cni_config *c, const struct
 /* dir: the leases' folder. Does nothing for a pod without mappings. */
 bool ports_open(const char *dir, const struct cni_config *c, const char *container,
                 const struct address *ips, struct error **err);
+/* Closes the ports of all pods. */
+bool ports_close_all(const char *dir, const struct cni_config *c, struct error **err);
 /* Does nothing for a pod that had none. */
 bool ports_close(const char *dir, const struct cni_config *c, const char *container,
                  struct error **err);

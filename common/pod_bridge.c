@@ -1,10 +1,6 @@
 #include "common/pod_bridge.h"
 #include <stdio.h>
-#include <string.h>
 #include "common/buf.h"
-#include "common/text.h"
-
-enum { PORT_NAME_DIGITS = 11 };
 
 struct address pod_bridge_gateway(const struct address *network)
 {
@@ -16,14 +12,14 @@ struct address pod_bridge_gateway(const struct address *network)
 }
 
 /* Writing the setting resets it on every interface, so it is written only when it is off. */
-static void enable_forwarding(int family)
+static void enable_forwarding(int family, const char *interface)
 {
     const char *name = family == AF_INET ? "ipv4" : "ipv6";
-    char path[64];
+    char path[128];
     cleanup_buf struct buf value = {0};
-    snprintf(path, sizeof path, "/proc/sys/net/%s/conf/all/forwarding", name);
+    snprintf(path, sizeof path, "/proc/sys/net/%s/conf/%s/forwarding", name, interface);
     if (buf_read_file(&value, path, NULL) && *buf_str(&value) == '0')
-        link_set(name, "all", "forwarding", "1");
+        link_set(name, interface, "forwarding", "1");
 }
 
 bool pod_bridge_set_range(struct netlink *n, const struct link *bridge,
@@ -32,18 +28,7 @@ bool pod_bridge_set_range(struct netlink *n, const struct link *bridge,
     struct address gateway = pod_bridge_gateway(network);
     if (!link_set_address(n, bridge->index, &gateway, prefix, err))
         return false;
-    enable_forwarding(gateway.family);
+    enable_forwarding(gateway.family, "all");
+    enable_forwarding(gateway.family, bridge->name);
     return true;
-}
-
-void pod_bridge_port_name(uint64_t hash, char out[LINK_NAME_MAX])
-{
-    snprintf(out, LINK_NAME_MAX, "veth%011llx", (unsigned long long)(hash >> 20));
-}
-
-bool pod_bridge_is_port(const struct link *link)
-{
-    const char *digits = text_after(link->name, "veth");
-    return strcmp(link->kind, "veth") == 0 && digits &&
-           strspn(digits, "0123456789abcdef") == PORT_NAME_DIGITS;
 }

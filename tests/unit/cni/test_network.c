@@ -176,6 +176,19 @@ START_TEST(host_ports)
 }
 END_TEST
 
+START_TEST(files_of_an_earlier_boot_are_removed)
+{
+    ck_assert_str_eq(call('A', "one", netns, PORTS), "");
+    shell("echo garbage >$root/net/10.9.1.9");
+    ck_assert_str_eq(call('D', "other", "/gone", "{}"), "");
+    shell("test -e $root/net/10.9.1.2 -a -e $root/net/10.9.1.9 -a -e $root/net/host-ports/one");
+    shell("ln -sfn another-boot $root/net/boot");
+    ck_assert_str_eq(call('D', "other", "/gone", "{}"), "");
+    shell("! ls $root/net | grep -E '^(10|fd00|host-ports)' && test -z \"$(nft list tables)\"");
+    shell("test $(readlink $root/net/boot) != another-boot");
+}
+END_TEST
+
 /* Does a pod that sends to 127.0.0.1 by way of the host get to what listens there? */
 static bool pod_reaches_host_loopback(void)
 {
@@ -221,6 +234,7 @@ int main(void)
     tcase_add_test(t, failure_leaves_nothing);
     tcase_add_test(t, of_another_plugin);
     tcase_add_test(t, host_ports);
+    tcase_add_test(t, files_of_an_earlier_boot_are_removed);
     tcase_add_test(t, host_loopback_is_not_for_pods);
     suite_add_tcase(s, t);
     return suite_run(s);
