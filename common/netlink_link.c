@@ -13,8 +13,8 @@
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <string.h>
-#include <sys/random.h>
 #include "common/mem.h"
+#include "common/text.h"
 
 /* 0 leaves the choice to the kernel. A node whose address is on lo has a larger MTU than an
  * Ethernet link can have. */
@@ -135,12 +135,15 @@ bool link_ensure_bridge(struct netlink *n, const char *name, uint32_t mtu, struc
     if (make) {
         mnl_attr_put_strz(m.header, IFLA_IFNAME, name);
         put_mtu(m.header, mtu);
-        /* One of its own: else it has that of a port, and changes it when that pod goes. */
+        /* One of its own: else it has that of a port, and changes it when that pod goes. It is the
+         * same each time, so that pods still reach their gateway when the bridge is recreated. */
+        char host[256] = "";
+        gethostname(host, sizeof host - 1);
+        uint64_t hash = text_hash(text_hash(TEXT_HASH_START, host), name);
         link_mac mac;
-        if (getrandom(mac, sizeof mac, 0) == sizeof mac) {
-            mac[0] = (uint8_t)((mac[0] & 0xfe) | 0x02); /* of one station, locally administered */
-            mnl_attr_put(m.header, IFLA_ADDRESS, sizeof mac, mac);
-        }
+        memcpy(mac, &hash, sizeof mac);
+        mac[0] = (uint8_t)((mac[0] & 0xfe) | 0x02); /* of one station, locally administered */
+        mnl_attr_put(m.header, IFLA_ADDRESS, sizeof mac, mac);
         struct nlattr *kind = mnl_attr_nest_start(m.header, IFLA_LINKINFO);
         mnl_attr_put_strz(m.header, IFLA_INFO_KIND, "bridge");
         /* Answers between its pods pass the node's tables, where a Service's address is put back,

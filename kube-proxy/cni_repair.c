@@ -1,6 +1,8 @@
 /* Works from the plugin's own configuration and files, so that the two never disagree. */
 #include "kube-proxy/cni_repair.h"
+#include <errno.h>
 #include <fcntl.h>
+#include <linux/rtnetlink.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -17,6 +19,7 @@ struct cni_repair {
     struct nft *nft;
     struct timespec conf_modified; /* of the directory, when it was last read */
     bool retry;
+    uint64_t handles[2]; /* of the hostPort tables of both families, when they were last right */
 };
 
 struct cni_repair *cni_repair_new(const char *conf_dir, struct nft *nft)
@@ -32,16 +35,55 @@ void cni_repair_free(struct cni_repair *r)
     free(r);
 }
 
-/* The pods' interfaces outlive a bridge that somebody deleted. */
-static bool attach_orphaned_ports(struct netlink *n, const struct link *bridge, struct error **err)
+/* Attaches the pods' interfaces that have lost their bridge, and switches on those that are down.
+ */
+static bool repair_ports(struct netlink *n, const struct link *bridge, struct error **err)
 {
     struct link_list links;
     bool ok = link_list_all(n, &links, err);
-    for (size_t i = 0; ok && i < links.count; i++)
-        if (!links.items[i].master && pod_bridge_is_port(&links.items[i]))
-            ok = link_attach(n, links.items[i].name, bridge, err);
+    for (size_t i = 0; ok && i < links.count; i++) {
+        const struct link *port = &links.items[i];
+        if (!pod_bridge_is_port(port) ||
+            (port->master && (port->master != bridge->index || port->up)))
+            continue;
+        struct error *failure = NULL;
+        struct link now;
+        /* Its pod may have been deleted meanwhile. */
+        ok = link_attach(n, port->name, bridge, &failure) || !link_find_index(n, port->index, &now);
+        if (ok)
+            error_free(failure);
+        else
+            error_move(err, failure);
+    }
     free(links.items);
     return ok;
+}
+
+/* The kernel adds this route with the bridge's address, but not again after `ip route flush`. */
+static bool repair_route(struct netlink *n, const struct link *bridge,
+                         const struct cidr_range *range, struct error **err)
+{
+    enum { KERNEL_IPV6_METRIC = 256 };
+    struct netlink_request m;
+    struct rtmsg *info = netlink_request_begin(&m, RTM_NEWROUTE,
+                                               NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, sizeof *info);
+    *info = (struct rtmsg){.rtm_family = range->start.family,
+                           .rtm_dst_len = range->prefix,
+                           .rtm_table = RT_TABLE_MAIN,
+                           .rtm_protocol = RTPROT_KERNEL,
+                           .rtm_scope = RT_SCOPE_LINK,
+                           .rtm_type = RTN_UNICAST};
+    struct address gateway = pod_bridge_gateway(&range->start);
+    mnl_attr_put(m.header, RTA_DST, address_size(&range->start), range->start.bytes);
+    mnl_attr_put_u32(m.header, RTA_OIF, bridge->index);
+    if (gateway.family == AF_INET)
+        mnl_attr_put(m.header, RTA_PREFSRC, address_size(&gateway), gateway.bytes);
+    else
+        mnl_attr_put_u32(m.header, RTA_PRIORITY, KERNEL_IPV6_METRIC);
+    if (netlink_exchange(n, m.header, NULL, NULL) || errno == EEXIST)
+        return true;
+    error_set_errno(err, errno, "adding the route to the pods on %s", bridge->name);
+    return false;
 }
 
 static bool repair_bridge(const struct cni_network *network, bool *created, struct error **err)
@@ -52,11 +94,12 @@ static bool repair_bridge(const struct cni_network *network, bool *created, stru
         return false;
     *created = bridge.index == 0;
     if (!link_ensure_bridge(&n, network->bridge, network->mtu, &bridge, err) ||
-        (*created && !attach_orphaned_ports(&n, &bridge, err)))
+        !repair_ports(&n, &bridge, err))
         return false;
     for (size_t i = 0; i < network->range_count; i++)
         if (!pod_bridge_set_range(&n, &bridge, &network->ranges[i].start, network->ranges[i].prefix,
-                                  err))
+                                  err) ||
+            !repair_route(&n, &bridge, &network->ranges[i], err))
             return false;
     return true;
 }
@@ -84,6 +127,16 @@ static void forget_udp_flows(const char *rules)
     rules_udp_clear(&ports);
 }
 
+/* Returns whether they have changed. */
+static bool note_handles(struct cni_repair *r)
+{
+    uint64_t now[] = {table_handle(AF_INET, HOST_PORTS_TABLE),
+                      table_handle(AF_INET6, HOST_PORTS_TABLE)};
+    bool changed = memcmp(now, r->handles, sizeof now) != 0;
+    memcpy(r->handles, now, sizeof now);
+    return changed;
+}
+
 /* Returns false without an error while the plugin holds the lock. */
 static bool repair_host_ports(struct cni_repair *r, const struct cni_network *network,
                               bool new_bridge, struct error **err)
@@ -99,10 +152,15 @@ static bool repair_host_ports(struct cni_repair *r, const struct cni_network *ne
     host_port_tables_read_rules(dir, &text);
     const char *rules = buf_str(&text);
     bool missing = table_is_missing(rules, AF_INET) || table_is_missing(rules, AF_INET6);
-    if (missing) {
+    /* New tables are the plugin's, or out-of-date ones from a saved ruleset. */
+    bool replaced = note_handles(r);
+    if (missing || replaced) {
         host_port_tables_print(&commands, rules);
         if (!nft_run(r->nft, buf_str(&commands), err))
             return false;
+        note_handles(r);
+    }
+    if (missing) {
         forget_udp_flows(rules);
         log_info("Restored the hostPort rules");
     }
@@ -120,7 +178,7 @@ void cni_repair_run(struct cni_repair *r, struct kernel_changes changed)
         return;
     bool everything = r->retry || dir.st_mtim.tv_sec != r->conf_modified.tv_sec ||
                       dir.st_mtim.tv_nsec != r->conf_modified.tv_nsec;
-    if (!everything && !changed.network && !changed.ruleset)
+    if (!everything && !changed.network && !changed.ruleset && !changed.ports)
         return;
     r->conf_modified = dir.st_mtim;
     r->retry = false;
@@ -129,7 +187,7 @@ void cni_repair_run(struct cni_repair *r, struct kernel_changes changed)
         return;
     cleanup_error struct error *bridge_error = NULL, *ports_error = NULL;
     bool new_bridge = false;
-    if (everything || changed.network)
+    if (everything || changed.network || changed.ports)
         r->retry = !repair_bridge(&network, &new_bridge, &bridge_error);
     if (network.data_dir && (everything || changed.ruleset || new_bridge))
         r->retry |= !repair_host_ports(r, &network, new_bridge, &ports_error);

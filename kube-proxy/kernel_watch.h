@@ -9,7 +9,8 @@ enum { KERNEL_WATCH_PERIOD_MS = 1000 };
 
 struct kernel_changes {
     bool ruleset; /* an nftables transaction was committed, perhaps one of ours */
-    bool network; /* an interface other than a bridge's port, an address or a route changed */
+    bool network; /* a change of addresses, routes, forwarding, or interfaces other than ports */
+    bool ports;   /* a bridge's port is down, perhaps because it is new */
 };
 
 struct kernel_watch;

@@ -11,6 +11,7 @@ struct pod_network {
     struct routes *routes;
     struct buf table;       /* the last transaction that succeeded */
     bool has_table;         /* that transaction made a table */
+    uint64_t table_handle;  /* after that transaction */
     struct buf unreachable; /* as it was last logged */
 };
 
@@ -38,7 +39,8 @@ void pod_network_free(struct pod_network *p)
 
 bool pod_network_has_rules(const struct pod_network *p)
 {
-    return !p->has_table || table_has_rules(AF_UNSPEC, TUNNEL_TABLE, TUNNEL_CHAIN);
+    return table_handle(AF_UNSPEC, TUNNEL_TABLE) == p->table_handle &&
+           (!p->has_table || table_has_rules(AF_UNSPEC, TUNNEL_TABLE, TUNNEL_CHAIN));
 }
 
 static bool run_table_commands(struct pod_network *p, const char *commands, bool has_table,
@@ -51,6 +53,7 @@ static bool run_table_commands(struct pod_network *p, const char *commands, bool
     buf_clear(&p->table);
     buf_adds(&p->table, commands);
     p->has_table = has_table;
+    p->table_handle = table_handle(AF_UNSPEC, TUNNEL_TABLE);
     return true;
 }
 

@@ -33,6 +33,7 @@ struct family {
     int family;                   /* AF_INET, AF_INET6 */
     struct service_ranges ranges; /* of Services' addresses */
     struct rules *rules;
+    uint64_t table_handle; /* when the whole table was last written */
 };
 
 struct proxy {
@@ -229,6 +230,22 @@ static bool tables_are_there(const struct proxy *p)
     return true;
 }
 
+/* A firewall that loads a saved ruleset brings our tables back with the content of that time. */
+static bool tables_are_ours(const struct proxy *p)
+{
+    for (size_t i = 0; i < p->family_count; i++)
+        if (table_handle(p->families[i].family, RULES_TABLE) != p->families[i].table_handle)
+            return false;
+    return tables_are_there(p);
+}
+
+static void note_tables_written(struct proxy *p)
+{
+    for (size_t i = 0; p->everything && i < p->family_count; i++)
+        p->families[i].table_handle = table_handle(p->families[i].family, RULES_TABLE);
+    p->everything = false;
+}
+
 static void take_all(struct proxy *p, struct buf *commands)
 {
     for (size_t i = 0; i < p->family_count; i++)
@@ -267,7 +284,7 @@ static bool program_rules(struct proxy *p)
             print_for_each_family(p, "delete table", &again);
             take_all(p, &again);
             if (nft_run(p->nft, buf_str(&again), &again_err)) {
-                p->everything = false;
+                note_tables_written(p);
                 return true;
             }
         }
@@ -275,7 +292,7 @@ static bool program_rules(struct proxy *p)
         p->everything = true;
         return false;
     }
-    p->everything = false;
+    note_tables_written(p);
     return true;
 }
 
@@ -400,7 +417,7 @@ static void check_kernel(struct proxy *p)
     struct kernel_changes changed = kernel_watch_poll(p->kernel);
     cni_repair_run(p->cni, changed);
     bool missing = changed.ruleset && programmed &&
-                   !(tables_are_there(p) && pod_network_has_rules(p->network));
+                   !(tables_are_ours(p) && pod_network_has_rules(p->network));
     p->check_kernel_at_ms = time_monotonic_ms() + KERNEL_WATCH_PERIOD_MS;
     pthread_mutex_lock(&p->lock);
     p->tables_missing |= missing;
@@ -469,7 +486,7 @@ static void *sync_thread(void *arg)
         bool looking = began >= look;
         if (looking) {
             nodes = true;
-            bool missing = last != 0 && !tables_are_there(p);
+            bool missing = last != 0 && !tables_are_ours(p);
             for (size_t i = 0; missing && i < p->family_count; i++)
                 rules_recheck_udp(p->families[i].rules);
             p->everything |= missing;

@@ -1,4 +1,5 @@
 #include "kube-proxy/table_query.h"
+#include <endian.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
@@ -13,23 +14,28 @@ struct query {
     const char *table, *name;   /* name: NULL for all */
     struct element_list *names; /* may be NULL */
     size_t count;
+    uint64_t handle; /* of the last table that matched */
 };
 
 static int on_answer(const struct nlmsghdr *h, void *data)
 {
     struct query *q = data;
     const char *table = NULL, *name = NULL;
+    uint64_t handle = 0;
     const struct nlattr *a;
     mnl_attr_for_each(a, h, sizeof(struct nfgenmsg))
     {
         if (mnl_attr_get_type(a) == q->table_attribute)
             table = mnl_attr_get_str(a);
-        else if (mnl_attr_get_type(a) == q->name_attribute)
+        if (mnl_attr_get_type(a) == q->name_attribute)
             name = mnl_attr_get_str(a);
+        if (q->type == NFT_MSG_GETTABLE && mnl_attr_get_type(a) == NFTA_TABLE_HANDLE)
+            handle = be64toh(mnl_attr_get_u64(a));
     }
     if (!table || !name || strcmp(table, q->table) != 0 || (q->name && strcmp(name, q->name) != 0))
         return MNL_CB_OK;
     q->count++;
+    q->handle = handle;
     if (q->names)
         element_list_append(q->names, name);
     return MNL_CB_OK;
@@ -64,6 +70,16 @@ bool table_has_rules(int family, const char *table, const char *chain)
                       .table = table,
                       .name = chain};
     return !dump_table_objects(family, &q) || q.count > 0;
+}
+
+uint64_t table_handle(int family, const char *table)
+{
+    struct query q = {.type = NFT_MSG_GETTABLE,
+                      .table_attribute = NFTA_TABLE_NAME,
+                      .name_attribute = NFTA_TABLE_NAME,
+                      .table = table};
+    dump_table_objects(family, &q);
+    return q.handle;
 }
 
 bool table_names(int family, const char *table, struct element_list *chains,

@@ -18,7 +18,7 @@
 #include "kube-proxy/policy/table.h"
 #include "kube-proxy/table_query.h"
 
-enum { MIN_SYNC_MS = 10, RETRY_MS = 1000, LOOK_MS = 1000, IDLE_MS = 3600000 };
+enum { MIN_SYNC_MS = 10, RETRY_MS = 1000, LOOK_MS = 1000, IDLE_MS = 10000 };
 enum kind { POLICY, POD, NAMESPACE, KINDS };
 
 struct enforcer {
@@ -29,6 +29,7 @@ struct enforcer {
     pthread_mutex_t state_lock; /* the thread changes these four under it */
     struct policies *state;
     struct strmap hashes; /* key of a policy -> its policy_query_hash */
+    uint64_t table_handle;        /* when the whole table was last written or removed */
     bool table_there, programmed; /* programmed: the kernel has the state */
     pthread_t thread;
     pthread_mutex_t lock; /* for what follows */
@@ -149,12 +150,16 @@ static bool program(struct enforcer *e, bool everything)
         return false;
     }
     e->table_there = wanted;
+    if (everything)
+        e->table_handle = table_handle(AF_UNSPEC, POLICY_TABLE_NAME);
     return true;
 }
 
 static bool table_was_removed(struct enforcer *e)
 {
-    return e->table_there && !table_has_rules(AF_UNSPEC, POLICY_TABLE_NAME, "always");
+    /* Another handle means that a saved ruleset has brought back an earlier table. */
+    return table_handle(AF_UNSPEC, POLICY_TABLE_NAME) != e->table_handle ||
+           (e->table_there && !table_has_rules(AF_UNSPEC, POLICY_TABLE_NAME, "always"));
 }
 
 static bool anything_dirty(const struct enforcer *e)

@@ -9,6 +9,7 @@
 #include "common/timefmt.h"
 #include "kubelet/files/resolv.h"
 #include "kubelet/metrics.h"
+#include "kubelet/pod/interface.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/dra/claims.h"
@@ -109,7 +110,7 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
 {
     struct kubelet *k = p->kubelet;
     const struct runtime_sandbox *current = pod_current_sandbox(p);
-    if (current && current->ready && (pod_host_network(o->json) || current->ip))
+    if (current && current->ready && (pod_host_network(o->json) || (current->ip && !pod_interface_was_deleted(current->id))))
         return current;
     if (current && current->ready && !current->has_status) { /* its status could not be read: not a reason to end it */
         pod_wake_after(p, 1000);

@@ -9,6 +9,7 @@
 #include "common/remove_tree.h"
 #include "kubelet/metrics.h"
 #include "kubelet/pod/admit.h"
+#include "kubelet/pod/interface.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/static.h"
@@ -344,7 +345,7 @@ static char **changes(const struct runtime_sandboxes *sandboxes, const struct ru
         const struct runtime_sandbox *s = is_sandbox ? &sandboxes->items[i] : NULL;
         const struct runtime_container *c = is_sandbox ? NULL : &containers->items[i - sandboxes->count];
         const char *id = is_sandbox ? s->id : c->id, *uid = is_sandbox ? s->pod_uid : c->pod_uid;
-        int state = is_sandbox ? (int)s->ready : 10 + (int)c->state;
+        int state = is_sandbox ? (int)(s->ready && !pod_interface_was_deleted(id)) : 10 + (int)c->state;
         if (state_seen(id) != state)
             uids[changed++] = mem_strdup(uid);
         remember(next, &n, id, uid, state);

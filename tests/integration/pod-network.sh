@@ -95,9 +95,36 @@ start_interface a1 1
 works_again "after eth0 was down"
 on a1 ip -batch - <<<$'link set cni0 down\nlink set cni0 up\nlink set skiff-vxlan down\nlink set skiff-vxlan up'
 works_again "after our interfaces were down"
+bridge_mac() { on a1 ip -brief link show cni0 | awk '{print $3}'; }
+mac=$(bridge_mac)
 on a1 ip -batch - <<<$'link delete cni0\nlink delete skiff-vxlan'
-for pod in p1 old; do on $pod ip neigh flush all; done # or wait until they notice that the gateway has a new MAC address
 works_again "after they were deleted"
+check_equal "the bridge has its MAC address again, which the pods remember" "$mac" "$(bridge_mac)"
+for change in down nomaster; do
+    for port in $(on a1 ip -brief link show master cni0 | cut -d@ -f1); do on a1 ip link set "$port" $change; done
+    works_again "after the pods' ports were set to $change"
+done
+for setting in ipv4/ip_forward ipv6/conf/all/forwarding ipv4/conf/cni0/forwarding; do
+    on a1 bash -c "set_sysctl $setting 0"
+    comes_to "$setting is switched on again" '^1$' on a1 cat /proc/sys/net/$setting
+done
+for family in -4 -6; do on a1 ip $family route flush table main; done
+on a1 ip link set eth0 down
+start_interface a1 1
+works_again "after all routes were flushed"
+on a1 ip address flush dev skiff-vxlan
+on a1 bridge fdb del "$(on a1 bridge fdb show dev skiff-vxlan | cut -d' ' -f1)" dev skiff-vxlan
+works_again "after the tunnel lost its addresses and its peer"
+on a1 ip neigh flush dev skiff-vxlan nud permanent
+works_again "after the tunnel lost its neighbours"
+# A firewall that loads a ruleset which was saved at another time brings back our tables with the wrong content.
+{
+    echo 'flush ruleset'
+    on a1 nft list ruleset | sed 's/10\.244\.21\.2\b/10.244.21.77/g; s/18080/18081/; s/^table inet .* {$/&\nchain outdated {\n}/'
+} >"$WORK/saved"
+check "a saved ruleset can be loaded" on a1 nft -f "$WORK/saved"
+works_again "after an outdated ruleset was loaded"
+check "and none of it stays" eventually 10 lacks 'outdated|10\.244\.21\.77|18081' on a1 nft list ruleset
 
 echo "beside Docker's FORWARD policy"
 on a1 iptables-restore <<<$'*filter\n:FORWARD DROP\n:DOCKER-USER -\n-A FORWARD -j DOCKER-USER\nCOMMIT'
