@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# tests/chaos/cluster.sh [SECONDS [SEED]]: a whole cluster under load, while programs are killed, hosts lose power or their network, disks
+# stall and clocks jump. See tests/chaos/cluster/README.md. The logs stay in build/chaos/ after a failure, or with KEEP=1.
+#   FAULTS="power clock"   injects only these faults
+#   SABOTAGE=1             breaks each rule on purpose, and passes if the checks notice
+cd "$(dirname "$0")/../.." || exit 1
+. tests/lib.sh
+[ $# -gt 0 ] || set -- 15 1 # as in `make test`
+seconds=$1 seed=${2:-$((RANDOM * 32768 + RANDOM))}
+logs=$PWD/build/chaos/cluster-$seed-$$
+python=(/usr/bin/python3 -B)
+echo "seed $seed, faults for $seconds s: repeat with $0 $seconds $seed"
+
+prepare() { # what needs the network or the compiler
+    deploy/install tests/packages.txt && make -s all build/lib/chaos-clock.so && deploy/tools && deploy/images/build &&
+        IMAGES_ONLY=1 deploy/example postgresql
+}
+run() { tests/tools/apart "${python[@]}" tests/chaos/cluster/main.py "$seconds" "$seed" "$logs" 2>&1 | tee "$logs/run.log"; }
+
+check "the checks reject incorrect histories" "${python[@]}" tests/chaos/cluster/test_checks.py
+if check "the programs and images are built" prepare; then
+    mkdir -p "$logs"
+    add_checks_of run
+    if [ "$FAILED" -eq 0 ] && [ -z "${KEEP:-}" ]; then rm -rf "$logs"; else echo "The logs are in $logs."; fi
+fi
+finish
