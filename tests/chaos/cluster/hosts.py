@@ -58,13 +58,13 @@ def process_file(pid: int | str, name: str) -> str:
 class Disk:
     """An ext4 file system in an image file."""
 
-    def __init__(self, name: str) -> None:
-        self.path = Path()
-        self.image = CLUSTER / f"{name}-{os.urandom(4).hex()}.disk"
+    def __init__(self) -> None:
+        self.path = self.image = Path()
         self.mounted = False
 
     def create(self, mount_point: Path) -> None:
         self.path = mount_point
+        self.image = CLUSTER / f"{mount_point.name}-{os.urandom(4).hex()}.disk"
         run("mkfs.ext4", "-q", "-E", "lazy_itable_init=1,lazy_journal_init=1", self.image, "4G")
         self.mount()
 
@@ -110,21 +110,32 @@ class Disk:
 class Host:
     def __init__(self, name: str, address: str) -> None:
         self.name, self.address = name, address
-        self.disk = Disk(name)
+        self.disk = Disk()
         self.port = f"v-{name}"
-        self.clock = Path()
-        self.is_on = True
+        self.clock = self.logs = Path()
+        self.is_on, self.was_cut = True, False
 
     def create(self, output: Path) -> None:
         """Logs go to `output`, where neither power cuts nor stalls reach them."""
         self.disk.create(output / "disks" / self.name)  # deploy/up would unmount it if it were below build/cluster.
         (CLUSTER / "hosts").mkdir(exist_ok=True)
         (CLUSTER / "hosts" / self.name).symlink_to(self.disk.path)
-        (output / self.name).mkdir()
-        (self.disk.path / "log").symlink_to(output / self.name)
+        self.logs = output / self.name
+        self.logs.mkdir()
+        (self.disk.path / "log").symlink_to(self.logs)
         self.clock = output / "clocks" / self.name
         self.clock.parent.mkdir(exist_ok=True)
         self.clock.write_bytes(bytes(8))
+
+    def replace_disk(self) -> None:
+        """Leaves the host off, with a disk as the sandbox gives to a new host."""
+        cut_power([self])
+        self.disk.image.unlink()
+        self.disk.create(self.disk.path)
+        (self.disk.path / "log").symlink_to(self.logs)
+        run("deploy/host-config", self.name)
+        run("umount", self.disk.path)
+        self.disk.mounted = self.was_cut = False
 
     def set_clock(self, offset_seconds: int) -> None:
         with open(self.clock, "r+b") as file:
@@ -165,7 +176,7 @@ class Host:
             return
         self.disk.mount()
         witness = self.disk.path / "unsynced"
-        report.counts["power cuts that lost unsynced data"] += not witness.exists() or b"synced" not in witness.read_bytes()
+        report.counts["power cuts that lost unsynced data"] += self.was_cut and (not witness.exists() or b"synced" not in witness.read_bytes())
         witness.unlink(missing_ok=True)
         self.scramble_unsynced_files()
         run("sv", "up", CLUSTER / "service" / self.name)  # deploy/host-start would also import missing images
@@ -191,7 +202,7 @@ def cut_power(chosen: list[Host]) -> None:
     run("deploy/host-stop", "--power-off", *(host.name for host in chosen))
     for host in chosen:
         host.disk.unmount()
-        host.is_on = False
+        host.is_on, host.was_cut = False, True
         report.counts["power cuts"] += 1
 
 

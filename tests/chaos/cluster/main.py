@@ -12,6 +12,7 @@ from pathlib import Path
 
 import faults
 import hosts
+import installer
 import report
 import scenarios
 from load import Load
@@ -26,6 +27,11 @@ RULES = {
     "stall": "stalled disks restart nothing, and a stalled leader is replaced",
     "test": "the test itself works, and every client has made progress",
 }
+INSTALLER_RULES = {
+    "repeat": "a command that a power cut has interrupted can be repeated",
+    "stall": "stalled disks restart nothing in a cluster with one control plane",
+    "test": "the test itself works",
+}
 SABOTAGED_RULES = ["api-write", "postgresql-write", "watch", "job-index", "identity", "convergence"]
 PROGRESS = ["API writes", "PostgreSQL writes", "watch events", "StatefulSet containers"]
 CONVERGE_EVERY_SECONDS = 300
@@ -33,12 +39,12 @@ CONVERGE_SECONDS = int(os.environ.get("CONVERGE_SECONDS", "420"))  # A container
 KUBECTL = ["build/tools/kubectl", "--kubeconfig", "build/cluster/admin.kubeconfig", "--request-timeout=20s"]
 
 
-def start_cluster(output: Path) -> None:
+def start_cluster(output: Path, *commands: list[str]) -> None:
     for host in hosts.HOSTS:
         host.create(output)
     settings = {"NO_BUILD": "1", "NO_DEMO": "1", "CHAOS_CLOCKS": str(output / "clocks"), "LD_PRELOAD": os.path.abspath("build/lib/chaos-clock.so")}
     with open(output / "up.log", "w") as log:
-        for command in (["deploy/up"], [*KUBECTL, "apply", "-f", "tests/chaos/cluster/load.yaml"], ["deploy/example", "postgresql"]):
+        for command in (["deploy/up"], *commands):
             subprocess.run(command, env=os.environ | settings, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=True)
     for host in hosts.HOSTS:  # The sandbox's scripts do not sync the files that stand for a host's operating system.
         hosts.run("sync", "--file-system", host.disk.path)
@@ -72,7 +78,11 @@ def run_faults(load: Load, options: argparse.Namespace) -> None:
 
 
 def run(options: argparse.Namespace) -> None:
-    start_cluster(options.output)
+    if options.installer:
+        start_cluster(options.output)
+        installer.run(options.seconds, options.seed, options.output)
+        return
+    start_cluster(options.output, [*KUBECTL, "apply", "-f", "tests/chaos/cluster/load.yaml"], ["deploy/example", "postgresql"])
     load = Load(options.seed, options.output)
     hosts.wait_for("the first row in PostgreSQL", lambda: load.database.acknowledged)
     if not load.converge(CONVERGE_SECONDS):
@@ -82,7 +92,7 @@ def run(options: argparse.Namespace) -> None:
         load.converge(1)
         return
     if "stall" in options.faults:
-        scenarios.stall_all_disks(load)
+        scenarios.stall_all_disks()
         scenarios.stall_leader(load)
     if "power" in options.faults:
         scenarios.cut_power_after_import(options.output)
@@ -92,20 +102,21 @@ def run(options: argparse.Namespace) -> None:
         run_faults(load, options)
 
 
-def print_verdict(is_sabotaged: bool) -> bool:
-    for name in PROGRESS:
+def print_verdict(options: argparse.Namespace) -> bool:
+    rules = INSTALLER_RULES if options.installer else RULES
+    for name in ["interrupted commands"] if options.installer else PROGRESS:
         if not report.counts[name]:
             report.violation("test", f"there were no {name}")
     report.say(", ".join(f"{count} {name}" for name, count in sorted(report.counts.items())))
     failed = 0
-    for rule, promise in RULES.items():
-        must_fail = is_sabotaged and rule in SABOTAGED_RULES
+    for rule, promise in rules.items():
+        must_fail = options.sabotage and rule in SABOTAGED_RULES
         is_ok = bool(report.violations[rule]) == must_fail
         print(f"  {'ok  ' if is_ok else 'FAIL'}  {'sabotage is noticed: ' if must_fail else ''}{promise}")
         if not is_ok:
             failed += 1
             print("".join(f"        | {text}\n" for text in report.violations[rule][:5]), end="")
-    print(f"{len(RULES) - failed} passed, {failed} failed")
+    print(f"{len(rules) - failed} passed, {failed} failed")
     return not failed
 
 
@@ -116,6 +127,7 @@ def main() -> int:
     parser.add_argument("output", type=Path)
     parser.add_argument("--faults", default=os.environ.get("FAULTS") or " ".join(faults.FAULTS))
     parser.add_argument("--sabotage", action="store_true", default=bool(os.environ.get("SABOTAGE")))
+    parser.add_argument("--installer", action="store_true", default=bool(os.environ.get("INSTALLER")))
     options = parser.parse_args()
     if unknown := set(options.faults.split()) - set(faults.FAULTS):
         parser.error(f"there is no fault {' or '.join(sorted(unknown))}; there are: {' '.join(faults.FAULTS)}")
@@ -132,7 +144,7 @@ def main() -> int:
             host.disk.thaw()
     if any(report.violations.values()):
         save_state(options.output)
-    return 0 if print_verdict(options.sabotage) else 1
+    return 0 if print_verdict(options) else 1
 
 
 if __name__ == "__main__":

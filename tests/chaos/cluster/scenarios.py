@@ -46,13 +46,12 @@ def wait_for_writes(load: Load) -> float:
     return time.monotonic() - began
 
 
-def stall_all_disks(load: Load) -> None:
+def stall_all_disks() -> None:
     client = Client(timeout=30)
     before = retry(lambda: running(client))
     report.say("stall all disks for 10 s")
     with faults.stalled(HOSTS):
         time.sleep(10)
-    report.say(f"writes resumed {wait_for_writes(load):.1f} s after the stall")
     # A leader that has renewed its Lease since the stall has survived it.
     for name in ("kube-controller-manager", "kube-scheduler"):
         path = f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}"
