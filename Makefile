@@ -7,7 +7,7 @@
 #   make test-debian    builds and tests on the other Debian release of the two supported, all of make test too; a store of members of both, a first start on each
 #   make test-upgrade   upgrades a sandbox of the previous release, built from the git history (FROM=COMMIT chooses another)
 #   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; takes long)
-#   make chaos          half an hour of faults for the store
+#   make chaos          half an hour of faults for the store and for a whole cluster
 #   make SAN=1          AddressSanitizer + UBSan build, under build/san/
 #   make SAN=thread     ThreadSanitizer build, under build/tsan/
 #   make fuzz           runs every fuzz target (clang's libFuzzer) for FUZZ_SECONDS each
@@ -169,11 +169,11 @@ lint: all
 docs: all
 	@tests/lint/flag_reference.py --write
 
-# The store under faults for CHAOS_SECONDS; SEED=N repeats a run.
+# The store and a whole cluster under faults for CHAOS_SECONDS; SEED=N repeats a run.
 CHAOS_SECONDS ?= 1800
 .PHONY: chaos
 chaos:
-	@tests/chaos/etcd-lite.sh $(CHAOS_SECONDS) $(SEED)
+	@tests/chaos/run $(CHAOS_SECONDS) $(SEED)
 
 .PHONY: up down package archive install uninstall test test-vm test-debian test-upgrade bench conformance clean format
 up:

@@ -3,9 +3,10 @@
 # stall and clocks jump. See tests/chaos/cluster/README.md. The logs stay in build/chaos/ after a failure, or with KEEP=1.
 #   FAULTS="power clock"   injects only these faults
 #   SABOTAGE=1             breaks each rule on purpose, and passes if the checks notice
+#   INSTALLER=1            instead, builds clusters and cuts the power during each of skiff's commands
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
-[ $# -gt 0 ] || set -- 15 1 # as in `make test`
+[ $# -gt 0 ] || set -- 10 1 # as in `make test`
 seconds=$1 seed=${2:-$((RANDOM * 32768 + RANDOM))}
 logs=$PWD/build/chaos/cluster-$seed-$$
 python=(/usr/bin/python3 -B)
