@@ -1,5 +1,5 @@
-/* The names of the bridge's ports. They are apart from the rest of pod_bridge.h, so that the kubelet
- * can use them without libmnl. */
+/* The names of the bridge's ports. They are apart from the rest of pod_bridge.h, so that the
+ * kubelet can use them without libmnl. */
 #include <stdio.h>
 #include <string.h>
 #include "common/mem.h"

@@ -1,4 +1,6 @@
-/* Removal works on directory descriptors, so that a link cannot lead it elsewhere. */
+/* Removal works on directory descriptors, so that a link cannot lead it elsewhere.
+ * Device numbers do not reveal a bind mount within one file system, so directories are opened with
+ * RESOLVE_NO_XDEV, which refuses to enter any mount. */
 #include "common/remove_tree.h"
 #include <dirent.h>
 #include <errno.h>

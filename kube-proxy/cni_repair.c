@@ -1,4 +1,6 @@
-/* Works from the plugin's own configuration and files, so that the two never disagree. */
+/* Restores what the CNI plugin has set up: the bridge with its addresses and routes, the pods'
+ * ports, and the hostPort tables.
+ * It works from the plugin's own configuration and files, so that the two never disagree. */
 #include "kube-proxy/cni_repair.h"
 #include <errno.h>
 #include <fcntl.h>

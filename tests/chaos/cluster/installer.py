@@ -32,6 +32,10 @@ def must_work(host: Host, *command: str) -> str:
         raise Failed from error
 
 
+def wait_for_api() -> None:
+    hosts.wait_for("the API", lambda: subprocess.run(["curl", "-skfo/dev/null", "https://127.0.0.1:6443/readyz"]).returncode == 0)
+
+
 def interrupt_and_repeat(rng: random.Random, host: Host, steps: int, *arguments: str) -> None:
     """skiff prints a line for each step. The power fails shortly after one of the first `steps` lines."""
     lines, delay = rng.randint(0, steps), rng.uniform(0, 0.1)
@@ -43,6 +47,8 @@ def interrupt_and_repeat(rng: random.Random, host: Host, steps: int, *arguments:
     report.say(f"cut the power of {host.name} during skiff {arguments[0]}, after: {' '.join(done[-1].split())}")
     report.counts["interrupted commands"] += 1
     host.power_on()
+    if arguments[0] == "backup":  # It reads the store, which is still starting.
+        wait_for_api()
     must_work(host, SKIFF, *arguments)
 
 
@@ -56,8 +62,8 @@ def start_with_cas(host: Host) -> None:
 
 def join(rng: random.Random, host: Host, *role: str) -> None:
     host.power_on()
-    token = scenarios.retry(lambda: Client().call("GET", "/version")) and FIRST.run(SKIFF, "token", "create", "--quiet", *role).strip()
-    hosts.wait_for("the load balancer", lambda: subprocess.run(["curl", "-skfo/dev/null", "https://127.0.0.1:6443/readyz"]).returncode == 0)
+    wait_for_api()
+    token = FIRST.run(SKIFF, "token", "create", "--quiet", *role).strip()
     interrupt_and_repeat(rng, host, 7, "join", LOAD_BALANCER, "--token", token, *role)
 
 
