@@ -106,6 +106,7 @@ def build_cluster(rng: random.Random, is_first: bool, output: Path) -> None:
     start_with_cas(FIRST)
     interrupt_and_repeat(rng, FIRST, 7, "init", "--skip-token-print")
     join(rng, WORKER)
+    FIRST.run(SKIFF, "upgrade")  # gives the add-ons their replicas before the agent does
     wait_for_add_ons()
     if is_first:
         scenarios.stall_all_disks()
