@@ -50,12 +50,36 @@ static bool keep_entry(struct removal *r, const struct entry *entry)
     return false;
 }
 
+static long mount_id(int fd)
+{
+    cleanup_free char *path = mem_printf("/proc/self/fdinfo/%d", fd);
+    cleanup_buf struct buf info = {0};
+    const char *line = buf_read_file(&info, path, NULL) ? strstr(buf_str(&info), "mnt_id:") : NULL;
+    return line ? strtol(line + strlen("mnt_id:"), NULL, 10) : -1;
+}
+
+/* systemd's RestrictSUIDSGID takes openat2() away. This way may block on a mount that hangs. */
+static int open_without_openat2(const struct entry *entry, int flags, bool may_be_mount)
+{
+    int fd = openat(entry->parent, entry->name, flags);
+    if (fd < 0 || may_be_mount)
+        return fd;
+    long mount = mount_id(fd);
+    if (mount >= 0 && mount == mount_id(entry->parent))
+        return fd;
+    close(fd);
+    errno = mount < 0 ? ENOSYS : EXDEV;
+    return -1;
+}
+
 static int open_directory(const struct entry *entry, bool may_be_mount)
 {
     struct open_how how = {.flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC,
                            .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS |
                                       (may_be_mount ? 0 : RESOLVE_NO_XDEV)};
-    return (int)syscall(SYS_openat2, entry->parent, entry->name, &how, sizeof(how));
+    int fd = (int)syscall(SYS_openat2, entry->parent, entry->name, &how, sizeof(how));
+    return fd < 0 && errno == ENOSYS ? open_without_openat2(entry, (int)how.flags, may_be_mount)
+                                     : fd;
 }
 
 static bool move_to_top(struct removal *r, const struct entry *entry)

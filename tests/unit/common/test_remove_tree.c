@@ -1,9 +1,15 @@
 /* Removal beside real mounts, in a mount namespace of the test's own. */
 #include <check.h>
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+#include "common/mem.h"
 #include "common/remove_tree.h"
 #include "tests/unit/suite.h"
 
@@ -21,6 +27,19 @@ static void setup(void)
     shell("mkdir -p data top/a/mounted top/b && touch data/file top/a/file top/b/file top/bound &&"
           "mount --bind data top/a/mounted && mount --bind data/file top/bound &&"
           "ln -s ../data top/link");
+}
+
+static void setup_without_openat2(void)
+{
+    struct sock_filter rules[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_openat2, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    struct sock_fprog filter = {ARRAY_LEN(rules), rules};
+    setup();
+    ck_assert_int_eq(prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter), 0);
 }
 
 START_TEST(a_mount_is_an_error)
@@ -61,16 +80,22 @@ START_TEST(missing_paths_remove_nothing)
 }
 END_TEST
 
-int main(void)
+static void add_tests(Suite *suite, const char *name, SFun fixture)
 {
-    Suite *suite = suite_create("remove_tree");
-    TCase *all = tcase_create("all");
+    TCase *all = tcase_create(name);
     tcase_set_timeout(all, 60);
-    tcase_add_checked_fixture(all, setup, NULL);
+    tcase_add_checked_fixture(all, fixture, NULL);
     tcase_add_test(all, a_mount_is_an_error);
     tcase_add_test(all, tolerated_mounts_are_listed_once);
     tcase_add_test(all, a_mount_at_the_top_is_emptied_only_if_tolerated);
     tcase_add_test(all, missing_paths_remove_nothing);
     suite_add_tcase(suite, all);
+}
+
+int main(void)
+{
+    Suite *suite = suite_create("remove_tree");
+    add_tests(suite, "with openat2", setup);
+    add_tests(suite, "without openat2", setup_without_openat2);
     return suite_run(suite);
 }
