@@ -1,3 +1,6 @@
+/* The queues and threads that send spans. Each destination has its own, so that a slow one does not
+ * hold up the other. A batch that fails is tried again while the next one fills. One lock guards
+ * everything, and is never held during a request. */
 #include "common/span_export.h"
 #include <limits.h>
 #include <sys/eventfd.h>
