@@ -1,5 +1,7 @@
-/* Requests with the user's credentials. Those of a credential plugin are fetched on first use,
- * and again when they expire or the server rejects them. */
+/* Requests with the user's credentials. Those of a credential plugin are fetched when the
+ * connection is made, and again when they expire or the server rejects them. Certificates and keys
+ * that are not in files already are kept in memory files, because the TLS client reads only files.
+ */
 #include "flow/client/api.h"
 #include <errno.h>
 #include <pthread.h>

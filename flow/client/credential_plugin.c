@@ -1,3 +1,6 @@
+/* The plugin gets an ExecCredential in the variable KUBERNETES_EXEC_INFO, and prints another one
+ * with a token or a client certificate. It is run without a shell and without a time limit, because
+ * it may be waiting for the user to log in. */
 #include "flow/client/credential_plugin.h"
 #include <errno.h>
 #include <fcntl.h>

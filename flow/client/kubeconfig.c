@@ -1,3 +1,6 @@
+/* The files are merged into maps by name, in which the first definition wins and relative paths are
+ * already anchored at their file. Then the context chooses a cluster and a user, and the flags
+ * override single fields of these. */
 #include "flow/client/kubeconfig.h"
 #include <string.h>
 #include "common/kube_client.h"

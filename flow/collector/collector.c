@@ -1,3 +1,6 @@
+/* Steps come from components, through the checks of intake.c, or from another collector, which has
+ * made those checks already. Both end in the history, but only the first kind is passed on, so that
+ * no step travels in a circle. */
 #include "flow/collector/collector_internal.h"
 #include <sys/random.h>
 #include "common/mem.h"

@@ -1,3 +1,6 @@
+/* There is one entry for each component on each host, whatever its instance, so a restart replaces
+ * its predecessor. Silence is measured on the monotonic clock. Entries are forgotten after a day,
+ * or sooner when the table is full. */
 #include "flow/collector/components.h"
 #include "common/mem.h"
 #include "common/text.h"

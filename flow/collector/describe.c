@@ -1,3 +1,6 @@
+/* The text is made when a step is served, not when it is stored: it would take memory, and it
+ * depends on what the user may see. A write is described by its verb and its changes, and any other
+ * step by its sender's summary or else by its name. */
 #include "flow/collector/describe.h"
 #include "common/mem.h"
 #include "common/text.h"
@@ -21,9 +24,9 @@ static void add_change(struct buf *text, const cJSON *change)
     buf_adds(text, last && same_text(last, ".image") ? "image" : path);
     const cJSON *value = json_get(change, "new");
     cleanup_free char *printed = value ? json_text(value) : NULL;
-    if (!value)
+    if (!value && json_get(change, "old"))
         buf_adds(text, " removed");
-    else if (!value->child && strlen(printed) <= VALUE_SHOWN)
+    else if (value && !value->child && strlen(printed) <= VALUE_SHOWN)
         buf_printf(text, " = %s", cJSON_IsString(value) ? value->valuestring : printed);
 }
 
@@ -44,6 +47,45 @@ static void add_changes(struct buf *text, const cJSON *step)
         buf_printf(text, " and %d more", count - CHANGES_SHOWN);
 }
 
+/* What a status write amounts to, in a few words; nothing if it is only bookkeeping. */
+static void add_outcome(struct buf *outcome, const cJSON *step)
+{
+    /* The first rule that matches wins. A rule names the end of a path, and the new value. */
+    static const struct {
+        const char *ending, *value, *words;
+    } rules[] = {
+        {".state.waiting.reason", NULL, ""},
+        {".state.terminated.reason", NULL, ""},
+        {"conditions[Ready].status", "True", "ready"},
+        {"conditions[Complete].status", "True", "complete"},
+        {"conditions[Failed].status", "True", "failed"},
+        {"status.availableReplicas", NULL, " available"},
+        {"status.numberAvailable", NULL, " available"},
+        {"status.phase", NULL, ""},
+        {"status.loadBalancer.ingress[0].ip", NULL, " is now its address"},
+        {"conditions[Ready].status", NULL, "not ready"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
+        const cJSON *change;
+        cJSON_ArrayForEach (change, json_get(step, "changes")) {
+            const char *rest = strstr(json_str_or(change, "path", ""), rules[i].ending);
+            const char *value = json_str_or(change, "new", "");
+            bool is_count = same_text(rules[i].words, " available");
+            bool has_own_words = *rules[i].words && *rules[i].words != ' ';
+            if (!rest || !same_text(rest, rules[i].ending) || (!*value && !is_count) ||
+                (rules[i].value && !same_text(value, rules[i].value)) ||
+                (!rules[i].value && has_own_words && !json_get(change, "old")) ||
+                one_of(value, "ContainerCreating,PodInitializing") ||
+                (same_text(value, "Completed") && strstr(json_str(change, "path"), ".init")))
+                continue;
+            if (is_count)
+                buf_printf(outcome, "%lld", (long long)json_int(change, "new", 0));
+            buf_printf(outcome, "%s%s", has_own_words ? "" : value, rules[i].words);
+            return;
+        }
+    }
+}
+
 static void describe_write(struct buf *text, const cJSON *step)
 {
     const char *verb = json_str_or(step, "verb", ""), *part = json_str_or(step, "subresource", "");
@@ -62,7 +104,8 @@ static void describe_write(struct buf *text, const cJSON *step)
         buf_printf(text, " scaled from %lld to %lld", (long long)json_int(replicas, "old", 0),
                    (long long)json_int(replicas, "new", 0));
     } else if (same_text(part, "status")) {
-        buf_adds(text, " status updated");
+        const char *outcome = json_str(step, "outcome");
+        buf_printf(text, "%s%s", outcome ? ": " : " status updated", outcome ? outcome : "");
     } else {
         buf_adds(text, same_text(part, "scale") ? " scaled" : " changed");
         add_changes(text, step);
@@ -76,6 +119,7 @@ static const char *action_of(const cJSON *step)
         {"sync-pod", "synced"},
         {"program-service", "rules in place"},
         {"program-ingress", "routes in place"},
+        {"program-dns", "records in place"},
         {"sandbox", "sandbox created"},
         {"volumes", "volumes mounted"},
         {"pull-image", "image pulled"},
@@ -96,6 +140,10 @@ void describe_step(cJSON *step)
     const char *kind = json_str_or(step, "object.kind", json_str_or(step, "object.resource", ""));
     const char *name = json_str(step, "object.name"), *summary = json_str(step, "summary");
     bool failed = json_bool(step, "failed", false);
+    cleanup_buf struct buf outcome = {0};
+    if (same_text(json_str_or(step, "subresource", ""), "status"))
+        add_outcome(&outcome, step);
+    json_set_str(step, "outcome", outcome.data);
     buf_printf(&text, "%s%s%s", kind, name ? " " : "", name ? name : "");
     if (same_text(json_str_or(step, "type", ""), "write"))
         describe_write(&text, step);

@@ -2,6 +2,6 @@
 #pragma once
 #include "common/json.h"
 
-/* Sets the step's `text`. It uses only the members that the step has, so call it after removing
- * what the user may not see. */
+/* Sets the step's `text`, and a status write's `outcome`. It uses only the members that the step
+ * has, so call it after removing what the user may not see. */
 void describe_step(cJSON *step);

@@ -1,3 +1,6 @@
+/* Records are appended to an open block, whose text is compressed when the block is full. Whole
+ * blocks are evicted, so a record's number gives its block and its line by division. Neighbouring
+ * steps repeat the same names, so the text shrinks to about a tenth. */
 #include "flow/collector/history.h"
 #include <assert.h>
 #include <inttypes.h>

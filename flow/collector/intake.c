@@ -87,6 +87,17 @@ static const char *component_of(const char *user)
     return node_of(user) ? "kubelet" : NULL;
 }
 
+/* With --use-service-account-credentials, each controller writes as a ServiceAccount of its own. */
+static const char *author_of(const char *user)
+{
+    const char *account = text_after(user, "system:serviceaccount:kube-system:");
+    const char *last_word = account ? strrchr(account, '-') : NULL;
+    return last_word && one_of(last_word + 1,
+                               "controller,collector,binder,autoscaler,publisher,signer,cleaner")
+               ? "system:kube-controller-manager"
+               : user;
+}
+
 static const char *extra_of(const cJSON *caller, const char *key)
 {
     const cJSON *first = cJSON_GetArrayItem(json_get(json_get(caller, "extra"), key), 0);
@@ -184,7 +195,7 @@ static void accept_from_kubelet(struct intake *intake, cJSON *step, const char *
 
 static void prepare_write(cJSON *step)
 {
-    const char *user = json_str_or(step, "user", "");
+    const char *user = author_of(json_str_or(step, "user", ""));
     json_set_str(step, "type", "write");
     json_set_str(step, "by", component_of(user));
     if (component_of(user))

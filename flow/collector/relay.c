@@ -1,5 +1,7 @@
 /* Each peer has a bounded queue and a thread, so one that is down delays no other. Lines that do
- * not fit are counted as dropped, and the peer learns that count with the next delivery. */
+ * not fit are counted as dropped, and the peer learns that count with the next delivery. The list
+ * of API servers includes our own, whose collector answers with a conflict and is not tried again.
+ */
 #include "flow/collector/relay.h"
 #include "common/log.h"
 #include "common/mem.h"

@@ -167,22 +167,30 @@ static uint32_t find_cause(const struct search *search, uint64_t handle, uint32_
     return found;
 }
 
-/* The first cause that is part of the object's own story, or else the first that is known. */
+/* A cause that is part of the object's own story is best. The EndpointSlice controller is also
+ * woken by its own last write, which says the least. */
 static uint32_t parent_of(const struct search *search, uint32_t position)
 {
     const struct record *record = record_at(search, position);
     if (record->type != RECORD_STEP)
         return record->step ? find_cause(search, record->step, position) : NONE;
     const int64_t *revisions = history_causes(search->history, search->first + position);
-    uint32_t first = NONE;
+    uint32_t best = NONE;
+    int best_rank = -1;
     for (size_t i = 0; i < record->cause_count; i++) {
         uint32_t cause = find_cause(search, (uint64_t)revisions[i], position);
-        if (cause != NONE && search->marks[cause] == DOWNSTREAM)
-            return cause;
-        if (first == NONE)
-            first = cause;
+        if (cause == NONE)
+            continue;
+        const struct record *write = record_at(search, cause);
+        bool is_echo = (write->flags & RECORD_OF_NETWORK) && !(record->flags & RECORD_BY_PROXY) &&
+                       write->key != record->key;
+        int rank = 2 * (search->marks[cause] == DOWNSTREAM) + !is_echo;
+        if (rank > best_rank) {
+            best = cause;
+            best_rank = rank;
+        }
     }
-    return first;
+    return best;
 }
 
 struct chosen {

@@ -1,5 +1,7 @@
-/* Why a container does not run, or is not ready. A container that keeps dying is Running and even
- * Ready between its deaths, so its last termination is looked at in every state. */
+/* Why a container does not run, or is not ready. Its status says what happened, and the pod's
+ * Events and the container's log say why. A container that keeps dying is Running and even Ready
+ * between its deaths, so its last termination is looked at in every state. */
+#include <signal.h>
 #include "common/timefmt.h"
 #include "flow/diagnosis/examine.h"
 
@@ -89,6 +91,20 @@ bool check_missing_reference(struct inquiry *inquiry, const cJSON *pod, const ch
     return true;
 }
 
+/* The runtime wraps an error in several layers. Returns what follows the last of these that the
+ * text has. */
+static const char *unwrapped(const char *text)
+{
+    static const char *const layers[] = {
+        "rpc error: ", " desc = ", "failed to do request: ", "OCI runtime create failed: ",
+        "unable to start container process: "};
+    for (size_t i = 0; i < ARRAY_LEN(layers); i++) {
+        const char *found = strstr(text, layers[i]);
+        text = found ? found + strlen(layers[i]) : text;
+    }
+    return text;
+}
+
 static const char *pull_advice(const char *reason, const char *error)
 {
     static const char *const advice[][2] = {
@@ -127,7 +143,7 @@ static void report_pull(const struct container *container, const cJSON *waiting)
     const cJSON *secret =
         inquiry_event(container->inquiry, container->pod,
                       (struct event_filter){.reasons = "FailedToRetrieveImagePullSecret"});
-    add_detail(finding, "%s", error);
+    add_detail(finding, "%s", unwrapped(error));
     add_detail(finding, "%s", json_str_or(secret, "message", ""));
     advise(finding, "%s",
            secret ? "Create the Secret that imagePullSecrets names." : pull_advice(reason, error));
@@ -136,14 +152,14 @@ static void report_pull(const struct container *container, const cJSON *waiting)
 static void report_start_error(const struct container *container, const char *message)
 {
     bool is_command = strstr(message, "exec: ") || strstr(message, "executable file") ||
-                      strstr(message, "no command specified") || strstr(message, "exec format");
+                      strstr(message, "no command specified") || strstr(message, "exec format") ||
+                      strstr(message, "open executable");
     cJSON *finding = report(container->inquiry, container->pod, STUCK,
                             is_command ? "bad-command" : "container-config", "kubelet",
                             is_command ? "cannot start: the command of its %s %s cannot be run."
                                        : "cannot start: its %s %s cannot be created.",
                             container->title, container->name);
-    const char *last_part = is_command ? strstr(message, "exec: ") : NULL;
-    add_detail(finding, "%s", last_part ? last_part : message);
+    add_detail(finding, "%s", unwrapped(message));
     advise(finding, "%s",
            is_command ? "Correct `command`: its first word must be a program that the image has."
            : strstr(message, "runAsNonRoot")
@@ -188,11 +204,14 @@ static cJSON *report_probe(const struct container *container, enum urgency urgen
 {
     cleanup_free char *cause = mem_printf("%s-probe", kind);
     bool is_readiness = same_text(kind, "readiness");
-    cJSON *finding =
-        report(container->inquiry, container->pod, urgency, cause, "kubelet",
-               "%s: its %s %s fails its %s probe.",
-               is_readiness ? "is not ready and gets no traffic" : "is restarted by the kubelet",
-               container->title, container->name, kind);
+    cJSON *finding = report(container->inquiry, container->pod, urgency, cause, "kubelet",
+                            "%s: its %s %s fails its %s probe.",
+                            is_readiness ? "is not ready and gets no traffic"
+                            : json_int(container->status, "restartCount", 0) ||
+                                    !json_path(container->status, "state.running")
+                                ? "is restarted by the kubelet"
+                                : "is about to be restarted",
+                            container->title, container->name, kind);
     add_detail(finding, "%s", json_str_or(probe_failure(container, kind), "message", ""));
     add_probe(finding, probe_of(container, kind));
     advise(
@@ -203,20 +222,42 @@ static cJSON *report_probe(const struct container *container, enum urgency urgen
     return finding;
 }
 
-/* The probe for which the kubelet killed the container, or NULL. */
+/* How long a container ran; 0 if it never started. */
+static int64_t lifetime_of(const cJSON *terminated)
+{
+    int64_t started = seconds_at(terminated, "startedAt");
+    return started ? seconds_at(terminated, "finishedAt") - started : 0;
+}
+
+/* Did it end like a container that this probe kills? Many programs exit with 0 on SIGTERM. */
+static bool ended_like_probed(const struct container *container, const cJSON *probe,
+                              const cJSON *terminated, bool is_guess)
+{
+    int64_t code = json_int(terminated, "exitCode", 0), lived = lifetime_of(terminated);
+    int64_t period = json_int(probe, "periodSeconds", 10),
+            failures = json_int(probe, "failureThreshold", 3);
+    int64_t earliest = json_int(probe, "initialDelaySeconds", 0) + period * (failures - 1);
+    int64_t latest = earliest + 2 * period + failures * json_int(probe, "timeoutSeconds", 1) +
+                     json_int(container->pod, "spec.terminationGracePeriodSeconds", 30);
+    bool signalled = code == SIGNALLED + SIGKILL || code == SIGNALLED + SIGTERM;
+    return probe && lived >= earliest - 1 &&
+           (signalled || (lived && lived <= latest && (code == 0 || !is_guess)));
+}
+
+/* The probe for which the kubelet killed the container, or NULL. The kubelet stops updating the
+ * Events of a pod that has many, so the last kill may not have one of its own. */
 static const char *killing_probe(const struct container *container, const cJSON *terminated)
 {
-    static const char *const kinds[] = {"liveness", "startup"};
-    int64_t code = json_int(terminated, "exitCode", 0);
-    bool signalled = code == SIGNALLED + 9 || code == SIGNALLED + 15;
+    static const char *const kinds[] = {"startup", "liveness"};
     const cJSON *kill = event_of(container, "Killing", " probe");
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-        if (strstr(json_str_or(kill, "message", ""), kinds[i]) &&
-            (signalled || event_time(kill) >= seconds_at(terminated, "startedAt")))
+    bool is_blind = strmap_has(&container->inquiry->unreadable, "events");
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        bool is_named = strstr(json_str_or(kill, "message", ""), kinds[i]) != NULL;
+        if ((is_named && event_time(kill) >= seconds_at(terminated, "startedAt")) ||
+            ((is_named || is_blind) &&
+             ended_like_probed(container, probe_of(container, kinds[i]), terminated, is_blind)))
             return kinds[i];
-    for (size_t i = ARRAY_LEN(kinds); signalled && !kill && i-- > 0;)
-        if (probe_of(container, kinds[i]) && strmap_has(&container->inquiry->unreadable, "events"))
-            return kinds[i];
+    }
     return NULL;
 }
 
@@ -236,7 +277,12 @@ static bool check_probes(const struct container *container, int64_t uptime)
     int64_t since_failure =
         api_now(container->inquiry->api) - event_time(probe_failure(container, kind));
     bool is_overdue = uptime > delay + period * json_int(probe, "failureThreshold", 3);
-    if (same_text(kind, "liveness") && (since_failure > uptime || since_failure > 2 * period + 1))
+    /* Failures before the container was ready are the usual ones of a program that starts. */
+    const cJSON *ready = condition_of(container->pod, "ContainersReady");
+    if (same_text(kind, "liveness") &&
+        (since_failure > 2 * period + 1 || since_failure >= uptime ||
+         since_failure >= inquiry_age(container->inquiry, ready, "lastTransitionTime") ||
+         json_int(probe_failure(container, kind), "count", 0) < 2))
         return false;
     if (since_failure > uptime + 1 && !is_overdue) {
         cJSON *finding =
@@ -353,9 +399,7 @@ static bool check_restarts(const struct container *container, int64_t uptime)
     const cJSON *last = json_path(container->status, "lastState.terminated");
     if (!last || field_is(last, "reason", "Unknown,ContainerStatusUnknown"))
         return false;
-    int64_t lived = seconds_at(last, "startedAt")
-                        ? seconds_at(last, "finishedAt") - seconds_at(last, "startedAt")
-                        : 0;
+    int64_t lived = lifetime_of(last);
     bool recovered = uptime > 2 * lived + 10 || uptime > STABLE_SECONDS;
     if (recovered || (lived > STABLE_SECONDS && json_bool(container->status, "ready", false))) {
         add_note(container->inquiry,

@@ -25,6 +25,10 @@ static void add_summary(struct buf *text, const cJSON *object)
     if (field_is(object, "kind", "CronJob"))
         buf_printf(text, ": schedule \"%s\", last run %s", json_str_or(object, "spec.schedule", ""),
                    json_str_or(object, "status.lastScheduleTime", "never"));
+    if (field_is(object, "kind", "Service"))
+        buf_printf(
+            text, ": %s %s", json_str_or(object, "spec.type", ""),
+            json_str_or(object, "spec.clusterIP", json_str_or(object, "spec.externalName", "")));
     if (json_str(object, "status.phase"))
         buf_printf(text, ": %s", json_str(object, "status.phase"));
     if (field_is(object, "kind", "Pod") && json_str(object, "spec.nodeName"))
@@ -52,8 +56,7 @@ static void note_circumstances(struct inquiry *inquiry, const cJSON *object)
     STRMAP_EACH (entry, &inquiry->unreadable)
         buf_printf(&names, "%s%s", names.len ? ", " : "", entry->key);
     if (names.len && inquiry->reported)
-        add_note(inquiry, "You may not read some %s, so an administrator may see more.",
-                 names.data);
+        add_note(inquiry, "An administrator may see more; you may not read: %s.", names.data);
     if (is_being_deleted(inquiry_get(inquiry, "namespaces", NULL, namespace_of(object), NULL)))
         add_note(inquiry, "The namespace is being deleted; see `kubectl flow namespace/%s`.",
                  namespace_of(object));

@@ -1,5 +1,6 @@
-/* Chooses the examination for each kind. A kind without one of its own, such as a custom resource,
- * is judged by what it owns, and then by the conventions for status. */
+/* Chooses the examination for each kind, and keeps the chain that has led to the object at hand. A
+ * kind without an examination of its own, such as a custom resource, is judged by what it owns, and
+ * then by the conventions for conditions and observedGeneration. */
 #include "flow/diagnosis/examine.h"
 
 enum { CHAIN_MAX = 16, CUSTOM_KINDS_MAX = 60, OPERATOR_PATIENCE_SECONDS = 10 };

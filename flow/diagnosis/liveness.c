@@ -4,7 +4,7 @@
 #include "common/timefmt.h"
 #include "flow/diagnosis/examine.h"
 
-enum { LEASE_SLACK_SECONDS = 3, SIGN_INTERVAL_MS = 6000, SLOW_SECONDS = 30 };
+enum { LEASE_SLACK_SECONDS = 3, LEFTOVER_SECONDS = 15, SIGN_INTERVAL_MS = 6000, SLOW_SECONDS = 30 };
 
 struct health {
     bool known, down;
@@ -86,6 +86,9 @@ static struct health health_of(struct inquiry *inquiry, const struct duty *duty)
     if (!lease)
         return health;
     int64_t age = lease_age(inquiry, lease);
+    /* A Lease far older than the last report is left over, or was dated by another clock. */
+    if (health.known && !health.down && age > health.silent + LEFTOVER_SECONDS)
+        return health;
     int64_t period = json_int(lease, "spec.leaseDurationSeconds", 15) / (duty->host ? 4 : 7);
     bool is_stale =
         age > period + LEASE_SLACK_SECONDS || !*json_str_or(lease, "spec.holderIdentity", "");

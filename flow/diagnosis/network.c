@@ -1,5 +1,6 @@
-/* Services and Ingresses: does each lead to pods that are ready, and is the component running
- * that carries the traffic there? */
+/* Services and Ingresses: does each lead to pods that are ready, and is the component running that
+ * carries the traffic there? A Service without any pod is followed to the workload whose template
+ * it would select, because the cause is usually there. */
 #include "common/selector.h"
 #include "flow/diagnosis/examine.h"
 

@@ -28,17 +28,17 @@ static void check_taints(struct fit *fit)
     const cJSON *tolerations = json_get(fit->spec, "tolerations"), *item;
     struct taint cordon = {"node.kubernetes.io/unschedulable", "", "NoSchedule", NULL};
     if (json_bool(fit->node, "spec.unschedulable", false) && !taint_tolerated(tolerations, &cordon))
-        buf_adds(next_reason(fit), "is cordoned");
+        buf_adds(next_reason(fit), "cordoned");
     cJSON_ArrayForEach (item, json_path(fit->node, "spec.taints")) {
         struct taint taint = taint_from_json(item);
         if (same_text(taint.effect, "PreferNoSchedule") || same_text(taint.key, cordon.key) ||
             taint_tolerated(tolerations, &taint))
             continue;
         if (!one_of(taint.key, "node.kubernetes.io/not-ready,node.kubernetes.io/unreachable"))
-            buf_printf(next_reason(fit), "has the taint %s%s%s:%s, which the pod does not tolerate",
-                       taint.key, *taint.value ? "=" : "", taint.value, taint.effect);
-        else if (!strstr(buf_str(&fit->reasons), "is not ready"))
-            buf_adds(next_reason(fit), "is not ready");
+            buf_printf(next_reason(fit), "the pod does not tolerate the taint %s%s%s:%s", taint.key,
+                       *taint.value ? "=" : "", taint.value, taint.effect);
+        else if (!strstr(buf_str(&fit->reasons), "not ready"))
+            buf_adds(next_reason(fit), "not ready");
     }
 }
 
@@ -66,11 +66,11 @@ static void check_labels(struct fit *fit)
     cJSON_ArrayForEach (wanted, json_get(fit->spec, "nodeSelector")) {
         const char *has = json_map_str(fit->labels, wanted->string);
         if (cJSON_IsString(wanted) && (!has || !same_text(has, wanted->valuestring)))
-            buf_printf(next_reason(fit), "lacks the label %s=%s of the pod's nodeSelector",
+            buf_printf(next_reason(fit), "no label %s=%s, which the pod's nodeSelector requires",
                        wanted->string, wanted->valuestring);
     }
     if (!node_selector_matches(affinity, fit->labels, name_of(fit->node))) {
-        buf_adds(next_reason(fit), "does not match the pod's nodeAffinity (");
+        buf_adds(next_reason(fit), "no match for the pod's nodeAffinity (");
         cJSON_ArrayForEach (term, json_get(affinity, "nodeSelectorTerms")) {
             buf_adds(&fit->reasons, term->prev->next ? ", or " : "");
             const cJSON *expressions = json_get(term, "matchExpressions");
@@ -83,7 +83,7 @@ static void check_labels(struct fit *fit)
         if (field_is(term, "whenUnsatisfiable", "DoNotSchedule") &&
             !json_get(fit->labels, json_str_or(term, "topologyKey", "")))
             buf_printf(next_reason(fit),
-                       "lacks the label %s of the pod's topologySpreadConstraints",
+                       "no label %s, which the pod's topologySpreadConstraints require",
                        json_str_or(term, "topologyKey", ""));
 }
 
@@ -97,7 +97,7 @@ static void check_volumes(struct fit *fit)
         const cJSON *volume = inquiry_get(fit->inquiry, "persistentvolumes", NULL,
                                           json_str_or(claim, "spec.volumeName", ""), NULL);
         if (volume && !volume_fits_node(volume, fit->labels, name_of(fit->node)))
-            buf_printf(next_reason(fit), "cannot reach the volume of the claim %s", name);
+            buf_printf(next_reason(fit), "the volume of the claim %s is on another node", name);
     }
 }
 
@@ -124,7 +124,7 @@ static void check_resources(struct fit *fit, const cJSON *neighbours)
             quota_sum(used, amounts, NULL, false);
     }
     if (count && count >= quantity_text_value(json_str(allocatable, "pods")))
-        buf_printf(next_reason(fit), "already runs its maximum of %lld pods", (long long)count);
+        buf_printf(next_reason(fit), "full, with %lld pods", (long long)count);
     cJSON_ArrayForEach (request, fit->requests) {
         const char *name = request->string;
         struct quantity wanted = {0}, total = {0}, taken = {0};
@@ -134,7 +134,7 @@ static void check_resources(struct fit *fit, const cJSON *neighbours)
         if (!wanted.nano || wanted.nano <= total.nano - taken.nano)
             continue;
         char text[3][QUANTITY_TEXT_MAX];
-        buf_printf(next_reason(fit), "has too little %s: the pod requests %s, and ", name,
+        buf_printf(next_reason(fit), "too little %s: the pod requests %s, and ", name,
                    quantity_print(wanted, text[0]));
         if (wanted.nano > total.nano)
             buf_printf(&fit->reasons, "the node has %s in all",
@@ -177,6 +177,26 @@ static bool repels(const struct fit *fit, const cJSON *other)
     return found;
 }
 
+/* For a node that passes every other check. */
+static void check_attraction(struct fit *fit)
+{
+    const cJSON *term, *other;
+    cJSON_ArrayForEach (term, required_affinity(fit, "podAffinity")) {
+        const cJSON *selector = json_get(term, "labelSelector");
+        const cJSON *pods = inquiry_pods(fit->inquiry, namespace_of(fit->pod), selector);
+        bool has_partner =
+            !pods || json_get(term, "namespaces") || json_get(term, "namespaceSelector");
+        cJSON_ArrayForEach (other, pods)
+            has_partner |= json_str(other, "spec.nodeName") != NULL;
+        if (has_partner)
+            continue;
+        buf_adds(next_reason(fit), "podAffinity needs a running pod with ");
+        add_labels(&fit->reasons, json_get(selector, "matchLabels"));
+        add_expressions(&fit->reasons, json_get(selector, "matchExpressions"));
+        buf_adds(&fit->reasons, ", and there is none");
+    }
+}
+
 static void check_neighbours(struct fit *fit, const cJSON *neighbours)
 {
     const cJSON *other, *container, *port;
@@ -191,7 +211,7 @@ static void check_neighbours(struct fit *fit, const cJSON *neighbours)
                                (long long)json_int(port, "hostPort", 0), namespace_of(other),
                                name_of(other));
         if (!repelled && (repelled = repels(fit, other)))
-            buf_printf(next_reason(fit), "runs the pod %s, which the pod's podAntiAffinity avoids",
+            buf_printf(next_reason(fit), "podAntiAffinity keeps it away from the pod %s",
                        name_of(other));
     }
 }
@@ -248,6 +268,8 @@ bool add_node_reasons(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
                                       : NULL;
         check_resources(&fit, neighbours);
         check_neighbours(&fit, neighbours);
+        if (!fit.reasons.len)
+            check_attraction(&fit);
         const char *reasons = fit.reasons.len ? fit.reasons.data : verdict;
         if (reasons && !json_get(groups, reasons))
             json_map_set(groups, reasons, cJSON_CreateArray());

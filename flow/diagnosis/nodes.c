@@ -16,7 +16,7 @@ static bool covers(const cJSON *budget, const cJSON *pod)
 
 static void explain_budget(cJSON *finding, const cJSON *budget)
 {
-    add_detail(finding, "It requires %lld healthy pods, and %lld of %lld are healthy.",
+    add_detail(finding, "Healthy pods: %lld required, %lld of %lld now.",
                (long long)json_int(budget, "status.desiredHealthy", 0),
                (long long)json_int(budget, "status.currentHealthy", 0),
                (long long)json_int(budget, "status.expectedPods", 0));

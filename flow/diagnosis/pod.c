@@ -1,4 +1,6 @@
-/* A pod's way from its node to readiness, in the order in which the kubelet goes it. */
+/* A pod's way from its node to readiness, in the order in which the kubelet goes it. The node comes
+ * first: when its kubelet is down, the pod's status is out of date and proves nothing. Problems
+ * with volumes and the sandbox are not in the status at all, only in Events. */
 #include "flow/diagnosis/examine.h"
 
 enum { SLOW_START_SECONDS = 60 };

@@ -1,4 +1,6 @@
-/* PersistentVolumeClaims and their volumes. */
+/* PersistentVolumeClaims and their volumes. A pod may wait for its claim, and a claim with
+ * WaitForFirstConsumer waits for its pod. Such a claim is therefore no finding when it is reached
+ * from a pod, and leads on to its pods when it is reached otherwise. */
 #include "common/volumes.h"
 #include "flow/diagnosis/examine.h"
 

@@ -1,5 +1,7 @@
-/* Deployments, ReplicaSets, StatefulSets and DaemonSets. Pods are counted here rather than taken
- * from the status, which is out of date exactly when the controller-manager is down. */
+/* Deployments, ReplicaSets, StatefulSets and DaemonSets. Their pods are examined first, and a
+ * workload gets a finding of its own only for what they do not explain. Pods are counted here
+ * rather than taken from the status, which is out of date exactly when the controller-manager is
+ * down. */
 #include "flow/diagnosis/examine.h"
 
 enum { RECENT_FAILURE_SECONDS = 300 };

@@ -61,7 +61,7 @@ export -f docker
 export work
 
 # README.md comes first, because it sets KUBECONFIG and PATH. sandbox.md switches a host off, so it runs at the very end.
-pages=(README.md docs/{installing,how-it-works,troubleshooting,networking,ingress,storage,security,workloads,nodes}.md
+pages=(README.md docs/{installing,how-it-works,troubleshooting,flow,networking,ingress,storage,security,workloads,nodes}.md
     docs/{certificates,extending,api-server,tracing,store,migrating,unattended,architecture,compatibility,performance}.md)
 other_pages=(docs/first-application.md docs/sandbox.md
     docs/operating.md # tests/e2e/operating.sh

@@ -1,0 +1,162 @@
+/* A finding is a paragraph: what waits for what, the evidence, and what to do. A line of the story
+ * has its time, its branch, its component and its words, with the timing in brackets. Lines are not
+ * wrapped, so that names and commands can be copied and searched for. */
+#include "flow/terminal/print.h"
+#include <time.h>
+#include "common/mem.h"
+#include "common/text.h"
+#include "common/timefmt.h"
+#include "flow/client/printable.h"
+#include "flow/terminal/wording.h"
+
+enum { EPISODES_SHOWN = 6, FINDINGS_SHOWN = 12, DEPTH_SHOWN = 16, WHO_WIDTH = 18 };
+
+void print_line(struct buf *out, const char *prefix, const char *text)
+{
+    buf_adds(out, prefix);
+    printable_add(out, text);
+    buf_addc(out, '\n');
+}
+
+static void print_lines(struct buf *out, const char *prefix, const cJSON *lines)
+{
+    const cJSON *line;
+    cJSON_ArrayForEach (line, lines)
+        if (cJSON_IsString(line))
+            print_line(out, prefix, line->valuestring);
+}
+
+static void print_finding(struct buf *out, const cJSON *finding)
+{
+    bool is_stuck = same_text(json_str_or(finding, "state", ""), "stuck");
+    print_line(out,
+               is_stuck ? "\nSTUCK: " : "\nIn progress: ", json_str_or(finding, "message", ""));
+    int64_t others = json_int(finding, "count", 1) - 1;
+    if (others > 0) {
+        cleanup_free char *text =
+            mem_printf("The same goes for %lld more %s%s.", (long long)others,
+                       json_str_or(finding, "object.kind", ""), others == 1 ? "" : "s");
+        print_line(out, "  ", text);
+    }
+    print_lines(out, "  ", json_get(finding, "details"));
+    if (json_get(finding, "logs"))
+        buf_adds(out, "  Its last log lines:\n");
+    print_lines(out, "    | ", json_get(finding, "logs"));
+    if (json_str(finding, "advice"))
+        print_line(out, "  What to do: ", json_str(finding, "advice"));
+    const cJSON *chain = json_get(finding, "chain"), *link;
+    cleanup_buf struct buf path = {0};
+    cJSON_ArrayForEach (link, chain)
+        buf_printf(&path, "%s%s", path.len ? " > " : "", link->valuestring);
+    if (is_stuck && cJSON_GetArraySize(chain) > 1)
+        print_line(out, "  Found through: ", path.data);
+}
+
+void print_diagnosis(struct buf *out, const cJSON *diagnosis)
+{
+    bool is_ok = same_text(json_str_or(diagnosis, "state", ""), "ok");
+    cleanup_free char *summary = mem_printf("%s.%s", json_str_or(diagnosis, "summary", ""),
+                                            is_ok ? " Nothing is stuck." : "");
+    print_line(out, "", summary);
+    const cJSON *findings = json_get(diagnosis, "findings"), *finding;
+    int count = 0;
+    cJSON_ArrayForEach (finding, findings)
+        if (count++ < FINDINGS_SHOWN)
+            print_finding(out, finding);
+    if (count > FINDINGS_SHOWN)
+        buf_printf(out, "\n%d more findings are in the output of -o json.\n",
+                   count - FINDINGS_SHOWN);
+    if (count && cJSON_GetArraySize(json_get(diagnosis, "notes")))
+        buf_addc(out, '\n');
+    print_lines(out, "Note: ", json_get(diagnosis, "notes"));
+}
+
+static void print_words(struct buf *out, const struct line *line, int who_width)
+{
+    size_t start = out->len;
+    printable_add(out, line->who);
+    int padding = who_width - (int)(out->len - start);
+    buf_printf(out, "%*s  ", padding > 0 ? padding : 0, "");
+    printable_add(out, buf_str(&line->text));
+    if (line->remark.len) {
+        buf_adds(out, "  [");
+        printable_add(out, line->remark.data);
+        buf_addc(out, ']');
+    }
+    buf_addc(out, '\n');
+}
+
+/* margin: the bars of the ancestors that have more children to come. */
+static void print_tree(struct buf *out, const struct line *line, int64_t origin, const char *margin,
+                       const char *branch, int depth)
+{
+    cleanup_buf struct buf time = {0};
+    word_duration(&time, line->time > origin ? line->time - origin : 0);
+    buf_printf(out, "%8s  %s%s", time.data, margin, branch);
+    print_words(out, line, WHO_WIDTH);
+    const char *bar = !*branch || depth >= DEPTH_SHOWN ? "" : same_text(branch, "├ ") ? "│ " : "  ";
+    cleanup_free char *deeper = mem_printf("%s%s", margin, bar);
+    for (size_t i = 0; i < line->child_count; i++)
+        print_tree(out, line->children[i], origin, deeper, i + 1 < line->child_count ? "├ " : "└ ",
+                   depth + 1);
+}
+
+void print_story(struct buf *out, const struct line *top, int64_t now, bool all)
+{
+    size_t first =
+        all || top->child_count <= EPISODES_SHOWN ? 0 : top->child_count - EPISODES_SHOWN;
+    if (first)
+        buf_printf(out, "\n%zu earlier event%s left out; --all shows everything.\n", first,
+                   first == 1 ? " is" : "s are");
+    for (size_t i = first; i < top->child_count; i++) {
+        const struct line *line = top->children[i];
+        int64_t origin = json_int(line->step, "time", 0);
+        char ago[TIME_TEXT_MAX];
+        buf_printf(out, "\n%s ago:\n",
+                   time_human_duration(now > origin ? (now - origin) / 1000000 : 0, ago));
+        print_tree(out, line, origin, "", "", 0);
+    }
+}
+
+struct lines {
+    const struct line **items;
+    size_t count;
+};
+
+static void gather(const struct line *line, struct lines *lines)
+{
+    for (size_t i = 0; i < line->child_count; i++) {
+        ARRAY_GROW(lines->items, lines->count);
+        lines->items[lines->count++] = line->children[i];
+        gather(line->children[i], lines);
+    }
+}
+
+void print_news(struct buf *out, const struct line *top)
+{
+    struct lines lines = {0};
+    gather(top, &lines);
+    if (lines.count)
+        qsort(lines.items, lines.count, sizeof(struct line *), story_compare_times);
+    for (size_t i = 0; i < lines.count; i++) {
+        time_t seconds = (time_t)(lines.items[i]->time / 1000000);
+        struct tm local = {0};
+        localtime_r(&seconds, &local);
+        buf_printf(out, "%02d:%02d:%02d.%03d  ", local.tm_hour, local.tm_min, local.tm_sec,
+                   (int)(lines.items[i]->time / 1000 % 1000));
+        print_words(out, lines.items[i], WHO_WIDTH);
+    }
+    free(lines.items);
+}
+
+void print_gaps(struct buf *out, const cJSON *history)
+{
+    cleanup_buf struct buf reasons = {0};
+    const cJSON *gap;
+    cJSON_ArrayForEach (gap, json_get(history, "gaps"))
+        buf_printf(&reasons, "%s%s", reasons.len ? "; " : "", json_str_or(gap, "message", ""));
+    if (reasons.len) {
+        buf_addc(&reasons, '.');
+        print_line(out, "\nThis history may be incomplete: ", reasons.data);
+    }
+}
