@@ -146,7 +146,7 @@ static bool take_next(int dir, const struct cni_range *range, struct address *la
     return false;
 }
 
-/* Calls fn for each lease; removes those for which it is true. */
+/* Calls fn for each lease; removes those for which it is true, and empty ones. */
 static bool sweep(const char *path,
                   bool (*fn)(void *userdata, const struct stat *file, const char *owner),
                   void *userdata)
@@ -159,7 +159,7 @@ static bool sweep(const char *path,
         char text[512];
         if (address_parse(e->d_name, &ip) &&
             fstatat(dirfd(d), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode) &&
-            read_owner(dirfd(d), e->d_name, text) && fn(userdata, &st, text))
+            (st.st_size == 0 || (read_owner(dirfd(d), e->d_name, text) && fn(userdata, &st, text))))
             ok &= unlinkat(dirfd(d), e->d_name, 0) == 0;
     }
     if (d)

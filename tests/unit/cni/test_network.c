@@ -182,7 +182,7 @@ START_TEST(files_of_an_earlier_boot_are_removed)
     shell("echo garbage >$root/net/10.9.1.9");
     ck_assert_str_eq(call('D', "other", "/gone", "{}"), "");
     shell("test -e $root/net/10.9.1.2 -a -e $root/net/10.9.1.9 -a -e $root/net/host-ports/one");
-    shell("ln -sfn another-boot $root/net/boot");
+    shell("ln -sfn another-boot $root/net/boot && touch $root/net/10.9.1.8");
     ck_assert_str_eq(call('D', "other", "/gone", "{}"), "");
     shell("! ls $root/net | grep -E '^(10|fd00|host-ports)' && test -z \"$(nft list tables)\"");
     shell("test $(readlink $root/net/boot) != another-boot");
