@@ -386,7 +386,7 @@ bool kube_client_send(struct kube_client *c, struct http_request q, const char *
 {
     cleanup_buf struct buf headers = {0};
     buf_reserve(&headers, 4096); /* no realloc, which would leave a copy of the token */
-    add_headers(c, "application/json", NULL, &headers);
+    add_headers(c, "application/json", q.body ? "application/json" : NULL, &headers);
     q.headers = buf_str(&headers);
     q.connect_timeout_ms = CONNECT_TIMEOUT_MS;
     q.timeout_ms = REQUEST_TIMEOUT_MS;

@@ -178,6 +178,21 @@ static char *explain_scores(const struct cycle *c, int64_t *totals, size_t chose
     return json_text(best);
 }
 
+/* Ties are broken at random. */
+static size_t pick_highest(const int64_t *totals, size_t count, unsigned *seed)
+{
+    int64_t highest = totals[0];
+    size_t ties = 1;
+    for (size_t i = 1; i < count; i++) {
+        ties = totals[i] > highest ? 1 : ties + (totals[i] == highest);
+        highest = totals[i] > highest ? totals[i] : highest;
+    }
+    size_t skipped = (size_t)rand_r(seed) % ties, i = 0;
+    while (totals[i] != highest || skipped--)
+        i++;
+    return i;
+}
+
 /* NULL if the feasible nodes were lost while an extender was called. */
 static struct node_info *pick_node(struct algorithm *a, struct search *s)
 {
@@ -191,16 +206,9 @@ static struct node_info *pick_node(struct algorithm *a, struct search *s)
         return c->node_count ? c->nodes[0] : NULL;
     int64_t *totals = CYCLE_ARRAY(c, int64_t, c->node_count);
     cycle_score(c, totals);
-    size_t best = 0;
-    unsigned ties = 0;
-    for (size_t i = 0; i < c->node_count; i++) {
-        if (bonus.count)
-            totals[i] = amount_add(totals[i], strmap_number(&bonus, c->nodes[i]->name, 0), 1);
-        if (totals[i] > totals[best])
-            ties = 0;
-        if (totals[i] >= totals[best] && (unsigned)rand_r(&a->seed) % ++ties == 0)
-            best = i;
-    }
+    for (size_t i = 0; bonus.count && i < c->node_count; i++)
+        totals[i] = amount_add(totals[i], strmap_number(&bonus, c->nodes[i]->name, 0), 1);
+    size_t best = pick_highest(totals, c->node_count, &a->seed);
     if (s->rejections)
         s->out->scores = explain_scores(c, totals, best);
     return c->nodes[best];

@@ -213,8 +213,10 @@ static enum job_result run_eviction(struct job *job, bool cancelled)
         cache_lock(b->cache);
         struct placed_pod *victim = cache_pod(b->cache, j->pod->uid);
         bool is_needed = victim && cache_nomination(b->cache, j->preemptor->uid);
-        if (victim && !is_needed)
-            victim->preempted = false;
+        if (victim) {
+            victim->evicting = false;
+            victim->preempted = is_needed;
+        }
         cache_unlock(b->cache);
         if (is_needed)
             return JOB_WAITS;

@@ -1,5 +1,6 @@
 /* Builds the extenders' requests from the text that pods and nodes keep for them, and applies the
- * responses. Go matches field names without regard to case, and extenders rely on that. */
+ * responses. A response may name only nodes that were offered, and victims that are on their node.
+ * Go matches field names without regard to case, and extenders rely on that. */
 #include "scheduler/extender.h"
 #include <string.h>
 #include "common/json.h"

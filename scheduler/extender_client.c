@@ -1,3 +1,6 @@
+/* The connection to an extender. Each call borrows a libcurl handle from a list of idle ones, so
+ * the scheduling loop and the binder's threads can call at the same time and still reuse
+ * connections. Redirects are not followed, and no proxy is used. */
 #include "scheduler/extender_client.h"
 #include <errno.h>
 #include <pthread.h>

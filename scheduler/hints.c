@@ -63,6 +63,9 @@ static bool pod_may_help(const struct cluster_change *change, const struct pod_i
                          const struct profile *profile, unsigned events)
 {
     const struct cache *c = change->cache;
+    const struct nomination *nomination = cache_nomination(c, waiting->uid);
+    if (nomination && nomination->node == change->node) /* it may be one of its victims */
+        return true;
     if (change->now && is_counted(c, change->now, waiting, profile))
         return true;
     return events & ~EVENT_POD_ADD && change->old &&

@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <string.h>
 #include "common/component.h"
-#include "common/kube_client_pool.h"
+#include "common/kube_client_bulk.h"
 #include "common/leader_election.h"
 #include "common/log.h"
 #include "common/mem.h"

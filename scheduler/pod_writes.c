@@ -1,10 +1,12 @@
 #include "scheduler/pod_writes.h"
 #include "common/json.h"
+#include "common/kube_client_bulk.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/text.h"
 #include "common/timefmt.h"
 
+enum { EVENT_USUAL_SIZE = 800 };
 enum { EVENT_PREFIX_MAX = 236 }; /* leaves room for the time in a name of 253 characters */
 
 /* A pod without a UID has its key in that place; only tests have such pods. */
@@ -105,6 +107,16 @@ static char *event_name(const struct pod_info *p, int64_t micros)
     return mem_printf("%.*s.%llx", (int)len, p->name, (unsigned long long)micros * 1000);
 }
 
+/* Appends JSON text in which each ? stands for the next string. */
+static void fill_in(struct buf *out, const char *form, const char *const *strings)
+{
+    for (const char *mark; (mark = strchr(form, '?')); form = mark + 1, strings++) {
+        buf_add(out, form, (size_t)(mark - form));
+        json_print_string(*strings, strlen(*strings), out);
+    }
+    buf_adds(out, form);
+}
+
 bool write_scheduled_event(struct kube_client *client, const struct pod_info *p, const char *node,
                            int64_t bound_micros)
 {
@@ -113,31 +125,23 @@ bool write_scheduled_event(struct kube_client *client, const struct pod_info *p,
     snprintf(version, sizeof version, "%llu", (unsigned long long)p->resource_version);
     cleanup_free char *name = event_name(p, bound_micros);
     cleanup_free char *message = mem_printf("Successfully assigned %s to %s", p->key, node);
-    const char *const fields[][2] = {
-        {"apiVersion", "v1"},
-        {"kind", "Event"},
-        {"metadata.name", name},
-        {"metadata.namespace", p->ns},
-        {"involvedObject.kind", "Pod"},
-        {"involvedObject.namespace", p->ns},
-        {"involvedObject.name", p->name},
-        {"involvedObject.uid", uid_of(p)},
-        {"involvedObject.apiVersion", "v1"},
-        {"involvedObject.resourceVersion", version},
-        {"reason", "Scheduled"},
-        {"message", message},
-        {"source.component", p->template->scheduler_name},
-        {"firstTimestamp", time},
-        {"lastTimestamp", time},
-        {"type", "Normal"},
-        {"reportingComponent", p->template->scheduler_name},
-    };
-    cleanup_json cJSON *event = cJSON_CreateObject();
-    for (size_t i = 0; i < ARRAY_LEN(fields); i++)
-        json_set_str(event, fields[i][0], fields[i][1]);
-    json_set_int(event, "count", 1);
+    const char *source = p->template->scheduler_name;
+    cleanup_buf struct buf event = {0};
+    buf_reserve(&event, EVENT_USUAL_SIZE);
+    fill_in(&event,
+            "{\"apiVersion\":\"v1\",\"kind\":\"Event\",\"metadata\":{\"name\":?,\"namespace\":?},",
+            (const char *[]){name, p->ns});
+    fill_in(&event,
+            "\"involvedObject\":{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"namespace\":?,"
+            "\"name\":?,\"uid\":?,\"resourceVersion\":?},",
+            (const char *[]){p->ns, p->name, uid_of(p), version});
+    fill_in(&event,
+            "\"type\":\"Normal\",\"reason\":\"Scheduled\",\"message\":?,\"count\":1,"
+            "\"firstTimestamp\":?,\"lastTimestamp\":?,\"source\":{\"component\":?},"
+            "\"reportingComponent\":?}",
+            (const char *[]){message, time, time, source, source});
     cleanup_free char *path = kube_path_new("v1", "events", p->ns, NULL, NULL);
     cleanup_error struct error *err = NULL;
-    cleanup_json cJSON *answer = kube_create(client, path, event, &err);
-    return answer || (err->code >= 400 && err->code < 500 && err->code != 429);
+    return kube_create_text(client, path, &event, &err) ||
+           (err->code >= 400 && err->code < 500 && err->code != 429);
 }

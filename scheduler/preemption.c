@@ -136,8 +136,10 @@ static void take_best(struct cache *cache, struct candidates *candidates, struct
         return;
     for (size_t i = 0; i < best->count; i++) {
         struct placed_pod *victim = cache_pod(cache, best->victims[i]->uid);
-        if (victim)
-            victim->preempted = true;
+        if (!victim)
+            continue;
+        victim->preempted = true;
+        victim->evicting = !victim->pod->terminating;
     }
     out->nominated = mem_strdup(best->node->name);
     out->victims = best->victims;

@@ -63,13 +63,35 @@ static bool assume_outcome(struct scheduler *s, struct queued_pod *qp, const str
     return goes_elsewhere;
 }
 
+/* While only some of its victims are gone, the pod might go elsewhere, and the others would be
+ * evicted for nothing. */
+static bool awaits_evictions(const struct cache *cache, const struct pod_info *p)
+{
+    const struct nomination *nomination = cache_nomination(cache, p->uid);
+    for (size_t i = 0; nomination && i < nomination->node->pod_count; i++)
+        if (cache_pod(cache, nomination->node->pods[i]->uid)->evicting)
+            return true;
+    return false;
+}
+
+/* With the cache locked. Ends the flight of a pod that needs no attempt now. */
+static bool skip_pod(struct scheduler *s, struct queued_pod *qp)
+{
+    if (qp->removed || cache_pod(&s->cache, qp->pod->uid))
+        queue_done(s->queue, qp);
+    else if (awaits_evictions(&s->cache, qp->pod))
+        queue_retry(s->queue, qp, EVENT_ALL, true);
+    else
+        return false;
+    return true;
+}
+
 static void schedule_one(struct scheduler *s, struct queued_pod *qp)
 {
     int64_t started_us = time_monotonic_us();
-    struct pod_info *p = qp->pod;
+    cleanup_pod struct pod_info *p = pod_info_ref(qp->pod);
     cache_lock(&s->cache); /* the watches remove pods from the queue only with this lock */
-    if (qp->removed || cache_pod(&s->cache, p->uid)) {
-        queue_done(s->queue, qp);
+    if (skip_pod(s, qp)) {
         cache_unlock(&s->cache);
         return;
     }
@@ -79,6 +101,11 @@ static void schedule_one(struct scheduler *s, struct queued_pod *qp)
                  step != NULL, &o);
     cleanup_free char *node = o.node ? mem_strdup(o.node->name) : NULL;
     bool frees_room = assume_outcome(s, qp, &o);
+    queue_event(s->queue, frees_room ? EVENT_ROOM : 0, NULL, NULL);
+    /* The pod is parked before the next change arrives, so that hints apply to that change. A
+     * preemptor is retried when its victims leave, whichever plugin refused it. */
+    if (!node)
+        queue_retry(s->queue, qp, o.events | (o.nominated ? EVENT_ROOM : 0), o.nominated != NULL);
     cache_unlock(&s->cache);
 
     metrics_algorithm(started_us);
@@ -93,10 +120,7 @@ static void schedule_one(struct scheduler *s, struct queued_pod *qp)
         if (o.tried_preemption)
             metrics_preemption(o.victim_count);
         binder_report(&s->binder, p, &o, step);
-        /* A preemptor is retried when its victims leave, whichever plugin refused it. */
-        queue_retry(s->queue, qp, o.events | (o.nominated ? EVENT_ROOM : 0), o.nominated != NULL);
     }
-    queue_event(s->queue, frees_room ? EVENT_ROOM : 0, NULL, NULL);
     outcome_clear(&o);
 }
 

@@ -1,5 +1,6 @@
 /* Each write waits for the store's commit, so throughput comes from having many under way. A new
- * thread starts only when more jobs are queued than threads are about to take. */
+ * thread starts only when more jobs are queued than threads are about to take. Of the jobs with one
+ * key, only the first is queued, and each of the others follows its predecessor. */
 #include "scheduler/workers.h"
 #include <assert.h>
 #include "common/log.h"

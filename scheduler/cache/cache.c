@@ -1,4 +1,6 @@
-/* The pods, nominations and namespaces of the cache. Nodes are in nodes.c. */
+/* The pods, nominations and namespaces of the cache; its nodes are in nodes.c. Placing a pod
+ * updates its node's sums and the index of pods together, so the two always agree. Updates return
+ * the cluster events that may help unschedulable pods. */
 #include "scheduler/cache/cache.h"
 #include <assert.h>
 #include "common/json.h"
@@ -169,6 +171,7 @@ unsigned cache_set_pod(struct cache *c, struct pod_info *p)
     struct placed_pod *placed = entry->value = place(c, p, cache_node_at(c, p->node_name));
     if (old) {
         placed->preempted = old->preempted;
+        placed->evicting = old->evicting && !p->terminating;
         unplace(c, old);
     }
     return events;

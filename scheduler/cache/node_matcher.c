@@ -1,3 +1,6 @@
+/* Each requirement of a selector becomes a topology and a sorted list of domain numbers, so
+ * checking a node is an array lookup and a comparison. Node names are compared by node id. Only Gt
+ * and Lt read the label's text. */
 #include "scheduler/cache/node_matcher.h"
 #include <errno.h>
 #include "common/json.h"

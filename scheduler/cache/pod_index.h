@@ -13,6 +13,7 @@ struct placed_pod {
     struct node_info *node;
     bool assumed;         /* the API has not shown it there yet */
     bool preempted;       /* its deletion was requested */
+    bool evicting;        /* that request is under way, and has not failed */
     uint32_t positions[]; /* in the index's lists */
 };
 

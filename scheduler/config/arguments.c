@@ -1,5 +1,6 @@
-/* Applies the arguments of plugins to a profile. The schema has checked each field by itself; what
- * depends on several fields is checked here. */
+/* Applies the arguments of plugins to a profile, with kube-scheduler's defaults for what is left
+ * out. The schema has checked each field by itself; what depends on several fields is checked
+ * here. The profile keeps pointers into the configuration's JSON. */
 #include "common/component.h"
 #include "common/json.h"
 #include "common/mem.h"

@@ -1,3 +1,6 @@
+/* Reads the configuration in three steps: the schema checks every field, then the general settings
+ * and the extenders are read, and last the profiles, which depend on the resources that extenders
+ * manage. Without a file, the same code runs on no JSON and yields the defaults. */
 #include "scheduler/config/config.h"
 #include "common/component.h"
 #include "common/json.h"

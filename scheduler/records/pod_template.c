@@ -1,3 +1,6 @@
+/* Parses the excerpt of a pod into requests, host ports, affinity terms and spread constraints.
+ * This happens once for all replicas. The template of a pending pod keeps its JSON tree for the
+ * plugins that read it; that of a bound pod frees it. */
 #include "scheduler/records/pod_template.h"
 #include <string.h>
 #include "common/json.h"

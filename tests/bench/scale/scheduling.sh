@@ -1,8 +1,10 @@
 # shellcheck shell=bash
-# The scheduler alone with the API and the store: two pods for each node, of several kinds. The scheduler is paused while the pods
-# are created, so its figures include receiving them, and writing their bindings, conditions and Events.
-# SCALE_SCHEDULING='plain spread' chooses kinds. Compare the sides "skiff" and "mixed", which have the same API.
-pods=$((2 * NODES)) collection=/api/v1/namespaces/scheduling/pods SCHEDULER=https://127.0.0.1:31559
+# The scheduler alone with the API and the store, for several kinds of pods. It stands by while they are created, and then gets the
+# Lease. Its processor time includes receiving the pods, and writing their bindings, conditions and Events.
+# SCALE_SCHEDULING='plain spread' chooses kinds, and SCALE_SCHEDULING_PODS how many; the default is two for each node.
+# Compare the sides "skiff" and "mixed", which have the same API.
+pods=${SCALE_SCHEDULING_PODS:-$((2 * NODES))} collection=/api/v1/namespaces/scheduling/pods SCHEDULER=https://127.0.0.1:31559
+leases=/apis/coordination.k8s.io/v1/namespaces/kube-system/leases
 
 attempts() { # result
     "${CURL[@]}" -k "$SCHEDULER/metrics" 2>/dev/null |
@@ -23,15 +25,25 @@ spread() { # app, whenUnsatisfiable
 }
 host_term() { echo "{\"topologyKey\":\"kubernetes.io/hostname\",$(selector "$1")}"; }
 
+restart_as_standby() {
+    stop_program scheduler
+    api_lacks "$leases/kube-scheduler" || api_delete "$leases/kube-scheduler"
+    api_post "$leases" '{"metadata":{"name":"kube-scheduler"},"spec":{"holderIdentity":"benchmark","leaseDurationSeconds":3600}}' || return
+    start_scheduler --bind-address=127.0.0.1 --secure-port=31559 --client-ca-file="$CP_DIR/pki/ca.crt" --leader-elect=true \
+        --leader-elect-retry-period=250ms --leader-elect-lease-duration=1h --leader-elect-renew-deadline=30m
+    wait_until "${CURL[@]}" -kfo /dev/null "$SCHEDULER/readyz" 2>/dev/null && wait_until scheduler_is_idle
+}
+
 measure_scheduling() { # label, result, number of pods, number of rounds, pod
-    local before round HEADING=$1
-    before=$(attempts "$2")
-    kill -STOP "${PID[scheduler]}"
+    # shellcheck disable=SC2034 # figure reads it
+    local round cpu ms HEADING=$1
+    restart_as_standby && cpu=$(cpu_ms scheduler) || return
     for ((round = 0; round < $4; round++)); do create_many "$collection" $(($3 / $4)) "$5" || return; done
     begin_measuring
-    kill -CONT "${PID[scheduler]}"
-    POLL=0.1 wait_until has_attempts "$2" $((before + $3)) || return
-    local ms=$(($(now_ms) - BEGAN_MS))
+    # shellcheck disable=SC2034 # end_measuring reads it
+    CPU_BEFORE["scheduler"]=$cpu
+    api_delete "$leases/kube-scheduler" && wait_until has_attempts "$2" "$3" || return
+    ms=$(($(now_ms) - BEGAN_MS))
     wait_until scheduler_is_idle && end_measuring "$1" "$3" pod
     figure "  pods per second" $(($3 * 1000 / ms))
 }
@@ -51,7 +63,7 @@ schedule_mixed() {
 }
 
 schedule_unschedulable() {
-    measure_scheduling "Workloads of 5 pods that fit nowhere" unschedulable $((NODES / 5 * 5)) 5 "$(pod none-@ '"nodeSelector":{"disk":"none"},')"
+    measure_scheduling "Workloads of 5 pods that fit nowhere" unschedulable $((pods / 10 * 5)) 5 "$(pod none-@ '"nodeSelector":{"disk":"none"},')"
 }
 
 # Each node gets a pod with a host port, which a more important pod then needs.
@@ -65,9 +77,7 @@ schedule_preemption() {
 
 [[ -v PID[scheduler] ]] || return 0
 create_namespace scheduling || return
-for name in hollow controller-manager scheduler; do stop_program "$name"; done
-start_scheduler --bind-address=127.0.0.1 --secure-port=31559 --client-ca-file="$CP_DIR/pki/ca.crt"
-wait_until "${CURL[@]}" -kfo /dev/null "$SCHEDULER/readyz" 2>/dev/null || return
+stop_program hollow && stop_program controller-manager
 for kind in ${SCALE_SCHEDULING:-plain spread mixed unschedulable preemption}; do "schedule_$kind" || return; done
 memory_figures "With all these pods"
 [[ ${SCALE_CASES:-} != *scheduling ]] || return 0 # no case follows
