@@ -1,4 +1,5 @@
 #include "scheduler/records/labels.h"
+#include <gnutls/crypto.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
@@ -20,9 +21,15 @@ static bool is_label(const cJSON *member)
            !strchr(member->string, '=');
 }
 
-static void *create_label_set(const char *text, const void *unused)
+/* json_keys.c keeps common names for ever, and those need no copy. */
+static bool has_lasting_key(const cJSON *label)
 {
-    (void)unused;
+    return label->type & cJSON_StringIsConst;
+}
+
+static void *create_label_set(const char *digest, const void *text)
+{
+    (void)digest;
     size_t len = strlen(text), count = 0;
     cleanup_json cJSON *map = json_parse(text, len, NULL);
     cleanup_free const cJSON **sorted = NULL;
@@ -37,13 +44,15 @@ static void *create_label_set(const char *text, const void *unused)
         qsort(sorted, count, sizeof(const cJSON *), json_compare_keys);
     size_t size = sizeof(struct label_set) + (2 * count + 1) * sizeof(char *), text_size = 0;
     for (size_t i = 0; i < count; i++)
-        text_size += strlen(sorted[i]->string) + strlen(sorted[i]->valuestring) + 2;
+        text_size += (has_lasting_key(sorted[i]) ? 0 : strlen(sorted[i]->string) + 1) +
+                     strlen(sorted[i]->valuestring) + 1;
     struct label_set *set = mem_alloc(size + text_size);
     char *room = (char *)set + size;
     for (size_t i = 0; i < count; i++) {
         if (i && same_text(sorted[i]->string, sorted[i - 1]->string))
             continue;
-        set->flat[2 * set->count] = append_text(&room, sorted[i]->string);
+        set->flat[2 * set->count] =
+            has_lasting_key(sorted[i]) ? sorted[i]->string : append_text(&room, sorted[i]->string);
         set->flat[2 * set->count++ + 1] = append_text(&room, sorted[i]->valuestring);
     }
     return set;
@@ -52,7 +61,13 @@ static void *create_label_set(const char *text, const void *unused)
 const struct label_set *label_set_intern(const char *text)
 {
     static struct intern_table table = {.create = create_label_set, .destroy = free};
-    return intern(&table, text, NULL);
+    /* Each pod of a StatefulSet has labels of its own, so a digest is kept instead of the text. */
+    unsigned char digest[32];
+    cleanup_buf struct buf key = {0};
+    if (gnutls_hash_fast(GNUTLS_DIG_SHA256, text, strlen(text), digest) < 0)
+        return intern(&table, text, text);
+    buf_add_base64(&key, digest, sizeof digest);
+    return intern(&table, key.data, text);
 }
 
 ptrdiff_t label_set_find(const struct label_set *labels, const char *key)
