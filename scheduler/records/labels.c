@@ -1,3 +1,6 @@
+/* A label set is one block with its sorted keys and values, in the flat form that selectors match
+ * against. A matcher is found by the JSON text of its selectors and namespaces, so pods with equal
+ * terms share one, and the cache's counters can be found by its address. */
 #include "scheduler/records/labels.h"
 #include <gnutls/crypto.h>
 #include <string.h>

@@ -78,6 +78,10 @@ def change_cluster():
     time.sleep(0.5)  # nothing shows when a scheduler has seen a node change
 
 
+def missing_pods():
+    return sorted(set(running) - {p["metadata"]["name"] for p in api.must("GET", "/api/v1/pods")["items"]})
+
+
 class Scheduler:
     def __init__(self, name, program, *flags):
         self.name = name
@@ -119,8 +123,10 @@ class Scheduler:
             # In Kubernetes 1.34, the plugin for resource claims adds a remark for every pod, or fails if it has not run.
             message = decided["status"]["conditions"][0]["message"].replace(" no new claims to deallocate,", "")
             return {"message": re.sub(r"(not found\.) (not found|preemption: .* not helpful for scheduling\.)$", r"\1", message)}, None
-        on_node = {p["metadata"]["name"] for p in api.must("GET", f"/api/v1/pods?fieldSelector=spec.nodeName={node}")["items"]}
-        victims = sorted(n for n, (p, _) in running.items() if p["spec"]["nodeName"] == node and n not in on_node)
+        victims = missing_pods()
+        if any(running[victim][0]["spec"]["nodeName"] != node for victim in victims):
+            time.sleep(1)  # the first evictions made room elsewhere, and the last may still be under way
+            victims = missing_pods()
         for victim in victims:
             run_pod(*running[victim])
         if victims:
