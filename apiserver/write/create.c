@@ -7,6 +7,7 @@
 #include "apiserver/apply/managed.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/object/defaults.h"
+#include "apiserver/write/inactive_fields.h"
 #include "apiserver/write/write.h"
 #include "common/json_limits.h"
 #include "common/mem.h"
@@ -98,6 +99,7 @@ static bool add_server_fields(struct write *w, cJSON *object, struct error **err
 {
     if (w->r->complete)
         w->r->complete(w->req, object);
+    inactive_fields_drop(w->r, object, NULL);
     return !w->r->prepare || w->r->prepare(object, NULL, NULL, err);
 }
 

@@ -12,6 +12,7 @@
 #include "apiserver/patch/patch.h"
 #include "apiserver/schema/schema.h"
 #include "apiserver/structural/custom.h"
+#include "apiserver/write/inactive_fields.h"
 #include "apiserver/write/write.h"
 #include "common/json_limits.h"
 #include "common/mem.h"
@@ -98,6 +99,7 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
     if (r->complete)
         r->complete(w->req, object);
     const struct subresource *sub = resource_subresource(r, u->sub);
+    inactive_fields_drop(r, object, old);
     if (r->prepare && !r->prepare(object, old, sub, err))
         return false;
     if (!subresource_is_status(sub))

@@ -217,6 +217,12 @@ static bool bring_up(struct setup *s, const char *dir, const cJSON *about, bool 
                      struct error **err)
 {
     bool ephemeral = !json_str(s->volume, VOLUME_PV);
+    const cJSON *modes = json_path(about, "spec.volumeLifecycleModes");
+    const char *mode = ephemeral ? "Ephemeral" : "Persistent";
+    if (!mounted && modes && !json_has_str(modes, mode)) {
+        error_setf(err, "volume mode \"%s\" not supported by driver %s", mode, s->d->name);
+        return false;
+    }
     int64_t gid = json_int(s->pod, "spec.securityContext.fsGroup", -1);
     char group[32];
     snprintf(group, sizeof(group), "%lld", (long long)gid);

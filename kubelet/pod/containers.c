@@ -12,6 +12,7 @@
 #include "kubelet/pod/interface.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
+#include "kubelet/pod/restart_all.h"
 #include "kubelet/dra/claims.h"
 #include <string.h>
 #include <unistd.h>
@@ -472,9 +473,11 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
     cleanup_pod_containers struct pod_container_list all = {0};
     pod_containers(o->json, &all);
     bool initialized = false;
-    for (size_t i = 0; i < all.count; i++)
-        if (all.items[i].kind == CONTAINER_MAIN && pod_instance(p, all.items[i].name, sandbox->id))
+    for (size_t i = 0; i < all.count; i++) {
+        const struct runtime_container *c = pod_instance(p, all.items[i].name, sandbox->id);
+        if (all.items[i].kind == CONTAINER_MAIN && c && !pod_instance_is_outdated(p, o->json, c))
             initialized = true;
+    }
     bool resized = true;
     bool up = true; /* an init container waits for the one before, ephemeral ones for none */
     for (size_t i = 0; i < all.count; i++) {

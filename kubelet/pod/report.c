@@ -7,6 +7,7 @@
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "kubelet/pod/resize.h"
+#include "kubelet/pod/restart_all.h"
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/status.h"
 #include <string.h>
@@ -313,6 +314,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
             cJSON *fresh = status_compute(&in);
             keep_end(p->status || !p->is_static ? in.old_status : NULL, fresh); /* a file's pod starts anew with the kubelet */
             resize_conditions(p, fresh, in.now);
+            restart_all_condition(p, o->json, fresh);
             cJSON_Delete(p->status);
             p->status = fresh;
         }

@@ -6,6 +6,7 @@
 #include "kubelet/metrics.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
+#include "kubelet/pod/restart_all.h"
 #include <string.h>
 
 /* States for the containers that the spec names; of those that are known already, the old ones. */
@@ -95,7 +96,7 @@ void pod_sync(struct pod *p)
     }
     look_again(p);
     int64_t began = time_now_micros();
-    bool ending = false;
+    bool ending = false, restarting = false;
     if (p->is_static && !p->admitted && !removed) { /* a file's new content waits until the old pod has ended */
         cleanup_pod struct pod *before = pods_predecessor(p);
         if (before)
@@ -108,6 +109,7 @@ void pod_sync(struct pod *p)
             return; /* it comes back when its phase is known to the API; nothing of it runs here */
         }
         check_deadline(p, o);
+        restarting = pod_restart_all_if_due(p, o);
     }
     cleanup_object struct kube_object *run = NULL; /* the pod with the resources that it was given */
     if (deleting || removed || p->end_phase || p->terminating || pod_is_terminal(o->json) || pod_is_done(p, o)) {
@@ -116,7 +118,8 @@ void pod_sync(struct pod *p)
         pod_sync_terminating(p, o);
     } else {
         run = pod_allocate(p, o);
-        pod_sync_containers(p, run);
+        if (!restarting)
+            pod_sync_containers(p, run);
         cleanup_error struct error *lost = NULL;
         if (!pod_refresh_runtime(p, &lost))
             pod_wake_after(p, 1000);

@@ -2,8 +2,10 @@
  * Order matters: a later definition replaces an earlier one, and $(NAME) sees only earlier
  * variables and the Service links. ConfigMaps and Secrets are fetched anew for each start. */
 #include "kubelet/spec/env.h"
+#include "kubelet/spec/env_file.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/names.h"
 #include "common/timefmt.h"
 
 #include <ctype.h>
@@ -188,6 +190,23 @@ static bool add_env_from(const struct downward_source *downward, const cJSON *fr
     return true;
 }
 
+static bool value_from_file(const struct downward_source *downward, const cJSON *ref, char **value, struct error **err)
+{
+    const char *path = json_str_or(ref, "path", ""), *key = json_str_or(ref, "key", "");
+    const char *name = json_str_or(ref, "volumeName", "");
+    if (!downward->empty_dirs || name_dns_label(name)) {
+        error_setf(err, "cannot find volume \"%s\"", name);
+        return false;
+    }
+    cleanup_free char *volume = mem_printf("%s/%s", downward->empty_dirs, name);
+    if (!env_file_read(volume, path, key, value, err))
+        return false;
+    if (*value || json_bool(ref, "optional", false))
+        return true;
+    error_setf(err, "environment variable key \"%s\" not found in file \"%s\"", key, path);
+    return false;
+}
+
 /* true with *value NULL: optional and absent, the variable is left out. */
 static bool value_from(const struct downward_source *downward, const cJSON *container, const cJSON *source,
                        struct object_cache *objects, int64_t began_ms, char **value, struct error **err)
@@ -207,6 +226,8 @@ static bool value_from(const struct downward_source *downward, const cJSON *cont
         *value = buf_take(&text);
         return true;
     }
+    if ((ref = json_get(source, "fileKeyRef")))
+        return value_from_file(downward, ref, value, err);
     bool secret = false;
     if (!(ref = json_get(source, "configMapKeyRef"))) {
         secret = true;

@@ -91,12 +91,9 @@ const char *pod_restart_policy(const cJSON *pod)
 }
 
 /* https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#individual-container-restart-policy-and-rules */
-bool container_restarts(const cJSON *pod, const struct pod_container *c, int exit_code)
+const char *container_restart_action(const cJSON *container, int exit_code)
 {
-    if (c->kind == CONTAINER_EPHEMERAL)
-        return false;
-    const char *own = json_str(c->spec, "restartPolicy");
-    const cJSON *rules = json_get(c->spec, "restartPolicyRules"), *rule, *v;
+    const cJSON *rules = json_get(container, "restartPolicyRules"), *rule, *v;
     cJSON_ArrayForEach(rule, rules)
     {
         bool in = false;
@@ -106,9 +103,19 @@ bool container_restarts(const cJSON *pod, const struct pod_container *c, int exi
         }
         if (strcmp(json_str_or(rule, "exitCodes.operator", "In"), "NotIn") == 0)
             in = !in;
-        if (in && strcmp(json_str_or(rule, "action", ""), "Restart") == 0)
-            return true;
+        if (in)
+            return json_str(rule, "action");
     }
+    return NULL;
+}
+
+bool container_restarts(const cJSON *pod, const struct pod_container *c, int exit_code)
+{
+    if (c->kind == CONTAINER_EPHEMERAL)
+        return false;
+    if (container_restart_action(c->spec, exit_code))
+        return true;
+    const char *own = json_str(c->spec, "restartPolicy");
     const char *policy = own && *own ? own : pod_restart_policy(pod);
     return strcmp(policy, "Always") == 0 || (strcmp(policy, "OnFailure") == 0 && exit_code != 0);
 }
@@ -366,7 +373,9 @@ bool downward_resource(const struct downward_source *s, const cJSON *container, 
     int64_t value;
     if (limit) {
         value = container_resource(container, true, what);
-        /* Without a limit a container may use the whole node. */
+        /* Without a limit a container may use all of its pod's, or else the whole node. */
+        if (value <= 0)
+            value = container_resource(json_get(s->pod, "spec"), true, what);
         if (value <= 0)
             value = cpu ? s->allocatable_cpu_milli
                     : strcmp(what, "memory") == 0 ? s->allocatable_memory

@@ -34,6 +34,8 @@ const char *pod_restart_policy(const cJSON *pod); /* "Always" by default */
 /* Would a container that ended so be started again? By its own rules and policy, else by its pod's.
  */
 bool container_restarts(const cJSON *pod, const struct pod_container *c, int exit_code);
+/* The action of the container's first restart rule that matches the exit code, or NULL. */
+const char *container_restart_action(const cJSON *container, int exit_code);
 bool pod_strict_groups(const cJSON *pod); /* no groups that only the image knows */
 bool pod_host_network(const cJSON *pod);
 /* "Succeeded" or "Failed" in the API. */
@@ -65,6 +67,8 @@ struct downward_source {
     const char *node_name, *host_ip,
         *pod_ips; /* pod_ips comma-joined, first is primary; NULL if not known yet */
     int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
+    const char
+        *empty_dirs; /* the directory of the pod's emptyDir volumes, for fileKeyRef; or NULL */
 };
 /* Appends the value. fieldRef paths of environment variables and volumes. */
 bool downward_field(const struct downward_source *s, const char *path, struct buf *out,

@@ -1,0 +1,130 @@
+/* The table of inactive fields, and the walk along their paths. tests/lint/fields.py reads the
+ * table: each field of the schema must be read by a program or be listed here, and each one that is
+ * listed here must be named in docs/compatibility.md. */
+#include "apiserver/write/inactive_fields.h"
+#include <string.h>
+#include "common/json.h"
+#include "common/mem.h"
+
+#define POD_SPEC  "PodSpec"
+#define DROPPED   NULL
+#define SELINUX   "Skiff's kubelet does not apply SELinux labels"
+#define MOUNT     "Skiff's kubelet cannot mount this type of volume; use a CSI driver"
+#define PROJECT   "Skiff's kubelet cannot mount this projection"
+#define SCHEDULER "Skiff's scheduler ignores this field"
+#define NO_EFFECT "this field has no effect in Skiff"
+#define IN_TREE_VOLUMES                                                                            \
+    "awsElasticBlockStore,azureDisk,azureFile,cephfs,cinder,fc,flexVolume,flocker,"                \
+    "gcePersistentDisk,gitRepo,glusterfs,iscsi,nfs,photonPersistentDisk,portworxVolume,quobyte,"   \
+    "rbd,scaleIO,storageos,vsphereVolume"
+
+static const struct inactive_field {
+    const char *kind;   /* or POD_SPEC, for the pod spec of any kind */
+    const char *holder; /* the path to the objects that have the fields; * is each element */
+    const char *names;  /* joined by commas */
+    const char *warning;
+} inactive_fields[] = {
+    {POD_SPEC, "", "schedulingGroup", DROPPED},
+    {POD_SPEC, "containers.*.lifecycle", "stopSignal", DROPPED},
+    {POD_SPEC, "initContainers.*.lifecycle", "stopSignal", DROPPED},
+    {POD_SPEC, "securityContext", "seLinuxOptions,seLinuxChangePolicy", SELINUX},
+    {POD_SPEC, "containers.*.securityContext", "seLinuxOptions", SELINUX},
+    {POD_SPEC, "initContainers.*.securityContext", "seLinuxOptions", SELINUX},
+    {POD_SPEC, "volumes.*", IN_TREE_VOLUMES, MOUNT},
+    {POD_SPEC, "volumes.*.projected.sources.*", "clusterTrustBundle,podCertificate", PROJECT},
+    {"PersistentVolume", "spec", IN_TREE_VOLUMES, MOUNT},
+    {"CSIDriver", "spec", "storageCapacity,preventPodSchedulingIfMissing", SCHEDULER},
+    {"CSIDriver", "spec", "seLinuxMount,nodeAllocatableUpdatePeriodSeconds", NO_EFFECT},
+    {"CSIStorageCapacity", "", "nodeTopology,maximumVolumeSize", SCHEDULER},
+    {"DeviceClass", "spec", "extendedResourceName", SCHEDULER},
+    {"ResourceSlice", "spec.devices.*", "nodeAllocatableResourceMappings", SCHEDULER},
+    {"ResourceSlice", "spec.devices.*.attributes.*", "bools,ints,strings,versions", SCHEDULER},
+    {"Lease", "spec", "preferredHolder,strategy", NO_EFFECT},
+};
+
+struct search {
+    const struct inactive_field *field;
+    const char *name; /* of the last one that was found */
+    bool drop;
+};
+
+/* Charts write empty values, and the API's defaults write false. */
+static bool asks_for_something(const cJSON *value)
+{
+    return !cJSON_IsFalse(value) && !cJSON_IsNull(value) &&
+           (!(cJSON_IsObject(value) || cJSON_IsArray(value)) || value->child);
+}
+
+static void search_holder(cJSON *holder, struct search *search)
+{
+    for (cJSON *member = cJSON_IsObject(holder) ? holder->child : NULL, *next; member;
+         member = next) {
+        next = member->next;
+        if (!one_of(member->string, search->field->names) || !asks_for_something(member))
+            continue;
+        search->name = search->drop ? "" : member->string;
+        if (search->drop)
+            cJSON_Delete(cJSON_DetachItemViaPointer(holder, member));
+    }
+}
+
+static void search_path(cJSON *value, const char *path, struct search *search)
+{
+    if (!*path) {
+        search_holder(value, search);
+        return;
+    }
+    size_t length = strcspn(path, ".");
+    const char *rest = path + length + (path[length] == '.');
+    for (cJSON *child = value ? value->child : NULL; child; child = child->next)
+        if (*path == '*' ||
+            (child->string && strncmp(child->string, path, length) == 0 && !child->string[length]))
+            search_path(child, rest, search);
+}
+
+/* The name of a field of this row that the object uses, or NULL. */
+static const char *find_field(const struct resource *resource, const struct inactive_field *field,
+                              const cJSON *object, bool drop)
+{
+    struct search search = {.field = field, .drop = drop};
+    if (strcmp(field->kind, POD_SPEC) == 0) {
+        if (!resource->pod_template)
+            return NULL;
+        object = json_get(
+            *resource->pod_template ? json_path(object, resource->pod_template) : object, "spec");
+    } else if (resource->origin || strcmp(field->kind, resource->kind) != 0) {
+        return NULL;
+    }
+    search_path((cJSON *)object, field->holder, &search);
+    return search.name;
+}
+
+void inactive_fields_drop(const struct resource *resource, cJSON *object, const cJSON *old)
+{
+    for (size_t i = 0; i < ARRAY_LEN(inactive_fields); i++)
+        if (!inactive_fields[i].warning && !find_field(resource, &inactive_fields[i], old, false))
+            find_field(resource, &inactive_fields[i], object, true);
+}
+
+void inactive_fields_warn(const struct resource *resource, const cJSON *object, const cJSON *old,
+                          void (*warn)(void *context, const char *text), void *context)
+{
+    for (size_t i = 0; i < ARRAY_LEN(inactive_fields); i++) {
+        const struct inactive_field *field = &inactive_fields[i];
+        const char *name = field->warning ? find_field(resource, field, object, false) : NULL;
+        if (!name || find_field(resource, field, old, false))
+            continue;
+        cleanup_buf struct buf text = {0};
+        if (strcmp(field->kind, POD_SPEC) == 0)
+            buf_printf(&text, "%s%sspec.", resource->pod_template,
+                       *resource->pod_template ? "." : "");
+        for (const char *p = field->holder; *p; p++) {
+            if (*p == '*')
+                buf_adds(&text, "[*]");
+            else if (*p != '.' || p[1] != '*')
+                buf_addc(&text, *p);
+        }
+        buf_printf(&text, "%s%s: %s", *field->holder ? "." : "", name, field->warning);
+        warn(context, text.data);
+    }
+}
