@@ -91,6 +91,11 @@ void metric_observe_counts(struct metric *m, const char *label_values, const uin
 void metrics_render(
     struct buf *out); /* all, with process_resident_memory_bytes, process_cpu_seconds_total, ... */
 
+/* Adds kubernetes_build_info. For the components that Kubernetes has too. */
+void metrics_add_build_info(void);
+/* The page /metrics/slis of a component whose only checks are `ping` and its readiness. */
+void metrics_render_health(struct buf *out, bool ready);
+
 /* --- the small server that every component has --- */
 struct kube_client;
 struct component_server;
@@ -109,6 +114,7 @@ struct component_server_options {
 struct component_server *component_serve(const struct component_server_options *o,
                                          struct error **err);
 
+#define KUBERNETES_MINOR   "36"
 #define SKIFF_VERSION      "v1.36.0-skiff.2"
 #define KUBERNETES_VERSION "v1.36.0"
 const char *component_user_agent(const char *component, struct buf *b);

@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <time.h>
 #include <unistd.h>
+#include "common/architecture.h"
 #include "common/mem.h"
 #include "common/metrics_refresh.h"
 
@@ -237,6 +238,12 @@ static void render_process(struct buf *out)
                    "# TYPE process_open_fds gauge\nprocess_open_fds %d\n",
                    n);
     }
+    struct rlimit files;
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0)
+        buf_printf(out,
+                   "# HELP process_max_fds Maximum number of open file descriptors.\n"
+                   "# TYPE process_max_fds gauge\nprocess_max_fds %llu\n",
+                   (unsigned long long)files.rlim_cur);
     cleanup_fclose FILE *stat = fopen("/proc/self/stat", "re");
     unsigned long long start = 0;
     struct timespec boot, now;
@@ -254,6 +261,23 @@ static void render_process(struct buf *out)
             "# TYPE process_start_time_seconds gauge\nprocess_start_time_seconds %.2f\n",
             (double)now.tv_sec + (double)now.tv_nsec / 1e9 - age);
     }
+}
+
+void metrics_add_build_info(void)
+{
+    metric_set(metric_new(METRIC_GAUGE, "kubernetes_build_info", "The version of this component, in labels.",
+                          "major,minor,git_version,compiler,platform", NULL),
+               "1\x1f" KUBERNETES_MINOR "\x1f" SKIFF_VERSION "\x1fgcc\x1flinux/" ARCHITECTURE, 1);
+}
+
+void metrics_render_health(struct buf *out, bool ready)
+{
+    buf_printf(out,
+               "# HELP kubernetes_healthcheck Whether a health check passes.\n"
+               "# TYPE kubernetes_healthcheck gauge\n"
+               "kubernetes_healthcheck{name=\"ping\",type=\"healthz\"} 1\n"
+               "kubernetes_healthcheck{name=\"ready\",type=\"readyz\"} %d\n",
+               ready);
 }
 
 static void (*refreshers[4])(void); /* guarded by registry_lock */

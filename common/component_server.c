@@ -33,6 +33,7 @@ struct component_server {
 struct page_request {
     struct component_server *server;
     struct MHD_Connection *connection;
+    const char *path;  /* "/metrics" or "/metrics/slis" */
     const char *token; /* the connection's; NULL until the API is asked about it */
     atomic_int status; /* what came of that */
 };
@@ -55,12 +56,21 @@ static enum MHD_Result reply_text(const struct page_request *r, unsigned status,
     return reply_as(r, status, "text/plain; charset=utf-8", text);
 }
 
+static bool is_ready(const struct component_server *s, struct error **why)
+{
+    return !s->ready || s->ready(s->userdata, why);
+}
+
 /* who: the user, as a refusal begins with him; "" when his name is not known. */
 static enum MHD_Result reply_metrics(const struct page_request *r, int status, const char *who)
 {
     cleanup_buf struct buf body = {0};
     if (status == 200) {
-        metrics_render(&body);
+        cleanup_error struct error *why = NULL;
+        if (!strcmp(r->path, "/metrics"))
+            metrics_render(&body);
+        else
+            metrics_render_health(&body, is_ready(r->server, &why));
         return reply_as(r, 200, "text/plain; version=0.0.4; charset=utf-8", buf_str(&body));
     }
     if (status != 403)
@@ -69,9 +79,9 @@ static enum MHD_Result reply_metrics(const struct page_request *r, int status, c
     buf_printf(
         &body,
         "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{},\"status\":\"Failure\","
-        "\"message\":\"forbidden: %scannot get path \\\"/metrics\\\"\",\"reason\":\"Forbidden\","
+        "\"message\":\"forbidden: %scannot get path \\\"%s\\\"\",\"reason\":\"Forbidden\","
         "\"details\":{},\"code\":403}",
-        who);
+        who, r->path);
     return reply_as(r, 403, "application/json", body.data);
 }
 
@@ -86,7 +96,7 @@ static void resume_request(struct page_request *r, int status)
 static void *review_token(void *request)
 {
     struct page_request *r = request;
-    enum access_verdict verdict = component_access(r->server->client, r->token, "/metrics");
+    enum access_verdict verdict = component_access(r->server->client, r->token, r->path);
     resume_request(r, verdict == ACCESS_ALLOWED ? 200 : verdict == ACCESS_UNKNOWN_USER ? 401 : 403);
     return NULL;
 }
@@ -121,7 +131,7 @@ static enum MHD_Result serve_metrics(struct page_request *r)
 static enum MHD_Result serve_readiness(const struct page_request *r)
 {
     cleanup_error struct error *why = NULL;
-    if (!r->server->ready || r->server->ready(r->server->userdata, &why))
+    if (is_ready(r->server, &why))
         return reply_text(r, 200, "ok");
     cleanup_free char *text = mem_printf("%s\nreadyz check failed\n", error_message(why));
     return reply_text(r, 503, text);
@@ -149,7 +159,8 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
         return reply_text(r, 200, "ok");
     if (!strcmp(path, "/readyz"))
         return serve_readiness(r);
-    if (!strcmp(path, "/metrics"))
+    r->path = path;
+    if (!strcmp(path, "/metrics") || !strcmp(path, "/metrics/slis"))
         return serve_metrics(r);
     return reply_text(r, 404, "404 page not found\n");
 }
@@ -243,6 +254,7 @@ struct component_server *component_serve(const struct component_server_options *
                                          struct error **err)
 {
     struct component_server *s = mem_alloc(sizeof(*s));
+    metrics_add_build_info();
     s->ready = o->ready;
     s->client = o->client;
     s->userdata = o->userdata;

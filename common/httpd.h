@@ -93,6 +93,7 @@ const char *httpd_client_cn(const struct httpd_request *r);
 const char *const *httpd_client_orgs(const struct httpd_request *r);
 const char *httpd_client_cert_sha256(
     const struct httpd_request *r); /* of the certificate, in hex; "" when none */
+int64_t httpd_client_cert_expiry(const struct httpd_request *r); /* seconds since 1970 */
 bool httpd_client_cert_invalid(const struct httpd_request *r);   /* presented but did not verify */
 const char *httpd_client_address(const struct httpd_request *r); /* "10.0.0.7:4711" */
 

@@ -474,6 +474,11 @@ const char *const *httpd_client_orgs(const struct httpd_request *r)
     return r->connection->peer.orgs ? (const char *const *)r->connection->peer.orgs : none;
 }
 
+int64_t httpd_client_cert_expiry(const struct httpd_request *r)
+{
+    return r->connection->peer.valid_until;
+}
+
 const char *httpd_client_cert_sha256(const struct httpd_request *r)
 {
     return r->connection->peer.sha256;

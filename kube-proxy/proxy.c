@@ -25,6 +25,7 @@
 #include "kube-proxy/policy/query_server.h"
 #include "kube-proxy/rules.h"
 #include "kube-proxy/table_query.h"
+#include "kube-proxy/latency.h"
 
 #define APISERVER_SERVICE "default/kubernetes" /* also the key of its EndpointSlice */
 
@@ -64,6 +65,7 @@ struct proxy {
     bool applied;           /* the last transaction went well */
     int64_t updated_micros; /* when one last did; 0: never */
     int64_t waiting_since;  /* monotonic ms: the oldest change that is not in the kernel; 0: none */
+    struct latency_batch triggers; /* of the changes in dirty */
     struct metric *duration, *last_sync, *failures, *service_changes, *endpoint_changes;
 };
 
@@ -122,8 +124,12 @@ static void on_slice(void *userdata, enum informer_event event, const struct kub
     metric_add(p->endpoint_changes, "", 1);
     if (before && (!after || strcmp(before, after) != 0))
         mark_service(p, old->ns, before);
-    if (after)
+    if (after) {
+        pthread_mutex_lock(&p->lock);
+        latency_batch_add(&p->triggers, old ? old->json : NULL, now->json);
+        pthread_mutex_unlock(&p->lock);
         mark_service(p, now->ns, after);
+    }
     /* Its endpoints are the control planes, which may need a tunnel. */
     if (strcmp((now ? now : old)->key, APISERVER_SERVICE) == 0)
         wake_for_nodes(p);
@@ -462,6 +468,7 @@ static void *sync_thread(void *arg)
     if (!informer_wait_synced(p->services) || !informer_wait_synced(p->slices) ||
         !informer_wait_synced(p->nodes) || !informer_wait_synced(p->cidrs))
         return NULL;
+    struct latency_batch programming = {0};
     int64_t last = 0, retry = 0, look = 0;
     p->everything = true;
     bool routes_failed = false;
@@ -473,6 +480,7 @@ static void *sync_thread(void *arg)
         char **names = p->dirty;
         size_t count = p->dirty_count;
         bool nodes = p->nodes_dirty || routes_failed;
+        latency_batch_move(&programming, &p->triggers);
         p->dirty = NULL;
         p->dirty_count = p->dirty_capacity = 0;
         p->nodes_dirty = false;
@@ -499,8 +507,10 @@ static void *sync_thread(void *arg)
         sync_services(p, names, count);
         bool ok = program_rules(p);
         span_batch_end(&p->steps, !ok, describe_step, p);
-        if (ok)
+        if (ok) {
+            latency_batch_observe(&programming);
             clean_flows(p);
+        }
         if (ok && looking)
             remove_garbage(p);
         if (nodes)
@@ -515,6 +525,7 @@ static void *sync_thread(void *arg)
         note_result(p, ok, began);
     }
     pthread_mutex_unlock(&p->lock);
+    free(programming.times);
     return NULL;
 }
 
@@ -567,6 +578,7 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->network = network;
     p->kernel = kernel;
     p->cni = cni_repair_new(o->cni_conf_dir, nft);
+    latency_start();
     p->duration = metric_new(METRIC_HISTOGRAM, "kubeproxy_sync_proxy_rules_duration_seconds",
                              "SyncProxyRules latency in seconds", "", NULL);
     p->last_sync = metric_new(METRIC_GAUGE, "kubeproxy_sync_proxy_rules_last_timestamp_seconds",
@@ -662,6 +674,7 @@ void proxy_stop(struct proxy *p)
     for (size_t i = 0; i < p->dirty_count; i++)
         free(p->dirty[i]);
     free(p->dirty);
+    free(p->triggers.times);
     span_batch_clear(&p->steps);
     free_families(p);
     health_checks_free(p->health);

@@ -3,6 +3,7 @@
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 void kubelet_metrics_init(const char *node_name);
 /* One call to the runtime; method as "RuntimeService/RunPodSandbox". */
@@ -12,3 +13,11 @@ void kubelet_metrics_started_pod(void);
 void kubelet_metrics_started_container(void);
 void kubelet_metrics_pod_start(double seconds); /* from first sight to running */
 void kubelet_metrics_pod_sync(const char *operation, double seconds); /* "sync", "terminate" */
+/* These three report something that ends now. began_us is monotonic. */
+void kubelet_metrics_relist(int64_t began_us);
+void kubelet_metrics_cgroup(const char *operation, int64_t began_us);
+void kubelet_metrics_volume(const char *operation, const char *plugin, bool ok, int64_t began_us);
+void kubelet_metrics_eviction(const char *signal);
+/* Of the certificates that the kubelet rotates. */
+void kubelet_metrics_certificate(bool serving, int64_t not_after);
+void kubelet_metrics_renewal_failed(bool serving);

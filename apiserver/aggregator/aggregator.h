@@ -6,6 +6,9 @@
 /* Registers the built-in group versions, then follows APIServices until the process ends. */
 bool aggregator_start(const struct api_config *config, struct storage *storage, struct error **err);
 
+/* Appends aggregator_unavailable_apiservice for the APIServices that exist now. */
+void aggregator_write_metrics(struct storage *storage, struct buf *out);
+
 /* Is this request for another server? I/O thread; one atomic load while there is none. */
 bool aggregator_takes(const struct api_request *req);
 /* Passes it on in the name of req->user, and answers. Blocks as long as the answer lasts. */

@@ -35,28 +35,37 @@ bool apiservice_is_available(const cJSON *apiservice)
 struct report {
     const cJSON *spec;
     const char *reason, *message;
+    bool became_unavailable;
 };
 
 static cJSON *set_available(void *userdata, cJSON *current, const struct stored *stored,
                             struct error **err)
 {
     (void)stored, (void)err;
-    const struct report *report = userdata;
+    struct report *report = userdata;
     bool available = one_of(report->reason, "Local,Passed");
     cleanup_json cJSON *object = json_dup(current);
     condition_set(conditions_ensure(object), "Available", available ? "True" : "False",
                   report->reason, report->message);
     bool outdated = !json_equal(json_get(current, "spec"), report->spec);
+    report->became_unavailable =
+        !outdated && !available && !condition_is(current, "Available", "False");
     return outdated || json_equal(object, current) ? NULL : json_dup(object);
 }
 
 void apiservice_report(struct storage *storage, const cJSON *apiservice, const char *reason,
                        const char *message)
 {
-    struct report report = {json_get(apiservice, "spec"), reason, message};
+    struct report report = {json_get(apiservice, "spec"), reason, message, false};
     struct storage_update u = {.change = set_available, .userdata = &report};
-    stored_unref(storage_update(storage, apiservice_resource(), "",
-                                json_str_or(apiservice, "metadata.name", ""), &u, NULL));
+    const char *name = json_str_or(apiservice, "metadata.name", "");
+    stored_unref(storage_update(storage, apiservice_resource(), "", name, &u, NULL));
+    if (!report.became_unavailable)
+        return;
+    cleanup_free char *labels = mem_printf("%s\x1f%s", name, reason);
+    metric_add(metric_new(METRIC_COUNTER, "aggregator_unavailable_apiservice_total",
+                          "How often an APIService has become unavailable.", "name,reason", NULL),
+               labels, 1);
 }
 
 /* --- the Service --- */

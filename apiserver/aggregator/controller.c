@@ -115,6 +115,20 @@ static void *follow_apiservices(void *arg)
     return arg;
 }
 
+void aggregator_write_metrics(struct storage *storage, struct buf *out)
+{
+    buf_adds(out, "# HELP aggregator_unavailable_apiservice Whether an APIService is unavailable.\n"
+                  "# TYPE aggregator_unavailable_apiservice gauge\n");
+    cleanup_cache_walk struct cache_walk walk;
+    cache_walk_start(&walk, storage_cache(storage, apiservice_resource()));
+    for (const struct stored *s; (s = cache_walk_next(&walk));) {
+        cleanup_json cJSON *apiservice = json_parse(s->json, s->len, NULL);
+        /* Validation leaves no character in a name that a label would have to escape. */
+        buf_printf(out, "aggregator_unavailable_apiservice{name=\"%s\"} %d\n", s->name,
+                   !apiservice_is_available(apiservice));
+    }
+}
+
 bool aggregator_start(const struct api_config *config, struct storage *storage, struct error **err)
 {
     self.config = config;

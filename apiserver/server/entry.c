@@ -9,6 +9,7 @@
 #include "apiserver/request/query.h"
 #include "apiserver/server/flow_route.h"
 #include "common/text.h"
+#include "common/timefmt.h"
 
 enum { OBJECTS_PER_SEAT = 100, SEATS_MAX = 10, QUEUE_WAIT_MAX_MS = 60000 };
 
@@ -40,6 +41,8 @@ static void authorize_on_worker(struct server_request *q)
 void request_seated(struct api_request *req, bool seated)
 {
     struct server_request *q = (struct server_request *)req;
+    if (q->ticket.entry.arrived_us)
+        q->queued_us = time_monotonic_us() - q->ticket.entry.arrived_us;
     if (!seated) {
         reply_too_many_done(q);
         return;

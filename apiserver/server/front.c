@@ -110,6 +110,7 @@ void reply_too_many_done(struct server_request *q)
     error_set(&err, 429, "TooManyRequests",
               "the server has received too many requests and has asked us to try again later");
     err->details = mem_strdup("{\"retryAfterSeconds\":1}");
+    q->terminated = true;
     reply_error_done(q, err);
 }
 
@@ -171,6 +172,7 @@ static void run_handler(struct server_request *q)
     if (time_monotonic_us() - q->pub.started_us > q->server->request_timeout_ms * 1000) {
         error_set(&bad, 504, "Timeout",
                   "Timeout: request did not complete within the allotted timeout");
+        q->terminated = true;
         reply_error_done(q, bad); /* it has waited for a worker all the time */
         return;
     }

@@ -4,6 +4,7 @@
  * once the store has been asked. */
 #include <string.h>
 
+#include "apiserver/aggregator/aggregator.h"
 #include "apiserver/encryption/encryption.h"
 #include "apiserver/server/server.h"
 #include "common/architecture.h"
@@ -14,6 +15,7 @@
 #include "common/timefmt.h"
 
 static struct metric *requests, *durations, *objects, *revision, *watchers, *under_way;
+static struct metric *sli_durations, *terminations, *certificate_lives;
 static atomic_int under_way_now[MUTATING + 1];
 
 int health_under_way(int counted, int change)
@@ -36,6 +38,19 @@ void health_init(void)
                            "Response latency distribution in seconds for each verb, group, "
                            "version, resource and scope.",
                            "verb,group,version,resource,subresource,scope,component", buckets);
+    sli_durations = metric_new(METRIC_HISTOGRAM, "apiserver_request_sli_duration_seconds",
+                               "Response latency without the time spent in flow control's queues "
+                               "and waiting for webhooks.",
+                               "verb,group,version,resource,subresource,scope,component", buckets);
+    terminations = metric_new(METRIC_COUNTER, "apiserver_request_terminations_total",
+                              "Requests that the server ended to protect itself.",
+                              "verb,group,version,resource,subresource,scope,component,code", NULL);
+    static const double lives[] = {1800,   3600,   7200,    21600,   43200,    86400,    172800,
+                                   345600, 604800, 2592000, 7776000, 15552000, 31104000, 0};
+    certificate_lives =
+        metric_new(METRIC_HISTOGRAM, "apiserver_client_certificate_expiration_seconds",
+                   "Remaining lifetime of the certificates that authenticate requests.", "", lives);
+    metrics_add_build_info();
     objects = metric_new(METRIC_GAUGE, "apiserver_storage_objects",
                          "Number of stored objects at the time of last check split by kind.",
                          "resource", NULL);
@@ -80,13 +95,21 @@ void health_count(const struct server_request *q)
             buf_addc(&labels, '\x1f');
         buf_adds(&labels, values[k]);
     }
+    if (req->http && httpd_client_cn(req->http))
+        metric_observe(certificate_lives, "",
+                       (double)(httpd_client_cert_expiry(req->http) - time_now_seconds()));
     if (strcmp(i->verb, "watch") != 0) {
         int64_t us = time_monotonic_us() - req->started_us;
         metric_observe(durations, labels.data, (double)us / 1e6);
+        if (!request_is_stream(i))
+            metric_observe(sli_durations, labels.data,
+                           (double)(us - q->queued_us - workers_outside_us(q)) / 1e6);
     }
     buf_addc(&labels, '\x1f');
     buf_add_uint(&labels, (unsigned)req->status);
     metric_add(requests, labels.data, 1);
+    if (q->terminated)
+        metric_add(terminations, labels.data, 1);
 }
 
 static void reply_plain(struct server_request *q, int status, const char *text)
@@ -201,7 +224,7 @@ static void reply_version(struct server_request *q)
 {
     /* Build metadata, not a pre-release: charts ask for ">= 1.2x". */
     static const char text[] =
-        "{\"major\":\"1\",\"minor\":\"36\",\"gitVersion\":\"" KUBERNETES_VERSION "+skiff.2\","
+        "{\"major\":\"1\",\"minor\":\"" KUBERNETES_MINOR "\",\"gitVersion\":\"" KUBERNETES_VERSION "+skiff.2\","
         "\"gitCommit\":\"\",\"gitTreeState\":\"clean\",\"buildDate\":\"1970-01-01T00:00:00Z\","
         "\"goVersion\":\"\",\"compiler\":\"gcc\",\"platform\":\"linux/" ARCHITECTURE "\"}";
     reply_text(&q->pub, 200, mem_strdup(text), sizeof text - 1);
@@ -231,6 +254,7 @@ static void reply_metrics(struct server_request *q)
     flowcontrol_publish_metrics();
     struct buf b = {0};
     metrics_render(&b);
+    aggregator_write_metrics(q->pub.storage, &b);
     size_t len = b.len;
     httpd_reply_take(api_answered(&q->pub, 200), 200, "text/plain; version=0.0.4; charset=utf-8",
                      buf_take(&b), len);

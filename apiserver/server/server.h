@@ -53,6 +53,8 @@ struct server_request {
     enum { UNCOUNTED, READ_ONLY, MUTATING } counted; /* among the requests under way */
     char resource_version[24];
     bool too_large;             /* its body; it was thrown away */
+    bool terminated;            /* refused because the server is overloaded */
+    int64_t queued_us;          /* how long it waited for flow control */
     struct flow_ticket ticket;  /* until the answer begins */
     struct audit_record *audit; /* NULL: not audited, or its last event is sent */
     struct trace *trace;        /* NULL: not sampled */
@@ -88,6 +90,8 @@ void workers_stop(struct workers *w);            /* waits for all */
  * let pass. */
 bool workers_leave(struct error **err);
 void workers_return(void);
+/* How long the calling thread has waited so while it served q. */
+int64_t workers_outside_us(const struct server_request *q);
 
 /* --- list_get.c --- */
 /* After the wait for the cache. False, and q is answered and consumed, when that has failed or an

@@ -48,6 +48,23 @@ struct workers {
 
 /* Which of the two kinds this thread is; both NULL: somebody else's. */
 static _Thread_local struct workers *working, *lasting;
+static _Thread_local struct {
+    const struct server_request *request; /* only compared: it may have been freed */
+    int64_t left_us, outside_us;
+} current;
+
+static void serve(struct server_request *q)
+{
+    current.request = q;
+    current.outside_us = 0;
+    q->work(q);
+    current.request = NULL;
+}
+
+int64_t workers_outside_us(const struct server_request *q)
+{
+    return current.request == q ? current.outside_us : 0;
+}
 
 struct workers *workers_start(unsigned max)
 {
@@ -120,7 +137,7 @@ static void *run_worker(void *arg)
     pthread_mutex_lock(&w->mutex);
     for (struct server_request *q; (q = next_request(w, self));) {
         pthread_mutex_unlock(&w->mutex);
-        q->work(q);
+        serve(q);
         pthread_mutex_lock(&w->mutex);
     }
     self->below = w->ended_workers;
@@ -178,7 +195,7 @@ static void *run_long(void *arg)
 {
     struct server_request *q = arg;
     struct workers *w = lasting = q->server->workers;
-    q->work(q);
+    serve(q);
     pthread_mutex_lock(&w->mutex);
     w->lasting--;
     pthread_cond_broadcast(&w->ended);
@@ -205,6 +222,7 @@ bool workers_leave(struct error **err)
     struct workers *w = working ? working : lasting;
     if (!w)
         return true;
+    current.left_us = time_monotonic_us();
     pthread_mutex_lock(&w->mutex);
     bool ok = w->outside + w->lasting_outside < OUTSIDE_MAX;
     if (ok)
@@ -223,6 +241,7 @@ void workers_return(void)
     struct workers *w = working ? working : lasting;
     if (!w)
         return;
+    current.outside_us += time_monotonic_us() - current.left_us;
     pthread_mutex_lock(&w->mutex);
     *(working ? &w->outside : &w->lasting_outside) -= 1;
     pthread_mutex_unlock(&w->mutex);

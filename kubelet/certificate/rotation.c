@@ -12,6 +12,7 @@
 #include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
+#include "kubelet/metrics.h"
 
 enum {
     CHECK_MS = 60 * 1000,
@@ -99,6 +100,7 @@ static void set_deadline(struct rotation *r, int64_t not_before, int64_t not_aft
     if (gnutls_rnd(GNUTLS_RND_NONCE, &random, sizeof random) < 0)
         random = 0;
     r->not_after = not_after;
+    kubelet_metrics_certificate(r->options.serving, not_after);
     r->deadline =
         r->options.only_expired ? not_after : rotation_deadline(not_before, not_after, random);
     char expiration[TIME_TEXT_MAX], deadline[TIME_TEXT_MAX];
@@ -195,6 +197,8 @@ static int64_t check_certificate(struct rotation *r, const char *names, int64_t 
         return HOLD_MS;
     }
     log_failure(r, failure);
+    if (!__atomic_load_n(&r->names_changed, __ATOMIC_ACQUIRE))
+        kubelet_metrics_renewal_failed(r->options.serving);
     if (error_is(failure, REQUEST_REJECTED)) {
         forget_request(r);
         return HOLD_MS;

@@ -12,6 +12,7 @@
 #include "kubelet/cgroup/slices.h"
 #include "common/remove_tree.h"
 #include "kubelet/spec/spec.h"
+#include "kubelet/metrics.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -449,6 +450,9 @@ static char *path_of(const struct cgroups *g, const char *name)
 
 bool cgroups_ensure_pod(struct cgroups *g, const char *path, const struct cgroup_limits *l, struct error **err)
 {
+    int64_t began_us = time_monotonic_us();
+    cleanup_free char *existing = cgroups_dir(g, "memory", path);
+    const char *operation = existing && access(existing, F_OK) == 0 ? "update" : "create";
     if (g->systemd && !tell_systemd(g, path, l, err))
         return false;
     for (size_t i = 0; i < g->managed; i++) {
@@ -457,6 +461,7 @@ bool cgroups_ensure_pod(struct cgroups *g, const char *path, const struct cgroup
             return false;
         apply_limits(g, g->hierarchies[i], dir, l);
     }
+    kubelet_metrics_cgroup(operation, began_us);
     return true;
 }
 
@@ -550,6 +555,7 @@ static bool remove_groups(const char *dir)
 
 bool cgroups_remove_pod(struct cgroups *g, const char *path, struct error **err)
 {
+    int64_t began_us = time_monotonic_us();
     bool ok = true;
     if (g->systemd) {
         told_free(take_told(g, path));
@@ -565,6 +571,7 @@ bool cgroups_remove_pod(struct cgroups *g, const char *path, struct error **err)
             ok = false;
         }
     }
+    kubelet_metrics_cgroup("destroy", began_us);
     return ok;
 }
 

@@ -13,6 +13,7 @@
 #include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/stats/stats.h"
+#include "kubelet/metrics.h"
 
 static struct { /* of the one that runs; touched by its job alone */
     struct kubelet *k;
@@ -158,6 +159,7 @@ static bool evict_one_pod(struct kubelet *k, const struct threshold *t, const st
         int64_t grace = t->hard ? 1 : eviction.options.max_grace_seconds;
         if (!victim || !pod_evict(victim, message, grace))
             continue;
+        kubelet_metrics_eviction(eviction_signal_name(t->signal));
         log_warn("Evicting a pod", "pod", victim->key, "signal", eviction_signal_name(t->signal));
         enum { WAIT_MS = 30000 };
         free(eviction.ending_uid);

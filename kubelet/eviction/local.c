@@ -7,6 +7,7 @@
 #include "kubelet/eviction/eviction.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/stats/stats.h"
+#include "kubelet/metrics.h"
 
 static const char *size_limit(const cJSON *volume)
 {
@@ -120,8 +121,12 @@ bool eviction_local_storage(struct kubelet *k)
             continue;
         cleanup_free char *why = eviction_over_local_limit(&s.items[i]);
         cleanup_pod struct pod *p = why ? pods_find_uid(k, s.items[i].object->uid) : NULL;
-        if (p && pod_evict(p, why, 1))
+        if (p && pod_evict(p, why, 1)) {
+            kubelet_metrics_eviction(strstr(why, "EmptyDir")           ? "emptydirfs.limit"
+                                     : !strncmp(why, "Container ", 10) ? "ephemeralcontainerfs.limit"
+                                                                       : "ephemeralpodfs.limit");
             ended = true;
+        }
     }
     return ended;
 }

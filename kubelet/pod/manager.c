@@ -378,7 +378,10 @@ void pods_relist(struct kubelet *k, bool collect)
 {
     cleanup_runtime_sandboxes struct runtime_sandboxes sandboxes = {0};
     cleanup_runtime_containers struct runtime_containers containers = {0};
-    if (!cri_list_sandboxes(&k->cri, NULL, &sandboxes, NULL) || !cri_list_containers(&k->cri, NULL, &containers, NULL))
+    int64_t began_us = time_monotonic_us();
+    bool listed = cri_list_sandboxes(&k->cri, NULL, &sandboxes, NULL) && cri_list_containers(&k->cri, NULL, &containers, NULL);
+    kubelet_metrics_relist(began_us);
+    if (!listed)
         return;
     char **changed = changes(&sandboxes, &containers);
     count_running(&sandboxes, &containers);

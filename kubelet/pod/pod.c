@@ -62,6 +62,7 @@ static void state_clear(struct pod_container_state *s)
         free(all[i]);
     image_state_clear(&s->image);
     cJSON_Delete(s->applied);
+    free(s->probe_totals);
 }
 
 void pod_unref(struct pod *p)

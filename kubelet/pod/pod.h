@@ -46,7 +46,8 @@ struct pod_container_state {
     bool preparing;           /* ... with its preStop hook under way */
     /* probe sessions under way for `instance`, one bit a kind */
     unsigned probing;
-    cJSON *applied; /* resources that it runs with: resize.h; NULL: not known */
+    struct probe_totals *probe_totals; /* by enum probe_kind; NULL before the first probe */
+    cJSON *applied;                    /* resources that it runs with: resize.h; NULL: not known */
 };
 
 struct image_volume {

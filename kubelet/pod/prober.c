@@ -180,6 +180,10 @@ static void probe_once(void *arg)
     bool wake = false, told = true;
     pthread_mutex_lock(&p->lock);
     s = container_to_probe(x); /* things may have changed meanwhile */
+    if (s && !s->probe_totals)
+        s->probe_totals = mem_alloc((PROBE_READINESS + 1) * sizeof *s->probe_totals);
+    if (s)
+        probe_totals_add(&s->probe_totals[x->kind], r, (double)(time_monotonic_ms() - began) / 1e3);
     if (!s) {
         told = false;
     } else if (probe_count(&x->run, &x->settings, r)) {

@@ -42,3 +42,17 @@ bool probe_count(struct probe_run *r, const struct probe_settings *s, enum check
     }
     return r->count >= (result == CHECK_SUCCESS ? s->success_threshold : s->failure_threshold);
 }
+
+const double probe_bucket_seconds[PROBE_BUCKETS] = {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10};
+
+void probe_totals_add(struct probe_totals *t, enum check_result result, double seconds)
+{
+    if (result == CHECK_FAILURE) {
+        t->failed++;
+        return;
+    }
+    *(result == CHECK_UNKNOWN ? &t->unknown : &t->successful) += 1;
+    t->seconds += seconds;
+    for (size_t i = 0; i < PROBE_BUCKETS; i++)
+        t->buckets[i] += seconds <= probe_bucket_seconds[i];
+}

@@ -16,6 +16,16 @@ struct probe_settings {
 void probe_settings_from_json(const cJSON *probe,
                               struct probe_settings *out); /* with Kubernetes' defaults */
 
+/* What the probes of one kind have reported for a container, over all its instances. */
+enum { PROBE_BUCKETS = 11 };
+extern const double probe_bucket_seconds[PROBE_BUCKETS];
+struct probe_totals {
+    uint64_t successful, failed, unknown;
+    uint64_t buckets[PROBE_BUCKETS]; /* cumulative; failed probes are not timed */
+    double seconds;
+};
+void probe_totals_add(struct probe_totals *t, enum check_result result, double seconds);
+
 struct probe_run {
     enum check_result last;
     int count; /* how often in a row */

@@ -256,7 +256,7 @@ static void list_pods(struct kubelet *k, struct httpd_request *r)
 struct stats_request {
     struct kubelet *k;
     struct httpd_request *request;
-    enum { SUMMARY, SUMMARY_SMALL, RESOURCE, CADVISOR, OWN } kind;
+    enum { SUMMARY, SUMMARY_SMALL, RESOURCE, CADVISOR, OWN, PROBES, SLIS } kind;
 };
 
 static void serve_stats(void *arg)
@@ -271,7 +271,7 @@ static void serve_stats(void *arg)
         [OWN] = 0};
     if (j->kind == OWN)
         volume_stats_claims(j->k, &s);
-    else
+    else if (j->kind < OWN)
         stats_collect(j->k, what[j->kind], &s);
     switch (j->kind) {
     case RESOURCE:
@@ -283,6 +283,13 @@ static void serve_stats(void *arg)
     case OWN:
         metrics_render(&out);
         stats_write_claim_metrics(&s, &out);
+        stats_write_volume_counts(j->k, &out);
+        break;
+    case PROBES:
+        stats_write_probe_metrics(j->k, &out);
+        break;
+    case SLIS:
+        metrics_render_health(&out, true);
         break;
     default:
         type = "application/json";
@@ -296,7 +303,8 @@ static void serve_stats(void *arg)
 static bool stats_path(struct kubelet *k, struct httpd_request *r, const char *path)
 {
     static const char *const paths[] = {[SUMMARY] = "/stats/summary", [RESOURCE] = "/metrics/resource",
-                                        [CADVISOR] = "/metrics/cadvisor", [OWN] = "/metrics"};
+                                        [CADVISOR] = "/metrics/cadvisor", [OWN] = "/metrics",
+                                        [PROBES] = "/metrics/probes", [SLIS] = "/metrics/slis"};
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         if (!paths[i] || strcmp(path, paths[i]) != 0)
             continue;

@@ -100,3 +100,8 @@ void stats_write_summary(struct kubelet *k, const struct node_stats *s, bool onl
 void stats_write_resource_metrics(const struct node_stats *s, struct buf *out);
 void stats_write_claim_metrics(const struct node_stats *s, struct buf *out);
 void stats_write_cadvisor_metrics(struct kubelet *k, const struct node_stats *s, struct buf *out);
+
+/* The page /metrics/probes. */
+void stats_write_probe_metrics(struct kubelet *k, struct buf *out);
+/* volume_manager_total_volumes: the volumes that pods need, and those that are there. */
+void stats_write_volume_counts(struct kubelet *k, struct buf *out);

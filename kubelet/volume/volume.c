@@ -12,6 +12,7 @@
 #include "kubelet/files/atomic.h"
 #include "kubelet/files/mounts.h"
 #include "common/remove_tree.h"
+#include "kubelet/metrics.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -51,6 +52,15 @@ static const char *plugin_of(const cJSON *volume)
         if (json_get(volume, plugins[i][0]))
             return plugins[i][1];
     return NULL;
+}
+
+/* "kubernetes.io/secret", or "kubernetes.io/csi:DRIVER". The caller frees it. */
+static char *plugin_label(const cJSON *volume)
+{
+    const char *plugin = plugin_of(volume), *driver = json_str(volume, "csi.driver");
+    if (!plugin)
+        return mem_strdup("n/a");
+    return mem_printf("kubernetes.io/%s%s%s", strchr(plugin, '~') + 1, driver ? ":" : "", driver ? driver : "");
 }
 
 static bool has_api_content(const cJSON *volume)
@@ -281,6 +291,26 @@ static bool check_device(const char *path, struct error **err)
     return false;
 }
 
+static bool is_used(const cJSON *pod, const cJSON *volume)
+{
+    const char *name = json_str_or(volume, "name", "");
+    return is_listed(pod, "volumeMounts", name) || is_listed(pod, "volumeDevices", name);
+}
+
+void volumes_count(const struct volume_node *n, const cJSON *pod,
+                   void (*count)(void *userdata, const char *plugin, bool present), void *userdata)
+{
+    const cJSON *v;
+    cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
+    {
+        if (!is_used(pod, v))
+            continue;
+        cleanup_json cJSON *volume = volume_resolve(n, pod, v, false, NULL);
+        cleanup_free char *plugin = plugin_label(volume), *dir = volume ? volume_directory(n, pod, volume) : NULL;
+        count(userdata, plugin, dir && access(dir, F_OK) == 0);
+    }
+}
+
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward, int64_t max_age_ms,
                     struct error **err)
 {
@@ -292,8 +322,9 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
     cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
     {
         const char *name = json_str_or(v, "name", "");
-        if (volume_is_image(v) || (!is_listed(pod, "volumeMounts", name) && !is_listed(pod, "volumeDevices", name)))
+        if (volume_is_image(v) || !is_used(pod, v))
             continue;
+        int64_t began_us = time_monotonic_us();
         cleanup_error struct error *failure = NULL;
         bool ok = false;
         cleanup_json cJSON *volume = volume_resolve(n, pod, v, max_age_ms <= 1000, &failure);
@@ -314,6 +345,8 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
             else
                 ok = setup_content(n, downward, dir, volume, max_age_ms + time_monotonic_ms() - began_ms + 1, &failure);
         }
+        cleanup_free char *plugin = plugin_label(volume);
+        kubelet_metrics_volume("volume_mount", plugin, ok, began_us);
         if (!ok) {
             error_set(err, failure ? failure->code : 0, "", "%s failed for volume \"%s\" : %s",
                       volume && json_bool(volume, VOLUME_BLOCK, false) ? "MapVolume.SetUpDevice" : "MountVolume.SetUp", name,

@@ -26,6 +26,9 @@ struct volume_node {
  * that of Kubernetes' FailedMount event. */
 bool volumes_ensure(const struct volume_node *n, const struct downward_source *downward,
                     int64_t max_age_ms, struct error **err);
+/* Calls count for each volume that a container uses. present: its directory exists. */
+void volumes_count(const struct volume_node *n, const cJSON *pod,
+                   void (*count)(void *userdata, const char *plugin, bool present), void *userdata);
 /* Has the pod volumes that volumes_ensure() must look at now and then: with content from the API,
  * or of drivers? */
 bool volumes_need_refresh(const cJSON *pod);
