@@ -241,7 +241,8 @@ static bool visit_members(const struct visit *x, const cJSON *object, const char
     return true;
 }
 
-static bool is_ours(const struct config_format *format, const cJSON *o, struct error **err)
+bool config_fields_check_kind(const struct config_format *format, const cJSON *o,
+                              struct error **err)
 {
     const char *version = json_str_or(o, "apiVersion", ""), *kind = json_str_or(o, "kind", "");
     if (!cJSON_IsObject(o) || !*kind || !*version)
@@ -259,7 +260,7 @@ bool config_fields_apply(const struct config_format *format, const char *text, s
 {
     cleanup_buf struct buf twice = {0};
     cleanup_json cJSON *o = yaml_to_json_noting(text, len, &twice, err);
-    if (!o || !is_ours(format, o, err))
+    if (!o || !config_fields_check_kind(format, o, err))
         return false;
     if (twice.len)
         add_to(strict, "yaml: unmarshal errors:", buf_str(&twice), "");
@@ -270,14 +271,22 @@ bool config_fields_apply(const struct config_format *format, const char *text, s
 bool config_fields_load(const struct config_format *format, const char *path,
                         const struct flag *flags, int argc, char **argv, struct error **err)
 {
-    cleanup_buf struct buf text = {0}, strict = {0}, others = {0};
+    cleanup_buf struct buf text = {0};
     cleanup_error struct error *failure = NULL;
     if (!buf_read_file(&text, path, &failure)) {
         error_setf(err, "failed to read %s config file \"%s\", error: %s", format->program, path,
                    error_message(failure));
         return false;
     }
-    if (!config_fields_apply(format, buf_str(&text), text.len, flags, argc, argv, &strict, &others,
+    return config_fields_load_text(format, path, &text, flags, argc, argv, err);
+}
+
+bool config_fields_load_text(const struct config_format *format, const char *path, struct buf *text,
+                             const struct flag *flags, int argc, char **argv, struct error **err)
+{
+    cleanup_buf struct buf strict = {0}, others = {0};
+    cleanup_error struct error *failure = NULL;
+    if (!config_fields_apply(format, buf_str(text), text->len, flags, argc, argv, &strict, &others,
                              &failure)) {
         error_setf(err, "failed to load %s config file, path: %s, error: failed to decode: %s",
                    format->program, path, error_message(failure));

@@ -1,5 +1,6 @@
 /* Kubernetes' component configuration files (--config), whose fields stand for flags. */
 #pragma once
+#include <cjson/cJSON.h>
 #include "common/component.h"
 
 enum config_value {
@@ -35,6 +36,12 @@ struct config_format {
  * a warning about its other fields. */
 bool config_fields_load(const struct config_format *format, const char *path,
                         const struct flag *flags, int argc, char **argv, struct error **err);
+/* The same for contents that have been read from path already. */
+bool config_fields_load_text(const struct config_format *format, const char *path, struct buf *text,
+                             const struct flag *flags, int argc, char **argv, struct error **err);
+/* Checks a document's apiVersion and kind. */
+bool config_fields_check_kind(const struct config_format *format, const cJSON *o,
+                              struct error **err);
 /* The same for a text, YAML or JSON. `strict` gets the fields that Kubernetes does not know either,
  * in its words, and `others` those that have no flag here. */
 bool config_fields_apply(const struct config_format *format, const char *text, size_t len,

@@ -1,6 +1,12 @@
 /* The fields of a KubeletConfiguration, and the flags that they stand for. */
 #include "kubelet/config.h"
+#include <dirent.h>
+#include <errno.h>
+#include <string.h>
 #include "common/config_fields.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/yaml.h"
 
 static const struct config_field fields[] = {
     {"address", "address", CONFIG_TEXT, false},
@@ -15,6 +21,9 @@ static const struct config_field fields[] = {
     {"containerLogMaxSize", "container-log-max-size", CONFIG_TEXT, false},
     {"containerLogMonitorInterval", "container-log-monitor-interval", CONFIG_DURATION, true},
     {"containerRuntimeEndpoint", "container-runtime-endpoint", CONFIG_TEXT, false},
+    {"cpuManagerPolicy", "cpu-manager-policy", CONFIG_TEXT, false},
+    {"enableSystemLogHandler", "enable-system-log-handler", CONFIG_BOOL, true},
+    {"enableSystemLogQuery", "enable-system-log-query", CONFIG_BOOL, true},
     {"evictionHard", "eviction-hard", CONFIG_THRESHOLDS, false},
     {"evictionMaxPodGracePeriod", "eviction-max-pod-grace-period", CONFIG_INT32, false},
     {"evictionMinimumReclaim", "eviction-minimum-reclaim", CONFIG_AMOUNTS, false},
@@ -29,7 +38,9 @@ static const struct config_field fields[] = {
     {"imageMaximumGCAge", "image-maximum-gc-age", CONFIG_DURATION, false},
     {"imageMinimumGCAge", "minimum-image-ttl-duration", CONFIG_DURATION, false},
     {"kubeReserved", "kube-reserved", CONFIG_AMOUNTS, false},
+    {"maxParallelImagePulls", "max-parallel-image-pulls", CONFIG_INT32, false},
     {"maxPods", "max-pods", CONFIG_INT32, false},
+    {"memorySwap.swapBehavior", "swap-behavior", CONFIG_TEXT, false},
     {"nodeLeaseDurationSeconds", "node-lease-duration-seconds", CONFIG_INT32, false},
     {"nodeStatusMaxImages", "node-status-max-images", CONFIG_INT32, true},
     {"nodeStatusReportFrequency", "node-status-report-frequency", CONFIG_DURATION, false},
@@ -40,9 +51,11 @@ static const struct config_field fields[] = {
     {"providerID", "provider-id", CONFIG_TEXT, false},
     {"registerNode", "register-node", CONFIG_BOOL, true},
     {"registerWithTaints", "register-with-taints", CONFIG_TAINTS, false},
+    {"reservedSystemCPUs", "reserved-cpus", CONFIG_TEXT, false},
     {"resolvConf", "resolv-conf", CONFIG_TEXT, true},
     {"rotateCertificates", "rotate-certificates", CONFIG_BOOL, true},
     {"seccompDefault", "seccomp-default", CONFIG_BOOL, true},
+    {"serializeImagePulls", "serialize-image-pulls", CONFIG_BOOL, true},
     {"serverTLSBootstrap", "rotate-server-certificates", CONFIG_BOOL, true},
     {"shutdownGracePeriod", "shutdown-grace-period", CONFIG_DURATION, false},
     {"shutdownGracePeriodByPodPriority", "shutdown-grace-period-by-pod-priority", CONFIG_PRIORITIES,
@@ -63,22 +76,22 @@ static const struct config_field fields[] = {
 static const char unused[] =
     " apiVersion kind authentication.webhook authorization "
     "configMapAndSecretChangeDetectionStrategy"
-    " containerLogMaxWorkers contentType cpuCFSQuota cpuCFSQuotaPeriod cpuManagerPolicy"
+    " containerLogMaxWorkers contentType cpuCFSQuota cpuCFSQuotaPeriod"
     " cpuManagerPolicyOptions cpuManagerReconcilePeriod crashLoopBackOff cgroupsPerQOS"
     " draManagerReconcilePeriod enableContentionProfiling enableControllerAttachDetach"
     " enableDebugFlagsHandler enableDebuggingHandlers enableProfilingHandler enableServer"
-    " enableSystemLogHandler enableSystemLogQuery enforceNodeAllocatable eventBurst eventRecordQPS"
+    " enforceNodeAllocatable eventBurst eventRecordQPS"
     " failCgroupV1 failSwapOn featureGates fileCheckFrequency hairpinMode"
     " httpCheckFrequency imagePullCredentialsVerificationPolicy imageServiceEndpoint"
     " iptablesDropBit iptablesMasqueradeBit kernelMemcgNotification kubeAPIBurst kubeAPIQPS"
     " kubeReservedCgroup kubeletCgroups localStorageCapacityIsolation logging"
-    " makeIPTablesUtilChains maxOpenFiles maxParallelImagePulls memoryManagerPolicy"
-    " memoryReservationPolicy memorySwap memoryThrottlingFactor mergeDefaultEvictionSettings"
+    " makeIPTablesUtilChains maxOpenFiles memoryManagerPolicy"
+    " memoryReservationPolicy memoryThrottlingFactor mergeDefaultEvictionSettings"
     " oomScoreAdj podCIDR podLogsDir"
     " preloadedImagesVerificationAllowlist protectKernelDefaults qosReserved"
     " readOnlyPort registryBurst registryPullQPS reservedMemory"
-    " reservedSystemCPUs runOnce runtimeRequestTimeout"
-    " serializeImagePulls showHiddenMetricsForVersion singleProcessOOMKill"
+    " runOnce runtimeRequestTimeout"
+    " showHiddenMetricsForVersion singleProcessOOMKill"
     " staticPodURL staticPodURLHeader streamingConnectionIdleTimeout syncFrequency systemCgroups"
     " systemReservedCgroup tlsCurvePreferences"
     " topologyManagerPolicy topologyManagerPolicyOptions topologyManagerScope tracing"
@@ -117,4 +130,64 @@ bool config_load(const char *path, const struct flag *flags, int argc, char **ar
                  struct error **err)
 {
     return config_fields_load(&format, path, flags, argc, argv, err);
+}
+
+/* Maps are merged; any other value, a list too, is replaced, and null removes it. */
+static void merge(cJSON *into, const cJSON *from)
+{
+    const cJSON *member;
+    cJSON_ArrayForEach (member, from) {
+        cJSON *old = json_get(into, member->string);
+        if (cJSON_IsObject(old) && cJSON_IsObject(member))
+            merge(old, member);
+        else if (cJSON_IsNull(member))
+            cJSON_DeleteItemFromObjectCaseSensitive(into, member->string);
+        else
+            json_map_set(into, member->string, json_dup(member));
+    }
+}
+
+static bool merge_file(cJSON *into, const char *path, struct error **err)
+{
+    cleanup_buf struct buf text = {0}, twice = {0};
+    cleanup_json cJSON *file = buf_read_file(&text, path, err)
+                                   ? yaml_to_json_noting(buf_str(&text), text.len, &twice, err)
+                                   : NULL;
+    if (!file || !config_fields_check_kind(&format, file, err)) {
+        error_wrap(err, "failed to load kubelet config file, path: %s", path);
+        return false;
+    }
+    merge(into, file);
+    return true;
+}
+
+static bool merge_directory(cJSON *into, const char *dir, struct error **err)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(dir, &entries, NULL, alphasort);
+    bool ok = count >= 0;
+    if (!ok)
+        error_set_errno(err, errno, "read the configuration directory %s", dir);
+    for (int i = 0; i < count; i++) {
+        const char *name = entries[i]->d_name, *suffix = strrchr(name, '.');
+        cleanup_free char *path = mem_printf("%s/%s", dir, name);
+        if (entries[i]->d_type == DT_DIR)
+            ok = ok && (name[0] == '.' || merge_directory(into, path, err));
+        else if (suffix && !strcmp(suffix, ".conf"))
+            ok = ok && merge_file(into, path, err);
+        free(entries[i]);
+    }
+    free(entries);
+    return ok;
+}
+
+bool config_load_merged(const char *path, const char *dir, const struct flag *flags, int argc,
+                        char **argv, struct error **err)
+{
+    cleanup_json cJSON *merged = cJSON_CreateObject();
+    if ((path && *path && !merge_file(merged, path, err)) || !merge_directory(merged, dir, err))
+        return false;
+    cleanup_buf struct buf text = {0};
+    json_print(merged, &text);
+    return !merged->child || config_fields_load_text(&format, dir, &text, flags, argc, argv, err);
 }

@@ -7,6 +7,9 @@
  * says beyond that is logged. */
 bool config_load(const char *path, const struct flag *flags, int argc, char **argv,
                  struct error **err);
+/* The same for the file, which may be NULL, with the *.conf files below dir merged over it. */
+bool config_load_merged(const char *path, const char *dir, const struct flag *flags, int argc,
+                        char **argv, struct error **err);
 /* The same of a text, YAML or JSON. strict: what it has that a KubeletConfiguration has not, as
  * Kubernetes tells it; others: fields that have no flag here. */
 bool config_apply(const char *text, size_t len, const struct flag *flags, int argc, char **argv,

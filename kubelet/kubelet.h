@@ -30,6 +30,9 @@ struct kubelet {
     char *resolv_conf; /* file with what pods inherit, read for each; NULL: translate has it */
     struct volume_node volumes;
     struct dra_claims *claims;
+    struct device_plugins *device_plugins; /* these two may be NULL */
+    struct allocations *allocations;
+    struct pool *pulls; /* limits how many images are pulled at once; NULL: no limit */
     int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
     int64_t max_pods, pod_max_pids; /* pids: -1 for no limit */
     char *version;                  /* for probes: "1.36" */

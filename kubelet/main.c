@@ -34,6 +34,8 @@
 #include "kubelet/shutdown/shutdown.h"
 #include "kubelet/stats/stats.h"
 #include "kubelet/dra/claims.h"
+#include "kubelet/node/resource_managers.h"
+#include "kubelet/server/pod_resources.h"
 #include <ctype.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -56,11 +58,17 @@ static struct {
     struct garbage_options garbage;
     char *log_max_size, *provider_config, *provider_bin_dir, *allowed_sysctls;
     struct shutdown_options shutdown;
+    struct resource_manager_flags managers;
+    int64_t reserved_cpu_milli, max_parallel_pulls;
+    char *config_dir;
+    bool serialize_pulls, node_logs, node_log_queries;
 } flags;
 
 static const struct flag flag_table[] = {
     {"config", FLAG_STRING, &flags.config,
      "KubeletConfiguration file (kubelet.config.k8s.io/v1beta1); command-line flags override it"},
+    {"config-dir", FLAG_STRING, &flags.config_dir,
+     "Directory of KubeletConfiguration files named *.conf, which are merged over --config in alphabetical order"},
     {"kubeconfig", FLAG_STRING, &flags.kubeconfig,
      "Kubeconfig file for connecting to the API server"},
     {"bootstrap-kubeconfig", FLAG_STRING, &flags.bootstrap_kubeconfig,
@@ -116,6 +124,16 @@ static const struct flag flag_table[] = {
      "Resources reserved for the operating system: cpu=100m,memory=256Mi,..."},
     {"kube-reserved", FLAG_STRINGS, &flags.kube_reserved,
      "Resources reserved for Kubernetes components: cpu=100m,memory=256Mi,..."},
+    {"reserved-cpus", FLAG_STRING, &flags.managers.reserved_cpus,
+     "CPUs that no container gets for itself, such as 0-1; replaces the cpu of --system-reserved and --kube-reserved"},
+    {"cpu-manager-policy", FLAG_STRING, &flags.managers.cpu_policy,
+     "none, or static to give CPUs of their own to containers of Guaranteed pods that request whole CPUs"},
+    {"swap-behavior", FLAG_STRING, &flags.managers.swap_behavior,
+     "NoSwap, or LimitedSwap to share the swap space among Burstable pods; by default the runtime decides"},
+    {"max-parallel-image-pulls", FLAG_INT, &flags.max_parallel_pulls, "Maximum number of images pulled at once; 0 means no limit"},
+    {"serialize-image-pulls", FLAG_BOOL, &flags.serialize_pulls, "Pull one image at a time"},
+    {"enable-system-log-handler", FLAG_BOOL, &flags.node_logs, "Serve the files in /var/log at /logs/"},
+    {"enable-system-log-query", FLAG_BOOL, &flags.node_log_queries, "Answer queries for the journal at /logs/?query="},
     {"cluster-dns", FLAG_STRINGS, &flags.cluster_dns,
      "IP addresses of the cluster's DNS servers"},
     {"cluster-domain", FLAG_STRING, &flags.cluster_domain, "DNS domain of the cluster"},
@@ -186,8 +204,7 @@ static const struct flag flag_table[] = {
      "How often to ask CSI drivers for volume usage and health; 0 disables this"},
     FLAG_FLOW,
     FLAGS_MEANINGLESS_EVERYWHERE,
-    {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
-     "serialize-image-pulls",
+    {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
     {"authentication-token-webhook-cache-ttl,authorization-mode,"
      "authorization-webhook-cache-authorized-ttl,authorization-webhook-cache-unauthorized-ttl,"
@@ -318,7 +335,12 @@ static bool check_flags(struct error **err)
         error_setf(err, "--housekeeping-interval, --container-log-monitor-interval and --image-gc-period are at least 100ms");
         return false;
     }
-    if (!shutdown_options_settle(&flags.shutdown, err))
+    if (flags.max_parallel_pulls < 0 || (flags.serialize_pulls && flags.max_parallel_pulls > 1)) {
+        error_setf(err, "--max-parallel-image-pulls must not be negative, nor above 1 with --serialize-image-pulls");
+        return false;
+    }
+    if (!shutdown_options_settle(&flags.shutdown, err) ||
+        !resource_managers_check(&flags.managers, &flags.reserved_cpu_milli, err))
         return false;
     flags.garbage.sandbox_image = flags.pause_image;
     flags.garbage.pinned_images = flags.pinned_images;
@@ -434,7 +456,8 @@ static void renew_certificate(void *arg)
 static bool start_server(struct kubelet *k, struct kube_client *client, struct error **err)
 {
     struct server_options o = {flags.address,  (int)flags.port,  flags.cert_file,
-                               flags.key_file, flags.client_ca, flags.anonymous_auth};
+                               flags.key_file, flags.client_ca, flags.anonymous_auth,
+                               flags.node_logs, flags.node_log_queries};
     cleanup_free char *cert = NULL, *key = NULL;
     if (!o.cert_file || !*o.cert_file) {
         if (!certificate_ensure(flags.cert_dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, err))
@@ -513,6 +536,8 @@ static bool run_kubelet(struct error **err)
     pthread_mutex_init(&k.lock, NULL);
     pthread_mutex_init(&k.runtime_lock, NULL);
     k.pool = pool_new(256);
+    if (flags.serialize_pulls || flags.max_parallel_pulls)
+        k.pulls = pool_new(flags.serialize_pulls ? 1 : (unsigned)flags.max_parallel_pulls);
     k.objects = object_cache_new(&k.api);
     if (strcmp(flags.wait_for_policy, "false") != 0)
         k.policy_gate = policy_gate_new(&k.api, k.pool, pods_need_kube_proxy);
@@ -539,6 +564,7 @@ static bool run_kubelet(struct error **err)
         .images_max = (int)flags.images_max,
         .system_reserved = flags.system_reserved,
         .kube_reserved = flags.kube_reserved,
+        .reserved_cpu_milli = flags.reserved_cpu_milli,
         .cni_conf_dir = flags.cni_conf_dir,
         .cni_bin_dir = flags.cni_bin_dir,
         .port = (int)flags.port,
@@ -552,7 +578,8 @@ static bool run_kubelet(struct error **err)
         return true; /* asked to stop meanwhile */
     node.runtime = version;
     struct node_facts facts;
-    if (!setup_node(&k, &node, &facts, err))
+    if (!setup_node(&k, &node, &facts, err) || !resource_managers_start(&k, &flags.managers, &facts, err) ||
+        !pod_resources_serve(&k, err))
         return false;
     volume_stats_start(&k, flags.volume_stats_ms);
     if (!start_server(&k, clients.client, err))
@@ -639,6 +666,7 @@ int main(int argc, char **argv)
     flags.cni_bin_dir = mem_strdup("/opt/cni/bin");
     flags.healthz_address = mem_strdup("127.0.0.1");
     flags.register_node = true;
+    flags.node_logs = true;
     flags.images_max = 50;
     flags.port = 10250;
     flags.healthz_port = 10248;
@@ -666,7 +694,9 @@ int main(int argc, char **argv)
         log_error("Bad flags", "err", error_message(err));
         return 2;
     }
-    if (flags.config && *flags.config && !config_load(flags.config, flag_table, argc, argv, &err)) {
+    bool has_drop_ins = flags.config_dir && *flags.config_dir;
+    if (has_drop_ins ? !config_load_merged(flags.config, flags.config_dir, flag_table, argc, argv, &err)
+                     : flags.config && *flags.config && !config_load(flags.config, flag_table, argc, argv, &err)) {
         log_error("Bad configuration", "err", error_message(err));
         return 2;
     }

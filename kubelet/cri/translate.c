@@ -447,6 +447,16 @@ static void set_hugepages(struct arena *a, cri_resources *r, const cJSON *contai
     }
 }
 
+/* A container's share of the swap space is that of its memory request in the node's memory.
+ * https://kubernetes.io/docs/concepts/cluster-administration/swap-memory-management/ */
+static int64_t swap_limit(const struct translate_node *node, const cJSON *pod, int64_t request, int64_t limit)
+{
+    if (strcmp(pod_qos_class(pod), "Burstable") != 0 || pod_is_critical(pod) || request <= 0 || request == limit ||
+        request > node->memory)
+        return 0;
+    return (int64_t)((double)request / (double)node->memory * (double)node->swap);
+}
+
 cri_resources *translate_resources(struct arena *a, const struct translate_node *node, const cJSON *pod,
                                    const cJSON *container)
 {
@@ -470,6 +480,9 @@ cri_resources *translate_resources(struct arena *a, const struct translate_node 
         struct map unified = {.arena = a,
                               .descriptor = &runtime__v1__linux_container_resources__unified_entry__descriptor};
         map_add(&unified, "memory.oom.group", "1");
+        if (node->limits_swap)
+            map_add(&unified, "memory.swap.max",
+                    arena_printf(a, "%lld", (long long)swap_limit(node, pod, memory_request, memory_limit)));
         r->unified = (void *)unified.entries;
         r->n_unified = unified.count;
     }
@@ -631,7 +644,7 @@ cri_container_config *translate_container(struct arena *a, const struct translat
             runtime__v1__device__init(d);
             d->host_path = copy(a, from->host_path);
             d->container_path = copy(a, from->container_path);
-            d->permissions = copy(a, from->readonly ? "r" : "mrw");
+            d->permissions = copy(a, from->permissions ? from->permissions : from->readonly ? "r" : "mrw");
             c->devices[c->n_devices++] = d;
             continue;
         }
@@ -672,6 +685,17 @@ void translate_cdi_devices(struct arena *a, const cJSON *names, cri_container_co
         d->name = copy(a, name->valuestring);
         c->cdi_devices[c->n_cdi_devices++] = d;
     }
+}
+
+void translate_annotations(struct arena *a, const cJSON *annotations, cri_container_config *c)
+{
+    struct map notes = {.arena = a, .descriptor = &runtime__v1__container_config__annotations_entry__descriptor};
+    map_add_all(&notes, annotations);
+    /* Of two entries with one key, the runtime takes the later. */
+    for (size_t i = 0; i < c->n_annotations; i++)
+        map_add(&notes, c->annotations[i]->key, c->annotations[i]->value);
+    c->annotations = (void *)notes.entries;
+    c->n_annotations = notes.count;
 }
 
 bool translate_image_user(struct arena *a, const struct cri *cri, const char *image,

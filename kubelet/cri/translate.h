@@ -12,6 +12,7 @@ struct translate_mount {
     char *host_path, *container_path;
     bool readonly;
     bool device;             /* a block device, not a mount */
+    const char *permissions; /* of a device, such as "rw"; NULL: by readonly; not owned */
     bool of_api;             /* a whole volume whose files the kubelet writes */
     const char *propagation; /* "HostToContainer", "Bidirectional", NULL or "None"; not owned */
     char *image,
@@ -34,6 +35,8 @@ struct translate_node {         /* what is the same for all pods */
     int64_t memory;             /* bytes of the node */
     int oom_lowest;
     bool cgroup_v2;
+    bool limits_swap;
+    int64_t swap;         /* bytes that Burstable pods may share if limits_swap is set */
     bool seccomp_default; /* the runtime's profile for containers that name none */
 };
 
@@ -63,6 +66,8 @@ bool translate_image_user(struct arena *a, const struct cri *cri, const char *im
                           cri_container_config *c, struct error **err);
 /* names: an array of CDI devices that the runtime is to give the container. */
 void translate_cdi_devices(struct arena *a, const cJSON *names, cri_container_config *c);
+/* Adds a map of annotations, except those that the container has already. */
+void translate_annotations(struct arena *a, const cJSON *annotations, cri_container_config *c);
 /* "/var/log/pods/<namespace>_<name>_<uid>"; the caller frees. */
 char *pod_log_dir(const cJSON *pod);
 /* May the pod be translated at all? False for names that would lead outside of their directories.

@@ -13,6 +13,7 @@
 #include "kubelet/csi/csi.h"
 #include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
+#include "kubelet/devices/plugins.h"
 #include <string.h>
 #include <time.h>
 
@@ -215,6 +216,8 @@ static cJSON *status_now(struct node_agent *a, const cJSON *old)
     struct kubelet *k = a->k;
     cJSON *status = cJSON_CreateObject();
     node_set_facts(status, &a->facts, &a->config);
+    if (k->device_plugins)
+        device_plugins_report(k->device_plugins, status);
     set_addresses(a, status);
     json_set_int(status, "daemonEndpoints.kubeletEndpoint.Port", a->config.port);
     json_set_bool(status, "features.supplementalGroupsPolicy", atomic_load(&k->strict_groups));

@@ -67,7 +67,8 @@ bool node_read_facts(const struct node_config *c, const char *root_dir, int64_t 
             error_setf(err, "--%s-reserved is malformed: expected resource=quantity,...", system < 0 ? "system" : "kube");
             return false;
         }
-        *resources[i].allocatable = resources[i].capacity - system - kube;
+        bool replaced = c->reserved_cpu_milli && !strcmp(resources[i].name, "cpu");
+        *resources[i].allocatable = resources[i].capacity - (replaced ? c->reserved_cpu_milli : system + kube);
         if (*resources[i].allocatable < 0) {
             error_setf(err, "more %s is reserved than the node has", resources[i].name);
             return false;

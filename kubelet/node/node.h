@@ -15,6 +15,7 @@ struct node_config {
     bool register_node;                          /* else somebody makes the Node */
     int images_max;                              /* that the status lists; -1: all */
     const char *system_reserved, *kube_reserved; /* "cpu=100m,memory=256Mi" */
+    int64_t reserved_cpu_milli;                  /* if not 0, replaces the cpu of those two */
     const char *cni_conf_dir, *cni_bin_dir;
     const char *runtime; /* "containerd://1.6.20" */
     const struct thresholds

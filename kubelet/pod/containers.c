@@ -14,6 +14,7 @@
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/restart_all.h"
 #include "kubelet/dra/claims.h"
+#include "kubelet/devices/allocations.h"
 #include <string.h>
 #include <unistd.h>
 
@@ -460,6 +461,11 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
         }
     }
     refresh_volumes(p, o);
+    if (!running && !allocations_ensure(k->allocations, o->json, &failure)) {
+        kubelet_event(k, o->json, NULL, "Warning", "FailedAllocation", "Allocate failed due to %s", error_message(failure));
+        retry_later(p);
+        return;
+    }
     if (!running && !dra_prepare_pod(k->claims, o->json, &failure)) {
         kubelet_event(k, o->json, NULL, "Warning", "FailedPrepareDynamicResources",
                       "Failed to prepare dynamic resources: %s", error_message(failure));

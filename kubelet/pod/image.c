@@ -301,7 +301,7 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     pthread_mutex_lock(&p->lock);
     s->pulling = true;
     pthread_mutex_unlock(&p->lock);
-    pool_run(p->kubelet->pool, pull_image, j);
+    pool_run(p->kubelet->pulls ? p->kubelet->pulls : p->kubelet->pool, pull_image, j);
     return false;
 }
 

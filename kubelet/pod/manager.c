@@ -14,6 +14,7 @@
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/static.h"
 #include "kubelet/dra/claims.h"
+#include "kubelet/devices/allocations.h"
 #include <dirent.h>
 #include <string.h>
 #include <unistd.h>
@@ -463,6 +464,7 @@ void pods_collect_garbage(struct kubelet *k)
         if (e->d_name[0] == '.' || known_uid(k, e->d_name) || runs(k, e->d_name))
             continue;
         cleanup_error struct error *failure = NULL;
+        allocations_release(k->allocations, e->d_name);
         if (!dra_unprepare_pod(k->claims, e->d_name, &failure) || !volumes_teardown(&k->volumes, e->d_name, &failure))
             log_warn("Could not remove the directory of a pod that is gone", "uid", e->d_name, "err",
                      error_message(failure));

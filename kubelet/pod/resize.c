@@ -6,6 +6,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "kubelet/devices/allocations.h"
 #include <string.h>
 
 #define RETRY_MS 10000 /* what the runtime refused; room that may come without our seeing it */
@@ -91,6 +92,11 @@ static bool fits(struct pod *p, const struct kube_object *o, const cJSON *given)
     int64_t pods;
     pod_effective_resources(o->json, &own);
     pod_effective_resources(given, &had);
+    cleanup_free char *static_policy = allocations_shared_cpus(k->allocations);
+    if (static_policy && !strcmp(pod_qos_class(o->json), "Guaranteed") && own.cpu_request_milli != had.cpu_request_milli) {
+        note_pending(p, o, "Infeasible", "Resize is infeasible for Guaranteed Pods alongside CPU Manager static policy");
+        return false;
+    }
     pods_used(k, p, &pods, &used);
     const struct {
         const char *name;

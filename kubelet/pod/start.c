@@ -12,6 +12,7 @@
 #include "kubelet/pod/resize.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/dra/cdi.h"
+#include "kubelet/devices/allocations.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -395,6 +396,8 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_arena struct arena a = {0};
     cri_container_config *config = NULL;
     cleanup_json cJSON *cdi = cJSON_CreateArray();
+    cleanup_json cJSON *allocated = allocations_of(k->allocations, p->uid), *annotations = cJSON_CreateObject();
+    const cJSON *grants = json_get(allocated, s->name);
     struct translate_container_input in = {o->json, spec, restart_count, image, &env, &mounts, target_id};
     if (target_name && *target_name && !target_id)
         error_setf(&failure, "unable to find target container %s", target_name);
@@ -402,6 +405,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
         !env_build(&downward, spec, k->objects, &services, &env, &failure) ||
         !check_run_as_non_root(p, o->json, spec, image, &failure) ||
         !all_mounts(p, o->json, spec, &env, ips, restart_count, &mounts, &failure) ||
+        !allocations_inject(k->allocations, grants, &env, &mounts, cdi, annotations, &failure) ||
         !claimed_devices(p, s->name, &env, &mounts, cdi, &failure) ||
         !(config = translate_container(&a, &k->translate, &in, &failure)) ||
         !translate_image_user(&a, &k->cri, image, config, &failure)) {
@@ -409,6 +413,11 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
         return false;
     }
     translate_cdi_devices(&a, cdi, config);
+    if (annotations->child)
+        translate_annotations(&a, annotations, config);
+    cleanup_free char *shared_cpus = allocations_shared_cpus(k->allocations);
+    if (shared_cpus)
+        config->linux->resources->cpuset_cpus = arena_strdup(&a, json_str_or(grants, "cpu.cpus", shared_cpus));
     cleanup_free char *log_dir = pod_log_dir(o->json);
     cleanup_free char *container_logs = mem_printf("%s/%s", log_dir, s->name);
     cleanup_free char *log_path = mem_printf("%s/%s", log_dir, config->log_path);

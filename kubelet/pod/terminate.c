@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "kubelet/pod/steps.h"
+#include "kubelet/devices/allocations.h"
 
 #define MINIMUM_GRACE 2 /* seconds that any container has for TERM, whatever its hook or its turn left of its grace */
 
@@ -203,6 +204,7 @@ static bool release_pod_resources(struct pod *p, const struct kube_object *o, st
     }
     if (!dra_unprepare_pod(k->claims, p->uid, err) || !volumes_teardown(&k->volumes, p->uid, err))
         return false;
+    allocations_release(k->allocations, p->uid);
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
     return cgroups_remove_pod(k->cgroups, cgroup, err);
 }

@@ -13,12 +13,15 @@
 #include "kubelet/server/auth.h"
 #include "kubelet/server/stream.h"
 #include "kubelet/stats/stats.h"
+#include "kubelet/server/node_logs.h"
 #include <stdatomic.h>
 #include <string.h>
 #include <unistd.h>
 
 /* What waits for clients, or for the API on their behalf, never holds a thread that pods need. */
 static struct pool *answering, *reading_logs;
+static struct pool *reading_node_logs; /* NULL: they are not served */
+static bool node_log_queries;
 enum { ANSWERING_MAX = 64, LOGS_MAX = 1024 };
 static atomic_int logs_read_now;
 
@@ -318,6 +321,11 @@ static bool stats_path(struct kubelet *k, struct httpd_request *r, const char *p
     return false;
 }
 
+static void serve_node_logs(void *request)
+{
+    node_logs_serve(request, node_log_queries);
+}
+
 static void dispatch(struct kubelet *k, struct httpd_request *r)
 {
     const char *path = httpd_path(r);
@@ -329,6 +337,8 @@ static void dispatch(struct kubelet *k, struct httpd_request *r)
         container_logs(k, r, path + 15);
     } else if (strcmp(path, "/pods") == 0 || strcmp(path, "/pods/") == 0) {
         list_pods(k, r);
+    } else if (reading_node_logs && (strcmp(path, "/logs") == 0 || strncmp(path, "/logs/", 6) == 0)) {
+        pool_run(reading_node_logs, serve_node_logs, r);
     } else if (stats_path(k, r, path)) {
         return;
     } else if (strcmp(path, "/healthz") == 0 || strcmp(path, "/livez") == 0 || strcmp(path, "/readyz") == 0) {
@@ -419,6 +429,8 @@ struct httpd *server_start(struct kubelet *k, const struct server_options *o, st
     auth = server_auth_new(k, o->anonymous);
     answering = pool_new(ANSWERING_MAX);
     reading_logs = pool_new(LOGS_MAX);
+    reading_node_logs = o->node_logs ? pool_new(4) : NULL;
+    node_log_queries = o->node_log_queries;
     struct httpd_options options = {
         .cert_file = o->cert_file,
         .key_file = o->key_file,

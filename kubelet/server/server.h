@@ -10,6 +10,7 @@ struct server_options {
     int port;
     const char *cert_file, *key_file, *client_ca_file;
     bool anonymous; /* who says nothing of themselves is system:anonymous, not refused */
+    bool node_logs, node_log_queries;
 };
 struct httpd;
 struct httpd *server_start(struct kubelet *k, const struct server_options *o, struct error **err);

@@ -1,79 +1,101 @@
 #!/usr/bin/env bash
-# Claimed devices from ResourceSlice to container, with a DRA driver on worker-1 (devices/driver.py).
-# shellcheck source=tests/tools/cluster.sh
+# A device plugin (devices/plugin.py, on worker-1), the PodResources API, the static CPU policy,
+# drop-in configuration files and the node's logs.
 . "$(dirname "$0")/../tools/cluster.sh"
+. tests/tools/kubelet-flags.sh
 test_namespace e2e-devices
 WORK=$(mktemp -d)
-DRIVER=dra.e2e.skiff.dev
-DATA=/var/lib/skiff/e2e-devices
-protoc --proto_path=. --python_out="$WORK" kubelet/dra/dra.proto kubelet/csi/registration.proto
-cleanup() {
-    kn delete pods --all --timeout=30s >/dev/null 2>&1 # while the driver is there
-    k delete "ns/$NS" "deviceclass/$DRIVER" "resourceslice/$DRIVER" --wait=false >/dev/null 2>&1
-    on worker-1 rm -rf "$DATA"
+DATA=/var/lib/e2e-devices
+protoc --proto_path=. --python_out="$WORK" kubelet/devices/devices.proto
+on worker-1 mkdir -p $DATA/conf.d
+plugin() { on worker-1 env PYTHONPATH="$WORK" /usr/bin/python3 -B "$PWD/tests/e2e/devices/plugin.py" "$@"; }
+start_plugin() { plugin serve $DATA >>"$WORK/plugin.log" 2>&1 </dev/null & }
+stop_plugin() { on worker-1 pkill -f "devices/plugin.py serve $DATA"; }
+clean_up() {
+    k delete ns "$NS" --wait=false
+    stop_plugin
+    on worker-1 rm -rf $DATA /var/lib/kubelet/device-resources.json /var/log/e2e-devices{,.link}
+    kubelet_flags worker-1
+    k patch node worker-1 --subresource=status --type=merge \
+        -p '{"status": {"capacity": {"example.com/widget": null}, "allocatable": {"example.com/widget": null}}}'
     rm -rf "$WORK"
 }
-trap cleanup EXIT
-pod() { # name, the request that its container uses ("": all)
-    cat <<YAML
----
+trap 'clean_up >/dev/null 2>&1' EXIT
+
+pod() { # NAME LIMITS [LINE OF THE SPEC]
+    kn apply -f - >/dev/null <<YAML
 apiVersion: v1
 kind: Pod
 metadata: {name: $1}
 spec:
-  terminationGracePeriodSeconds: 1
-  resourceClaims: [{name: c, resourceClaimName: shared}]
-  containers:
-  - name: main
-    image: $BUSYBOX
-    command: [sh, -c, 'echo "has \$FIRST,\$SECOND,\`head -c 3 /dev/claimed 2>/dev/null | wc -c\`"; exec sleep 100000']
-    resources: {claims: [{name: c, request: "$2"}]}
+  terminationGracePeriodSeconds: 0
+  containers: [{name: app, image: $BUSYBOX, command: [sleep, "1000"], resources: {limits: {$2}}}]
+  ${3:-}
 YAML
 }
-shows() { check_output "$1" "$2" eventually_output 60 "$2" "${@:3}"; }
-unprepared() { on worker-1 grep -c '^unprepare shared' "$DATA/calls"; }
+ready() { kn wait "pod/$1" --for=condition=Ready --timeout=20s; }
+widgets() { k get node worker-1 -o jsonpath='{.status.allocatable.example\.com/widget} of {.status.capacity.example\.com/widget}'; }
+widgets_of() { kn exec "$1" -c app -- env | sed -n 's/^WIDGETS=//p'; }
+events() { kn get events --field-selector "involvedObject.name=$1" -o jsonpath='{.items[*].message}'; }
+has_event() { events "$1" | grep -q "$2"; }
 
-kn create -f - >/dev/null <<YAML
-apiVersion: resource.k8s.io/v1
-kind: DeviceClass
-metadata: {name: $DRIVER}
-spec: {selectors: [{cel: {expression: 'device.driver == "$DRIVER"'}}]}
----
-apiVersion: resource.k8s.io/v1
-kind: ResourceSlice
-metadata: {name: $DRIVER}
-spec: {driver: $DRIVER, nodeName: worker-1, pool: {name: worker-1, generation: 1, resourceSliceCount: 1}, devices: [{name: a}, {name: b}]}
----
-apiVersion: resource.k8s.io/v1
-kind: ResourceClaim
-metadata: {name: shared}
-spec: {devices: {requests: [{name: first, exactly: {deviceClassName: $DRIVER}}, {name: second, exactly: {deviceClassName: $DRIVER}}]}}
-$(pod both "")
-$(pod one second)
-YAML
-shows "pods wait for the driver" "DRA driver $DRIVER is not registered" kn get events
-on worker-1 sh -c "mkdir -p $DATA && touch $DATA/broken"
-on worker-1 env PYTHONPATH="$WORK" setsid /usr/bin/python3 -B "$PWD/tests/e2e/devices/driver.py" "$DRIVER" "$DATA" >"$WORK/driver.log" 2>&1 </dev/null &
-shows "and while it fails" "the device is on fire" kn get events
-check_equal "they do not run" "Pending Pending" "$(kn get pods -o jsonpath='{.items[*].status.phase}')"
-on worker-1 rm "$DATA/broken"
-shows "a container has the devices of its claim" "^has 1,2,3$" kn logs both
-shows "or of the request that it names" "^has ,2,0$" kn logs one
+start_plugin
+check_equal "the node has the plugin's devices" "3 of 3" "$(eventually_output 15 "3 of 3" widgets)"
+check_output "a name without a domain is refused" 'ResourceName "widget" is invalid' plugin register widget
+pod first 'example.com/widget: 2' \
+    "initContainers: [{name: init, image: $BUSYBOX, command: [env], resources: {limits: {example.com/widget: 2}}}]"
+check "a pod that asks for two is scheduled there and starts" ready first
+check_equal "it has those that the plugin prefers" b,c "$(widgets_of first)"
+check_equal "its init container had the same" b,c "$(kn logs first -c init | sed -n 's/^WIDGETS=//p')"
+check "with their device nodes" kn exec first -c app -- sh -c 'test -c /dev/widget-b && echo x >/dev/widget-c && ! test -e /dev/widget-a'
+check_output "the mount shows that the plugin was told before the start" '^PreStartContainer b,c$' kn exec first -c app -- cat /widget-driver/calls
+check_equal "the PodResources API names them" '["b","c"]' \
+    "$(plugin resources List | jq -c '.pods[] | select(.name == "first") | .containers[].devices[].ids | sort')"
 
-k create -f - >/dev/null <<YAML
-apiVersion: resource.k8s.io/v1
-kind: ResourceSlice
-metadata: {name: absent.$DRIVER}
-spec: {driver: absent.$DRIVER, nodeName: worker-1, pool: {name: worker-1, generation: 1, resourceSliceCount: 1}, devices: [{name: a}]}
-YAML
-old=$(component_pid worker-1 kubelet)
-on worker-1 kill -9 "$old"
-check "the kubelet is killed and back" eventually 30 component_restarted worker-1 kubelet "$old"
-check "it deletes the slice of a driver that is not there" k wait --for=delete "resourceslice/absent.$DRIVER" --timeout=60s
-check "and keeps that of the running one" k get "resourceslice/$DRIVER"
-check "one pod ends" kn delete pod one --timeout=60s
-check_equal "the claim stays prepared for the other" 0 "$(unprepared)"
-check "that ends too" kn delete pod both --timeout=60s
-check_equal "the claim is unprepared" 1 "$(unprepared)"
-shows "and deallocated" "shared +pending" kn get resourceclaims
+check "the kubelet restarts" kubelet_flags worker-1
+check_equal "the plugin registers again" "3 of 3" "$(eventually_output 15 "3 of 3" widgets)"
+on worker-1 touch $DATA/a.sick
+check_equal "an unhealthy device is not allocatable" "2 of 3" "$(eventually_output 15 "2 of 3" widgets)"
+pod second 'example.com/widget: 1' 'nodeName: worker-1'
+check "a pod gets neither it nor one that is taken" eventually 15 has_event second 'Requested: 1, Available: 0'
+on worker-1 rm $DATA/a.sick
+check "it starts when the device has recovered" ready second
+check_equal "with that device" a "$(widgets_of second)"
+kn delete pod first >/dev/null
+pod third 'example.com/widget: 2'
+check "a deleted pod's devices go to the next" ready third
+stop_plugin
+check_equal "without the plugin nothing is allocatable" "0 of 3" "$(eventually_output 15 "0 of 3" widgets)"
+kn delete pod second third >/dev/null
+
+drop_in() { # FILE FIELDS
+    echo "{apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, $2}" | on worker-1 tee "$DATA/conf.d/$1" >/dev/null
+}
+drop_in 10-first.conf 'cpuManagerPolicy: none, kubeReserved: {cpu: 100m}, enableSystemLogQuery: true'
+drop_in 20-second.conf 'cpuManagerPolicy: static, maxParallelImagePulls: 2'
+drop_in 30-ignored.yaml 'cpuManagerPolicy: none'
+check "the kubelet starts with drop-in files" kubelet_flags worker-1 --config-dir=$DATA/conf.d
+cpus_of() { kn exec "$1" -- sed -n 's/^Cpus_allowed_list:.//p' /proc/1/status; }
+all_cpus=$(cat /sys/devices/system/cpu/online)
+pod sharing '' 'nodeName: worker-1'
+check "a BestEffort pod starts" ready sharing
+check_equal "on all CPUs" "$all_cpus" "$(cpus_of sharing)"
+pod pinned 'cpu: 1, memory: 16Mi' 'nodeName: worker-1'
+check "a Guaranteed pod starts" ready pinned
+own=$(cpus_of pinned)
+check_output "on one CPU that is not the reserved one" '^[1-9][0-9]*$' echo "$own"
+check_equal "the PodResources API names it" "${own:-a CPU}" "$(plugin resources List | jq -r '.pods[] | select(.name == "pinned") | .containers[].cpus[]')"
+cpu_count() { cpus_of sharing | tr , '\n' | awk -F- '{n += $NF - $1 + 1} END {print n}'; }
+check_equal "the other pod loses that CPU" $(($(nproc --all) - 1)) "$(eventually_output 15 $(($(nproc --all) - 1)) cpu_count)"
+kn delete pod pinned >/dev/null
+check_equal "and gets it back" "$all_cpus" "$(eventually_output 15 "$all_cpus" cpus_of sharing)"
+
+logs() { k get --raw "/api/v1/nodes/worker-1/proxy/logs/$1"; }
+on worker-1 sh -c 'echo a line >/var/log/e2e-devices; ln -sf ../../etc/passwd /var/log/e2e-devices.link'
+check_output "the node's log directory is listed" '^pods/$' logs ''
+check_equal "a file is served" "a line" "$(logs e2e-devices)"
+check_equal "also to a query" "a line" "$(logs '?query=/e2e-devices')"
+check_fails "a link out of it is not followed" NotFound logs e2e-devices.link
+check_fails "nor is a path" NotFound logs '?query=/../../etc/passwd'
+check_fails "a service's name cannot be a command" BadRequest logs '?query=a%3Bb'
 finish

@@ -77,7 +77,8 @@ check_equal "each container twice" '1 1 1' "$(field restart-all '{.status.initCo
 check_output "with its volume as it was" '^2 /v/runs$' kn logs restart-all -c c
 
 dry_run() { # members of the pod's spec, members of its container
-    kn create --dry-run=server -o json -f - 2>&1 <<<"--- {apiVersion: apps/v1, kind: Deployment, metadata: {name: d}, spec: {selector: {matchLabels: {a: a}},
+    kn create --dry-run=server -o json -f - 2>&1 <<<"---
+        {apiVersion: apps/v1, kind: Deployment, metadata: {name: d}, spec: {selector: {matchLabels: {a: a}},
         template: {metadata: {labels: {a: a}}, spec: {$1 containers: [{$2 name: c, image: c}]}}}}"
 }
 check_lacks "stopSignal is dropped, as in Kubernetes" stopSignal dry_run 'os: {name: linux},' 'lifecycle: {stopSignal: SIGUSR1},'

@@ -1,0 +1,31 @@
+/* The device plugins of this node: their registration, their devices, and calls to them.
+ * Thread-safe; calls to plugins block. Device IDs are passed as JSON arrays of strings. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include "common/error.h"
+
+struct device_plugins;
+/* changed is called, on any thread, when a plugin's devices have changed. */
+struct device_plugins *device_plugins_new(const char *root_dir, void (*changed)(void *userdata),
+                                          void *userdata);
+/* Removes the plugins' sockets, which tells them to register again, and serves kubelet.sock. */
+bool device_plugins_start(struct device_plugins *all, struct error **err);
+
+/* Whether a plugin has ever registered this resource on this node. */
+bool device_plugins_own(struct device_plugins *all, const char *resource);
+/* {resource: IDs of its healthy devices}; the caller's. */
+cJSON *device_plugins_healthy(struct device_plugins *all);
+/* Adds the resources to the capacity and allocatable of a NodeStatus. */
+void device_plugins_report(struct device_plugins *all, cJSON *status);
+
+/* The IDs that the plugin would choose; the caller's. NULL if it has no preference. */
+cJSON *device_plugin_prefer(struct device_plugins *all, const char *resource,
+                            const cJSON *available, const cJSON *required, int count);
+/* What a container needs to use these devices; the caller's:
+ * {ids, preStart, envs: {}, annotations: {}, cdi: [], mounts: [{host, container, readOnly}],
+ * devices: [{host, container, permissions}]}. */
+cJSON *device_plugin_allocate(struct device_plugins *all, const char *resource, const cJSON *ids,
+                              struct error **err);
+bool device_plugin_pre_start(struct device_plugins *all, const char *resource, const cJSON *ids,
+                             struct error **err);

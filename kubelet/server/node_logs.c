@@ -1,0 +1,188 @@
+/* Files are opened so that neither ".." nor a symbolic link leads out of /var/log: pods that mount
+ * it can make links there. A query for a service runs journalctl, without a shell, and with each
+ * value joined to its option. */
+#include "kubelet/server/node_logs.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <signal.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "common/arena.h"
+#include "common/buf.h"
+#include "common/mem.h"
+#include "common/timefmt.h"
+
+#define PLAIN_TEXT         "text/plain; charset=utf-8"
+#define LETTERS_AND_DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+
+enum { SERVICES_MAX = 4, SERVICE_NAME_MAX = 256, TAIL_LINES_MAX = 100000, PIECE = 16384 };
+
+static void refuse(struct httpd_request *r, int status, const char *why)
+{
+    cleanup_free char *text = mem_printf("%s\n", why);
+    httpd_reply(r, status, PLAIN_TEXT, text, strlen(text));
+}
+
+static void ignore_departure(void *userdata)
+{
+    (void)userdata; /* the next write fails */
+}
+
+static void send_all(struct httpd_request *r, int fd)
+{
+    char piece[PIECE];
+    httpd_add_header(r, "X-Content-Type-Options", "nosniff");
+    struct httpd_stream *s =
+        httpd_stream_start(r, 200, PLAIN_TEXT, (size_t)4 * PIECE, ignore_departure, NULL);
+    for (ssize_t n; (n = read(fd, piece, sizeof piece)) > 0;)
+        if (!httpd_stream_write_wait(s, piece, (size_t)n))
+            break;
+    httpd_stream_end(s);
+}
+
+/* One name to a line, as plain text: names are not ours, and must not become markup. */
+static void send_directory(struct httpd_request *r, int fd)
+{
+    struct dirent **entries = NULL;
+    int count = scandirat(fd, ".", &entries, NULL, alphasort);
+    cleanup_buf struct buf text = {0};
+    for (int i = 0; i < count; i++) {
+        const char *name = entries[i]->d_name;
+        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
+            buf_printf(&text, "%s%s\n", name, entries[i]->d_type == DT_DIR ? "/" : "");
+        free(entries[i]);
+    }
+    free(entries);
+    httpd_add_header(r, "X-Content-Type-Options", "nosniff");
+    httpd_reply(r, 200, PLAIN_TEXT, buf_str(&text), text.len);
+}
+
+static void send_path(struct httpd_request *r, const char *path)
+{
+    path += strspn(path, "/");
+    cleanup_close int root = open("/var/log", O_PATH | O_DIRECTORY | O_CLOEXEC);
+    struct open_how how = {.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY,
+                           .resolve = RESOLVE_BENEATH};
+    cleanup_close int fd = (int)syscall(SYS_openat2, root, *path ? path : ".", &how, sizeof how);
+    struct stat st;
+    if (fd < 0 && errno == ENOSYS)
+        refuse(r, 501, "reading the node's logs needs Linux 5.6 or later");
+    else if (fd < 0 || fstat(fd, &st) != 0 || !(S_ISDIR(st.st_mode) || S_ISREG(st.st_mode)))
+        refuse(r, 404, "404 page not found");
+    else if (S_ISDIR(st.st_mode))
+        send_directory(r, fd);
+    else
+        send_all(r, fd);
+}
+
+struct command {
+    struct arena arena;
+    char *words[SERVICES_MAX + 12];
+    size_t count;
+};
+
+static void add_option(struct command *c, const char *option, const char *value)
+{
+    c->words[c->count++] = arena_printf(&c->arena, "%s%s", option, value);
+}
+
+static bool add_time(struct command *c, const char *option, const char *value)
+{
+    int64_t micros;
+    if (value && !time_parse(value, &micros))
+        return false;
+    if (value)
+        add_option(c, option, arena_printf(&c->arena, "@%lld", (long long)(micros / 1000000)));
+    return true;
+}
+
+static bool add_number(struct command *c, const char *option, const char *value, long low,
+                       long high)
+{
+    if (!value)
+        return true;
+    char *end;
+    long number = strtol(value, &end, 10);
+    add_option(c, option, arena_printf(&c->arena, "%ld", number));
+    return *value && !*end && number >= low && number <= high;
+}
+
+/* Returns what is wrong with the query, or NULL. */
+static const char *build_command(const struct httpd_request *r, const char *const *services,
+                                 size_t count, struct command *c)
+{
+    static const char *const fixed[] = {"journalctl", "--utc", "--no-pager",
+                                        "--output=short-precise"};
+    for (size_t i = 0; i < ARRAY_LEN(fixed); i++)
+        add_option(c, fixed[i], "");
+    for (size_t i = 0; i < count; i++) {
+        size_t len = strspn(services[i], LETTERS_AND_DIGITS "-_.:@");
+        if (!len || services[i][len] || len > SERVICE_NAME_MAX)
+            return "query: must be the name of a service, or a path that begins with /";
+        add_option(c, "--unit=", services[i]);
+    }
+    if (!add_time(c, "--since=", httpd_query(r, "sinceTime")) ||
+        !add_time(c, "--until=", httpd_query(r, "untilTime")))
+        return "sinceTime and untilTime: must be RFC 3339 times";
+    if (!add_number(c, "--lines=", httpd_query(r, "tailLines"), 0, TAIL_LINES_MAX))
+        return "tailLines: must be between 0 and 100000";
+    if (!add_number(c, "--boot=", httpd_query(r, "boot"), -TAIL_LINES_MAX, 0))
+        return "boot: must be less than 1";
+    if (httpd_query(r, "pattern"))
+        add_option(c, "--grep=", httpd_query(r, "pattern"));
+    return NULL;
+}
+
+static void send_output(struct httpd_request *r, char *const *words)
+{
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) != 0) {
+        refuse(r, 500, "cannot create a pipe");
+        return;
+    }
+    cleanup_close int output = ends[0];
+    posix_spawn_file_actions_t actions;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, ends[1], STDERR_FILENO);
+    pid_t pid;
+    int failed = posix_spawnp(&pid, words[0], &actions, NULL, words, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    close(ends[1]);
+    if (failed) {
+        refuse(r, 500, "cannot run journalctl on this node; query=/FILE reads a file in /var/log");
+        return;
+    }
+    send_all(r, output);
+    kill(pid, SIGKILL);
+    waitpid(pid, NULL, 0);
+}
+
+void node_logs_serve(struct httpd_request *r, bool allow_queries)
+{
+    const char *queries[SERVICES_MAX], *path = httpd_path(r) + strlen("/logs");
+    size_t count = httpd_query_all(r, "query", queries, SERVICES_MAX);
+    if (!count) {
+        send_path(r, path);
+    } else if (!allow_queries) {
+        refuse(r, 403, "log queries are off on this node; enableSystemLogQuery turns them on");
+    } else if (count > SERVICES_MAX || path[strspn(path, "/")]) {
+        refuse(r, 400, "a query takes at most 4 services, and no path after /logs/");
+    } else if (count == 1 && strchr(queries[0], '/')) {
+        send_path(r, queries[0]);
+    } else {
+        struct command command = {0};
+        const char *wrong = build_command(r, queries, count, &command);
+        if (wrong)
+            refuse(r, 400, wrong);
+        else
+            send_output(r, command.words);
+        arena_free(&command.arena);
+    }
+}

@@ -1,0 +1,147 @@
+#include "kubelet/server/pod_resources.h"
+#include <string.h>
+#include "common/json.h"
+#include "common/mem.h"
+#include "kubelet/cri/rpc_server.h"
+#include "kubelet/devices/allocations.h"
+#include "kubelet/devices/devices.pb-c.h"
+#include "kubelet/pod/pod.h"
+
+#define SERVICE "/v1.PodResourcesLister/"
+
+static void *new_message(struct arena *a, const ProtobufCMessageDescriptor *type)
+{
+    void *message = arena_alloc(a, type->sizeof_message);
+    protobuf_c_message_init(type, message);
+    return message;
+}
+
+static void *new_list(struct arena *a, size_t count)
+{
+    return arena_alloc(a, (count + 1) * sizeof(void *));
+}
+
+static Devices__ResourceIds *describe_devices(struct arena *a, const char *resource,
+                                              const cJSON *ids)
+{
+    Devices__ResourceIds *out = new_message(a, &devices__resource_ids__descriptor);
+    out->resource_name = arena_strdup(a, resource);
+    out->ids = new_list(a, (size_t)cJSON_GetArraySize(ids));
+    const cJSON *id;
+    cJSON_ArrayForEach (id, ids)
+        if (cJSON_IsString(id))
+            out->ids[out->n_ids++] = arena_strdup(a, id->valuestring);
+    return out;
+}
+
+static int64_t *describe_cpus(struct arena *a, const cpu_set_t *cpus, size_t *count)
+{
+    int64_t *out = arena_alloc(a, ((size_t)CPU_COUNT(cpus) + 1) * sizeof *out);
+    for (int cpu = 0; cpu < CPU_SETSIZE; cpu++)
+        if (CPU_ISSET(cpu, cpus))
+            out[(*count)++] = cpu;
+    return out;
+}
+
+static Devices__ContainerResources *describe_container(struct arena *a, const char *name,
+                                                       const cJSON *grants)
+{
+    Devices__ContainerResources *out = new_message(a, &devices__container_resources__descriptor);
+    out->name = arena_strdup(a, name);
+    out->devices = new_list(a, (size_t)cJSON_GetArraySize(grants));
+    const cJSON *grant;
+    cJSON_ArrayForEach (grant, grants)
+        if (json_get(grant, "ids"))
+            out->devices[out->n_devices++] =
+                describe_devices(a, grant->string, json_get(grant, "ids"));
+    cpu_set_t cpus;
+    if (cpus_parse(json_str_or(grants, "cpu.cpus", ""), &cpus))
+        out->cpus = describe_cpus(a, &cpus, &out->n_cpus);
+    return out;
+}
+
+/* NULL for a pod that has ended. Init containers other than sidecars are left out. */
+static Devices__PodResources *describe_pod(struct arena *a, struct pod *p)
+{
+    pthread_mutex_lock(&p->lock);
+    cleanup_object struct kube_object *o =
+        p->resources_released ? NULL : kube_object_ref(p->object);
+    pthread_mutex_unlock(&p->lock);
+    if (!o)
+        return NULL;
+    cleanup_json cJSON *record = allocations_of(p->kubelet->allocations, p->uid);
+    cleanup_pod_containers struct pod_container_list all = {0};
+    pod_containers(o->json, &all);
+    Devices__PodResources *out = new_message(a, &devices__pod_resources__descriptor);
+    out->name = arena_strdup(a, o->name);
+    out->ns = arena_strdup(a, o->ns);
+    out->containers = new_list(a, all.count);
+    for (const struct pod_container *c = all.items; c < all.items + all.count; c++)
+        if (c->kind == CONTAINER_MAIN || c->kind == CONTAINER_SIDECAR)
+            out->containers[out->n_containers++] =
+                describe_container(a, c->name, json_get(record, c->name));
+    return out;
+}
+
+static bool list_pods(void *kubelet, const void *request, struct buf *response, struct error **err)
+{
+    (void)request, (void)err;
+    cleanup_arena struct arena a = {0};
+    struct pod **pods = pods_all(kubelet);
+    size_t count = 0;
+    while (pods[count])
+        count++;
+    Devices__PodResourcesList list = DEVICES__POD_RESOURCES_LIST__INIT;
+    list.pods = new_list(&a, count);
+    for (size_t i = 0; i < count; i++)
+        if ((list.pods[list.n_pods] = describe_pod(&a, pods[i])))
+            list.n_pods++;
+    pods_free_list(pods);
+    rpc_pack(&list.base, response);
+    return true;
+}
+
+static bool get_pod(void *kubelet, const void *request, struct buf *response, struct error **err)
+{
+    const Devices__PodName *name = request;
+    cleanup_arena struct arena a = {0};
+    cleanup_pod struct pod *p = pods_find(kubelet, name->ns, name->name);
+    Devices__OnePod one = DEVICES__ONE_POD__INIT;
+    if (!p || !(one.pod = describe_pod(&a, p))) {
+        error_setf(err, "pod %s in namespace %s not found", name->name, name->ns);
+        return false;
+    }
+    rpc_pack(&one.base, response);
+    return true;
+}
+
+static bool get_allocatable(void *kubelet, const void *request, struct buf *response,
+                            struct error **err)
+{
+    (void)request, (void)err;
+    const struct kubelet *k = kubelet;
+    cleanup_arena struct arena a = {0};
+    cpu_set_t cpus;
+    cleanup_json cJSON *resources = allocations_allocatable(k->allocations, &cpus);
+    Devices__Allocatable all = DEVICES__ALLOCATABLE__INIT;
+    all.cpus = describe_cpus(&a, &cpus, &all.n_cpus);
+    all.devices = new_list(&a, (size_t)cJSON_GetArraySize(resources));
+    const cJSON *ids;
+    cJSON_ArrayForEach (ids, resources)
+        if (ids->child)
+            all.devices[all.n_devices++] = describe_devices(&a, ids->string, ids);
+    rpc_pack(&all.base, response);
+    return true;
+}
+
+bool pod_resources_serve(struct kubelet *k, struct error **err)
+{
+    static const struct rpc_method methods[] = {
+        {SERVICE "List", &devices__empty__descriptor, list_pods},
+        {SERVICE "Get", &devices__pod_name__descriptor, get_pod},
+        {SERVICE "GetAllocatableResources", &devices__empty__descriptor, get_allocatable},
+        {0}};
+    cleanup_free char *dir = mem_printf("%s/pod-resources", k->root_dir);
+    cleanup_free char *path = mem_printf("%s/kubelet.sock", dir);
+    return make_directories(dir, 0750, err) && rpc_serve(path, methods, k, err);
+}
