@@ -1,4 +1,6 @@
-/* The fields of a KubeletConfiguration, and the flags that they stand for. */
+/* The fields of a KubeletConfiguration, and the flags that they stand for. Drop-in files are merged
+ * over the main file as JSON before any field is read, so a later file can change one member of a
+ * map and leave the others. */
 #include "kubelet/config.h"
 #include <dirent.h>
 #include <errno.h>

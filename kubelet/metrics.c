@@ -1,3 +1,6 @@
+/* The kubelet's metrics that live in the process's registry, under Kubernetes' names and labels,
+ * which stock alerts and dashboards read. Those whose series must end with a pod are written at
+ * each scrape instead (stats/pod_metrics.c). */
 #include "kubelet/metrics.h"
 #include "common/component.h"
 #include "common/mem.h"

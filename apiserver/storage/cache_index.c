@@ -1,3 +1,6 @@
+/* Watchers are kept in lists by the name, node or namespace that they select, so an event visits
+ * only the lists of its own object and that of the watchers without such a selector. The objects of
+ * each node are a tree of their own, which shares the objects with the cache's main tree. */
 #include "apiserver/storage/cache_index.h"
 #include <assert.h>
 #include <string.h>

@@ -9,7 +9,6 @@
 #include "kubelet/pod/pod.h"
 #include <ctype.h>
 #include <string.h>
-#include "kubelet/pod/steps.h"
 
 static const struct backoff_limits pull_limits = {10000, 300000};
 

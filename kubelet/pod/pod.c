@@ -8,7 +8,6 @@
 #include "common/timefmt.h"
 #include <stdarg.h>
 #include <string.h>
-#include "kubelet/pod/steps.h"
 
 void kubelet_event(struct kubelet *k, const cJSON *object, const char *field_path, const char *type, const char *reason,
                    const char *fmt, ...)

@@ -5,6 +5,7 @@
 #pragma once
 #include <pthread.h>
 #include <stdatomic.h>
+#include "common/span_step.h"
 #include "kubelet/backoff.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/policy_gate.h"
@@ -69,7 +70,7 @@ struct pod {
     bool queued, running, again;
     char *ended_id; /* an event told its end, but the runtime's listing may not show it yet */
     int ended_looks;
-    struct span_causes *cause; /* of its steps: steps.h */
+    struct span_causes *cause; /* of its steps: steps.c */
     int64_t cause_generation;
     bool cause_is_new;
     int64_t timer_at; /* monotonic ms of the earliest wake-up under way; 0: none */
@@ -214,3 +215,17 @@ bool pods_admit(struct pod *p, const struct kube_object *o);
 void pods_used(struct kubelet *k, const struct pod *but, int64_t *pods, struct pod_resources *out);
 /* The requests of burstable pods changed. */
 void pods_weigh(struct kubelet *k);
+
+/* --- steps, as spans (steps.c) --- */
+/* Keeps the revision that is being delivered, if it is such a change. With the pod's lock held. */
+void pod_note_cause(struct pod *p);
+/* Begins a step on this thread; NULL when spans are off. Without the lock. */
+struct step *pod_step_begin(struct pod *p);
+/* Summarizes the current step as having reported this status. */
+void pod_step_summarize_status(const cJSON *status);
+
+static inline void pod_step_cleanup(struct step **step)
+{
+    step_end(*step);
+}
+#define cleanup_step __attribute__((cleanup(pod_step_cleanup)))

@@ -11,7 +11,6 @@
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/status.h"
 #include <string.h>
-#include "kubelet/pod/steps.h"
 
 /* Members that the kubelet owns: what is not in its status is removed. */
 static const char *const own_members[] = {

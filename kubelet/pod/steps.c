@@ -1,4 +1,8 @@
-#include "kubelet/pod/steps.h"
+/* The kubelet's steps for a pod, as spans (common/span_step.h).
+ *
+ * Most steps are woken by the runtime, a probe or a timer, and the API echoes every status that the
+ * kubelet writes. So all steps name the last revision that changed what the pod should be: its
+ * binding, a new spec, or its deletion. */
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/span_export.h"

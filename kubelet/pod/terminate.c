@@ -13,7 +13,6 @@
 #include "kubelet/dra/claims.h"
 #include <string.h>
 #include <unistd.h>
-#include "kubelet/pod/steps.h"
 #include "kubelet/devices/allocations.h"
 
 #define MINIMUM_GRACE 2 /* seconds that any container has for TERM, whatever its hook or its turn left of its grace */

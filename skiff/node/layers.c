@@ -1,3 +1,6 @@
+/* Keeps the record of image layers whose files are known to be on the disk, and after a boot has
+ * containerd unpack the others again. A layer is recorded only after it has been synced, so a power
+ * cut at any moment costs at most some needless unpacking. */
 #include "skiff/node/layers.h"
 #include <fcntl.h>
 #include <string.h>

@@ -95,7 +95,7 @@ on worker-1 sh -c 'echo a line >/var/log/e2e-devices; ln -sf ../../etc/passwd /v
 check_output "the node's log directory is listed" '^pods/$' logs ''
 check_equal "a file is served" "a line" "$(logs e2e-devices)"
 check_equal "also to a query" "a line" "$(logs '?query=/e2e-devices')"
-check_fails "a link out of it is not followed" NotFound logs e2e-devices.link
-check_fails "nor is a path" NotFound logs '?query=/../../etc/passwd'
-check_fails "a service's name cannot be a command" BadRequest logs '?query=a%3Bb'
+check_fails "a link out of it is not followed" 'NotFound' logs e2e-devices.link
+check_fails "nor is a path" 'NotFound' logs '?query=/../../etc/passwd'
+check_fails "a service's name cannot be a command" 'BadRequest' logs '?query=a%3Bb'
 finish

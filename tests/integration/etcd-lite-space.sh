@@ -58,7 +58,7 @@ check "and continues when there is room" eventually 20 writes 4
 comes_to "a number of revisions is retained" '^16$' compacted 1
 comes_to "or a duration" '^21$' compacted 2
 check "the store that exceeded its quota accepts writes again" eventually 20 writes 3
-check_equal "has no alarm" "" "$(alarms 3)"
+check_empty "has no alarm" alarms 3
 comes_to "and has shrunk its files" '^[0-5]$' files_mb 3
 check_output "with the latest value" '"count":"1"' post 3 kv/range "{\"key\":\"$(b64 big)\",\"count_only\":true}"
 finish
