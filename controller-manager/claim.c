@@ -24,12 +24,6 @@ struct kube_object *known_controller(struct informer *owners, const char *kind, 
     return NULL;
 }
 
-void object_list_add(struct kube_object_list *l, struct kube_object *o)
-{
-    ARRAY_GROW(l->items, l->count);
-    l->items[l->count++] = kube_object_ref(o);
-}
-
 /* The child's finalizers, with the claim's own or without it. */
 static cJSON *finalizers_of(const struct claim *c, const struct kube_object *child, bool adopted)
 {

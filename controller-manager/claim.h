@@ -30,8 +30,6 @@ bool claim_children(const struct claim *c, struct informer *children, struct kub
 /* The controller of a child, as the informer of such owners has it. NULL: it has none, one of
  * another kind, or one that is gone. */
 struct kube_object *known_controller(struct informer *owners, const char *kind, const cJSON *child);
-void object_list_add(struct kube_object_list *l,
-                     struct kube_object *o); /* takes its own reference */
 
 /* What a controller wrote and must see in its cache before it may count again.
  *

@@ -16,6 +16,7 @@
 #include "controller-manager/job_state.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
+#include "controller-manager/pod_index.h"
 
 #define SCHEDULED_AT "batch.kubernetes.io/cronjob-scheduled-timestamp"
 /* The API's clock may be a little behind this one. */

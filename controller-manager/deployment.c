@@ -12,6 +12,7 @@
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
 #include "controller-manager/rollout.h"
+#include "controller-manager/pod_index.h"
 
 struct deployments {
     struct informer *deployments, *sets, *pods;

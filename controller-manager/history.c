@@ -10,6 +10,7 @@
 #include "common/mem.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
+#include "controller-manager/pod_index.h"
 
 #define API_VERSION "apps/v1"
 #define RESOURCE    "controllerrevisions"

@@ -9,6 +9,7 @@
 #include "controller-manager/job_state.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"
+#include "controller-manager/pod_index.h"
 
 struct orphans {
     struct informer *jobs, *pods;

@@ -9,7 +9,6 @@
 #include "common/mem.h"
 #include "common/text.h"
 #include "common/timefmt.h"
-#include "controller-manager/pod_index.h"
 
 /* Characters of Kubernetes' generated names: no vowels and no look-alikes, so that no words come
  * out. */
@@ -139,14 +138,10 @@ char *orphan_index_value(const char *ns)
     return mem_printf("orphan/%s", ns);
 }
 
-void index_controller(const cJSON *object, void (*add)(void *, const char *), void *ctx)
+void object_list_add(struct kube_object_list *l, struct kube_object *o)
 {
-    const char *uid = controller_uid(object);
-    cleanup_free char *orphan = uid ? NULL : orphan_index_value(meta_ns(object));
-    if (strcmp(string_member(object, "kind", ""), "Pod") == 0)
-        index_pod_group(object, uid ? uid : orphan, add, ctx);
-    else
-        add(ctx, uid ? uid : orphan);
+    ARRAY_GROW(l->items, l->count);
+    l->items[l->count++] = kube_object_ref(o);
 }
 
 /* --- conditions --- */

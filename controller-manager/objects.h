@@ -32,9 +32,8 @@ const cJSON *controller_ref(const cJSON *o); /* the ownerReference with controll
 const char *controller_uid(const cJSON *o);  /* its uid, or NULL */
 /* A new reference: controller and blockOwnerDeletion are true. */
 cJSON *controller_ref_new(const char *api_version, const char *kind, const cJSON *owner);
-/* Index "controller": the controlling owner's uid; orphans are under orphan_index_value(). Pods
- * are in the groups of pod_index.h. */
-void index_controller(const cJSON *object, void (*add)(void *, const char *), void *ctx);
+/* Appends a reference of its own. */
+void object_list_add(struct kube_object_list *l, struct kube_object *o);
 char *orphan_index_value(const char *ns); /* caller frees */
 
 /* --- pods --- */

@@ -2,7 +2,6 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
-#include "controller-manager/claim.h"
 #include "controller-manager/job_state.h"
 #include "controller-manager/objects.h"
 
@@ -115,4 +114,14 @@ void selector_candidates(struct informer *objects, const cJSON *labeled,
     cJSON_ArrayForEach (label, meta_labels(labeled))
         if (cJSON_IsString(label))
             add_candidates(objects, meta_ns(labeled), label, out);
+}
+
+void index_controller(const cJSON *object, void (*add)(void *, const char *), void *ctx)
+{
+    const char *uid = controller_uid(object);
+    cleanup_free char *orphan = uid ? NULL : orphan_index_value(meta_ns(object));
+    if (strcmp(json_str_or(object, "kind", ""), "Pod") == 0)
+        index_pod_group(object, uid ? uid : orphan, add, ctx);
+    else
+        add(ctx, uid ? uid : orphan);
 }

@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <string.h>
 #include "apiserver/object/resource.h"
+#include "apiserver/storage/dictionary.h"
 #include "common/mem.h"
 #include "common/strmap.h"
 #include "common/text.h"
@@ -18,12 +19,6 @@
 
 /* LZ4 looks back 64 KB, so the dictionary of a longer object would be out of its reach. */
 enum { DICTIONARY_MAX = 32 << 10 };
-
-struct dictionary {
-    int refs; /* atomic */
-    int len;
-    char text[];
-};
 
 struct family {
     struct dictionary *dictionary;
@@ -43,12 +38,6 @@ struct packer *packer_new(const struct resource *resource)
     struct packer *packer = mem_alloc(sizeof *packer);
     pthread_mutex_init(&packer->lock, NULL);
     return packer;
-}
-
-void dictionary_unref(struct dictionary *dictionary)
-{
-    if (dictionary && __atomic_sub_fetch(&dictionary->refs, 1, __ATOMIC_ACQ_REL) == 0)
-        free(dictionary);
 }
 
 static void family_free(void *p)

@@ -25,5 +25,3 @@ struct stored *stored_unpack(struct stored *object);
 const char *stored_text(const struct stored *object, struct buf *scratch);
 /* Its first `revision_at` bytes, without unpacking it. */
 const char *stored_head(const struct stored *object);
-/* For stored_unref(). */
-void dictionary_unref(struct dictionary *dictionary);

@@ -9,7 +9,7 @@
 #include "apiserver/storage/stored.h"
 #include "apiserver/object/resource.h"
 #include "apiserver/schema/go_escapes.h"
-#include "apiserver/storage/packed.h"
+#include "apiserver/storage/dictionary.h"
 #include "common/json.h"
 #include "common/json_fields.h"
 #include "common/mem.h"

@@ -5,44 +5,15 @@
  * it, or its deletion or a failed binding takes it away again. So nothing needs to expire. The
  * caller holds the lock for all functions but the first four. */
 #pragma once
-#include <pthread.h>
-#include "common/buf.h"
 #include "scheduler/cache/events.h"
 #include "scheduler/cache/pod_index.h"
+#include "scheduler/cache/state.h"
 
 /* A container image that nodes have. */
 struct image {
     const char *name;
     int64_t size;
     struct count_map nodes; /* by node id */
-};
-
-struct cache {
-    pthread_mutex_t lock;
-    uint64_t generation;      /* grows with every change that could alter a decision */
-    struct node_info **nodes; /* the known ones */
-    size_t node_count, node_capacity;
-    bool nodes_in_order;
-    struct strmap nodes_by_name;
-    uint32_t last_node_id, *free_ids;
-    size_t free_id_count;
-    struct strmap pods_by_uid; /* struct placed_pod */
-    struct strmap nominated;   /* struct nomination, by the pod's UID */
-    struct strmap namespaces;  /* their labels */
-    struct strmap images;
-    struct strmap claim_users; /* the number of pods for each PersistentVolumeClaim's key */
-
-    /* Decided, but not in the API yet. */
-    struct strmap assumed_volumes;     /* PersistentVolume -> claim's key (volumes.h) */
-    struct strmap assumed_claims;      /* claim's key -> node */
-    struct strmap assumed_allocations; /* ResourceClaim's UID -> its result (devices/plan.h) */
-
-    /* Derived from the above on demand, and kept up to date. */
-    struct strmap topologies, node_sets, postings, counters, shared_terms;
-    unsigned cycles;
-    bool in_cycle;
-    struct strmap released; /* the names of entries to free when the cycle ends */
-    struct buf scratch;
 };
 
 void cache_init(struct cache *c);
@@ -59,8 +30,6 @@ void cache_end_cycle(struct cache *c);
 unsigned cache_set_node(struct cache *c, const char *name, const char *text, size_t len,
                         bool keep_text);
 void cache_remove_node(struct cache *c, const char *name);
-/* NULL if there is no entry. An entry need not be `known`. */
-struct node_info *cache_node(const struct cache *c, const char *name);
 /* The entry, which is created if necessary. Call cache_release_node() after changing it. */
 struct node_info *cache_node_at(struct cache *c, const char *name);
 /* Frees the entry if nothing refers to it. */

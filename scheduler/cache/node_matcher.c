@@ -6,7 +6,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
-#include "scheduler/cache/cache.h"
+#include "scheduler/cache/state.h"
 
 enum comparison { IS_IN, IS_NOT_IN, EXISTS, DOES_NOT_EXIST, IS_GREATER, IS_LESS, NEVER };
 

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "scheduler/cache/cache.h"
+#include "scheduler/cache/state.h"
 #include "scheduler/cache/node_matcher.h"
 
 static const struct node_matcher *compile_affinity(struct arena *a, struct cache *c,

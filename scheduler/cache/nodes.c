@@ -22,11 +22,6 @@ static const struct excerpt_field node_fields[] = {
 
 /* --- entries --- */
 
-struct node_info *cache_node(const struct cache *c, const char *name)
-{
-    return strmap_get(&c->nodes_by_name, name);
-}
-
 struct node_info *cache_node_at(struct cache *c, const char *name)
 {
     struct strmap_entry *entry = strmap_at(&c->nodes_by_name, name);

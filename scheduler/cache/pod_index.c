@@ -9,7 +9,7 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
-#include "scheduler/cache/cache.h"
+#include "scheduler/cache/state.h"
 
 /* A pod's postings are numbered: these two, then one for each label. */
 enum { ALL_PODS, ITS_NAMESPACE, FIRST_LABEL };

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "scheduler/cache/cache.h"
+#include "scheduler/cache/state.h"
 
 struct topology_value {
     uint32_t domain, node_count;
