@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A one-machine cluster under systemd: the time from `skiff init` to a pod that resolves a name, and what the cluster costs when idle.
+# The machine has an ext4 file system on a loop device of its own, which counts all its writes.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
@@ -22,7 +23,16 @@ cpu_us() {
     fi
 }
 
-{ prepare_machines && new_machine edge 192.0.2.10; } >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
+# Formatted completely now, so that ext4 has nothing left to initialize in the background.
+new_disk() {
+    mkdir -p "$MACHINES" && truncate -s 20G "$MACHINES.img" &&
+        mkfs.ext4 -q -N 100000 -J size=64 -E lazy_itable_init=0,lazy_journal_init=0 "$MACHINES.img" &&
+        mount -o loop "$MACHINES.img" "$MACHINES" && disk=$(basename "$(findmnt -no SOURCE "$MACHINES")")
+}
+disk_counts() { awk '{print int($7 / 2), $16}' "/sys/block/$disk/stat"; } # KB written, flushes
+per_second() { awk -v n="$1" -v s="$IDLE_SECONDS" 'BEGIN {printf "%.2f", n / s}'; }
+
+{ new_disk && prepare_machines && new_machine edge 192.0.2.10; } >"$MACHINES.log" 2>&1 || { cat "$MACHINES.log" && exit 1; }
 bare=$(group_mb "$group")
 echo "One machine with systemd, after \`skiff init\`"
 row "" measured goal
@@ -37,10 +47,15 @@ row "until a pod has resolved a name (s)" "$(seconds_since "$began")" 10
 on edge skiff kubectl delete pod lookup >/dev/null
 uid=$(on edge skiff kubectl -n ingress-nginx get pods -o 'jsonpath={.items[0].metadata.uid}')
 
-sleep 20
+sleep 30
+sync --file-system "$MACHINES" # what the installation has left in the page cache
 used=$(cpu_us)
+read -r kb flushes < <(disk_counts)
 sleep "$IDLE_SECONDS"
+read -r kb_after flushes_after < <(disk_counts)
 row "idle CPU of the whole machine (% of a core)" "$(awk -v us=$(($(cpu_us) - used)) -v s="$IDLE_SECONDS" 'BEGIN {printf "%.1f", us / s / 10000}')" 1
+row "idle disk writes (KB/s)" "$(per_second $((kb_after - kb)))" 10
+row "idle disk flushes (per second)" "$(per_second $((flushes_after - flushes)))" 1
 ingress=$(group_mb "$(find "$group" -type d -name "*pod${uid//-/_}.slice")")
 row "idle memory, without the ingress controller (MB)" "$(awk -v all="$(group_mb "$group")" "BEGIN {printf \"%.1f\", all - $bare - $ingress}")" 100
 row "the ingress controller (MB)" "$ingress" ""
