@@ -18,8 +18,10 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 #include "common/thread.h"
 #include "etcd-lite/reserve.h"
@@ -64,6 +66,24 @@ void aio_expect_log(size_t bytes)
     atomic_store(&expected, bytes);
 }
 
+/* The file is opened with O_DSYNC, so every call is a flush. */
+static bool write_zeros(int fd, off_t offset, off_t len)
+{
+    static const char zeros[65536];
+    for (off_t at = 0; at < len;) {
+        struct iovec pieces[16];
+        int n = 0;
+        off_t from = at;
+        for (; n < 16 && at < len; at += (off_t)pieces[n++].iov_len)
+            pieces[n] = (struct iovec){(void *)zeros, len - at < (off_t)sizeof(zeros)
+                                                          ? (size_t)(len - at)
+                                                          : sizeof(zeros)};
+        if (pwritev(fd, pieces, n, offset + from) != at - from)
+            return false;
+    }
+    return true;
+}
+
 __attribute__((visibility("default"))) int posix_fallocate(int fd, off_t offset, off_t len)
 {
     typedef int allocate_fn(int fd, off_t offset, off_t len);
@@ -77,12 +97,8 @@ __attribute__((visibility("default"))) int posix_fallocate(int fd, off_t offset,
     end = end < len ? end : len;
     if (rc != 0 || end == 0)
         return rc;
-    static const char zeros[65536];
-    for (off_t at = 0; at < end; at += (off_t)sizeof(zeros)) {
-        size_t n = end - at < (off_t)sizeof(zeros) ? (size_t)(end - at) : sizeof(zeros);
-        if (pwrite(fd, zeros, n, offset + at) != (ssize_t)n)
-            return 0; /* slower, but good */
-    }
+    if (!write_zeros(fd, offset, end))
+        return 0; /* slower, but good */
     rc = fdatasync(fd) == 0 ? 0 : errno;
     posix_fadvise(fd, offset, end,
                   POSIX_FADV_DONTNEED); /* the log is written past the page cache */

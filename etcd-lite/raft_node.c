@@ -27,6 +27,7 @@
 #define FIRST_ELECTION_MS 60
 #define CATCH_UP_MS       2000 /* a member that is to vote lacks little by then, or is gone */
 #define TICK_MS           25
+#define SLOW_TICK_MS      5000 /* enough for a member without peers, which has no timeouts */
 #define LEADER_STALL_MS   2000 /* how long a leader waits for its disk before it hands over */
 #define STALL_MS          5000 /* for so long a write may take without a word */
 
@@ -346,6 +347,22 @@ static int count_send(struct raft_io *io, struct raft_io_send *req, const struct
     return s->uv_send(io, req, m, cb);
 }
 
+static void on_fast_tick(uv_timer_t *timer)
+{
+    struct server *s = timer->data;
+    s->raft_tick(&s->io);
+}
+
+/* libraft's own timer cannot be changed, so it runs slowly, and ours runs only when it is needed. */
+static void adjust_ticks(struct server *s)
+{
+    bool needed = !node_is_leader(s) || s->raft.configuration.n > 1;
+    if (!needed)
+        uv_timer_stop(&s->fast_tick);
+    else if (!uv_is_active((uv_handle_t *)&s->fast_tick) && !s->closing)
+        uv_timer_start(&s->fast_tick, on_fast_tick, TICK_MS, TICK_MS);
+}
+
 static int capture_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                          raft_io_recv_cb recv)
 {
@@ -353,7 +370,10 @@ static int capture_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tic
     s->raft_recv = recv;
     s->receivers.io = io;
     s->receivers.on_message = on_message;
-    return s->uv_start(io, msecs, tick, recv);
+    (void)msecs;
+    s->raft_tick = tick;
+    uv_timer_start(&s->fast_tick, on_fast_tick, TICK_MS, TICK_MS);
+    return s->uv_start(io, SLOW_TICK_MS, tick, recv);
 }
 
 /* Entries that are sent to a member carry the commit index; it can use it as far as its log
@@ -503,6 +523,7 @@ void node_look(struct server *s)
             server_fail(s, "Raft has stopped", raft_errmsg(&s->raft));
     }
     members_look(s);
+    adjust_ticks(s);
     if (role == RAFT_LEADER && s->noop_proposed != s->raft.current_term)
         propose_noop(s);
     advance_commit_mark(s);
@@ -706,6 +727,8 @@ static bool load_log(struct server *s, struct error **err)
 bool node_init(struct server *s, struct error **err)
 {
     aio_init();
+    uv_timer_init(&s->loop, &s->fast_tick);
+    s->fast_tick.data = s;
     cleanup_free char *dir = mem_printf("%s/member/raft", s->o.data_dir);
     if (!check_files(s, dir, err))
         return false;
@@ -847,6 +870,7 @@ enum kv_status server_move_leader(struct server *s, uint64_t to,
 void node_close(struct server *s)
 {
     node_answer(s);
+    uv_close((uv_handle_t *)&s->fast_tick, NULL);
     if (s->peers)
         peers_stop(s->peers);
     raft_receivers_close(&s->receivers);

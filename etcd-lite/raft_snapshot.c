@@ -25,6 +25,8 @@
 #define LOG_BYTES_MIN  ((size_t)1 << 20)
 #define LOG_CALM_SHARE 4 /* of that is enough when the last time was CALM_MS ago */
 #define CALM_MS        60000
+#define QUIET_MS       10000 /* or when fewer than QUIET_ENTRIES came in so much time */
+#define QUIET_ENTRIES  30
 #define LOG_BYTES_MAX  ((size_t)32 << 20)
 #define LOG_SHARE      30
 #define TRAILING_MIN   16 /* entries */
@@ -58,6 +60,9 @@ struct snapshots {
     size_t log_bytes; /* since the last snapshot */
     unsigned log_entries;
     int64_t saved_ms; /* when the last one began */
+    int64_t counting_since_ms;
+    unsigned counted_entries;
+    bool quiet;
     int64_t unmapped_ms, nudged_ms;
     unsigned names; /* given to files so far */
     struct snapshot_list saved;
@@ -158,9 +163,17 @@ void snapshots_note_applied(struct snapshots *sn, size_t bytes)
     sn->log_entries++;
     size_t limit = mvcc_bytes(sn->server->state.kv) / LOG_SHARE;
     limit = limit < LOG_BYTES_MIN ? LOG_BYTES_MIN : limit > LOG_BYTES_MAX ? LOG_BYTES_MAX : limit;
-    aio_expect_log(limit);
+    int64_t now = server_now_ms();
+    if (now - sn->counting_since_ms >= QUIET_MS) {
+        sn->quiet = sn->counting_since_ms && sn->counted_entries < QUIET_ENTRIES;
+        sn->counting_since_ms = now;
+        sn->counted_entries = 0;
+    }
+    if (++sn->counted_entries >= QUIET_ENTRIES)
+        sn->quiet = false;
+    aio_expect_log(sn->quiet ? limit / LOG_CALM_SHARE : limit);
     /* All of the log is in memory: an idle store of little data would be mostly that. */
-    if (sn->log_bytes > limit / LOG_CALM_SHARE && server_now_ms() - sn->saved_ms > CALM_MS)
+    if (sn->quiet || now - sn->saved_ms > CALM_MS)
         limit /= LOG_CALM_SHARE;
     unsigned count = sn->server->o.snapshot_count;
     if (sn->log_bytes > limit || (count && sn->log_entries >= count))

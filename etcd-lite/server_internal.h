@@ -81,6 +81,8 @@ struct server {
     struct space *space;
     struct raft_receivers receivers;
     raft_io_recv_cb raft_recv;
+    raft_io_tick_cb raft_tick;
+    uv_timer_t fast_tick;
     bool restored_state; /* a snapshot replaced the state: look after it */
 
     /* member_change.c */
