@@ -75,9 +75,9 @@ static bool write_zeros(int fd, off_t offset, off_t len)
         int n = 0;
         off_t from = at;
         for (; n < 16 && at < len; at += (off_t)pieces[n++].iov_len)
-            pieces[n] = (struct iovec){(void *)zeros, len - at < (off_t)sizeof(zeros)
-                                                          ? (size_t)(len - at)
-                                                          : sizeof(zeros)};
+            pieces[n] =
+                (struct iovec){(void *)zeros, len - at < (off_t)sizeof(zeros) ? (size_t)(len - at)
+                                                                              : sizeof(zeros)};
         if (pwritev(fd, pieces, n, offset + from) != at - from)
             return false;
     }

@@ -20,7 +20,7 @@
 #include "common/text.h"
 #include "common/timefmt.h"
 #include "etcd-lite/commit_mark.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 
 #define MAX_MEMBERS  9
 #define LOCK_WAIT_MS 10000
@@ -110,13 +110,13 @@ static bool make_dirs(const char *data_dir, struct error **err)
     for (char *p = path + 1; *p; p++)
         if (*p == '/') {
             *p = '\0';
-            if (!durable_mkdir(path, err))
+            if (!data_dir_mkdir(path, err))
                 return false;
             *p = '/';
         }
     cleanup_free char *member = mem_printf("%s/member", data_dir),
                       *raft = mem_printf("%s/member/raft", data_dir);
-    return durable_mkdir(data_dir, err) && durable_mkdir(member, err) && durable_mkdir(raft, err);
+    return data_dir_mkdir(data_dir, err) && data_dir_mkdir(member, err) && data_dir_mkdir(raft, err);
 }
 
 /* --- asking members that run --- */
@@ -409,14 +409,14 @@ bool cluster_create(struct cluster *c, const struct cluster_options *o, struct e
     cleanup_free char *mark = mem_printf("%s/member/" UNFINISHED, o->data_dir);
     cleanup_free char *committed = mem_printf("%s/" COMMIT_MARK_FILE, o->data_dir),
                       *repairing = mem_printf("%s/" REPAIR_FILE, o->data_dir);
-    return durable_write(mark, "", 0, err) && durable_remove(committed, err) &&
-           durable_remove(repairing, err);
+    return data_dir_write(mark, "", 0, err) && data_dir_remove(committed, err) &&
+           data_dir_remove(repairing, err);
 }
 
 bool cluster_created(struct cluster *c, const struct cluster_options *o, struct error **err)
 {
     cleanup_free char *mark = mem_printf("%s/member/" UNFINISHED, o->data_dir);
-    return cluster_note(c, err) && durable_remove(mark, err);
+    return cluster_note(c, err) && data_dir_remove(mark, err);
 }
 
 /* etcd keeps its log in member/wal and its data in member/snap/db. */
@@ -501,7 +501,7 @@ bool cluster_note(struct cluster *c, struct error **err)
     buf_printf(&text, "%s%s%s}\n", c->joining ? ",\"joining\":true" : "",
                c->restored ? ",\"restored\":true" : "",
                c->removed ? ",\"removed\":true" : "");
-    return durable_write(c->identity_file, text.data, text.len, err);
+    return data_dir_write(c->identity_file, text.data, text.len, err);
 }
 
 void cluster_close(struct cluster *c)

@@ -8,7 +8,7 @@
 #include "common/crc32c.h"
 #include "common/log.h"
 #include "common/mem.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 
 #define SECTOR       512
 #define VERSION      1
@@ -66,7 +66,7 @@ struct commit_mark *commit_mark_open(const char *data_dir, uv_loop_t *loop)
     int64_t index = commit_mark_read(data_dir);
     struct slot empty[SECTOR / sizeof(struct slot) + 1] = {0};
     empty[0] = empty[ARRAY_LEN(empty) - 1] = make_slot(0);
-    if (index < 0 && !durable_write(path, empty, sizeof(empty), &e))
+    if (index < 0 && !data_dir_write(path, empty, sizeof(empty), &e))
         log_warn("Cannot record how far the log reaches", "err", error_message(e));
     mark->loop = loop;
     mark->fd = open(path, O_RDWR | O_CLOEXEC);

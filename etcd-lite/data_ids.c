@@ -7,7 +7,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 
 struct known {
     uint64_t member, heard, kept;
@@ -50,7 +50,7 @@ static bool save(const struct data_ids *d, struct error **err)
         comma = ",";
     }
     buf_adds(&text, "}}\n");
-    return durable_write(d->path, text.data, text.len, err);
+    return data_dir_write(d->path, text.data, text.len, err);
 }
 
 static bool load_data_ids(struct data_ids *d, struct error **err)

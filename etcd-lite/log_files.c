@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include "common/log.h"
 #include "common/mem.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 
 #define SEGMENT_BYTES  (8 << 20) /* libraft's default */
 #define SECTOR         512
@@ -345,7 +345,7 @@ bool log_files_check(const char *path, struct log_expectation *expected, bool *d
     for (size_t i = l.n_closed; i > n_closed; i--) { /* in an order that may be interrupted */
         cleanup_free char *segment = mem_printf("%s/%s", path, l.closed[i - 1].name);
         log_info("Removing a log segment that was about to be removed", "file", segment);
-        if (!durable_remove(segment, err))
+        if (!data_dir_remove(segment, err))
             return false;
     }
     for (size_t i = 0; i < l.n_open; i++)

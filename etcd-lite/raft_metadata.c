@@ -4,7 +4,7 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "common/mem.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 
 #define FORMAT 1
 
@@ -45,7 +45,7 @@ static bool read_metadata(const char *dir, uint64_t number, struct metadata *out
 bool raft_metadata_remove(const char *dir, struct error **err)
 {
     cleanup_free char *first = path_of(dir, 1), *second = path_of(dir, 2);
-    return durable_remove(first, err) && durable_remove(second, err);
+    return data_dir_remove(first, err) && data_dir_remove(second, err);
 }
 
 bool raft_metadata_repair(const char *dir, uint64_t member_id, bool *lost, struct error **err)
@@ -69,5 +69,5 @@ bool raft_metadata_repair(const char *dir, uint64_t member_id, bool *lost, struc
         log_warn(
             "One of the raft metadata files is damaged or missing; restoring it from the other",
             "file", path, "term", log_int((long long)next.term));
-    return durable_write(path, &next, sizeof(next), err);
+    return data_dir_write(path, &next, sizeof(next), err);
 }

@@ -13,7 +13,7 @@
 #include "etcd-lite/aio.h"
 #include "etcd-lite/corruption.h"
 #include "etcd-lite/damage.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 #include "etcd-lite/log_files.h"
 #include "etcd-lite/members.h"
 #include "etcd-lite/metrics.h"
@@ -700,7 +700,7 @@ static bool check_files(struct server *s, const char *dir, struct error **err)
         return false;
     }
     cleanup_free char *mark = mem_printf("%s/" COMMIT_MARK_FILE, s->o.data_dir);
-    if (expected.last_entry_lost && !durable_remove(mark, err))
+    if (expected.last_entry_lost && !data_dir_remove(mark, err))
         return false;
     bool has_log = log_files_exist(dir);
     if (s->o.fresh && !has_log) /* libraft bootstraps only without a term */
@@ -758,7 +758,7 @@ bool node_init(struct server *s, struct error **err)
     s->peers =
         peers_new(&(struct peers_options){&s->loop, s->transport, on_frame, on_up, on_down, s});
     cleanup_free char *snapshots = mem_printf("%s/member/snap", s->o.data_dir);
-    if (!durable_mkdir(snapshots, err))
+    if (!data_dir_mkdir(snapshots, err))
         return false;
     s->snapshots = snapshots_new(s, snapshots, dir);
     s->corruption = corruption_new(s);

@@ -12,7 +12,7 @@
 #include "common/timefmt.h"
 #include "etcd-lite/commit_mark.h"
 #include "etcd-lite/data_ids.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 
 #define LISTEN_MS    250
 #define FIRST_ASK_MS 1000
@@ -102,10 +102,10 @@ static bool begin_repair(const struct repair *r, const char *reason, struct erro
     if (access(marker, F_OK) == 0)
         return true;
     if (cluster_has_data(r->options->data_dir) &&
-        !(durable_remove(aside, err) && durable_mkdir(aside, err) && durable_mkdir(member, err) &&
-          durable_write(lock, "", 0, err)))
+        !(data_dir_remove(aside, err) && data_dir_mkdir(aside, err) &&
+          data_dir_mkdir(member, err) && data_dir_write(lock, "", 0, err)))
         return false;
-    return durable_write(marker, reason, strlen(reason), err);
+    return data_dir_write(marker, reason, strlen(reason), err);
 }
 
 /* What is moved aside is a data directory again, which `etcd-lite restore` can read. */
@@ -119,7 +119,7 @@ static bool move_data_aside(const struct repair *r, struct error **err)
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         cleanup_free char *from = in_data_dir(r, names[i]),
                           *to = mem_printf("%s/" ASIDE "/%s", r->options->data_dir, names[i]);
-        if (!(keep ? durable_move(from, to, err) : durable_remove(from, err)))
+        if (!(keep ? data_dir_move(from, to, err) : data_dir_remove(from, err)))
             return false;
     }
     return true;
@@ -130,8 +130,8 @@ static bool finish_repair(const struct repair *r, struct error **err)
     cleanup_free char *raft = in_data_dir(r, "member/raft"), *marker = in_data_dir(r, REPAIR_FILE),
                       *aside = in_data_dir(r, ASIDE),
                       *id = mem_printf("%016" PRIx64, r->cluster->self);
-    if (!move_data_aside(r, err) || !durable_mkdir(raft, err) || !cluster_note(r->cluster, err) ||
-        !durable_remove(marker, err))
+    if (!move_data_aside(r, err) || !data_dir_mkdir(raft, err) || !cluster_note(r->cluster, err) ||
+        !data_dir_remove(marker, err))
         return false;
     log_warn("This member was replaced, and is fetching all data from the others", "member", id,
              "damagedData", access(aside, F_OK) == 0 ? aside : "none");

@@ -17,7 +17,7 @@
 #include "common/mem.h"
 #include "etcd-lite/api.h"
 #include "etcd-lite/bolt_read.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 #include "etcd-lite/restore_dir.h"
 #include "etcd-lite/snapshot.h"
 #include "etcd-lite/transport.h"
@@ -311,7 +311,7 @@ static bool write_files(struct state *s, const char *dir, struct snapshot_list *
 {
     struct snapshot_file base = {.name = "restored.base"}, changes = {.name = "restored.changes"};
     atomic_bool stop = false;
-    if (!durable_mkdir(dir, err) || !snapshot_base_write(s, dir, &base, &stop, NULL, err))
+    if (!data_dir_mkdir(dir, err) || !snapshot_base_write(s, dir, &base, &stop, NULL, err))
         return false;
     struct snapshot_changes *c = snapshot_changes_begin(s, base.to);
     bool ok = snapshot_changes_write(c, dir, &changes, err);

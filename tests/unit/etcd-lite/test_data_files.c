@@ -6,7 +6,7 @@
 #include "common/buf.h"
 #include "common/mem.h"
 #include "etcd-lite/commit_mark.h"
-#include "etcd-lite/durable.h"
+#include "etcd-lite/data_dir.h"
 #include "etcd-lite/log_files.h"
 #include "etcd-lite/raft_metadata.h"
 #include "tests/unit/suite.h"
@@ -23,12 +23,12 @@ static void enter_directory(void)
 
 static void remove_directory(void)
 {
-    ck_assert(chdir("/") == 0 && durable_remove(dir, NULL));
+    ck_assert(chdir("/") == 0 && data_dir_remove(dir, NULL));
 }
 
 static void create(const char *name)
 {
-    ck_assert(durable_write(name, "x", 1, NULL));
+    ck_assert(data_dir_write(name, "x", 1, NULL));
 }
 
 static bool exists(const char *name)
@@ -74,7 +74,7 @@ END_TEST
 static void write_metadata(uint64_t version, uint64_t term, uint64_t vote)
 {
     uint64_t content[] = {1, version, term, vote};
-    ck_assert(durable_write(version % 2 ? "metadata1" : "metadata2", content, 32, NULL));
+    ck_assert(data_dir_write(version % 2 ? "metadata1" : "metadata2", content, 32, NULL));
 }
 
 static void assert_metadata(uint64_t version, uint64_t term, uint64_t vote)
@@ -115,7 +115,7 @@ START_TEST(the_commit_mark_survives_one_torn_slot)
 {
     uv_loop_t loop;
     uv_loop_init(&loop);
-    ck_assert(durable_mkdir("member", NULL));
+    ck_assert(data_dir_mkdir("member", NULL));
     ck_assert_int_eq(commit_mark_read("."), -1);
     for (uint64_t index = 10; index <= 30; index += 10) {
         struct commit_mark *mark = commit_mark_open(".", &loop);
@@ -129,7 +129,7 @@ START_TEST(the_commit_mark_survives_one_torn_slot)
     cleanup_buf struct buf b = {0};
     ck_assert(buf_read_file(&b, COMMIT_MARK_FILE, NULL));
     b.data[b.data[0] == 30 ? 0 : 512] ^= 0x40;
-    ck_assert(durable_write(COMMIT_MARK_FILE, b.data, b.len, NULL));
+    ck_assert(data_dir_write(COMMIT_MARK_FILE, b.data, b.len, NULL));
     ck_assert_int_eq(commit_mark_read("."), 20);
 }
 END_TEST

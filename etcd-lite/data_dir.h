@@ -1,0 +1,12 @@
+/* Changes to the data directory that survive a power cut once the function has returned. Each may
+ * be repeated after a crash. */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include "common/error.h"
+
+/* Creates or atomically replaces a file that only its owner may read. */
+bool data_dir_write(const char *path, const void *data, size_t len, struct error **err);
+bool data_dir_mkdir(const char *path, struct error **err);  /* it may exist already */
+bool data_dir_remove(const char *path, struct error **err); /* a file or tree; it may be missing */
+bool data_dir_move(const char *from, const char *to, struct error **err); /* `from` may be gone */
