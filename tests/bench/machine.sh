@@ -47,7 +47,7 @@ row "until a pod has resolved a name (s)" "$(seconds_since "$began")" 10
 on edge skiff kubectl delete pod lookup >/dev/null
 uid=$(on edge skiff kubectl -n ingress-nginx get pods -o 'jsonpath={.items[0].metadata.uid}')
 
-sleep 30
+sleep 40
 sync --file-system "$MACHINES" # what the installation has left in the page cache
 used=$(cpu_us)
 read -r kb flushes < <(disk_counts)
