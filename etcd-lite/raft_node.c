@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/component.h"
+#include "common/durable.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
@@ -653,6 +654,9 @@ static int load_with_term_check(struct raft_io *io, raft_term *term, raft_id *vo
     int rc = s->uv_load(io, term, voted_for, snapshot, start_index, entries, n_entries);
     if (rc != 0)
         return rc;
+    /* libraft has renamed the open segments without a sync, and is about to reuse their names. */
+    cleanup_free char *segment = mem_printf("%s/member/raft/open-1", s->o.data_dir);
+    durable_sync_name(segment, NULL);
     if (!*snapshot && *n_entries && (*start_index != 1 || (*entries)->type != RAFT_CHANGE)) {
         snprintf(io->errmsg, sizeof(io->errmsg), "the snapshot before the log is missing");
         return RAFT_CORRUPT;
