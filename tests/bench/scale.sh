@@ -5,7 +5,10 @@
 #   SCALE_NODES='500 5000'          cluster sizes; the default takes hours with Kubernetes
 #   SCALE_SIDES='skiff kubernetes'  also "mixed": Kubernetes' scheduler and controller-manager on Skiff's API
 #   SCALE_CASES='rollout job'       run in this order on one cluster; default: all
+#   SCALE_LOAD=5000                 size "rollout", "job", "service" and "namespace" as for that many nodes
 #   SCALE_PODS_PER_NODE=30          for the case "fill"
+#   SCALE_FILL=copy                 that case copies most of its pods in the store, which is faster
+#   SCALE_IDLE_SECONDS=20           how long the cluster rests before its memory is measured
 #   SCALE_BINDER=hollow             run no scheduler: the hollow nodes bind pods in turn
 #   SCALE_HOLLOW='--quick'          more flags for the hollow nodes (build/bin/tests/hollow-nodes --help)
 #   SCALE_PERF=controller-manager   profile that program in each case, into build/scale/
@@ -33,6 +36,7 @@ all_cases() { # "fill" leaves its pods, and the cases after it need them
 
 failed=0
 for NODES in ${SCALE_NODES:-500 5000}; do
+    export LOAD=${SCALE_LOAD:-$NODES}
     for SIDE in ${SCALE_SIDES:-skiff kubernetes}; do
         [[ $SIDE == skiff || -x $KUBERNETES_BIN/kube-apiserver ]] || continue
         if cluster_start; then

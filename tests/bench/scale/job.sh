@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # A Job with two completions for each node, 100 at a time.
-pods=$((2 * NODES)) jobs=/apis/batch/v1/namespaces/job/jobs
+pods=$((2 * LOAD)) jobs=/apis/batch/v1/namespaces/job/jobs
 create_namespace job || return
 begin_measuring
 api_post "$jobs" "{\"metadata\":{\"name\":\"work\"},\"spec\":{\"completions\":$pods,\"parallelism\":100,

@@ -2,7 +2,7 @@
 # The apiserver is killed and started again, until it is ready and lists a pod. It follows the case "fill".
 stop_program apiserver
 begin_measuring
-POLL=0.05 start_apiserver && POLL=0.05 wait_until api_holds '/api/v1/pods?limit=1&resourceVersion=' '.items[0]' || return
+start_apiserver && wait_until api_holds '/api/v1/pods?limit=1&resourceVersion=' '.items[0]' || return
 end_measuring "The apiserver restarts" 1 restart
 sleep "${SCALE_IDLE_SECONDS:-20}"
 memory_figures "Memory after that"
@@ -12,6 +12,6 @@ memory_figures "Memory after that"
 stop_program controller-manager
 : >"$LOGS/controller-manager.log"
 begin_measuring
-start_controller-manager && POLL=0.05 wait_until grep -q 'Started controllers' "$LOGS/controller-manager.log" || return
+start_controller-manager && wait_until grep -q 'Started controllers' "$LOGS/controller-manager.log" || return
 end_measuring "The controller-manager restarts" 1 restart
 figure "  its peak of resident memory, MB" "$(awk '/^VmHWM/ {printf "%d", $2 / 1024}' "/proc/${PID[controller-manager]}/status")"

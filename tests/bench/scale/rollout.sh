@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # A Deployment with two pods for each node is created, updated and deleted.
-pods=$((2 * NODES)) deployments=/apis/apps/v1/namespaces/rollout/deployments
+pods=$((2 * LOAD)) deployments=/apis/apps/v1/namespaces/rollout/deployments
 create_namespace rollout || return
 begin_measuring
 api_post "$deployments" "$(workload web "\"replicas\":$pods")" && wait_until rolled_out rollout web || return
