@@ -66,6 +66,7 @@ pages=(README.md docs/{installing,how-it-works,troubleshooting,flow,networking,i
 other_pages=(docs/first-application.md docs/sandbox.md
     docs/operating.md # tests/e2e/operating.sh
     docs/machines.md  # needs real machines
+    docs/sizing.md    # has settings for real machines
     docs/flags.md)    # generated; has no commands
 unlisted_pages() { printf '%s\n' docs/*.md | sort | comm -23 - <(printf '%s\n' "${pages[@]}" "${other_pages[@]}" | sort); }
 check_empty "every page of the manual is listed here" unlisted_pages
