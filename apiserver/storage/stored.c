@@ -3,6 +3,7 @@
  * printing the object again. The text, the key, the labels and the selectable fields share one
  * allocation. */
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
 
@@ -13,6 +14,7 @@
 #include "common/json.h"
 #include "common/json_fields.h"
 #include "common/mem.h"
+#include "common/strmap.h"
 
 struct stored *stored_ref(struct stored *s)
 {
@@ -225,17 +227,30 @@ static void collect_labels(const cJSON *object, struct parts *p)
     }
 }
 
+/* Made once for each built-in resource, and kept. */
+static const struct json_fields *selectable_fields(const struct resource *r)
+{
+    static struct strmap by_prefix;
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    pthread_mutex_lock(&lock);
+    struct strmap_entry *known = strmap_at(&by_prefix, r->storage_prefix);
+    if (!known->value) {
+        known->value = mem_alloc(sizeof(struct json_fields));
+        json_fields_add(known->value, "metadata.name metadata.namespace metadata.uid metadata.labels metadata.resourceVersion");
+        for (const char *const *f = r->field_selectors; f && *f; f++)
+            json_fields_add(known->value, *f);
+    }
+    pthread_mutex_unlock(&lock);
+    return known->value;
+}
+
 /* Of a long value in the written form, just what is kept beside the text. NULL for other values. */
 static cJSON *parse_selectable(const struct resource *r, const char *value, size_t len)
 {
-    if (len < USUAL_SIZE || r->origin || r->field_value || !metadata_members(value, len))
+    if (len < USUAL_SIZE || r->origin || r->stored_as || !r->storage_prefix || r->field_value ||
+        !metadata_members(value, len))
         return NULL;
-    struct json_fields fields = {0};
-    json_fields_add(&fields, "metadata.name metadata.namespace metadata.uid metadata.labels metadata.resourceVersion");
-    for (const char *const *f = r->field_selectors; f && *f; f++)
-        json_fields_add(&fields, *f);
-    cJSON *part = json_parse_fields(value, len, &fields, NULL);
-    json_fields_clear(&fields);
+    cJSON *part = json_parse_fields(value, len, selectable_fields(r), NULL);
     if (!json_path(part, "metadata.resourceVersion"))
         return part;
     cJSON_Delete(part);
