@@ -1,6 +1,6 @@
 /* Feeds the zone from informers. Handlers of Services and EndpointSlices queue the Service's key,
  * and one worker builds its record anew; those of namespaces and pods write to the zone directly.
- * Objects are stripped of what DNS does not need before they are cached. */
+ * Only the fields that DNS needs are parsed and cached. */
 #include "dns/watch.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -9,6 +9,7 @@
 #include "common/informer.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/pace.h"
 #include "common/span_step.h"
 #include "common/thread.h"
 #include "common/workqueue.h"
@@ -24,50 +25,11 @@ struct watch {
     atomic_bool synced;
 };
 
-static void keep_only(cJSON *o, const char *const *keys)
-{
-    for (cJSON *c = o ? o->child : NULL, *next; c; c = next) {
-        next = c->next;
-        bool keep = false;
-        for (size_t i = 0; keys[i]; i++)
-            keep |= !strcmp(c->string, keys[i]);
-        if (!keep)
-            cJSON_Delete(cJSON_DetachItemViaPointer(o, c));
-    }
-}
-
-static void strip_metadata(cJSON *o)
-{
-    static const char *const keys[] = {"name",   "namespace", "uid", "resourceVersion",
-                                       "labels", NULL};
-    cJSON *metadata = json_get(o, "metadata"), *labels = json_get(metadata, "labels");
-    keep_only(metadata, keys);
-    keep_only(labels, (const char *const[]){SERVICE_NAME_LABEL, NULL});
-}
-
-static void strip_service(cJSON *o)
-{
-    static const char *const spec[] = {"type",  "clusterIP",    "clusterIPs",
-                                       "ports", "externalName", NULL};
-    strip_metadata(o);
-    keep_only(json_get(o, "spec"), spec);
-    json_remove(o, "status");
-}
-
-static void strip_slice(cJSON *o)
-{
-    static const char *const keys[] = {"addresses", "hostname", "conditions", NULL};
-    strip_metadata(o);
-    cJSON *e;
-    cJSON_ArrayForEach(e, json_get(o, "endpoints")) if (cJSON_IsObject(e)) keep_only(e, keys);
-}
-
-static void strip_pod(cJSON *o)
-{
-    strip_metadata(o);
-    keep_only(json_get(o, "status"), (const char *const[]){"podIP", "podIPs", "phase", NULL});
-    keep_only(json_get(o, "spec"), (const char *const[]){"hostNetwork", NULL});
-}
+static const char service_fields[] =
+    "spec.type spec.clusterIP spec.clusterIPs spec.ports spec.externalName";
+static const char slice_fields[] = "metadata.labels addressType ports endpoints.addresses "
+                                   "endpoints.hostname endpoints.conditions.ready";
+static const char pod_fields[] = "spec.hostNetwork status.podIP status.podIPs status.phase";
 
 /* "namespace/service" of a slice; false if it belongs to none. */
 static bool slice_service(const cJSON *slice, char *out, size_t size)
@@ -160,10 +122,12 @@ static void *run_worker(void *arg)
     struct watch *w = arg;
     char *key;
     while ((key = workqueue_get(w->queue))) {
+        struct pace pace = pace_begin();
         if (*key)
             sync_service(w, key);
         else
             atomic_store(&w->synced, true);
+        workqueue_hold(w->queue, key, pace_pause_ms(pace));
         workqueue_done(w->queue, key);
         free(key);
     }
@@ -180,12 +144,11 @@ static void *wait_synced(void *arg)
 }
 
 static struct informer *watch_new(struct kube_client *client, const char *api_version,
-                                  const char *resource, void (*strip)(cJSON *),
+                                  const char *resource, const char *fields,
                                   informer_handler *handler, struct watch *w)
 {
     struct informer_options o = {
-        .client = client, .api_version = api_version, .resource = resource, .strip = strip};
-    o.metadata_only = !strcmp(resource, "namespaces");
+        .client = client, .api_version = api_version, .resource = resource, .fields = fields};
     struct informer *i = informer_new(&o);
     informer_add_handler(i, handler, w);
     return i;
@@ -196,13 +159,13 @@ struct watch *watch_start(struct kube_client *client, struct zone *zone, bool po
     struct watch *w = mem_alloc(sizeof(*w));
     w->zone = zone;
     w->queue = workqueue_new("dns", 5, 30000);
-    w->services = watch_new(client, "v1", "services", strip_service, on_service, w);
+    w->services = watch_new(client, "v1", "services", service_fields, on_service, w);
     w->slices =
-        watch_new(client, "discovery.k8s.io/v1", "endpointslices", strip_slice, on_slice, w);
+        watch_new(client, "discovery.k8s.io/v1", "endpointslices", slice_fields, on_slice, w);
     informer_add_index(w->slices, "service", index_by_service);
-    w->namespaces = watch_new(client, "v1", "namespaces", NULL, on_namespace, w);
+    w->namespaces = watch_new(client, "v1", "namespaces", "", on_namespace, w);
     if (pods)
-        w->pods = watch_new(client, "v1", "pods", strip_pod, on_pod, w);
+        w->pods = watch_new(client, "v1", "pods", pod_fields, on_pod, w);
     struct informer *all[] = {w->services, w->slices, w->namespaces, w->pods};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         if (all[i])
