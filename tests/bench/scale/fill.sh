@@ -56,6 +56,11 @@ fi
 if api_lacks "/api/v1/namespaces/$(team "$namespaces")"; then fill_by_copying || return; fi
 figure "Pods" "$(api_get '/api/v1/pods?limit=1' '.metadata.remainingItemCount + 1')"
 figure "  bytes of JSON in one" "$(api_get "/api/v1/namespaces/$(team 1)/pods?limit=1" '.items[0]' | wc -c)"
+for ((n = 0; n < 60; n++)); do # until the controllers have synced every object once
+    before=$(cpu_ms controller-manager)
+    sleep 1
+    (($(cpu_ms controller-manager) - before > 150)) || break
+done
 begin_measuring
 sleep "${SCALE_IDLE_SECONDS:-20}"
 end_measuring "At rest" "${SCALE_IDLE_SECONDS:-20}" second
