@@ -9,7 +9,7 @@
 
 struct config {
     char *name, *data_dir, *listen_client_urls, *advertise_client_urls, *listen_peer_urls,
-        *initial_advertise_peer_urls;
+        *initial_advertise_peer_urls, *peer_discovery_file;
     char *listen_metrics_urls, *feature_gates, *compaction_mode, *compaction_retention;
     int64_t retention_ms, retention_revisions; /* made of the last two */
     char *initial_cluster, *initial_cluster_state, *initial_cluster_token;

@@ -165,6 +165,7 @@ static bool run_member(const struct config *c, const char *damage, struct error 
                                    .note_data = &cluster,
                                    .listen_peer_url = c->listen_peer_urls,
                                    .advertise_peer_url = c->initial_advertise_peer_urls,
+                                   .peer_discovery_file = c->peer_discovery_file,
                                    .peer_tls = c->peer,
                                    .client_urls = (const char *const *)client_urls,
                                    .heartbeat_ms = (unsigned)c->heartbeat_ms,

@@ -743,6 +743,7 @@ bool node_init(struct server *s, struct error **err)
         .cluster_id = s->o.cluster_id,
         .member_id = s->o.member_id,
         .advertise_url = s->o.advertise_peer_url,
+        .discovery_file = s->o.peer_discovery_file,
         .on_rpc = on_rpc,
         .on_raft = on_raft,
         .resolve = members_resolve,

@@ -76,7 +76,7 @@ struct server_options {
      * log that it joined for. Raft thread. */
     void (*note)(void *data, bool removed);
     void *note_data;
-    const char *listen_peer_url, *advertise_peer_url;
+    const char *listen_peer_url, *advertise_peer_url, *peer_discovery_file;
     struct member_tls peer_tls;
     const char *const *client_urls; /* advertised, NULL-terminated */
     unsigned heartbeat_ms, election_ms;

@@ -8,18 +8,23 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/buf.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "etcd-lite/libraft.h"
+#include "etcd-lite/peer_locations.h"
 #include "etcd-lite/tls_pump.h"
 
 #define GREETING_MAGIC 0x31504b53u /* "SKP1" */
 #define HANDSHAKE_MS   5000
 #define MAX_PENDING    64 /* connections that have not said who they are */
+#define DISCOVERY_MS   2000 /* between two rounds of greetings to the discovery file's URLs */
+#define DISCOVERY_MAX  16
 
 /* All integers little-endian; the URL follows. */
 struct greeting {
@@ -41,6 +46,7 @@ struct handshake {
     enum connection_kind kind;
     uint64_t peer;
     struct url url;
+    char url_text[URL_MAX];
     uv_getaddrinfo_t lookup;
     uv_poll_t poll;
     uv_timer_t timer;
@@ -70,6 +76,8 @@ struct transport {
     raft_uv_transport_close_cb raft_closed;
     struct handshake *handshakes;
     unsigned n_incoming, attempts;
+    struct peer_locations locations;
+    uint64_t next_discovery_ms;
 };
 
 bool url_parse(const char *text, struct url *out, struct error **err)
@@ -151,6 +159,29 @@ static struct transport_caller caller_of(const struct handshake *h)
     return (struct transport_caller){h->kind, g.cluster_id, g.from, g.to, h->in + sizeof(g)};
 }
 
+static void on_greeted(void *userdata, uv_stream_t *stream)
+{
+    (void)userdata;
+    transport_close_stream(stream);
+}
+
+/* Greets whoever is at our former URL and at those of the discovery file. A member there refuses the
+ * connection, which is addressed to nobody, but learns where we are. */
+static void greet_discovered(struct transport *t)
+{
+    cleanup_buf struct buf text = {0};
+    if (!t->o.resolve || uv_now(t->o.loop) < t->next_discovery_ms)
+        return;
+    t->next_discovery_ms = uv_now(t->o.loop) + DISCOVERY_MS;
+    const char *listed = t->o.resolve(t->o.userdata, t->o.member_id, t->attempts);
+    if (listed)
+        transport_connect(t, CONNECTION_RPC, 0, listed, on_greeted, NULL);
+    const char *file = t->o.discovery_file;
+    char *rest = file && buf_read_file(&text, file, NULL) ? text.data : NULL;
+    for (int i = 0; rest && i < DISCOVERY_MAX; i++)
+        transport_connect(t, CONNECTION_RPC, 0, strsep(&rest, "\n"), on_greeted, NULL);
+}
+
 static void finish_handshake(struct handshake *h, bool ok)
 {
     if (h->finished)
@@ -172,6 +203,10 @@ static void finish_handshake(struct handshake *h, bool ok)
     if (stream && (!ok || h->t->stopped)) {
         transport_close_stream(stream);
         stream = NULL;
+    }
+    if (!h->incoming && !ok && h->peer && !h->t->stopped) {
+        peer_locations_failed(&h->t->locations, h->peer, h->url_text);
+        greet_discovered(h->t);
     }
     if (!h->incoming) {
         h->done(h->userdata, stream);
@@ -262,6 +297,10 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         return;
     }
     char answer = h->in[0];
+    if (!h->peer && h->kind == CONNECTION_RPC) {
+        finish_handshake(h, false);
+        return;
+    }
     if (answer == REFUSED_OTHER_CLUSTER)
         log_error("A member refuses us: cluster ID mismatch; is its or our data directory another "
                   "cluster's?",
@@ -301,6 +340,14 @@ static char check_data(const struct handshake *h, const struct greeting *g)
     return (char)(theirs ? REFUSED_YOUR_DATA : ours ? REFUSED_OUR_DATA : GREETING_OK);
 }
 
+static void learn_location(struct transport *t, uint64_t member, const char *url)
+{
+    struct url parsed;
+    if (strcmp(url, t->advertise_url) != 0 && url_parse(url, &parsed, NULL) &&
+        parsed.tls == t->listen.tls)
+        peer_locations_learn(&t->locations, member, url);
+}
+
 static void answer_greeting(struct handshake *h)
 {
     struct greeting g;
@@ -330,6 +377,8 @@ static void answer_greeting(struct handshake *h)
         write_out(h);
         return;
     }
+    if (g.cluster_id == h->t->o.cluster_id)
+        learn_location(h->t, g.from, h->in + sizeof(g));
     if (g.cluster_id != h->t->o.cluster_id) {
         log_error("Refusing a member of another cluster: cluster ID mismatch", "url",
                   h->in + sizeof(g));
@@ -465,15 +514,21 @@ bool transport_connect(struct transport *t, enum connection_kind kind, uint64_t 
                        transport_connected *done, void *userdata)
 {
     struct url parsed;
-    /* A member that took a lost one's place is where that one was. */
-    if (strcmp(url, t->advertise_url) == 0)
+    url = peer_locations_choose(&t->locations, to, url);
+    /* A member that took a lost one's place, or its address, is where that one was. */
+    if (strcmp(url, t->advertise_url) == 0) {
+        peer_locations_failed(&t->locations, to, url);
+        if (to && !t->stopped)
+            greet_discovered(t);
         return false;
+    }
     if (t->stopped || !url_parse(url, &parsed, NULL) || (parsed.tls && !t->tls.files))
         return false;
     struct handshake *h = new_handshake(t, false);
     h->kind = kind;
     h->peer = to;
     h->url = parsed;
+    snprintf(h->url_text, sizeof(h->url_text), "%s", url);
     h->done = done;
     h->userdata = userdata;
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
@@ -646,6 +701,7 @@ void transport_free(struct transport *t)
     if (t->listen_fd >= 0)
         close(t->listen_fd);
     tls_files_free(t->tls.files);
+    peer_locations_clear(&t->locations);
     free(t->advertise_url);
     free(t);
 }

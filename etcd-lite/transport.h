@@ -46,6 +46,7 @@ struct transport_options {
     struct member_tls tls;  /* for https */
     uint64_t cluster_id, member_id;
     const char *advertise_url;
+    const char *discovery_file; /* URLs at which missing members may be, one per line; or NULL */
     /* A member has opened an RPC connection to us; the stream is the receiver's. */
     void (*on_rpc)(void *userdata, uint64_t from, uv_stream_t *stream);
     /* Or a raft connection, likewise; not before libraft has started. */
