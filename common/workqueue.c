@@ -5,6 +5,8 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include "common/clock_jump.h"
 #include "common/component.h"
 #include "common/heap.h"
 #include "common/mem.h"
@@ -13,6 +15,8 @@
 #include "common/strmap.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
+
+enum { CLOCK_CHECK_MS = 10000 };
 
 struct entry {
     struct entry *next;          /* in the queue of ready keys */
@@ -35,6 +39,7 @@ struct workqueue {
     int depth;
     struct heap delayed; /* earliest first */
     struct strmap holds; /* key -> until when, in monotonic ms */
+    struct clock_watch clock;
     int base_ms, max_ms;
     bool down;
     char *name;
@@ -198,6 +203,8 @@ static void add_entry_after(struct workqueue *q, struct entry *e, int64_t delay_
         return;
     }
     int64_t due = time_monotonic_ms() + delay_ms;
+    if (!q->delayed.count)
+        clock_has_jumped(&q->clock); /* earlier jumps concern no key */
     if (!e->due_ms) {
         e->due_ms = due;
         heap_push(&q->delayed, e);
@@ -293,8 +300,10 @@ char *workqueue_get(struct workqueue *q)
     pthread_mutex_lock(&q->lock);
     for (;;) {
         int64_t now = q->delayed.count ? time_monotonic_ms() : 0;
+        /* Many delays are the distance to a wall-clock time, and must be computed again. */
+        bool jumped = q->delayed.count && clock_has_jumped(&q->clock);
         struct entry *due;
-        while ((due = heap_first(&q->delayed)) && !q->down && due->due_ms <= now) {
+        while ((due = heap_first(&q->delayed)) && !q->down && (jumped || due->due_ms <= now)) {
             heap_remove(&q->delayed, due);
             due->due_ms = 0;
             add_entry(q, due);
@@ -302,7 +311,7 @@ char *workqueue_get(struct workqueue *q)
         if (q->head || q->down)
             break;
         if (due)
-            thread_cond_wait_until(&q->ready, &q->lock, due->due_ms);
+            thread_cond_wait_until(&q->ready, &q->lock, MIN(due->due_ms, now + CLOCK_CHECK_MS));
         else
             pthread_cond_wait(&q->ready, &q->lock);
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
+#include "common/clock_jump.h"
 #include "common/cron.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -51,10 +52,17 @@ static bool read_schedule(const cJSON *spec, struct cron_schedule *out, struct e
     return cron_parse(json_str_or(spec, "schedule", ""), z, out, err);
 }
 
-/* When it started last, or could have for the first time. */
-static int64_t last_start(const cJSON *cronjob)
+/* When it started last, or could have for the first time. If the clock has been set back since, the
+ * schedule goes on from now. The status keeps its time until the next start, because it is this
+ * clock that may be wrong, and a start must not be repeated when it is corrected. */
+static int64_t last_start(const struct cron_schedule *schedule, const cJSON *cronjob, int64_t now)
 {
-    return json_time(cronjob, "status.lastScheduleTime", meta_created(cronjob));
+    enum { LATE_SECONDS = 30 };
+    int64_t last = json_time(cronjob, "status.lastScheduleTime", meta_created(cronjob));
+    if (!clock_is_far_ahead(last, now))
+        return last;
+    int64_t recently = MAX(now - LATE_SECONDS, 1);
+    return schedule->every ? recently - recently % schedule->every : recently;
 }
 
 /* Until the first start after `now`, which may have passed meanwhile; -1: there is none. */
@@ -62,9 +70,9 @@ static int64_t next_start_in_ms(const struct cron_schedule *schedule, const cJSO
                                 int64_t now)
 {
     int64_t now_ms = time_now_micros() / 1000, count;
-    int64_t last =
-        schedule->every ? cron_last(schedule, last_start(cronjob), now, MANY_MISSED, &count) : now;
-    int64_t next = cron_next(schedule, last ? last : last_start(cronjob));
+    int64_t since = last_start(schedule, cronjob, now);
+    int64_t last = schedule->every ? cron_last(schedule, since, now, MANY_MISSED, &count) : now;
+    int64_t next = cron_next(schedule, last ? last : since);
     return next ? MAX(next * 1000 + LATER_MS - now_ms, 0) : -1;
 }
 
@@ -152,11 +160,16 @@ static bool delete_job(struct look *x, const char *name, const char *uid)
     return true;
 }
 
-static int by_start(const void *a, const void *b)
+/* Jobs from the future ran before the clock was set back, so they are the oldest. */
+static int by_start(const void *a, const void *b, void *now)
 {
     const cJSON *x = *(const cJSON *const *)a, *y = *(const cJSON *const *)b;
     int64_t s = json_time(x, "status.startTime", INT64_MAX),
             t = json_time(y, "status.startTime", INT64_MAX);
+    bool x_earlier = s != INT64_MAX && clock_is_far_ahead(s, *(int64_t *)now),
+         y_earlier = t != INT64_MAX && clock_is_far_ahead(t, *(int64_t *)now);
+    if (x_earlier != y_earlier)
+        return y_earlier - x_earlier;
     return s != t ? (s > t) - (s < t) : strcmp(meta_name(x), meta_name(y));
 }
 
@@ -172,7 +185,7 @@ static void keep_history(struct look *x, const char *condition, const char *limi
             over[count++] = x->jobs.items[i]->json;
     if (!cJSON_IsNumber(most) || (int64_t)count <= json_number_int(most))
         return;
-    qsort(over, count, sizeof(*over), by_start);
+    qsort_r(over, count, sizeof(*over), by_start, &x->now);
     for (size_t i = 0; i < count - (size_t)json_number_int(most); i++)
         delete_job(x, meta_name(over[i]), meta_uid(over[i]));
 }
@@ -218,8 +231,10 @@ static void follow_job(struct look *x, const cJSON *job)
              complete ? "Complete" : "Failed");
     }
     const char *ended = complete ? json_str(job, "status.completionTime") : NULL;
-    if (ended &&
-        json_time(job, "status.completionTime", 0) > json_time(x->status, "lastSuccessfulTime", 0))
+    int64_t end = json_time(job, "status.completionTime", 0),
+            last = json_time(x->status, "lastSuccessfulTime", 0);
+    if (ended && !clock_is_far_ahead(end, x->now) &&
+        (end > last || clock_is_far_ahead(last, x->now)))
         json_map_set_str(x->status, "lastSuccessfulTime", ended);
 }
 
@@ -375,7 +390,7 @@ static bool follow_schedule(struct look *x, struct error **err)
              error_message(e));
         return true;
     }
-    int64_t since = last_start(x->cronjob->json), missed;
+    int64_t since = last_start(&schedule, x->cronjob->json, x->now), missed;
     if (!cron_next(&schedule, since)) {
         tell(x, "Warning", "InvalidSchedule",
              "invalid schedule: %s : time difference between two schedules is less than 1 second",

@@ -1,6 +1,7 @@
 #include "controller-manager/job_backoff.h"
 #include <stdbool.h>
 #include <string.h>
+#include "common/clock_jump.h"
 #include "common/json.h"
 #include "controller-manager/objects.h"
 
@@ -47,7 +48,7 @@ int64_t pod_finish_time(const cJSON *pod)
 
 int64_t replacement_delay_ms(int64_t failures, int64_t last_failure, int64_t now)
 {
-    if (failures <= 0)
+    if (failures <= 0 || clock_is_far_ahead(last_failure, now))
         return 0;
     int64_t delay = FIRST_DELAY_S;
     for (int64_t i = 1; i < failures && delay < LONGEST_DELAY_S; i++)

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/clock_jump.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
@@ -18,7 +19,9 @@ struct taint_eviction {
     struct informer *nodes, *pods;
     struct recorder *recorder;
     pthread_mutex_t lock;
-    struct strmap scheduled; /* keys of pods that wait for their end -> since when (seconds) */
+    struct strmap scheduled; /* keys of pods that wait for their end -> since when (monotonic ms) */
+    struct clock_watch clock;
+    bool clock_jumped;
 };
 
 /* 0: it does not wait. */
@@ -46,6 +49,20 @@ static bool end_waiting(struct taint_eviction *s, const char *key)
     return waited;
 }
 
+/* After the clock has jumped, timeAdded no longer tells how old a taint is. The caller frees. */
+static cJSON *taints_of(struct taint_eviction *s, const struct kube_object *node)
+{
+    cJSON *taints = json_dup(json_path(node ? node->json : NULL, "spec.taints")), *taint;
+    pthread_mutex_lock(&s->lock);
+    s->clock_jumped |= clock_has_jumped(&s->clock);
+    bool jumped = s->clock_jumped;
+    pthread_mutex_unlock(&s->lock);
+    cJSON_ArrayForEach (taint, taints)
+        if (jumped)
+            json_remove(taint, "timeAdded");
+    return taints;
+}
+
 static bool evict(struct controller *c, const struct kube_object *pod, struct error **err)
 {
     struct taint_eviction *s = c->state;
@@ -68,9 +85,11 @@ static bool sync_pod_eviction(struct controller *c, const char *key, struct erro
         return true;
     }
     cleanup_object struct kube_object *node = informer_get(s->nodes, node_name);
-    const cJSON *taints = json_path(node ? node->json : NULL, "spec.taints");
-    int64_t now = time_now_seconds(), at = now, waiting = waiting_since(s, key);
-    int64_t seen = waiting ? waiting : now;
+    cleanup_json cJSON *taints = taints_of(s, node);
+    int64_t monotonic_ms = time_monotonic_ms(), waiting = waiting_since(s, key);
+    int64_t now_ms = time_now_micros() / 1000, now = now_ms / 1000, at = now;
+    waiting = waiting ? waiting : monotonic_ms;
+    int64_t seen = (now_ms - (monotonic_ms - waiting)) / 1000;
     switch (taints_evict(pod->json, json_path(pod->json, "spec.tolerations"), taints, seen, &at)) {
     case EVICT_NEVER:
         if (end_waiting(s, key))
@@ -83,7 +102,7 @@ static bool sync_pod_eviction(struct controller *c, const char *key, struct erro
     case EVICT_LATER:
         break;
     }
-    set_waiting(s, key, seen);
+    set_waiting(s, key, waiting);
     if (at <= now)
         return evict(c, pod, err);
     workqueue_add_after(c->queue, key, (at - now) * 1000);

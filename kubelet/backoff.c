@@ -1,15 +1,17 @@
 #include "kubelet/backoff.h"
 #include <stdio.h>
+#include <stdlib.h>
 
 static bool expired(const struct backoff *b, struct backoff_limits l, int64_t event_ms)
 {
-    return event_ms - b->updated_ms > 2 * l.max_ms;
+    return llabs(event_ms - b->updated_ms) > 2 * l.max_ms;
 }
 
 bool backoff_active(const struct backoff *b, struct backoff_limits l, int64_t event_ms, int64_t now_ms,
                     int64_t *remaining_ms)
 {
-    if (!b->delay_ms || expired(b, l, event_ms) || now_ms - event_ms >= b->delay_ms)
+    /* An event in the future happened before the clock was set back. */
+    if (!b->delay_ms || expired(b, l, event_ms) || llabs(now_ms - event_ms) >= b->delay_ms)
         return false;
     if (remaining_ms)
         *remaining_ms = b->delay_ms - (now_ms - event_ms);

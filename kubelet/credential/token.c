@@ -1,5 +1,6 @@
 /* Service account tokens of pods, for projected volumes and CSI drivers: asked for once per pod and
  * kept until four fifths of their life are over. */
+#include "common/clock_jump.h"
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/mem.h"
@@ -8,11 +9,13 @@
 #include <pthread.h>
 #include <string.h>
 
+enum { NOT_BEFORE_LEEWAY_SECONDS = 30, DOUBTFUL_SECONDS = 60 };
+
 struct token {
     struct token *next;
     char *key; /* pod uid, audience and lifetime */
     char *text, *expires;
-    int64_t renew_at; /* seconds, wall clock */
+    int64_t fetched_at, renew_at; /* seconds, wall clock */
 };
 static struct token *tokens; /* guarded by tokens_lock */
 static pthread_mutex_t tokens_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -24,7 +27,7 @@ static char *cached_token(const char *key, char **expires)
     pthread_mutex_lock(&tokens_lock);
     for (struct token **p = &tokens; *p;) {
         struct token *t = *p;
-        if (t->renew_at <= now) {
+        if (t->renew_at <= now || t->fetched_at - NOT_BEFORE_LEEWAY_SECONDS > now) {
             *p = t->next;
             free(t->key);
             free(t->text);
@@ -46,7 +49,8 @@ static char *cached_token(const char *key, char **expires)
 static void keep_token(const char *key, const char *text, const char *expires, int64_t renew_at)
 {
     struct token *t = mem_alloc(sizeof(*t));
-    *t = (struct token){NULL, mem_strdup(key), mem_strdup(text), mem_strdup(expires), renew_at};
+    *t = (struct token){
+        NULL, mem_strdup(key), mem_strdup(text), mem_strdup(expires), time_now_seconds(), renew_at};
     pthread_mutex_lock(&tokens_lock);
     t->next = tokens;
     tokens = t;
@@ -100,7 +104,9 @@ char *volume_token(const struct kubelet_api *api, const cJSON *pod, const char *
         end /= 1000000;
     else
         text = time_format(end = now + seconds, made);
-    keep_token(key, token, text, now + (end - now) * 4 / 5);
+    /* If the API's clock is far ahead of ours, one of the two will be corrected. */
+    bool doubtful = clock_is_far_ahead(end, now + seconds);
+    keep_token(key, token, text, now + (doubtful ? DOUBTFUL_SECONDS : (end - now) * 4 / 5));
     if (expires)
         *expires = mem_strdup(text);
     return mem_strdup(token);

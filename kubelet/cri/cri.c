@@ -212,15 +212,20 @@ bool cri_status(const struct cri *c, char **runtime_not_ready, char **network_no
     return true;
 }
 
+/* The count of attempts decides, because the clock may have been set back between two of them. */
 static int newest_sandbox_first(const void *a, const void *b)
 {
     const struct runtime_sandbox *x = a, *y = b;
+    if (x->attempt != y->attempt)
+        return x->attempt < y->attempt ? 1 : -1;
     return x->created_at < y->created_at ? 1 : x->created_at > y->created_at ? -1 : 0;
 }
 
 static int newest_container_first(const void *a, const void *b)
 {
     const struct runtime_container *x = a, *y = b;
+    if (x->restart_count != y->restart_count)
+        return x->restart_count < y->restart_count ? 1 : -1;
     return x->created_at < y->created_at ? 1 : x->created_at > y->created_at ? -1 : 0;
 }
 

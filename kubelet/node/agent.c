@@ -1,6 +1,7 @@
 /* Registers the Node and keeps it current, on one thread of its own: polls the runtime's readiness,
  * writes the CNI configuration for the podCIDRs, renews the Lease and reports the status. The Lease
  * is the heartbeat; the status is patched only when it differs or the report period is over. */
+#include "common/clock_jump.h"
 #include "common/component.h"
 #include "common/conditions.h"
 #include "common/json.h"
@@ -579,7 +580,10 @@ static void *agent_main(void *arg)
     struct node_agent *a = arg;
     struct kubelet *k = a->k;
     int64_t retry = 200;
+    struct clock_watch clock = {0};
     for (;;) {
+        if (clock_has_jumped(&clock))
+            pods_wake_all(k); /* their tokens and deadlines go by the wall clock */
         int64_t now = time_monotonic_ms(), next = now + 10000;
         pthread_mutex_lock(&a->lock);
         bool registered = a->registered;

@@ -220,7 +220,7 @@ static void start_session(struct pod *p, struct pod_container_state *s, const cJ
     x->kind = kind;
     probe_settings_from_json(probe, &x->settings);
     s->probing |= 1u << kind;
-    int64_t delay = x->settings.initial_delay_ms - running_for_ms;
+    int64_t delay = x->settings.initial_delay_ms - (running_for_ms > 0 ? running_for_ms : 0);
     pool_run_after(p->kubelet->pool, delay > 0 ? delay : 0, probe_once, x);
 }
 
