@@ -39,6 +39,20 @@ struct leader_election {
     unsigned seed;
 };
 
+/* Whoever sets this variable promises that only one candidate with this name runs at a time. */
+static const char *instance_name(void)
+{
+    const char *name = getenv("SKIFF_LEADER_INSTANCE");
+    return name && *name ? name : NULL;
+}
+
+/* A holder with our instance's name has ended, so there is no need to wait for its lease. */
+static bool is_predecessor(const char *holder)
+{
+    const char *rest = instance_name() ? text_after(holder, instance_name()) : NULL;
+    return rest && *rest == '_';
+}
+
 char *leader_election_identity(void)
 {
     char host[256] = "unknown";
@@ -51,7 +65,7 @@ char *leader_election_identity(void)
     }
     char uuid[37];
     uuid_text(u, uuid);
-    return mem_printf("%s_%s", host, uuid);
+    return mem_printf("%s_%s", instance_name() ? instance_name() : host, uuid);
 }
 
 /* Takes the lease document. The clock starts anew when holder or renewal differ from what was seen before. */
@@ -111,7 +125,7 @@ static bool try_acquire(struct leader_election *e, int timeout_ms)
         const char *holder = json_str_or(seen, "spec.holderIdentity", "");
         ours = !strcmp(holder, e->identity);
         int64_t valid_ms = json_int(seen, "spec.leaseDurationSeconds", 0) * 1000;
-        if (*holder && !ours && time_monotonic_ms() < e->observed_ms + valid_ms)
+        if (*holder && !ours && !is_predecessor(holder) && time_monotonic_ms() < e->observed_ms + valid_ms)
             return false;
         lease = json_dup(seen);
         fill_spec(e, lease, ours);
@@ -164,7 +178,9 @@ static void *acquire_and_renew(void *arg)
         if (!first) {
             /* Up to 1.2 times more by chance, as client-go: candidates must not move in step. */
             double jitter = 1.0 + 1.2 * (double)rand_r(&e->seed) / RAND_MAX;
-            if (!pause_ms(e, (int64_t)(e->retry_period_ms * jitter)))
+            /* At boot the API comes up a moment later than its clients. */
+            int period_ms = e->observed ? e->retry_period_ms : e->retry_period_ms / 8;
+            if (!pause_ms(e, (int64_t)(period_ms * jitter)))
                 return NULL;
         }
         first = false;
