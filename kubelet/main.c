@@ -183,6 +183,8 @@ static const struct flag flag_table[] = {
      "Minimum age of an unused image before it can be removed"},
     {"image-maximum-gc-age", FLAG_DURATION_MS, &flags.garbage.image_max_age_ms,
      "Remove images that have been unused for this long; 0 disables this"},
+    {"keep-imported-images", FLAG_BOOL, &flags.garbage.keep_imported,
+     "Never garbage collect images that were imported from an archive and cannot be pulled again"},
     {"pinned-images", FLAG_STRINGS, &flags.pinned_images, "Images that are never garbage collected: name,..."},
     {"image-credential-provider-config", FLAG_STRING, &flags.provider_config,
      "CredentialProviderConfig file: which plugins provide credentials for which images"},

@@ -18,6 +18,7 @@ struct garbage_options {
     int64_t image_interval_ms;     /* 5 minutes */
     const char *sandbox_image;     /* never removed */
     const char *pinned_images;     /* never removed either; joined by commas */
+    bool keep_imported;            /* nor are named images that came from no registry */
 };
 void garbage_start(struct kubelet *k, const struct garbage_options *o);
 

@@ -18,6 +18,7 @@ static struct {
     size_t count;
     char *sandbox_image, *pinned_images;
     int64_t min_age_ms;
+    bool keep_imported;
 } seen = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* --- the choice --- */
@@ -56,6 +57,7 @@ void images_setup(const struct garbage_options *o)
     free(seen.pinned_images);
     seen.pinned_images = mem_strdup(o->pinned_images);
     seen.min_age_ms = o->image_min_age_ms;
+    seen.keep_imported = o->keep_imported;
     pthread_mutex_unlock(&seen.lock);
 }
 
@@ -93,6 +95,9 @@ static bool is_pinned(const Runtime__V1__Image *m, const cJSON *names)
     cJSON_ArrayForEach (name, names)
         if (same_image(m, name->valuestring))
             return true;
+    /* A pull records the digest under which the registry has the image; an import does not. */
+    if (seen.keep_imported && m->n_repo_tags && !m->n_repo_digests)
+        return true;
     return m->pinned || same_image(m, seen.sandbox_image);
 }
 
