@@ -4,6 +4,8 @@
 
 /* Approves node requests that Kubernetes leaves to an administrator (node_certificates.c). */
 extern const struct controller_type node_certificate_approver_controller;
+/* Gives each Node a token for renewing expired certificates (node_renewal_tokens.c). */
+extern const struct controller_type node_renewal_token_controller;
 
 /* Has the request been neither approved, denied nor signed? */
 bool csr_is_pending(const cJSON *request);

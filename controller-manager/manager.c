@@ -54,6 +54,7 @@ static const struct controller_type *const controller_types[] = {
     &csr_approving_controller,
     &csr_cleaner_controller,
     &node_certificate_approver_controller,
+    &node_renewal_token_controller,
     &persistent_volume_binder,
     &ephemeral_volume_controller,
     &attach_detach_controller,

@@ -61,6 +61,7 @@ static const struct {
     {"storage-version-migrator-controller", NULL, false},
     {"selinux-warning-controller", NULL, true},
     {"node-certificate-approver-controller", NULL, true}, /* Skiff's own */
+    {"node-renewal-token-controller", NULL, true},        /* Skiff's own */
 };
 
 static bool is_text(const char *text, const char *word, size_t n)

@@ -1,5 +1,6 @@
 /* Approves nodes' requests for the kubelet's serving certificate and for kube-proxy's client
- * certificate. A refused request stays pending, with an Event that says why. The signing CA is the
+ * certificate, and renewal tokens' requests for their node's client certificate.
+ * A refused request stays pending, with an Event that says why. The signing CA is the
  * one by which clients recognize the API server, and a node writes its own status, so a name in
  * that status proves nothing: a compromised node must not impersonate the API, a Service or another
  * node by listing their addresses. The control-plane label can be trusted, because NodeRestriction
@@ -7,9 +8,11 @@
 #include <ctype.h>
 #include <gnutls/x509-ext.h>
 #include "common/address.h"
+#include "common/conditions.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/renewal_token.h"
 #include "common/text.h"
 #include "controller-manager/certificates.h"
 #include "controller-manager/objects.h"
@@ -154,12 +157,22 @@ static const char *dns_name_fault(const struct review *r, const char *name)
     return inet_aton(name, &unused) ? "is an IP address given as a DNS name" : NULL;
 }
 
+/* DHCP gives the address of a machine that is switched off to another. The names of a Node, and the
+ * addresses of a control plane, stay reserved. */
+static bool has_released(const cJSON *node, const char *name)
+{
+    struct address unused;
+    return address_parse(name, &unused) && condition_is(node, "Ready", "Unknown") &&
+           !json_get(meta_labels(node), CONTROL_PLANE_LABEL);
+}
+
 static const char *ownership_fault(const struct review *r, const char *name)
 {
     cleanup_objects struct kube_object_list owners = {0};
     informer_by_index(r->approver->nodes, ADDRESS_INDEX, name, &owners);
     for (size_t i = 0; i < owners.count; i++)
-        if (strcmp(owners.items[i]->name, meta_name(r->node)) != 0)
+        if (strcmp(owners.items[i]->name, meta_name(r->node)) != 0 &&
+            !has_released(owners.items[i]->json, name))
             return "belongs to another Node";
     /* This covers the names that only the API's certificate has, such as a load balancer's. */
     if (!r->control_plane && r->api_certificate &&
@@ -296,10 +309,44 @@ static const char *requesting_node(const cJSON *request)
     return text_after(json_str_or(request, "spec.username", ""), NODE_USER_PREFIX);
 }
 
+static bool is_renewal(const cJSON *request)
+{
+    return csr_is_pending(request) &&
+           strcmp(json_str_or(request, "spec.signerName", ""), SIGNER_KUBELET_CLIENT) == 0 &&
+           json_has_str(json_path(request, "spec.groups"), RENEWAL_TOKEN_GROUP);
+}
+
+/* The token names the UID, so it is worthless for a later Node of the same name. */
+static bool review_renewal(struct controller *c, const cJSON *request, struct error **err)
+{
+    struct approver *approver = c->state;
+    cleanup_csr struct csr csr = {0};
+    if (!csr_parse_base64(json_str(request, "spec.request"), &csr, NULL))
+        return true;
+    cleanup_free const char **usages = csr_usages(request);
+    cleanup_free char *refusal = NULL;
+    const char *name = text_after(csr.common_name, NODE_USER_PREFIX);
+    cleanup_object struct kube_object *node = name ? informer_get(approver->nodes, name) : NULL;
+    cleanup_free char *group = mem_printf(RENEWAL_TOKEN_NODE_GROUP "%s", node ? node->uid : "");
+    if (node && !meta_deleting(node->json) &&
+        json_has_str(json_path(request, "spec.groups"), group) &&
+        signer_accepts(SIGNER_KUBELET_CLIENT, &csr, usages, &refusal) &&
+        csr.subject_attributes == 2 && !csr.ambiguous_subject)
+        return csr_approve(
+            c, request, "Auto approving kubelet client certificate for the node's renewal token.",
+            err);
+    recorder_event(approver->recorder, request, "Warning", "NotAutoApproved",
+                   "Not approved automatically: %s",
+                   refusal ? refusal : "the subject is not the Node that the token belongs to");
+    return true;
+}
+
 static bool reconcile(struct controller *c, const char *key, struct error **err)
 {
     struct approver *approver = c->state;
     cleanup_object struct kube_object *request = informer_get(approver->requests, key);
+    if (request && is_renewal(request->json))
+        return review_renewal(c, request->json, err);
     const char *node_name = request ? requesting_node(request->json) : NULL;
     cleanup_csr struct csr csr = {0};
     if (!node_name || !csr_parse_base64(json_str(request->json, "spec.request"), &csr, NULL))
@@ -347,7 +394,8 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
                     const struct kube_object *node)
 {
     if (event != INFORMER_UPDATED || !json_equal_at(old->json, node->json, "status.addresses") ||
-        !json_equal_at(old->json, node->json, "metadata.labels"))
+        !json_equal_at(old->json, node->json, "metadata.labels") ||
+        condition_is(old->json, "Ready", "Unknown") != condition_is(node->json, "Ready", "Unknown"))
         enqueue_pending(userdata);
 }
 

@@ -67,3 +67,31 @@ roleRef:
   name: "system:certificates.k8s.io:certificatesigningrequests:selfnodeclient"
 subjects:
   - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:nodes"}
+---
+# A node's renewal token may ask for a certificate. It is approved only for that node.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: "skiff:node-renewal"}
+rules:
+  - {apiGroups: [certificates.k8s.io], resources: [certificatesigningrequests], verbs: [create, get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: "skiff:node-renewal"}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "skiff:node-renewal"}
+subjects:
+  - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:bootstrappers:skiff:node-renewal"}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: "skiff:node-renewal-token-controller", namespace: kube-system}
+rules:
+  - {apiGroups: [""], resources: [secrets], verbs: [get, create]}
+  - {apiGroups: [rbac.authorization.k8s.io], resources: [roles, rolebindings], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: "skiff:node-renewal-token-controller", namespace: kube-system}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: "skiff:node-renewal-token-controller"}
+subjects:
+  - {apiGroup: rbac.authorization.k8s.io, kind: User, name: "system:kube-controller-manager"}
