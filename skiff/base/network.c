@@ -54,8 +54,7 @@ static bool is_internal_interface(const char *name)
     return false;
 }
 
-/* interface: its name, or NULL for any that leads to other machines. */
-static char *first_address(int family, const char *interface)
+char *network_first_address(int family, const char *interface)
 {
     struct ifaddrs *all = NULL;
     char *found = NULL;
@@ -72,7 +71,7 @@ static char *first_address(int family, const char *interface)
     return found;
 }
 
-static char *interface_of(const char *text)
+char *network_interface_of(const char *text)
 {
     struct ifaddrs *all = NULL;
     struct address wanted, address;
@@ -88,14 +87,39 @@ static char *interface_of(const char *text)
 
 bool network_has_address(const char *address)
 {
-    cleanup_free char *interface = interface_of(address);
+    cleanup_free char *interface = network_interface_of(address);
     return interface != NULL;
 }
 
 char *network_other_family_address(const char *address)
 {
-    cleanup_free char *interface = interface_of(address);
-    return interface ? first_address(strchr(address, ':') ? AF_INET : AF_INET6, interface) : NULL;
+    cleanup_free char *interface = network_interface_of(address);
+    return interface ? network_first_address(strchr(address, ':') ? AF_INET : AF_INET6, interface)
+                     : NULL;
+}
+
+int network_watch_addresses(void)
+{
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
+    struct sockaddr_nl groups = {.nl_family = AF_NETLINK,
+                                 .nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
+    if (fd >= 0 && bind(fd, (struct sockaddr *)&groups, sizeof groups) != 0) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+bool network_addresses_changed(int watch)
+{
+    struct {
+        struct nlmsghdr header;
+        struct ifaddrmsg address;
+    } event; /* each has a datagram of its own, whose rest is dropped */
+    bool changed = false;
+    while (recv(watch, &event, sizeof event, 0) == sizeof event)
+        changed |= event.address.ifa_scope != RT_SCOPE_LINK;
+    return changed || errno == ENOBUFS;
 }
 
 struct route {
@@ -156,9 +180,9 @@ char *network_default_address(int family)
     for (size_t i = 0; i < routes.count; i++)
         if (routes.items[i].prefix == 0 && (!best || routes.items[i].metric < best->metric))
             best = &routes.items[i];
-    char *address = best ? first_address(family, best->interface) : NULL;
+    char *address = best ? network_first_address(family, best->interface) : NULL;
     free(routes.items);
-    return address ? address : first_address(family, NULL);
+    return address ? address : network_first_address(family, NULL);
 }
 
 char *network_route_interface(const char *address)
@@ -248,10 +272,11 @@ char *network_address_towards(const char *host)
 
 bool network_set_isolated_address(bool present, struct error **err)
 {
-    if (network_has_address(ISOLATED_ADDRESS) == present)
+    cleanup_free char *interface = network_interface_of(ISOLATED_ADDRESS);
+    if (present ? interface != NULL : !interface || strcmp(interface, ISOLATED_INTERFACE) != 0)
         return true;
     cleanup_close int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    struct ifreq request = {.ifr_name = "lo:skiff"};
+    struct ifreq request = {.ifr_name = ISOLATED_INTERFACE};
     struct sockaddr_in *value = (struct sockaddr_in *)&request.ifr_addr;
     bool ok = fd >= 0;
     if (present) {

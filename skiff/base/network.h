@@ -6,7 +6,8 @@
 
 /* A machine without any network gets this address on its loopback interface. It is from the range
  * that RFC 2544 reserves, because an Endpoint must not be a loopback or link-local address. */
-#define ISOLATED_ADDRESS "198.18.0.1"
+#define ISOLATED_ADDRESS   "198.18.0.1"
+#define ISOLATED_INTERFACE "lo:skiff"
 
 /* The functions that return text return NULL if there is none. The caller frees it. */
 /* The address on the default route's interface, or else on the first physical-looking one. */
@@ -15,8 +16,15 @@ char *network_default_address(int family);
 char *network_address_towards(const char *host);
 /* An address of the other IP family on the same interface. */
 char *network_other_family_address(const char *address);
+/* interface: its name, or NULL for any that leads to other machines. */
+char *network_first_address(int family, const char *interface);
+char *network_interface_of(const char *address);
 bool network_has_address(const char *address);
 bool network_set_isolated_address(bool present, struct error **err);
+/* Returns a descriptor that becomes readable when an address comes or goes, or -1. */
+int network_watch_addresses(void);
+/* Reads what it has, and returns whether any address but a link-local one was concerned. */
+bool network_addresses_changed(int watch);
 /* The first route, such as "10.244.0.0/24 on eth1", that overlaps the range. Routes that cover
  * half of all addresses or more are default routes, and do not count. */
 char *network_overlapping_route(const char *cidr);

@@ -4,11 +4,16 @@
 #include "skiff/cluster/addons.h"
 #include <string.h>
 #include "common/mem.h"
+#include "common/names.h"
 #include "common/text.h"
 #include "skiff/base/console.h"
+#include "skiff/base/files.h"
+#include "skiff/base/network.h"
+#include "skiff/cluster/discovery.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/node/images.h"
 #include "skiff/pki/kubeconfig.h"
+#include "skiff/pki/x509.h"
 
 /* The replica count that skiff last chose. A Deployment is scaled only when that choice changes. */
 #define REPLICAS_ANNOTATION "skiff.dev/replicas"
@@ -117,6 +122,42 @@ bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *c
     cleanup_free char *settings = json_text(shared);
     add_config_map(objects, "kube-public", "cluster-info", "kubeconfig", info);
     add_config_map(objects, "kube-system", SETTINGS_CONFIG_MAP, "settings", settings);
+    return manifests_apply(client, objects, err);
+}
+
+/* The caller frees it. */
+static char *server_to_publish(const struct machine *machine, const char *published,
+                               const cJSON *addresses)
+{
+    int port;
+    cleanup_free char *host = published ? network_split_port(published, &port) : NULL;
+    /* Control planes must not take turns in publishing their own addresses. */
+    if (host && (!is_ip(host, 0) || json_has_str(addresses, host) ||
+                 *settings_text(machine->settings, "controlPlaneEndpoint")))
+        return mem_strdup(published);
+    cleanup_free char *endpoint = machine_api_endpoint(machine);
+    return mem_printf("https://%s", endpoint);
+}
+
+bool addons_refresh_cluster_info(const struct machine *machine, struct kube_client *client,
+                                 struct error **err)
+{
+    cleanup_json cJSON *addresses = api_server_addresses(client, err);
+    cleanup_json cJSON *live = addresses ? api_get(client, NULL, CLUSTER_INFO_PATH) : NULL;
+    const char *old = json_str(live, "data.kubeconfig");
+    if (!old)
+        return addresses != NULL;
+    cleanup_free char *old_server = kubeconfig_server(old);
+    cleanup_free char *old_ca = kubeconfig_ca(old);
+    cleanup_free char *ca = file_text(CA_FILE);
+    cleanup_free char *server = server_to_publish(machine, old_server, addresses);
+    if (old_server && strcmp(old_server, server) == 0 && x509_expiry(old_ca) >= x509_expiry(ca))
+        return true;
+    cleanup_free char *info = kubeconfig_cluster_info(server, err);
+    if (!info)
+        return false;
+    cleanup_json cJSON *objects = cJSON_CreateArray();
+    add_config_map(objects, "kube-public", "cluster-info", "kubeconfig", info);
     return manifests_apply(client, objects, err);
 }
 

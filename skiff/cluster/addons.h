@@ -15,3 +15,6 @@ bool addons_scale(const struct machine *machine, struct kube_client *client, str
 /* Whether each add-on that is on has an available pod. */
 bool addons_are_available(const struct machine *machine, struct kube_client *client,
                           struct error **err);
+/* Publishes cluster-info again if its address is no apiserver's, or if the CA has been extended. */
+bool addons_refresh_cluster_info(const struct machine *machine, struct kube_client *client,
+                                 struct error **err);

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include "common/mem.h"
 #include "common/text.h"
@@ -93,21 +94,36 @@ int64_t backup_newest_age(const struct machine *machine)
     return newest_age(machine, "");
 }
 
-/* Removes what has this prefix and suffix, except the `keep` newest and the path `spared`. */
+/* Removes what has this prefix and suffix, except the `keep` newest and `latest`, whose name has
+ * the present time. Names that sort after it were made before the clock was set back, so they count
+ * as older than all others. */
 static bool prune(const struct machine *machine, const char *prefix, const char *suffix,
-                  int64_t keep, const char *spared, struct error **err)
+                  int64_t keep, const char *latest, struct error **err)
 {
     cleanup_names char **names = directory_names(directory_of(machine));
-    size_t count = 0;
-    while (names[count])
-        count++;
-    while (count-- > 0) {
-        cleanup_free char *path = mem_printf("%s/%s", directory_of(machine), names[count]);
-        if (text_after(names[count], prefix) && ends_with(path, suffix) &&
-            strcmp(path, spared) != 0 && keep-- <= 0 && !tree_remove(path, NULL, err))
+    size_t count = 0, earlier = 0;
+    for (; names[count]; count++)
+        earlier += strcmp(names[count], strrchr(latest, '/') + 1) < 0;
+    for (size_t i = 1; i <= count; i++) {
+        const char *name = names[(earlier + count - i) % count];
+        cleanup_free char *path = mem_printf("%s/%s", directory_of(machine), name);
+        if (text_after(name, prefix) && ends_with(path, suffix) && strcmp(path, latest) != 0 &&
+            keep-- <= 0 && !tree_remove(path, NULL, err))
             return false;
     }
     return true;
+}
+
+/* A backup must not take the last free space from the store. */
+static bool check_room(const char *directory, struct error **err)
+{
+    enum { NEEDED_MB = 100 };
+    struct statvfs disk;
+    if (statvfs(directory, &disk) != 0 || !disk.f_blocks ||
+        (uint64_t)disk.f_bavail * disk.f_frsize >> 20 >= NEEDED_MB)
+        return true;
+    error_setf(err, "%s has less than %d MB free", directory, NEEDED_MB);
+    return false;
 }
 
 bool backup_run_schedule(const struct machine *machine, struct error **err)
@@ -119,7 +135,8 @@ bool backup_run_schedule(const struct machine *machine, struct error **err)
         return true;
     cleanup_free char *path = backup_new_path(machine, true);
     return make_directories(directory_of(machine), 0700, err) &&
-           prune(machine, prefix, WORK_SUFFIX, 0, path, err) && backup_write(machine, path, err) &&
+           prune(machine, prefix, WORK_SUFFIX, 0, path, err) &&
+           check_room(directory_of(machine), err) && backup_write(machine, path, err) &&
            prune(machine, prefix, SUFFIX, settings_int(machine->settings, "backup.keep") - 1, path,
                  err);
 }

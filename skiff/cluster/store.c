@@ -165,6 +165,52 @@ bool store_add_self(struct machine *machine, const char *url, struct error **err
     return answer != NULL;
 }
 
+static bool set_peer_url(const struct machine *machine, const char *url, const cJSON *member,
+                         const char *peer_url, struct error **err)
+{
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    json_set_str(request, "ID", json_str_or(member, "ID", ""));
+    json_append_str(json_ensure_array(request, "peerURLs"), peer_url);
+    cleanup_json cJSON *answer = call(machine, url, "/v3/cluster/member/update", request, err);
+    return answer != NULL;
+}
+
+/* Two members cannot have one URL. The one that had ours gets its name in place of an address,
+ * until it records its new one. */
+static bool move_member(const struct machine *machine, const char *url, const cJSON *members,
+                        const char *own_url, struct error **err)
+{
+    const cJSON *own = store_find_member(members, machine_name(machine), NULL), *other;
+    cJSON_ArrayForEach (other, members) {
+        if (other == own || !json_has_str(json_get(other, "peerURLs"), own_url))
+            continue;
+        cleanup_free char *by_name = store_peer_url(json_str_or(other, "name", "unknown.invalid"));
+        if (!set_peer_url(machine, url, other, by_name, err))
+            return false;
+    }
+    return set_peer_url(machine, url, own, own_url, err);
+}
+
+bool store_record_own_address(const struct machine *machine, struct error **err)
+{
+    cleanup_free char *url = store_client_url(machine, NULL);
+    cleanup_free char *own_url = store_peer_url(machine_address(machine));
+    cleanup_json cJSON *members = store_members(machine, url, err);
+    const cJSON *own = store_find_member(members, machine_name(machine), NULL), *other;
+    if (!own)
+        return members != NULL; /* the user has given the member another name */
+    /* Without a leader, the list may be outdated. */
+    if (store_is_healthy(machine, url, err))
+        return strcmp(store_member_peer_url(own), own_url) == 0 ||
+               move_member(machine, url, members, own_url, err);
+    /* The leader may not know where this member is until the others are told. */
+    cJSON_ArrayForEach (other, members)
+        if (other != own && strcmp(store_member_peer_url(own), own_url) != 0 &&
+            move_member(machine, store_member_url(other), members, own_url, NULL))
+            break;
+    return false;
+}
+
 void store_begin_alone(struct machine *machine)
 {
     cleanup_free char *url = store_peer_url(machine_address(machine));

@@ -17,6 +17,8 @@ bool store_remove_member(const struct machine *machine, const char *url, const c
 /* Adds this machine as a member, in place of a former one of its name or address, and records the
  * flags that its store must start with. */
 bool store_add_self(struct machine *machine, const char *url, struct error **err);
+/* Makes the member list name this machine's present address. */
+bool store_record_own_address(const struct machine *machine, struct error **err);
 /* Records the flags of a new store whose only member is this machine. */
 void store_begin_alone(struct machine *machine);
 bool store_has_data(void);

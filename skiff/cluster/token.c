@@ -226,6 +226,8 @@ bool token_list(struct kube_client *client, struct buf *out, struct error **err)
     buf_printf(out, "%-8s %-22s %s\n", "ID", "EXPIRES", "DESCRIPTION");
     const cJSON *secret;
     cJSON_ArrayForEach (secret, json_get(list, "items")) {
+        if (json_path(secret, "metadata.ownerReferences"))
+            continue; /* a node's renewal token joins no machine */
         cleanup_buf struct buf id = {0};
         cleanup_buf struct buf expiration = {0};
         cleanup_buf struct buf description = {0};

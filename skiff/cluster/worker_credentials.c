@@ -1,6 +1,9 @@
+/* The certificates that a worker requests from the API, and the token with which it does so when
+ * they are no longer valid. */
 #include "skiff/cluster/worker_credentials.h"
 #include <string.h>
 #include "common/mem.h"
+#include "common/renewal_token.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/cluster/discovery.h"
@@ -8,9 +11,8 @@
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/pki/x509.h"
 
-#define REQUESTS          "/apis/certificates.k8s.io/v1/certificatesigningrequests"
-#define PROXY_USER        "system:kube-proxy"
-#define PROXY_CERTIFICATE PKI_DIR "/kube-proxy.crt"
+#define REQUESTS   "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+#define PROXY_USER "system:kube-proxy"
 
 struct pending {
     struct kube_client *client;
@@ -54,13 +56,24 @@ static char *request_certificate(const struct machine *machine, struct kube_clie
     return NULL;
 }
 
-static bool follow_ca(struct kube_client *client, struct error **err)
+/* From a server that was not verified, only a certificate that the CA itself signed is taken. */
+static bool follow_ca(struct kube_client *client, bool unverified, struct error **err)
 {
     cleanup_free char *own = file_text(CA_FILE);
     cleanup_free char *pin = x509_pin(own);
     cleanup_json cJSON *info = api_get(client, NULL, CLUSTER_INFO_PATH);
     cleanup_free char *published = pin ? discovery_pinned_ca(info, pin) : NULL;
-    return x509_expiry(published) <= x509_expiry(own) || file_write(CA_FILE, published, 0644, err);
+    return x509_expiry(published) <= x509_expiry(own) ||
+           (unverified && !x509_is_signed_by(published, own)) ||
+           file_write(CA_FILE, published, 0644, err);
+}
+
+void worker_credentials_replace_expired_ca(const char *server)
+{
+    struct kube_client_config config = {.server = mem_strdup(server), .insecure = true};
+    cleanup_api struct kube_client *anonymous = api_connect_with(&config, NULL);
+    if (anonymous)
+        follow_ca(anonymous, true, NULL);
 }
 
 static bool write_proxy_kubeconfig(const struct machine *machine, struct error **err)
@@ -70,17 +83,18 @@ static bool write_proxy_kubeconfig(const struct machine *machine, struct error *
     return kubeconfig_write(machine, PROXY_KUBECONFIG, &config, err);
 }
 
-bool worker_credentials_ensure(const struct machine *machine, bool renew, struct error **err)
+bool worker_credentials_ensure(const struct machine *machine, bool renew, int64_t now,
+                               struct error **err)
 {
     cleanup_free char *key = certificates_key(PKI_DIR "/kube-proxy.key", err);
     if (!key)
         return false;
     cleanup_free char *certificate = file_text(PROXY_CERTIFICATE);
-    if (!renew && !certificates_is_due(machine, certificate) &&
+    if (!renew && !certificates_is_due(machine, certificate, now) &&
         x509_belongs_to_key(certificate, key))
         return write_proxy_kubeconfig(machine, err);
     cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
-    if (!client || !follow_ca(client, err))
+    if (!client || !follow_ca(client, false, err))
         return false;
     cleanup_free char *renewed =
         request_certificate(machine, client, "kubernetes.io/kube-apiserver-client",
@@ -91,9 +105,9 @@ bool worker_credentials_ensure(const struct machine *machine, bool renew, struct
            write_proxy_kubeconfig(machine, err);
 }
 
-bool worker_credentials_renew_kubelet(const struct machine *machine, struct error **err)
+static bool renew_kubelet(const struct machine *machine, struct kube_client *client,
+                          struct error **err)
 {
-    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
     cleanup_free char *key = client ? x509_new_key(err) : NULL;
     if (!key)
         return false;
@@ -106,4 +120,53 @@ bool worker_credentials_renew_kubelet(const struct machine *machine, struct erro
     cleanup_free char *pair = mem_printf("%s%s", certificate, key);
     return file_write(KUBELET_CLIENT_PAIR, pair, 0600, err) &&
            tree_remove(KUBELET_SERVER_PAIR, NULL, err);
+}
+
+bool worker_credentials_renew_kubelet(const struct machine *machine, struct error **err)
+{
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    return renew_kubelet(machine, client, err);
+}
+
+bool worker_credentials_renew_with_token(const struct machine *machine, struct error **err)
+{
+    struct error *failure = NULL;
+    bool has_token = file_exists(RENEWAL_TOKEN_FILE);
+    if (has_token) {
+        struct kube_client_config config = {.server =
+                                                mem_strdup(json_str(machine->state, "server")),
+                                            .servers_file = mem_strdup(API_SERVERS_FILE),
+                                            .ca_file = mem_strdup(CA_FILE),
+                                            .token = file_text(RENEWAL_TOKEN_FILE)};
+        cleanup_api struct kube_client *client = api_connect_with(&config, &failure);
+        if (renew_kubelet(machine, client, &failure))
+            return true;
+    }
+    if (has_token && failure->code != 401) {
+        error_move(err, failure);
+        return false;
+    }
+    error_free(failure);
+    error_setf(err, "the node's certificate is not valid, and %s; run `skiff join` again",
+               has_token ? "its renewal token was deleted, probably with its Node"
+                         : "it has no renewal token");
+    return false;
+}
+
+bool worker_credentials_fetch_token(const struct machine *machine, struct error **err)
+{
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    cleanup_json cJSON *node =
+        client ? api_get(client, err, "/api/v1/nodes/%s", machine_name(machine)) : NULL;
+    if (!node)
+        return false;
+    char id[RENEWAL_TOKEN_ID_SIZE];
+    renewal_token_id(json_str_or(node, "metadata.uid", ""), id);
+    cleanup_json cJSON *secret =
+        api_get(client, NULL, "/api/v1/namespaces/kube-system/secrets/bootstrap-token-%s", id);
+    const char *encoded = json_map_str(json_get(secret, "data"), "token-secret");
+    cleanup_buf struct buf token = {0};
+    buf_printf(&token, "%s.", id);
+    return !encoded || !buf_add_base64_decoded(&token, encoded, strlen(encoded)) ||
+           file_write(RENEWAL_TOKEN_FILE, token.data, 0600, err);
 }

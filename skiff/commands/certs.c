@@ -30,7 +30,7 @@ static bool renew(struct machine *machine, struct error **err)
 {
     if (machine_is_control_plane(machine))
         return certificates_ensure(machine, true, err);
-    return worker_credentials_ensure(machine, true, err) &&
+    return worker_credentials_ensure(machine, true, time_now_seconds(), err) &&
            worker_credentials_renew_kubelet(machine, err) &&
            services_stop(machine, "kubelet", err) && services_start(machine, "kubelet", err);
 }

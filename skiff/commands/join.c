@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/mem.h"
 #include "common/text.h"
+#include "common/timefmt.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
@@ -162,7 +163,8 @@ static bool bootstrap_kubelet(struct machine *machine, struct error **err)
     return services_start(machine, "kubelet", err) &&
            wait_until(machine_timeout_ms(machine), kubelet_has_registered, machine, err) &&
            tree_remove(BOOTSTRAP_KUBECONFIG, NULL, err) &&
-           worker_credentials_ensure(machine, false, err);
+           worker_credentials_ensure(machine, false, time_now_seconds(), err) &&
+           worker_credentials_fetch_token(machine, err);
 }
 static const struct step step_bootstrap_kubelet = {"Request the node's certificates",
                                                    bootstrap_kubelet, machine_is_worker};

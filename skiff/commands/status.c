@@ -14,6 +14,7 @@
 #include "skiff/cluster/reachability.h"
 #include "skiff/cluster/store.h"
 #include "skiff/commands/command.h"
+#include "skiff/machine/address.h"
 #include "skiff/node/firewall.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
@@ -163,9 +164,11 @@ static void check_certificates(const struct machine *machine)
     int64_t left = earliest - time_now_seconds();
     /* The kubelet rotates its own after 90 percent of their lifetime at the latest. */
     if (left < settings_duration_ms(machine->settings, "certificateValidityPeriod") / 1000 / 20)
-        report(false, "certificates", "%s %s; run `skiff %s`", first,
+        report(false, "certificates", "%s %s; %s", first,
                left > 0 ? "expires soon" : "has expired or is unreadable",
-               left <= 0 && machine_is_worker(machine) ? "join" : "certs renew");
+               left <= 0 && machine_is_worker(machine)
+                   ? "the agent renews it when it reaches the API"
+                   : "run `skiff certs renew`");
     else
         report(true, "certificates", "valid for %lld more days", (long long)(left / DAY_SECONDS));
 }
@@ -187,9 +190,11 @@ static void check_machine(const struct machine *machine)
 {
     if (!json_bool(machine->state, "complete", false))
         report(false, "setup", "`skiff init`, `join` or `restore` has not finished; run it again");
-    if (!network_has_address(machine_address(machine)))
-        report(false, "address", "this machine no longer has the address %s",
-               machine_address(machine));
+    if (!network_has_address(machine_address(machine))) {
+        cleanup_error struct error *missing = NULL;
+        address_explain_missing(machine, &missing);
+        report(false, "address", "%s", error_message(missing));
+    }
     struct statvfs disk;
     if (statvfs("/var/lib", &disk) == 0 && disk.f_blocks) {
         unsigned percent = (unsigned)(100 * disk.f_bavail / disk.f_blocks);

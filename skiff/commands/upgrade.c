@@ -1,17 +1,28 @@
 #include <stdio.h>
+#include "common/mem.h"
+#include "common/timefmt.h"
+#include "skiff/agent/relocation.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/commands/steps.h"
+#include "skiff/machine/address.h"
 #include "skiff/node/services.h"
 
 static bool request_certificates(struct machine *machine, struct error **err)
 {
-    if (worker_credentials_ensure(machine, false, err))
+    if (worker_credentials_ensure(machine, false, time_now_seconds(), err))
         return true;
-    error_wrap(err, "if this worker's certificates have expired, run `skiff join` again");
+    error_wrap(err, "`skiff status` says whether the agent can renew this worker's certificates");
     return false;
 }
 static const struct step step_request_certificates = {"Check the certificates",
                                                       request_certificates, machine_is_worker};
+
+static bool adopt_address(struct machine *machine, struct error **err)
+{
+    cleanup_free char *address = address_wanted(machine, false, false);
+    return !address || relocation_adopt(machine, address, err);
+}
+static const struct step step_adopt_address = {"Check the address", adopt_address, NULL};
 
 static bool start_agent(struct machine *machine, struct error **err)
 {
@@ -35,10 +46,10 @@ static bool run(const struct invocation *invocation, struct error **err)
             printf("%s will be %s.\n", component->name,
                    services_pid(&machine, component->name) ? "restarted" : "started");
     /* The node's own services come first: they must not wait for an API that may be down. */
-    return steps_run(STEPS(&step_sign_certificates, &step_install_services, &step_start_runtime,
-                           &step_start_node, &step_start_agent, &step_start_control_plane,
-                           &step_request_certificates, &step_apply_bootstrap_objects,
-                           &step_apply_addons),
+    return steps_run(STEPS(&step_adopt_address, &step_sign_certificates, &step_install_services,
+                           &step_start_runtime, &step_start_node, &step_start_agent,
+                           &step_start_control_plane, &step_request_certificates,
+                           &step_apply_bootstrap_objects, &step_apply_addons),
                      &machine, invocation, err);
 }
 

@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include "common/mem.h"
 #include "common/names.h"
@@ -15,6 +16,7 @@
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/machine/address.h"
 
 #define LOCK_FILE "/run/skiff.lock"
 
@@ -115,15 +117,35 @@ static bool identify_address(struct machine *machine, const char *api_host, stru
     }
     if (!address)
         console_warn("this machine has no network address, so the node gets " ISOLATED_ADDRESS
-                     " on lo and no other machine can join");
+                     " on lo until it has one");
     json_set_str(machine->state, "address", address ? address : ISOLATED_ADDRESS);
     return true;
 }
 
+/* It is decided once: a larger reservation could leave no room for pods that already run. */
+static void reserve_memory(struct machine *machine)
+{
+    enum { CONTROL_PLANE_MI = 384, WORKER_MI = 192 };
+    int64_t total_mi = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE) >> 20;
+    int64_t wanted_mi = machine_is_worker(machine) ? WORKER_MI : CONTROL_PLANE_MI;
+    json_set_int(machine->state, "reservedMemoryMi", MIN(wanted_mi, total_mi / 4));
+}
+
 bool machine_identify(struct machine *machine, const char *api_host, struct error **err)
 {
-    return (machine_name(machine) || identify_name(machine, err)) &&
-           (machine_address(machine) || identify_address(machine, api_host, err));
+    if (!machine_name(machine) && !identify_name(machine, err))
+        return false;
+    if (machine_address(machine)) {
+        cleanup_free char *address = address_wanted(machine, true, false);
+        if (address)
+            address_record(machine, address);
+        return true;
+    }
+    if (!identify_address(machine, api_host, err))
+        return false;
+    address_record_interface(machine);
+    reserve_memory(machine);
+    return true;
 }
 
 static bool check_same(const char *what, const char *recorded, const char *wanted,
@@ -146,10 +168,19 @@ bool machine_check_unchanged(const struct machine *machine, struct error **err)
         if (!check_same(fixed_ranges[i], json_str(machine->state, fixed_ranges[i]),
                         settings_text(settings, fixed_ranges[i]), err))
             return false;
-    return check_same("the node's name", machine_name(machine),
-                      settings_text(settings, "nodeRegistration.name"), err) &&
-           check_same("the node's address", machine_address(machine),
-                      settings_text(settings, "localAPIEndpoint.advertiseAddress"), err);
+    if (!check_same("the node's name", machine_name(machine),
+                    settings_text(settings, "nodeRegistration.name"), err))
+        return false;
+    const char *fixed = settings_text(settings, "localAPIEndpoint.advertiseAddress");
+    if (!machine_address(machine) || check_same("", machine_address(machine), fixed, NULL))
+        return true;
+    cleanup_free char *usable = address_wanted(machine, false, false);
+    if (!usable)
+        error_setf(err,
+                   "the node's address is %s and cannot be changed to %s, which is not an address "
+                   "of this machine in the same IP family",
+                   machine_address(machine), fixed);
+    return usable != NULL;
 }
 
 static bool save_settings(const cJSON *settings, struct error **err)
@@ -171,11 +202,16 @@ void machine_record_ranges(struct machine *machine, const cJSON *settings)
         json_set_str(machine->state, fixed_ranges[i], settings_text(settings, fixed_ranges[i]));
 }
 
+bool machine_save_state(const struct machine *machine, struct error **err)
+{
+    cleanup_free char *state = json_text(machine->state);
+    return file_write(STATE_FILE, state, 0600, err);
+}
+
 bool machine_save(struct machine *machine, struct error **err)
 {
     machine_record_ranges(machine, machine->settings);
-    cleanup_free char *state = json_text(machine->state);
-    return save_settings(machine->settings, err) && file_write(STATE_FILE, state, 0600, err);
+    return save_settings(machine->settings, err) && machine_save_state(machine, err);
 }
 
 static bool try_lock(void *fd, struct error **err)
@@ -186,18 +222,28 @@ static bool try_lock(void *fd, struct error **err)
     return false;
 }
 
-int machine_lock(struct error **err)
+static int lock_within(int64_t timeout_ms, struct error **err)
 {
-    enum { WAIT_MS = 30000 }; /* longer than the agent ever holds it */
     int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) {
         error_set_errno(err, errno, "open " LOCK_FILE);
         return -1;
     }
-    if (wait_until(WAIT_MS, try_lock, &fd, err))
+    if (wait_until(timeout_ms, try_lock, &fd, err))
         return fd;
     close(fd);
     return -1;
+}
+
+int machine_lock(struct error **err)
+{
+    enum { WAIT_MS = 60000 }; /* longer than the agent ever holds it */
+    return lock_within(WAIT_MS, err);
+}
+
+int machine_try_lock(void)
+{
+    return lock_within(0, NULL);
 }
 
 const char *machine_name(const struct machine *machine)

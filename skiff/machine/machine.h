@@ -9,8 +9,11 @@ struct machine {
     cJSON *settings;
     /* The content of STATE_FILE:
      *   name, address     of the node
+     *   interface         that had the address at first
+     *   formerAddress     present once the address has changed
+     *   reservedMemoryMi  what pods may not use
      *   controlPlane      true on a control plane
-     *   server            the URL of the API that it joined; absent after `init`
+     *   server            the URL of the API that it asks first; absent after `init`
      *   networking        podSubnet and serviceSubnet, which cannot change later
      *   store             initialCluster, initialClusterState and initialClusterToken
      *   complete          true when `init`, `join` or `restore` has finished
@@ -27,16 +30,20 @@ bool machine_load(struct machine *machine, struct error **err);
 /* Loads whatever exists, and lays the file `config` (which may be NULL) and `overrides` over it. */
 bool machine_prepare(struct machine *machine, const char *config, const cJSON *overrides,
                      struct error **err);
-/* Records the node's name and address, unless they are recorded already. api_host: the host of the
- * API that is being joined, or NULL. */
+/* Records the node's name and address, unless they are recorded and still right. api_host: the host
+ * of the API that is being joined, or NULL. */
 bool machine_identify(struct machine *machine, const char *api_host, struct error **err);
 /* Records the pod and Service ranges of these settings as the cluster's. */
 void machine_record_ranges(struct machine *machine, const cJSON *settings);
 /* Refuses settings that contradict what was recorded. */
 bool machine_check_unchanged(const struct machine *machine, struct error **err);
 bool machine_save(struct machine *machine, struct error **err);
+/* The same for the state alone. */
+bool machine_save_state(const struct machine *machine, struct error **err);
 /* Keeps other commands from changing the machine. Returns a descriptor to close, or -1. */
 int machine_lock(struct error **err);
+/* The same without waiting. */
+int machine_try_lock(void);
 
 const char *machine_name(const struct machine *machine);
 const char *machine_address(const struct machine *machine);

@@ -1,6 +1,7 @@
 #include "skiff/machine/paths.h"
 #include <libgen.h>
 #include <limits.h>
+#include <sys/stat.h>
 #include "common/mem.h"
 
 const char *paths_programs(void)
@@ -25,4 +26,10 @@ char *paths_find_shipped(const char *relative)
             return found;
     }
     return NULL;
+}
+
+long long paths_build_time(void)
+{
+    struct stat program;
+    return stat("/proc/self/exe", &program) == 0 ? program.st_mtime : 0;
 }

@@ -21,6 +21,7 @@
 
 #define DATA_DIR        "/var/lib/skiff"
 #define VOLUMES_DIR     DATA_DIR "/volumes"
+#define RESERVE_FILE    DATA_DIR "/reserved-space"
 #define STORE_DIR       "/var/lib/etcd-lite"
 #define STORE_DATA_DIR  STORE_DIR "/data"
 #define KUBELET_DIR     "/var/lib/kubelet"
@@ -28,6 +29,8 @@
 /* On a worker; each holds a certificate and its key. */
 #define KUBELET_CLIENT_PAIR KUBELET_PKI_DIR "/kubelet-client-current.pem"
 #define KUBELET_SERVER_PAIR KUBELET_PKI_DIR "/kubelet-server-current.pem"
+#define PROXY_CERTIFICATE   PKI_DIR "/kube-proxy.crt"
+#define RENEWAL_TOKEN_FILE  PKI_DIR "/renewal.token"
 
 #define RUN_DIR         "/run/skiff"
 #define CNI_PLUGINS_DIR RUN_DIR "/cni"
@@ -35,6 +38,8 @@
 #define FLOW_SOCKET     FLOW_DIR "/collector.sock"
 /* What the agent could not do in its last pass, for `skiff status`. */
 #define AGENT_PROBLEMS_FILE RUN_DIR "/agent-problems"
+/* The store's peer URLs of the machines that last said they are control planes; not verified. */
+#define DISCOVERED_FILE RUN_DIR "/discovered-control-planes"
 
 #define PAUSE_IMAGE "skiff.local/pause:1"
 
@@ -49,6 +54,8 @@ enum {
 
 /* The directory of the running skiff program, which also holds the components. */
 const char *paths_programs(void);
+/* When that program was built, in seconds since 1970. A clock that is earlier has not been set. */
+long long paths_build_time(void);
 /* The path of a file that is shipped with the programs, such as "deploy/up" or "images": beside
  * their directory in a package, further up in a checkout. NULL if it is missing. The caller frees
  * it. */

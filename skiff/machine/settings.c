@@ -103,7 +103,7 @@ static const struct setting table[] = {
     {"encryptSecrets", BOOLEAN, CLUSTER, "true", NULL, "read by `skiff init` only"},
     {"timeout", DURATION, MACHINE, "4m", NULL, "how long a command waits for one step"},
     {"localAPIEndpoint.advertiseAddress", TEXT, MACHINE, "", name_ip,
-     "the address at which other machines reach this one; detected if empty"},
+     "the address at which other machines reach this one; detected and followed if empty"},
     {"nodeRegistration.name", TEXT, MACHINE, "", name_caseless_dns_subdomain,
      "the host name if empty"},
     {"nodeRegistration.enabled", BOOLEAN, MACHINE, "true", NULL,

@@ -147,8 +147,8 @@ bool cleanup_pods(const struct machine *machine, struct error **err)
 
 bool cleanup_files(const struct machine *machine, bool delete_volumes, struct error **err)
 {
-    static const char *const directories[] = {STORE_DIR, KUBELET_DIR, "/var/log/pods",
-                                              "/var/log/containers", RUN_DIR};
+    static const char *const directories[] = {
+        STORE_DIR, KUBELET_DIR, "/var/log/pods", "/var/log/containers", RUN_DIR, RESERVE_FILE};
     cleanup_buf struct buf skipped = {0};
     cleanup_free char *network = mem_printf(
         "%s/10-skiff.conflist", settings_text(machine->settings, "containerd.cniConfigDirectory"));

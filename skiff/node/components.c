@@ -16,10 +16,10 @@
 #include "skiff/node/layers.h"
 
 const struct component components[] = {
-    {"etcd-lite", "store", machine_runs_store, flags_of_store, "etcd.local.extraArgs", "",
+    {"etcd-lite", "store", machine_runs_store, flags_of_store, "etcd.local.extraArgs", "agent",
      PRIVILEGES_NONE, STORE_DIR},
     {"apiserver", "API server", machine_is_control_plane, flags_of_apiserver, "apiServer.extraArgs",
-     "etcd-lite", PRIVILEGES_NONE, "/var/log/kubernetes"},
+     "agent,etcd-lite", PRIVILEGES_NONE, "/var/log/kubernetes"},
     {"controller-manager", "controller manager", machine_is_control_plane,
      flags_of_controller_manager, "controllerManager.extraArgs", "apiserver", PRIVILEGES_NONE, ""},
     {"scheduler", "scheduler", machine_is_control_plane, flags_of_scheduler, "scheduler.extraArgs",
@@ -29,11 +29,13 @@ const struct component components[] = {
     {"containerd", "container runtime", machine_runs_pods, flags_of_containerd, NULL, "",
      PRIVILEGES_ALL, ""},
     {"kubelet", "kubelet", machine_runs_pods, flags_of_kubelet, "nodeRegistration.kubeletExtraArgs",
-     "containerd,apiserver", PRIVILEGES_ALL, ""},
+     "agent,containerd,apiserver", PRIVILEGES_ALL, ""},
     {"kube-proxy", "Services and pod network", NULL, flags_of_proxy, "proxy.extraArgs",
      "containerd,apiserver", PRIVILEGES_NETWORK, DISCOVERY_DIR},
-    {"agent", "agent for certificates, backups and manifests", NULL, NULL, NULL, "apiserver",
-     PRIVILEGES_FILES, ""},
+    /* `skiff init` starts it last. At boot it comes first, to repair the address and certificates.
+     */
+    {"agent", "agent for the address, certificates, backups and manifests", NULL, NULL, NULL, "",
+     PRIVILEGES_AGENT, ""},
     {0},
 };
 
@@ -224,6 +226,8 @@ void component_exec(const struct component *component, const struct machine *mac
         setenv("OTEL_EXPORTER_OTLP_ENDPOINT", tracing_endpoint(component, machine), 1);
     if (is(component, "kubelet") && !layers_recover(machine, err))
         return;
+    /* The service manager runs one of each, so a leader need not wait for its predecessor. */
+    setenv("SKIFF_LEADER_INSTANCE", machine_name(machine), 1);
     cleanup_free char *fingerprint = component_fingerprint(component, machine);
     char *equals = strchr(fingerprint, '=');
     *equals = '\0';

@@ -5,7 +5,7 @@
 /* How much of the machine a component may touch. systemd enforces it. */
 enum privileges {
     PRIVILEGES_NONE,    /* no capabilities, and a read-only file system */
-    PRIVILEGES_FILES,   /* reads and writes files, such as manifests and backups */
+    PRIVILEGES_AGENT,   /* writes files, adds an address and restarts the other components */
     PRIVILEGES_NETWORK, /* configures the network */
     PRIVILEGES_ALL,     /* runs containers and mounts volumes */
 };

@@ -7,6 +7,7 @@
 #include "common/text.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/machine/address.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/images.h"
 
@@ -42,17 +43,31 @@ static bool runs_etcd_lite(const struct machine *machine)
     return strcmp(settings_text(machine->settings, "etcd.local.program"), "etcd-lite") == 0;
 }
 
+/* An address that is not fixed may be missing when the store starts. */
+static void set_store_listeners(const struct machine *machine, cJSON *flags)
+{
+    bool fixed = address_is_fixed(machine);
+    const char *host = fixed                       ? machine_address(machine)
+                       : has_ipv6_address(machine) ? "::"
+                                                   : "0.0.0.0";
+    cleanup_free char *client = network_join_port(host, STORE_CLIENT_PORT);
+    cleanup_free char *peer = network_join_port(host, STORE_PEER_PORT);
+    set_and_free(flags, "listen-client-urls",
+                 mem_printf("%shttps://%s%s", fixed ? "https://127.0.0.1:2379," : "", client,
+                            runs_etcd_lite(machine) ? "," STORE_SOCKET_URL : ""));
+    set_and_free(flags, "listen-peer-urls", mem_printf("https://%s", peer));
+    if (runs_etcd_lite(machine))
+        set(flags, "peer-discovery-file", DISCOVERED_FILE);
+}
+
 void flags_of_store(const struct machine *machine, cJSON *flags)
 {
     cleanup_free char *client = network_join_port(machine_address(machine), STORE_CLIENT_PORT);
     cleanup_free char *peer = network_join_port(machine_address(machine), STORE_PEER_PORT);
     set(flags, "name", machine_name(machine));
     set(flags, "data-dir", STORE_DATA_DIR);
-    set_and_free(flags, "listen-client-urls",
-                 mem_printf("https://127.0.0.1:%d,https://%s%s", STORE_CLIENT_PORT, client,
-                            runs_etcd_lite(machine) ? "," STORE_SOCKET_URL : ""));
+    set_store_listeners(machine, flags);
     set_and_free(flags, "advertise-client-urls", mem_printf("https://%s", client));
-    set_and_free(flags, "listen-peer-urls", mem_printf("https://%s", peer));
     set_and_free(flags, "initial-advertise-peer-urls", mem_printf("https://%s", peer));
     set(flags, "initial-cluster", json_str(machine->state, "store.initialCluster"));
     set(flags, "initial-cluster-state", json_str(machine->state, "store.initialClusterState"));
@@ -152,7 +167,7 @@ void flags_of_controller_manager(const struct machine *machine, cJSON *flags)
     set_leader_election(flags, machine, "controllerManager.extraArgs");
     set(flags, "controllers",
         "*,bootstrap-signer-controller,token-cleaner-controller,"
-        "node-certificate-approver-controller");
+        "node-certificate-approver-controller,node-renewal-token-controller");
     set(flags, "root-ca-file", CA_FILE);
     set(flags, "cluster-signing-cert-file", CA_FILE);
     set(flags, "cluster-signing-key-file", PKI_DIR "/ca.key");
@@ -191,6 +206,19 @@ void flags_of_containerd(const struct machine *machine, cJSON *flags)
     set(flags, "config", CONTAINERD_CONFIG);
 }
 
+/* Flags would override a KubeletConfiguration of the user's. */
+static void set_resource_protection(const struct machine *machine, cJSON *flags)
+{
+    const cJSON *extra;
+    cJSON_ArrayForEach (extra, json_path(machine->settings, "nodeRegistration.kubeletExtraArgs"))
+        if (strcmp(extra->string ? extra->string : json_str_or(extra, "name", ""), "config") == 0)
+            return;
+    long long reserved = json_int(machine->state, "reservedMemoryMi", 0);
+    if (reserved)
+        set_and_free(flags, "kube-reserved", mem_printf("memory=%lldMi", reserved));
+    set(flags, "eviction-pressure-transition-period", "30s");
+}
+
 void flags_of_kubelet(const struct machine *machine, cJSON *flags)
 {
     cleanup_free char *socket = containerd_socket(machine);
@@ -215,6 +243,10 @@ void flags_of_kubelet(const struct machine *machine, cJSON *flags)
     set(flags, "cgroup-driver", machine_uses_systemd(machine) ? "systemd" : "cgroupfs");
     set(flags, "pod-infra-container-image", PAUSE_IMAGE);
     set(flags, "pinned-images", BUNDLED_IMAGES);
+    if (machine_uses_systemd(machine)) {
+        set(flags, "keep-imported-images", "true");
+        set_resource_protection(machine, flags);
+    }
     set_and_free(flags, "cluster-dns", machine_service_address(machine, DNS_SERVICE_OFFSET));
     set_from(flags, "cluster-domain", machine, "networking.dnsDomain");
     set_from(flags, "cni-conf-dir", machine, "containerd.cniConfigDirectory");

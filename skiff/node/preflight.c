@@ -163,17 +163,14 @@ static void check_modules(struct findings *findings)
                 modules[i]);
 }
 
-static void check_clock(struct findings *findings)
+static void check_clock(void)
 {
     enum { SLACK_SECONDS = 24 * 3600 };
-    struct stat program;
     char now[TIME_TEXT_MAX];
-    if (stat("/proc/self/exe", &program) == 0 &&
-        time_now_seconds() + SLACK_SECONDS < program.st_mtime)
-        report(findings, "Clock",
-               "The clock says %s, which is before Skiff was built. Set it with `timedatectl "
-               "set-ntp true` or `date --set`.",
-               time_format(time_now_seconds(), now));
+    if (time_now_seconds() + SLACK_SECONDS < paths_build_time())
+        console_warn("[Clock] The clock says %s, which is before Skiff was built. The cluster "
+                     "works all the same, but join tokens expire when the clock is set.",
+                     time_format(time_now_seconds(), now));
 }
 
 static void check_disk(struct findings *findings)
@@ -204,7 +201,7 @@ bool preflight_run(const struct machine *machine, struct error **err)
 {
     struct findings findings = {.machine = machine};
     check_programs(&findings);
-    check_clock(&findings);
+    check_clock();
     check_disk(&findings);
     if (machine_is_control_plane(machine))
         check_external_store(&findings);

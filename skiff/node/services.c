@@ -54,6 +54,11 @@ bool services_start(const struct machine *machine, const char *name, struct erro
            services_is_current(machine, name) || manager_of(machine)->restart(machine, name, err);
 }
 
+bool services_restart(const struct machine *machine, const char *name, struct error **err)
+{
+    return manager_of(machine)->restart(machine, name, err);
+}
+
 bool services_stop(const struct machine *machine, const char *name, struct error **err)
 {
     return manager_of(machine)->stop(machine, name, err);

@@ -10,6 +10,9 @@
 
 #define UNITS_DIR "/etc/systemd/system"
 #define WANTS_DIR UNITS_DIR "/multi-user.target.wants"
+/* It applies to all scopes whose names begin like this: one for each container. */
+#define CONTAINERS_DIR     UNITS_DIR "/cri-containerd-.scope.d"
+#define CONTAINERS_DROP_IN CONTAINERS_DIR "/50-skiff.conf"
 
 static char *unit_name(const char *name)
 {
@@ -25,7 +28,7 @@ static void add_restrictions(struct buf *unit, const struct component *component
 {
     if (component->privileges == PRIVILEGES_ALL)
         return;
-    bool files = component->privileges == PRIVILEGES_FILES;
+    bool agent = component->privileges == PRIVILEGES_AGENT;
     bool network = component->privileges == PRIVILEGES_NETWORK;
     buf_printf(unit,
                "CapabilityBoundingSet=%s\n"
@@ -40,13 +43,13 @@ static void add_restrictions(struct buf *unit, const struct component *component
                "LockPersonality=yes\n"
                "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK\n"
                "# Through these sockets even a root without capabilities controls the machine.\n"
-               "InaccessiblePaths=-/run/systemd/private -/run/dbus -/run/docker.sock "
-               "-/run/containerd%s\n",
+               "InaccessiblePaths=-/run/dbus -/run/docker.sock -/run/containerd%s\n",
                network ? "CAP_NET_ADMIN"
-               : files ? "CAP_DAC_OVERRIDE"
+               : agent ? "CAP_DAC_OVERRIDE CAP_NET_ADMIN"
                        : "",
-               files ? "yes" : "strict", files ? "no" : "yes", network ? "no" : "yes",
-               files ? "" : " -" RUN_DIR "/containerd"); /* The agent lists the images' layers. */
+               agent ? "yes" : "strict", agent ? "no" : "yes", network ? "no" : "yes",
+               /* The agent restarts components and lists the images' layers. */
+               agent ? "" : " -/run/systemd/private -" RUN_DIR "/containerd");
     /* /run is empty after a boot, and systemd refuses a path that does not exist. */
     const char *in_run = text_after(component->writable, "/run/");
     if (in_run)
@@ -111,6 +114,20 @@ static bool set_unit(const struct component *component, bool wanted, bool *chang
            (file_exists(link) || durable_link(path, link, err));
 }
 
+/* By default a container that ignores SIGTERM delays the machine's shutdown by 90 seconds. */
+static bool set_containers_drop_in(bool wanted, bool *changed, struct error **err)
+{
+    *changed |= wanted != file_exists(CONTAINERS_DROP_IN);
+    if (wanted)
+        return file_write(CONTAINERS_DROP_IN,
+                          "# Written by skiff. To change it, add a file with a later name.\n"
+                          "[Scope]\nTimeoutStopSec=10\n",
+                          0644, err);
+    bool ok = tree_remove(CONTAINERS_DROP_IN, NULL, err);
+    rmdir(CONTAINERS_DIR); /* if it is empty */
+    return ok;
+}
+
 static bool install(const struct machine *machine,
                     bool (*wanted)(const struct component *, const struct machine *),
                     struct error **err)
@@ -120,6 +137,8 @@ static bool install(const struct machine *machine,
     for (const struct component *component = components; component->name; component++)
         if (!set_unit(component, wanted(component, machine), &changed, err))
             return false;
+    if (!set_containers_drop_in(wanted(component_named("containerd"), machine), &changed, err))
+        return false;
     return !changed || !file_exists("/run/systemd/system") ||
            process_run(ARGV("systemctl", "daemon-reload"), -1, NULL, err);
 }

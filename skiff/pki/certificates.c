@@ -4,6 +4,7 @@
 #include "skiff/pki/certificates.h"
 #include <gnutls/crypto.h>
 #include <string.h>
+#include <sys/param.h>
 #include "common/mem.h"
 #include "common/timefmt.h"
 #include "skiff/base/files.h"
@@ -31,7 +32,6 @@ static const struct leaf {
     bool (*needed)(const struct machine *); /* NULL: always */
     const char *kubeconfig;
 } leaves[] = {
-    {"apiserver", "ca", "kube-apiserver", NULL, X509_SERVER, API_NAMES, NULL, NULL},
     {"health", "ca", "", NULL, X509_SERVER, HOST_NAMES, NULL, NULL},
     {"etcd", "etcd-ca", "", NULL, X509_SERVER | X509_CLIENT, HOST_NAMES, machine_runs_store, NULL},
     {"apiserver-etcd-client", "etcd-ca", "kube-apiserver-etcd-client", NULL, X509_CLIENT, NO_NAMES,
@@ -50,7 +50,15 @@ static const struct leaf {
      KUBELET_KUBECONFIG},
     {"kubelet", "ca", NODE_USER, "system:nodes", X509_SERVER, HOST_NAMES, machine_runs_pods, NULL},
     {"admin", "ca", ADMIN_USER, ADMIN_GROUP, X509_CLIENT, NO_NAMES, NULL, ADMIN_KUBECONFIG},
+    /* Last, so that no client can connect while its own certificate is still the expired one. */
+    {"apiserver", "ca", "kube-apiserver", NULL, X509_SERVER, API_NAMES, NULL, NULL},
 };
+
+/* What is signed while the clock is unset must still be valid when the time arrives. */
+static int64_t signing_time(void)
+{
+    return MAX(time_now_seconds(), paths_build_time());
+}
 
 static char *read_pki(const char *directory, const char *name, const char *suffix,
                       struct error **err)
@@ -82,7 +90,7 @@ static bool create_ca(const char *directory, const char *name, struct error **er
     cleanup_free char *common_name = mem_printf("skiff-%s", name);
     struct x509_subject subject = {.common_name = common_name, .usage = X509_CA};
     cleanup_free char *certificate =
-        key ? x509_issue(&subject, key, NULL, NULL, time_now_seconds() + CA_SECONDS, err) : NULL;
+        key ? x509_issue(&subject, key, NULL, NULL, signing_time() + CA_SECONDS, err) : NULL;
     return certificate && file_write(path, certificate, 0644, err);
 }
 
@@ -165,7 +173,7 @@ static bool extend_ca(const char *name, struct error **err)
         return true;
     cleanup_free char *key = read_pki(PKI_DIR, name, ".key", err);
     cleanup_free char *renewed =
-        key ? x509_extend_ca(old, key, time_now_seconds() + CA_SECONDS, err) : NULL;
+        key ? x509_extend_ca(old, key, signing_time() + CA_SECONDS, err) : NULL;
     cleanup_free char *path = mem_printf(PKI_DIR "/%s.crt", name);
     return renewed && file_write(path, renewed, 0644, err);
 }
@@ -214,9 +222,9 @@ static int64_t validity_seconds(const struct machine *machine)
     return settings_duration_ms(machine->settings, "certificateValidityPeriod") / 1000;
 }
 
-bool certificates_is_due(const struct machine *machine, const char *certificate)
+bool certificates_is_due(const struct machine *machine, const char *certificate, int64_t now)
 {
-    return x509_expiry(certificate) - time_now_seconds() < validity_seconds(machine) / 3;
+    return x509_expiry(certificate) - now < validity_seconds(machine) / 3;
 }
 
 static bool is_good(const struct machine *machine, const char *certificate, const char *key,
@@ -226,22 +234,23 @@ static bool is_good(const struct machine *machine, const char *certificate, cons
     cJSON_ArrayForEach (name, names)
         if (!x509_has_name(certificate, name->valuestring))
             return false;
-    return !certificates_is_due(machine, certificate) && x509_belongs_to_key(certificate, key) &&
-           x509_is_signed_by(certificate, ca);
+    return !certificates_is_due(machine, certificate, time_now_seconds()) &&
+           x509_belongs_to_key(certificate, key) && x509_is_signed_by(certificate, ca);
 }
 
 static char *sign(const char *ca_name, const struct x509_subject *subject, const char *key,
-                  int64_t seconds, struct error **err)
+                  int64_t expires, struct error **err)
 {
     cleanup_free char *ca = read_pki(PKI_DIR, ca_name, ".crt", err);
     cleanup_free char *ca_key = ca ? read_pki(PKI_DIR, ca_name, ".key", err) : NULL;
-    return ca_key ? x509_issue(subject, key, ca, ca_key, time_now_seconds() + seconds, err) : NULL;
+    return ca_key ? x509_issue(subject, key, ca, ca_key, expires, err) : NULL;
 }
 
 char *certificates_sign_user(const char *user, const char *groups, const char *key, int64_t seconds,
                              struct error **err)
 {
-    return sign("ca", &(struct x509_subject){user, groups, NULL, X509_CLIENT}, key, seconds, err);
+    return sign("ca", &(struct x509_subject){user, groups, NULL, X509_CLIENT}, key,
+                signing_time() + seconds, err);
 }
 
 static bool ensure_leaf(const struct machine *machine, const struct leaf *leaf, bool renew,
@@ -260,8 +269,11 @@ static bool ensure_leaf(const struct machine *machine, const struct leaf *leaf, 
     cleanup_json cJSON *names = names_of(machine, leaf->names);
     if (renew || !is_good(machine, certificate, key, ca, names)) {
         struct x509_subject subject = {common_name, leaf->organization, names, leaf->usage};
+        int64_t expires = signing_time() + validity_seconds(machine);
+        if (time_now_seconds() < paths_build_time())
+            expires = MAX(expires, x509_expiry(certificate));
         free(certificate);
-        certificate = sign(leaf->ca, &subject, key, validity_seconds(machine), err);
+        certificate = sign(leaf->ca, &subject, key, expires, err);
         if (!certificate || !file_write(path, certificate, 0644, err))
             return false;
     }
@@ -291,7 +303,7 @@ bool certificates_ensure(const struct machine *machine, bool renew_all, struct e
 
 cJSON *certificates_list(const struct machine *machine)
 {
-    static const char *const of_worker[] = {CA_FILE, PKI_DIR "/kube-proxy.crt", KUBELET_CLIENT_PAIR,
+    static const char *const of_worker[] = {CA_FILE, PROXY_CERTIFICATE, KUBELET_CLIENT_PAIR,
                                             KUBELET_SERVER_PAIR};
     cJSON *paths = cJSON_CreateArray();
     if (machine_is_worker(machine)) {

@@ -111,3 +111,9 @@ char *kubeconfig_ca(const char *text)
     cleanup_buf struct buf ca = {0};
     return encoded && buf_add_base64_decoded(&ca, encoded, strlen(encoded)) ? buf_take(&ca) : NULL;
 }
+
+char *kubeconfig_server(const char *text)
+{
+    cleanup_json cJSON *config = yaml_to_json(text, strlen(text), NULL);
+    return mem_strdup(json_str(first_cluster(config), "server"));
+}

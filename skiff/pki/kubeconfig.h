@@ -23,3 +23,5 @@ bool kubeconfig_set_server(const char *path, const char *server, struct error **
 char *kubeconfig_cluster_info(const char *server, struct error **err);
 /* The CA certificates in such a kubeconfig, as PEM; NULL if it has none. */
 char *kubeconfig_ca(const char *text);
+/* Its server; NULL if it has none. */
+char *kubeconfig_server(const char *text);

@@ -224,6 +224,14 @@ int64_t x509_expiry(const char *certificate)
                                                       : gnutls_x509_crt_get_expiration_time(parsed);
 }
 
+bool x509_is_valid_at(const char *certificate, int64_t seconds)
+{
+    cleanup_certificate gnutls_x509_crt_t parsed = NULL;
+    return read_certificate(certificate, &parsed) >= 0 &&
+           gnutls_x509_crt_get_activation_time(parsed) <= seconds &&
+           seconds <= gnutls_x509_crt_get_expiration_time(parsed);
+}
+
 bool x509_has_name(const char *certificate, const char *name)
 {
     cleanup_certificate gnutls_x509_crt_t parsed = NULL;

@@ -72,7 +72,7 @@ boot() {
     local root=$1 device hierarchy version_1=()
     shift
     set -e
-    mount --bind "$root" "$root"
+    mount --rbind "$root" "$root"
     cd "$root"
     mount -t proc proc proc
     mount --bind proc/sys/net proc/sys/net

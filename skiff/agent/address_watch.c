@@ -1,0 +1,156 @@
+/* The thread that follows the machine's address. The kernel reports each change, and a check also
+ * runs once a minute. A move has three steps: the new address is recorded with certificates for it,
+ * the components that use it are restarted, and the store's member list is corrected. */
+#include <poll.h>
+#include <string.h>
+#include <sys/param.h>
+#include "common/component.h"
+#include "common/log.h"
+#include "common/mem.h"
+#include "common/timefmt.h"
+#include "skiff/agent/beacon.h"
+#include "skiff/agent/relocation.h"
+#include "skiff/agent/tasks.h"
+#include "skiff/base/network.h"
+#include "skiff/cluster/store.h"
+#include "skiff/machine/address.h"
+
+enum {
+    CHECK_INTERVAL_MS = 60000,
+    FIRST_RETRY_MS = 500,
+    LAST_RETRY_MS = 5000,
+    SETTLE_MS = 300,     /* a DHCP client replaces an address in several steps */
+    GRACE_MS = 5000,     /* without an address, before another interface or none is accepted */
+    MESSAGE_GAP_MS = 20, /* limits the work that a flood of messages causes */
+};
+
+struct watch {
+    struct machine machine; /* as of the last check; empty unless it is active */
+    char *settled;          /* the addresses that the components are known to run with */
+    int64_t missing_since_ms;
+    int beacon;
+};
+
+static bool adopt_under_lock(struct machine *machine, const char *address, struct error **err)
+{
+    cleanup_close int lock = machine_lock(err);
+    cleanup_machine struct machine current = {0};
+    if (lock < 0 || !agent_load_machine(&current, err))
+        return false;
+    if (strcmp(address, machine_address(&current)) != 0)
+        log_info("The machine's address has changed", "from", machine_address(&current), "to",
+                 address);
+    if (!relocation_adopt(&current, address, err))
+        return false;
+    machine_clear(machine);
+    *machine = current;
+    current = (struct machine){0};
+    return relocation_restart_components(machine, err);
+}
+
+static bool follow_address(struct watch *watch, struct error **err)
+{
+    struct machine *machine = &watch->machine;
+    cleanup_free char *address = address_wanted(machine, false, false);
+    int64_t now_ms = time_monotonic_ms();
+    if (address || !watch->missing_since_ms)
+        watch->missing_since_ms = address ? 0 : now_ms;
+    if (!address && now_ms - watch->missing_since_ms >= GRACE_MS && !address_is_fixed(machine))
+        address = address_wanted(machine, true, relocation_may_isolate(machine));
+    if (!address) {
+        address_explain_missing(machine, err);
+        return false;
+    }
+    /* In a dual-stack cluster the second address may change alone. */
+    cleanup_free char *addresses = machine_node_addresses(machine);
+    if (watch->settled && strcmp(watch->settled, addresses) == 0 &&
+        strcmp(address, machine_address(machine)) == 0)
+        return true;
+    if (!adopt_under_lock(machine, address, err))
+        return false;
+    bool has_moved = watch->settled || json_str(machine->state, "formerAddress");
+    free(watch->settled);
+    watch->settled = machine_node_addresses(machine);
+    watch->missing_since_ms = 0;
+    if (has_moved && machine_is_control_plane(machine))
+        beacon_send(machine, BEACON_HERE, NULL);
+    if (has_moved)
+        maintenance_wake(true);
+    return true;
+}
+
+/* The other members may have moved too, and then they can only be found in the subnet. */
+static void follow_in_store(const struct machine *machine, struct error **err)
+{
+    bool may_move = !address_is_fixed(machine) || json_str(machine->state, "formerAddress");
+    if (machine_runs_store(machine) && may_move && !store_record_own_address(machine, err))
+        beacon_send(machine, BEACON_HERE, NULL);
+}
+
+/* Returns whether all is well. */
+static bool check(struct watch *watch)
+{
+    cleanup_buf struct buf problems = {0};
+    struct error *err = NULL;
+    machine_clear(&watch->machine);
+    if (!agent_load_machine(&watch->machine, NULL)) {
+        machine_clear(&watch->machine);
+        return false;
+    }
+    if (watch->beacon < 0)
+        watch->beacon = beacon_listen(&watch->machine, &err);
+    agent_note_problem(&problems, "listen for control planes that move", &err);
+    bool has_followed = follow_address(watch, &err);
+    agent_note_problem(&problems, "follow the address", &err);
+    if (has_followed)
+        follow_in_store(&watch->machine, &err);
+    agent_note_problem(&problems, "record the address in the store", &err);
+    agent_publish_problems(AGENT_ADDRESS, &problems);
+    return !problems.len;
+}
+
+static void receive_message(const struct watch *watch)
+{
+    if (beacon_receive(&watch->machine, watch->beacon) == BEACON_HERE &&
+        machine_is_worker(&watch->machine))
+        maintenance_wake(false);
+    time_sleep_ms(MESSAGE_GAP_MS);
+}
+
+/* Returns when the addresses have changed, or at the deadline. */
+static void wait_for_change(const struct watch *watch, int changes, int64_t deadline_ms)
+{
+    struct pollfd ready[] = {{.fd = changes, .events = POLLIN},
+                             {.fd = watch->machine.state ? watch->beacon : -1, .events = POLLIN}};
+    for (int64_t left_ms; (left_ms = deadline_ms - time_monotonic_ms()) > 0;) {
+        if (poll(ready, ARRAY_LEN(ready), (int)left_ms) <= 0)
+            continue;
+        if (ready[1].revents)
+            receive_message(watch);
+        if (ready[0].revents && network_addresses_changed(changes) && left_ms > SETTLE_MS)
+            deadline_ms = time_monotonic_ms() + SETTLE_MS;
+    }
+}
+
+void *address_watch_run(void *unused)
+{
+    struct watch watch = {.beacon = -1};
+    int changes = network_watch_addresses();
+    for (int failures = 0; !component_stopping();) {
+        failures = check(&watch) ? 0 : MIN(failures + 1, LAST_RETRY_MS / FIRST_RETRY_MS);
+        int interval_ms = failures ? failures * FIRST_RETRY_MS : CHECK_INTERVAL_MS;
+        wait_for_change(&watch, changes, time_monotonic_ms() + interval_ms);
+    }
+    return unused;
+}
+
+void address_watch_prepare_boot(void)
+{
+    cleanup_close int lock = machine_try_lock();
+    cleanup_machine struct machine machine = {0};
+    if (lock < 0 || !agent_load_machine(&machine, NULL))
+        return;
+    cleanup_free char *wanted = address_wanted(&machine, false, false);
+    cleanup_free char *address = mem_strdup(wanted ? wanted : machine_address(&machine));
+    relocation_adopt(&machine, address, NULL); /* the thread tries again, and reports a failure */
+}

@@ -1,0 +1,122 @@
+/* The kubelet and kube-proxy switch between the servers in API_SERVERS_FILE by themselves, and
+ * kube-proxy keeps that file current. This code is for the case that none of them is left. */
+#include "skiff/agent/api_search.h"
+#include <string.h>
+#include <time.h>
+#include "common/http_client.h"
+#include "common/log.h"
+#include "common/mem.h"
+#include "common/names.h"
+#include "common/timefmt.h"
+#include "skiff/agent/beacon.h"
+#include "skiff/base/files.h"
+#include "skiff/base/network.h"
+#include "skiff/cluster/worker_credentials.h"
+#include "skiff/pki/kubeconfig.h"
+#include "skiff/pki/x509.h"
+
+/* The CA also signs the kubelets' addresses, but only apiservers get this name. */
+#define API_NAME "kubernetes.default.svc"
+enum { PROBE_TIMEOUT_MS = 3000 };
+
+static bool has_address_as_host(const char *url)
+{
+    int port;
+    cleanup_free char *host = network_split_port(url, &port);
+    return host && is_ip(host, 0);
+}
+
+bool api_search_probe(const char *url, int64_t *now, struct error **err)
+{
+    cleanup_buf struct buf ca = {0};
+    if (!buf_read_file(&ca, CA_FILE, err))
+        return false;
+    /* A load balancer may route by the name that it is asked for. */
+    struct tls_client *tls = has_address_as_host(url)
+                                 ? tls_client_new_named(API_NAME, buf_str(&ca), NULL, NULL, false)
+                                 : tls_client_new(CA_FILE, NULL, NULL, false);
+    struct http_client *http = http_client_new(tls, 0, 0);
+    cleanup_free char *full = mem_printf("%s/version", url);
+    cleanup_http_response struct http_response response = {0};
+    struct http_request request = {.method = "GET", .url = full, .timeout_ms = PROBE_TIMEOUT_MS};
+    bool answered = http_exchange(http, &request, &response, err);
+    http_client_free(http);
+    tls_client_free(tls);
+    const char *date = answered ? http_header(&response, "Date") : NULL;
+    struct tm parts = {0};
+    *now = date && strptime(date, "%a, %d %b %Y %H:%M:%S GMT", &parts) ? timegm(&parts)
+                                                                       : time_now_seconds();
+    return answered;
+}
+
+static void add_url(cJSON *urls, const char *url)
+{
+    if (url && *url && !json_has_str(urls, url))
+        json_append_str(urls, url);
+}
+
+cJSON *api_search_known(const struct machine *machine)
+{
+    cJSON *urls = cJSON_CreateArray();
+    add_url(urls, json_str(machine->state, "server"));
+    cleanup_free char *lines = file_text(API_SERVERS_FILE);
+    for (char *rest = lines; rest;)
+        add_url(urls, strsep(&rest, "\n"));
+    return urls;
+}
+
+/* Another machine may get the address in the kubeconfigs. A name or a load balancer stays. */
+static bool replace_first_server(struct machine *machine, const char *url, struct error **err)
+{
+    const char *old = json_str(machine->state, "server");
+    if (!old || strcmp(old, url) == 0 || !has_address_as_host(old) ||
+        *settings_text(machine->settings, "controlPlaneEndpoint"))
+        return true;
+    json_set_str(machine->state, "server", url);
+    return kubeconfig_set_server(KUBELET_KUBECONFIG, url, err) &&
+           kubeconfig_set_server(PROXY_KUBECONFIG, url, err) && machine_save_state(machine, err);
+}
+
+static bool replace_list(const char *url, struct error **err)
+{
+    log_info("Found a control plane at a new address", "server", url);
+    cleanup_free char *line = mem_printf("%s\n", url);
+    return file_write(API_SERVERS_FILE, line, 0644, err);
+}
+
+static void add_discovered(cJSON *urls)
+{
+    cleanup_json cJSON *addresses = beacon_discovered();
+    const cJSON *address;
+    cJSON_ArrayForEach (address, addresses) {
+        cleanup_free char *authority = network_join_port(address->valuestring, API_PORT);
+        cleanup_free char *url = mem_printf("https://%s", authority);
+        add_url(urls, url);
+    }
+}
+
+bool api_search_run(struct machine *machine, int64_t *now, struct error **err)
+{
+    cleanup_json cJSON *urls = api_search_known(machine);
+    int known = cJSON_GetArraySize(urls), index = 0;
+    add_discovered(urls);
+    cleanup_free char *ca = file_text(CA_FILE);
+    struct error *first_failure = NULL;
+    const cJSON *item;
+    cJSON_ArrayForEach (item, urls) {
+        const char *url = item->valuestring;
+        bool is_new = index++ >= known;
+        if (x509_expiry(ca) < time_now_seconds())
+            worker_credentials_replace_expired_ca(url);
+        if (!api_search_probe(url, now, first_failure ? NULL : &first_failure))
+            continue;
+        error_free(first_failure);
+        return (!is_new || replace_list(url, err)) && replace_first_server(machine, url, err);
+    }
+    beacon_send(machine, BEACON_WHERE, NULL);
+    if (!first_failure)
+        error_setf(&first_failure, "none is known");
+    error_move(err, first_failure);
+    error_wrap(err, "no control plane answers");
+    return false;
+}

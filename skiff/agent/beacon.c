@@ -1,0 +1,135 @@
+/* A message is one of two fixed texts, which end with the hash of the cluster's CA. The address
+ * that it is about is its source address, and an answer is no longer than the question. */
+#include "skiff/agent/beacon.h"
+#include <errno.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <string.h>
+#include <sys/socket.h>
+#include "common/mem.h"
+#include "skiff/base/files.h"
+#include "skiff/base/network.h"
+#include "skiff/cluster/store.h"
+#include "skiff/pki/x509.h"
+
+enum { DISCOVERED_MAX = 8, MESSAGE_MAX = 128 };
+
+/* The caller frees it. */
+static char *text_of(enum beacon_message message)
+{
+    cleanup_free char *ca = file_text(CA_FILE);
+    cleanup_free char *pin = x509_pin(ca);
+    return mem_printf("skiff %s %s", message == BEACON_HERE ? "here" : "where", pin ? pin : "");
+}
+
+static bool is_ipv6(const struct machine *machine)
+{
+    return strchr(machine_address(machine), ':') != NULL;
+}
+
+static void addresses_cleanup(struct addrinfo **addresses)
+{
+    if (*addresses)
+        freeaddrinfo(*addresses);
+}
+#define cleanup_addresses __attribute__((cleanup(addresses_cleanup)))
+
+static struct addrinfo *socket_address(const char *address, int port)
+{
+    cleanup_free char *service = mem_printf("%d", port);
+    struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST}, *found = NULL;
+    return getaddrinfo(address, service, &hints, &found) == 0 ? found : NULL;
+}
+
+static int bound_socket(const char *address, int port)
+{
+    cleanup_addresses struct addrinfo *own = socket_address(address, port);
+    int fd = own ? socket(own->ai_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1;
+    if (fd >= 0 && bind(fd, own->ai_addr, own->ai_addrlen) != 0) {
+        int reason = errno;
+        close(fd);
+        errno = reason;
+        return -1;
+    }
+    return fd;
+}
+
+int beacon_listen(const struct machine *machine, struct error **err)
+{
+    int fd = bound_socket(is_ipv6(machine) ? "::" : "0.0.0.0", API_PORT);
+    if (fd < 0)
+        error_set_errno(err, errno, "listen on UDP port %d", API_PORT);
+    return fd;
+}
+
+void beacon_send(const struct machine *machine, enum beacon_message message, const char *to)
+{
+    cleanup_free char *interface = network_interface_of(machine_address(machine));
+    cleanup_close int fd = interface ? bound_socket(machine_address(machine), 0) : -1;
+    if (fd < 0)
+        return;
+    /* Linux sends an IPv4 broadcast through the interface that has the source address. */
+    cleanup_free char *subnet =
+        is_ipv6(machine) ? mem_printf("ff02::1%%%s", interface) : mem_strdup("255.255.255.255");
+    if (!to)
+        setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &(int){1}, sizeof(int));
+    cleanup_addresses struct addrinfo *target = socket_address(to ? to : subnet, API_PORT);
+    cleanup_free char *text = text_of(message);
+    if (target)
+        sendto(fd, text, strlen(text), 0, target->ai_addr, target->ai_addrlen);
+}
+
+cJSON *beacon_discovered(void)
+{
+    cJSON *addresses = cJSON_CreateArray();
+    cleanup_free char *lines = file_text(DISCOVERED_FILE);
+    for (char *rest = lines; rest;) {
+        int port;
+        cleanup_free char *address = network_split_port(strsep(&rest, "\n"), &port);
+        if (address)
+            json_append_str(addresses, address);
+    }
+    return addresses;
+}
+
+static void add_line(struct buf *lines, const char *address)
+{
+    cleanup_free char *url = store_peer_url(address);
+    buf_printf(lines, "%s\n", url);
+}
+
+static void remember(const char *sender)
+{
+    cleanup_json cJSON *earlier = beacon_discovered();
+    cleanup_buf struct buf lines = {0};
+    add_line(&lines, sender);
+    int count = 1;
+    const cJSON *address;
+    cJSON_ArrayForEach (address, earlier)
+        if (strcmp(address->valuestring, sender) != 0 && count++ < DISCOVERED_MAX)
+            add_line(&lines, address->valuestring);
+    file_write(DISCOVERED_FILE, lines.data, 0600, NULL);
+}
+
+enum beacon_message beacon_receive(const struct machine *machine, int socket)
+{
+    char text[MESSAGE_MAX + 1] = "", sender[NI_MAXHOST];
+    struct sockaddr_storage from;
+    socklen_t size = sizeof from;
+    if (recvfrom(socket, text, MESSAGE_MAX, 0, (struct sockaddr *)&from, &size) <= 0 ||
+        getnameinfo((struct sockaddr *)&from, size, sender, sizeof sender, NULL, 0,
+                    NI_NUMERICHOST) != 0 ||
+        strchr(sender, '%') || network_has_address(sender))
+        return BEACON_NONE;
+    cleanup_free char *here = text_of(BEACON_HERE);
+    cleanup_free char *where = text_of(BEACON_WHERE);
+    if (strcmp(text, here) == 0) {
+        remember(sender);
+        return BEACON_HERE;
+    }
+    if (strcmp(text, where) != 0)
+        return BEACON_NONE;
+    if (machine_is_control_plane(machine))
+        beacon_send(machine, BEACON_HERE, sender);
+    return BEACON_WHERE;
+}

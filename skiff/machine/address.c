@@ -1,0 +1,118 @@
+#include "skiff/machine/address.h"
+#include <string.h>
+#include <sys/socket.h>
+#include "common/mem.h"
+#include "common/text.h"
+#include "skiff/base/network.h"
+
+#define SETTING "localAPIEndpoint.advertiseAddress"
+
+const char *address_choose(const struct address_facts *facts)
+{
+    if (facts->fixed)
+        return facts->has_fixed ? facts->fixed : NULL;
+    if (facts->has_recorded && facts->recorded_is_on_usual_interface)
+        return facts->recorded;
+    if (facts->on_usual_interface)
+        return facts->on_usual_interface;
+    if (facts->has_recorded)
+        return facts->recorded;
+    if (strcmp(facts->recorded, ISOLATED_ADDRESS) == 0)
+        return facts->elsewhere ? facts->elsewhere : ISOLATED_ADDRESS;
+    if (!facts->has_waited)
+        return NULL;
+    return facts->elsewhere ? facts->elsewhere : facts->may_isolate ? ISOLATED_ADDRESS : NULL;
+}
+
+static int family_of(const char *address)
+{
+    return strchr(address, ':') ? AF_INET6 : AF_INET;
+}
+
+bool address_is_fixed(const struct machine *machine)
+{
+    return *settings_text(machine->settings, SETTING) != '\0';
+}
+
+/* NULL if the machine lacks the address, or has it only for want of a network. */
+static char *real_interface_of(const char *address)
+{
+    char *interface = network_interface_of(address);
+    if (!interface || strcmp(interface, ISOLATED_INTERFACE) != 0)
+        return interface;
+    free(interface);
+    return NULL;
+}
+
+char *address_wanted(const struct machine *machine, bool has_waited, bool may_isolate)
+{
+    const char *recorded = machine_address(machine), *usual = json_str(machine->state, "interface");
+    const char *fixed = settings_text(machine->settings, SETTING);
+    int family = family_of(recorded);
+    cleanup_free char *interface = real_interface_of(recorded);
+    cleanup_free char *on_usual = usual ? network_first_address(family, usual) : NULL;
+    cleanup_free char *elsewhere = interface ? NULL : network_default_address(family);
+    struct address_facts facts = {
+        .recorded = recorded,
+        .fixed = *fixed ? fixed : NULL,
+        .has_fixed = *fixed && family_of(fixed) == family && network_has_address(fixed),
+        .has_recorded = interface != NULL,
+        .recorded_is_on_usual_interface = interface && usual && strcmp(interface, usual) == 0,
+        .on_usual_interface = on_usual,
+        .elsewhere = elsewhere,
+        .has_waited = has_waited,
+        .may_isolate = may_isolate && family == AF_INET};
+    return mem_strdup(address_choose(&facts));
+}
+
+/* A store that starts without data requires its own peer URL in this list. */
+static void move_in_initial_cluster(struct machine *machine, const char *address)
+{
+    cleanup_json cJSON *members =
+        json_split_commas(json_str(machine->state, "store.initialCluster"));
+    cleanup_free char *own = mem_printf("%s=", machine_name(machine));
+    cleanup_free char *peer = network_join_port(address, STORE_PEER_PORT);
+    cleanup_buf struct buf list = {0};
+    const cJSON *member;
+    cJSON_ArrayForEach (member, members) {
+        buf_adds(&list, list.len ? "," : "");
+        if (text_after(member->valuestring, own))
+            buf_printf(&list, "%shttps://%s", own, peer);
+        else
+            buf_adds(&list, member->valuestring);
+    }
+    if (list.len)
+        json_set_str(machine->state, "store.initialCluster", list.data);
+}
+
+void address_record(struct machine *machine, const char *address)
+{
+    if (strcmp(address, machine_address(machine)) == 0)
+        return;
+    move_in_initial_cluster(machine, address);
+    json_set_str(machine->state, "formerAddress", machine_address(machine));
+    json_set_str(machine->state, "address", address);
+}
+
+bool address_record_interface(struct machine *machine)
+{
+    if (json_str(machine->state, "interface") || address_is_fixed(machine))
+        return false;
+    cleanup_free char *interface = real_interface_of(machine_address(machine));
+    if (interface)
+        json_set_str(machine->state, "interface", interface);
+    return interface != NULL;
+}
+
+void address_explain_missing(const struct machine *machine, struct error **err)
+{
+    if (address_is_fixed(machine))
+        error_setf(
+            err,
+            "this machine does not have the address %s, which " SETTING " in " SETTINGS_FILE
+            " fixes; give it that address, or remove the setting to follow the machine's own",
+            settings_text(machine->settings, SETTING));
+    else
+        error_setf(err, "this machine has lost the address %s, and waits for a new one",
+                   machine_address(machine));
+}
