@@ -4,13 +4,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/machines.sh
 . tests/tools/mishaps.sh
-at=edge
-start() { make -s build/lib/chaos-clock.so && prepare_machines && unattended_machine edge 192.0.2.10 && unattended_machine far 198.51.100.40; }
-start >"$MACHINES.log" 2>&1 || {
-    fail "the machines install the package" "$(tail -n 20 "$MACHINES.log")"
-    finish
-    exit
-}
+start_machines edge=192.0.2.10 far=198.51.100.40
 
 echo "-- one machine"
 unset_clock edge

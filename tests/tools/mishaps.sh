@@ -17,6 +17,18 @@ unattended_machine() {
     shift_clock 0 "$1"
 }
 
+# start_machines NAME=ADDRESS...: kubectl runs on the first. Ends the suite if they cannot be made.
+start_machines() {
+    local machine
+    at=${1%=*}
+    make -s build/lib/chaos-clock.so >"$MACHINES.log" 2>&1 && prepare_machines >>"$MACHINES.log" 2>&1 && for machine; do
+        unattended_machine "${machine%=*}" "${machine#*=}" >>"$MACHINES.log" 2>&1 || break
+    done && on "${machine%=*}" test -x /usr/bin/skiff && return
+    fail "the machines install the package" "$(tail -n 20 "$MACHINES.log")"
+    finish
+    exit 1
+}
+
 # shift_clock SECONDS MACHINE...: their clocks are now so far from the real one.
 shift_clock() {
     local machine
@@ -46,6 +58,8 @@ boot_at() { # machine, address
     ADDRESS[$1]=$2
     power_on "$1" && { [ -z "$2" ] || announce_address "$1"; }
 }
+# connect MACHINE ADDRESS: plugs in a machine that booted without a network.
+connect() { ip link add "to-$1" type veth peer name eth0 netns "$1" && ip link set "to-$1" up && ip -n "$1" link set eth0 up && set_address "$@"; }
 join_cluster() { on "$1" sh -c "$(on "$at" skiff token create "${@:2}")" && import_busybox "$1"; }
 
 # A web server on every node, behind a LoadBalancer Service and an Ingress, and a pod on every node's own network. They ignore SIGTERM.
