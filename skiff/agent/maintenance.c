@@ -30,10 +30,13 @@ enum {
     SETTLE_MS = 200,
     LOCKED_TIMEOUT_MS = 15000,
     ANNOUNCED_NODES_MAX = 500,
+    /* A message may get lost, and the API's endpoints follow a move only after some seconds. */
+    ANNOUNCEMENTS = 3,
+    ANNOUNCEMENT_GAP_MS = 5000,
 };
 
 static int wake_fd = -1;
-static atomic_bool announcement_due = true;
+static atomic_int announcements_due = 1;
 
 void maintenance_init(void)
 {
@@ -43,7 +46,7 @@ void maintenance_init(void)
 void maintenance_wake(bool announce)
 {
     if (announce)
-        atomic_store(&announcement_due, true);
+        atomic_store(&announcements_due, ANNOUNCEMENTS);
     eventfd_write(wake_fd, 1);
 }
 
@@ -65,7 +68,9 @@ static void maintain_files(struct machine *machine, struct buf *problems)
     if (machine_is_worker(machine) ? worker_maintain(machine, renew, &err)
                                    : renew_own_certificates(machine, renew, &err))
         unlink(RENEW_REQUEST);
-    agent_note_problem(problems, "renew certificates", &err);
+    agent_note_problem(
+        problems, machine_is_worker(machine) ? "stay connected to the API" : "renew certificates",
+        &err);
     if (machine_is_control_plane(machine))
         backup_run_schedule(machine, &err);
     agent_note_problem(problems, "write a backup", &err);
@@ -75,16 +80,22 @@ static void maintain_files(struct machine *machine, struct buf *problems)
 static bool announce_to_nodes(const struct machine *machine, struct kube_client *client,
                               struct error **err)
 {
-    bool to_all = atomic_exchange(&announcement_due, false);
-    if (!to_all && !json_str(machine->state, "formerAddress"))
+    bool to_all = atomic_load(&announcements_due) > 0;
+    const char *former = json_str(machine->state, "formerAddress");
+    if (!to_all && !former)
         return true;
     cleanup_json cJSON *nodes = api_get(client, err, "/api/v1/nodes?limit=%d", ANNOUNCED_NODES_MAX);
-    if (to_all && !nodes)
-        atomic_store(&announcement_due, true);
+    if (to_all && nodes)
+        atomic_fetch_sub(&announcements_due, 1);
     const cJSON *node;
-    cJSON_ArrayForEach (node, json_get(nodes, "items"))
-        if (to_all || !node_is_ready(node))
-            beacon_send(machine, BEACON_HERE, node_address(node));
+    cJSON_ArrayForEach (node, json_get(nodes, "items")) {
+        if ((!to_all && node_is_ready(node)) ||
+            strcmp(json_str_or(node, "metadata.name", ""), machine_name(machine)) == 0)
+            continue;
+        /* If this machine has the node's address now, the two may have swapped. */
+        bool is_ours = former && strcmp(node_address(node), machine_address(machine)) == 0;
+        beacon_send(machine, BEACON_HERE, is_ours ? former : node_address(node));
+    }
     return nodes != NULL;
 }
 
@@ -125,6 +136,8 @@ static void run_pass(struct buf *problems)
     agent_note_problem(problems, "sync the images' layers", &err);
     if (is_active && machine_is_control_plane(&machine))
         maintain_objects(&machine, problems);
+    else
+        atomic_store(&announcements_due, 0);
 }
 
 static void wait_for_change(int inotify, int timeout_ms)
@@ -149,7 +162,8 @@ void *maintenance_run(void *unused)
         retry_ms = agent_publish_problems(AGENT_MAINTENANCE, &problems)
                        ? FIRST_RETRY_MS
                        : MIN(2 * retry_ms, LAST_RETRY_MS);
-        wait_for_change(inotify, problems.len ? retry_ms : PASS_INTERVAL_MS);
+        int interval_ms = atomic_load(&announcements_due) ? ANNOUNCEMENT_GAP_MS : PASS_INTERVAL_MS;
+        wait_for_change(inotify, problems.len ? retry_ms : interval_ms);
     }
     return unused;
 }

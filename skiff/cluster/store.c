@@ -175,6 +175,21 @@ static bool set_peer_url(const struct machine *machine, const char *url, const c
     return answer != NULL;
 }
 
+/* Until its lease ends, the former address would get a share of the pods' requests to the API. If
+ * another apiserver has that address now, it writes the key again. */
+static void forget_former_apiserver(const struct machine *machine, const char *url)
+{
+    const char *former = json_str(machine->state, "formerAddress");
+    if (!former)
+        return;
+    cleanup_free char *key = mem_printf("/registry/masterleases/%s", former);
+    cleanup_buf struct buf encoded = {0};
+    buf_add_base64(&encoded, key, strlen(key));
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    json_set_str(request, "key", encoded.data);
+    cJSON_Delete(call(machine, url, "/v3/kv/deleterange", request, NULL));
+}
+
 /* Two members cannot have one URL. The one that had ours gets its name in place of an address,
  * until it records its new one. */
 static bool move_member(const struct machine *machine, const char *url, const cJSON *members,
@@ -188,7 +203,10 @@ static bool move_member(const struct machine *machine, const char *url, const cJ
         if (!set_peer_url(machine, url, other, by_name, err))
             return false;
     }
-    return set_peer_url(machine, url, own, own_url, err);
+    if (!set_peer_url(machine, url, own, own_url, err))
+        return false;
+    forget_former_apiserver(machine, url);
+    return true;
 }
 
 bool store_record_own_address(const struct machine *machine, struct error **err)

@@ -17,8 +17,7 @@ containers=$(pod_field web edge '.status.containerStatuses[0].containerID')
 set_address edge 192.0.2.11
 recovers "it follows a new address" follows edge
 check_equal "without restarting the pods" "${containers:-a container}" "$(pod_field web edge '.status.containerStatuses[0].containerID')"
-comes_to "so does the Ingress" '^192.0.2.11$' k get ingress web -o 'jsonpath={.status.loadBalancer.ingress[*].ip}'
-comes_to "and cluster-info" 'server: "?https://192.0.2.11:6443' k -n kube-public get configmap cluster-info -o 'jsonpath={.data.kubeconfig}'
+comes_to "so does cluster-info" 'server: "?https://192.0.2.11:6443' k -n kube-public get configmap cluster-info -o 'jsonpath={.data.kubeconfig}'
 on edge skiff kubeconfig >"$MACHINES/laptop"
 check_output "a new kubeconfig works from another computer" '^edge +Ready' build/tools/kubectl --kubeconfig "$MACHINES/laptop" get nodes
 
@@ -28,6 +27,7 @@ recovers "and works" follows edge far
 cut_power edge
 boot_at edge 192.0.2.12
 recovers "it is told where the control plane is after a power cut" follows edge far
+comes_to "the Ingress has the new address" '192.0.2.12' k get ingress web -o 'jsonpath={.status.loadBalancer.ingress[*].ip}'
 swap_addresses edge far
 recovers "the two swap their addresses" follows edge far
 recovers "the store and the API's endpoints have followed" serves edge

@@ -51,4 +51,6 @@ answers_locally() { on one curl -sf --max-time 2 198.18.0.1 && k logs daemonset/
 recovers "after a boot without a network, the application answers on the machine itself" answers_locally
 connect one 192.0.2.11
 recovers "and at the address that it gets later" eval 'follows one && page 192.0.2.11 && serves one'
+shows_address() { k get ingress web -o 'jsonpath={.status.loadBalancer.ingress[*].ip}' | grep -x 192.0.2.11; }
+recovers "which the Ingress shows" shows_address
 finish
