@@ -117,6 +117,27 @@ START_TEST(dead_leader_is_replaced)
 }
 END_TEST
 
+START_TEST(only_a_predecessor_is_replaced_at_once)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    fake_add(a, LEASES,
+             "{\"metadata\":{\"name\":\"kube-test\",\"namespace\":\"kube-system\"},"
+             "\"spec\":{\"holderIdentity\":\"edge-2_old\",\"leaseDurationSeconds\":3600}}");
+    setenv("SKIFF_LEADER_INSTANCE", "edge", 1);
+    struct candidate one;
+    stand(&one, c, "edge_new");
+    time_sleep_ms(200);
+    ck_assert_int_eq(atomic_load(&one.started), 0);
+    fake_change(a, LEASES, "kube-system", "kube-test", "{\"spec\":{\"holderIdentity\":\"edge_old\"}}");
+    fake_eventually(atomic_load(&one.started) == 1);
+    leader_election_release(one.election);
+    unsetenv("SKIFF_LEADER_INSTANCE");
+    kube_client_free(c);
+    fake_api_free(a);
+}
+END_TEST
+
 START_TEST(lost_when_it_cannot_renew)
 {
     struct fake_api *a = fake_api_new();
@@ -203,6 +224,7 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_test(t, one_leads_and_hands_over);
     tcase_add_test(t, dead_leader_is_replaced);
+    tcase_add_test(t, only_a_predecessor_is_replaced_at_once);
     tcase_add_test(t, lost_when_it_cannot_renew);
     tcase_add_test(t, a_hanging_server_does_not_prolong_it);
     tcase_add_test(t, short_trouble_is_survived);

@@ -281,6 +281,37 @@ START_TEST(changes_and_seconds)
 }
 END_TEST
 
+START_TEST(the_schedule_goes_on_after_the_clock_was_set_back)
+{
+    struct cluster *c = begin(CREATED("2999-01-01T00:00:00Z"),
+                              "\"schedule\":\"@every 2s\",\"successfulJobsHistoryLimit\":1",
+                              "\"lastScheduleTime\":\"2999-01-02T00:00:00Z\","
+                              "\"lastSuccessfulTime\":\"2999-01-02T00:00:00Z\"");
+    add_job(c, "future", "Complete", "2999-01-02T00:00:00Z");
+    add_job(c, "recent", "Complete", "2020-01-01T00:00:00Z");
+    cluster_start(c, "cronjob-controller", NULL);
+    fake_eventually(active_jobs(c) >= 1);
+    ck_assert(!status_is(c, "lastScheduleTime", "2999-01-02T00:00:00Z"));
+    fake_eventually(status_is(c, "lastSuccessfulTime", "2020-01-01T00:00:00Z"));
+    fake_eventually(!has_job(c, "future"));
+    ck_assert(has_job(c, "recent"));
+    cluster_free(c);
+}
+END_TEST
+
+/* The clock may be the wrong one, and this year's run must not be repeated when it is corrected. */
+START_TEST(a_last_run_in_the_future_starts_nothing_early)
+{
+    struct cluster *c = begin(CREATED("2020-05-01T00:00:00Z"), YEARLY,
+                              "\"lastScheduleTime\":\"2999-01-01T00:00:00Z\"");
+    cluster_start(c, "cronjob-controller", NULL);
+    settle(c);
+    ck_assert_int_eq(cluster_count(c, "batch/v1/jobs", "x"), 0);
+    ck_assert(status_is(c, "lastScheduleTime", "2999-01-01T00:00:00Z"));
+    cluster_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("cronjobs");
@@ -293,6 +324,8 @@ int main(void)
     tcase_add_test(t, old_jobs_go);
     tcase_add_loop_test(t, what_schedules_do, 0, ARRAY_LEN(schedules));
     tcase_add_test(t, changes_and_seconds);
+    tcase_add_test(t, the_schedule_goes_on_after_the_clock_was_set_back);
+    tcase_add_test(t, a_last_run_in_the_future_starts_nothing_early);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

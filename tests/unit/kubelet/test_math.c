@@ -285,6 +285,7 @@ START_TEST(backoff_doubles_and_forgets)
         ck_assert(!backoff_active(&b, l, now, now + want[i], &left));
         now += want[i];
     }
+    ck_assert(!backoff_active(&b, l, now, now - 3600000, NULL)); /* the clock was set back */
     now += 600001; /* it ran for longer than ten minutes */
     ck_assert(!backoff_active(&b, l, now, now, NULL));
     backoff_next(&b, l, now, now);

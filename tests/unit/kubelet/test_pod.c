@@ -365,6 +365,25 @@ START_TEST(restarts_with_backoff)
 }
 END_TEST
 
+static void app_fails_before_the_clock_is_set_back(void)
+{
+    app_fails();
+    for (size_t i = 0; i < ARRAY_LEN(runtime.containers); i++)
+        runtime.containers[i].created += INT64_C(3600) * 1000000000;
+}
+
+START_TEST(a_container_with_an_earlier_time_is_still_the_newer_one)
+{
+    create(SIMPLE);
+    wait_state("status.containerStatuses", "state.running");
+    change_runtime(app_fails_before_the_clock_is_set_back);
+    wait_restarts(1);
+    wait_state("status.containerStatuses", "state.running");
+    settle();
+    ck_assert_int_eq(calls("Start(app)"), 2);
+}
+END_TEST
+
 static void expect_few_starts(void)
 {
     wait_event("Error: exec: \"/no/such\": stat /no/such: no such file or directory");
@@ -1059,6 +1078,7 @@ int main(void)
     tcase_set_timeout(t, 30);
     tcase_add_test(t, starts_and_reports);
     tcase_add_test(t, restarts_with_backoff);
+    tcase_add_test(t, a_container_with_an_earlier_time_is_still_the_newer_one);
     tcase_add_test(t, waits_after_a_start_that_fails);
     tcase_add_test(t, waits_after_an_init_container_that_cannot_start);
     tcase_add_test(t, stays_failed_for_the_next_kubelet);
