@@ -81,8 +81,12 @@ static void move_in_initial_cluster(struct machine *machine, const char *address
         else
             buf_adds(&list, member->valuestring);
     }
-    if (list.len)
-        json_set_str(machine->state, "store.initialCluster", list.data);
+    if (!list.len)
+        return;
+    json_set_str(machine->state, "store.initialCluster", list.data);
+    /* With "new", a member that has lost its data would found another cluster from this list. */
+    if (json_bool(machine->state, "complete", false))
+        json_set_str(machine->state, "store.initialClusterState", "existing");
 }
 
 void address_record(struct machine *machine, const char *address)
