@@ -1,13 +1,15 @@
 /* Generates a P-256 key and its CertificateSigningRequest, submits it and awaits the certificate.
- * The request is named after its public key, so creating it twice is harmless. The answer is
+ * The request is named after its content, so creating it twice is harmless. The answer is
  * awaited with a watch, whose first event is the request's current state. */
 #include "kubelet/certificate/request.h"
+#include <inttypes.h>
 #include <string.h>
-#include "common/address.h"
 #include "common/conditions.h"
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/text.h"
+#include "common/x509.h"
 
 #define REQUESTS_PATH "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 enum { WATCH_SECONDS = 300 };
@@ -19,66 +21,15 @@ void certificate_request_clear(struct certificate_request *request)
     request->object = NULL;
 }
 
-static int set_identity(gnutls_x509_crq_t crq, const char *node_name, const char *names)
+static cJSON *new_object(const char *pem, bool serving)
 {
-    static const char group[] = "system:nodes";
-    cleanup_free char *user = mem_printf("system:node:%s", node_name);
-    int rc = gnutls_x509_crq_set_dn_by_oid(crq, GNUTLS_OID_X520_ORGANIZATION_NAME, 0, group,
-                                           sizeof group - 1);
-    if (rc >= 0)
-        rc = gnutls_x509_crq_set_dn_by_oid(crq, GNUTLS_OID_X520_COMMON_NAME, 0, user,
-                                           (unsigned)strlen(user));
-    cleanup_free char *list = mem_strdup(names);
-    for (char *rest = list; rest && rc >= 0;) {
-        const char *name = strsep(&rest, ",");
-        struct address a;
-        if (address_parse(name, &a))
-            rc = gnutls_x509_crq_set_subject_alt_name(
-                crq, GNUTLS_SAN_IPADDRESS, a.bytes, (unsigned)address_size(&a), GNUTLS_FSAN_APPEND);
-        else
-            rc = gnutls_x509_crq_set_subject_alt_name(crq, GNUTLS_SAN_DNSNAME, name,
-                                                      (unsigned)strlen(name), GNUTLS_FSAN_APPEND);
-    }
-    return rc;
-}
-
-/* The PKCS #10 request in PEM. The caller frees it with gnutls_free(). */
-static int encode_request(gnutls_x509_privkey_t key, const char *node_name, const char *names,
-                          gnutls_datum_t *pem)
-{
-    gnutls_x509_crq_t crq;
-    int rc = gnutls_x509_crq_init(&crq);
-    if (rc < 0)
-        return rc;
-    rc = gnutls_x509_crq_set_version(crq, 1);
-    if (rc >= 0)
-        rc = set_identity(crq, node_name, names);
-    if (rc >= 0)
-        rc = gnutls_x509_crq_set_key(crq, key);
-    if (rc >= 0)
-        rc = gnutls_x509_crq_sign2(crq, key, GNUTLS_DIG_SHA256, 0);
-    /* GnuTLS would label the block NEW CERTIFICATE REQUEST, which the API rejects. */
-    gnutls_datum_t der = {0};
-    if (rc >= 0)
-        rc = gnutls_x509_crq_export2(crq, GNUTLS_X509_FMT_DER, &der);
-    if (rc >= 0)
-        rc = gnutls_pem_base64_encode2("CERTIFICATE REQUEST", &der, pem);
-    gnutls_free(der.data);
-    gnutls_x509_crq_deinit(crq);
-    return rc;
-}
-
-static cJSON *new_object(const unsigned char *key_id, const gnutls_datum_t *pem, bool serving)
-{
-    cleanup_buf struct buf name = {0}, encoded = {0};
-    buf_adds(&name, "csr-");
-    for (int i = 0; i < 8; i++)
-        buf_printf(&name, "%02x", key_id[i]);
-    buf_add_base64(&encoded, pem->data, pem->size);
+    cleanup_free char *name = mem_printf("csr-%016" PRIx64, text_hash(TEXT_HASH_START, pem));
+    cleanup_buf struct buf encoded = {0};
+    buf_add_base64(&encoded, pem, strlen(pem));
     cJSON *object = cJSON_CreateObject();
     json_set_str(object, "apiVersion", "certificates.k8s.io/v1");
     json_set_str(object, "kind", "CertificateSigningRequest");
-    json_set_str(object, "metadata.name", buf_str(&name));
+    json_set_str(object, "metadata.name", name);
     json_set_str(object, "spec.request", buf_str(&encoded));
     json_set_str(object, "spec.signerName",
                  serving ? "kubernetes.io/kubelet-serving"
@@ -92,32 +43,17 @@ static cJSON *new_object(const unsigned char *key_id, const gnutls_datum_t *pem,
 bool certificate_request_init(struct certificate_request *out, const char *node_name,
                               const char *names, struct error **err)
 {
-    gnutls_x509_privkey_t key = NULL;
-    gnutls_datum_t request_pem = {0}, key_pem = {0};
-    unsigned char key_id[64];
-    size_t key_id_len = sizeof key_id;
-    int rc = gnutls_x509_privkey_init(&key);
-    if (rc >= 0)
-        rc = gnutls_x509_privkey_generate(key, GNUTLS_PK_ECDSA,
-                                          GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
-    if (rc >= 0)
-        rc = gnutls_x509_privkey_get_key_id(key, 0, key_id, &key_id_len);
-    if (rc >= 0)
-        rc = encode_request(key, node_name, names, &request_pem);
-    if (rc >= 0)
-        rc = gnutls_x509_privkey_export2(key, GNUTLS_X509_FMT_PEM, &key_pem);
-    if (rc >= 0) {
-        buf_add(&out->key, key_pem.data, key_pem.size);
-        explicit_bzero(key_pem.data, key_pem.size);
-        out->object = new_object(key_id, &request_pem, names != NULL);
-    } else {
-        error_setf(err, "generating a certificate request: %s", gnutls_strerror(rc));
-    }
-    gnutls_free(request_pem.data);
-    gnutls_free(key_pem.data);
-    if (key)
-        gnutls_x509_privkey_deinit(key);
-    return rc >= 0;
+    cleanup_free char *user = mem_printf("system:node:%s", node_name);
+    cleanup_json cJSON *list = names ? json_split_commas(names) : NULL;
+    struct x509_subject subject = {
+        .common_name = user, .organizations = "system:nodes", .names = list};
+    cleanup_x509_key char *key = x509_new_key(err);
+    cleanup_free char *pem = key ? x509_request(&subject, key, err) : NULL;
+    if (!pem)
+        return false;
+    buf_adds(&out->key, key);
+    out->object = new_object(pem, names != NULL);
+    return true;
 }
 
 struct outcome {

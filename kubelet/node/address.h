@@ -9,9 +9,3 @@ char *node_find_address(const char *hostname, bool prefer_ipv6);
 /* For a machine without a default route: the first address of a connected interface that does not
  * belong to containers or virtual machines. The caller frees it; NULL: there is none. */
 char *node_find_any_address(bool prefer_ipv6);
-
-/* --- used by its parts --- */
-/* The interface of the default route with the lowest metric, of the text of /proc/net/route or
- * /proc/net/ipv6_route. The caller's; NULL: there is none. */
-char *default_interface(const char *ipv4_routes);
-char *default_interface_ipv6(const char *ipv6_routes);

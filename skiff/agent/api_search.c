@@ -8,12 +8,12 @@
 #include "common/mem.h"
 #include "common/names.h"
 #include "common/timefmt.h"
+#include "common/x509.h"
 #include "skiff/agent/beacon.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/pki/kubeconfig.h"
-#include "skiff/pki/x509.h"
 
 /* The CA also signs the kubelets' addresses, but only apiservers get this name. */
 #define API_NAME "kubernetes.default.svc"

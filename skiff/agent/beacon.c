@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/socket.h>
 #include "common/mem.h"
+#include "common/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/store.h"
-#include "skiff/pki/x509.h"
 
 enum { DISCOVERED_MAX = 8, MESSAGE_MAX = 128 };
 

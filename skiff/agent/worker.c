@@ -4,11 +4,11 @@
 #include "skiff/agent/worker.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/x509.h"
 #include "skiff/agent/api_search.h"
 #include "skiff/base/files.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/node/services.h"
-#include "skiff/pki/x509.h"
 
 /* One control plane with a wrong clock is no reason to renew while another accepts the file. */
 static bool is_refused(const struct machine *machine, const char *path, int64_t now)

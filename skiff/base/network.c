@@ -1,10 +1,9 @@
 /* This machine's addresses, routes and ports.
- * Addresses come from getifaddrs(), routes from netlink, and listening sockets from /proc/net.
+ * Routes come from netlink, and listening sockets from /proc/net.
  * Only network_can_connect() sends anything. */
 #include "skiff/base/network.h"
 #include <ctype.h>
 #include <errno.h>
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <linux/rtnetlink.h>
 #include <netdb.h>
@@ -12,24 +11,12 @@
 #include <sys/ioctl.h>
 #include "common/address.h"
 #include "common/connection.h"
+#include "common/host_address.h"
 #include "common/mem.h"
 #include "common/names.h"
 #include "common/netlink.h"
 #include "common/text.h"
 #include "skiff/base/files.h"
-
-static bool from_sockaddr(const struct sockaddr *from, struct address *to)
-{
-    *to = (struct address){0};
-    if (from && from->sa_family == AF_INET)
-        memcpy(to->bytes, &((const struct sockaddr_in *)from)->sin_addr, 4);
-    else if (from && from->sa_family == AF_INET6)
-        memcpy(to->bytes, &((const struct sockaddr_in6 *)from)->sin6_addr, 16);
-    else
-        return false;
-    to->family = (uint8_t)from->sa_family;
-    return true;
-}
 
 static char *text_of(const struct address *address)
 {
@@ -37,52 +24,10 @@ static char *text_of(const struct address *address)
     return mem_strdup(address_text(address, text));
 }
 
-static bool is_link_local(const struct address *a)
-{
-    return a->family == AF_INET ? a->bytes[0] == 169 && a->bytes[1] == 254
-                                : a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80;
-}
-
-/* Interfaces of containers and virtual machines, over which no other node is reached. */
-static bool is_internal_interface(const char *name)
-{
-    static const char *const prefixes[] = {"skiff", "docker", "br-",   "veth",
-                                           "cni",   "virbr",  "lxcbr", "podman"};
-    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
-        if (text_after(name, prefixes[i]))
-            return true;
-    return false;
-}
-
-char *network_first_address(int family, const char *interface)
-{
-    struct ifaddrs *all = NULL;
-    char *found = NULL;
-    if (getifaddrs(&all) != 0)
-        return NULL;
-    for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next) {
-        struct address address;
-        if (from_sockaddr(i->ifa_addr, &address) && address.family == family &&
-            (i->ifa_flags & (IFF_UP | IFF_LOOPBACK)) == IFF_UP && !is_link_local(&address) &&
-            (interface ? strcmp(interface, i->ifa_name) == 0 : !is_internal_interface(i->ifa_name)))
-            found = text_of(&address);
-    }
-    freeifaddrs(all);
-    return found;
-}
-
 char *network_interface_of(const char *text)
 {
-    struct ifaddrs *all = NULL;
-    struct address wanted, address;
-    char *found = NULL;
-    if (!address_parse(text, &wanted) || getifaddrs(&all) != 0)
-        return NULL;
-    for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next)
-        if (from_sockaddr(i->ifa_addr, &address) && address_equal(&address, &wanted))
-            found = mem_strdup(i->ifa_name);
-    freeifaddrs(all);
-    return found;
+    struct address address;
+    return address_parse(text, &address) ? host_interface_of(&address, false) : NULL;
 }
 
 bool network_has_address(const char *address)
@@ -94,8 +39,7 @@ bool network_has_address(const char *address)
 char *network_other_family_address(const char *address)
 {
     cleanup_free char *interface = network_interface_of(address);
-    return interface ? network_first_address(strchr(address, ':') ? AF_INET : AF_INET6, interface)
-                     : NULL;
+    return host_address_on(strchr(address, ':') ? AF_INET : AF_INET6, interface);
 }
 
 int network_watch_addresses(void)
@@ -125,7 +69,6 @@ bool network_addresses_changed(int watch)
 struct route {
     struct address destination;
     uint8_t prefix;
-    uint32_t metric;
     char interface[IF_NAMESIZE];
 };
 struct routes {
@@ -149,8 +92,6 @@ static int add_route(const struct nlmsghdr *message, void *data)
             memcpy(route.destination.bytes, mnl_attr_get_payload(attribute), size);
         else if (type == RTA_OIF)
             if_indextoname(mnl_attr_get_u32(attribute), route.interface);
-        else if (type == RTA_PRIORITY)
-            route.metric = mnl_attr_get_u32(attribute);
     }
     ARRAY_GROW(routes->items, routes->count);
     routes->items[routes->count++] = route;
@@ -175,14 +116,8 @@ static struct routes read_routes(int family)
 
 char *network_default_address(int family)
 {
-    struct routes routes = read_routes(family);
-    const struct route *best = NULL;
-    for (size_t i = 0; i < routes.count; i++)
-        if (routes.items[i].prefix == 0 && (!best || routes.items[i].metric < best->metric))
-            best = &routes.items[i];
-    char *address = best ? network_first_address(family, best->interface) : NULL;
-    free(routes.items);
-    return address ? address : network_first_address(family, NULL);
+    char *address = host_address_by_route(family);
+    return address ? address : host_address_any(family, false);
 }
 
 char *network_route_interface(const char *address)
@@ -260,10 +195,11 @@ char *network_address_towards(const char *host)
         cleanup_close int fd = socket(i->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
         struct sockaddr_storage own;
         socklen_t size = sizeof own;
-        struct address address;
+        struct address address = {0};
         if (fd >= 0 && connect(fd, i->ai_addr, i->ai_addrlen) == 0 &&
-            getsockname(fd, (struct sockaddr *)&own, &size) == 0 &&
-            from_sockaddr((struct sockaddr *)&own, &address))
+            getsockname(fd, (struct sockaddr *)&own, &size) == 0)
+            host_address_from_socket((struct sockaddr *)&own, &address);
+        if (address.family)
             found = text_of(&address);
     }
     freeaddrinfo(all);

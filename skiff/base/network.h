@@ -16,8 +16,6 @@ char *network_default_address(int family);
 char *network_address_towards(const char *host);
 /* An address of the other IP family on the same interface. */
 char *network_other_family_address(const char *address);
-/* interface: its name, or NULL for any that leads to other machines. */
-char *network_first_address(int family, const char *interface);
 char *network_interface_of(const char *address);
 bool network_has_address(const char *address);
 bool network_set_isolated_address(bool present, struct error **err);

@@ -6,6 +6,7 @@
 #include "common/mem.h"
 #include "common/names.h"
 #include "common/text.h"
+#include "common/x509.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
@@ -13,7 +14,6 @@
 #include "skiff/cluster/manifests.h"
 #include "skiff/node/images.h"
 #include "skiff/pki/kubeconfig.h"
-#include "skiff/pki/x509.h"
 
 /* The replica count that skiff last chose. A Deployment is scaled only when that choice changes. */
 #define REPLICAS_ANNOTATION "skiff.dev/replicas"

@@ -1,10 +1,10 @@
 #include "skiff/cluster/discovery.h"
 #include <string.h>
 #include "common/mem.h"
+#include "common/x509.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/addons.h"
 #include "skiff/pki/kubeconfig.h"
-#include "skiff/pki/x509.h"
 
 enum { CONNECT_TIMEOUT_MS = 8000 };
 

@@ -8,10 +8,10 @@
 #include "common/mem.h"
 #include "common/text.h"
 #include "common/timefmt.h"
+#include "common/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/pki/certificates.h"
-#include "skiff/pki/x509.h"
 
 #define SECRETS      "/api/v1/namespaces/kube-system/secrets"
 #define TOKEN_TYPE   "bootstrap.kubernetes.io/token"

@@ -4,12 +4,12 @@
 #include <string.h>
 #include "common/mem.h"
 #include "common/renewal_token.h"
+#include "common/x509.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/cluster/discovery.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
-#include "skiff/pki/x509.h"
 
 #define REQUESTS   "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 #define PROXY_USER "system:kube-proxy"

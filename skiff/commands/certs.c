@@ -1,12 +1,12 @@
 #include <string.h>
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "common/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/commands/steps.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
-#include "skiff/pki/x509.h"
 
 static bool list(const struct machine *machine)
 {

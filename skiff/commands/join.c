@@ -6,6 +6,7 @@
 #include "common/mem.h"
 #include "common/text.h"
 #include "common/timefmt.h"
+#include "common/x509.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
@@ -18,7 +19,6 @@
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
-#include "skiff/pki/x509.h"
 
 enum { CONNECT_TIMEOUT_MS = 3000 };
 

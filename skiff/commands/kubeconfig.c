@@ -1,10 +1,10 @@
 #include "skiff/pki/kubeconfig.h"
 #include "common/mem.h"
+#include "common/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/commands/steps.h"
 #include "skiff/pki/certificates.h"
-#include "skiff/pki/x509.h"
 
 /* The caller frees the URL. */
 static char *choose_server(const struct machine *machine, const char *given, struct error **err)

@@ -3,6 +3,7 @@
  * the backup has been read whole, and the replaced data stays beside the new. */
 #include <string.h>
 #include "common/mem.h"
+#include "common/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/base/process.h"
@@ -13,7 +14,6 @@
 #include "skiff/node/preflight.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
-#include "skiff/pki/x509.h"
 
 #define UNPACKED        "/var/lib/skiff-restore"
 #define UNPACKED_CONFIG UNPACKED "/" BACKUP_CONFIG

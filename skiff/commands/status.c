@@ -7,6 +7,7 @@
 #include "common/component.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "common/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/addons.h"
@@ -19,7 +20,6 @@
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
-#include "skiff/pki/x509.h"
 
 enum { NAMES_SHOWN = 8, DAY_SECONDS = 24 * 3600 };
 

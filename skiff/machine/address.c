@@ -1,6 +1,7 @@
 #include "skiff/machine/address.h"
 #include <string.h>
 #include <sys/socket.h>
+#include "common/host_address.h"
 #include "common/mem.h"
 #include "common/text.h"
 #include "skiff/base/network.h"
@@ -50,7 +51,7 @@ char *address_wanted(const struct machine *machine, bool has_waited, bool may_is
     const char *fixed = settings_text(machine->settings, SETTING);
     int family = family_of(recorded);
     cleanup_free char *interface = real_interface_of(recorded);
-    cleanup_free char *on_usual = usual ? network_first_address(family, usual) : NULL;
+    cleanup_free char *on_usual = host_address_on(family, usual);
     cleanup_free char *elsewhere = interface ? NULL : network_default_address(family);
     struct address_facts facts = {
         .recorded = recorded,

@@ -7,10 +7,10 @@
 #include <sys/param.h>
 #include "common/mem.h"
 #include "common/timefmt.h"
+#include "common/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/pki/kubeconfig.h"
-#include "skiff/pki/x509.h"
 
 #define YEAR_SECONDS       (INT64_C(365) * 24 * 3600)
 #define CA_SECONDS         (10 * YEAR_SECONDS)

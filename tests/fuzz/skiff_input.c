@@ -2,11 +2,11 @@
 #include <stddef.h>
 #include <stdint.h>
 #include "common/mem.h"
+#include "common/x509.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/token.h"
 #include "skiff/pki/kubeconfig.h"
-#include "skiff/pki/x509.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/buf.h"
+#include "common/host_address.h"
 #include "common/mem.h"
 #include "common/remove_tree.h"
-#include "kubelet/node/address.h"
 #include "kubelet/server/certificate.h"
 #include "tests/unit/suite.h"
 
@@ -23,8 +23,8 @@ START_TEST(default_routes)
         "%s 00 %s 00 fe800000000000000000000000000001 00000400 00000001 00000000 00000003     eth0\n"
         "%s 00 %s 00 %s ffffffff 00000001 00000000 00200200       lo\n",
         none, none, none, none, none, none, none);
-    cleanup_free char *v4 = default_interface(ipv4), *v6 = default_interface_ipv6(ipv6),
-                      *of_nothing = default_interface("");
+    cleanup_free char *v4 = host_default_interface(ipv4), *v6 = host_default_interface_ipv6(ipv6),
+                      *of_nothing = host_default_interface("");
     ck_assert_str_eq(v4, "eth0");
     ck_assert_ptr_nonnull(v6);
     ck_assert_str_eq(v6, "eth0");

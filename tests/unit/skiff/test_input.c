@@ -1,11 +1,11 @@
 /* Tokens, endpoints, manifests, certificates and directories as the skiff command meets them. */
 #include <string.h>
 #include "common/mem.h"
+#include "common/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/token.h"
-#include "skiff/pki/x509.h"
 #include "tests/unit/suite.h"
 
 #define HEX   "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"

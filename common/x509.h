@@ -13,6 +13,9 @@ struct x509_subject {
 };
 
 char *x509_new_key(struct error **err);
+/* Erases a key's text before it frees it. */
+void x509_key_cleanup(char **key);
+#define cleanup_x509_key __attribute__((cleanup(x509_key_cleanup)))
 char *x509_public_key(const char *key, struct error **err);
 /* Signs a certificate for `key`. With ca_certificate NULL it is self-signed. */
 char *x509_issue(const struct x509_subject *subject, const char *key, const char *ca_certificate,

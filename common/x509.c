@@ -1,7 +1,7 @@
 /* Keys, certificates and certificate requests by GnuTLS.
  * Certificates are valid from 1970 on, so that a machine without a clock battery can use them
  * before it has learned the time. */
-#include "skiff/pki/x509.h"
+#include "common/x509.h"
 #include <gnutls/abstract.h>
 #include <gnutls/crypto.h>
 #include <gnutls/x509.h>
@@ -62,6 +62,8 @@ static int read_key(const char *pem, gnutls_x509_privkey_t *key)
 static char *result_of(int rc, gnutls_datum_t *pem, const char *action, struct error **err)
 {
     char *text = rc < 0 ? NULL : mem_strndup((const char *)pem->data, pem->size);
+    if (pem->data)
+        explicit_bzero(pem->data, pem->size); /* it may be a key */
     gnutls_free(pem->data);
     if (!text)
         error_setf(err, "%s: %s", action, gnutls_strerror(rc));
@@ -78,6 +80,13 @@ char *x509_new_key(struct error **err)
     THEN(rc, gnutls_x509_privkey_export2_pkcs8(key, GNUTLS_X509_FMT_PEM, NULL, GNUTLS_PKCS_PLAIN,
                                                &pem));
     return result_of(rc, &pem, "generate a key", err);
+}
+
+void x509_key_cleanup(char **key)
+{
+    if (*key)
+        explicit_bzero(*key, strlen(*key));
+    free(*key);
 }
 
 char *x509_public_key(const char *key, struct error **err)
