@@ -143,7 +143,7 @@ recovers() {
     mkdir -p build/test-logs
     for parent in "$MACHINES"/*.parent; do
         parent=$(basename "$parent" .parent)
-        on "$parent" journalctl -b --no-pager >"build/test-logs/journal-$parent.txt" 2>&1
+        on "$parent" journalctl -b --no-pager >"build/test-logs/journal-$(basename "$0" .sh)-$parent.txt" 2>&1
     done
     echo "the machines' logs are in build/test-logs/journal-*.txt"
     finish
