@@ -1,10 +1,9 @@
-/* Approves nodes' requests for the kubelet's serving certificate and for kube-proxy's client
- * certificate, and renewal tokens' requests for their node's client certificate.
- * A refused request stays pending, with an Event that says why. The signing CA is the
- * one by which clients recognize the API server, and a node writes its own status, so a name in
- * that status proves nothing: a compromised node must not impersonate the API, a Service or another
- * node by listing their addresses. The control-plane label can be trusted, because NodeRestriction
- * keeps a kubelet from setting it. */
+/* Approves nodes' requests for the kubelet's serving certificate and kube-proxy's certificate, and
+ * those made with renewal tokens. A refused request stays pending, with an Event that says why.
+ * The signing CA is the one by which clients recognize the API server, and a node writes its own
+ * status, so a name there proves nothing: a compromised node must not impersonate the API, a
+ * Service or another node by listing their addresses. The control-plane label can be trusted,
+ * because NodeRestriction keeps a kubelet from setting it. */
 #include <ctype.h>
 #include <gnutls/x509-ext.h>
 #include "common/address.h"

@@ -1,3 +1,6 @@
+/* Backups: a tar archive with a snapshot of the store and a copy of /etc/kubernetes.
+ * An archive is built in a directory of its own and renamed when it is complete. The schedule goes
+ * by the files that exist, so it needs no state and survives a clock that is set back. */
 #include "skiff/cluster/backup.h"
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,6 @@
 /* The certificates that a worker requests from the API, and the token with which it does so when
- * they are no longer valid. */
+ * they are no longer valid. Each request is a CertificateSigningRequest that the controller-manager
+ * approves, and a private key never leaves the machine. */
 #include "skiff/cluster/worker_credentials.h"
 #include <string.h>
 #include "common/mem.h"
