@@ -248,6 +248,15 @@ static void add_headers(struct kube_client *c, const char *accept, const char *c
 }
 
 /* A server that rejects our credentials counts as ready: the others would reject them too. */
+/* A server checks a client certificate once per connection, so a refusal would outlast its cause:
+ * a certificate that has been renewed since, or a clock that has been corrected. */
+static bool is_refused(struct kube_client *c, const struct http_response *answer)
+{
+    if (answer->status == 401 && c->config.cert_file)
+        http_client_drop_connections(c->http);
+    return answer->status == 401 && c->config.cert_file;
+}
+
 static bool server_is_ready(void *client, const char *server, int stop_fd)
 {
     struct kube_client *c = client;
@@ -260,7 +269,7 @@ static bool server_is_ready(void *client, const char *server, int stop_fd)
         .method = "GET", .url = url, .headers = buf_str(&headers), .timeout_ms = READY_TIMEOUT_MS, .wake_fd = stop_fd};
     bool answered = http_exchange(c->http, &q, &answer, NULL);
     explicit_bzero(headers.data, headers.len);
-    return answered && answer.status < 500;
+    return answered && answer.status < 500 && !is_refused(c, &answer);
 }
 
 /* Sends the request to the current server. If that fails and the client moves to another server,
@@ -277,6 +286,8 @@ static bool send_with_failover(struct kube_client *c, struct http_request q, con
         q.wake_fd = server->abandoned_fd;
         int64_t started_us = time_monotonic_us();
         bool answered = http_exchange(c->http, &q, answer, &why);
+        if (answered && is_refused(c, answer))
+            kube_servers_fail_over(c->servers, server, 0);
         kube_client_count_request(server->url, q.method, answer->status, started_us);
         if (answered && answer->status < 500)
             return true;

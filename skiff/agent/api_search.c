@@ -95,28 +95,45 @@ static void add_discovered(cJSON *urls)
     }
 }
 
+/* Returns the index of a server that answers, or -1. A control plane whose clock is wrong refuses
+ * the node's certificate, so one that accepts it is preferred. */
+static int choose_server(const cJSON *urls, int64_t *now, bool *accepts, struct error **err)
+{
+    cleanup_free char *ca = file_text(CA_FILE);
+    cleanup_free char *certificate = file_text(KUBELET_CLIENT_PAIR);
+    int chosen = -1;
+    *accepts = false;
+    for (int i = 0; i < cJSON_GetArraySize(urls) && !*accepts; i++) {
+        const char *url = cJSON_GetArrayItem(urls, i)->valuestring;
+        int64_t its_time;
+        if (x509_expiry(ca) < time_now_seconds())
+            worker_credentials_replace_expired_ca(url);
+        if (!api_search_probe(url, &its_time, *err ? NULL : err))
+            continue;
+        *accepts = !certificate || x509_is_valid_at(certificate, its_time);
+        if (chosen < 0 || *accepts) {
+            chosen = i;
+            *now = its_time;
+        }
+    }
+    return chosen;
+}
+
 bool api_search_run(struct machine *machine, int64_t *now, struct error **err)
 {
     cleanup_json cJSON *urls = api_search_known(machine);
-    int known = cJSON_GetArraySize(urls), index = 0;
+    int known = cJSON_GetArraySize(urls);
     add_discovered(urls);
-    cleanup_free char *ca = file_text(CA_FILE);
-    struct error *first_failure = NULL;
-    const cJSON *item;
-    cJSON_ArrayForEach (item, urls) {
-        const char *url = item->valuestring;
-        bool is_new = index++ >= known;
-        if (x509_expiry(ca) < time_now_seconds())
-            worker_credentials_replace_expired_ca(url);
-        if (!api_search_probe(url, now, first_failure ? NULL : &first_failure))
-            continue;
-        error_free(first_failure);
-        return (!is_new || replace_list(url, err)) && replace_first_server(machine, url, err);
+    cleanup_error struct error *failure = NULL;
+    bool accepts;
+    int chosen = choose_server(urls, now, &accepts, &failure);
+    if (!accepts)
+        beacon_send(machine, BEACON_WHERE, NULL);
+    if (chosen < 0) {
+        error_setf(err, "no control plane answers: %s",
+                   failure ? failure->message : "none is known");
+        return false;
     }
-    beacon_send(machine, BEACON_WHERE, NULL);
-    if (!first_failure)
-        error_setf(&first_failure, "none is known");
-    error_move(err, first_failure);
-    error_wrap(err, "no control plane answers");
-    return false;
+    const char *url = cJSON_GetArrayItem(urls, chosen)->valuestring;
+    return (chosen < known || replace_list(url, err)) && replace_first_server(machine, url, err);
 }

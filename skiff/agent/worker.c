@@ -25,11 +25,22 @@ static bool is_refused(const struct machine *machine, const char *path, int64_t 
     return true;
 }
 
+/* The control plane that signs may have another clock than the one that this worker reaches. */
+static bool check_renewed(int64_t now, struct error **err)
+{
+    enum { RENEWAL_SECONDS = 60 };
+    cleanup_free char *certificate = file_text(KUBELET_CLIENT_PAIR);
+    if (x509_is_valid_at(certificate, now + RENEWAL_SECONDS))
+        return true;
+    error_setf(err, "the API refuses even a new certificate; the control planes' clocks differ");
+    return false;
+}
+
 /* A restart also ends the connections that were made with the refused certificate. */
 static bool recover_kubelet(const struct machine *machine, int64_t now, struct error **err)
 {
     if (is_refused(machine, KUBELET_CLIENT_PAIR, now))
-        return worker_credentials_renew_with_token(machine, err) &&
+        return worker_credentials_renew_with_token(machine, err) && check_renewed(now, err) &&
                services_restart(machine, "kubelet", err);
     return !is_refused(machine, KUBELET_SERVER_PAIR, now) ||
            (tree_remove(KUBELET_SERVER_PAIR, NULL, err) &&
