@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034
 # Sourced after tests/tools/machines.sh: what can happen to a machine that nobody looks after, and checks that its cluster is whole.
 # `at` names the control plane that kubectl runs on.
 at=
