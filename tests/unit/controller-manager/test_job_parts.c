@@ -148,6 +148,7 @@ START_TEST(backing_off)
     for (int i = 0; i < (int)ARRAY_LEN(delays); i++)
         ck_assert_int_eq(replacement_delay_ms(i, NOW, NOW), delays[i] * 1000);
     ck_assert_int_eq(replacement_delay_ms(2, NOW - 15, NOW), 5000);
+    ck_assert_int_eq(replacement_delay_ms(1, 1000 + 259200, 1000), 0); /* the clock was set back */
     ck_assert_int_eq(replacement_delay_ms(2, NOW - 25, NOW), 0);
     static const struct {
         const char *pod;
