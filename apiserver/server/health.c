@@ -224,7 +224,7 @@ static void reply_version(struct server_request *q)
 {
     /* Build metadata, not a pre-release: charts ask for ">= 1.2x". */
     static const char text[] =
-        "{\"major\":\"1\",\"minor\":\"" KUBERNETES_MINOR "\",\"gitVersion\":\"" KUBERNETES_VERSION "+skiff.2\","
+        "{\"major\":\"1\",\"minor\":\"" KUBERNETES_MINOR "\",\"gitVersion\":\"" KUBERNETES_VERSION "+skiff.3\","
         "\"gitCommit\":\"\",\"gitTreeState\":\"clean\",\"buildDate\":\"1970-01-01T00:00:00Z\","
         "\"goVersion\":\"\",\"compiler\":\"gcc\",\"platform\":\"linux/" ARCHITECTURE "\"}";
     reply_text(&q->pub, 200, mem_strdup(text), sizeof text - 1);
