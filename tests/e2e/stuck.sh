@@ -15,9 +15,11 @@ services() { # up or down
     on worker-1 sv "$1" "$PWD/build/cluster/hosts/worker-1/service/kube-proxy"
     on worker-2 sv "$1" "$PWD/build/cluster/hosts/worker-2/service/kubelet"
 }
+runtime() { on worker-1 sv "$1" "$PWD/build/cluster/hosts/worker-1/service/containerd"; }
 scale_ingress() { k -n ingress-nginx scale deployment/ingress-nginx-controller --replicas="$1"; }
 ingress_replicas=$(k -n ingress-nginx get deployment/ingress-nginx-controller -o jsonpath='{.spec.replicas}')
 clean_up() {
+    runtime up
     services up
     scale_ingress "$ingress_replicas"
     k uncordon worker-1
@@ -148,6 +150,7 @@ says ingress/sound 'the ingress controller is not running.*scaled to 0'
 scale_ingress "$ingress_replicas" >/dev/null
 check "it is started again" k -n ingress-nginx rollout status deployment/ingress-nginx-controller --timeout=30s
 check "four more are stopped" services down
+check "and a container runtime" runtime down
 apply deployment unnoticed >/dev/null
 apply pod unscheduled >/dev/null
 apply pod unstarted '' 'nodeName: worker-2' >/dev/null
@@ -159,7 +162,10 @@ says pod/unscheduled 'the scheduler is not running' --as=viewer
 says pod/unstarted 'kubelet on worker-2 to start it, but the kubelet is not running'
 says pod/unstarted 'the kubelet is not running' --as=viewer
 says service/sound 'kube-proxy on worker-1 .* is not running'
-check "and started again" services up
+says deployment/guarded 'is on the node worker-1, which is not ready'
+check "the runtime is started again" runtime up
+check "its node becomes ready" k wait node/worker-1 --for=condition=Ready --timeout=30s
+check "the others are started again" services up
 check "the pod then runs" kn wait pod/unscheduled pod/unstarted --for=condition=Ready --timeout=30s
 check "and so does the Deployment" kn rollout status deployment/unnoticed --timeout=30s
 finish

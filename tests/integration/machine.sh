@@ -155,11 +155,14 @@ check "the power is cut" cut_power Edge
 power_on Edge
 check_output "after the boot the application answers with its volume's data" "^$written\$" eventually_output 60 first page http://192.0.2.10/
 
-printf 'addons: {ingress: false, metrics: false}\n' >>"$root/etc/kubernetes/skiff.yaml"
+check_output "the flow add-on is off by default" 'the flow add-on is off' k flow node/edge
+printf 'addons: {ingress: false, metrics: false, flow: true}\n' >>"$root/etc/kubernetes/skiff.yaml"
 check_fails "status notices changed settings" 'settings of apiserver changed; run .skiff upgrade' on Edge skiff status
 check "upgrade applies them" on Edge skiff upgrade
 check "the ingress controller is removed" eventually 30 not_found k -n ingress-nginx get deployment ingress-nginx-controller
 check_fails "and the metrics API" 'Metrics API not available' k top nodes
+check "the flow add-on is turned on" eventually 10 k create configmap recorded
+comes_to "and kubectl finds its plugin" 'ConfigMap recorded created by' on Edge kubectl flow configmap/recorded --kubeconfig=/etc/kubernetes/admin.conf
 
 echo "-- reset"
 mkdir -p "$root/srv/precious" "$root/var/lib/kubelet/mounted"
