@@ -4,15 +4,17 @@
 #include "flow/collector/history.h"
 #include <assert.h>
 #include <inttypes.h>
+#include <sys/random.h>
 #include <zlib.h>
 #include "common/mem.h"
 #include "common/text.h"
 
-enum { BLOCK_RECORDS = 256, CAUSES_MAX = 16, COMPRESSION_LEVEL = 6 };
+#define TIME_MEMBER ",\"time\":"
+enum { BLOCK_RECORDS = 512, CAUSES_MAX = 16, COMPRESSION_LEVEL = 6 };
 
 struct block {
     struct record records[BLOCK_RECORDS];
-    int64_t *causes;
+    uint32_t *causes;
     size_t cause_count;
     unsigned char *compressed; /* NULL while the block is being filled */
     size_t compressed_length, text_length;
@@ -20,6 +22,7 @@ struct block {
 
 struct history {
     size_t budget, bytes;
+    uint64_t seed;
     struct block **blocks; /* oldest first; only the last can be open */
     size_t block_count;
     uint64_t first, end;
@@ -35,13 +38,15 @@ struct history *history_new(size_t budget_bytes)
 {
     struct history *history = mem_alloc(sizeof *history);
     history->budget = budget_bytes;
+    if (getrandom(&history->seed, sizeof history->seed, 0) != sizeof history->seed)
+        history->seed = TEXT_HASH_START;
     history->read_block = history->line_number = UINT64_MAX;
     return history;
 }
 
 static size_t block_bytes(const struct block *block)
 {
-    return sizeof *block + block->cause_count * sizeof(int64_t) + block->compressed_length;
+    return sizeof *block + block->cause_count * sizeof(uint32_t) + block->compressed_length;
 }
 
 static void free_block(struct block *block)
@@ -72,7 +77,7 @@ static void seal(struct history *history, struct block *block)
     block->compressed_length = length;
     block->text_length = history->open_text.len;
     if (block->cause_count)
-        block->causes = mem_realloc(block->causes, block->cause_count * sizeof(int64_t));
+        block->causes = mem_realloc(block->causes, block->cause_count * sizeof(uint32_t));
     history->bytes += block_bytes(block);
     buf_clear(&history->open_text);
 }
@@ -89,13 +94,18 @@ static void evict(struct history *history)
     }
 }
 
-uint64_t history_key(const cJSON *object)
+static uint32_t shortened(uint64_t hash)
+{
+    return (uint32_t)(hash * UINT64_C(0x9e3779b97f4a7c15) >> 32);
+}
+
+uint32_t history_key(const struct history *history, const cJSON *object)
 {
     static const char *const parts[] = {"group", "resource", "namespace", "name"};
-    uint64_t hash = TEXT_HASH_START;
+    uint64_t hash = history->seed;
     for (size_t i = 0; i < ARRAY_LEN(parts); i++)
         hash = text_hash(text_hash(hash, json_str_or(object, parts[i], "")), "/");
-    return hash;
+    return shortened(hash);
 }
 
 bool history_is_network_kind(const cJSON *object)
@@ -105,22 +115,21 @@ bool history_is_network_kind(const cJSON *object)
                   : one_of(json_str_or(object, "resource", ""), "services,endpoints");
 }
 
-static uint64_t hash_if_any(const char *text)
+static uint32_t hash_if_any(const struct history *history, const char *text)
 {
-    return text ? text_hash(TEXT_HASH_START, text) : 0;
+    return text ? shortened(text_hash(history->seed, text)) : 0;
 }
 
-static struct record record_of(const cJSON *step)
+static struct record record_of(const struct history *history, const cJSON *step)
 {
     const cJSON *object = json_get(step, "object");
     const char *type = json_str_or(step, "type", ""), *by = json_str_or(step, "component", "");
     struct record record = {.id = strtoull(json_str_or(step, "id", ""), NULL, 16),
                             .step = strtoull(json_str_or(step, "step", ""), NULL, 16),
-                            .revision = json_int(step, "revision", 0),
-                            .time = json_int(step, "time", 0),
-                            .key = history_key(object),
-                            .uid = hash_if_any(json_str(object, "uid")),
-                            .owner = hash_if_any(json_str(object, "ownerUid")),
+                            .revision = (uint32_t)json_int(step, "revision", 0),
+                            .key = history_key(history, object),
+                            .uid = hash_if_any(history, json_str(object, "uid")),
+                            .owner = hash_if_any(history, json_str(object, "ownerUid")),
                             .type = same_text(type, "write")   ? RECORD_WRITE
                                     : same_text(type, "phase") ? RECORD_PHASE
                                                                : RECORD_STEP};
@@ -136,12 +145,14 @@ static struct record record_of(const cJSON *step)
     return record;
 }
 
-/* The two ids are random, so they would not compress. They are printed from the record. */
+/* The two ids are random, so they would not compress. They are printed from the record.
+ * The time comes first, where it can be read without parsing the rest. */
 static void add_text(struct buf *text, const cJSON *step)
 {
+    buf_printf(text, TIME_MEMBER "%" PRId64, json_int(step, "time", 0));
     const cJSON *member;
     cJSON_ArrayForEach (member, step) {
-        if (one_of(member->string, "id,step"))
+        if (one_of(member->string, "id,step,time"))
             continue;
         buf_addc(text, ',');
         json_print_string(member->string, strlen(member->string), text);
@@ -160,14 +171,14 @@ void history_add(struct history *history, const cJSON *step)
     }
     struct block *block = history->blocks[history->block_count - 1];
     struct record *record = &block->records[history->end++ % BLOCK_RECORDS];
-    *record = record_of(step);
+    *record = record_of(history, step);
     record->first_cause = (uint16_t)block->cause_count;
     const cJSON *cause;
     cJSON_ArrayForEach (cause, json_get(step, "wokenBy")) {
         if (record->cause_count == CAUSES_MAX)
             break;
         ARRAY_GROW(block->causes, block->cause_count);
-        block->causes[block->cause_count++] = json_number_int(cause);
+        block->causes[block->cause_count++] = (uint32_t)json_number_int(cause);
         record->cause_count++;
     }
     add_text(&history->open_text, step);
@@ -203,7 +214,7 @@ const struct record *history_record(const struct history *history, uint64_t numb
     return &block_of(history, number)->records[number % BLOCK_RECORDS];
 }
 
-const int64_t *history_causes(const struct history *history, uint64_t number)
+const uint32_t *history_causes(const struct history *history, uint64_t number)
 {
     const struct record *record = history_record(history, number);
     return record->cause_count ? block_of(history, number)->causes + record->first_cause : NULL;
@@ -226,7 +237,7 @@ static const char *text_of_block(struct history *history, uint64_t number)
     return history->read_text.data;
 }
 
-void history_print(struct history *history, uint64_t number, struct buf *out)
+int64_t history_print(struct history *history, uint64_t number, struct buf *out)
 {
     const char *text = text_of_block(history, number);
     uint64_t block_start = number - number % BLOCK_RECORDS;
@@ -243,4 +254,5 @@ void history_print(struct history *history, uint64_t number, struct buf *out)
     if (record->step)
         buf_printf(out, ",\"step\":\"%016" PRIx64 "\"", record->step);
     buf_add(out, line, strcspn(line, "\n") + 1);
+    return strtoll(line + strlen(TIME_MEMBER), NULL, 10);
 }

@@ -12,14 +12,17 @@ enum record_flags {
     RECORD_BY_KUBELET = 4, /* can only be caused by a write of its own object */
     RECORD_BY_PROXY = 8,   /* can only be caused by a write that is RECORD_OF_NETWORK */
 };
-struct record {
+/* Its size is half of what a step costs. Revisions are cut to their low 32 bits, which cannot
+ * repeat within one history. A collision of hashes only adds a stranger's steps to a tree, where
+ * they are redacted like any other. */
+struct __attribute__((packed, aligned(4))) record {
     uint64_t id;
-    uint64_t step;    /* the step that sent a write, or that a phase is part of; or 0 */
-    int64_t revision; /* of a write; 0 if it was refused */
-    int64_t time;
-    uint64_t key, uid, owner; /* hashes; 0 if absent */
+    uint64_t step;            /* the step that sent a write, or that a phase is part of; or 0 */
+    uint32_t revision;        /* of a write; 0 if it was refused */
+    uint32_t key, uid, owner; /* hashes with a secret seed; 0 if absent */
     uint16_t first_cause;
-    uint8_t cause_count, type, flags;
+    uint8_t cause_count;
+    uint8_t type : 2, flags : 6;
 };
 
 struct history;
@@ -32,12 +35,13 @@ uint64_t history_first(const struct history *history);
 uint64_t history_end(const struct history *history);
 /* The pointers are valid until the next history_add(). */
 const struct record *history_record(const struct history *history, uint64_t number);
-const int64_t *history_causes(const struct history *history, uint64_t number);
-/* Appends the step as one line of JSON, with a newline. It is fastest in ascending order. */
-void history_print(struct history *history, uint64_t number, struct buf *out);
+const uint32_t *history_causes(const struct history *history, uint64_t number);
+/* Appends the step as one line of JSON, with a newline, and returns its time. It is fastest in
+ * ascending order. */
+int64_t history_print(struct history *history, uint64_t number, struct buf *out);
 size_t history_bytes(const struct history *history);
 
 /* The `key` of an object, from a step's member `object`. */
-uint64_t history_key(const cJSON *object);
+uint32_t history_key(const struct history *history, const cJSON *object);
 /* Is it a kind that kube-proxy or the ingress controller acts on? */
 bool history_is_network_kind(const cJSON *object);

@@ -126,7 +126,8 @@ static void add_gaps(const struct collector *collector, const struct tree *tree,
                 mem_printf("only the newest %d steps are shown", TREE_STEPS_MAX));
     } else if (!has_creation && first) {
         bool has_any = first < history_end(collector->history);
-        int64_t oldest = has_any ? history_record(collector->history, first)->time : now;
+        cleanup_buf struct buf line = {0};
+        int64_t oldest = has_any ? history_print(collector->history, first, &line) : now;
         add_gap(gaps, "evicted",
                 mem_printf("steps older than %s were evicted to save memory",
                            time_human_duration((now - oldest) / 1000000, ago)));
@@ -158,7 +159,7 @@ bool collector_tree(struct collector *collector, struct viewer *viewer, const cJ
     struct tree tree;
     pthread_mutex_lock(&collector->tree_lock);
     pthread_mutex_lock(&collector->lock);
-    tree_build(collector->history, history_key(object), &tree);
+    tree_build(collector->history, history_key(collector->history, object), &tree);
     pthread_mutex_unlock(&collector->lock);
     buf_adds(out, "{\"steps\":[");
     bool has_creation = print_tree(collector, viewer, &tree, out) != 0;
@@ -194,6 +195,12 @@ bool collector_components(struct collector *collector, struct viewer *viewer, st
 
 /* --- steps --- */
 
+/* The history has only the low 32 bits of revisions, so they are compared as serial numbers. */
+static bool is_later(uint32_t revision, int64_t than)
+{
+    return revision && (!than || (int32_t)(revision - (uint32_t)than) > 0);
+}
+
 /* A cursor is INSTANCE-NUMBER-REVISION. Another collector's numbers mean nothing here, so reading
  * goes on after the revision instead. With the lock held. */
 static bool find_start(const struct collector *collector, const char *cursor, uint64_t *next,
@@ -212,8 +219,8 @@ static bool find_start(const struct collector *collector, const char *cursor, ui
     if (same_text(instance, collector->instance))
         return *next <= end;
     for (*next = end; *next > first; --*next) {
-        int64_t written = history_record(collector->history, *next - 1)->revision;
-        if (written && written <= *revision)
+        uint32_t written = history_record(collector->history, *next - 1)->revision;
+        if (written && !is_later(written, *revision))
             return true;
     }
     *missed = true;
@@ -240,8 +247,8 @@ static bool read_some(struct collector *collector, struct viewer *viewer,
     for (int i = 0;
          i < STEPS_SCANNED_AT_ONCE && i < wanted && reading->next < history_end(collector->history);
          i++) {
-        int64_t revision = history_record(collector->history, reading->next)->revision;
-        if (revision > reading->revision)
+        uint32_t revision = history_record(collector->history, reading->next)->revision;
+        if (is_later(revision, reading->revision))
             reading->revision = revision;
         history_print(collector->history, reading->next++, &lines);
     }

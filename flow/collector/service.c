@@ -119,7 +119,7 @@ int service_main(int argc, char **argv)
     gethostname(name, sizeof name - 1);
     host = mem_strdup(name);
     socket_path = mem_strdup("/run/skiff/flow/collector.sock");
-    history_size = mem_strdup("20Mi");
+    history_size = mem_strdup("22Mi");
     return component_main(argc, argv, flags,
                           "Collects the steps of the cluster's components for `kubectl flow`.",
                           run);

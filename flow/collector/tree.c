@@ -70,7 +70,7 @@ static void mark(struct search *search, uint32_t position, enum mark how)
 }
 
 /* Each uid is expanded once: its chain's entries are used up by the first visit. */
-static void mark_family(struct search *search, uint64_t key)
+static void mark_family(struct search *search, uint32_t key)
 {
     struct index *index = &search->index;
     index_reset(index);
@@ -114,7 +114,7 @@ static bool follows(const struct search *search, const struct record *cause, uin
         return effect->type != RECORD_STEP && effect->step == cause->id;
     if (effect->type == RECORD_PHASE) /* a webhook that the write waited for */
         return effect->step == cause->id;
-    const int64_t *revisions = history_causes(search->history, search->first + position);
+    const uint32_t *revisions = history_causes(search->history, search->first + position);
     for (size_t i = 0; i < effect->cause_count; i++)
         if (revisions[i] == cause->revision)
             return may_cause(cause, effect);
@@ -125,7 +125,7 @@ static bool follows(const struct search *search, const struct record *cause, uin
 static uint64_t handle_of(const struct record *record)
 {
     return record->type == RECORD_STEP    ? record->id
-           : record->type == RECORD_WRITE ? (uint64_t)record->revision
+           : record->type == RECORD_WRITE ? record->revision
                                           : 0;
 }
 
@@ -135,12 +135,12 @@ static void mark_downstream(struct search *search)
     index_reset(index);
     for (uint32_t position = 0; position < search->count; position++) {
         const struct record *record = record_at(search, position);
-        const int64_t *revisions = history_causes(search->history, search->first + position);
+        const uint32_t *revisions = history_causes(search->history, search->first + position);
         if (search->marks[position])
             continue;
         index_add(index, record->step, position);
         for (size_t i = 0; i < record->cause_count; i++)
-            index_add(index, (uint64_t)revisions[i], position);
+            index_add(index, revisions[i], position);
     }
     for (size_t i = 0; i < search->found_count; i++) {
         const struct record *cause = record_at(search, search->found[i]);
@@ -174,11 +174,11 @@ static uint32_t parent_of(const struct search *search, uint32_t position)
     const struct record *record = record_at(search, position);
     if (record->type != RECORD_STEP)
         return record->step ? find_cause(search, record->step, position) : NONE;
-    const int64_t *revisions = history_causes(search->history, search->first + position);
+    const uint32_t *revisions = history_causes(search->history, search->first + position);
     uint32_t best = NONE;
     int best_rank = -1;
     for (size_t i = 0; i < record->cause_count; i++) {
-        uint32_t cause = find_cause(search, (uint64_t)revisions[i], position);
+        uint32_t cause = find_cause(search, revisions[i], position);
         if (cause == NONE)
             continue;
         const struct record *write = record_at(search, cause);
@@ -241,8 +241,8 @@ static struct chosen *choose(struct search *search, struct tree *tree, size_t *c
     for (size_t i = 0; i < kept; i++) {
         uint32_t position = search->found[search->found_count - kept + i];
         const struct record *record = record_at(search, position);
-        chosen[i] = (struct chosen){position,     parent_of(search, position), record->id,
-                                    record->time, .first_child = -1,           .next_sibling = -1};
+        chosen[i] = (struct chosen){position, parent_of(search, position), record->id,
+                                    .first_child = -1, .next_sibling = -1};
     }
     qsort(chosen, kept, sizeof *chosen, compare_ids);
     *count = 0;
@@ -292,18 +292,19 @@ static void flatten(const struct chosen *chosen, size_t count, int first_root, s
     }
 }
 
-static void note_times(const struct search *search, uint64_t key, struct tree *tree)
+static void read_step(const struct search *search, uint32_t key, struct chosen *chosen,
+                      struct tree *tree)
 {
-    for (size_t i = 0; i < search->found_count; i++) {
-        const struct record *record = record_at(search, search->found[i]);
-        if (record->key == key && (record->flags & RECORD_CREATES) && record->time > tree->created)
-            tree->created = record->time;
-        if (!tree->earliest || record->time < tree->earliest)
-            tree->earliest = record->time;
-    }
+    const struct record *record = record_at(search, chosen->position);
+    chosen->text = tree->lines.len;
+    chosen->time = history_print(search->history, search->first + chosen->position, &tree->lines);
+    if (record->key == key && (record->flags & RECORD_CREATES) && chosen->time > tree->created)
+        tree->created = chosen->time;
+    if (!tree->earliest || chosen->time < tree->earliest)
+        tree->earliest = chosen->time;
 }
 
-void tree_build(struct history *history, uint64_t key, struct tree *out)
+void tree_build(struct history *history, uint32_t key, struct tree *out)
 {
     *out = (struct tree){0};
     struct search search = {.history = history, .first = history_first(history)};
@@ -314,15 +315,12 @@ void tree_build(struct history *history, uint64_t key, struct tree *out)
     search.marks = mem_alloc(search.count + 1);
     mark_family(&search, key);
     if (search.found_count) {
-        note_times(&search, key, out);
         mark_downstream(&search);
         size_t count;
         cleanup_free struct chosen *chosen = choose(&search, out, &count);
         index_reset(&search.index);
-        for (size_t i = 0; i < count; i++) {
-            chosen[i].text = out->lines.len;
-            history_print(history, search.first + chosen[i].position, &out->lines);
-        }
+        for (size_t i = 0; i < count; i++)
+            read_step(&search, key, &chosen[i], out);
         flatten(chosen, count, link_children(chosen, count), out);
     }
     free(search.index.heads);

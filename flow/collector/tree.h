@@ -20,5 +20,5 @@ struct tree {
 
 /* The steps about the object and about what it owns, all that followed from them, and the chain of
  * causes above them. Time and temporary memory are linear in the size of the history. */
-void tree_build(struct history *history, uint64_t key, struct tree *out);
+void tree_build(struct history *history, uint32_t key, struct tree *out);
 void tree_clear(struct tree *tree);

@@ -82,11 +82,11 @@ START_TEST(gaps_are_named)
         ask(collector, "list replicasets shop", "replicasets", "web", NULL);
     ASSERT_HAS(restricted, "\"reason\":\"dropped\"");
     ASSERT_LACKS(restricted, "worker-1");
-    write_many(collector, "busy", 10, 2000);
+    write_many(collector, "busy", 10, 4000);
     cleanup_free char *evicted = ask(collector, "*", "pods", "web-1", NULL);
     ASSERT_HAS(evicted, "\"steps\":[],\"gaps\":[{\"reason\":\"evicted\"");
     cleanup_free char *newest = ask(collector, "*", "configmaps", "busy", NULL);
-    ASSERT_HAS(newest, "\"revision\":2009");
+    ASSERT_HAS(newest, "\"revision\":4009");
 }
 END_TEST
 
@@ -115,7 +115,7 @@ START_TEST(memory_stays_within_the_budget)
         history_add(history, step);
     }
     ck_assert_uint_le(history_bytes(history), 100 << 10);
-    ck_assert_uint_gt(history_bytes(history), 70 << 10);
+    ck_assert_uint_gt(history_bytes(history), 60 << 10);
     for (uint64_t number = history_end(history); number-- > history_first(history);) {
         cleanup_buf struct buf line = {0};
         history_print(history, number, &line);
