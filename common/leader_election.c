@@ -19,6 +19,12 @@
 #include "common/thread.h"
 #include "common/timefmt.h"
 
+/* Every renewal is a flush to the store's disk. A leader without rivals may renew later, and
+ * its lease and deadline are longer by the same time. Rivals announce themselves in an annotation,
+ * which the leader removes now and then to see whether they are still there. */
+#define RIVAL_ANNOTATION "skiff.io/has-rival"
+#define FORGET_RIVAL_MS  600000
+
 struct leader_election {
     struct kube_client *client;
     char *ns, *name, *identity, *path, *collection;
@@ -37,6 +43,10 @@ struct leader_election {
     cJSON *observed;
     int64_t observed_ms;
     unsigned seed;
+    int alone_extra_ms;
+    int extra_ms;           /* 0 or alone_extra_ms, for the next renewal */
+    int64_t rival_since_ms; /* when the annotation was first seen; 0 if it is absent */
+    int64_t alone_since_ms;
 };
 
 /* Whoever sets this variable promises that only one candidate with this name runs at a time. */
@@ -77,12 +87,41 @@ static void observe(struct leader_election *e, cJSON *lease)
     e->observed = lease;
 }
 
+static bool has_rival(const cJSON *lease)
+{
+    return json_get(json_path(lease, "metadata.annotations"), RIVAL_ANNOTATION) != NULL;
+}
+
+static void announce_rival(struct leader_election *e, int timeout_ms)
+{
+    if (!e->alone_extra_ms || has_rival(e->observed) || timeout_ms < 1)
+        return;
+    cleanup_json cJSON *lease = json_dup(e->observed);
+    json_map_set_str(json_ensure_object(lease, "metadata.annotations"), RIVAL_ANNOTATION, "true");
+    cleanup_error struct error *err = NULL;
+    cJSON_Delete(kube_request_timeout(e->client, "PUT", e->path, NULL, lease, timeout_ms, &err));
+}
+
+static void choose_pace(struct leader_election *e, cJSON *lease)
+{
+    int64_t now = time_monotonic_ms();
+    bool rival = has_rival(lease);
+    if (rival || !atomic_load(&e->leader))
+        e->alone_since_ms = now;
+    if (!rival || !e->rival_since_ms)
+        e->rival_since_ms = rival ? now : 0;
+    else if (now - e->rival_since_ms > FORGET_RIVAL_MS)
+        cJSON_DeleteItemFromObjectCaseSensitive(json_path(lease, "metadata.annotations"), RIVAL_ANNOTATION);
+    e->extra_ms = now - e->alone_since_ms > e->lease_duration_ms ? e->alone_extra_ms : 0;
+}
+
 static void fill_spec(struct leader_election *e, cJSON *lease, bool same_holder)
 {
+    choose_pace(e, lease);
     char now[TIME_TEXT_MAX];
     time_format_micro(time_now_micros(), now);
     json_set_str(lease, "spec.holderIdentity", e->identity);
-    json_set_int(lease, "spec.leaseDurationSeconds", (e->lease_duration_ms + 999) / 1000);
+    json_set_int(lease, "spec.leaseDurationSeconds", (e->lease_duration_ms + e->extra_ms + 999) / 1000);
     json_set_str(lease, "spec.renewTime", now);
     if (!same_holder) {
         json_set_str(lease, "spec.acquireTime", now);
@@ -125,8 +164,10 @@ static bool try_acquire(struct leader_election *e, int timeout_ms)
         const char *holder = json_str_or(seen, "spec.holderIdentity", "");
         ours = !strcmp(holder, e->identity);
         int64_t valid_ms = json_int(seen, "spec.leaseDurationSeconds", 0) * 1000;
-        if (*holder && !ours && !is_predecessor(holder) && time_monotonic_ms() < e->observed_ms + valid_ms)
+        if (*holder && !ours && !is_predecessor(holder) && time_monotonic_ms() < e->observed_ms + valid_ms) {
+            announce_rival(e, (int)(deadline - time_monotonic_ms()));
             return false;
+        }
         lease = json_dup(seen);
         fill_spec(e, lease, ours);
     } else {
@@ -196,13 +237,14 @@ static void *acquire_and_renew(void *arg)
     log_info("Became leader", "lease", e->name, "identity", e->identity);
     record_leader_event(e, "became leader");
     e->started(e->userdata);
-    while (pause_ms(e, e->retry_period_ms)) {
+    for (int64_t pause = e->retry_period_ms; pause_ms(e, pause);) {
         int64_t now = time_monotonic_ms(), left = renewed + e->renew_deadline_ms - now;
         /* An attempt that hangs leaves room for one more before the deadline. */
         int64_t timeout = left > e->renew_deadline_ms / 2 ? e->renew_deadline_ms / 2 : left;
         bool ok = left > 0 && try_acquire(e, timeout > 1 ? (int)timeout : 1);
+        pause = e->retry_period_ms + (ok ? e->extra_ms : 0);
         if (ok) {
-            renewed = now;
+            renewed = now + e->extra_ms; /* never later than the next attempt, which may shorten the lease */
             continue;
         }
         const char *holder = json_str_or(e->observed, "spec.holderIdentity", "");
@@ -230,6 +272,7 @@ struct leader_election *leader_election_start(const struct leader_election_optio
     e->lease_duration_ms = o->lease_duration_ms;
     e->renew_deadline_ms = o->renew_deadline_ms;
     e->retry_period_ms = o->retry_period_ms;
+    e->alone_extra_ms = !o->alone_extra_ms && instance_name() ? LEADER_ALONE_EXTRA_MS : o->alone_extra_ms;
     e->started = started;
     e->lost = lost;
     e->userdata = userdata;

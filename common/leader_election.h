@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include "common/kube_client.h"
 
+#define LEADER_ALONE_EXTRA_MS 18000
+
 struct leader_election_options {
     struct kube_client *client;
     const char *ns;        /* "kube-system" */
@@ -13,6 +15,9 @@ struct leader_election_options {
     const char *identity;  /* "cp-1_<uuid>" */
     const char *component; /* source of the events about who leads; NULL: there are none */
     int lease_duration_ms, renew_deadline_ms, retry_period_ms; /* Kubernetes: 15000, 10000, 2000 */
+    /* Added to all three while there is no other candidate, to spare the store's disk. If it is 0,
+     * components that skiff runs get LEADER_ALONE_EXTRA_MS. */
+    int alone_extra_ms;
 };
 struct leader_election;
 /* Starts a thread that tries to become leader. started() is called once on that thread when leading

@@ -36,7 +36,8 @@ void status_elect(struct controller *c)
                                                                 .identity = c->options.identity,
                                                                 .lease_duration_ms = LEASE_MS,
                                                                 .renew_deadline_ms = RENEW_MS,
-                                                                .retry_period_ms = RETRY_MS},
+                                                                .retry_period_ms = RETRY_MS,
+                                                                .alone_extra_ms = LEADER_ALONE_EXTRA_MS},
                               led, lost, c);
 }
 

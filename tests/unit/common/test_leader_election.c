@@ -7,7 +7,7 @@
 
 /* Far enough apart for a busy machine. */
 enum { LEASE_MS = 5000, RENEW_DEADLINE_MS = 2500 };
-static int renew_deadline_ms = RENEW_DEADLINE_MS;
+static int renew_deadline_ms = RENEW_DEADLINE_MS, alone_extra_ms;
 
 struct candidate {
     struct leader_election *election;
@@ -33,7 +33,8 @@ static void stand(struct candidate *k, struct kube_client *c, const char *identi
                                         .component = "kube-test",
                                         .lease_duration_ms = LEASE_MS,
                                         .renew_deadline_ms = renew_deadline_ms,
-                                        .retry_period_ms = 50};
+                                        .retry_period_ms = 50,
+                                        .alone_extra_ms = alone_extra_ms};
     *k = (struct candidate){0};
     k->election = leader_election_start(&o, on_started, on_lost, k);
 }
@@ -208,6 +209,28 @@ START_TEST(short_trouble_is_survived)
 }
 END_TEST
 
+START_TEST(a_leader_slows_down_until_it_has_a_rival)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    struct candidate one, two;
+    renew_deadline_ms = LEASE_MS - 500;
+    alone_extra_ms = 1000;
+    stand(&one, c, "one");
+    fake_eventually(field_is(a, "spec.leaseDurationSeconds", "5"));
+    time_sleep_ms(LEASE_MS);
+    fake_eventually(field_is(a, "spec.leaseDurationSeconds", "6"));
+    stand(&two, c, "two");
+    fake_eventually(field_is(a, "spec.leaseDurationSeconds", "5"));
+    ck_assert(leader_election_is_leader(one.election));
+    ck_assert_int_eq(atomic_load(&two.started), 0);
+    leader_election_release(two.election);
+    leader_election_release(one.election);
+    kube_client_free(c);
+    fake_api_free(a);
+}
+END_TEST
+
 START_TEST(identity)
 {
     cleanup_free char *a = leader_election_identity(), *b = leader_election_identity();
@@ -228,6 +251,7 @@ int main(void)
     tcase_add_test(t, lost_when_it_cannot_renew);
     tcase_add_test(t, a_hanging_server_does_not_prolong_it);
     tcase_add_test(t, short_trouble_is_survived);
+    tcase_add_test(t, a_leader_slows_down_until_it_has_a_rival);
     tcase_add_test(t, identity);
     suite_add_tcase(s, t);
     return suite_run(s);
