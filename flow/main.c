@@ -5,7 +5,10 @@
 #include "common/text.h"
 #include "flow/client/printable.h"
 #include "flow/collector/service.h"
+#include "flow/path/path.h"
 #include "flow/terminal/command.h"
+#include "flow/terminal/request.h"
+#include "flow/web/web.h"
 
 enum { EXIT_USAGE = 2 };
 
@@ -18,19 +21,33 @@ static int fail(const struct error *err, int status)
     return status;
 }
 
+static bool run_command(struct api *api, const struct options *options, struct error **err)
+{
+    if (options->web) {
+        const struct web_options web = {.port = options->port,
+                                        .one_namespace = options->connection.namespace != NULL,
+                                        .open_browser = !options->no_browser};
+        web_run(api, &web, err);
+        return false;
+    }
+    if (path_is_url(options->arguments[0]))
+        return request_show_path(api, options, err);
+    return command_show_object(api, options, err);
+}
+
 static int run_plugin(const struct options *options)
 {
     if (options->help || options->version) {
         fputs(options->help ? options_help : "kubectl-flow " SKIFF_VERSION "\n", stdout);
         return 0;
     }
-    if (!options->argument_count) {
+    if (!options->argument_count && !options->web) {
         fputs(options_help, stderr);
         return EXIT_USAGE;
     }
     cleanup_error struct error *err = NULL;
     struct api *api = api_connect(&options->connection, options->timeout_ms, &err);
-    bool ok = api && command_show_object(api, options, &err);
+    bool ok = api && run_command(api, options, &err);
     api_free(api);
     return ok ? 0 : fail(err, EXIT_FAILURE);
 }

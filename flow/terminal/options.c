@@ -1,25 +1,37 @@
+/* The plugin's flags, their help and their validation. They are parsed as kubectl parses its own: a
+ * flag may stand before or after the arguments, and its value may be attached or be the next word.
+ * The flags for the connection have kubectl's names and meanings. */
 #include "flow/terminal/options.h"
 #include <limits.h>
 #include "common/component.h"
 #include "common/mem.h"
 #include "common/text.h"
+#include "flow/path/path.h"
 
 const char options_help[] =
     "Shows what an object is waiting for, and what each component did about it.\n"
     "\n"
     "Usage:\n"
     "  kubectl flow KIND/NAME [flags]\n"
+    "  kubectl flow URL [flags]\n"
+    "  kubectl flow --web [flags]\n"
     "\n"
     "Examples:\n"
     "  kubectl flow deployment/web          why it is not ready, and how it was rolled out\n"
     "  kubectl flow pod/web-0 -n shop -w    keep printing what happens\n"
     "  kubectl flow pvc/data -o json        the same for a script\n"
+    "  kubectl flow http://shop.test/cart   the path of a request, and where it breaks\n"
+    "  kubectl flow tcp://db.shop.svc:5432  the same for a Service\n"
+    "  kubectl flow --web                   all of this, live, in a browser\n"
     "\n"
     "Flags:\n"
     "  -n, --namespace NAME   the object's namespace\n"
     "  -w, --watch            after printing, follow new steps\n"
     "  -o, --output json      print JSON; with -w, one document per line\n"
     "      --all              print every step, without folding similar ones\n"
+    "      --from [NS/]POD    with a URL: the client, for NetworkPolicies\n"
+    "      --port NUMBER      with --web: the port on 127.0.0.1, instead of a free one\n"
+    "      --no-browser       with --web: only print the page's address\n"
     "\n"
     "These work as with kubectl: --kubeconfig, --context, --cluster, --user, --server, --token,\n"
     "--as, --as-group, --as-uid, --certificate-authority, --client-certificate, --client-key,\n"
@@ -63,6 +75,29 @@ static bool read_timeout(const char *text, int *timeout_ms, struct error **err)
     return true;
 }
 
+/* Some flags belong only to --web, or only to a URL. */
+static bool check_modes(struct options *options, const char *port, struct error **err)
+{
+    bool has_url = options->argument_count && path_is_url(options->arguments[0]);
+    char *end = NULL;
+    long number = port ? strtol(port, &end, 10) : 0;
+    if (port && (!*port || *end || number < 0 || number > 65535))
+        error_setf(err, "--port must be a number up to 65535, not \"%s\"", port);
+    else if (!options->web && (port || options->no_browser))
+        error_setf(err, "--port and --no-browser need --web");
+    else if (options->web && (options->argument_count || options->output || options->watch))
+        error_setf(err, "--web takes no object, URL, -o or -w");
+    else if (options->from && !has_url)
+        error_setf(err, "--from needs a URL");
+    else if (has_url && (options->argument_count > 1 || options->watch))
+        error_setf(err, "a URL takes no second argument and no -w");
+    else {
+        options->port = (int)number;
+        return true;
+    }
+    return false;
+}
+
 /* Reads the flag at argv[*at], and moves *at to its last word. */
 static bool read_flag(const struct option *table, char **argv, int *at, struct error **err)
 {
@@ -87,12 +122,16 @@ bool options_parse(int argc, char **argv, struct options *out, struct error **er
 {
     *out = (struct options){0};
     struct kubeconfig_flags *connection = &out->connection;
-    const char *group = NULL, *timeout = NULL;
+    const char *group = NULL, *timeout = NULL, *port = NULL;
     const struct option table[] = {
         {"namespace", 'n', &connection->namespace, NULL},
         {"output", 'o', &out->output, NULL},
         {"watch", 'w', NULL, &out->watch},
         {"all", 0, NULL, &out->all},
+        {"from", 0, &out->from, NULL},
+        {"web", 0, NULL, &out->web},
+        {"port", 0, &port, NULL},
+        {"no-browser", 0, NULL, &out->no_browser},
         {"help", 'h', NULL, &out->help},
         {"version", 0, NULL, &out->version},
         {"kubeconfig", 0, &connection->kubeconfig, NULL},
@@ -132,7 +171,8 @@ bool options_parse(int argc, char **argv, struct options *out, struct error **er
         error_setf(err, "the only output format is json, not \"%s\"", out->output);
         return false;
     }
-    return !timeout || read_timeout(timeout, &out->timeout_ms, err);
+    return check_modes(out, port, err) &&
+           (!timeout || read_timeout(timeout, &out->timeout_ms, err));
 }
 
 void options_clear(struct options *options)

@@ -10,7 +10,9 @@ struct options {
     const char *arguments[2]; /* KIND/NAME, or KIND and NAME */
     size_t argument_count;
     const char *output; /* "json", or NULL for text */
-    bool watch, all, help, version;
+    const char *from;   /* the client pod of a URL, or NULL */
+    int port;           /* of the web page; 0: any */
+    bool watch, all, help, version, web, no_browser;
 };
 /* Flags may stand anywhere, as with kubectl. Call options_clear() whatever it returns. */
 bool options_parse(int argc, char **argv, struct options *out, struct error **err);

@@ -1,0 +1,330 @@
+/* Builds the ingress controller's routes from the objects that the user can read, finds the
+ * request's route in them, and explains the result. Which Ingresses the controller serves depends
+ * on its flags, which are read from its pod. */
+#include "flow/path/ingress.h"
+#include <string.h>
+#include "common/conditions.h"
+#include "common/ingress/classes.h"
+#include "common/ingress/model.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/text.h"
+#include "flow/path/gateway.h"
+#include "flow/path/match.h"
+#include "flow/path/service.h"
+
+struct routes {
+    struct trace *trace;
+    struct ingress_classes ours;
+    const cJSON *objects, *classes; /* NULL if the user may not list them */
+    struct ingress **served;        /* in the order of the document's numbers */
+    size_t count;
+    cJSON *document;
+};
+
+static const cJSON *list_ingresses(struct trace *t)
+{
+    return trace_list(t, "networking.k8s.io/v1", "ingresses", NULL, NULL);
+}
+
+/* The Ingress' rule for the host, or NULL. */
+static const cJSON *rule_for_host(const cJSON *ingress, const char *host, bool wildcards)
+{
+    const char *dot = strchr(host, '.');
+    const cJSON *rule;
+    cJSON_ArrayForEach (rule, json_path(ingress, "spec.rules")) {
+        const char *own = json_str_or(rule, "host", "");
+        if (strcmp(own, host) == 0 ||
+            (wildcards && (!*own || (*own == '*' && dot && strcmp(own + 1, dot) == 0))))
+            return rule;
+    }
+    return NULL;
+}
+
+bool ingress_names_host(struct trace *t)
+{
+    const cJSON *ingress, *all = list_ingresses(t);
+    cJSON_ArrayForEach (ingress, all) {
+        if (rule_for_host(ingress, t->url.host, false))
+            return true;
+    }
+    return gateway_names_host(t);
+}
+
+/* --- the controller --- */
+
+static const char *flag_of(const cJSON *pod, const char *prefix, const char *otherwise)
+{
+    const cJSON *argument, *container = cJSON_GetArrayItem(json_path(pod, "spec.containers"), 0);
+    cJSON_ArrayForEach (argument, json_get(container, "args")) {
+        const char *value =
+            cJSON_IsString(argument) ? text_after(argument->valuestring, prefix) : NULL;
+        if (value)
+            return value;
+    }
+    return otherwise;
+}
+
+/* Adds the controller's hop. Returns one of its pods, a ready one if possible, or NULL. */
+static const cJSON *add_controller(struct trace *t)
+{
+    int ready = 0;
+    const cJSON *pod, *chosen = NULL,
+                      *pods = trace_list(t, "v1", "pods", NULL,
+                                         INGRESS_CONTROLLER_LABEL "=" INGRESS_CONTROLLER_NAME);
+    cJSON_ArrayForEach (pod, pods) {
+        bool is_ready = condition_is(pod, "Ready", "True");
+        ready += is_ready;
+        chosen = !chosen || is_ready ? pod : chosen;
+    }
+    cJSON *hop = hop_add(t, "Ingress controller", "Pod", chosen);
+    if (ready) {
+        hop_say(hop, "nginx receives the request and looks for a rule for its host and path.");
+    } else if (chosen) {
+        hop_break(hop, "no-controller", "No pod of the ingress controller is ready.");
+        hop_advise(hop, "To see why: kubectl flow -n %s pod/%s", namespace_of(chosen),
+                   name_of(chosen));
+    } else if (t->partial) {
+        hop_mark(hop, "warning",
+                 "You may not see the ingress controller, so it is assumed to run.");
+    } else {
+        hop_break(hop, "no-controller", "No pod of the ingress controller exists.");
+        hop_advise(hop, "Enable the ingress add-on, or check the namespace \"ingress-nginx\".");
+    }
+    return chosen;
+}
+
+static const cJSON *class_of(const struct routes *r, const cJSON *ingress)
+{
+    return find_object(r->classes, json_str_or(ingress, "spec.ingressClassName", ""));
+}
+
+static bool is_served(const struct routes *r, const cJSON *ingress)
+{
+    if (r->classes)
+        return ingress_classes_include(&r->ours, ingress, class_of(r, ingress));
+    /* The add-on's IngressClass has the same name as its annotation. */
+    cleanup_json cJSON *class = cJSON_CreateObject();
+    if (strcmp(json_str_or(ingress, "spec.ingressClassName", ""), r->ours.annotation) == 0)
+        json_set_str(class, "spec.controller", r->ours.controller);
+    trace_note(r->trace, "You may not list IngressClasses, so only the class \"%s\" was traced.",
+               r->ours.annotation);
+    return ingress_classes_include(&r->ours, ingress, class);
+}
+
+static void routes_read(struct routes *r, const cJSON *controller)
+{
+    r->ours = (struct ingress_classes){
+        .controller = flag_of(controller, "--controller-class=", DEFAULT_CONTROLLER_CLASS),
+        .annotation = flag_of(controller, "--ingress-class=", DEFAULT_INGRESS_CLASS),
+        .without_class =
+            strcmp(flag_of(controller, "--watch-ingress-without-class", "=false"), "=false") != 0};
+    r->objects = list_ingresses(r->trace);
+    r->classes = trace_list_cluster(r->trace, "networking.k8s.io/v1", "ingressclasses");
+    r->served = mem_alloc((size_t)(cJSON_GetArraySize(r->objects) + 1) * sizeof(struct ingress *));
+    const cJSON *object;
+    cJSON_ArrayForEach (object, r->objects) {
+        cleanup_buf struct buf warnings = {0};
+        struct ingress *ingress =
+            is_served(r, object) ? ingress_new(object, NULL, &warnings, NULL) : NULL;
+        if (ingress)
+            r->served[r->count++] = ingress;
+    }
+    model_sort(r->served, r->count);
+    r->document = model_routes(r->served, r->count, NULL, NULL);
+}
+
+static void routes_clear(struct routes *r)
+{
+    for (size_t i = 0; i < r->count; i++)
+        ingress_free(r->served[i]);
+    free(r->served);
+    cJSON_Delete(r->document);
+}
+
+/* --- a rule matches --- */
+
+static const struct ingress *owner_of(const struct routes *r, const cJSON *location)
+{
+    return r->served[json_int(location, "of", 1) - 1];
+}
+
+static const char *redirect_of(const struct routes *r, const struct route_match *match)
+{
+    const struct ingress_settings *settings = &owner_of(r, match->location)->settings;
+    const char *targets[] = {r->trace->url.path[1] ? NULL : json_str(match->server, "app-root"),
+                             ingress_setting_text(settings, "temporal-redirect"),
+                             ingress_setting_text(settings, "permanent-redirect"),
+                             json_str(match->location, "redirect")};
+    for (size_t i = 0; i < ARRAY_LEN(targets); i++) {
+        if (targets[i])
+            return targets[i];
+    }
+    return NULL;
+}
+
+static void add_annotation_details(const struct routes *r, const struct route_match *match,
+                                   cJSON *hop)
+{
+    static const char *const guards[] = {"auth-type",
+                                         "auth-url",
+                                         "auth-tls-secret",
+                                         "allowlist-source-range",
+                                         "whitelist-source-range",
+                                         "denylist-source-range"};
+    const struct ingress_settings *settings = &owner_of(r, match->location)->settings;
+    if (!r->trace->url.tls && (ingress_setting_flag(settings, "force-ssl-redirect") ||
+                               (json_bool(match->server, "tls", false) &&
+                                json_bool(settings->document, "ssl-redirect", true))))
+        hop_detail(hop, "The client is first redirected to HTTPS.");
+    if (json_str(match->location, "rewrite"))
+        hop_detail(hop, "The path is rewritten to %s.", json_str(match->location, "rewrite"));
+    for (size_t i = 0; i < ARRAY_LEN(guards); i++) {
+        if (json_get(settings->document, guards[i]))
+            hop_detail(hop, "The annotation %s may refuse the client.", guards[i]);
+    }
+    const cJSON *canary;
+    cJSON_ArrayForEach (canary, json_get(match->location, "canaries"))
+        hop_detail(hop, "The canary Ingress %s may take the request instead.",
+                   owner_of(r, canary)->key);
+}
+
+static void follow_location(const struct routes *r, const struct route_match *match)
+{
+    const struct ingress *ingress = owner_of(r, match->location);
+    const char *name = name_of(ingress->object), *redirect = redirect_of(r, match),
+               *backend = json_str(match->location, "backend");
+    cJSON *hop = hop_add(r->trace, "Ingress", "Ingress", ingress->object);
+    if (ingress->settings.closed) {
+        hop_break(hop, "invalid-ingress", "Ingress %s answers 503: %s", name,
+                  ingress->settings.closed);
+        hop_advise(hop, "Correct that annotation.");
+    } else if (redirect || !backend) {
+        hop_say(hop, "Ingress %s redirects the client to %s.", name,
+                redirect ? redirect : "another URL");
+    } else {
+        const char *service = strchr(backend, '/') + 1, *port = strrchr(backend, '/') + 1;
+        hop_say(hop, "The rule of Ingress %s for %s%s (%s) leads to port %s of Service %.*s.", name,
+                match->server->string, json_str_or(match->location, "path", ""),
+                json_str_or(match->location, "type", ""), port, (int)(port - 1 - service), service);
+        add_annotation_details(r, match, hop);
+        service_follow_backend(r->trace, backend);
+    }
+}
+
+/* --- no rule matches --- */
+
+static void explain_class(const struct routes *r, const cJSON *ingress)
+{
+    cJSON *hop = hop_add(r->trace, "Ingress", "Ingress", ingress);
+    const char *annotation =
+        json_map_str(json_path(ingress, "metadata.annotations"), "kubernetes.io/ingress.class");
+    const char *name = annotation ? annotation : json_str(ingress, "spec.ingressClassName");
+    const char *other = annotation ? NULL : json_str(class_of(r, ingress), "spec.controller");
+    if (other && cJSON_GetArraySize(json_path(ingress, "status.loadBalancer.ingress"))) {
+        hop_mark(hop, "unknown",
+                 "Ingress %s belongs to the controller %s, whose rules are not known.",
+                 name_of(ingress), other);
+        return;
+    }
+    if (name)
+        hop_break(hop, "ingress-class",
+                  "Ingress %s has the class \"%s\", which no running controller serves.",
+                  name_of(ingress), name);
+    else
+        hop_break(hop, "ingress-class", "Ingress %s has no class, so no controller serves it.",
+                  name_of(ingress));
+    const char *served = r->ours.annotation;
+    const cJSON *class;
+    cJSON_ArrayForEach (class, r->classes) {
+        if (!annotation &&
+            strcmp(json_str_or(class, "spec.controller", ""), r->ours.controller) == 0)
+            served = name_of(class);
+    }
+    hop_advise(hop, "Set %s to \"%s\".",
+               annotation ? "the annotation kubernetes.io/ingress.class" : "spec.ingressClassName",
+               served);
+}
+
+/* Returns whether the Ingress is left out, and so has added a hop that says why. */
+static bool explain_left_out(const struct routes *r, const cJSON *object)
+{
+    if (!is_served(r, object)) {
+        explain_class(r, object);
+        return true;
+    }
+    cleanup_buf struct buf warnings = {0};
+    cleanup_error struct error *err = NULL;
+    ingress_free(ingress_new(object, NULL, &warnings, &err));
+    if (!err)
+        return false;
+    cJSON *hop = hop_add(r->trace, "Ingress", "Ingress", object);
+    hop_break(hop, "invalid-ingress", "The controller rejects Ingress %s: %s", name_of(object),
+              err->message);
+    hop_advise(hop, "Correct the Ingress; none of its rules is served until then.");
+    return true;
+}
+
+static void explain_no_rule(const struct routes *r, const cJSON *server)
+{
+    struct trace *t = r->trace;
+    const cJSON *item;
+    cJSON_ArrayForEach (item, r->objects) {
+        if (rule_for_host(item, t->url.host, true) && explain_left_out(r, item))
+            return;
+    }
+    const cJSON *root = server && *server->string ? json_get(server, "root") : NULL;
+    const char *other_host = json_map_str(json_get(r->document, "redirects"), t->url.host);
+    cJSON *hop = hop_add(t, "Ingress", "Ingress", root ? owner_of(r, root)->object : NULL);
+    cleanup_buf struct buf known = {0};
+    if (other_host) {
+        hop_say(hop, "The client is redirected to %s.", other_host);
+    } else if (!r->objects) {
+        hop_mark(hop, "unknown",
+                 "You may not list Ingresses, so the rule for this host is not known.");
+    } else if (server && *server->string) {
+        cJSON_ArrayForEach (item, json_get(server, "locations"))
+            list_add(&known, "%s (%s)", json_str_or(item, "path", ""),
+                     json_str_or(item, "type", ""));
+        hop_break(hop, "no-rule",
+                  "No rule for the host %s matches the path %s, so nginx answers 404.", t->url.host,
+                  t->url.path);
+        hop_detail(hop, "The host's paths are: %s", buf_str(&known));
+        hop_advise(hop, "Add a rule for this path, or use the pathType Prefix.");
+    } else {
+        cJSON_ArrayForEach (item, json_get(r->document, "servers"))
+            list_add(&known, "%s", *item->string ? item->string : "(any host)");
+        hop_break(hop, "no-rule",
+                  "No Ingress or HTTPRoute has a rule for the host %s, so nginx answers 404.",
+                  t->url.host);
+        if (known.len)
+            hop_detail(hop, "Ingresses have rules for: %s", known.data);
+        hop_advise(hop, "Correct the host, or create an Ingress for it.");
+        if (t->partial)
+            json_set_str(hop, "state", "unknown");
+    }
+}
+
+void ingress_follow(struct trace *t, const char *gateway, int port)
+{
+    const cJSON *controller = add_controller(t);
+    t->client = controller;
+    t->from_outside = false;
+    __attribute__((cleanup(routes_clear))) struct routes r = {.trace = t};
+    routes_read(&r, controller);
+    __attribute__((cleanup(gateways_clear))) struct gateways g = {.trace = t};
+    gateways_read(&g,
+                  flag_of(controller, "--gateway-controller-name=", DEFAULT_GATEWAY_CONTROLLER));
+
+    struct route_match match = {0};
+    if (!gateway)
+        match = match_shared(r.document, g.outcome.document, &t->url);
+    if (!match.location && !match.gateway_match)
+        match.gateway_match = gateways_match_own(&g, gateway, port);
+    if (match.location)
+        follow_location(&r, &match);
+    else if (match.gateway_match)
+        gateways_follow(&g, match.gateway_match);
+    else if (!gateways_explain_no_rule(&g, gateway))
+        explain_no_rule(&r, match.server);
+}

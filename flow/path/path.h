@@ -1,0 +1,39 @@
+/* The path of a request: from a URL through the Ingress or HTTPRoute, the Service and the
+ * NetworkPolicies to the pods, and where it breaks. Everything is computed from API reads. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include "common/buf.h"
+#include "common/error.h"
+#include "flow/client/api.h"
+
+struct path_query {
+    const char *url;
+    const char *ns;   /* for short Service names, and for users who may not read all namespaces */
+    const char *from; /* the pod that sends the request, [NAMESPACE/]NAME; NULL if unknown */
+    /* Makes a GET request to the API; a timeout of 0 is the default. The caller owns the result. */
+    cJSON *(*get)(void *context, const char *path, int timeout_ms, struct error **err);
+    void *context;
+};
+
+/* The `get` of a query whose context is a `struct api`. */
+cJSON *path_get_from_api(void *api, const char *path, int timeout_ms, struct error **err);
+
+/* Whether a command-line argument is a URL, rather than KIND/NAME. */
+bool path_is_url(const char *argument);
+
+/* Returns the following, which the caller owns, or NULL if the query is invalid or the API cannot
+ * be reached:
+ *
+ *   {"url": ..., "state": "ok" | "broken" | "unknown", "summary": ..., "cause": ..., "advice": ...,
+ *    "hops": [{"role": "Service", "state": "ok" | "warning" | "broken" | "unknown",
+ *              "object": {"kind": ..., "namespace": ..., "name": ...}, "text": ...,
+ *              "details": [...], "cause": "no-pods", "advice": ...,
+ *              "pods": [{"name": ..., "node": ..., "address": ..., "ready": true}]}],
+ *    "notes": [...]}
+ *
+ * The hops are in the order in which a request passes them. */
+cJSON *path_trace(const struct path_query *query, struct error **err);
+
+/* Appends the result as text for a terminal. */
+void path_print(const cJSON *path, struct buf *out);

@@ -1,0 +1,214 @@
+/* Explains why a Service has no endpoints: its selector matches nothing, its pods lack the named
+ * port, or none of them is ready. If it has some, this lists them and checks the way into one:
+ * first the NetworkPolicies, then whether anything listens on the port. A pod that a policy blocks
+ * is preferred as that sample. */
+#include "flow/path/pods.h"
+#include <string.h>
+#include "common/conditions.h"
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/selector.h"
+#include "common/strmap.h"
+#include "common/text.h"
+#include "flow/path/policy.h"
+#include "flow/path/port.h"
+
+#define PODS_SHOWN_MAX 12
+
+static bool has_ended(const cJSON *pod)
+{
+    return one_of(json_str_or(pod, "status.phase", ""), "Succeeded,Failed");
+}
+
+cJSON *pods_selected(const cJSON *service, const cJSON *pods)
+{
+    struct label_selector *selector = label_selector_from_map(json_path(service, "spec.selector"));
+    cJSON *selected = cJSON_CreateArray(), *pod;
+    cJSON_ArrayForEach (pod, pods) {
+        if (!has_ended(pod) && label_selector_matches(selector, json_path(pod, "metadata.labels")))
+            cJSON_AddItemReferenceToArray(selected, pod);
+    }
+    label_selector_free(selector);
+    return selected;
+}
+
+static char *labels_text(const cJSON *labels)
+{
+    struct buf text = {0};
+    const cJSON *label;
+    cJSON_ArrayForEach (label, labels) {
+        if (cJSON_IsString(label) && !strstr(label->string, "-hash"))
+            list_add(&text, "%s=%s", label->string, label->valuestring);
+    }
+    if (!text.len)
+        buf_adds(&text, "none");
+    return buf_take(&text);
+}
+
+/* A Deployment whose pods the Service would select, if it had any. */
+static const cJSON *find_deployment(struct trace *t, const cJSON *service)
+{
+    struct label_selector *selector = label_selector_from_map(json_path(service, "spec.selector"));
+    const cJSON *deployment,
+        *all = trace_list(t, "apps/v1", "deployments", namespace_of(service), NULL);
+    cJSON_ArrayForEach (deployment, all) {
+        if (label_selector_matches(selector,
+                                   json_path(deployment, "spec.template.metadata.labels")))
+            break;
+    }
+    label_selector_free(selector);
+    return deployment;
+}
+
+void pods_explain_selector(struct trace *t, const cJSON *service, const cJSON *pods)
+{
+    const cJSON *deployment = find_deployment(t, service), *pod;
+    cJSON *hop = hop_add(t, "Pods", "Deployment", deployment);
+    cleanup_free char *selector = labels_text(json_path(service, "spec.selector"));
+    if (deployment) {
+        bool scaled_down = json_int(deployment, "spec.replicas", 1) == 0;
+        hop_break(hop, "no-pods", "Service %s selects the pods of Deployment %s, which %s.",
+                  name_of(service), name_of(deployment),
+                  scaled_down ? "is scaled to 0" : "has none");
+        hop_advise(hop,
+                   scaled_down ? "Scale it up: kubectl -n %s scale deployment/%s --replicas=1"
+                               : "To see why: kubectl flow -n %s deployment/%s",
+                   namespace_of(service), name_of(deployment));
+        return;
+    }
+    hop_break(hop, "selector",
+              "The selector of Service %s (%s) matches no pod in the namespace \"%s\".",
+              name_of(service), selector, namespace_of(service));
+    hop_advise(hop,
+               "Change the selector or the pods' labels: a pod needs every label of the selector.");
+    cleanup_strmap struct strmap seen = {0};
+    cJSON_ArrayForEach (pod, pods) {
+        cleanup_free char *labels = labels_text(json_path(pod, "metadata.labels"));
+        if (!has_ended(pod) && strmap_add(&seen, labels))
+            hop_detail(hop, "Pod %s has the labels: %s", name_of(pod), labels);
+    }
+}
+
+/* Returns NULL for a ready pod. */
+static const char *why_not_ready(const cJSON *pod)
+{
+    const cJSON *status;
+    if (json_str(pod, "metadata.deletionTimestamp"))
+        return "being deleted";
+    if (condition_is(pod, "Ready", "True"))
+        return NULL;
+    if (!json_str(pod, "spec.nodeName"))
+        return "not scheduled to a node";
+    if (strcmp(json_str_or(condition_of(pod, "Initialized"), "status", ""), "False") == 0)
+        return "its init containers have not finished";
+    cJSON_ArrayForEach (status, json_path(pod, "status.containerStatuses")) {
+        if (json_path(status, "state.waiting"))
+            return json_str_or(status, "state.waiting.reason", "waiting");
+        if (json_path(status, "state.terminated"))
+            return "a container has exited";
+        if (!json_bool(status, "ready", false))
+            return "its readiness or startup probe has not passed";
+    }
+    return "not ready";
+}
+
+static void show_pod(cJSON *hop, const cJSON *pod, const char *address, const char *problem)
+{
+    cJSON *shown = json_ensure_array(hop, "pods");
+    if (cJSON_GetArraySize(shown) == PODS_SHOWN_MAX) {
+        json_set_int(hop, "morePods", json_int(hop, "morePods", 0) + 1);
+        return;
+    }
+    cJSON *entry = cJSON_CreateObject();
+    json_set_str(entry, "name", json_str(pod, "metadata.name"));
+    json_set_str(entry, "namespace", json_str(pod, "metadata.namespace"));
+    json_set_str(entry, "node", json_str(pod, "spec.nodeName"));
+    json_set_str(entry, "address", address);
+    json_set_bool(entry, "ready", !problem);
+    json_set_str(entry, "problem", problem);
+    cJSON_AddItemToArray(shown, entry);
+}
+
+void pods_explain_no_endpoints(struct trace *t, const cJSON *service, const cJSON *service_port,
+                               const cJSON *selected)
+{
+    cJSON *hop = hop_add(t, "Pods", NULL, NULL);
+    const char *port_name = json_str(service_port, "targetPort");
+    const cJSON *pod, *first = selected->child;
+    bool any_ready = false, any_has_port = !port_name;
+    cJSON_ArrayForEach (pod, selected) {
+        show_pod(hop, pod, json_str(pod, "status.podIP"), why_not_ready(pod));
+        any_ready = any_ready || !why_not_ready(pod);
+        any_has_port = any_has_port || port_by_name(pod, port_name);
+    }
+    if (!any_has_port) {
+        hop_say(hop, "The selector matches %d %s.", cJSON_GetArraySize(selected),
+                first->next ? "pods" : "pod");
+        port_explain_name(t, service, first, port_name);
+    } else if (any_ready) {
+        hop_break(hop, "no-endpoints",
+                  "Service %s has ready pods, but no EndpointSlice lists them.", name_of(service));
+        hop_advise(hop, "If this lasts, check that a controller-manager is running.");
+    } else {
+        hop_break(hop, "pods-not-ready", "No pod of Service %s is ready (%s: %s).",
+                  name_of(service), name_of(first), why_not_ready(first));
+        hop_advise(hop, "To see why: kubectl flow -n %s pod/%s", namespace_of(first),
+                   name_of(first));
+    }
+}
+
+/* The member of `endpoints` for one of the pod's addresses, or NULL. */
+static const cJSON *endpoint_of(const cJSON *pod, const struct strmap *endpoints)
+{
+    const cJSON *ip, *found = strmap_get(endpoints, json_str(pod, "status.podIP"));
+    cJSON_ArrayForEach (ip, json_path(pod, "status.podIPs"))
+        found = found ? found : strmap_get(endpoints, json_str(ip, "ip"));
+    return found;
+}
+
+static void show_endpoint(cJSON *hop, const cJSON *pod, const cJSON *endpoint)
+{
+    cleanup_free char *address = mem_printf(strchr(endpoint->string, ':') ? "[%s]:%d" : "%s:%d",
+                                            endpoint->string, endpoint->valueint);
+    show_pod(hop, pod, address, NULL);
+}
+
+void pods_follow(struct trace *t, const cJSON *service, const cJSON *endpoints, const cJSON *pods)
+{
+    cleanup_strmap struct strmap by_address = {0};
+    const cJSON *endpoint, *pod, *sample = NULL;
+    cJSON_ArrayForEach (endpoint, endpoints)
+        strmap_put(&by_address, endpoint->string, endpoint);
+
+    cJSON *hop = hop_add(t, "Pods", NULL, NULL);
+    int serving = 0, port = 0;
+    bool sample_is_blocked = false;
+    cJSON_ArrayForEach (pod, pods) {
+        endpoint = endpoint_of(pod, &by_address);
+        if (!endpoint) {
+            const char *problem = why_not_ready(pod);
+            show_pod(hop, pod, json_str(pod, "status.podIP"),
+                     problem ? problem : "not an endpoint");
+            continue;
+        }
+        show_endpoint(hop, pod, endpoint);
+        if (++serving > PODS_SHOWN_MAX || sample_is_blocked)
+            continue;
+        sample_is_blocked = !policy_allows(t, pod, endpoint->valueint, t->url.udp);
+        if (!sample || sample_is_blocked) {
+            sample = pod;
+            port = endpoint->valueint;
+        }
+    }
+    if (!sample) {
+        cJSON_ArrayForEach (endpoint, endpoints)
+            show_endpoint(hop, NULL, endpoint);
+        hop_say(hop, "Each request goes to one of the addresses in the EndpointSlices.");
+        return;
+    }
+    int count = cJSON_GetArraySize(pods);
+    hop_mark(hop, serving < count ? "warning" : "ok", "%d of %d %s requests.", serving, count,
+             count == 1 ? "pod takes" : "pods take");
+    if (policy_check(t, sample, port, t->url.udp))
+        port_check(t, service, sample, port);
+}

@@ -1,0 +1,189 @@
+/* A connection must be allowed to leave the client (egress) and to enter the pod (ingress). In each
+ * direction it is allowed if no policy selects the pod, or if any rule of those that do matches.
+ * When the client is unknown, a rule for some clients gives a warning, and only a port that is
+ * closed to everybody breaks the path. */
+#include "flow/path/policy.h"
+#include <netinet/in.h>
+#include <string.h>
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/network/policy.h"
+
+/* From worst to best. DEPENDS: the port is open, but only to some clients. */
+enum verdict { PORT_CLOSED, PEER_REFUSED, DEPENDS, ALLOWED, UNRESTRICTED };
+
+struct connection {
+    struct trace *trace;
+    struct policy_pod *client, *server; /* NULL if unknown, or if no policy can select it */
+    int port;
+    bool udp;
+};
+
+static bool in_ranges(const struct ranges *ranges, range_number number)
+{
+    for (size_t i = 0; i < ranges->count; i++) {
+        if (number >= ranges->items[i].first && number <= ranges->items[i].last)
+            return true;
+    }
+    return false;
+}
+
+static bool port_matches(const struct connection *c, const struct policy_rule *rule)
+{
+    uint8_t protocol = c->udp ? IPPROTO_UDP : IPPROTO_TCP;
+    for (size_t i = 0; c->server && i < c->server->port_count; i++) {
+        const struct policy_pod_port *port = &c->server->ports[i];
+        for (size_t j = 0; port->number == c->port && j < rule->named_count; j++) {
+            if (port->protocol == protocol && rule->named[j].protocol == protocol &&
+                strcmp(rule->named[j].name, port->name) == 0)
+                return true;
+        }
+    }
+    return rule->any_port || in_ranges(c->udp ? &rule->udp : &rule->tcp, (range_number)c->port);
+}
+
+static bool in_blocks(const struct policy_rule *rule, const struct address *address)
+{
+    range_number number = 0;
+    for (size_t i = 0; i < address_size(address); i++)
+        number = number << 8 | address->bytes[i];
+    return in_ranges(address->family == AF_INET ? &rule->blocks4 : &rule->blocks6, number);
+}
+
+static enum verdict judge_peer(const struct connection *c, const struct policy *policy,
+                               const struct policy_rule *rule, const struct policy_pod *peer)
+{
+    if (rule->any_peer)
+        return ALLOWED;
+    if (!peer) {
+        bool has_blocks = rule->blocks4.count || rule->blocks6.count;
+        return c->trace->from_outside && !has_blocks ? PEER_REFUSED : DEPENDS;
+    }
+    const cJSON *ns = trace_get(c->trace, "namespaces", NULL, peer->ns, NULL);
+    cleanup_json cJSON *known_labels = cJSON_CreateObject();
+    json_map_set_str(known_labels, "kubernetes.io/metadata.name", peer->ns);
+    if (in_blocks(rule, &peer->addresses[0]) ||
+        policy_rule_names(policy, rule, peer, ns ? json_path(ns, "metadata.labels") : known_labels))
+        return ALLOWED;
+    for (size_t i = 0; !ns && i < rule->peer_count; i++) {
+        if (rule->peers[i].namespaces)
+            return DEPENDS;
+    }
+    return PEER_REFUSED;
+}
+
+static enum verdict judge_policy(const struct connection *c, const struct policy *policy,
+                                 enum policy_direction direction)
+{
+    const struct policy_rules *rules = &policy->directions[direction];
+    const struct policy_pod *peer = direction == POLICY_INGRESS ? c->client : c->server;
+    enum verdict best = PORT_CLOSED;
+    for (size_t i = 0; i < rules->count; i++) {
+        const struct policy_rule *rule = &rules->items[i];
+        enum verdict v = port_matches(c, rule) ? judge_peer(c, policy, rule, peer) : PORT_CLOSED;
+        best = v > best ? v : best;
+    }
+    return best;
+}
+
+/* Sets *decisive to the policy that gave the verdict. */
+static enum verdict judge(const struct connection *c, enum policy_direction direction,
+                          const cJSON **decisive)
+{
+    const struct policy_pod *pod = direction == POLICY_INGRESS ? c->server : c->client;
+    if (!pod || (c->client && c->server && strcmp(c->client->uid, c->server->uid) == 0))
+        return UNRESTRICTED;
+    const cJSON *object,
+        *list = trace_list(c->trace, "networking.k8s.io/v1", "networkpolicies", pod->ns, NULL);
+    enum verdict best = UNRESTRICTED;
+    cJSON_ArrayForEach (object, list) {
+        struct policy *policy = policy_parse(object, NULL);
+        if (policy && policy->directions[direction].applies && policy_selects(policy, pod)) {
+            enum verdict verdict = judge_policy(c, policy, direction);
+            if (best == UNRESTRICTED || verdict > best) {
+                best = verdict;
+                *decisive = object;
+            }
+        }
+        policy_free(policy);
+    }
+    return best;
+}
+
+struct decision {
+    enum verdict verdict;
+    enum policy_direction direction;
+    const cJSON *policy;
+};
+
+static struct decision decide(struct trace *t, const cJSON *pod, int port, bool udp)
+{
+    struct connection c = {.trace = t,
+                           .client = t->client ? policy_pod_new(t->client, "") : NULL,
+                           .server = policy_pod_new(pod, ""),
+                           .port = port,
+                           .udp = udp};
+    struct decision out = {.direction = POLICY_EGRESS}, in = {.direction = POLICY_INGRESS};
+    out.verdict = judge(&c, POLICY_EGRESS, &out.policy);
+    in.verdict = judge(&c, POLICY_INGRESS, &in.policy);
+    policy_pod_free(c.client);
+    policy_pod_free(c.server);
+    return out.verdict < in.verdict ? out : in;
+}
+
+bool policy_allows(struct trace *t, const cJSON *pod, int port, bool udp)
+{
+    return decide(t, pod, port, udp).verdict >= DEPENDS;
+}
+
+static void show_rules(cJSON *hop, const struct decision *d)
+{
+    const char *direction = policy_direction_names[d->direction];
+    const cJSON *rule, *rules = json_get(json_get(d->policy, "spec"), direction);
+    cJSON_ArrayForEach (rule, rules) {
+        cleanup_free char *text = json_text(rule);
+        hop_detail(hop, "It allows %s: %s", direction, text);
+    }
+    if (!cJSON_GetArraySize(rules))
+        hop_detail(hop, "It has no %s rules, so it allows nothing.", direction);
+}
+
+bool policy_check(struct trace *t, const cJSON *pod, int port, bool udp)
+{
+    struct decision d = decide(t, pod, port, udp);
+    if (d.verdict == UNRESTRICTED)
+        return true;
+    cJSON *hop = hop_add(t, "NetworkPolicy", "NetworkPolicy", d.policy);
+    const char *name = name_of(d.policy);
+    cleanup_free char *client =
+        t->client ? mem_printf("pod %s/%s", namespace_of(t->client), name_of(t->client))
+                  : mem_strdup(t->from_outside ? "outside the cluster" : "any client");
+    if (d.verdict == ALLOWED) {
+        hop_say(hop, "NetworkPolicy %s allows connections from %s to port %d.", name, client, port);
+        return true;
+    }
+    show_rules(hop, &d);
+    if (d.verdict == DEPENDS) {
+        hop_mark(hop, "warning", "NetworkPolicy %s opens port %d to some clients only.", name,
+                 port);
+        if (!t->client && !t->from_outside)
+            hop_advise(hop, "To check one client, name its pod: --from NAMESPACE/POD.");
+        return true;
+    }
+    hop_break(hop, "network-policy",
+              "NetworkPolicy %s drops connections from %s to port %d of pod %s, so they time out.",
+              name, client, port, name_of(pod));
+    if (d.verdict == PORT_CLOSED)
+        hop_advise(hop,
+                   "Add an %s rule for port %d. Policies use the pod's port, not the Service's.",
+                   policy_direction_names[d.direction], port);
+    else if (d.direction == POLICY_EGRESS)
+        hop_advise(hop, "Add an egress rule that allows this pod of the namespace \"%s\".",
+                   namespace_of(pod));
+    else if (t->client)
+        hop_advise(hop, "Add an ingress rule that allows this client from the namespace \"%s\".",
+                   namespace_of(t->client));
+    else
+        hop_advise(hop, "Add an ingress rule with an ipBlock for the clients and the nodes.");
+    return false;
+}

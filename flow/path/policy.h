@@ -1,0 +1,9 @@
+/* What NetworkPolicies do to a connection, by kube-proxy's rules (common/network/policy.h). */
+#pragma once
+#include "flow/path/trace.h"
+
+/* Checks a connection from the trace's client to a port of a pod. Adds a hop if a policy applies,
+ * and returns false if the connection is dropped. */
+bool policy_check(struct trace *t, const cJSON *pod, int port, bool udp);
+/* Whether policy_check() would return true. Adds no hop. */
+bool policy_allows(struct trace *t, const cJSON *pod, int port, bool udp);

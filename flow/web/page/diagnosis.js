@@ -1,0 +1,63 @@
+// Shows whether the chosen object is stuck, and why.
+import { byId, element, fillIfChanged, list, withData } from './dom.js';
+import { state } from './state.js';
+
+const WORDS = { ok: 'Healthy', working: 'In progress', stuck: 'Stuck', gone: 'Gone' };
+
+/** Longer details, such as a runtime's error, are folded away. */
+const DETAILS_SHOWN = 200;
+
+/**
+ * Messages mark commands with backticks.
+ * @param {string} text
+ */
+const withCode = (text) => text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? element('code', part) : part));
+
+/** @param {string | undefined} advice */
+export const adviceLine = (advice) =>
+  advice && element('p.advice', element('strong', 'What to do: '), ...withCode(advice));
+
+/** @param {string[]} details */
+const detailList = (details = []) =>
+  details.some((line) => line.length > DETAILS_SHOWN)
+    ? element('details', element('summary', 'The full message'), list(details))
+    : list(details);
+
+/**
+ * @param {string} level
+ * @param {string} word
+ * @param {string} text
+ */
+export const verdict = (level, word, text) =>
+  element('p.verdict', withData(element('span.badge', word), { state: level }), element('span', text));
+
+/** @param {Finding} finding */
+function findingBlock({ state: level, component, message, details, logs, advice, count = 1 }) {
+  const actor = component && withData(element('span.actor', component), { component });
+  const block = element(
+    'div.finding',
+    element('p', actor, ' ', message, count > 1 && element('span.muted', ` (and ${count - 1} more like it)`)),
+    detailList(details),
+    logs?.length ? element('pre', logs.join('\n')) : undefined,
+    adviceLine(advice),
+  );
+  return withData(block, { state: level });
+}
+
+export function drawDiagnosis() {
+  const { value, failure } = state.diagnosis;
+  const empty = !state.target && state.inventory.value;
+  fillIfChanged(byId('diagnosis'), [value, failure, Boolean(empty)], () => {
+    if (empty)
+      return [element('p.muted', 'There is no workload to show yet. Create one with “kubectl create deployment”.')];
+    if (!value)
+      return [failure ? verdict('unknown', 'Unknown', failure.message) : element('p.verdict.muted', 'Checking…')];
+    return [
+      failure
+        ? verdict('unknown', 'Last known', value.summary)
+        : verdict(value.state, WORDS[value.state], value.summary),
+      ...(value.findings ?? []).map(findingBlock),
+      list(value.notes, 'ul.notes'),
+    ];
+  });
+}
