@@ -1,0 +1,327 @@
+"""The browser's part of tests/e2e/web-page.sh. The checks run in order and build on each other."""
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from selenium.webdriver.common.keys import Keys
+
+from browser import PATIENCE, Browser, page_server, wait_for
+
+NS = os.environ["NS"]
+CONTROL_PLANES = ["cp-1", "cp-2", "cp-3"]
+MARKUP = "<img src=x onerror=document.title='run'><b>bold</b>"
+OWN_PODS = ".host .pod[data-target]"
+checks = []
+
+
+def check(function):
+    checks.append(function)
+    return function
+
+
+def run(*command, stdin=None):
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=60 * PATIENCE)
+    assert done.returncode == 0, f"{command}: {done.stderr}"
+    return done.stdout
+
+
+def kubectl(*arguments, stdin=None):
+    return run(os.environ["KUBECTL"], "-n", NS, *arguments, stdin=stdin)
+
+
+def on_control_planes(*command):
+    for host in CONTROL_PLANES:
+        run("deploy/host", host, *command)
+
+
+def set_target_port(port):
+    kubectl("patch", "service/my-nest-app", "-p", json.dumps({"spec": {"ports": [{"port": 80, "targetPort": port}]}}))
+
+
+def choose(page, key):
+    page.run("location.hash = new URLSearchParams({object: arguments[0]})", key)
+
+
+def keep_picture(page, name):
+    if not os.environ.get("SCREENSHOTS"):
+        return
+    for size, width, height in ("narrow", 390, 1700), ("wide", 1440, 900):
+        for scheme in "dark", "light":
+            page.emulate(width, height, scheme)
+            page.screenshot(f"{os.environ['SCREENSHOTS']}/{name}-{size}-{scheme}.png")
+
+
+@check
+def the_map_shows_the_hosts_and_one_leader_of_each_election(page):
+    for host in CONTROL_PLANES + ["worker-1", "worker-2"]:
+        page.wait_for_text(".host h3", f"^{host}$")
+    for name in "store", "scheduler", "controller-manager":
+        page.wait_for_count(f'.component[data-component="{name}"][data-status="leader"]', 1)
+    page.wait_for_count('.component[data-component="kubelet"][data-status="running"]', 2)
+
+
+@check
+def the_tour_explains_each_component_and_points_at_it(page):
+    page.click("#tour")
+    for name in "you", "apiserver", "store", "controller-manager", "scheduler", "kubelet", "kube-proxy", "ingress-controller":
+        page.wait_for_text(f'#explain .actor[data-component="{name}"]', ".")
+        page.wait_for_text(f'.explained[data-component="{name}"]', ".")
+        if name == "scheduler":
+            keep_picture(page, "tour")
+        page.click("#tour-next")
+    page.press(Keys.ESCAPE)
+    page.wait_for_text("#position", "^Live$")
+
+
+@check
+def the_page_follows_the_demo_as_it_is_deployed(page):
+    page.run("""window.lit = new Set();
+        new MutationObserver(() => document.querySelectorAll('.component.lit').forEach((e) => lit.add(e.dataset.component)))
+            .observe(document.getElementById('map'), {subtree: true, attributeFilter: ['class']})""")
+    demo = Path("deploy/demo/my-nest-app.yaml").read_text().replace("      nodePort: 30080\n", "")
+    demo = demo.replace("namespace: my-nest-app", f"namespace: {NS}").replace("name: my-nest-app", f"name: {NS}", 1)
+    kubectl("apply", "-f", "-", stdin=demo.replace("my-nest-app.local", "page.test"))
+    assert wait_for(lambda: page.run("return document.getElementById('target').value") == f"{NS}/Deployment/my-nest-app")
+    page.wait_for_count(f'{OWN_PODS}[data-state="ready"]', 3)
+    page.wait_for_text("#diagnosis", "^Healthy")
+    for actor in "kubectl", "deployment controller", "replicaset controller", "scheduler", "kubelet":
+        page.wait_for_text(".row .actor", f"^{actor}$")
+    wanted = {"you", "apiserver", "store", "kubelet"}
+    assert wait_for(lambda: wanted <= set(page.run("return [...lit]"))), page.run("return [...lit]")
+
+
+@check
+def the_schedulers_step_shows_the_nodes_that_it_compared(page):
+    page.click('.row[data-component="scheduler"]')
+    page.wait_for_text("#explain", "gives the others a score")
+    page.wait_for_count("#explain .scores li", 2)
+    page.wait_for_count('.lit[data-component="scheduler"]', 1)
+    keep_picture(page, "deployed")
+    page.press(Keys.ESCAPE)
+
+
+@check
+def scaling_shows_the_new_pod_and_what_changed(page):
+    kubectl("scale", "deployment/my-nest-app", "--replicas=4")
+    page.wait_for_count(f'{OWN_PODS}[data-state="ready"]', 4)
+    page.click('.row[data-component="you"]', "scaled from 3 to 4")
+    page.wait_for_text("#explain .changes li", "^spec.replicas34$")
+    keep_picture(page, "scaled")
+    page.press(Keys.ESCAPE)
+
+
+@check
+def everything_is_reached_by_keyboard(page):
+    def tab_to(selector):
+        for _ in range(80):
+            page.press(Keys.TAB)
+            if page.run("return document.activeElement.matches(arguments[0])", selector):
+                return
+        raise AssertionError(f"Tab does not reach {selector}")
+
+    page.run("document.getElementById('theme').focus()")
+    tab_to('[data-component="store"]')
+    page.press(Keys.ENTER)
+    page.wait_for_text("#explain h2", "Remembers every object")
+    tab_to(".pod")
+    page.press(Keys.END, Keys.ENTER)
+    page.wait_for_text("#explain .kicker", "^Pod$")
+    assert page.run("return document.activeElement.matches('.pod:last-child')")
+    tab_to("#play")
+    page.press(Keys.ENTER)
+    page.wait_for_text("#position", "^Step ([2-9]|1[0-9]) of")
+    page.press(Keys.ESCAPE)
+    tab_to("#waterfall")
+    page.press(Keys.HOME, Keys.ARROW_DOWN)
+    page.wait_for_text("#explain", "The Deployment controller keeps one ReplicaSet")
+    page.press(Keys.ESCAPE)
+    page.run("document.getElementById('timeline-tab').focus()")
+    page.press(Keys.ARROW_RIGHT)
+    page.wait_for_count("#path", 1)
+
+
+@check
+def the_request_path_is_shown_and_breaks_with_the_service(page):
+    page.wait_for_text("#path-result .verdict", "^Works")
+    assert page.texts(".hop h3") == ["Ingress controller", "Ingress", "Service", "Pods", "Port"], page.texts(".hop h3")
+    set_target_port(8080)
+    page.wait_for_text('.hop[data-state="broken"]', "port 8080 .* nothing listens")
+    keep_picture(page, "path")
+    set_target_port("http")
+    page.wait_for_text("#path-result .verdict", "^Works")
+
+
+@check
+def the_logs_of_all_pods_are_merged_by_time(page):
+    page.click("#logs-tab")
+    assert wait_for(lambda: len(set(page.texts(".line .source"))) == 4), page.texts(".line .source")
+    lines = page.run("return [...document.querySelectorAll('.line')].map((line) => [...line.children].map((e) => e.textContent))")
+    assert len({source for _, source, text in lines if "Starting Nest application" in text}) == 4, lines
+    times = [time for time, _, _ in lines]
+    assert sum(a > b for a, b in zip(times, times[1:])) <= (times[0][:2] == "23"), times  # midnight may pass
+    keep_picture(page, "logs")
+    page.click("#timeline-tab")
+
+
+@check
+def a_wrong_image_is_named_as_the_cause(page):
+    kubectl("set", "image", "deployment/my-nest-app", "app=skiff.local/my-nest-app:typo")
+    page.wait_for_text("#diagnosis", "^Stuck.*my-nest-app:typo.*What to do")
+    page.wait_for_count(f'{OWN_PODS}[data-state="failing"]', 1)
+    page.click(".row[data-failed]")
+    keep_picture(page, "wrong-image")
+    page.press(Keys.ESCAPE)
+    kubectl("rollout", "undo", "deployment/my-nest-app")
+    page.wait_for_text("#diagnosis", "^Healthy")
+
+
+@check
+def without_a_scheduler_a_new_pod_waits(page):
+    on_control_planes("sv", "down", "scheduler")
+    page.wait_for_text("#notices", "No scheduler is running")
+    kubectl("scale", "deployment/my-nest-app", "--replicas=5")
+    page.wait_for_count("#waiting .pod", 1)
+    page.wait_for_text("#diagnosis .finding", "scheduler")
+    keep_picture(page, "no-scheduler")
+    on_control_planes("sv", "up", "scheduler")
+    page.wait_for_count(f'{OWN_PODS}[data-state="ready"]', 5)
+
+
+@check
+def another_member_takes_over_from_the_stores_leader(page):
+    leader = wait_for(lambda: page.run("""return document.querySelector('[data-component="store"][data-status="leader"]')?.dataset.host"""))
+    run("deploy/host", leader, "sv", "down", "etcd-lite")
+    page.wait_for_text("#notices", f"The store on cp-. has taken over as leader from {leader}")
+    run("deploy/host", leader, "sv", "up", "etcd-lite")
+
+
+@check
+def the_page_outlasts_the_apiservers(page):
+    on_control_planes("sv", "down", "apiserver")
+    page.wait_for_text("#notices", "The apiserver does not answer")
+    assert len(page.texts(OWN_PODS)) == 5
+    on_control_planes("sv", "up", "apiserver")
+    page.wait_for_text("#connection", "^live$")
+    scale = [os.environ["KUBECTL"], "-n", NS, "scale", "deployment/my-nest-app", "--replicas=4"]
+    assert wait_for(lambda: subprocess.run(scale, capture_output=True).returncode == 0)
+    page.wait_for_count(OWN_PODS, 4)
+    page.wait_for_text(".row", "scaled from 5 to 4")
+
+
+@check
+def a_node_that_is_powered_off_stops_responding(page):
+    run("deploy/host-stop", "--power-off", "worker-2")
+    page.wait_for_text('.host[data-status="down"] header', "worker-2.*not responding")
+
+
+# The next checks use the 50 seconds until the node is marked NotReady.
+@check
+def markup_from_the_cluster_stays_text(page):
+    kubectl("create", "role", MARKUP.replace("/", ""), "--verb=get", "--resource=pods")
+    choose(page, f"{NS}/Role/{MARKUP.replace('/', '')}")
+    page.wait_for_text(".row", "Role <img src=x")
+    assert not page.texts("main img, main b")
+    pod = {"nodeName": "worker-1", "terminationGracePeriodSeconds": 0, "restartPolicy": "Never",
+           "securityContext": {"runAsNonRoot": True, "runAsUser": 1000, "seccompProfile": {"type": "RuntimeDefault"}},
+           "containers": [{"name": "c", "image": "skiff.local/busybox:1", "command": ["sh", "-c", 'echo "$0"; exit 1', MARKUP],
+                           "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}]}
+    kubectl("create", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "markup"}, "spec": pod}))
+    choose(page, f"{NS}/Pod/markup")
+    page.wait_for_text("#diagnosis pre", "<b>bold</b>")
+    kubectl("annotate", "pod/markup", f"note={MARKUP}", "--as", MARKUP, "--as-group=system:masters")
+    page.click(".row", "note")
+    page.wait_for_text("#explain ins", "<b>bold</b>")
+    page.wait_for_text("#explain dd", "^<img src=x")
+    page.click("#logs-tab")
+    page.wait_for_text(".line .text", "^<img src=x.*</b>$")
+    assert not page.texts("main img, main b") and page.driver.title == "Skiff flow"
+    page.press(Keys.ESCAPE)
+    page.click("#timeline-tab")
+
+
+@check
+def a_thousand_pods_are_drawn_but_only_the_steps_in_view(page):
+    deployment = json.loads(kubectl("get", "deployment/my-nest-app", "-o", "json"))
+    deployment["metadata"] = {"name": "many"}
+    spec = deployment["spec"]
+    spec["replicas"], spec["template"]["spec"]["schedulingGates"] = 1000, [{"name": "never"}]
+    spec["selector"]["matchLabels"] = spec["template"]["metadata"]["labels"] = {"app": "many"}
+    kubectl("create", "-f", "-", stdin=json.dumps(deployment))
+    choose(page, f"{NS}/Deployment/many")
+    assert wait_for(lambda: len(page.texts("#waiting .pod[data-target]")) == 1000, 60)
+    page.wait_for_text("#timeline-total", "^[1-9],[0-9]{3} steps")
+    page.run("document.getElementById('waterfall').focus()")
+    page.press(Keys.END)
+    page.wait_for_count('.row[aria-selected="true"]', 1)
+    assert len(page.texts(".row")) < 100
+    keep_picture(page, "thousand-pods")
+    page.press(Keys.ESCAPE)
+    kubectl("delete", "deployment/many", "--wait=false")
+    choose(page, f"{NS}/Deployment/my-nest-app")
+
+
+@check
+def a_user_of_one_namespace_sees_only_that(page):
+    kubectl("create", "rolebinding", "viewer", "--clusterrole=view", "--user=viewer")
+    with page_server("--as=viewer", "-n", NS) as address:
+        page.driver.get(f"{address}#object={NS}/Deployment/my-nest-app")
+        page.wait_for_text("#notices", "You may not list nodes")
+        page.wait_for_text(".row", "Deployment my-nest-app")
+        page.wait_for_text(OWN_PODS, "my-nest-app")
+        keep_picture(page, "few-rights")
+        everything = page.driver.page_source
+        assert "kube-system" not in everything and "ingress-nginx" not in everything
+        choose(page, "my-nest-app/Deployment/my-nest-app")
+        page.wait_for_text("#diagnosis", "forbidden")
+        assert not page.texts(".row")
+    page.wait_for_text("#notices", "server has stopped")
+    page.driver.get(f"{os.environ['PAGE']}#object={NS}/Deployment/my-nest-app")
+
+
+@check
+def a_phone_needs_no_sideways_scrolling(page):
+    page.emulate(360, 740, "dark")
+    for tab, content in ("path", ".hop"), ("logs", ".line"), ("timeline", ".row"):
+        page.click(f"#{tab}-tab")
+        page.wait_for_text(content, ".")
+        assert page.run("return document.documentElement.scrollWidth") <= 360, tab
+    page.emulate(1440, 900)
+
+
+@check
+def the_lost_node_becomes_not_ready_and_comes_back(page):
+    page.wait_for_text("#notices", "worker-2 is NotReady", 60)
+    page.wait_for_text("#diagnosis .finding", "worker-2")
+    keep_picture(page, "lost-node")
+    run("deploy/host-start", "worker-2")
+    page.wait_for_text('.host[data-status="up"] header', "^worker-2Ready$")
+
+
+@check
+def the_browser_reported_no_error(page):
+    errors = [entry["message"] for entry in page.driver.get_log("browser") if entry["source"] != "network"]
+    assert not errors, errors
+
+
+def main():
+    passed = 0
+    with Browser() as page:
+        page.driver.get(os.environ["PAGE"])
+        for function in checks:
+            what = function.__name__.replace("_", " ")
+            try:
+                function(page)
+            except AssertionError as error:
+                print(f"  FAIL  {what}\n        | line {error.__traceback__.tb_next.tb_lineno}: {str(error)[:1500]}", flush=True)
+                page.press(Keys.ESCAPE)
+            else:
+                print(f"  ok    {what}", flush=True)
+                passed += 1
+    print(f"{passed} passed, {len(checks) - passed} failed")
+    return passed != len(checks)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
