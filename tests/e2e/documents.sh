@@ -62,7 +62,8 @@ export work
 
 # README.md comes first, because it sets KUBECONFIG and PATH. sandbox.md switches a host off, so it runs at the very end.
 pages=(README.md docs/{installing,how-it-works,troubleshooting,flow,networking,ingress,storage,security,workloads,nodes}.md
-    docs/{certificates,extending,api-server,tracing,store,migrating,scheduling,unattended,architecture,compatibility,performance}.md)
+    docs/{certificates,extending,api-server,tracing,store,migrating,scheduling,unattended,architecture,compatibility,performance}.md
+    docs/{web-page,request-path}.md)
 other_pages=(docs/first-application.md docs/sandbox.md
     docs/operating.md # tests/e2e/operating.sh
     docs/machines.md  # needs real machines

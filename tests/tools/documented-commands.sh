@@ -46,6 +46,8 @@ behaves_as_shown() {
 type_command() {
     if [[ $1 == *"exec -it"* ]]; then # needs a terminal, and somebody who types
         script -qec "$1" /dev/null <<<exit
+    elif [[ $1 == *"flow --web"* ]]; then # serves until it is stopped
+        up_to 10 '^From another machine' bash -c "exec $1 --no-browser" | grep .
     else
         bash -c "$1" </dev/null
     fi
