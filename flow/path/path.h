@@ -6,15 +6,7 @@
 #include "common/buf.h"
 #include "common/error.h"
 #include "flow/client/api.h"
-
-struct path_query {
-    const char *url;
-    const char *ns;   /* for short Service names, and for users who may not read all namespaces */
-    const char *from; /* the pod that sends the request, [NAMESPACE/]NAME; NULL if unknown */
-    /* Makes a GET request to the API; a timeout of 0 is the default. The caller owns the result. */
-    cJSON *(*get)(void *context, const char *path, int timeout_ms, struct error **err);
-    void *context;
-};
+#include "flow/path/query.h"
 
 /* The `get` of a query whose context is a `struct api`. */
 cJSON *path_get_from_api(void *api, const char *path, int timeout_ms, struct error **err);

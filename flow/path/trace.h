@@ -1,7 +1,8 @@
 /* The state of one path while it is traced: its reads of the API, and the hops found so far. */
 #pragma once
+#include "common/buf.h"
 #include "flow/diagnosis/inquiry.h"
-#include "flow/path/path.h"
+#include "flow/path/query.h"
 #include "flow/path/url.h"
 
 #define PRINTF_LIKE(position) __attribute__((format(printf, position, (position) + 1)))
