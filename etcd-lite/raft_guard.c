@@ -103,6 +103,15 @@ static bool is_contradicted(const struct raft *r, const struct raft_append_entri
     return other;
 }
 
+/* libraft commits as far as this member's log reaches. But behind what the message covers, that log
+ * may hold a former leader's entries, which are about to be replaced (Raft, figure 2, rule 5). */
+static void limit_commit(struct raft_append_entries *a)
+{
+    raft_index compared = a->prev_log_index + a->n_entries;
+    if (a->leader_commit > compared)
+        a->leader_commit = compared;
+}
+
 static void on_append_entries(struct raft_guard *g, struct raft_io *io, struct raft_message *m)
 {
     struct raft_append_entries *a = &m->append_entries;
@@ -115,6 +124,7 @@ static void on_append_entries(struct raft_guard *g, struct raft_io *io, struct r
             return;
         }
         trim(r, a);
+        limit_commit(a);
     }
     raft_guard_deliver(g, io, m);
 }

@@ -24,6 +24,7 @@ RULES = {
     "job-index": "no Job index is counted twice",
     "identity": "no two pods of a StatefulSet have one identity at once",
     "convergence": "everything converges",
+    "store-log": "no member of the store commits what the others have not",
     "stall": "stalled disks restart nothing, and a stalled leader is replaced",
     "test": "the test itself works, and every client has made progress",
 }
@@ -64,6 +65,15 @@ def save_state(output: Path) -> None:
             shutil.copytree(worker.disk.path / "var/log/pods", output / worker.name / "pods", dirs_exist_ok=True)
 
 
+def check_store_logs() -> None:
+    """A member that notices this exits, and its restart hides the fault from the clients."""
+    for host in hosts.CONTROL_PLANES:
+        for path in (host.logs / "etcd-lite").iterdir():
+            with contextlib.suppress(FileNotFoundError):  # It was rotated meanwhile.
+                if b"log contradicts what was committed" in path.read_bytes():
+                    report.violation("store-log", f"see {path}")
+
+
 def run_faults(load: Load, options: argparse.Namespace) -> None:
     schedule = faults.Schedule(options.seed, options.faults.split(), is_dense=options.seconds < CONVERGE_EVERY_SECONDS)
     load.start_changes()
@@ -73,7 +83,9 @@ def run_faults(load: Load, options: argparse.Namespace) -> None:
         while time.monotonic() < pause_at:
             schedule.run_round()
             load.verify_watches()
-        if not load.converge(CONVERGE_SECONDS):
+        has_converged = load.converge(CONVERGE_SECONDS)
+        check_store_logs()
+        if not has_converged:
             return
 
 

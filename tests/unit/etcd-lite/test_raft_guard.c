@@ -695,6 +695,40 @@ START_TEST(longer_log)
 }
 END_TEST
 
+/* A former leader has entries that nobody else has. It gets a heartbeat for an earlier place in the log, from a leader that has
+ * committed other entries at their places. */
+START_TEST(stale_entries_are_not_committed)
+{
+    bootstrap(3);
+    await_leader(1);
+    put(1);
+    steps(10);
+    raft_index shared = nodes[1].raft.commit_index;
+    cut_off(1, true);
+    for (unsigned i = 0; i < 3; i++)
+        put(1);
+    do_writes(&nodes[1]);
+    unsigned lead = await_leader_but(1);
+    for (unsigned i = 0; i < 3; i++)
+        put(lead);
+    steps(20);
+    struct raft *leader = &nodes[lead].raft;
+    ck_assert_uint_gt(leader->commit_index, shared);
+    struct raft_message heartbeat = {.type = RAFT_APPEND_ENTRIES, .server_id = lead, .server_address = leader->address};
+    heartbeat.append_entries = (struct raft_append_entries){.term = leader->current_term,
+                                                            .prev_log_index = shared,
+                                                            .prev_log_term = libraft_term_of(leader, shared),
+                                                            .leader_commit = leader->commit_index};
+    ck_assert_uint_ge(leader->current_term, nodes[1].raft.current_term);
+    nodes[1].recv(&nodes[1].io, &heartbeat);
+    ck_assert_uint_eq(nodes[1].raft.commit_index, shared);
+    cut_off(1, false);
+    steps(40);
+    ck_assert(!contradicted[1]);
+    ck_assert_uint_eq(nodes[1].raft.commit_index, leader->commit_index);
+}
+END_TEST
+
 /* A follower gets a change behind other entries in one message, and leads later: changes go on. */
 START_TEST(change_behind_others)
 {
@@ -790,6 +824,7 @@ int main(void)
     tcase_add_test(t, no_election_in_between);
     tcase_add_test(t, former_term);
     tcase_add_test(t, longer_log);
+    tcase_add_test(t, stale_entries_are_not_committed);
     tcase_add_test(t, change_behind_others);
     tcase_add_test(t, begun_anew);
     tcase_add_test(t, decoding);
