@@ -2,9 +2,6 @@
 #pragma once
 #include "skiff/cluster/api.h"
 
-/* The ConfigMap in kube-system from which joining machines take the cluster's settings. */
-#define SETTINGS_CONFIG_MAP "skiff-config"
-
 /* Applies cluster-info, the cluster's settings and the roles of bootstrap tokens. */
 bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *client,
                             struct error **err);

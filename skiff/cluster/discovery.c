@@ -3,7 +3,7 @@
 #include "common/mem.h"
 #include "common/x509.h"
 #include "skiff/base/network.h"
-#include "skiff/cluster/addons.h"
+#include "skiff/cluster/api.h"
 #include "skiff/pki/kubeconfig.h"
 
 enum { CONNECT_TIMEOUT_MS = 8000 };

@@ -2,6 +2,9 @@
 #pragma once
 #include "skiff/cluster/token.h"
 
+/* The ConfigMap in kube-system from which joining machines take the cluster's settings. */
+#define SETTINGS_CONFIG_MAP "skiff-config"
+
 struct discovery {
     char *host;                 /* of the API, as the user named it */
     char *server;               /* its URL */

@@ -10,6 +10,7 @@
 #include "skiff/commands/steps.h"
 #include "skiff/node/preflight.h"
 #include "skiff/pki/certificates.h"
+#include "skiff/machine/identity.h"
 
 static bool disable_addons(const struct invocation *invocation, struct error **err)
 {

@@ -19,6 +19,7 @@
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
+#include "skiff/machine/identity.h"
 
 enum { CONNECT_TIMEOUT_MS = 3000 };
 

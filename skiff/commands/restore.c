@@ -14,6 +14,7 @@
 #include "skiff/node/preflight.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
+#include "skiff/machine/identity.h"
 
 #define UNPACKED        "/var/lib/skiff-restore"
 #define UNPACKED_CONFIG UNPACKED "/" BACKUP_CONFIG

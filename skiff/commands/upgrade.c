@@ -6,6 +6,7 @@
 #include "skiff/commands/steps.h"
 #include "skiff/machine/address.h"
 #include "skiff/node/services.h"
+#include "skiff/machine/identity.h"
 
 static bool request_certificates(struct machine *machine, struct error **err)
 {

@@ -30,13 +30,6 @@ bool machine_load(struct machine *machine, struct error **err);
 /* Loads whatever exists, and lays the file `config` (which may be NULL) and `overrides` over it. */
 bool machine_prepare(struct machine *machine, const char *config, const cJSON *overrides,
                      struct error **err);
-/* Records the node's name and address, unless they are recorded and still right. api_host: the host
- * of the API that is being joined, or NULL. */
-bool machine_identify(struct machine *machine, const char *api_host, struct error **err);
-/* Records the pod and Service ranges of these settings as the cluster's. */
-void machine_record_ranges(struct machine *machine, const cJSON *settings);
-/* Refuses settings that contradict what was recorded. */
-bool machine_check_unchanged(const struct machine *machine, struct error **err);
 bool machine_save(struct machine *machine, struct error **err);
 /* The same for the state alone. */
 bool machine_save_state(const struct machine *machine, struct error **err);

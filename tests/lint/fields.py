@@ -98,6 +98,9 @@ def problems() -> Iterator[str]:
 
 
 if __name__ == "__main__":
-    found = [] if sys.argv[1:] else sorted(problems())
-    print(*found or [__doc__] * len(sys.argv[1:2]), sep="\n")
+    if sys.argv[1:]:
+        print(__doc__)
+        sys.exit(0 if sys.argv[1:] == ["--help"] else 2)
+    found = sorted(problems())
+    print(*found, sep="\n")
     sys.exit(bool(found))

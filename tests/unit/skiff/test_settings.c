@@ -3,6 +3,7 @@
 #include "common/mem.h"
 #include "skiff/node/components.h"
 #include "skiff/node/containerd.h"
+#include "skiff/machine/identity.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text, struct error **err)
