@@ -14,8 +14,6 @@
 #include "skiff/base/network.h"
 #include "skiff/machine/address.h"
 
-static const char *const fixed_ranges[] = {"networking.podSubnet", "networking.serviceSubnet"};
-
 static char *lower_case(const char *text)
 {
     char *lower = mem_strdup(text);
@@ -112,9 +110,9 @@ static bool check_same(const char *what, const char *recorded, const char *wante
 bool machine_check_unchanged(const struct machine *machine, struct error **err)
 {
     const cJSON *settings = machine->settings;
-    for (size_t i = 0; i < ARRAY_LEN(fixed_ranges); i++)
-        if (!check_same(fixed_ranges[i], json_str(machine->state, fixed_ranges[i]),
-                        settings_text(settings, fixed_ranges[i]), err))
+    for (size_t i = 0; i < ARRAY_LEN(machine_fixed_ranges); i++)
+        if (!check_same(machine_fixed_ranges[i], json_str(machine->state, machine_fixed_ranges[i]),
+                        settings_text(settings, machine_fixed_ranges[i]), err))
             return false;
     if (!check_same("the node's name", machine_name(machine),
                     settings_text(settings, "nodeRegistration.name"), err))
@@ -129,10 +127,4 @@ bool machine_check_unchanged(const struct machine *machine, struct error **err)
                    "of this machine in the same IP family",
                    machine_address(machine), fixed);
     return usable != NULL;
-}
-
-void machine_record_ranges(struct machine *machine, const cJSON *settings)
-{
-    for (size_t i = 0; i < ARRAY_LEN(fixed_ranges); i++)
-        json_set_str(machine->state, fixed_ranges[i], settings_text(settings, fixed_ranges[i]));
 }

@@ -5,7 +5,5 @@
 /* Records the node's name and address, unless they are recorded and still right. api_host: the host
  * of the API that is being joined, or NULL. */
 bool machine_identify(struct machine *machine, const char *api_host, struct error **err);
-/* Records the pod and Service ranges of these settings as the cluster's. */
-void machine_record_ranges(struct machine *machine, const cJSON *settings);
 /* Refuses settings that contradict what was recorded. */
 bool machine_check_unchanged(const struct machine *machine, struct error **err);

@@ -12,9 +12,10 @@
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
-#include "skiff/machine/identity.h"
 
 #define LOCK_FILE "/run/skiff.lock"
+
+const char *const machine_fixed_ranges[] = {"networking.podSubnet", "networking.serviceSubnet"};
 
 void machine_clear(struct machine *machine)
 {
@@ -79,6 +80,13 @@ bool machine_save_state(const struct machine *machine, struct error **err)
 {
     cleanup_free char *state = json_text(machine->state);
     return file_write(STATE_FILE, state, 0600, err);
+}
+
+void machine_record_ranges(struct machine *machine, const cJSON *settings)
+{
+    for (size_t i = 0; i < ARRAY_LEN(machine_fixed_ranges); i++)
+        json_set_str(machine->state, machine_fixed_ranges[i],
+                     settings_text(settings, machine_fixed_ranges[i]));
 }
 
 bool machine_save(struct machine *machine, struct error **err)

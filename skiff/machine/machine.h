@@ -30,6 +30,10 @@ bool machine_load(struct machine *machine, struct error **err);
 /* Loads whatever exists, and lays the file `config` (which may be NULL) and `overrides` over it. */
 bool machine_prepare(struct machine *machine, const char *config, const cJSON *overrides,
                      struct error **err);
+/* The paths of the settings for the pod and Service ranges. */
+extern const char *const machine_fixed_ranges[2];
+/* Records the pod and Service ranges of these settings as the cluster's. */
+void machine_record_ranges(struct machine *machine, const cJSON *settings);
 bool machine_save(struct machine *machine, struct error **err);
 /* The same for the state alone. */
 bool machine_save_state(const struct machine *machine, struct error **err);
