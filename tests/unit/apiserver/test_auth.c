@@ -142,8 +142,8 @@ START_TEST(test_scheduler)
     ck_assert(may(SCHEDULER, "patch", "events.k8s.io", "events", "", "default", "e"));
     ck_assert(may(SCHEDULER, "update", "coordination.k8s.io", "leases", "", "kube-system",
                   "kube-scheduler"));
-    ck_assert(!may(SCHEDULER, "update", "coordination.k8s.io", "leases", "", "kube-system",
-                   "kube-controller-manager"));
+    ck_assert(!may(SCHEDULER, "update", "coordination.k8s.io", "leases", "", "kube-node-lease",
+                   "worker-1"));
     ck_assert(may(SCHEDULER, "create", "coordination.k8s.io", "leases", "", "kube-system", ""));
 }
 END_TEST
