@@ -157,7 +157,7 @@ check_output "after the boot the application answers with its volume's data" "^$
 
 check_output "the flow add-on is off by default" 'the flow add-on is off' k flow node/edge
 printf 'addons: {ingress: false, metrics: false, flow: true}\n' >>"$root/etc/kubernetes/skiff.yaml"
-check_fails "status notices changed settings" 'settings of apiserver changed; run .skiff upgrade' on Edge skiff status
+check_fails "status notices changed settings" 'settings of apiserver, .*kubelet.* changed; run .skiff upgrade' on Edge skiff status
 check "upgrade applies them" on Edge skiff upgrade
 check "the ingress controller is removed" eventually 30 not_found k -n ingress-nginx get deployment ingress-nginx-controller
 check_fails "and the metrics API" 'Metrics API not available' k top nodes
