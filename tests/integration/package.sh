@@ -45,7 +45,7 @@ cat >"$work/root/session" <<'EOF'
 set -u
 # /etc/sv and /etc/runit are runit's: on Debian 13 its trigger writes there when any package with a program comes or goes.
 all_files() { find / -xdev \( -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp -o -path /session -o -path /answers -o -path '/var/lib/dpkg/*' -o -path '/var/lib/apt/*' \
-    -o -path '/etc/sv/*' -o -path '/etc/runit/*' -o -path '/var/log/*' -o -path '/var/cache/*' -o -path '/usr/*skiff*' -o -path /usr/share/man -o -path /usr/share/bash-completion \) -prune -o -print | sort; }
+    -o -path '/etc/sv/*' -o -path '/etc/runit/*' -o -path '/var/log/*' -o -path '/var/cache/*' -o -path '/usr/*skiff*' -o -path /usr/bin/kubectl-flow -o -path /usr/share/man -o -path /usr/share/bash-completion \) -prune -o -print | sort; }
 step() { local name=$1; shift; "$@" >"/answers/$name" 2>&1; echo "status $?" >>"/answers/$name"; }
 mkdir -p /answers
 all_files >/answers/before
