@@ -59,6 +59,12 @@ comes_to "a number of revisions is retained" '^16$' compacted 1
 comes_to "or a duration" '^21$' compacted 2
 check "the store that exceeded its quota accepts writes again" eventually 20 writes 3
 check_empty "has no alarm" alarms 3
-comes_to "and has shrunk its files" '^[0-5]$' files_mb 3
+has_shrunk() { # to less than twice its data and 8 MiB, which is not worth a new base
+    local data files
+    data=$(post 3 maintenance/status | jq -r .dbSizeInUse) files=$(cat "$DIR"/m3/member/snap/* | wc -c)
+    echo "$data bytes of data in $files bytes of files"
+    ((data < 3000000 && files < 2 * data + (8 << 20)))
+}
+check "and has shrunk its files" eventually 20 has_shrunk
 check_output "with the latest value" '"count":"1"' post 3 kv/range "{\"key\":\"$(b64 big)\",\"count_only\":true}"
 finish
