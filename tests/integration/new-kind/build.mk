@@ -6,4 +6,4 @@ $(BUILD)/bin/tests/apiserver-with-batons: $(BUILD)/bin/apiserver $(wildcard test
 	@cat apiserver/schema/coordination*.schema tests/integration/new-kind/baton.schema >$(NEW_KIND)/types.schema
 	@$(BUILD)/tools/mkschema $(NEW_KIND)/types.c $(NEW_KIND)/types.schema $(filter-out apiserver/schema/coordination%,$(SCHEMA_FILES))
 	$(Q)$(CC) $(CFLAGS_all) $(CFLAGS_tests) $(CFLAGS_apiserver) $(LDFLAGS_all) -o $@ $(NEW_KIND)/{kinds,types}.c $(BUILD)/obj/apiserver/main.o \
-	  $(BUILD)/lib/{apiserver,cel,common}.a $(LDLIBS_apiserver) $(LIBS_common)
+	  $(BUILD)/lib/{apiserver,cel,common}.a $(LDLIBS_apiserver) $(LIBS_common) $(LIBS_apiserver)
