@@ -1,16 +1,21 @@
 #include "kubelet/cri/rpc_message.h"
 #include "common/mem.h"
 
+void rpc_pack(const ProtobufCMessage *message, struct buf *out)
+{
+    buf_reserve(out, protobuf_c_message_get_packed_size(message));
+    out->len += protobuf_c_message_pack(message, (uint8_t *)out->data + out->len);
+    out->data[out->len] = 0;
+}
+
 void *rpc_message_call(struct rpc_client *client, const char *method,
                        const ProtobufCMessage *request,
                        const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms,
                        struct error **err)
 {
-    size_t len = protobuf_c_message_get_packed_size(request);
-    cleanup_free uint8_t *bytes = mem_alloc(len + 1);
-    protobuf_c_message_pack(request, bytes);
-    cleanup_buf struct buf reply = {0};
-    if (!rpc_unary(client, method, bytes, len, timeout_ms, &reply, err))
+    cleanup_buf struct buf bytes = {0}, reply = {0};
+    rpc_pack(request, &bytes);
+    if (!rpc_unary(client, method, buf_str(&bytes), bytes.len, timeout_ms, &reply, err))
         return NULL;
     ProtobufCMessage *answer =
         protobuf_c_message_unpack(answer_type, NULL, reply.len, (const uint8_t *)buf_str(&reply));

@@ -3,6 +3,8 @@
 #include <protobuf-c/protobuf-c.h>
 #include "kubelet/cri/rpc.h"
 
+/* Appends the message in its wire format. */
+void rpc_pack(const ProtobufCMessage *message, struct buf *out);
 /* The answer, of answer_type, is the caller's (cleanup_message); NULL with an error. */
 void *rpc_message_call(struct rpc_client *client, const char *method,
                        const ProtobufCMessage *request,

@@ -26,13 +26,6 @@ struct rpc_server {
     grpc_completion_queue *queue;
 };
 
-void rpc_pack(const ProtobufCMessage *message, struct buf *out)
-{
-    size_t len = protobuf_c_message_get_packed_size(message);
-    cleanup_free uint8_t *bytes = mem_alloc(len + 1);
-    buf_add(out, bytes, protobuf_c_message_pack(message, bytes));
-}
-
 static grpc_event wait_for_event(struct rpc_server *s)
 {
     return grpc_completion_queue_next(s->queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);

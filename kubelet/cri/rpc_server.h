@@ -14,4 +14,3 @@ struct rpc_method {
 /* Serves until the process ends. The arguments other than path must last as long. */
 bool rpc_serve(const char *path, const struct rpc_method *methods, void *userdata,
                struct error **err);
-void rpc_pack(const ProtobufCMessage *message, struct buf *out);
