@@ -50,11 +50,16 @@ static struct remote_api *keep_or_renew(struct remote_api *before, const cJSON *
     return availability_start(r) ? remote_hold(r) : NULL;
 }
 
+/* Most are local and say so: a thousand definitions need no thousand trees. */
+static bool is_reported_local(const struct stored *s)
+{
+    return !strstr(s->json, "\"service\":") && strstr(s->json, "\"reason\":\"Local\"");
+}
+
 static void sync_apiservice(const struct stored *s, const struct remotes *before,
                             struct remotes *now)
 {
-    /* Most are local and say so: a thousand definitions need no thousand trees. */
-    if (!strstr(s->json, "\"service\":") && strstr(s->json, "\"reason\":\"Local\""))
+    if (is_reported_local(s))
         return;
     cleanup_json cJSON *apiservice = json_parse(s->json, s->len, NULL);
     if (!is_remote(apiservice)) {
@@ -122,10 +127,11 @@ void aggregator_write_metrics(struct storage *storage, struct buf *out)
     cleanup_cache_walk struct cache_walk walk;
     cache_walk_start(&walk, storage_cache(storage, apiservice_resource()));
     for (const struct stored *s; (s = cache_walk_next(&walk));) {
-        cleanup_json cJSON *apiservice = json_parse(s->json, s->len, NULL);
+        bool local = is_reported_local(s);
+        cleanup_json cJSON *apiservice = local ? NULL : json_parse(s->json, s->len, NULL);
         /* Validation leaves no character in a name that a label would have to escape. */
         buf_printf(out, "aggregator_unavailable_apiservice{name=\"%s\"} %d\n", s->name,
-                   !apiservice_is_available(apiservice));
+                   !local && !apiservice_is_available(apiservice));
     }
 }
 
