@@ -21,17 +21,15 @@ static bool rpc_call(void *userdata, const char *method, const ProtobufCMessage 
                      const ProtobufCMessageDescriptor *answer_type, int64_t timeout_ms,
                      ProtobufCMessage **answer, struct error **err)
 {
-    size_t len = protobuf_c_message_get_packed_size(request);
-    cleanup_free uint8_t *bytes = mem_alloc(len + 1);
-    protobuf_c_message_pack(request, bytes);
-    cleanup_buf struct buf reply = {0};
+    cleanup_buf struct buf bytes = {0}, reply = {0};
+    rpc_pack(request, &bytes);
     bool ok;
     if (*method == '/') {
-        ok = rpc_unary_with(userdata, "containerd-namespace", "k8s.io", method, bytes, len, timeout_ms, &reply, err);
+        ok = rpc_unary_with(userdata, "containerd-namespace", "k8s.io", method, bytes.data, bytes.len, timeout_ms, &reply, err);
     } else {
         char path[128];
         snprintf(path, sizeof(path), "/runtime.v1.%s", method);
-        ok = rpc_unary(userdata, path, bytes, len, timeout_ms, &reply, err);
+        ok = rpc_unary(userdata, path, bytes.data, bytes.len, timeout_ms, &reply, err);
     }
     if (!ok)
         return false;

@@ -21,8 +21,8 @@ char *eviction_amount(enum eviction_signal s, int64_t value);
 /* --- local storage (local.c) --- */
 /* Ends pods over a limit of theirs; true if there was one. */
 bool eviction_local_storage(struct kubelet *k);
-/* Why this pod is over a limit (caller frees), or NULL. */
 struct pod_stats;
-char *eviction_over_local_limit(const struct pod_stats *p);
+/* Why this pod is over a limit (caller frees), or NULL. *signal names the limit in metrics. */
+char *eviction_over_local_limit(const struct pod_stats *p, const char **signal);
 /* Has it limits at all? */
 bool eviction_has_local_limits(const cJSON *pod);

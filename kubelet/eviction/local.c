@@ -88,12 +88,22 @@ static char *container_over(const struct pod_stats *p)
     return NULL;
 }
 
-char *eviction_over_local_limit(const struct pod_stats *p)
+char *eviction_over_local_limit(const struct pod_stats *p, const char **signal)
 {
-    char *why = volume_over(p);
-    if (!why)
-        why = pod_over(p);
-    return why ? why : container_over(p);
+    static const struct {
+        const char *signal;
+        char *(*exceeded)(const struct pod_stats *p);
+    } limits[] = {{"emptydirfs.limit", volume_over},
+                  {"ephemeralpodfs.limit", pod_over},
+                  {"ephemeralcontainerfs.limit", container_over}};
+    for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
+        char *why = limits[i].exceeded(p);
+        if (why) {
+            *signal = limits[i].signal;
+            return why;
+        }
+    }
+    return NULL;
 }
 
 static bool any_limits(struct kubelet *k)
@@ -119,12 +129,11 @@ bool eviction_local_storage(struct kubelet *k)
     for (size_t i = 0; i < s.count; i++) {
         if (!eviction_has_local_limits(s.items[i].object->json))
             continue;
-        cleanup_free char *why = eviction_over_local_limit(&s.items[i]);
+        const char *signal = NULL;
+        cleanup_free char *why = eviction_over_local_limit(&s.items[i], &signal);
         cleanup_pod struct pod *p = why ? pods_find_uid(k, s.items[i].object->uid) : NULL;
         if (p && pod_evict(p, why, 1)) {
-            kubelet_metrics_eviction(strstr(why, "EmptyDir")           ? "emptydirfs.limit"
-                                     : !strncmp(why, "Container ", 10) ? "ephemeralcontainerfs.limit"
-                                                                       : "ephemeralpodfs.limit");
+            kubelet_metrics_eviction(signal);
             ended = true;
         }
     }

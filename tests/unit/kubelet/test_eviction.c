@@ -187,16 +187,20 @@ START_TEST(test_local_limits)
     struct volume_stats v = {.name = "d", .ephemeral = true, .used = 1};
     struct pod_stats p = {
         .object = o, .containers = c, .container_count = 2, .volumes = &v, .volume_count = 1};
-    ck_assert_ptr_null(eviction_over_local_limit(&p));
+    const char *signal = NULL;
+    ck_assert_ptr_null(eviction_over_local_limit(&p, &signal));
     v.used = (uint64_t)MI + 1;
-    cleanup_free char *volume = eviction_over_local_limit(&p);
+    cleanup_free char *volume = eviction_over_local_limit(&p, &signal);
+    ck_assert_str_eq(signal, "emptydirfs.limit");
     ck_assert_str_eq(volume, "Usage of EmptyDir volume \"d\" exceeds the limit \"1Mi\". ");
     v.used = 0;
     c[1].log_bytes = 2 * (uint64_t)MI + 1;
-    cleanup_free char *container = eviction_over_local_limit(&p);
+    cleanup_free char *container = eviction_over_local_limit(&p, &signal);
+    ck_assert_str_eq(signal, "ephemeralcontainerfs.limit");
     ck_assert_str_eq(container, "Container b exceeded its local ephemeral storage limit \"2Mi\". ");
     c[0].rootfs_bytes = 5 * (uint64_t)MI;
-    cleanup_free char *pod = eviction_over_local_limit(&p);
+    cleanup_free char *pod = eviction_over_local_limit(&p, &signal);
+    ck_assert_str_eq(signal, "ephemeralpodfs.limit");
     ck_assert_str_eq(
         pod, "Pod ephemeral local storage usage exceeds the total limit of containers 6Mi. ");
     kube_object_unref(o);
