@@ -96,6 +96,10 @@ bool csi_attached(struct csi *c, const cJSON *volume, const struct csi_driver *d
 bool csi_volume_context(struct csi *c, const cJSON *pod, const cJSON *volume, const cJSON *about,
                         cJSON **context, cJSON **secrets, struct error **err);
 
+/* The entries of a message's map of strings, in the arena. type: that of an entry. */
+struct arena;
+void *csi_map(struct arena *a, const cJSON *json, const ProtobufCMessageDescriptor *type,
+              size_t *count);
 /* One call; the answer must be freed by protobuf_c_message_free_unpacked. */
 ProtobufCMessage *csi_call(struct rpc_client *client, const char *method,
                            const ProtobufCMessage *request,

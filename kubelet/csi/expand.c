@@ -14,9 +14,14 @@
 
 enum { AGE_MS = 5000 };
 
-static bool node_expand_volume(struct csi_driver *d, const char *dir, const cJSON *volume,
-                               const char *staged, int64_t bytes, struct error **err)
+static bool node_expand_volume(struct csi *c, struct csi_driver *d, const char *dir,
+                               const cJSON *volume, const char *staged, int64_t bytes,
+                               struct error **err)
 {
+    cleanup_json cJSON *secrets =
+        csi_secrets(c, json_path(volume, "csi.nodeExpandSecretRef"), "", err);
+    if (!secrets)
+        return false;
     cleanup_arena struct arena a = {0};
     cleanup_free char *path = csi_target_path(dir, volume);
     Csi__V1__CapacityRange range = CSI__V1__CAPACITY_RANGE__INIT;
@@ -28,6 +33,8 @@ static bool node_expand_volume(struct csi_driver *d, const char *dir, const cJSO
     if (d->stages)
         r.staging_target_path = (char *)staged;
     r.volume_capability = csi_capability(&a, volume, NULL);
+    r.secrets = csi_map(
+        &a, secrets, &csi__v1__node_expand_volume_request__secrets_entry__descriptor, &r.n_secrets);
     ProtobufCMessage *answer = csi_call(d->client, "/csi.v1.Node/NodeExpandVolume", &r.base,
                                         &csi__v1__node_expand_volume_response__descriptor, err);
     if (answer)
@@ -87,7 +94,7 @@ bool csi_expand(struct csi *c, const char *dir, const cJSON *pod, const cJSON *o
             csi_stage_dir(c, driver, json_str_or(volume, "csi.volumeHandle", ""));
         cleanup_free char *staged = mem_printf("%s/globalmount", stage);
         cleanup_error struct error *failure = NULL;
-        ok = node_expand_volume(d, dir, volume, staged, quantity_text_value(size), &failure) &&
+        ok = node_expand_volume(c, d, dir, volume, staged, quantity_text_value(size), &failure) &&
              tell_claim(c, claim, size, &failure);
         cleanup_free char *message =
             ok ? mem_printf("MountVolume.NodeExpandVolume succeeded for volume \"%s\" ", pv_name)

@@ -24,7 +24,7 @@ struct map_entry {
     char *key, *value;
 };
 
-static void *map_of(struct arena *a, const cJSON *json, const ProtobufCMessageDescriptor *type,
+void *csi_map(struct arena *a, const cJSON *json, const ProtobufCMessageDescriptor *type,
                     size_t *count)
 {
     struct map_entry **entries =
@@ -122,12 +122,12 @@ static bool stage(struct setup *s, bool staged, struct error **err)
     r.volume_id = (char *)s->handle;
     r.staging_target_path = s->staged;
     r.volume_capability = csi_capability(&a, s->volume, s->mount_group);
-    r.publish_context = map_of(
+    r.publish_context = csi_map(
         &a, s->attachment, &csi__v1__node_stage_volume_request__publish_context_entry__descriptor,
         &r.n_publish_context);
-    r.secrets = map_of(&a, secrets, &csi__v1__node_stage_volume_request__secrets_entry__descriptor,
+    r.secrets = csi_map(&a, secrets, &csi__v1__node_stage_volume_request__secrets_entry__descriptor,
                        &r.n_secrets);
-    r.volume_context = map_of(&a, json_path(s->volume, "csi.volumeAttributes"),
+    r.volume_context = csi_map(&a, json_path(s->volume, "csi.volumeAttributes"),
                               &csi__v1__node_stage_volume_request__volume_context_entry__descriptor,
                               &r.n_volume_context);
     return call_node_service(s->d, "NodeStageVolume", &r,
@@ -154,13 +154,13 @@ static bool publish(struct setup *s, struct error **err)
         r.staging_target_path = s->staged;
     r.readonly = s->readonly;
     r.volume_capability = csi_capability(&a, s->volume, s->mount_group);
-    r.publish_context = map_of(
+    r.publish_context = csi_map(
         &a, s->attachment, &csi__v1__node_publish_volume_request__publish_context_entry__descriptor,
         &r.n_publish_context);
     r.secrets =
-        map_of(&a, secrets, &csi__v1__node_publish_volume_request__secrets_entry__descriptor,
+        csi_map(&a, secrets, &csi__v1__node_publish_volume_request__secrets_entry__descriptor,
                &r.n_secrets);
-    r.volume_context = map_of(
+    r.volume_context = csi_map(
         &a, s->context, &csi__v1__node_publish_volume_request__volume_context_entry__descriptor,
         &r.n_volume_context);
     return call_node_service(s->d, "NodePublishVolume", &r,
@@ -206,9 +206,11 @@ static bool wants_group(const struct setup *s, const cJSON *about)
     const char *policy = json_str_or(about, "spec.fsGroupPolicy", "ReadWriteOnceWithFSType");
     if (s->mount_group || s->readonly || json_bool(s->volume, VOLUME_BLOCK, false))
         return false;
+    const cJSON *modes = json_get(s->volume, VOLUME_ACCESS_MODES); /* none if it is inline */
+    bool once =
+        !modes || json_has_str(modes, "ReadWriteOnce") || json_has_str(modes, "ReadWriteOncePod");
     return strcmp(policy, "File") == 0 ||
-           (strcmp(policy, "ReadWriteOnceWithFSType") == 0 &&
-            json_has_str(json_get(s->volume, VOLUME_ACCESS_MODES), "ReadWriteOnce") &&
+           (strcmp(policy, "ReadWriteOnceWithFSType") == 0 && once &&
             *json_str_or(s->volume, "csi.fsType", ""));
 }
 

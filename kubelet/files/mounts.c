@@ -3,9 +3,12 @@
 #include <ftw.h>
 #include <mntent.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/mount_flags.h"
 
 /* As the kernel names it: the root directory may lie behind a symbolic link. dir itself is not
  * touched, as what is mounted there may not answer. */
@@ -32,6 +35,29 @@ bool mounted_at(const char *dir)
     if (f)
         endmntent(f);
     return found;
+}
+
+bool apply_mount_options(const char *dir, const cJSON *options, struct error **err)
+{
+    if (!cJSON_GetArraySize(options))
+        return true;
+    struct statvfs now;
+    if (statvfs(dir, &now) != 0) {
+        error_set_errno(err, errno, "read the mount options of %s", dir);
+        return false;
+    }
+    /* A remount replaces these, and they have the same values as their MS_ names. */
+    unsigned long flags = now.f_flag & (ST_RDONLY | ST_NOSUID | ST_NODEV | ST_NOEXEC);
+    const cJSON *option;
+    cJSON_ArrayForEach (option, options) {
+        cleanup_free char *list = mem_strdup(cJSON_GetStringValue(option));
+        for (char *rest = list, *word; (word = strsep(&rest, ","));)
+            mount_flags_apply(&flags, word);
+    }
+    if (mount("none", dir, NULL, flags | MS_BIND | MS_REMOUNT, NULL) == 0)
+        return true;
+    error_set_errno(err, errno, "set the mount options of %s", dir);
+    return false;
 }
 
 /* --- fsGroup: the volume belongs to the group, new files in it too --- */

@@ -9,6 +9,9 @@
 char *mount_point_name(const char *dir);
 bool is_mount_point(const char *dir); /* of another file system than its parent's */
 bool mounted_at(const char *dir);
+/* Gives a bind mount a PersistentVolume's mountOptions. As with mount(8), those that belong to the
+ * whole file system have no effect. */
+bool apply_mount_options(const char *dir, const cJSON *options, struct error **err);
 /* fsGroup, as the pod's fsGroupChangePolicy says. */
 bool volume_give_to_group(const char *dir, const cJSON *pod, int64_t gid, struct error **err);
 /* The same whatever the policy. */

@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "common/volumes.h"
 #include "common/remove_tree.h"
+#include "kubelet/files/mounts.h"
 #include "kubelet/volume/volume.h"
 #include <dirent.h>
 #include <errno.h>
@@ -64,6 +65,10 @@ bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSO
         return true;
     if (mount(path, dir, NULL, MS_BIND | MS_REC, NULL) != 0) {
         error_set_errno(err, errno, "bind %s to %s", path, dir);
+        return false;
+    }
+    if (!apply_mount_options(dir, json_get(volume, VOLUME_MOUNT_OPTIONS), err)) {
+        umount2(dir, MNT_DETACH);
         return false;
     }
     *mounted = true;

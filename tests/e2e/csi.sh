@@ -39,7 +39,9 @@ spec:
   accessModes: [ReadWriteOnce]
   storageClassName: ""
   claimRef: {namespace: $NS, name: $1}
-  csi: {driver: $DRIVER, volumeHandle: $2, fsType: ext4, volumeAttributes: {color: blue}, nodeStageSecretRef: {name: stage, namespace: $NS}}
+  mountOptions: [noatime]
+  csi: {driver: $DRIVER, volumeHandle: $2, fsType: ext4, volumeAttributes: {color: blue}, nodeStageSecretRef: {name: stage, namespace: $NS},
+    nodeExpandSecretRef: {name: expand, namespace: $NS}}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -82,6 +84,7 @@ metadata: {name: $DRIVER, labels: {e2e: csi}}
 spec: {attachRequired: false, podInfoOnMount: true, volumeLifecycleModes: [Persistent, Ephemeral]}
 YAML
 kn create secret generic stage --from-literal=password=hunter2 >/dev/null
+kn create secret generic expand --from-literal=password=larger >/dev/null
 check "a volume and its claim" volume e2e-csi vol-1
 pod early '[{name: v, persistentVolumeClaim: {claimName: e2e-csi}}]' >/dev/null
 check_output "without the driver a pod waits" "driver name $DRIVER not found in the list of registered CSI drivers" event pod early 'not found in the list'
@@ -89,7 +92,10 @@ start_driver
 check_output "the driver registers" "^$DRIVER id-worker-1 7" eventually_output 15 "$DRIVER" csinode '{.spec.drivers[0].name} {.spec.drivers[0].nodeID} {.spec.drivers[0].allocatable.count}'
 check_output "and is told so" '"pluginRegistered": true' eventually_output 5 true on worker-1 cat "$LOG"
 comes_to "its topology is a label of the node" '^worker-1$' k get node worker-1 -o jsonpath="{.metadata.labels.csi\.e2e\.skiff\.dev/node}"
+check_equal "whose key the CSINode names" "$DRIVER/node" "$(csinode '{.spec.drivers[0].topologyKeys[*]}')"
 check "the pod runs" ready early
+last_call() { on worker-1 jq -rs "map(select(.method == \"$1\")) | last | $2" "$LOG"; }
+check_output "the driver has the volume's mountOptions" '^noatime$' last_call NodeStageVolume '.volumeCapability.mount.mountFlags[]'
 check_output "with the domain that its kubelet's flags give: they win over the file" 'svc.cluster.local' kn exec early -- cat /etc/resolv.conf
 check_output "on the driver's volume" '^early$' on worker-1 cat "$DATA/vol-1/log"
 check_output "the driver was told of volume, secret and pod" '^blue aHVudGVyMg==|^blue hunter2' on worker-1 sh -c "jq -r 'select(.method==\"NodeStageVolume\") | .volumeContext.color + \" \" + .secrets.password' $LOG | head -n 1"
@@ -139,6 +145,7 @@ kn patch pvc e2e-csi-grow --subresource=status --type=merge -p '{"status":{"cond
 grown() { kn annotate pod grow --overwrite "look=$SECONDS" >/dev/null && capacity; }
 check_output "the claim has it when the driver has made the file system larger" '^2Gi$' eventually_output 75 2Gi grown
 check_output "the driver was told how large" '^2147483648$' on worker-1 sh -c "jq -r 'select(.method==\"NodeExpandVolume\") | .capacityRange.requiredBytes' $LOG | tail -n 1"
+check_output "with the Secret of nodeExpandSecretRef" '^larger$' last_call NodeExpandVolume .secrets.password
 check_empty "nothing is pending" kn get pvc e2e-csi-grow -o jsonpath='{.status.conditions[*].type}'
 check_output "and the pod has its event" FileSystemResizeSuccessful event pod grow FileSystemResizeSuccessful
 kn delete pod grow --wait=false >/dev/null
@@ -181,16 +188,18 @@ check "its pod goes" eventually 30 kn delete pod block --ignore-not-found
 check_output "it is unpublished and unstaged" '^[1-9]' eventually_output 20 '[1-9]' calls NodeUnstageVolume vol-block
 check_output "no device is left" '^0$' mounts "vol-block\|kubernetes.io~csi/e2e-csi-block"
 
-pod inline "[{name: v, csi: {driver: $DRIVER, volumeAttributes: {content: hello}}}]" >/dev/null
+pod inline "[{name: v, csi: {driver: $DRIVER, fsType: ext4, volumeAttributes: {content: hello}}}]" 'securityContext: {fsGroup: 77}' >/dev/null
 check "a volume that is inline in its pod" ready inline
 check_output "has what its attributes say" '^hello$' kn exec inline -- cat /data/content
+check_output "and, having an fsType, belongs to the pod's fsGroup" '^77$' kn exec inline -- stat -c %g /data/content
 kn delete pod inline grow wrong --ignore-not-found >/dev/null
 check_output "and goes with it" '^0$' mounts "kubernetes.io~csi"
 
 echo "-- a driver that wants tokens, and to be told again"
-k patch csidriver $DRIVER --type=merge -p '{"spec":{"requiresRepublish":true,"tokenRequests":[{"audience":"vault","expirationSeconds":1200}]}}' >/dev/null
-pod token "[{name: v, csi: {driver: $DRIVER, volumeAttributes: {content: first}}}]" >/dev/null
+k patch csidriver $DRIVER --type=merge -p '{"spec":{"requiresRepublish":true,"tokenRequests":[{"audience":"vault","expirationSeconds":1200}],"fsGroupPolicy":"File"}}' >/dev/null
+pod token "[{name: v, csi: {driver: $DRIVER, volumeAttributes: {content: first}}}]" 'securityContext: {fsGroup: 77}' >/dev/null
 check "its pod runs" ready token
+check_output "with fsGroupPolicy File, fsGroup needs no fsType" '^77$' kn exec token -- stat -c %g /data/content
 told() { on worker-1 sh -c "jq -r 'select(.method==\"NodePublishVolume\" and .volumeContext[\"csi.storage.k8s.io/pod.name\"]==\"token\") | .volumeContext[\"csi.storage.k8s.io/serviceAccount.tokens\"]' $LOG"; }
 claims() { told | head -n 1 | jq -r '.vault.token' | cut -d. -f2 | tr _- /+ | base64 -d 2>/dev/null; }
 check_output "the driver has a token of the pod's account for its audience" "\"aud\":\[\"vault\"\].*system:serviceaccount:$NS:default" claims
@@ -203,8 +212,16 @@ kn annotate pod token look=again >/dev/null
 told_twice() { [ "$(told | wc -l)" -eq 2 ]; }
 check "a while later it is told again" eventually 15 told_twice
 check_equal "under the pod, which has its volume all the time" "$content" "$(kn exec token -- cat /data/content)"
+k patch csidriver $DRIVER --type=merge -p '{"spec":{"requiresRepublish":false,"serviceAccountTokenInSecrets":true,"fsGroupPolicy":"None"}}' >/dev/null
+kn delete pod token >/dev/null
+sleep 1 # the kubelet's copy of a CSIDriver may be that old
+pod token "[{name: v, csi: {driver: $DRIVER, fsType: ext4}}]" 'securityContext: {fsGroup: 77}' >/dev/null
+check "a pod runs after the CSIDriver has changed" ready token
+check_output "serviceAccountTokenInSecrets moves the token to the secrets" '^true false$' last_call NodePublishVolume \
+    '[.secrets, .volumeContext] | map(has("csi.storage.k8s.io/serviceAccount.tokens") | tostring) | join(" ")'
+check_output "with fsGroupPolicy None, the volume keeps its group" '^0$' kn exec token -- stat -c %g /data/content
 kn delete pod token >/dev/null # waits: below, nothing of it may be mounted any more
-k patch csidriver $DRIVER --type=merge -p '{"spec":{"requiresRepublish":false,"tokenRequests":null}}' >/dev/null
+k patch csidriver $DRIVER --type=merge -p '{"spec":{"serviceAccountTokenInSecrets":null,"tokenRequests":null}}' >/dev/null
 
 echo "-- as many volumes as the driver can have on a node"
 for i in 1 2 3 4 5 6 7 8; do

@@ -168,6 +168,7 @@ spec:
   accessModes: [ReadWriteOnce]
   storageClassName: e2e-static
   local: {path: /var/lib/skiff/e2e-static}
+  mountOptions: [noexec, "noatime,nodev"]
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [worker-1]}]}]}}
 ---
 apiVersion: v1
@@ -202,6 +203,15 @@ pod fixed '[{name: d, persistentVolumeClaim: {claimName: fixed}}]' "$user" >/dev
 check "its pod runs" ready fixed
 check_equal "on the volume's node, with that volume" "worker-1 e2e-static" "$(get pod fixed '{.spec.nodeName}') $(get pvc fixed '{.spec.volumeName}')"
 comes_to "in its directory" '^fixed$' on worker-1 cat /var/lib/skiff/e2e-static/log
+check_output "with its mountOptions" 'nodev,noexec,noatime' on worker-1 grep local-volume/e2e-static /proc/self/mounts
+group_after() { # fsGroupChangePolicy: the group of a file that had another before a pod with fsGroup started
+    kn delete pod fixed >/dev/null && on worker-1 chgrp 0 /var/lib/skiff/e2e-static/log &&
+        pod fixed '[{name: d, persistentVolumeClaim: {claimName: fixed}}]' "$user" "securityContext: {fsGroup: 77, fsGroupChangePolicy: $1}" >/dev/null &&
+        ready fixed >/dev/null && on worker-1 stat -c %g /var/lib/skiff/e2e-static/log
+}
+check_output "OnRootMismatch gives a volume to its fsGroup once" '^77$' group_after OnRootMismatch
+check_output "and then leaves its files alone" '^0$' group_after OnRootMismatch
+check_output "which Always does not" '^77$' group_after Always
 claim fixed2 1Gi 'storageClassName: e2e-static' >/dev/null
 pod fixed2 '[{name: d, persistentVolumeClaim: {claimName: fixed2}}]' "$user" >/dev/null
 check_output "no more of them" "2 node\(s\) didn't find available persistent volumes to bind" event pod fixed2 'available persistent volumes'
