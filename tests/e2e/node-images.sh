@@ -16,10 +16,11 @@ remove_images() { ctr images ls -q | grep "^$REGISTRY/" | while read -r i; do ct
 cleanup() {
     [ -z "${registry:-}" ] || kill "$registry" 2>/dev/null
     on cp-1 pkill -f "$work/registry.yml"
+    [ -z "${stalling:-}" ] || on cp-1 kill "$(<"$work/stalling.pid")"
     k delete ns "$NS" --wait=false >/dev/null 2>&1
     kubelet_flags $HOST >/dev/null 2>&1
     remove_images
-    rm -rf "$work" "$certs"
+    rm -rf "$work" "$certs" "${certs%:*}:5001"
 }
 trap cleanup EXIT
 
@@ -143,11 +144,29 @@ YAML
 kn patch serviceaccount default --type=json -p '[{"op":"remove","path":"/imagePullSecrets"}]' >/dev/null
 kn delete pods --all --grace-period=0 --force >/dev/null 2>&1
 remove_images
-check "a kubelet with a credential provider" kubelet_flags $HOST --image-credential-provider-config="$work/providers.yaml" --image-credential-provider-bin-dir="$work/plugins"
+echo '{apiVersion: kubelet.config.k8s.io/v1beta1, kind: KubeletConfiguration, maxParallelImagePulls: 2}' >"$work/kubelet.yaml"
+check "a kubelet with a credential provider" kubelet_flags $HOST --config="$work/kubelet.yaml" --image-credential-provider-config="$work/providers.yaml" --image-credential-provider-bin-dir="$work/plugins"
 pod plugged $REGISTRY/team/app:1 Always
 check "its pods need no secret" ready plugged
 check_output "the plug-in was asked as configured" '^--of-the-test realm-1 \{"apiVersion":"credentialprovider.kubelet.k8s.io/v1","kind":"CredentialProviderRequest","image":"cp-1:5000/team/app:1"\}$' cat "$work/plugins/diary"
 pod again $REGISTRY/team/app:2 Always
 check "another image of the registry" ready again
 check_equal "comes by the answer that is remembered" 1 "$(wc -l <"$work/plugins/diary")"
+
+# --- maxParallelImagePulls
+on cp-1 sh -c 'echo $$ >"$0" && exec "$@"' "$work/stalling.pid" /usr/bin/python3 "$PWD/tests/e2e/stalling-registry.py" 5001 "$work/answer" >"$work/stalled" 2>/dev/null &
+stalling=$!
+mkdir -p "${certs%:*}:5001"
+echo 'server = "http://cp-1:5001"
+[host."http://cp-1:5001"]' >"${certs%:*}:5001/hosts.toml"
+check "a registry that keeps its clients waiting" eventually 15 on $HOST curl -s http://cp-1:5001/
+for n in 1 2 3; do pod "stalled-$n" "cp-1:5001/image-$n" Always; done
+stalled() { sort -u "$work/stalled" | wc -l; }
+check "three pods are ready for its images" kn wait pod/stalled-{1,2,3} --for=condition=PodReadyToStartContainers --timeout=30s
+comes_to "two pulls begin" '^[23]$' stalled
+pod present "$BUSYBOX" IfNotPresent
+check "a pod whose image is present does not wait for them" ready present
+check_equal "the third pull does" 2 "$(stalled)"
+touch "$work/answer"
+for n in 1 2 3; do check "pull $n ends when the registry answers" eventually 20 pull_failed "stalled-$n"; done
 finish

@@ -77,11 +77,13 @@ check "runs" ready debugged
 restarts=$(field debugged '{.status.containerStatuses[0].containerID} {.status.containerStatuses[0].restartCount}')
 check_output "kubectl debug sees the target's processes" '^typed .*sleep 54321' \
     in_dialogue "$KUBECTL" -n "$NS" debug debugged -c dbg -i -q --image="$BUSYBOX" --target=main --profile=general -- sh -c "$(answering '$x $(ps)')"
+check_equal "which it names in targetContainerName" main "$(field debugged '{.spec.ephemeralContainers[0].targetContainerName}')"
 check "its end is in the status" eventually 10 field_becomes debugged '{.status.ephemeralContainerStatuses[0].state.terminated.exitCode}' 0
 check_output "and its output in the log" 'sleep 54321' kn logs debugged -c dbg
 check_equal "the pod's own container did not notice" "$restarts" "$(field debugged '{.status.containerStatuses[0].containerID} {.status.containerStatuses[0].restartCount}')"
 check_equal "and the pod stays ready" True "$(field debugged '{.status.conditions[?(@.type=="Ready")].status}')"
 check_output "an exec into one that runs" '^inside$' sh -c "'$KUBECTL' -n $NS debug debugged -c dbg2 -q --image=$BUSYBOX --profile=general -- sleep 1000 >/dev/null 2>&1; '$KUBECTL' -n $NS wait pod/debugged --for=jsonpath='{.status.ephemeralContainerStatuses[1].state.running}' --timeout=$((30 * PATIENCE))s >/dev/null; '$KUBECTL' -n $NS exec debugged -c dbg2 -- echo inside"
+check_lacks "without a target, it does not see the other's processes" 'sleep 54321' kn exec debugged -c dbg2 -- ps
 
 # --- in-place resize ---
 cgroup_value() { # node, pid, v1 controller and file, v2 file

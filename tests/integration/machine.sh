@@ -52,6 +52,7 @@ registries:
   mirror.example: {username: puller, password: "open sesame"}
 httpProxy: {url: "http://192.0.2.1:3128"}
 backup: {interval: 1s, keep: 2}
+nodeRegistration: {kubeletExtraArgs: {provider-id: "test://edge", enable-system-log-query: "true"}}
 YAML
 on Edge systemctl start containerd
 interrupt_init() { on Edge sh -c 'skiff init >/root/first 2>&1 & until grep -q "Start the control plane" /root/first; do sleep 0.05; done; kill -9 $!'; }
@@ -63,6 +64,15 @@ check_output "the settings file keeps its comments" "own comment" cat "$root/etc
 check "status finds nothing wrong" eventually 10 on Edge skiff status
 check_output "the store has no capabilities" '^CapEff:\s+0+$' on Edge sh -c 'cat /proc/$(systemctl show -P MainPID skiff-etcd-lite)/status'
 check_output "the components log to the journal" 'skiff-kubelet\[[0-9]+\]' on Edge journalctl -u skiff-kubelet
+check_output "the Node has the kubelet's providerID" '^test://edge$' k get node edge -o 'jsonpath={.spec.providerID}'
+journal() { k get --raw "/api/v1/nodes/edge/proxy/logs/?query=$1"; }
+on Edge systemd-run --quiet --wait --unit talker sh -c 'echo said one; echo said two; echo said three; until journalctl -u talker | grep -q "said thre[e]$"; do sleep 0.1; done'
+said() { journal "talker&$1" | sed -nE 's/.*: said (\w+)$/\1/p' | xargs; }
+comes_to "a query of the node's logs reads a service's journal" '^one two three$' said boot=0
+check_output "with a pattern" '^two$' said 'pattern=said%20tw.$'
+check_output "or only the last lines" '^1$' grep -c . <(journal 'talker&tailLines=1')
+check_output "or since a time" '^-- No entries --$' journal 'talker&sinceTime=2200-01-01T00:00:00Z'
+check_output "or until one" '^-- No entries --$' journal 'talker&untilTime=2001-01-01T00:00:00Z'
 check_lacks "systemd accepts the units" 'skiff-' on Edge sh -c 'systemd-analyze verify --man=no /etc/systemd/system/skiff-*.service 2>&1'
 
 on Edge sh -c "ctr images import /root/busybox.tar && ctr images tag $BUSYBOX 192.0.2.1:5000/team/web:1" >/dev/null

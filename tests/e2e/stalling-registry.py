@@ -1,0 +1,18 @@
+"""stalling-registry.py PORT FILE: a registry without images that answers only once FILE exists. It prints what it is asked for."""
+import os
+import sys
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_HEAD(self):
+        if not os.path.exists(sys.argv[2]):
+            sys.stdout.write(f"waiting {self.path}\n")
+            sys.stdout.flush()
+        while not os.path.exists(sys.argv[2]):
+            time.sleep(0.05)
+        self.send_error(404)
+
+
+ThreadingHTTPServer(("", int(sys.argv[1])), Handler).serve_forever()
