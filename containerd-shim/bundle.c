@@ -3,6 +3,15 @@
 #include "common/mem.h"
 #include <string.h>
 
+static unsigned host_id_of_root(const cJSON *mappings)
+{
+    const cJSON *mapping;
+    cJSON_ArrayForEach (mapping, mappings)
+        if (json_int(mapping, "containerID", 0) == 0)
+            return (unsigned)json_int(mapping, "hostID", 0);
+    return 0;
+}
+
 bool bundle_read(struct bundle *b, const char *path, struct error **err)
 {
     *b = (struct bundle){0};
@@ -27,6 +36,8 @@ bool bundle_read(struct bundle *b, const char *path, struct error **err)
         b->cgroup = mem_strdup(cgroup);
     b->confined = *json_str_or(config, "process.apparmorProfile", "") ||
                   *json_str_or(config, "process.selinuxLabel", "");
+    b->root_uid = host_id_of_root(json_path(config, "linux.uidMappings"));
+    b->root_gid = host_id_of_root(json_path(config, "linux.gidMappings"));
     return true;
 }
 

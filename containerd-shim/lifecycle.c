@@ -162,6 +162,8 @@ void lifecycle_create(struct call *call)
     if (bundle.cgroup)
         cgroup_at(&c->cgroup, bundle.cgroup);
     p->streams.piped = bundle.confined;
+    p->streams.uid = bundle.root_uid;
+    p->streams.gid = bundle.root_gid;
     c->runtime.systemd = bundle.systemd;
     /* One command of the runtime that makes and starts costs half as much as two. Runtimes that add
      * to a container when it is created (NVIDIA's) are asked to create it. */
@@ -259,6 +261,8 @@ void lifecycle_exec(struct call *call, struct container *c, const Shim__ExecRequ
     struct process *p = process_new(c, r->exec_id);
     cleanup_error struct error *err = NULL;
     p->streams.piped = c->processes->streams.piped;
+    p->streams.uid = c->processes->streams.uid;
+    p->streams.gid = c->processes->streams.gid;
     p->spec = file_of(&r->spec->value);
     if (p->spec < 0)
         error_set_errno(&err, errno, "keep the process' specification");

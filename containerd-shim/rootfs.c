@@ -1,49 +1,15 @@
 #include "containerd-shim/rootfs.h"
 #include "common/buf.h"
 #include "common/mem.h"
+#include "common/mount_flags.h"
+#include "common/text.h"
+#include "containerd-shim/idmap.h"
 #include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-
-static const struct {
-    const char *name;
-    unsigned long set, clear;
-} flags[] = {
-    {"async", 0, MS_SYNCHRONOUS},
-    {"atime", 0, MS_NOATIME},
-    {"bind", MS_BIND, 0},
-    {"defaults", 0, 0},
-    {"dev", 0, MS_NODEV},
-    {"diratime", 0, MS_NODIRATIME},
-    {"dirsync", MS_DIRSYNC, 0},
-    {"exec", 0, MS_NOEXEC},
-    {"noatime", MS_NOATIME, 0},
-    {"nodev", MS_NODEV, 0},
-    {"nodiratime", MS_NODIRATIME, 0},
-    {"noexec", MS_NOEXEC, 0},
-    {"norelatime", 0, MS_RELATIME},
-    {"nosuid", MS_NOSUID, 0},
-    {"rbind", MS_BIND | MS_REC, 0},
-    {"relatime", MS_RELATIME, 0},
-    {"remount", MS_REMOUNT, 0},
-    {"ro", MS_RDONLY, 0},
-    {"rw", 0, MS_RDONLY},
-    {"strictatime", MS_STRICTATIME, 0},
-    {"suid", 0, MS_NOSUID},
-    {"sync", MS_SYNCHRONOUS, 0},
-};
-
-static bool apply_flag(unsigned long *value, const char *option)
-{
-    for (size_t i = 0; i < ARRAY_LEN(flags); i++) {
-        if (strcmp(flags[i].name, option) == 0) {
-            *value = (*value & ~flags[i].clear) | flags[i].set;
-            return true;
-        }
-    }
-    return false;
-}
 
 bool rootfs_shorten(const char *lowerdir, char **folder, char **shorter)
 {
@@ -76,36 +42,104 @@ bool rootfs_shorten(const char *lowerdir, char **folder, char **shorter)
     return true;
 }
 
-static bool mount_one(const Shim__Mount *m, const char *target, struct error **err)
+/* A mount's options, sorted by who takes them. */
+struct options {
+    unsigned long flags;
+    struct buf data;             /* for the file system, except lowerdir */
+    const char *lower;           /* an overlay's layers */
+    const char *uidmap, *gidmap; /* for a container in a user namespace */
+};
+
+static void read_options(const Shim__Mount *m, struct options *o)
 {
-    unsigned long value = 0;
-    cleanup_buf struct buf data = {0};
-    const char *lower = NULL;
     for (size_t i = 0; i < m->n_options; i++) {
-        if (apply_flag(&value, m->options[i]))
-            continue;
-        if (strncmp(m->options[i], "lowerdir=", strlen("lowerdir=")) == 0) {
-            lower = m->options[i] + strlen("lowerdir=");
-            continue;
-        }
-        buf_printf(&data, "%s%s", data.len ? "," : "", m->options[i]);
+        const char *option = m->options[i], *value;
+        if ((value = text_after(option, "lowerdir=")))
+            o->lower = value;
+        else if ((value = text_after(option, "uidmap=")))
+            o->uidmap = value;
+        else if ((value = text_after(option, "gidmap=")))
+            o->gidmap = value;
+        else if (!mount_flags_apply(&o->flags, option))
+            buf_printf(&o->data, "%s%s", o->data.len ? "," : "", option);
     }
-    cleanup_free char *folder = NULL, *shorter = NULL;
-    if (lower) {
-        enum { LONGEST = 4000 }; /* of a page */
-        if (data.len + strlen(lower) > LONGEST && rootfs_shorten(lower, &folder, &shorter) &&
-            chdir(folder) == 0)
-            lower = shorter;
-        buf_printf(&data, "%slowerdir=%s", data.len ? "," : "", lower);
-    }
-    if (mount(m->source, target, m->type, value, buf_str(&data)) ||
+}
+
+static bool mount_with_layers(const Shim__Mount *m, struct options *o, const char *lower,
+                              const char *target, struct error **err)
+{
+    if (lower)
+        buf_printf(&o->data, "%slowerdir=%s", o->data.len ? "," : "", lower);
+    if (mount(m->source, target, m->type, o->flags, buf_str(&o->data)) ||
         /* The kernel heeds other flags of a bind mount only afterwards. */
-        ((value & MS_BIND) && (value & ~(unsigned long)(MS_BIND | MS_REC)) &&
-         mount("none", target, NULL, value | MS_REMOUNT, NULL))) {
+        ((o->flags & MS_BIND) && (o->flags & ~(unsigned long)(MS_BIND | MS_REC)) &&
+         mount("none", target, NULL, o->flags | MS_REMOUNT, NULL))) {
         error_set_errno(err, errno, "mount %s %s on %s", m->type, m->source, target);
         return false;
     }
     return true;
+}
+
+static bool mount_plain(const Shim__Mount *m, struct options *o, const char *target,
+                        struct error **err)
+{
+    enum { LONGEST = 4000 }; /* of a page */
+    cleanup_free char *folder = NULL, *shorter = NULL;
+    bool shortened = o->lower && o->data.len + strlen(o->lower) > LONGEST &&
+                     rootfs_shorten(o->lower, &folder, &shorter) && chdir(folder) == 0;
+    return mount_with_layers(m, o, shortened ? shorter : o->lower, target, err);
+}
+
+/* An overlay cannot be ID-mapped itself, only its layers. Their directory is mounted with the
+ * mapping at the target, and the overlay over that. */
+static bool mount_mapped_layers(const Shim__Mount *m, struct options *o, const char *target,
+                                struct error **err)
+{
+    cleanup_free char *folder = NULL, *shorter = NULL;
+    if (!rootfs_shorten(o->lower, &folder, &shorter)) {
+        error_setf(err, "the layers %s have no common directory", o->lower);
+        return false;
+    }
+    if (!idmap_bind(folder, target, o->uidmap, o->gidmap, err))
+        return false;
+    if (chdir(target)) {
+        error_set_errno(err, errno, "enter %s", target);
+        return false;
+    }
+    return mount_with_layers(m, o, shorter, target, err);
+}
+
+/* Prepares the mount in a mount namespace of its own and brings back only the result. So no mount
+ * of the image's layers is left in the bundle, even if this process is killed. */
+static bool mount_mapped(const Shim__Mount *m, struct options *o, const char *target,
+                         struct error **err)
+{
+    cleanup_close int home = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+    if (home < 0 || unshare(CLONE_NEWNS) || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL)) {
+        error_set_errno(err, errno, "create a mount namespace");
+        return false;
+    }
+    if (o->lower ? !mount_mapped_layers(m, o, target, err)
+                 : !mount_plain(m, o, target, err) ||
+                       !idmap_bind(target, target, o->uidmap, o->gidmap, err))
+        return false;
+    cleanup_close int tree = open_tree(AT_FDCWD, target, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+    if (tree < 0 || setns(home, CLONE_NEWNS) ||
+        move_mount(tree, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH)) {
+        error_set_errno(err, errno, "attach the ID-mapped mount at %s", target);
+        return false;
+    }
+    return true;
+}
+
+static bool mount_one(const Shim__Mount *m, const char *target, struct error **err)
+{
+    struct options o = {0};
+    read_options(m, &o);
+    bool ok =
+        o.uidmap && o.gidmap ? mount_mapped(m, &o, target, err) : mount_plain(m, &o, target, err);
+    buf_free(&o.data);
+    return ok;
 }
 
 bool rootfs_mount(const char *bundle, Shim__Mount *const *mounts, size_t n, struct error **err)

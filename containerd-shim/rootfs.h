@@ -5,7 +5,8 @@
 #include "common/error.h"
 #include "containerd-shim/messages.pb-c.h"
 
-/* On bundle/rootfs, each mount over the one before. May change the working directory. */
+/* On bundle/rootfs, each mount over the one before. May change the working directory and, if it
+ * fails, the mount namespace. The process must have only one thread. */
 bool rootfs_mount(const char *bundle, Shim__Mount *const *mounts, size_t n, struct error **err);
 void rootfs_unmount(const char *bundle);
 /* The folder that all paths of an overlay's lowerdir share, with its slash, and the option relative

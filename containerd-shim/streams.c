@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 
 static void close_all(int *fds)
 {
@@ -89,6 +90,14 @@ bool streams_prepare(struct streams *s, const char *bundle, struct error **error
     return true;
 }
 
+/* A process in a user namespace could not open /dev/stdout otherwise. */
+static bool hand_over(const struct streams *s, int fd)
+{
+    struct stat status;
+    return !s->uid || (fstat(fd, &status) == 0 &&
+                       (!S_ISFIFO(status.st_mode) || fchown(fd, s->uid, s->gid) == 0));
+}
+
 bool streams_enter(const struct streams *s, struct error **error)
 {
     for (int i = 0; i < 3; i++) {
@@ -100,6 +109,10 @@ bool streams_enter(const struct streams *s, struct error **error)
                 error_set_errno(error, errno, "open %s", path);
                 return false;
             }
+        }
+        if (!hand_over(s, fd)) {
+            error_set_errno(error, errno, "change the owner of %s", s->path[i]);
+            return false;
         }
         if (dup2(fd, i) < 0) {
             error_set_errno(error, errno, "dup2");

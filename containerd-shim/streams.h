@@ -6,6 +6,7 @@
  * and terminals are copied. */
 #pragma once
 #include <stdbool.h>
+#include <sys/types.h>
 #include "common/error.h"
 #include "containerd-shim/console.h"
 #include "containerd-shim/output.h"
@@ -14,6 +15,8 @@
 struct streams {
     char *path[3]; /* "": none */
     bool terminal, piped;
+    uid_t uid; /* with gid: who is to own the FIFOs or pipes; 0: they stay ours */
+    gid_t gid;
     bool lasting; /* the output survives containerd's end */
     int hold[3];
     int given[3], ours[3]; /* ends of pipes, while the process starts; -1: none */

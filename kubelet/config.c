@@ -70,6 +70,7 @@ static const struct config_field fields[] = {
     {"tlsCipherSuites", "tls-cipher-suites", CONFIG_LIST, false},
     {"tlsMinVersion", "tls-min-version", CONFIG_TEXT, false},
     {"tlsPrivateKeyFile", "tls-private-key-file", CONFIG_TEXT, false},
+    {"userNamespaces.idsPerPod", "user-namespace-ids-per-pod", CONFIG_INT64, true},
     {"volumeStatsAggPeriod", "volume-stats-agg-period", CONFIG_DURATION, false},
     {0},
 };
@@ -97,7 +98,7 @@ static const char unused[] =
     " staticPodURL staticPodURLHeader streamingConnectionIdleTimeout syncFrequency systemCgroups"
     " systemReservedCgroup tlsCurvePreferences"
     " topologyManagerPolicy topologyManagerPolicyOptions topologyManagerScope tracing"
-    " userNamespaces volumePluginDir ";
+    " volumePluginDir ";
 
 static const char *const always[] = {
     "authentication.webhook.enabled",

@@ -35,6 +35,7 @@ struct kubelet {
     struct pool *pulls; /* limits how many images are pulled at once; NULL: no limit */
     int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
     int64_t max_pods, pod_max_pids; /* pids: -1 for no limit */
+    uint32_t ids_per_pod;           /* in a pod's user namespace */
     char *version;                  /* for probes: "1.36" */
     char *image_dir;                /* on the runtime's file system of images; NULL: not known */
     char *allowed_sysctls;          /* "kernel.msg*,...", or NULL */
@@ -58,6 +59,7 @@ struct kubelet {
     /* --- the runtime's condition, as last asked --- */
     pthread_mutex_t runtime_lock;
     char *runtime_not_ready, *network_not_ready; /* NULL: ready; guarded by runtime_lock */
+    cJSON *runtime_handlers; /* as in the Node's status, or NULL; guarded by runtime_lock */
 };
 
 /* An event about a pod, or (object NULL) about this node. */

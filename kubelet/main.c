@@ -29,6 +29,7 @@
 #include "kubelet/node/node.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/static.h"
+#include "kubelet/pod/user_namespace.h"
 #include "kubelet/server/certificate.h"
 #include "kubelet/server/server.h"
 #include "kubelet/shutdown/shutdown.h"
@@ -59,7 +60,7 @@ static struct {
     char *log_max_size, *provider_config, *provider_bin_dir, *allowed_sysctls;
     struct shutdown_options shutdown;
     struct resource_manager_flags managers;
-    int64_t reserved_cpu_milli, max_parallel_pulls;
+    int64_t reserved_cpu_milli, max_parallel_pulls, ids_per_pod;
     char *config_dir;
     bool serialize_pulls, node_logs, node_log_queries;
 } flags;
@@ -112,6 +113,8 @@ static const struct flag flag_table[] = {
      "Maximum number of pods per CPU core; 0 means no limit"},
     {"pod-max-pids", FLAG_INT, &flags.pod_max_pids,
      "Maximum number of processes in a pod; -1 means no limit"},
+    {"user-namespace-ids-per-pod", FLAG_INT, &flags.ids_per_pod,
+     "Number of user and group IDs for each pod with hostUsers: false; a multiple of 65536"},
     {"node-labels", FLAG_STRINGS, &flags.labels,
      "Labels to register the node with: key=value,..."},
     {"register-node", FLAG_BOOL, &flags.register_node, "Create this node's Node object"},
@@ -341,6 +344,10 @@ static bool check_flags(struct error **err)
         error_setf(err, "--max-parallel-image-pulls must not be negative, nor above 1 with --serialize-image-pulls");
         return false;
     }
+    if (flags.ids_per_pod <= 0 || flags.ids_per_pod % USER_NAMESPACE_UNIT || flags.ids_per_pod > UINT32_MAX) {
+        error_setf(err, "--user-namespace-ids-per-pod must be a positive multiple of %d below 2^32", USER_NAMESPACE_UNIT);
+        return false;
+    }
     if (!shutdown_options_settle(&flags.shutdown, err) ||
         !resource_managers_check(&flags.managers, &flags.reserved_cpu_milli, err))
         return false;
@@ -533,6 +540,7 @@ static bool run_kubelet(struct error **err)
     k.max_pods = flags.max_pods;
     k.allowed_sysctls = flags.allowed_sysctls;
     k.pod_max_pids = flags.pod_max_pids;
+    k.ids_per_pod = (uint32_t)flags.ids_per_pod;
     k.version = mem_strdup("1.36");
     k.api = (struct kubelet_api){api_request, api_event, &clients};
     pthread_mutex_init(&k.lock, NULL);
@@ -674,6 +682,7 @@ int main(int argc, char **argv)
     flags.healthz_port = 10248;
     flags.max_pods = 110;
     flags.pod_max_pids = -1;
+    flags.ids_per_pod = USER_NAMESPACE_UNIT;
     flags.status_update_ms = 10000;
     flags.status_report_ms = 300000;
     flags.lease_seconds = 40;

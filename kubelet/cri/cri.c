@@ -92,6 +92,7 @@ void runtime_sandbox_clear(struct runtime_sandbox *s)
     free(s->pod_uid);
     free(s->pod_name);
     free(s->pod_namespace);
+    free(s->handler);
     free(s->ip);
     memset(s, 0, sizeof(*s));
 }
@@ -180,8 +181,32 @@ bool cri_supports_cdi(const struct cri *c, bool *supported, struct error **err)
     return status != NULL;
 }
 
+static int compare_handlers(const void *a, const void *b)
+{
+    const Runtime__V1__RuntimeHandler *const *x = a, *const *y = b;
+    return strcmp((*x)->name, (*y)->name);
+}
+
+/* Sorted, because containerd's order changes and the Node would be written each time. */
+static cJSON *handlers_json(Runtime__V1__RuntimeHandler **handlers, size_t count)
+{
+    if (!count)
+        return NULL;
+    qsort(handlers, count, sizeof(*handlers), compare_handlers);
+    cJSON *list = cJSON_CreateArray();
+    for (size_t i = 0; i < count; i++) {
+        const Runtime__V1__RuntimeHandlerFeatures *features = handlers[i]->features;
+        cJSON *entry = cJSON_CreateObject();
+        json_set_str(entry, "name", handlers[i]->name);
+        json_set_bool(entry, "features.recursiveReadOnlyMounts", features && features->recursive_read_only_mounts);
+        json_set_bool(entry, "features.userNamespaces", features && features->user_namespaces);
+        cJSON_AddItemToArray(list, entry);
+    }
+    return list;
+}
+
 bool cri_status(const struct cri *c, char **runtime_not_ready, char **network_not_ready, bool *strict_groups,
-                struct error **err)
+                cJSON **handlers, struct error **err)
 {
     Runtime__V1__StatusRequest request = RUNTIME__V1__STATUS_REQUEST__INIT;
     cleanup_answer Runtime__V1__StatusResponse *answer =
@@ -190,6 +215,7 @@ bool cri_status(const struct cri *c, char **runtime_not_ready, char **network_no
         return false;
     bool runtime = false, network = false;
     *strict_groups = answer->features && answer->features->supplemental_groups_policy;
+    *handlers = handlers_json(answer->runtime_handlers, answer->n_runtime_handlers);
     *runtime_not_ready = *network_not_ready = NULL;
     for (size_t i = 0; answer->status && i < answer->status->n_conditions; i++) {
         const Runtime__V1__RuntimeCondition *k = answer->status->conditions[i];
@@ -257,6 +283,7 @@ bool cri_list_sandboxes(const struct cri *c, const char *pod_uid, struct runtime
         o->pod_uid = mem_strdup(uid);
         o->pod_name = mem_strdup(s->metadata ? s->metadata->name : "");
         o->pod_namespace = mem_strdup(s->metadata ? s->metadata->namespace_ : "");
+        o->handler = mem_strdup(s->runtime_handler);
         o->attempt = s->metadata ? s->metadata->attempt : 0;
         o->ready = s->state == RUNTIME__V1__POD_SANDBOX_STATE__SANDBOX_READY;
         o->created_at = s->created_at;

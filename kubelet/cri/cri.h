@@ -1,5 +1,6 @@
 /* The Container Runtime Interface as the kubelet uses it: typed calls, plain C results. */
 #pragma once
+#include <cjson/cJSON.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include "common/buf.h"
@@ -54,7 +55,7 @@ struct runtime_container {
     bool has_status; /* cri_container_status has filled it in */
 };
 struct runtime_sandbox {
-    char *id, *pod_uid, *pod_name, *pod_namespace;
+    char *id, *pod_uid, *pod_name, *pod_namespace, *handler;
     bool ready;
     uint32_t attempt;
     int64_t created_at;
@@ -86,9 +87,10 @@ bool cri_cgroup_driver(const struct cri *c, const char **driver, struct error **
  * unless it is told otherwise. */
 bool cri_supports_cdi(const struct cri *c, bool *supported, struct error **err);
 /* true = asked; *not_ready stays NULL when runtime and network are ready, otherwise says why
- * (caller frees). strict_groups: can it give a process just the groups that the pod names? */
+ * (caller frees). strict_groups: can it give a process just the groups that the pod names?
+ * *handlers is the Node's status.runtimeHandlers (caller frees), or NULL if it reports none. */
 bool cri_status(const struct cri *c, char **runtime_not_ready, char **network_not_ready,
-                bool *strict_groups, struct error **err);
+                bool *strict_groups, cJSON **handlers, struct error **err);
 
 /* Only those that carry a pod uid label; pod_uid NULL: all pods. Newest first. */
 bool cri_list_sandboxes(const struct cri *c, const char *pod_uid, struct runtime_sandboxes *out,

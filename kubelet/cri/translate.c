@@ -162,6 +162,28 @@ static Runtime__V1__NamespaceOption *namespace_options(struct arena *a, const cJ
     return o;
 }
 
+static Runtime__V1__IDMapping **id_mappings(struct arena *a, struct id_range users)
+{
+    Runtime__V1__IDMapping **list = pointers(a, 1);
+    list[0] = arena_alloc(a, sizeof(**list));
+    runtime__v1__idmapping__init(list[0]);
+    list[0]->host_id = users.first;
+    list[0]->length = users.count;
+    return list;
+}
+
+static Runtime__V1__UserNamespace *user_namespace(struct arena *a, struct id_range users)
+{
+    if (!users.count)
+        return NULL;
+    Runtime__V1__UserNamespace *o = arena_alloc(a, sizeof(*o));
+    runtime__v1__user_namespace__init(o);
+    o->mode = RUNTIME__V1__NAMESPACE_MODE__POD;
+    o->uids = o->gids = id_mappings(a, users);
+    o->n_uids = o->n_gids = 1;
+    return o;
+}
+
 static Runtime__V1__SecurityProfile *security_profile(struct arena *a, const cJSON *profile, const char *localhost_dir,
                                                       Runtime__V1__ProfileType otherwise)
 {
@@ -422,6 +444,11 @@ cri_sandbox_config *translate_sandbox(struct arena *a, const struct translate_no
     return c;
 }
 
+void translate_sandbox_users(struct arena *a, struct id_range users, cri_sandbox_config *c)
+{
+    c->linux->security_context->namespace_options->userns_options = user_namespace(a, users);
+}
+
 /* --- containers --- */
 
 /* "hugepages-2Mi" of the limits is what the runtime knows as "2MB". */
@@ -605,6 +632,22 @@ static void container_labels(struct arena *a, const struct translate_container_i
     c->n_annotations = notes.count;
 }
 
+static bool check_recursive_read_only(const struct translate_container_input *in, struct error **err)
+{
+    const cJSON *m;
+    cJSON_ArrayForEach(m, json_get(in->container, "volumeMounts"))
+    {
+        if (!in->recursive_read_only && strcmp(json_str_or(m, "recursiveReadOnly", ""), "Enabled") == 0) {
+            error_setf(err,
+                       "failed to resolve recursive read-only mode: volume \"%s\" requested recursive read-only mode, but "
+                       "it is not supported by the runtime",
+                       json_str_or(m, "name", ""));
+            return false;
+        }
+    }
+    return true;
+}
+
 cri_container_config *translate_container(struct arena *a, const struct translate_node *node,
                                           const struct translate_container_input *in, struct error **err)
 {
@@ -613,6 +656,8 @@ cri_container_config *translate_container(struct arena *a, const struct translat
         error_setf(err, "the container's name is not usable");
         return NULL;
     }
+    if (!check_recursive_read_only(in, err))
+        return NULL;
     cri_container_config *c = arena_alloc(a, sizeof(*c));
     runtime__v1__container_config__init(c);
     c->metadata = arena_alloc(a, sizeof(*c->metadata));
@@ -654,6 +699,11 @@ cri_container_config *translate_container(struct arena *a, const struct translat
         m->container_path = copy(a, from->container_path);
         m->readonly = from->readonly;
         m->propagation = propagation_of(from->propagation);
+        m->recursive_read_only = from->recursive && in->recursive_read_only;
+        if (in->users.count && !from->keeps_ids && !from->image) {
+            m->uidmappings = m->gidmappings = id_mappings(a, in->users);
+            m->n_uidmappings = m->n_gidmappings = 1;
+        }
         if (from->image) {
             m->image = arena_alloc(a, sizeof(*m->image));
             runtime__v1__image_spec__init(m->image);
@@ -671,6 +721,7 @@ cri_container_config *translate_container(struct arena *a, const struct translat
     runtime__v1__linux_container_config__init(c->linux);
     c->linux->resources = translate_resources(a, node, in->pod, in->container);
     c->linux->security_context = container_security(a, node, in->pod, in->container, in->target_id);
+    c->linux->security_context->namespace_options->userns_options = user_namespace(a, in->users);
     return c;
 }
 

@@ -14,6 +14,8 @@ struct translate_mount {
     bool device;             /* a block device, not a mount */
     const char *permissions; /* of a device, such as "rw"; NULL: by readonly; not owned */
     bool of_api;             /* a whole volume whose files the kubelet writes */
+    bool recursive;          /* mounts below it are read-only too, if the runtime can do that */
+    bool keeps_ids;          /* its owners are not mapped into the pod's user namespace */
     const char *propagation; /* "HostToContainer", "Bidirectional", NULL or "None"; not owned */
     char *image,
         *image_sub_path; /* what the runtime is to mount in place of host_path; NULL: none */
@@ -44,6 +46,12 @@ cri_sandbox_config *translate_sandbox(struct arena *a, const struct translate_no
                                       const cJSON *pod, uint32_t attempt,
                                       const char *cgroup_parent);
 
+/* The node's IDs for a user namespace's users and groups, from its root on. */
+struct id_range {
+    uint32_t first, count; /* count 0: the pod is in the node's user namespace */
+};
+void translate_sandbox_users(struct arena *a, struct id_range users, cri_sandbox_config *c);
+
 /* A container's resources alone. */
 cri_resources *translate_resources(struct arena *a, const struct translate_node *node,
                                    const cJSON *pod, const cJSON *container);
@@ -55,6 +63,8 @@ struct translate_container_input {
     const struct env_list *env;
     const struct translate_mounts *mounts;
     const char *target_id; /* an ephemeral container joins the processes of this one; NULL: none */
+    struct id_range users;
+    bool recursive_read_only; /* the runtime supports it */
 };
 /* An error is Kubernetes' CreateContainerConfigError or InvalidImageName. */
 cri_container_config *translate_container(struct arena *a, const struct translate_node *node,

@@ -160,8 +160,13 @@ static bool ask_runtime(struct node_agent *a)
     cleanup_error struct error *failure = NULL;
     char *runtime = NULL, *network = NULL;
     bool strict_groups = false;
-    if (cri_status(&k->cri, &runtime, &network, &strict_groups, &failure)) {
+    cJSON *handlers = NULL;
+    if (cri_status(&k->cri, &runtime, &network, &strict_groups, &handlers, &failure)) {
         atomic_store(&k->strict_groups, strict_groups);
+        pthread_mutex_lock(&k->runtime_lock);
+        cJSON_Delete(k->runtime_handlers);
+        k->runtime_handlers = handlers;
+        pthread_mutex_unlock(&k->runtime_lock);
     } else {
         runtime = mem_strdup(error_message(failure));
         network = NULL;
@@ -227,6 +232,10 @@ static cJSON *status_now(struct node_agent *a, const cJSON *old)
     unsigned under = atomic_load(&k->pressure);
     struct node_pressure pressure = {under & PRESSURE_MEMORY, under & PRESSURE_DISK, under & PRESSURE_PID};
     pthread_mutex_lock(&k->runtime_lock);
+    if (k->runtime_handlers)
+        json_set(status, "runtimeHandlers", json_dup(k->runtime_handlers));
+    else if (json_get(old, "runtimeHandlers"))
+        json_set(status, "runtimeHandlers", cJSON_CreateNull());
     json_set(status, "conditions",
              node_conditions(json_get(old, "conditions"), &pressure, k->runtime_not_ready, k->network_not_ready,
                              time_now_seconds()));
@@ -360,7 +369,7 @@ static bool register_node(struct node_agent *a, struct error **err)
 static bool worth_reporting(const cJSON *old, const cJSON *status)
 {
     static const char *const plain[] = {"nodeInfo", "images", "addresses", "daemonEndpoints",
-                                        "volumesInUse"};
+                                        "volumesInUse", "features", "runtimeHandlers"};
     for (size_t i = 0; i < ARRAY_LEN(plain); i++)
         if (json_get(status, plain[i]) && !json_equal(json_get(old, plain[i]), json_get(status, plain[i])))
             return true;
@@ -651,6 +660,7 @@ struct node_agent *node_agent_start(struct kubelet *k, const struct node_config 
     a->told_ready = -1;
     pthread_mutex_init(&a->lock, NULL);
     thread_cond_init(&a->wake);
+    ask_runtime(a); /* the first pods already depend on its features */
     pthread_attr_t thread_attr;
     pthread_attr_init(&thread_attr);
     pthread_attr_setstacksize(&thread_attr, 512 * 1024);

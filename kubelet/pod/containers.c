@@ -2,7 +2,6 @@
  * https://kubernetes.io/docs/concepts/workloads/pods/init-containers/
  * https://kubernetes.io/docs/concepts/workloads/pods/sidecar-containers/ */
 #include "common/json.h"
-#include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/span_step.h"
@@ -13,6 +12,8 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/restart_all.h"
+#include "kubelet/pod/runtime_handler.h"
+#include "kubelet/pod/user_namespace.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/devices/allocations.h"
 #include <string.h>
@@ -66,34 +67,21 @@ cri_sandbox_config *pod_sandbox_config(struct kubelet *k, struct arena *a, const
     return translate_sandbox(a, &node, pod, attempt, cgroup);
 }
 
-/* The runtime's name for the pod's RuntimeClass; NULL for its default.
- * https://kubernetes.io/docs/concepts/containers/runtime-class/ */
-static bool find_handler(struct kubelet *k, const cJSON *pod, char **handler, struct error **err)
+bool pod_user_namespace(struct pod *p, const cJSON *pod, struct id_range *users, struct error **err)
 {
-    const char *name = json_str(pod, "spec.runtimeClassName");
-    if (!name || !*name)
-        return true;
-    cleanup_free char *path = kube_path_new("node.k8s.io/v1", "runtimeclasses", NULL, name, NULL);
-    cleanup_error struct error *failure = NULL;
-    cleanup_json cJSON *class = k->api.request(k->api.userdata, "GET", path, NULL, NULL, &failure);
-    if (class)
-        *handler = mem_strdup(json_str_or(class, "handler", ""));
-    else if (failure && failure->code == 404)
-        error_setf(err, "failed to get sandbox runtime: RuntimeClass.node.k8s.io \"%s\" not found", name);
-    else
-        error_setf(err, "failed to get sandbox runtime: %s", error_message(failure));
-    return class != NULL;
+    const struct user_namespace_options options = {p->kubelet->root_dir, "/etc", p->kubelet->ids_per_pod};
+    *users = (struct id_range){0};
+    return json_bool(pod, "spec.hostUsers", true) || user_namespace_ensure(&options, p->uid, users, err);
 }
 
-static bool runtime_handler(struct kubelet *k, const cJSON *pod, char **handler, struct error **err)
+static bool run_sandbox(struct pod *p, const cJSON *pod, struct arena *a, cri_sandbox_config *config, struct error **err)
 {
-    if (!find_handler(k, pod, handler, err))
+    cleanup_free char *handler = runtime_handler_choose(p->kubelet, pod, err), *id = NULL;
+    struct id_range users;
+    if (!handler || !pod_user_namespace(p, pod, &users, err))
         return false;
-    if (json_bool(pod, "spec.hostUsers", true))
-        return true;
-    /* Root of such a pod must not be the node's. */
-    error_setf(err, "RuntimeClass handler \"%s\" does not support user namespaces", *handler ? *handler : "");
-    return false;
+    translate_sandbox_users(a, users, config);
+    return cri_run_sandbox(&p->kubelet->cri, config, handler, &id, err);
 }
 
 /* The kernel takes no longer one, and the runtime would only say "Invalid argument". */
@@ -149,14 +137,11 @@ static const struct runtime_sandbox *ensure_sandbox(struct pod *p, const struct 
     }
     cleanup_arena struct arena a = {0};
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
-    cleanup_free char *id = NULL;
     cri_sandbox_config *config = pod_sandbox_config(k, &a, o->json, attempt, cgroup);
-    cleanup_free char *handler = NULL;
     if (k->policy_gate && !pod_host_network(o->json))
         policy_gate_prefetch(k->policy_gate, &p->policy_pass);
     int64_t began_us = time_monotonic_us();
-    if (!hostname_fits(config->hostname, &failure) || !runtime_handler(k, o->json, &handler, &failure) ||
-        !cri_run_sandbox(&k->cri, config, handler, &id, &failure)) {
+    if (!hostname_fits(config->hostname, &failure) || !run_sandbox(p, o->json, &a, config, &failure)) {
         kubelet_event(k, o->json, NULL, "Warning", "FailedCreatePodSandBox", "Failed to create pod sandbox: %s",
                       error_message(failure));
         step_phase("sandbox", NULL, began_us, error_message(failure));

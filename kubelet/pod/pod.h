@@ -137,6 +137,9 @@ void pod_sync_containers(struct pod *p,
 /* translate_sandbox() with the node's name servers as they are now. */
 cri_sandbox_config *pod_sandbox_config(struct kubelet *k, struct arena *a, const cJSON *pod,
                                        uint32_t attempt, const char *cgroup);
+/* The IDs of the pod's own user namespace, if it asks for one. */
+bool pod_user_namespace(struct pod *p, const cJSON *pod, struct id_range *users,
+                        struct error **err);
 /* The pod came to its end: all main containers are done and will not be started again. */
 bool pod_is_done(struct pod *p, const struct kube_object *o);
 void pod_sync_terminating(struct pod *p, const struct kube_object *o); /* terminate.c */

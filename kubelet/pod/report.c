@@ -9,6 +9,7 @@
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/restart_all.h"
 #include "kubelet/pod/static.h"
+#include "kubelet/pod/runtime_handler.h"
 #include "kubelet/pod/status.h"
 #include <string.h>
 
@@ -287,6 +288,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
     const struct kube_object *shown = p->is_static ? p->mirror : o; /* how the API shows it */
     const cJSON *api_status = shown ? json_get(shown->json, "status") : NULL;
     if (!p->settled) {
+        const struct runtime_sandbox *sandbox = pod_current_sandbox(p);
         struct status_input in = {
             .pod = o->json,
             .old_status = p->status ? p->status : api_status,
@@ -301,6 +303,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
             .end_reason = p->end_reason,
             .end_message = p->end_message,
             .disrupted = p->ended_by_kubelet,
+            .recursive_read_only = runtime_handler_has_recursive_read_only(p->kubelet, sandbox ? sandbox->handler : NULL),
             .terminal = false,
             .now = time_now_seconds(),
         };

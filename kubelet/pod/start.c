@@ -10,6 +10,7 @@
 #include "kubelet/metrics.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/pod/resize.h"
+#include "kubelet/pod/runtime_handler.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/dra/cdi.h"
 #include "kubelet/devices/allocations.h"
@@ -398,10 +399,11 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_json cJSON *cdi = cJSON_CreateArray();
     cleanup_json cJSON *allocated = allocations_of(k->allocations, p->uid), *annotations = cJSON_CreateObject();
     const cJSON *grants = json_get(allocated, s->name);
-    struct translate_container_input in = {o->json, spec, restart_count, image, &env, &mounts, target_id};
+    struct translate_container_input in = {o->json, spec, restart_count, image, &env, &mounts, target_id, .users = {0},
+                                           .recursive_read_only = runtime_handler_has_recursive_read_only(k, sandbox->handler)};
     if (target_name && *target_name && !target_id)
         error_setf(&failure, "unable to find target container %s", target_name);
-    if (failure || !service_env(p, o->json, &services, &failure) ||
+    if (failure || !pod_user_namespace(p, o->json, &in.users, &failure) || !service_env(p, o->json, &services, &failure) ||
         !env_build(&downward, spec, k->objects, &services, &env, &failure) ||
         !check_run_as_non_root(p, o->json, spec, image, &failure) ||
         !all_mounts(p, o->json, spec, &env, ips, restart_count, &mounts, &failure) ||
@@ -423,6 +425,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_free char *log_path = mem_printf("%s/%s", log_dir, config->log_path);
     cleanup_free char *cgroup = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
     cri_sandbox_config *sandbox_config = pod_sandbox_config(k, &a, o->json, sandbox->attempt, cgroup);
+    translate_sandbox_users(&a, in.users, sandbox_config);
     cleanup_free char *id = NULL;
     if (!make_directories(container_logs, 0755, &failure) ||
         !cri_create_container(&k->cri, sandbox->id, config, sandbox_config, &id, &failure)) {

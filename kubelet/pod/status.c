@@ -75,7 +75,7 @@ static void set_resources(cJSON *o, const cJSON *spec, const cJSON *applied)
     json_set(o, "resources", cJSON_IsObject(actual) ? json_dup(actual) : cJSON_CreateObject());
 }
 
-static void set_volume_mounts(cJSON *o, const cJSON *spec)
+static void set_volume_mounts(cJSON *o, const cJSON *spec, bool recursive_read_only)
 {
     const cJSON *m;
     cJSON_ArrayForEach(m, json_get(spec, "volumeMounts"))
@@ -85,7 +85,7 @@ static void set_volume_mounts(cJSON *o, const cJSON *spec)
         json_set_str(e, "mountPath", json_str_or(m, "mountPath", ""));
         if (json_bool(m, "readOnly", false)) {
             json_set_bool(e, "readOnly", true);
-            json_set_str(e, "recursiveReadOnly", "Disabled");
+            json_set_str(e, "recursiveReadOnly", recursive_read_only && mount_asks_recursive_read_only(m) ? "Enabled" : "Disabled");
         }
         cJSON_AddItemToArray(json_ensure_array(o, "volumeMounts"), e);
     }
@@ -152,7 +152,7 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
         json_set_bool(o, "started", started);
     if (c)
         set_resources(o, want->spec, s && c->state == CONTAINER_RUNNING ? s->applied : NULL);
-    set_volume_mounts(o, want->spec);
+    set_volume_mounts(o, want->spec, in->recursive_read_only);
     return o;
 }
 

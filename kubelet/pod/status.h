@@ -14,9 +14,10 @@ struct status_input {
     const char *host_ip;
     const char *runtime; /* the beginning of containers' ids; NULL: containerd */
     const char *end_phase, *end_reason, *end_message; /* NULL, or what ends the pod */
-    bool disrupted; /* with end_phase: it was the kubelet's choice */
-    bool terminal;  /* it came to its end: nothing will be started again */
-    int64_t now;    /* seconds */
+    bool disrupted;           /* with end_phase: it was the kubelet's choice */
+    bool recursive_read_only; /* the pod's runtime handler supports it */
+    bool terminal;            /* it came to its end: nothing will be started again */
+    int64_t now;              /* seconds */
 };
 cJSON *status_compute(const struct status_input *in);
 /* Is any of the containers running, or in a state that the runtime does not know? */

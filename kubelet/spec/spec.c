@@ -120,6 +120,11 @@ bool container_restarts(const cJSON *pod, const struct pod_container *c, int exi
     return strcmp(policy, "Always") == 0 || (strcmp(policy, "OnFailure") == 0 && exit_code != 0);
 }
 
+bool mount_asks_recursive_read_only(const cJSON *volume_mount)
+{
+    return strcmp(json_str_or(volume_mount, "recursiveReadOnly", "Disabled"), "Disabled") != 0;
+}
+
 bool pod_strict_groups(const cJSON *pod)
 {
     return strcmp(json_str_or(pod, "spec.securityContext.supplementalGroupsPolicy", ""), "Strict") == 0;

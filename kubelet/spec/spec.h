@@ -36,6 +36,7 @@ const char *pod_restart_policy(const cJSON *pod); /* "Always" by default */
 bool container_restarts(const cJSON *pod, const struct pod_container *c, int exit_code);
 /* The action of the container's first restart rule that matches the exit code, or NULL. */
 const char *container_restart_action(const cJSON *container, int exit_code);
+bool mount_asks_recursive_read_only(const cJSON *volume_mount); /* Enabled or IfPossible */
 bool pod_strict_groups(const cJSON *pod); /* no groups that only the image knows */
 bool pod_host_network(const cJSON *pod);
 /* "Succeeded" or "Failed" in the API. */

@@ -427,18 +427,12 @@ bool volumes_mounts(const struct volume_node *n, const cJSON *pod, const cJSON *
             free(host);
             host = mem_strdup(bound);
         }
-        /* No runtime that we know says that it can do it. */
-        if (strcmp(json_str_or(m, "recursiveReadOnly", ""), "Enabled") == 0) {
-            error_setf(err,
-                       "failed to resolve recursive read-only mode: volume \"%s\" requested recursive read-only mode, but "
-                       "it is not supported by the runtime",
-                       name);
-            return false;
-        }
         bool readonly = json_bool(m, "readOnly", false) || json_bool(volume, VOLUME_READONLY, false) || has_api_content(volume) ||
                         volume_is_image(volume);
         translate_mounts_add(out, host, absolute, readonly, json_str(m, "mountPropagation"));
         out->items[out->count - 1].of_api = has_api_content(volume) && !(subpath && *subpath);
+        out->items[out->count - 1].recursive = mount_asks_recursive_read_only(m);
+        out->items[out->count - 1].keeps_ids = volume_is_image(volume); /* an overlay cannot be ID-mapped */
     }
     return nested_mount_points_make(out, err) && add_devices(n, pod, container, out, err);
 }

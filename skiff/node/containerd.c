@@ -95,12 +95,17 @@ static void add_runtime(const struct machine *machine, struct buf *out)
     const char *shim = settings_text(machine->settings, "containerd.shim");
     cleanup_free char *own_shim = mem_printf("%s/containerd-shim", paths_programs());
     bool is_standard = strcmp(shim, STANDARD_SHIM) == 0;
+    /* containerd 2 asks only runtimes of the standard type whether they support user namespaces. */
+    bool replaces_standard = !*shim && version_of("containerd") >= 2000;
     buf_adds(out, "[" CRI ".containerd]\ndefault_runtime_name = \"runc\"\n");
     add_string(out, "snapshotter", containerd_snapshotter(machine));
     buf_adds(out, "[" CRI ".containerd.runtimes.runc]\n");
-    add_string(out, "runtime_type", *shim ? shim : own_shim);
+    add_string(out, "runtime_type", *shim ? shim : replaces_standard ? STANDARD_SHIM : own_shim);
+    if (replaces_standard)
+        add_string(out, "runtime_path", own_shim);
     buf_adds(out, "[" CRI ".containerd.runtimes.runc.options]\n");
-    add_string(out, is_standard ? "BinaryName" : "ConfigPath", choose_runtime(machine));
+    add_string(out, is_standard || replaces_standard ? "BinaryName" : "ConfigPath",
+               choose_runtime(machine));
     if (machine_uses_systemd(machine))
         add_bool(out, "SystemdCgroup", true);
 }

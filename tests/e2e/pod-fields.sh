@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Pod fields that are rarely used have their effect; those that cannot have it are dropped or draw a warning.
 . "$(dirname "$0")/../tools/cluster.sh"
+. tests/tools/kubelet-flags.sh
 test_namespace e2e-fields
 field() { kn get pod "$1" -o jsonpath="$2"; }
 waiting_message() { field "$1" '{.status.containerStatuses[0].state.waiting.message}'; }
@@ -23,6 +24,7 @@ spec:
 YAML
 }
 
+kn create service clusterip linked --tcp=80 >/dev/null
 {
     file_pod from-file "echo \\\"# note\\nB='b'\\nA='x y\\nz' # end\\\" >/v/e" 'key: A'
     file_pod optional "echo \\\"B='b'\\\" >/v/e" 'key: A, optional: true'
@@ -63,7 +65,27 @@ spec:
     env:
     - {name: M, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: 1Mi}}}
     - {name: C, valueFrom: {resourceFieldRef: {resource: limits.cpu, divisor: 1m}}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: users}
+spec: {hostUsers: false, restartPolicy: Never, containers: [{name: c, image: $BUSYBOX, command: [cat, /proc/self/uid_map]}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: input}
+spec:
+  restartPolicy: Never
+  terminationGracePeriodSeconds: 0
+  containers:
+  - {name: once, image: $BUSYBOX, stdin: true, stdinOnce: true, command: [cat]}
+  - {name: again, image: $BUSYBOX, stdin: true, command: [cat]}
 YAML
+    for links in true false; do
+        echo "---
+            {apiVersion: v1, kind: Pod, metadata: {name: links-$links}, spec: {enableServiceLinks: $links, restartPolicy: Never,
+            containers: [{name: c, image: $BUSYBOX, command: [sh, -c, 'echo \$(env | grep -o ^.*_SERVICE_HOST | sort)']}]}}"
+    done
 } | kn create -f - >/dev/null
 
 comes_to "fileKeyRef takes a value of several lines from a file" '^\[x y/z\]/$' kn logs from-file -c c
@@ -75,6 +97,24 @@ comes_to "a pod's limits are its containers' in the downward API" '^50 200$' kn 
 comes_to "RestartAllContainers runs the pod again" '^Succeeded$' field restart-all '{.status.phase}'
 check_equal "each container twice" '1 1 1' "$(field restart-all '{.status.initContainerStatuses[*].restartCount} {.status.containerStatuses[*].restartCount}')"
 check_output "with its volume as it was" '^2 /v/runs$' kn logs restart-all -c c
+
+comes_to "a pod has its namespace's Services in its environment" '^KUBERNETES_SERVICE_HOST LINKED_SERVICE_HOST$' kn logs links-true
+comes_to "without enableServiceLinks, only the API's" '^KUBERNETES_SERVICE_HOST$' kn logs links-false
+
+send() { kn attach -qi input -c "$1" <<<"$2" >/dev/null; }
+kn wait pod/input --for=condition=Ready --timeout=30s >/dev/null
+send again first
+send once only
+comes_to "stdinOnce closes the input when the first client leaves" '^Completed$' field input '{.status.containerStatuses[?(@.name=="once")].state.terminated.reason}'
+send again second
+comes_to "without it, the next client can write" '^second$' kn logs input -c again
+
+# tests/conformance/user-namespaces brings a runtime that supports them.
+if [ "$(runtime_features "$(field users '{.spec.nodeName}')" | jq .userNamespaces)" = true ]; then
+    comes_to "hostUsers: false gives a pod its own IDs" '^ +0 +[1-9][0-9]+ +65536$' kn logs users
+else
+    comes_to "hostUsers: false is refused where the runtime cannot do it" 'FailedCreatePodSandBox.*runtime does not support user namespaces' kn events --for pod/users
+fi
 
 dry_run() { # members of the pod's spec, members of its container
     kn create --dry-run=server -o json -f - 2>&1 <<<"---

@@ -15,3 +15,4 @@ kubelet_flags() {
 kubelet_answers() { on "$1" curl -sf --max-time 2 http://127.0.0.1:10248/readyz; }
 node_condition() { k get node "$1" -o jsonpath="{.status.conditions[?(@.type==\"$2\")].status}"; }
 node_condition_is() { [ "$(node_condition "$1" "$2")" = "$3" ]; }
+runtime_features() { k get node "$1" -o json | jq -c '.status.runtimeHandlers[]? | select(.name == "").features'; }

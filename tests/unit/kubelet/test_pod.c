@@ -1000,7 +1000,7 @@ END_TEST
 START_TEST(does_not_run_as_the_nodes_root)
 {
     create("{\"hostUsers\":false,\"containers\":[{\"name\":\"app\",\"image\":\"i:1\"}]}");
-    wait_event("Warning FailedCreatePodSandBox - Failed to create pod sandbox: RuntimeClass handler \"\" does not "
+    wait_event("Warning FailedCreatePodSandBox - Failed to create pod sandbox: can't set `spec.hostUsers: false`, runtime does not "
                "support user namespaces");
     ck_assert_int_eq(calls("Run"), 0);
 }
