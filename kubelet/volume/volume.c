@@ -253,7 +253,7 @@ static bool setup_local(const struct volume_node *n, const char *dir, const cJSO
     if (!local_volume_setup(n, dir, volume, &mounted, err))
         return false;
     int64_t gid = json_int(pod, "spec.securityContext.fsGroup", -1);
-    return !mounted || gid < 0 || volume_give_to_group(dir, pod, gid, err);
+    return !mounted || gid < 0 || json_bool(volume, VOLUME_READONLY, false) || volume_give_to_group(dir, pod, gid, err);
 }
 
 /* By a container, in its volumeMounts or volumeDevices. */
