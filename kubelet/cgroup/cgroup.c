@@ -292,8 +292,7 @@ static void inherit_cpuset(const char *parent, const char *dir)
 }
 
 /* mkdir -p below a hierarchy's mount, with what a new group of this kind needs. */
-static bool make_group(const struct cgroups *g, const char *hierarchy, const char *path, char **dir_out,
-                       struct error **err)
+static bool make_group(const struct cgroups *g, const char *hierarchy, const char *path, struct error **err)
 {
     cleanup_buf struct buf dir = {0};
     buf_adds(&dir, g->mount_point);
@@ -319,7 +318,6 @@ static bool make_group(const struct cgroups *g, const char *hierarchy, const cha
             inherit_cpuset(parent, buf_str(&dir));
         p += n;
     }
-    *dir_out = buf_take(&dir);
     return true;
 }
 
@@ -452,16 +450,18 @@ bool cgroups_ensure_pod(struct cgroups *g, const char *path, const struct cgroup
 {
     int64_t began_us = time_monotonic_us();
     cleanup_free char *existing = cgroups_dir(g, "memory", path);
-    const char *operation = existing && access(existing, F_OK) == 0 ? "update" : "create";
+    bool exists = existing && access(existing, F_OK) == 0;
     if (g->systemd && !tell_systemd(g, path, l, err))
         return false;
     for (size_t i = 0; i < g->managed; i++) {
-        cleanup_free char *dir = NULL;
-        if (!make_group(g, g->hierarchies[i], path, &dir, err))
+        const char *hierarchy = g->hierarchies[i];
+        cleanup_free char *dir = mem_printf("%s%s%s%s", g->mount_point, *hierarchy ? "/" : "", hierarchy, path);
+        /* Creating a group waits for a lock of the kernel that each starting container holds for milliseconds. */
+        if ((!exists || access(dir, F_OK) != 0) && !make_group(g, hierarchy, path, err))
             return false;
-        apply_limits(g, g->hierarchies[i], dir, l);
+        apply_limits(g, hierarchy, dir, l);
     }
-    kubelet_metrics_cgroup(operation, began_us);
+    kubelet_metrics_cgroup(exists ? "update" : "create", began_us);
     return true;
 }
 

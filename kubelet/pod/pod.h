@@ -77,6 +77,7 @@ struct pod {
 
     struct runtime_sandboxes sandboxes;   /* newest first; written by the worker only */
     struct runtime_containers containers; /* newest first; written by the worker only */
+    bool listing_outdated; /* the worker has changed the runtime since it listed these */
     struct pod_container_state *states;
     size_t state_count;
     struct image_volume *image_volumes; /* those that a container was to mount */

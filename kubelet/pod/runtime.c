@@ -86,6 +86,7 @@ bool pod_refresh_runtime(struct pod *p, struct error **err)
     cleanup_runtime_containers struct runtime_containers containers = {0};
     if (!cri_list_sandboxes(cri, p->uid, &sandboxes, err) || !cri_list_containers(cri, p->uid, &containers, err))
         return false;
+    p->listing_outdated = false;
     /* Only this thread changes the lists, so they may be read without the lock here. */
     for (size_t i = 0; i < sandboxes.count; i++) {
         struct runtime_sandbox *s = &sandboxes.items[i], *known = find_sandbox(&p->sandboxes, s->id);

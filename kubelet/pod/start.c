@@ -386,6 +386,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     cleanup_free char *image = mem_strdup(s->image.ref);
     cleanup_free char *path = pod_field_path(s);
     pthread_mutex_unlock(&p->lock);
+    p->listing_outdated = true;
     if (unstarted)
         cri_remove_container(&k->cri, unstarted, NULL);
 

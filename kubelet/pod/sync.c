@@ -121,7 +121,7 @@ void pod_sync(struct pod *p)
         if (!restarting)
             pod_sync_containers(p, run);
         cleanup_error struct error *lost = NULL;
-        if (!pod_refresh_runtime(p, &lost))
+        if ((p->listing_outdated || restarting) && !pod_refresh_runtime(p, &lost))
             pod_wake_after(p, 1000);
     }
     bool first = !p->status;
