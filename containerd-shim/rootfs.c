@@ -1,3 +1,6 @@
+/* Mounts what containerd's snapshotter describes, usually one overlay. For a container in a user
+ * namespace, the options uidmap and gidmap ask for ID-mapped layers. This runs in the child that
+ * becomes the OCI runtime, so it may block and change namespaces. */
 #include "containerd-shim/rootfs.h"
 #include "common/buf.h"
 #include "common/mem.h"
