@@ -18,6 +18,8 @@ admission_step service_account_mutate;
 admission_step node_restriction_mutate;
 bool node_restriction_admit_token(struct admission_request *a, const char *node,
                                   struct error **err);
+bool node_restriction_admit_pod_certificate(struct admission_request *a, const char *node,
+                                            struct error **err);
 admission_step taint_new_nodes_mutate, default_tolerations_mutate;
 admission_step always_pull_images_mutate, deny_external_ips_validate;
 /* Pods, what makes pods (warnings only), and the labels of namespaces. */
@@ -33,6 +35,8 @@ admission_step claim_resize_validate;
 /* Who may approve or sign for a signer, and that nobody asks for the rights of all. */
 admission_step certificate_approval_validate, certificate_signing_validate,
     certificate_subject_validate;
+/* Who may write a signer's ClusterTrustBundles, and the status of its PodCertificateRequests. */
+admission_step trust_bundle_attest_validate, pod_certificate_signing_authorize;
 /* Expressions in CEL (policy.h). */
 admission_step mutating_policies_mutate, validating_policies_validate;
 /* Who writes a policy or a binding must be allowed to read its parameters. */

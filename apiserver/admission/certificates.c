@@ -3,6 +3,7 @@
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "apiserver/auth/auth.h"
+#include "apiserver/schema/field_errors.h"
 #include "common/csr.h"
 #include "common/json.h"
 #include "common/mem.h"
@@ -26,11 +27,16 @@ static bool may_use_signer(const struct admission_request *a, const char *verb, 
 }
 
 /* For this signer, or for all of its domain. */
+static bool is_granted(const struct admission_request *a, const char *verb, const char *signer)
+{
+    cleanup_free char *domain = mem_printf("%.*s/*", (int)strcspn(signer, "/"), signer);
+    return may_use_signer(a, verb, signer) || may_use_signer(a, verb, domain);
+}
+
 static bool may_for_signer(struct admission_request *a, const char *verb, const char *signer,
                            struct error **err)
 {
-    cleanup_free char *domain = mem_printf("%.*s/*", (int)strcspn(signer, "/"), signer);
-    if (may_use_signer(a, verb, signer) || may_use_signer(a, verb, domain))
+    if (is_granted(a, verb, signer))
         return true;
     cleanup_free char *why =
         mem_printf("user not permitted to %s requests with signerName \"%s\"", verb, signer);
@@ -87,4 +93,33 @@ bool certificate_signing_validate(struct admission_request *a, struct error **er
 {
     return !signs(a->object, a->old) ||
            may_for_signer(a, "sign", json_str_or(a->old, "spec.signerName", ""), err);
+}
+
+/* The garbage collector changes owners and finalizers of any object. */
+static bool changes_only_owners(const struct admission_request *a)
+{
+    return a->old && json_equal_at(a->object, a->old, "spec") &&
+           json_equal_at(a->object, a->old, "metadata.labels") &&
+           json_equal_at(a->object, a->old, "metadata.annotations");
+}
+
+bool trust_bundle_attest_validate(struct admission_request *a, struct error **err)
+{
+    const char *signer = json_str_or(a->object, "spec.signerName", "");
+    if (!*signer || changes_only_owners(a) || is_granted(a, "attest", signer))
+        return true;
+    cleanup_free char *why = mem_printf("user not permitted to attest for signerName \"%s\"", signer);
+    return admission_refuse(a, why, err);
+}
+
+bool pod_certificate_signing_authorize(struct admission_request *a, struct error **err)
+{
+    if (!admission_concerns(a, "podcertificaterequests.certificates.k8s.io/status"))
+        return true;
+    const char *signer = json_str_or(a->old, "spec.signerName", "");
+    cleanup_field_errors struct field_errors errors = {0};
+    if (!json_equal_at(a->object, a->old, "status") && !is_granted(a, "sign", signer))
+        field_forbidden(&errors, PATH_CHILD(PATH_ROOT("spec"), "signerName"),
+                        "User \"%s\" is not permitted to \"sign\" for signer \"%s\"", a->user->name, signer);
+    return field_errors_check(&errors, a->r->group, a->r->kind, a->name, err);
 }

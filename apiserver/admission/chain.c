@@ -45,6 +45,8 @@ static const struct link {
      CERTIFICATE_REQUESTS "/approval"},
     {CERTIFICATE_SIGNING, UPDATE, NULL, certificate_signing_validate,
      CERTIFICATE_REQUESTS "/status"},
+    {CLUSTER_TRUST_BUNDLE_ATTEST, CREATE | UPDATE, NULL, trust_bundle_attest_validate,
+     "clustertrustbundles.certificates.k8s.io"},
     {CERTIFICATE_SUBJECT_RESTRICTION, CREATE, NULL, certificate_subject_validate,
      CERTIFICATE_REQUESTS},
     {DEFAULT_INGRESS_CLASS, CREATE, default_ingress_class_mutate, NULL,
@@ -98,7 +100,7 @@ static void adopt_object_name(struct admission_request *a)
 bool admission_validate(struct admission_request *a, struct error **err)
 {
     adopt_object_name(a);
-    if (!policy_params_authorize(a, err) ||
+    if (!policy_params_authorize(a, err) || !pod_certificate_signing_authorize(a, err) ||
         !admin_access_authorize(a, err)) /* no plug-ins: they cannot be disabled */
         return false;
     for (size_t i = 0; i < ARRAY_LEN(chain); i++)

@@ -321,6 +321,7 @@ static const struct {
     {"csinodes.storage.k8s.io,leases.coordination.k8s.io", admit_lease_or_csinode},
     {"resourceslices.resource.k8s.io", admit_resource_slice},
     {CERTIFICATE_REQUESTS, admit_node_csr},
+    {"podcertificaterequests.certificates.k8s.io/*", node_restriction_admit_pod_certificate},
 };
 
 bool node_restriction_mutate(struct admission_request *a, struct error **err)

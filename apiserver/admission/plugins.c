@@ -12,6 +12,7 @@ static const char *const names[PLUGINS_COUNT] = {
     [CERTIFICATE_APPROVAL] = "CertificateApproval",
     [CERTIFICATE_SIGNING] = "CertificateSigning",
     [CERTIFICATE_SUBJECT_RESTRICTION] = "CertificateSubjectRestriction",
+    [CLUSTER_TRUST_BUNDLE_ATTEST] = "ClusterTrustBundleAttest",
     [DEFAULT_INGRESS_CLASS] = "DefaultIngressClass",
     [DEFAULT_STORAGE_CLASS] = "DefaultStorageClass",
     [DEFAULT_TOLERATION_SECONDS] = "DefaultTolerationSeconds",
@@ -35,7 +36,7 @@ static const char *const names[PLUGINS_COUNT] = {
     [EVENT_RATE_LIMIT] = "EventRateLimit",
 };
 /* On by default in Kubernetes, so that many name them; here they have nothing to do. */
-static const char idle[] = "AlwaysAdmit,ClusterTrustBundleAttest,PodTopologyLabels";
+static const char idle[] = "AlwaysAdmit,PodTopologyLabels";
 
 /* Constant after admission_configure(). */
 static bool off[PLUGINS_COUNT] = {

@@ -18,7 +18,7 @@ const char *auth_node_name(const struct api_user *u)
 
 /* Which objects of a resource. What the write path sees better (the name of a new object, the node
  * of the pod whose status is written) is left to NodeRestriction. */
-enum scope { ANY, OWN_NODE, OWN_CSINODE, OWN_LEASE, OF_NODE, PODS_OF_NODE, SLICES_OF_NODE };
+enum scope { ANY, OWN_NODE, OWN_CSINODE, OWN_LEASE, OF_NODE, PODS_OF_NODE, SELECTED_BY_NODE };
 static const struct {
     const char *group, *resource, *subresource, *verbs;
     enum scope scope;
@@ -51,8 +51,12 @@ static const struct {
     {"resource.k8s.io", "resourceclaims", "", "get", OF_NODE},
     {"resource.k8s.io", "resourceslices", "", "create", ANY},
     {"resource.k8s.io", "resourceslices", "", "get,update,patch,delete", OF_NODE},
-    {"resource.k8s.io", "resourceslices", "", "list,watch,deletecollection", SLICES_OF_NODE},
+    {"resource.k8s.io", "resourceslices", "", "list,watch,deletecollection", SELECTED_BY_NODE},
     {"certificates.k8s.io", "certificatesigningrequests", "", "create,get,list,watch", ANY},
+    {"certificates.k8s.io", "clustertrustbundles", "", "get,list,watch", ANY},
+    {"certificates.k8s.io", "podcertificaterequests", "", "create", ANY},
+    {"certificates.k8s.io", "podcertificaterequests", "", "get", OF_NODE},
+    {"certificates.k8s.io", "podcertificaterequests", "", "list,watch", SELECTED_BY_NODE},
     {"authentication.k8s.io", "tokenreviews", "", "create", ANY},
     {"authorization.k8s.io", "subjectaccessreviews", "", "create", ANY},
     {"authorization.k8s.io", "localsubjectaccessreviews", "", "create", ANY},
@@ -125,12 +129,11 @@ static bool in_scope(enum scope scope, const struct auth_attributes *a, const ch
             return is_related(a, node, reason);
         buf_adds(reason, "can only list/watch pods with spec.nodeName field selector");
         return false;
-    case SLICES_OF_NODE:
+    case SELECTED_BY_NODE:
         if (selects_node(a, "spec.nodeName", node))
             return true;
-        buf_adds(
-            reason,
-            "can only list/watch/deletecollection resourceslices with nodeName field selector");
+        buf_printf(reason, "can only list/watch%s %s with nodeName field selector",
+                   same_text(a->resource, "resourceslices") ? "/deletecollection" : "", a->resource);
         return false;
     }
     return false;

@@ -33,7 +33,7 @@ static struct {
     struct pending *first, **last;
     struct json_fields fields; /* of a pod; set at the start */
     struct cache *cache; /* of pods */
-    struct cache *volumes, *attachments, *slices;
+    struct cache *volumes, *attachments, *slices, *certificate_requests;
 } graph = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
 /* --- what the pods of a node refer to --- */
@@ -184,6 +184,8 @@ bool node_graph_start(struct storage *storage, struct error **err)
     graph.attachments =
         storage_cache(storage, resource_find("storage.k8s.io", "v1", "volumeattachments"));
     graph.slices = storage_cache(storage, resource_find("resource.k8s.io", "v1", "resourceslices"));
+    graph.certificate_requests =
+        storage_cache(storage, resource_find("certificates.k8s.io", "v1beta1", "podcertificaterequests"));
     graph.cache = storage_cache(storage, resource_find("", "v1", "pods"));
     if (!graph.cache)
         return true;
@@ -263,9 +265,9 @@ static bool secret_of_a_volume(const char *node, const char *ns, const char *nam
     return found;
 }
 
-static cJSON *cached(struct cache *c, const char *name)
+static cJSON *cached(struct cache *c, const char *ns, const char *name)
 {
-    cleanup_stored struct stored *s = c ? cache_get(c, "", name) : NULL;
+    cleanup_stored struct stored *s = c ? cache_get(c, ns, name) : NULL;
     return s ? json_parse(s->json, s->len, NULL) : NULL;
 }
 
@@ -276,12 +278,15 @@ bool node_graph_has(const char *node, const char *resource, const char *ns, cons
         return !strcmp(node_of(pod), node);
     }
     if (!strcmp(resource, "persistentvolumes")) {
-        cleanup_json cJSON *volume = cached(graph.volumes, name);
+        cleanup_json cJSON *volume = cached(graph.volumes, "", name);
         return volume && (volume_is_used(node, volume) || volume_is_of_node(node, volume));
     }
-    if (!strcmp(resource, "volumeattachments") || !strcmp(resource, "resourceslices")) {
-        bool slice = *resource == 'r';
-        cleanup_json cJSON *object = cached(slice ? graph.slices : graph.attachments, name);
+    struct cache *with_node_name = !strcmp(resource, "volumeattachments")        ? graph.attachments
+                                   : !strcmp(resource, "resourceslices")         ? graph.slices
+                                   : !strcmp(resource, "podcertificaterequests") ? graph.certificate_requests
+                                                                                 : NULL;
+    if (with_node_name) {
+        cleanup_json cJSON *object = cached(with_node_name, ns, name);
         return !strcmp(json_str_or(object, "spec.nodeName", ""), node);
     }
     return set_has(node, resource, ns, name) ||

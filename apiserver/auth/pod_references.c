@@ -42,6 +42,7 @@ static const struct source of_projection[] = {
     {"secret", "secrets", "name"},
     {"configMap", "configmaps", "name"},
     {"clusterTrustBundle", "clustertrustbundles", "name"},
+    {"podCertificate", "podcertificates", "name"},
     {0},
 };
 

@@ -190,6 +190,12 @@ RULES(node) = {
     RULE("get", "", "serviceaccounts"),
     RULE("get", "resource.k8s.io", "resourceclaims"),
     RULE("deletecollection", "resource.k8s.io", "resourceslices"),
+    RULE(READ, "certificates.k8s.io", "clustertrustbundles"),
+    RULE("create,get,list,watch", "certificates.k8s.io", "podcertificaterequests"),
+    RULES_END,
+};
+RULES(trust_bundle_discovery) = {
+    RULE(READ, "certificates.k8s.io", "clustertrustbundles"),
     RULES_END,
 };
 RULES(node_problem_detector) = {
@@ -293,6 +299,7 @@ const struct rbac_role_text policy_roles[] = {
     {.name = "system:monitoring", .rules = monitoring},
     {.name = "system:basic-user", .rules = basic_user},
     {.name = "system:service-account-issuer-discovery", .rules = issuer_discovery},
+    {.name = "system:cluster-trust-bundle-discovery", .rules = trust_bundle_discovery},
     {.name = "admin", .aggregates = true},
     {.name = "edit", .aggregates = true, .aggregated_to = "admin"},
     {.name = "view", .aggregates = true, .aggregated_to = "edit"},
@@ -346,6 +353,7 @@ const struct rbac_binding_text policy_bindings[] = {
     {.name = "system:public-info-viewer", .group = GROUP_UNAUTHENTICATED},
     {.name = "system:monitoring", .group = "system:monitoring"},
     {.name = "system:service-account-issuer-discovery", .group = "system:serviceaccounts"},
+    {.name = "system:cluster-trust-bundle-discovery", .group = "system:serviceaccounts"},
     {.name = "system:kube-scheduler", .user = "system:kube-scheduler"},
     {.name = "system:volume-scheduler", .user = "system:kube-scheduler"},
     {.name = "system:kube-controller-manager", .user = "system:kube-controller-manager"},

@@ -183,6 +183,16 @@ RULES(resourcequota) = {
     EVENTS,
     RULES_END,
 };
+RULES(trust_bundle_publisher) = {
+    NAMED("attest", "certificates.k8s.io", "signers", "kubernetes.io/kube-apiserver-serving"),
+    RULE("create,delete,list,update,watch", "certificates.k8s.io", "clustertrustbundles"),
+    EVENTS,
+    RULES_END,
+};
+RULES(pod_certificate_request_cleaner) = {
+    RULE("delete,get,list,watch", "certificates.k8s.io", "podcertificaterequests"),
+    RULES_END,
+};
 RULES(root_ca) = {
     RULE("create,update", "", "configmaps"),
     EVENTS,
@@ -340,6 +350,8 @@ const struct rbac_role_text policy_controllers[] = {
     {.name = "device-taint-eviction-controller", .rules = device_taint_eviction},
     {.name = "resource-claim-controller", .rules = resource_claim},
     {.name = "resourcequota-controller", .rules = resourcequota},
+    {.name = "kube-apiserver-serving-clustertrustbundle-publisher", .rules = trust_bundle_publisher},
+    {.name = "podcertificaterequestcleaner", .rules = pod_certificate_request_cleaner},
     {.name = "root-ca-cert-publisher", .rules = root_ca},
     {.name = "route-controller", .rules = route},
     {.name = "selinux-warning-controller", .rules = selinux_warning},

@@ -30,6 +30,8 @@ void kinds_register(void)
     REGISTER(storage);
     REGISTER(node);
     REGISTER(certificates);
+    REGISTER(trust_bundles);
+    REGISTER(pod_requests);
     REGISTER(flowcontrol);
     REGISTER(admissionregistration);
     REGISTER(storagemigration);

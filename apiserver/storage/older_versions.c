@@ -15,7 +15,6 @@ static const struct {
     {"admissionregistration.k8s.io", "v1alpha1", NULL},
     {"apiregistration.k8s.io", "v1beta1", NULL},
     {"batch", "v1beta1", "CronJob"},
-    {"certificates.k8s.io", "v1beta1", "ClusterTrustBundle"},
     {"coordination.k8s.io", "v1beta1", "Lease"},
     {"flowcontrol.apiserver.k8s.io", "v1beta2", "FlowSchema"},
     {"flowcontrol.apiserver.k8s.io", "v1beta3", NULL},

@@ -121,6 +121,15 @@ static void check_paths(const cJSON *source, struct strmap *taken, const struct 
             field_invalid_str(e, p, *name ? name : path, "conflicting duplicate paths");
         strmap_add(taken, path);
     }
+    if (!one_of(source->string, "clusterTrustBundle,podCertificate"))
+        return;
+    EACH (member, source) {
+        const char *path = cJSON_GetStringValue(member);
+        if (path && *path &&
+            one_of(member->string, "path,credentialBundlePath,keyPath,certificateChainPath") &&
+            !strmap_add(taken, path))
+            field_invalid_str(e, p, path, "conflicting duplicate paths");
+    }
 }
 
 void check_projected(const cJSON *volume, const struct field_path *p, struct field_errors *e)

@@ -10,7 +10,6 @@
 #define DROPPED   NULL
 #define SELINUX   "Skiff's kubelet does not apply SELinux labels"
 #define MOUNT     "Skiff's kubelet cannot mount this type of volume; use a CSI driver"
-#define PROJECT   "Skiff's kubelet cannot mount this projection"
 #define SCHEDULER "Skiff's scheduler ignores this field"
 #define NO_EFFECT "this field has no effect in Skiff"
 #define IN_TREE_VOLUMES                                                                            \
@@ -31,7 +30,6 @@ static const struct inactive_field {
     {POD_SPEC, "containers.*.securityContext", "seLinuxOptions", SELINUX},
     {POD_SPEC, "initContainers.*.securityContext", "seLinuxOptions", SELINUX},
     {POD_SPEC, "volumes.*", IN_TREE_VOLUMES, MOUNT},
-    {POD_SPEC, "volumes.*.projected.sources.*", "clusterTrustBundle,podCertificate", PROJECT},
     {"PersistentVolume", "spec", IN_TREE_VOLUMES, MOUNT},
     {"CSIDriver", "spec", "storageCapacity,preventPodSchedulingIfMissing", SCHEDULER},
     {"CSIDriver", "spec", "seLinuxMount,nodeAllocatableUpdatePeriodSeconds", NO_EFFECT},

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "apiserver/kinds/kind.h"
 #include "apiserver/object/metadata.h"
+#include "apiserver/validation/certificates.h"
 #include "common/conditions.h"
 #include "common/csr.h"
 #include "common/strmap.h"
@@ -97,33 +98,6 @@ static void check_request(const cJSON *spec, struct field_errors *e)
     if (csr_parse_base64(text, &csr, &why))
         return;
     field_invalid_str(e, PATH_CHILD(SPEC, "request"), text, "%s", error_message(why));
-}
-
-/* "domain.tld/path" */
-static void check_signer(const char *signer, struct field_errors *e)
-{
-    const struct field_path *p = PATH_CHILD(SPEC, "signerName");
-    const char *slash = strchr(signer, '/');
-    if (!*signer) {
-        field_required(e, p, "");
-        return;
-    }
-    if (!slash || strchr(slash + 1, '/')) {
-        field_invalid_str(
-            e, p, signer,
-            "must be a fully qualified domain and path of the form 'example.com/signer-name'");
-        return;
-    }
-    cleanup_free char *domain = mem_strndup(signer, (size_t)(slash - signer));
-    const char *why = name_dns_subdomain(domain);
-    if (why)
-        field_invalid_str(e, p, domain, "%s", why);
-    else if (!strchr(domain, '.'))
-        field_invalid_str(e, p, domain,
-                          "should be a domain with at least two segments separated by dots");
-    why = name_dns_subdomain(slash + 1);
-    if (why)
-        field_invalid_str(e, p, slash + 1, "%s", why);
 }
 
 #define STATUS PATH_ROOT("status")
@@ -222,7 +196,7 @@ static void validate_certificatesigningrequest(const cJSON *object, const cJSON 
             field_invalid_str(e, PATH_CHILD(SPEC, "signerName"), "kubernetes.io/legacy-unknown",
                               "the legacy signerName is not allowed via this API version");
         else
-            check_signer(text_of(spec, "signerName"), e);
+            check_signer_name(text_of(spec, "signerName"), PATH_CHILD(SPEC, "signerName"), e);
     }
     check_conditions(json_path(object, "status.conditions"), e);
     if (old)
