@@ -164,4 +164,5 @@ extern const struct controller_type replicaset_controller, replication_controlle
     job_orphan_controller, ttl_after_finished_controller, cronjob_controller,
     volume_expand_controller, vac_protection_controller, resource_claim_controller,
     device_taint_eviction_controller, storage_version_migrator, node_ttl_controller,
-    bootstrap_signer_controller, token_cleaner_controller, legacy_token_cleaner_controller;
+    bootstrap_signer_controller, token_cleaner_controller, legacy_token_cleaner_controller,
+    trust_bundle_publisher, pod_certificate_request_cleaner;

@@ -72,6 +72,8 @@ static const struct controller_type *const controller_types[] = {
     &bootstrap_signer_controller,
     &token_cleaner_controller,
     &legacy_token_cleaner_controller,
+    &trust_bundle_publisher,
+    &pod_certificate_request_cleaner,
     &garbage_collector,
     &garbage_collector_orphan,
     &garbage_collector_discovery,
