@@ -111,6 +111,8 @@ static cJSON *volume_for(const cJSON *claim, const cJSON *class, const struct ku
     json_set(v, "spec.accessModes", json_dup(json_path(claim, "spec.accessModes")));
     json_set_str(v, "spec.persistentVolumeReclaimPolicy",
                  json_str_or(class, "reclaimPolicy", "Delete"));
+    if (json_get(class, "mountOptions"))
+        json_set(v, "spec.mountOptions", json_dup(json_get(class, "mountOptions")));
     json_set_str(v, "spec.storageClassName", meta_name(class));
     json_set_str(v, "spec.volumeMode", "Filesystem");
     json_set_str(v, "spec.local.path", path);
