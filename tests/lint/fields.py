@@ -81,7 +81,7 @@ def problems() -> Iterator[str]:
     inactive = inactive_names()
     # These two names are inactive in one type only.
     fields = set(settable_fields(inactive - {"strategy", "versions"}))
-    listed = {(line.split(":")[0], word.rstrip("=?")): word[-1]
+    listed = {(line.split(":")[0], word.rstrip("=")): word[-1]
               for line in LIST.read_text().splitlines() if line and line[0] != "#" for word in line.split()[1:]}
     in_programs, in_tests = names_in_sources()
     manual = Path("docs/compatibility.md").read_text()
@@ -93,7 +93,7 @@ def problems() -> Iterator[str]:
             yield f"{'.'.join(field)} is new: implement it and add it to {LIST}, or add it to apiserver/write/inactive_fields.c"
         elif mark != "=" and field[1] not in in_programs:
             yield f"no program reads {'.'.join(field)}"
-        elif mark not in "=?" and field[1] not in in_tests:
+        elif mark != "=" and field[1] not in in_tests:
             yield f"no test sets {'.'.join(field)}"
 
 

@@ -299,7 +299,8 @@ void validate_customresourcedefinition(const cJSON *object, const cJSON *old,
     if (json_bool(spec, "preserveUnknownFields", false))
         field_invalid(e, PATH_CHILD(SPEC, "preserveUnknownFields"),
                       json_get(spec, "preserveUnknownFields"),
-                      "must be false in order to use defaults in the schema");
+                      "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in "
+                      "spec.versions[*].schema instead");
     check_names(names, e);
     check_conversion(json_get(spec, "conversion"), condition_is(old, "Established", "True"), e);
     if (!old || !condition_is(old, "Established", "True"))
