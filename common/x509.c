@@ -70,16 +70,39 @@ static char *result_of(int rc, gnutls_datum_t *pem, const char *action, struct e
     return text;
 }
 
-char *x509_new_key(struct error **err)
+char *x509_new_key_of_type(const char *type, struct error **err)
 {
+    static const struct {
+        const char *name;
+        gnutls_pk_algorithm_t algorithm;
+        unsigned bits;
+    } types[] = {
+        {"RSA3072", GNUTLS_PK_RSA, 3072},
+        {"RSA4096", GNUTLS_PK_RSA, 4096},
+        {"ECDSAP256", GNUTLS_PK_ECDSA, GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1)},
+        {"ECDSAP384", GNUTLS_PK_ECDSA, GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP384R1)},
+        {"ECDSAP521", GNUTLS_PK_ECDSA, GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP521R1)},
+        {"ED25519", GNUTLS_PK_EDDSA_ED25519, GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_ED25519)},
+    };
+    size_t i = 0;
+    while (i < ARRAY_LEN(types) && strcmp(types[i].name, type) != 0)
+        i++;
+    if (i == ARRAY_LEN(types)) {
+        error_setf(err, "unknown key type \"%s\"", type);
+        return NULL;
+    }
     cleanup_key gnutls_x509_privkey_t key = NULL;
     gnutls_datum_t pem = {0};
     int rc = gnutls_x509_privkey_init(&key);
-    THEN(rc, gnutls_x509_privkey_generate(key, GNUTLS_PK_ECDSA,
-                                          GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0));
+    THEN(rc, gnutls_x509_privkey_generate(key, types[i].algorithm, types[i].bits, 0));
     THEN(rc, gnutls_x509_privkey_export2_pkcs8(key, GNUTLS_X509_FMT_PEM, NULL, GNUTLS_PKCS_PLAIN,
                                                &pem));
     return result_of(rc, &pem, "generate a key", err);
+}
+
+char *x509_new_key(struct error **err)
+{
+    return x509_new_key_of_type("ECDSAP256", err);
 }
 
 void x509_key_cleanup(char **key)
@@ -129,10 +152,13 @@ static int build_request(const struct x509_subject *subject, gnutls_x509_privkey
     THEN(rc, gnutls_x509_crq_set_key(*request, key));
     cJSON_ArrayForEach (item, organizations)
         THEN(rc, add_to_subject(*request, GNUTLS_OID_X520_ORGANIZATION_NAME, item->valuestring));
-    THEN(rc, add_to_subject(*request, GNUTLS_OID_X520_COMMON_NAME, subject->common_name));
+    if (subject->common_name)
+        THEN(rc, add_to_subject(*request, GNUTLS_OID_X520_COMMON_NAME, subject->common_name));
     cJSON_ArrayForEach (item, subject->names)
         THEN(rc, add_name(*request, item->valuestring));
-    return THEN(rc, gnutls_x509_crq_sign2(*request, key, GNUTLS_DIG_SHA256, 0));
+    bool is_eddsa = rc >= 0 && gnutls_x509_privkey_get_pk_algorithm(key) == GNUTLS_PK_EDDSA_ED25519;
+    return THEN(rc, gnutls_x509_crq_sign2(*request, key,
+                                          is_eddsa ? GNUTLS_DIG_SHA512 : GNUTLS_DIG_SHA256, 0));
 }
 
 char *x509_request(const struct x509_subject *subject, const char *key, struct error **err)

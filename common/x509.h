@@ -1,18 +1,20 @@
-/* Keys, certificates and certificate requests as PEM text, by GnuTLS. Keys are ECDSA P-256. The
- * caller frees all returned text. */
+/* Keys, certificates and certificate requests as PEM text, by GnuTLS. The caller frees all
+ * returned text. */
 #pragma once
 #include <stdint.h>
 #include "common/json.h"
 
 enum x509_usage { X509_CLIENT = 1, X509_SERVER = 2, X509_CA = 4 };
 struct x509_subject {
-    const char *common_name;
+    const char *common_name;   /* or NULL */
     const char *organizations; /* comma-separated, or NULL */
     const cJSON *names;        /* an array of DNS names and IP addresses, or NULL */
     unsigned usage;            /* of enum x509_usage */
 };
 
-char *x509_new_key(struct error **err);
+char *x509_new_key(struct error **err); /* ECDSA P-256 */
+/* type: RSA3072, RSA4096, ECDSAP256, ECDSAP384, ECDSAP521 or ED25519. */
+char *x509_new_key_of_type(const char *type, struct error **err);
 /* Erases a key's text before it frees it. */
 void x509_key_cleanup(char **key);
 #define cleanup_x509_key __attribute__((cleanup(x509_key_cleanup)))

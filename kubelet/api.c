@@ -93,16 +93,24 @@ static void put_cached(struct object_cache *c, const char *path, struct kube_obj
     e->used_ms = time_monotonic_ms();
 }
 
-static void not_found(struct error **err, const char *resource, const char *name)
-{
-    error_set(err, 404, "NotFound", "%.*s \"%s\" not found", (int)strlen(resource) - 1, resource, name ? name : "");
-}
-
 struct kube_object *object_cache_get(struct object_cache *c, const char *resource, const char *ns, const char *name,
                                      int64_t max_age_ms, struct error **err)
 {
     const char *version = strcmp(resource, "csidrivers") == 0 ? "storage.k8s.io/v1" : "v1";
     cleanup_free char *path = kube_path_new(version, resource, ns, name, NULL);
+    struct error *failure = NULL;
+    struct kube_object *o = object_cache_get_path(c, path, max_age_ms, &failure);
+    if (failure && failure->code == 404) {
+        error_free(failure);
+        error_set(err, 404, "NotFound", "%.*s \"%s\" not found", (int)strlen(resource) - 1, resource, name ? name : "");
+    } else if (failure) {
+        error_move(err, failure);
+    }
+    return o;
+}
+
+struct kube_object *object_cache_get_path(struct object_cache *c, const char *path, int64_t max_age_ms, struct error **err)
+{
     pthread_mutex_lock(&c->lock);
     struct cached *e = find_cached(c, path);
     if (e && time_monotonic_ms() - e->fetched_ms < max_age_ms) {
@@ -110,7 +118,7 @@ struct kube_object *object_cache_get(struct object_cache *c, const char *resourc
         struct kube_object *o = kube_object_ref(e->object);
         pthread_mutex_unlock(&c->lock);
         if (!o)
-            not_found(err, resource, name);
+            error_set(err, 404, "NotFound", "%s not found", path);
         return o;
     }
     pthread_mutex_unlock(&c->lock);
@@ -130,12 +138,8 @@ struct kube_object *object_cache_get(struct object_cache *c, const char *resourc
     }
     pthread_mutex_unlock(&c->lock);
     if (!o) {
-        if (failure && failure->code == 404) {
-            not_found(err, resource, name);
-        } else {
-            error_move(err, failure);
-            failure = NULL;
-        }
+        error_move(err, failure);
+        failure = NULL;
     }
     return o;
 }

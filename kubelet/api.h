@@ -30,5 +30,8 @@ void object_cache_free(struct object_cache *c);
  * reference, or NULL and an error (404 when it does not exist). */
 struct kube_object *object_cache_get(struct object_cache *c, const char *resource, const char *ns,
                                      const char *name, int64_t max_age_ms, struct error **err);
+/* The same for any path and query. */
+struct kube_object *object_cache_get_path(struct object_cache *c, const char *path,
+                                          int64_t max_age_ms, struct error **err);
 /* Forgets what nobody asked for in the last ten minutes. */
 void object_cache_expire(struct object_cache *c);

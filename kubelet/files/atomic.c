@@ -32,6 +32,12 @@ static bool path_is_safe(const char *path)
 
 bool payload_add(struct payload *p, const char *path, const void *data, size_t len, unsigned mode, struct error **err)
 {
+    return payload_add_owned(p, path, data, len, mode, 0, err);
+}
+
+bool payload_add_owned(struct payload *p, const char *path, const void *data, size_t len, unsigned mode, unsigned owner,
+                       struct error **err)
+{
     if (!path_is_safe(path)) {
         error_setf(err, "invalid path: %s", path);
         return false;
@@ -51,6 +57,7 @@ bool payload_add(struct payload *p, const char *path, const void *data, size_t l
         memcpy(f->data, data, len);
     f->len = len;
     f->mode = mode & 0777;
+    f->owner = owner;
     return true;
 }
 
@@ -128,7 +135,8 @@ static bool write_payload_file(const char *dir, const struct payload_file *f, lo
     unsigned mode = f->mode;
     if (gid >= 0)
         mode |= (mode & 0400) >> 3 | 0040; /* the group may read what was made for it */
-    if (fd < 0 || done != f->len || fchmod(fd, mode) != 0 || (gid >= 0 && fchown(fd, (uid_t)-1, (gid_t)gid) != 0)) {
+    if (fd < 0 || done != f->len || fchmod(fd, mode) != 0 ||
+        ((gid >= 0 || f->owner) && fchown(fd, f->owner ? f->owner : (uid_t)-1, (gid_t)gid) != 0)) {
         error_set_errno(err, errno, "write %s", path);
         return false;
     }

@@ -12,6 +12,7 @@ struct payload_file {
     char *data;
     size_t len;
     unsigned mode;
+    unsigned owner;
 };
 struct payload {
     struct payload_file *items;
@@ -21,6 +22,9 @@ struct payload {
  * with "..". */
 bool payload_add(struct payload *p, const char *path, const void *data, size_t len, unsigned mode,
                  struct error **err);
+/* The same for a file that belongs to this user instead of root. */
+bool payload_add_owned(struct payload *p, const char *path, const void *data, size_t len,
+                       unsigned mode, unsigned owner, struct error **err);
 void payload_clear(struct payload *p);
 #define cleanup_payload __attribute__((cleanup(payload_clear)))
 

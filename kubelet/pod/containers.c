@@ -14,6 +14,7 @@
 #include "kubelet/pod/restart_all.h"
 #include "kubelet/pod/runtime_handler.h"
 #include "kubelet/pod/user_namespace.h"
+#include "kubelet/credential/pod_certificate.h"
 #include "kubelet/dra/claims.h"
 #include "kubelet/devices/allocations.h"
 #include <string.h>
@@ -387,6 +388,22 @@ static void refresh_volumes(struct pod *p, const struct kube_object *o)
     pod_wake_after(p, REFRESH_MS);
 }
 
+static void sync_certificates(struct pod *p, const struct kube_object *o)
+{
+    struct kubelet *k = p->kubelet;
+    if (!pod_has_certificates(o->json))
+        return;
+    struct node_agent *agent = __atomic_load_n(&k->agent, __ATOMIC_ACQUIRE);
+    cleanup_object struct kube_object *node = agent ? k->node_object(agent) : NULL;
+    struct certificate_progress progress = {.delay_ms = 1000};
+    if (node)
+        progress = pod_certificates_sync(&k->api, o->json, node->json, time_now_micros() / 1000);
+    if (progress.answered)
+        retry_over(p);
+    if (progress.delay_ms)
+        pod_wake_after(p, progress.delay_ms);
+}
+
 static bool waits_for_network_policies(struct pod *p, const struct kube_object *o, const struct runtime_sandbox *sandbox)
 {
     struct kubelet *k = p->kubelet;
@@ -408,6 +425,7 @@ static bool waits_for_network_policies(struct pod *p, const struct kube_object *
 void pod_sync_containers(struct pod *p, const struct kube_object *o)
 {
     struct kubelet *k = p->kubelet;
+    sync_certificates(p, o);
     if (retry_waits(p))
         return;
     cleanup_error struct error *failure = NULL;

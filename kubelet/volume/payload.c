@@ -2,8 +2,10 @@
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "kubelet/credential/pod_certificate.h"
 #include "kubelet/credential/token.h"
 #include "kubelet/files/atomic.h"
+#include "kubelet/volume/trust_bundle.h"
 #include "kubelet/volume/volume.h"
 #include <string.h>
 
@@ -96,12 +98,53 @@ static bool add_downward(const struct downward_source *downward, const cJSON *so
     return true;
 }
 
-static bool add_projected(const struct volume_node *n, const struct downward_source *downward, const cJSON *projected,
+/* The runAsUser of all containers; -1 unless they have the same. */
+static int64_t common_user(const cJSON *pod)
+{
+    int64_t of_pod = json_int(pod, "spec.securityContext.runAsUser", -1), user = -1;
+    cleanup_pod_containers struct pod_container_list all = {0};
+    pod_containers(pod, &all);
+    for (size_t i = 0; i < all.count; i++) {
+        if (all.items[i].kind == CONTAINER_EPHEMERAL)
+            continue;
+        int64_t own = json_int(all.items[i].spec, "securityContext.runAsUser", of_pod);
+        if (own < 0 || (user >= 0 && own != user))
+            return -1;
+        user = own;
+    }
+    return user;
+}
+
+/* A token, key or certificate. If the pod names its user or an fsGroup, nobody else may read it. An empty path is skipped. */
+static bool add_credential(const cJSON *pod, const char *path, const char *text, unsigned mode, struct payload *out,
+                           struct error **err)
+{
+    int64_t user = common_user(pod);
+    if (user >= 0 || json_path(pod, "spec.securityContext.fsGroup"))
+        mode = 0600;
+    return !*path || payload_add_owned(out, path, text, strlen(text), mode, user > 0 ? (unsigned)user : 0, err);
+}
+
+static bool add_pod_certificate(const cJSON *pod, const cJSON *volume, int index, const cJSON *source, unsigned mode,
+                                struct payload *out, struct error **err)
+{
+    struct pod_credential c;
+    if (!pod_certificate_get(pod, json_str_or(volume, "name", ""), index, &c, err))
+        return false;
+    cleanup_free char *bundle = mem_printf("%s%s", c.key, c.chain);
+    return add_credential(pod, json_str_or(source, "credentialBundlePath", ""), bundle, mode, out, err) &&
+           add_credential(pod, json_str_or(source, "keyPath", ""), c.key, mode, out, err) &&
+           add_credential(pod, json_str_or(source, "certificateChainPath", ""), c.chain, mode, out, err);
+}
+
+static bool add_projected(const struct volume_node *n, const struct downward_source *downward, const cJSON *volume,
                           unsigned mode, int64_t max_age_ms, struct payload *out, struct error **err)
 {
     const cJSON *e, *source;
-    cJSON_ArrayForEach(e, json_get(projected, "sources"))
+    int index = -1;
+    cJSON_ArrayForEach(e, json_path(volume, "projected.sources"))
     {
+        index++;
         bool ok = true;
         if ((source = json_get(e, "configMap"))) {
             ok = add_object(n, downward->pod, source, false, "name", mode, max_age_ms, out, err);
@@ -112,8 +155,14 @@ static bool add_projected(const struct volume_node *n, const struct downward_sou
         } else if ((source = json_get(e, "serviceAccountToken"))) {
             cleanup_free char *token = volume_token(n->api, downward->pod, json_str_or(source, "audience", ""),
                                                     json_int(source, "expirationSeconds", 3600), NULL, err);
-            ok = token && payload_add(out, json_str_or(source, "path", ""), token, strlen(token), mode, err);
-        } else {
+            ok = token && add_credential(downward->pod, json_str_or(source, "path", ""), token, mode, out, err);
+        } else if ((source = json_get(e, "clusterTrustBundle"))) {
+            cleanup_buf struct buf pem = {0};
+            ok = trust_bundle_read(n->objects, source, max_age_ms, &pem, err) &&
+                 add_credential(downward->pod, json_str_or(source, "path", ""), buf_str(&pem), mode, out, err);
+        } else if ((source = json_get(e, "podCertificate"))) {
+            ok = add_pod_certificate(downward->pod, volume, index, source, mode, out, err);
+        } else if (e->child) { /* it is empty if the API server has dropped a field behind a feature gate */
             error_setf(err, "unsupported projected volume source");
             ok = false;
         }
@@ -136,6 +185,6 @@ bool volume_payload(const struct volume_node *n, const struct downward_source *d
     if ((source = json_get(volume, "downwardAPI")))
         return add_downward(downward, source, (unsigned)json_int(source, "defaultMode", DEFAULT_MODE), out, err);
     source = json_get(volume, "projected");
-    return add_projected(n, downward, source, (unsigned)json_int(source, "defaultMode", DEFAULT_MODE), max_age_ms, out,
+    return add_projected(n, downward, volume, (unsigned)json_int(source, "defaultMode", DEFAULT_MODE), max_age_ms, out,
                          err);
 }

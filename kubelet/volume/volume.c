@@ -3,6 +3,7 @@
  * needs only the pod's UID and goes by the directory and the mount table, so it works for pods that
  * the API no longer has. */
 #include "kubelet/volume/volume.h"
+#include "kubelet/credential/pod_certificate.h"
 #include "kubelet/csi/csi.h"
 #include "common/json.h"
 #include "common/log.h"
@@ -319,10 +320,11 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
     cleanup_free char *pod_dir = volumes_pod_dir(n, json_str_or(pod, "metadata.uid", ""));
     if (!make_directories(pod_dir, 0750, err))
         return false;
+    bool all_ok = true; /* after a failure, tokens and other content must still be renewed */
     cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
     {
         const char *name = json_str_or(v, "name", "");
-        if (volume_is_image(v) || !is_used(pod, v))
+        if (volume_is_image(v) || !is_used(pod, v) || (!all_ok && (!max_age_ms || !has_api_content(v))))
             continue;
         int64_t began_us = time_monotonic_us();
         cleanup_error struct error *failure = NULL;
@@ -347,14 +349,14 @@ bool volumes_ensure(const struct volume_node *n, const struct downward_source *d
         }
         cleanup_free char *plugin = plugin_label(volume);
         kubelet_metrics_volume("volume_mount", plugin, ok, began_us);
-        if (!ok) {
+        if (!ok && all_ok) {
             error_set(err, failure ? failure->code : 0, "", "%s failed for volume \"%s\" : %s",
                       volume && json_bool(volume, VOLUME_BLOCK, false) ? "MapVolume.SetUpDevice" : "MountVolume.SetUp", name,
                       error_message(failure));
-            return false;
+            all_ok = false;
         }
     }
-    return true;
+    return all_ok;
 }
 
 static bool add_devices(const struct volume_node *n, const cJSON *pod, const cJSON *container, struct translate_mounts *out,
@@ -467,6 +469,7 @@ static void unmount_below(const char *path)
 
 bool volumes_teardown(const struct volume_node *n, const char *uid, struct error **err)
 {
+    pod_certificates_forget(uid);
     cleanup_free char *dir = volumes_pod_dir(n, uid);
     if (access(dir, F_OK) != 0)
         return true;
