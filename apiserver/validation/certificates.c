@@ -1,3 +1,6 @@
+/* The names of signers and of ClusterTrustBundles, and the projected volume sources that use them.
+ * The kinds themselves are validated in kinds/certificates/. That two sources do not write the
+ * same file is checked in volumes.c. */
 #include "apiserver/validation/certificates.h"
 #include <string.h>
 #include "common/json.h"

@@ -1,4 +1,6 @@
-/* What stands in configMap, secret, downwardAPI and projected volumes. */
+/* Collects the files of configMap, secret, downwardAPI and projected volumes in memory. Objects come
+ * from the kubelet's cache, and tokens and pod certificates from credential/. Writing the files is
+ * left to files/atomic.c. */
 #include "common/buf.h"
 #include "common/json.h"
 #include "common/mem.h"

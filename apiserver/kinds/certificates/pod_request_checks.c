@@ -1,4 +1,5 @@
-/* A request carries its public key in a PKCS#10 request, or (deprecated, v1beta1 only) as a PKIX
+/* Validates the key of a new PodCertificateRequest, and the certificate that a signer issues.
+ * A request carries its public key in a PKCS#10 request, or (deprecated, v1beta1 only) as a PKIX
  * key with a signature of the pod's UID. Each check ends at its first error, as in Kubernetes. */
 #include "apiserver/kinds/certificates/pod_request_checks.h"
 #include <gnutls/abstract.h>
