@@ -20,7 +20,7 @@ void latency_start(void)
     started_us = time_now_seconds() * 1000000;
 }
 
-static int64_t trigger_time(const cJSON *slice)
+int64_t latency_trigger_time(const cJSON *slice)
 {
     const char *text = json_map_str(json_path(slice, "metadata.annotations"),
                                     "endpoints.kubernetes.io/last-change-trigger-time");
@@ -36,10 +36,9 @@ static void append(struct latency_batch *b, int64_t time)
     b->times[b->count++] = time;
 }
 
-void latency_batch_add(struct latency_batch *b, const cJSON *old, const cJSON *slice)
+void latency_batch_add(struct latency_batch *b, int64_t before, int64_t time)
 {
-    int64_t time = trigger_time(slice);
-    if (time >= started_us && time != trigger_time(old))
+    if (time >= started_us && time != before)
         append(b, time);
 }
 

@@ -12,8 +12,10 @@ struct latency_batch {
 
 /* Changes from before this call are not measured: they did not wait for this process. */
 void latency_start(void);
-/* Notes the time of an EndpointSlice's change, if it has a new one. old may be NULL. */
-void latency_batch_add(struct latency_batch *b, const cJSON *old, const cJSON *slice);
+/* The time that the controller has noted on an EndpointSlice, or 0. */
+int64_t latency_trigger_time(const cJSON *slice);
+/* Notes a slice's trigger time, if it differs from the one that the slice had before. */
+void latency_batch_add(struct latency_batch *b, int64_t before, int64_t time);
 void latency_batch_move(struct latency_batch *to, struct latency_batch *from);
 /* The rules for all noted changes are in the kernel now. Empties the batch. */
 void latency_batch_observe(struct latency_batch *b);

@@ -11,6 +11,7 @@
 
 struct planner {
     struct netlink *netlink;
+    struct link last_link;
     const struct topology *topology;
     enum pod_network_backend backend;
     const cJSON *own_node; /* NULL if this machine is not a node */
@@ -95,13 +96,14 @@ static bool needs_tunnel(struct planner *p, const struct address *gateway, const
     if (p->backend == BACKEND_VXLAN || !gateway->family ||
         !internal_ip(p->own_node, gateway->family).family)
         return true;
-    return gateway->family != p->tunnel_family && !path_to(p->netlink, gateway).on_link;
+    return gateway->family != p->tunnel_family &&
+           !path_to(p->netlink, &p->last_link, gateway).on_link;
 }
 
 static void add_routes_to_node(struct planner *p, const cJSON *node)
 {
     struct address peer = internal_ip(node, p->tunnel_family);
-    struct path path = path_to(p->netlink, &peer);
+    struct path path = path_to(p->netlink, &p->last_link, &peer);
     for (size_t i = 0; i < p->family_count; i++) {
         int family = p->families[i];
         struct cidr_range range = node_pod_range(node, family);
@@ -132,7 +134,7 @@ const char *node_wireguard_key(const cJSON *node)
 static void add_encrypted_routes_to_node(struct planner *p, const cJSON *node)
 {
     struct address peer = internal_ip(node, p->tunnel_family);
-    struct path path = path_to(p->netlink, &peer);
+    struct path path = path_to(p->netlink, &p->last_link, &peer);
     for (size_t i = 0; path.remote && i < p->family_count; i++) {
         struct cidr_range range = node_pod_range(node, p->families[i]);
         struct route route = {.destination = range.start,
@@ -180,7 +182,7 @@ static void add_routes_to_control_planes(struct planner *p)
         if (!address_parse(cJSON_GetStringValue(first), &peer) || peer.family != p->tunnel_family ||
             is_node_address(p->topology, &peer))
             continue;
-        struct path path = path_to(p->netlink, &peer);
+        struct path path = path_to(p->netlink, &p->last_link, &peer);
         for (size_t i = 0; path.remote && !path.on_link && i < p->family_count; i++) {
             struct route route = {.destination = vxlan_guest_address(&peer, p->families[i])};
             route.prefix = (uint8_t)(8 * address_size(&route.destination));
@@ -211,7 +213,7 @@ static struct address find_service_source(struct planner *p, int family)
         return ip;
     for (size_t i = 0; i < p->topology->node_count; i++) {
         struct address other = internal_ip(p->topology->nodes[i], family);
-        ip = path_to(p->netlink, &other).source;
+        ip = path_to(p->netlink, &p->last_link, &other).source;
         if (can_reach_pods_from(&ip))
             return ip;
     }

@@ -1,7 +1,6 @@
 #include "kube-proxy/path.h"
 #include <linux/rtnetlink.h>
 #include <string.h>
-#include "common/netlink_link.h"
 
 struct answer {
     struct path path;
@@ -44,7 +43,7 @@ static int on_route(const struct nlmsghdr *h, void *data)
     return MNL_CB_OK;
 }
 
-struct path path_to(struct netlink *n, const struct address *to)
+struct path path_to(struct netlink *n, struct link *last_link, const struct address *to)
 {
     if (!to->family)
         return (struct path){0};
@@ -54,10 +53,11 @@ struct path path_to(struct netlink *n, const struct address *to)
     route->rtm_dst_len = (uint8_t)(8 * address_size(to));
     mnl_attr_put(m.header, RTA_DST, address_size(to), to->bytes);
     struct answer answer = {0};
-    struct link link;
-    if (!netlink_exchange(n, m.header, on_route, &answer) ||
-        !link_find_index(n, answer.interface, &link))
+    struct link link = *last_link;
+    if (!netlink_exchange(n, m.header, on_route, &answer) || !answer.interface ||
+        (link.index != answer.interface && !link_find_index(n, answer.interface, &link)))
         return (struct path){0};
+    *last_link = link;
     answer.path.on_link = answer.path.remote && !answer.has_gateway && link.ethernet;
     if (!answer.path.mtu || link.mtu < answer.path.mtu)
         answer.path.mtu = link.mtu;

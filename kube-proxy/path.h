@@ -2,6 +2,7 @@
 #pragma once
 #include "common/address.h"
 #include "common/netlink.h"
+#include "common/netlink_link.h"
 
 struct path {
     bool remote;  /* there is a route, and the address is not this machine's own */
@@ -10,5 +11,6 @@ struct path {
     uint32_t mtu;
 };
 
-/* n is a NETLINK_ROUTE socket. The result is all zero if there is no route or `to` is none. */
-struct path path_to(struct netlink *n, const struct address *to);
+/* n is a NETLINK_ROUTE socket. The result is all zero if there is no route or `to` is none.
+ * last_link begins as zeros and saves a question when a series of paths uses one interface. */
+struct path path_to(struct netlink *n, struct link *last_link, const struct address *to);

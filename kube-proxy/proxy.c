@@ -11,10 +11,14 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/network/slice_cache.h"
+#include "common/object_feed.h"
+#include "common/pace.h"
 #include "common/span_batch.h"
 #include "common/text.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
+#include "common/wireguard_key.h"
 #include "kube-proxy/cni_repair.h"
 #include "kube-proxy/conntrack.h"
 #include "kube-proxy/health.h"
@@ -28,6 +32,8 @@
 #include "kube-proxy/latency.h"
 
 #define APISERVER_SERVICE "default/kubernetes" /* also the key of its EndpointSlice */
+#define ZONE_LABEL        "topology.kubernetes.io/zone"
+#define PROXIED           "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name"
 
 /* The Services as one IP family sees them. */
 struct family {
@@ -44,6 +50,8 @@ struct proxy {
     size_t family_count;
     int64_t min_sync_ms, sync_ms;
     struct informer *services, *slices, *nodes, *cidrs;
+    struct object_feed *slice_feed; /* owns `slices` */
+    struct slice_cache *slice_cache; /* of struct proxy_slice */
     struct nft *nft; /* these, the zone and the families' ranges and rules: the sync thread's */
     struct health_checks *health;
     struct pod_network *network;
@@ -60,6 +68,7 @@ struct proxy {
     pthread_cond_t changed;
     char **dirty; /* names of Services, with repetitions */
     size_t dirty_count, dirty_capacity;
+    struct kube_object *apiservers; /* the EndpointSlice of the kubernetes Service, or NULL */
     bool nodes_dirty, tables_missing, stopping;
     bool node_gone;         /* there was one; a host of the control plane may never have any */
     bool applied;           /* the last transaction went well */
@@ -100,13 +109,6 @@ static void on_service(void *userdata, enum informer_event event, const struct k
     mark_service(p, o->ns, o->name);
 }
 
-static const char *service_of(const struct kube_object *slice)
-{
-    return slice ? json_map_str(json_path(slice->json, "metadata.labels"),
-                                "kubernetes.io/service-name")
-                 : NULL;
-}
-
 static void wake_for_nodes(struct proxy *p)
 {
     pthread_mutex_lock(&p->lock);
@@ -115,30 +117,42 @@ static void wake_for_nodes(struct proxy *p)
     pthread_mutex_unlock(&p->lock);
 }
 
-static void on_slice(void *userdata, enum informer_event event, const struct kube_object *old,
-                     const struct kube_object *now)
+static void *parse_slice(void *userdata, const cJSON *json, const void *previous)
 {
-    (void)event;
     struct proxy *p = userdata;
-    const char *before = service_of(old), *after = service_of(now);
+    const struct proxy_slice *old = previous;
+    struct proxy_slice *slice = proxy_slice_new(json, p->node_name);
+    slice->trigger_time = latency_trigger_time(json);
+    pthread_mutex_lock(&p->lock);
+    latency_batch_add(&p->triggers, old ? old->trigger_time : 0, slice->trigger_time);
+    pthread_mutex_unlock(&p->lock);
+    return slice;
+}
+
+static void on_endpoints(void *userdata, const char *ns, const char *service)
+{
+    mark_service(userdata, ns, service);
+}
+
+static void on_slice(void *userdata, const char *key, const cJSON *slice)
+{
+    struct proxy *p = userdata;
     metric_add(p->endpoint_changes, "", 1);
-    if (before && (!after || strcmp(before, after) != 0))
-        mark_service(p, old->ns, before);
-    if (after) {
-        pthread_mutex_lock(&p->lock);
-        latency_batch_add(&p->triggers, old ? old->json : NULL, now->json);
-        pthread_mutex_unlock(&p->lock);
-        mark_service(p, now->ns, after);
-    }
+    slice_cache_set(p->slice_cache, key, slice);
+    if (strcmp(key, APISERVER_SERVICE) != 0)
+        return;
     /* Its endpoints are the control planes, which may need a tunnel. */
-    if (strcmp((now ? now : old)->key, APISERVER_SERVICE) == 0)
-        wake_for_nodes(p);
+    pthread_mutex_lock(&p->lock);
+    kube_object_unref(p->apiservers);
+    p->apiservers = slice ? kube_object_new(json_dup(slice)) : NULL;
+    pthread_mutex_unlock(&p->lock);
+    wake_for_nodes(p);
 }
 
 static const char *zone_of(const cJSON *node)
 {
     const char *zone =
-        json_map_str(json_path(node, "metadata.labels"), "topology.kubernetes.io/zone");
+        json_map_str(json_path(node, "metadata.labels"), ZONE_LABEL);
     return zone ? zone : "";
 }
 
@@ -181,17 +195,6 @@ static void on_node(void *userdata, enum informer_event event, const struct kube
     wake_for_nodes(p);
 }
 
-static void index_service(const cJSON *slice, void (*add)(void *, const char *), void *ctx)
-{
-    const char *service =
-        json_map_str(json_path(slice, "metadata.labels"), "kubernetes.io/service-name");
-    const char *ns = json_str(slice, "metadata.namespace");
-    if (service && ns) {
-        cleanup_free char *key = mem_printf("%s/%s", ns, service);
-        add(ctx, key);
-    }
-}
-
 /* --- bringing it to the kernel --- */
 
 static const cJSON **json_of(const struct kube_object_list *l)
@@ -205,19 +208,15 @@ static const cJSON **json_of(const struct kube_object_list *l)
 static void update_service(struct proxy *p, const char *key)
 {
     cleanup_object struct kube_object *service = informer_get(p->services, key);
-    cleanup_objects struct kube_object_list slices = {0};
-    if (service)
-        informer_by_index(p->slices, "service", key, &slices);
-    cleanup_free const cJSON **json = json_of(&slices);
     uint16_t health_port = 0;
     size_t local = 0;
     for (size_t i = 0; i < p->family_count; i++) {
+        struct slice_records slices = slice_cache_lock(p->slice_cache, key);
         struct proxy_service *s =
-            service
-                ? proxy_service_build(service->json, json, slices.count,
-                                      &(struct proxy_node){.name = p->node_name, .zone = p->zone},
-                                      p->families[i].family)
-                : NULL;
+            service ? proxy_service_of_slices(service->json, (struct proxy_slice **)slices.items,
+                                              slices.count, p->zone, p->families[i].family)
+                    : NULL;
+        slice_cache_unlock(p->slice_cache);
         if (s && s->health_port) {
             health_port = s->health_port;
             local = s->local_ready > local ? s->local_ready : local;
@@ -352,7 +351,9 @@ static void remove_garbage(struct proxy *p)
 static bool program_routes(struct proxy *p)
 {
     cleanup_objects struct kube_object_list nodes = {0};
-    cleanup_object struct kube_object *apiservers = informer_get(p->slices, APISERVER_SERVICE);
+    pthread_mutex_lock(&p->lock);
+    cleanup_object struct kube_object *apiservers = kube_object_ref(p->apiservers);
+    pthread_mutex_unlock(&p->lock);
     if (p->settings->configure_routes)
         informer_list(p->nodes, &nodes);
     cleanup_free const cJSON **json = json_of(&nodes);
@@ -469,13 +470,13 @@ static void *sync_thread(void *arg)
         !informer_wait_synced(p->nodes) || !informer_wait_synced(p->cidrs))
         return NULL;
     struct latency_batch programming = {0};
-    int64_t last = 0, retry = 0, look = 0;
+    int64_t last = 0, retry = 0, look = 0, pause_ms = 0;
     p->everything = true;
     bool routes_failed = false;
     pthread_mutex_lock(&p->lock);
     while (wait_for_changes(p, retry ? retry : look)) {
-        if (last && time_monotonic_ms() < last + p->min_sync_ms)
-            pause_until(p, last + p->min_sync_ms);
+        if (last)
+            pause_until(p, last + (pause_ms > p->min_sync_ms ? pause_ms : p->min_sync_ms));
         span_batch_begin(&p->steps, "program-service", "kube-proxy");
         char **names = p->dirty;
         size_t count = p->dirty_count;
@@ -489,6 +490,7 @@ static void *sync_thread(void *arg)
         pthread_mutex_unlock(&p->lock);
 
         int64_t began = time_monotonic_ms();
+        struct pace pace = pace_begin();
         struct timespec from, to;
         clock_gettime(CLOCK_MONOTONIC, &from);
         bool looking = began >= look;
@@ -519,6 +521,7 @@ static void *sync_thread(void *arg)
         metric_observe(p->duration, "",
                        (double)(to.tv_sec - from.tv_sec) +
                            (double)(to.tv_nsec - from.tv_nsec) / 1e9);
+        pause_ms = looking ? 0 : pace_pause_ms(pace);
         last = time_monotonic_ms();
         retry = ok && !routes_failed ? 0 : last + 1000;
         pthread_mutex_lock(&p->lock);
@@ -531,16 +534,51 @@ static void *sync_thread(void *arg)
 
 /* --- the outside --- */
 
-static struct informer *start_informer(const struct proxy_options *o, const char *api_version,
-                                       const char *resource, const char *labels,
-                                       informer_handler *handler, struct proxy *p)
+static void strip_node(cJSON *node)
 {
-    struct informer *i = informer_new(&(struct informer_options){.client = o->client,
-                                                                 .api_version = api_version,
-                                                                 .resource = resource,
-                                                                 .label_selector = labels});
+    json_keep_only(json_path(node, "metadata.labels"), (const char *[]){ZONE_LABEL, NULL});
+    json_keep_only(json_path(node, "metadata.annotations"),
+                   (const char *[]){WIREGUARD_KEY_ANNOTATION, NULL});
+}
+
+/* Every node holds these objects for the whole cluster, so it keeps only what it reads. */
+static const struct informer_options watched_services = {
+    .api_version = "v1",
+    .resource = "services",
+    .label_selector = PROXIED,
+    .fields = "spec status.loadBalancer -spec.selector -spec.ipFamilies -spec.ipFamilyPolicy "
+              "-spec.ports.targetPort -spec.ports.appProtocol",
+    .shares_json = true};
+static const struct informer_options watched_nodes = {
+    .api_version = "v1",
+    .resource = "nodes",
+    .fields = "metadata.labels metadata.annotations metadata.deletionTimestamp spec.podCIDR "
+              "spec.podCIDRs spec.taints.key status.addresses",
+    .strip = strip_node};
+static const struct informer_options watched_cidrs = {
+    .api_version = "networking.k8s.io/v1", .resource = "servicecidrs", .fields = "spec"};
+
+static struct informer *new_informer(struct proxy *p, struct kube_client *client,
+                                     struct informer_options options, informer_handler *handler)
+{
+    options.client = client;
+    struct informer *i = informer_new(&options);
     informer_add_handler(i, handler, p);
     return i;
+}
+
+static void watch_slices(struct proxy *p, struct kube_client *client)
+{
+    p->slice_cache = slice_cache_new(&(struct slice_cache_handlers){
+        .parse = parse_slice, .release = proxy_slice_free, .changed = on_endpoints, .userdata = p});
+    const struct informer_options options = {
+        .client = client,
+        .api_version = "discovery.k8s.io/v1",
+        .resource = "endpointslices",
+        .label_selector = PROXIED,
+        .fields = "metadata.labels metadata.annotations " PROXY_SLICE_FIELDS};
+    p->slice_feed = object_feed_new(&options, on_slice, p);
+    p->slices = object_feed_informer(p->slice_feed);
 }
 
 static void free_families(struct proxy *p)
@@ -595,15 +633,10 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     pthread_mutex_init(&p->lock, NULL);
     thread_cond_init(&p->changed);
 
-    p->services = start_informer(
-        o, "v1", "services",
-        "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name", on_service, p);
-    p->slices = start_informer(
-        o, "discovery.k8s.io/v1", "endpointslices",
-        "!service.kubernetes.io/headless,!service.kubernetes.io/service-proxy-name", on_slice, p);
-    p->nodes = start_informer(o, "v1", "nodes", NULL, on_node, p);
-    p->cidrs = start_informer(o, "networking.k8s.io/v1", "servicecidrs", NULL, on_service_cidr, p);
-    informer_add_index(p->slices, "service", index_service);
+    p->services = new_informer(p, o->client, watched_services, on_service);
+    p->nodes = new_informer(p, o->client, watched_nodes, on_node);
+    p->cidrs = new_informer(p, o->client, watched_cidrs, on_service_cidr);
+    watch_slices(p, o->client);
     informer_start(p->services);
     informer_start(p->slices);
     informer_start(p->nodes);
@@ -668,7 +701,9 @@ void proxy_stop(struct proxy *p)
     pthread_mutex_unlock(&p->lock);
     pthread_join(p->thread, NULL);
     informer_free(p->services);
-    informer_free(p->slices);
+    object_feed_free(p->slice_feed);
+    slice_cache_free(p->slice_cache);
+    kube_object_unref(p->apiservers);
     informer_free(p->nodes);
     informer_free(p->cidrs);
     for (size_t i = 0; i < p->dirty_count; i++)

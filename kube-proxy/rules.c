@@ -1,7 +1,8 @@
 /* From the state of Services to elements of the table's maps, and the difference to what is there.
  * Each Service is rendered as a sorted list of texts and compared with its last list, never with
- * the kernel: after a failed transaction the whole table must be written. An address that two
- * Services want stays with the one that claimed it first. */
+ * the kernel: after a failed transaction the whole table must be written. Numbered endpoints are
+ * compared as arrays, and only those that differ become text. An address that two Services want
+ * stays with the one that claimed it first. */
 #include "kube-proxy/rules.h"
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -17,6 +18,7 @@
 enum {
     OWN_CHAIN = RULES_MAP_COUNT, /* "name\nrules" */
     OWN_CLIENTS,                 /* "name" of a set of clients */
+    SHARED_CHAIN,                /* "name" of a chain that any Service may use */
     CLAIM,                       /* an address or a node port that no other Service has */
 };
 
@@ -26,6 +28,7 @@ struct applied {
         *service; /* each group's endpoints in the order of their numbers in the map */
     struct element_list
         elements;  /* sorted: one character for the map, then "key" or "key : value" */
+    struct strmap targets; /* one character for the map, then a frontend's key -> its group */
     bool conflict; /* an address was left out because another Service has it */
 };
 
@@ -45,6 +48,7 @@ struct rules {
     struct strmap hairpins;       /* element -> how many Services have it */
     struct strmap chains;         /* chains that any Service may use, made since the last whole
                                    table -> self */
+    struct strmap chain_users;    /* of those chains -> how many Services use it */
     struct strmap own;            /* names of chains and sets that one Service has -> self */
     bool garbage;                 /* some of those may be left in the kernel without a Service */
     bool claims_released;         /* since conflicts were looked at */
@@ -76,6 +80,7 @@ static void applied_free(void *p)
     struct applied *a = p;
     proxy_service_free(a->service);
     element_list_clear(&a->elements);
+    strmap_clear(&a->targets, NULL);
     free(a);
 }
 
@@ -97,6 +102,7 @@ void rules_free(struct rules *r)
     strmap_clear(&r->claims, NULL);
     strmap_clear(&r->hairpins, NULL);
     strmap_clear(&r->chains, NULL);
+    strmap_clear(&r->chain_users, NULL);
     strmap_clear(&r->own, NULL);
     drop_changes(r);
     rules_udp_clear(&r->udp);
@@ -117,15 +123,19 @@ static char *hashed_name(const char *kind, const char *what)
 }
 
 /* Does the chain, or the one that it leads to, belong to one Service? Then it goes with it; others
- * stay for whoever needs them next. */
+ * stay as long as any Service uses them. */
 static bool is_own(const char *chain)
 {
     return strstr(chain, "service-") != NULL;
 }
 
-static bool is_there(const struct rules *r, const char *chain)
+/* Notes the use of a shared chain. False if the caller has to give its rules to need_chain(). */
+static bool reuse_chain(const struct rules *r, const char *chain, struct element_list *l)
 {
-    return !is_own(chain) && strmap_get(&r->chains, chain);
+    if (is_own(chain))
+        return false;
+    element_list_add(l, "%c%s", 'a' + SHARED_CHAIN, chain);
+    return strmap_has(&r->chains, chain);
 }
 
 static void need_chain(struct rules *r, struct element_list *l, const char *name, const char *rules)
@@ -187,7 +197,7 @@ static char *endpoints_chain(struct rules *r, const struct proxy_group *g, enum 
     uint16_t port = common_port(g);
     char *name = port ? mem_printf("%s-%zu-%u", kinds[targets], g->count, port)
                       : hashed_name("service", g->name);
-    if (is_there(r, name))
+    if (reuse_chain(r, name, l))
         return name;
     cleanup_buf struct buf rules = {0};
     if (port)
@@ -201,7 +211,7 @@ static char *endpoints_chain(struct rules *r, const struct proxy_group *g, enum 
 static char *masquerade_chain(struct rules *r, const char *chain, struct element_list *l)
 {
     char *name = mem_printf("masquerade/%s", chain);
-    if (is_there(r, name))
+    if (reuse_chain(r, name, l))
         return name;
     cleanup_buf struct buf rules = {0};
     rules_print_masquerade(&rules, &r->options, chain);
@@ -215,7 +225,7 @@ static char *by_source_chain(struct rules *r, const char *inside, const char *ou
 {
     cleanup_free char *masquerade = masquerade_chain(r, inside, l);
     char *name = mem_printf("by-source/%s/%s", inside, outside ? outside : "none");
-    if (is_there(r, name))
+    if (reuse_chain(r, name, l))
         return name;
     cleanup_buf struct buf rules = {0};
     rules_print_by_source(&rules, &r->options, inside, masquerade, outside);
@@ -225,18 +235,19 @@ static char *by_source_chain(struct rules *r, const char *inside, const char *ou
 
 /* --- from a Service to map elements --- */
 
-static void target_elements(const struct proxy_group *g, enum rules_map targets, const char *key,
-                            struct element_list *l)
+static void target_elements(struct applied *a, const struct proxy_group *g, enum rules_map targets,
+                            const char *key, struct element_list *l)
 {
-    bool numbered = g->affinity_seconds == 0 && g->count > 0 && common_port(g);
     for (size_t i = 0; i < g->count; i++) {
-        const struct proxy_endpoint *e = &g->endpoints[i];
         char ip[ADDRESS_TEXT_MAX];
-        address_text(&e->ip, ip);
-        if (e->local)
-            element_list_add(l, "%c%s . %s", 'a' + RULES_HAIRPIN, ip, ip);
-        if (numbered)
-            element_list_add(l, "%c%s . %zu : %s", 'a' + (int)targets, key, i, ip);
+        if (!g->endpoints[i].local)
+            continue;
+        address_text(&g->endpoints[i].ip, ip);
+        element_list_add(l, "%c%s . %s", 'a' + RULES_HAIRPIN, ip, ip);
+    }
+    if (g->affinity_seconds == 0 && g->count > 0 && common_port(g)) {
+        cleanup_free char *name = mem_printf("%c%s", 'a' + (int)targets, key);
+        strmap_put(&a->targets, name, g);
     }
 }
 
@@ -290,11 +301,11 @@ static void frontend_elements(struct rules *r, struct applied *a, const struct p
     if (g->count == 0)
         return;
     enum rules_map targets = by_port ? RULES_NODE_TARGETS : RULES_TARGETS;
-    target_elements(g, targets, key, l);
+    target_elements(a, g, targets, key, l);
     cleanup_free char *to_endpoints = endpoints_chain(r, g, targets, l), *whole = NULL;
     if (f->has_inside) {
         enum rules_map local = by_port ? RULES_LOCAL_NODE_TARGETS : RULES_LOCAL_TARGETS;
-        target_elements(outside, local, key, l);
+        target_elements(a, outside, local, key, l);
         cleanup_free char *to_local =
             outside->count > 0 ? endpoints_chain(r, outside, local, l) : NULL;
         whole = by_source_chain(r, to_endpoints, to_local, l);
@@ -400,6 +411,8 @@ static void remove_element(struct rules *r, const char *text)
         cleanup_free char *name = mem_strndup(text + 1, strcspn(text + 1, "\n"));
         strmap_remove(&r->own, name);
         r->garbage = true;
+    } else if (map == SHARED_CHAIN) {
+        r->garbage |= strmap_count(&r->chain_users, text + 1, -1) == 0;
     } else if (map != RULES_HAIRPIN || hairpin_edge(r, text + 1, -1)) {
         queue_element_command(r, &r->removed[map], "delete", map, text + 1);
     }
@@ -422,16 +435,44 @@ static void add_element(struct rules *r, struct applied *owner, const char *text
         strmap_put(&r->claims, text, owner);
     else if (map == OWN_CHAIN || map == OWN_CLIENTS)
         make_own(r, text);
+    else if (map == SHARED_CHAIN)
+        strmap_count(&r->chain_users, text + 1, 1);
     else if (map != RULES_HAIRPIN || hairpin_edge(r, text + 1, 1))
         queue_element_command(r, &r->added[map], "add", map, text + 1);
 }
 
-/* Brings the elements of a Service to what its state asks for. */
+/* Queues a command for each numbered endpoint of `targets` that `except` does not have there. */
+static void queue_targets(struct rules *r, const char *verb, const struct strmap *targets,
+                          const struct strmap *except)
+{
+    STRMAP_EACH (frontend, targets) {
+        const struct proxy_group *g = frontend->value, *other = strmap_get(except, frontend->key);
+        int map = frontend->key[0] - 'a';
+        struct commands *c = *verb == 'd' ? &r->removed[map] : &r->added[map];
+        for (size_t i = 0; i < g->count; i++) {
+            const struct address *address = &g->endpoints[i].ip;
+            if (other && i < other->count &&
+                memcmp(address, &other->endpoints[i].ip, sizeof *address) == 0)
+                continue;
+            char text[160], ip[ADDRESS_TEXT_MAX];
+            snprintf(text, sizeof text, "%s . %zu : %s", frontend->key + 1, i,
+                     address_text(address, ip));
+            queue_element_command(r, c, verb, map, text);
+        }
+    }
+}
+
+/* Brings the elements of a Service to what its state asks for. The state from which they were last
+ * rendered must still exist. */
 static void sync_service_elements(struct rules *r, struct applied *a)
 {
     struct element_list now = {0}, *before = &a->elements;
+    cleanup_strmap struct strmap targets_before = a->targets;
+    a->targets = (struct strmap){0};
     if (a->service)
         render(r, a, &now);
+    queue_targets(r, "delete", &targets_before, &a->targets);
+    queue_targets(r, "add", &a->targets, &targets_before);
     size_t i = 0, j = 0;
     /* First all removals: what is only given another value has the same name. */
     for (i = 0, j = 0; i < before->count; i++) {
@@ -531,12 +572,13 @@ void rules_take_all(struct rules *r, struct buf *out)
         /* The elements are the same, but chains say what the options are. */
         element_list_clear(&a->elements);
         render(r, a, &a->elements);
+        queue_targets(r, "add", &a->targets, &(struct strmap){0});
         for (size_t i = 0; i < a->elements.count; i++) {
             const char *text = a->elements.items[i];
             int map = text[0] - 'a';
             if (map == OWN_CHAIN || map == OWN_CLIENTS)
                 make_own(r, text);
-            else if (map != CLAIM && map != RULES_HAIRPIN)
+            else if (map < RULES_MAP_COUNT && map != RULES_HAIRPIN)
                 queue_element_command(r, &r->added[map], "add", map, text + 1);
         }
     }
@@ -555,9 +597,16 @@ static void print_garbage(const struct rules *r, const struct element_list *name
                           bool (*is_of_a_service)(const char *name), struct buf *out)
 {
     for (size_t i = 0; i < names->count; i++)
-        if (is_of_a_service(names->items[i]) && !strmap_get(&r->own, names->items[i]))
+        if (is_of_a_service(names->items[i]) && !strmap_has(&r->own, names->items[i]) &&
+            !strmap_has(&r->chain_users, names->items[i]))
             buf_printf(out, "%s %s " RULES_TABLE " %s\n", what, rules_family(&r->options),
                        names->items[i]);
+}
+
+/* A Service that grows one endpoint at a time leaves a shared chain for each of its sizes. */
+static bool leads_to_endpoints(const char *chain)
+{
+    return is_own(chain) || strstr(chain, "pick-") != NULL;
 }
 
 static bool is_of_clients(const char *set)
@@ -568,8 +617,12 @@ static bool is_of_clients(const char *set)
 void rules_print_garbage(struct rules *r, const struct element_list *chains,
                          const struct element_list *sets, struct buf *out)
 {
-    print_garbage(r, chains, "flush chain", is_own, out); /* they lead to each other and to sets */
-    print_garbage(r, chains, "delete chain", is_own, out);
+    /* They lead to each other and to sets. */
+    print_garbage(r, chains, "flush chain", leads_to_endpoints, out);
+    print_garbage(r, chains, "delete chain", leads_to_endpoints, out);
+    STRMAP_EACH (chain, &r->chains)
+        if (!strmap_has(&r->chain_users, chain->key))
+            strmap_remove(&r->chains, chain->key);
     print_garbage(r, sets, "delete set", is_of_clients, out);
     r->garbage = false;
 }

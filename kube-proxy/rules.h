@@ -42,7 +42,7 @@ void rules_take_changes(struct rules *r, struct buf *out);
 /* Appends the transaction that makes the whole table anew, whatever was there; clients keep their
  * affinity. */
 void rules_take_all(struct rules *r, struct buf *out);
-/* May there be chains and sets of Services that are gone? Some of an earlier process, or some since
+/* May there be chains and sets that no Service uses? Some of an earlier process, or some since
  * the last call of rules_print_garbage. */
 bool rules_has_garbage(const struct rules *r);
 /* Appends the transaction that removes those of the table's chains and sets. Not together with

@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <string.h>
 #include "common/json.h"
+#include "common/json_shared.h"
 #include "common/mem.h"
 #include "common/network/service.h"
 
@@ -225,7 +226,7 @@ struct policy_pod *policy_pod_new(const cJSON *json, const char *node_name)
     const cJSON *labels = json_path(json, "metadata.labels");
     p->ns = mem_strdup(json_str_or(json, "metadata.namespace", ""));
     p->uid = mem_strdup(json_str_or(json, "metadata.uid", ""));
-    p->labels = labels ? json_dup(labels) : NULL;
+    p->labels = labels ? json_shared_new(labels) : NULL;
     p->local = strcmp(json_str_or(json, "spec.nodeName", ""), node_name) == 0;
     p->terminating = json_str(json, "metadata.deletionTimestamp") != NULL;
     add_ports(p, json_path(json, "spec.containers"), false);
@@ -240,7 +241,8 @@ void policy_pod_free(struct policy_pod *p)
     for (size_t i = 0; i < p->port_count; i++)
         free(p->ports[i].name);
     free(p->ports);
-    cJSON_Delete(p->labels);
+    if (p->labels)
+        json_shared_free(p->labels);
     free(p->uid);
     free(p->ns);
     free(p);

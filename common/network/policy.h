@@ -54,7 +54,7 @@ struct policy_pod_port {
 };
 struct policy_pod {
     char *ns, *uid;
-    cJSON *labels; /* may be NULL */
+    cJSON *labels; /* of json_shared.h; may be NULL */
     struct address addresses[2];
     size_t address_count;
     struct policy_pod_port *ports; /* those that have a name */

@@ -7,7 +7,6 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/text.h"
 
 static bool parse_ip(const char *text, int family, struct address *ip)
 {
@@ -34,7 +33,7 @@ const char *proxy_protocol_name(uint8_t protocol)
 
 bool proxy_endpoint_equal(const struct proxy_endpoint *a, const struct proxy_endpoint *b)
 {
-    return a->port == b->port && address_equal(&a->ip, &b->ip);
+    return a->port == b->port && memcmp(&a->ip, &b->ip, sizeof a->ip) == 0;
 }
 
 struct proxy_group_index proxy_group_index_new(size_t most)
@@ -48,7 +47,11 @@ struct proxy_group_index proxy_group_index_new(size_t most)
 uint32_t *proxy_group_index_slot(const struct proxy_group_index *index, const struct proxy_group *g,
                                  const struct proxy_endpoint *e)
 {
-    size_t at = fnv32(FNV32_START ^ e->port, e->ip.bytes, address_size(&e->ip)) & (index->size - 1);
+    const uint64_t golden_ratio = 0x9e3779b97f4a7c15;
+    uint64_t words[2];
+    memcpy(words, e->ip.bytes, sizeof words);
+    uint64_t hash = (words[0] * golden_ratio + words[1] + e->port) * golden_ratio;
+    size_t at = ((hash ^ hash >> 32) * golden_ratio >> 32) & (index->size - 1);
     while (index->slots[at] && !proxy_endpoint_equal(&g->endpoints[index->slots[at] - 1], e))
         at = (at + 1) & (index->size - 1);
     return &index->slots[at];
@@ -80,119 +83,72 @@ static void remove_duplicates(struct proxy_group *g)
  * still serve while terminating (KEP-1669). */
 enum pass { PASS_READY, PASS_SERVING_TERMINATING };
 
-static bool endpoint_is_usable(const cJSON *endpoint, enum pass pass)
-{
-    bool ready = json_bool(endpoint, "conditions.ready", true);
-    if (pass == PASS_READY)
-        return ready;
-    return !ready && json_bool(endpoint, "conditions.serving", false) &&
-           json_bool(endpoint, "conditions.terminating", false);
-}
-
-/* The slice's port of that name and protocol; 0 if it has none. */
-static uint16_t slice_port(const cJSON *slice, const char *port_name, uint8_t protocol)
-{
-    const cJSON *p;
-    cJSON_ArrayForEach(p, json_get(slice, "ports"))
-    {
-        uint8_t proto;
-        int64_t port = json_int(p, "port", 0);
-        if (proxy_protocol_parse(json_str(p, "protocol"), &proto) && proto == protocol &&
-            strcmp(json_str_or(p, "name", ""), port_name) == 0 && port > 0 && port <= 65535)
-            return (uint16_t)port;
-    }
-    return 0;
-}
-
 struct builder {
     struct proxy_service *out;
     const cJSON *service;
-    const cJSON *const *slices;
+    struct proxy_slice *const *slices;
     size_t slice_count;
-    const struct proxy_node *node;
+    const char *zone;
     int family;
     int affinity_seconds;
 };
 
-static bool is_here(const struct builder *b, const cJSON *endpoint)
+/* 0 if the slice has no such port, or is of the other family. */
+static uint16_t slice_port(const struct builder *b, const struct proxy_slice *slice,
+                           const char *port_name, uint8_t protocol)
 {
-    return strcmp(json_str_or(endpoint, "nodeName", ""), b->node->name) == 0;
-}
-
-static bool right_type(const struct builder *b, const cJSON *slice)
-{
-    return strcmp(json_str_or(slice, "addressType", "IPv4"),
-                  b->family == AF_INET ? "IPv4" : "IPv6") == 0;
+    return slice->family == b->family ? proxy_slice_port(slice, port_name, protocol) : 0;
 }
 
 /* --- hints: endpoints meant for this node or zone
  * https://kubernetes.io/docs/concepts/services-networking/topology-aware-routing/ --- */
 
-static bool names(const cJSON *hints, const char *list, const char *name)
-{
-    const cJSON *item;
-    cJSON_ArrayForEach(item, json_get(hints, list))
-    {
-        if (strcmp(json_str_or(item, "name", ""), name) == 0)
-            return true;
-    }
-    return false;
-}
+enum hints { HINTS_NONE, HINTS_NODE, HINTS_ZONE };
 
-/* Hints only help when each ready endpoint has them and one of them is meant for here. NULL: they
- * do not. */
-static const char *useful_hints(const struct builder *b, const char *port_name, uint8_t protocol)
+/* Hints only help when each ready endpoint has them and one of them is meant for here. */
+static enum hints useful_hints(const struct builder *b, const char *port_name, uint8_t protocol)
 {
-    bool nodes = true, zones = true, this_node = false, this_zone = false;
-    size_t count = 0;
-    for (size_t i = 0; i < b->slice_count; i++) {
-        if (!right_type(b, b->slices[i]) || slice_port(b->slices[i], port_name, protocol) == 0)
+    bool nodes = true, zones = *b->zone != 0, this_node = false, this_zone = false;
+    for (size_t i = 0; i < b->slice_count && (nodes || zones); i++) {
+        const struct proxy_slice *slice = b->slices[i];
+        if (slice_port(b, slice, port_name, protocol) == 0)
             continue;
-        const cJSON *endpoint;
-        cJSON_ArrayForEach(endpoint, json_get(b->slices[i], "endpoints"))
-        {
-            if (!endpoint_is_usable(endpoint, PASS_READY))
+        for (size_t j = 0; j < slice->endpoint_count; j++) {
+            const struct proxy_slice_endpoint *e = &slice->endpoints[j];
+            if (!e->ready)
                 continue;
-            const cJSON *hints = json_get(endpoint, "hints");
-            count++;
-            nodes = nodes && cJSON_GetArraySize(json_get(hints, "forNodes")) > 0;
-            zones = zones && cJSON_GetArraySize(json_get(hints, "forZones")) > 0;
-            this_node = this_node || names(hints, "forNodes", b->node->name);
-            this_zone = this_zone || (*b->node->zone && names(hints, "forZones", b->node->zone));
+            nodes = nodes && e->has_node_hints;
+            zones = zones && e->zone_hints;
+            this_node = this_node || e->hinted_here;
+            this_zone = this_zone || (zones && proxy_slice_hints_zone(slice, e, b->zone));
         }
     }
-    if (count && nodes && this_node)
-        return "forNodes";
-    return count && zones && this_zone ? "forZones" : NULL;
+    if (nodes && this_node)
+        return HINTS_NODE;
+    return zones && this_zone ? HINTS_ZONE : HINTS_NONE;
 }
 
 /* --- groups --- */
 
 static void collect_endpoints(const struct builder *b, struct proxy_group *g, const char *port_name,
-                              bool only_local, enum pass pass, const char *hints)
+                              bool only_local, enum pass pass, enum hints hints)
 {
     for (size_t i = 0; i < b->slice_count; i++) {
-        uint16_t port = slice_port(b->slices[i], port_name, g->protocol);
-        if (port == 0 || !right_type(b, b->slices[i]))
-            continue;
-        const cJSON *endpoint;
-        cJSON_ArrayForEach(endpoint, json_get(b->slices[i], "endpoints"))
-        {
-            if (!endpoint_is_usable(endpoint, pass))
+        const struct proxy_slice *slice = b->slices[i];
+        uint16_t port = slice_port(b, slice, port_name, g->protocol);
+        for (size_t j = 0; port && j < slice->endpoint_count; j++) {
+            const struct proxy_slice_endpoint *e = &slice->endpoints[j];
+            if (e->ready != (pass == PASS_READY))
                 continue;
-            bool local = is_here(b, endpoint);
-            if (only_local && !local) {
+            if (only_local && !e->local) {
                 g->elsewhere = true;
                 continue;
             }
-            if (hints && !names(json_get(endpoint, "hints"), hints,
-                                strcmp(hints, "forNodes") == 0 ? b->node->name : b->node->zone))
+            if ((hints == HINTS_NODE && !e->hinted_here) ||
+                (hints == HINTS_ZONE && !proxy_slice_hints_zone(slice, e, b->zone)))
                 continue;
-            /* All addresses of one endpoint are fungible; clients use the first. */
-            struct address ip;
-            const cJSON *address = cJSON_GetArrayItem(json_get(endpoint, "addresses"), 0);
-            if (cJSON_IsString(address) && parse_ip(address->valuestring, b->family, &ip))
-                add_endpoint(g, (struct proxy_endpoint){.ip = ip, .port = port, .local = local});
+            if (e->ip.family)
+                add_endpoint(g, (struct proxy_endpoint){e->ip, port, e->local});
         }
     }
 }
@@ -209,10 +165,10 @@ static size_t add_group(struct builder *b, const char *port_name, uint8_t protoc
         .protocol = protocol,
         .affinity_seconds = b->affinity_seconds,
     };
-    const char *hints = only_local ? NULL : useful_hints(b, port_name, protocol);
+    enum hints hints = only_local ? HINTS_NONE : useful_hints(b, port_name, protocol);
     collect_endpoints(b, g, port_name, only_local, PASS_READY, hints);
     if (g->count == 0)
-        collect_endpoints(b, g, port_name, only_local, PASS_SERVING_TERMINATING, NULL);
+        collect_endpoints(b, g, port_name, only_local, PASS_SERVING_TERMINATING, HINTS_NONE);
     remove_duplicates(g);
     return s->group_count++;
 }
@@ -344,16 +300,10 @@ static size_t count_local_ready(const struct builder *b)
 {
     struct proxy_group pods = {0};
     for (size_t i = 0; i < b->slice_count; i++) {
-        const cJSON *endpoint;
-        if (!right_type(b, b->slices[i]))
-            continue;
-        cJSON_ArrayForEach(endpoint, json_get(b->slices[i], "endpoints"))
-        {
-            struct address ip;
-            const cJSON *address = cJSON_GetArrayItem(json_get(endpoint, "addresses"), 0);
-            if (endpoint_is_usable(endpoint, PASS_READY) && is_here(b, endpoint) &&
-                cJSON_IsString(address) && parse_ip(address->valuestring, b->family, &ip))
-                add_endpoint(&pods, (struct proxy_endpoint){.ip = ip});
+        for (size_t j = 0; j < b->slices[i]->endpoint_count; j++) {
+            const struct proxy_slice_endpoint *e = &b->slices[i]->endpoints[j];
+            if (e->ready && e->local && e->ip.family == b->family)
+                add_endpoint(&pods, (struct proxy_endpoint){.ip = e->ip});
         }
     }
     remove_duplicates(&pods);
@@ -361,9 +311,9 @@ static size_t count_local_ready(const struct builder *b)
     return pods.count;
 }
 
-struct proxy_service *proxy_service_build(const cJSON *service, const cJSON *const *slices,
-                                          size_t slice_count, const struct proxy_node *node,
-                                          int family)
+struct proxy_service *proxy_service_of_slices(const cJSON *service,
+                                              struct proxy_slice *const *slices, size_t slice_count,
+                                              const char *zone, int family)
 {
     const char *ns = json_str(service, "metadata.namespace"),
                *name = json_str(service, "metadata.name");
@@ -378,7 +328,7 @@ struct proxy_service *proxy_service_build(const cJSON *service, const cJSON *con
         .service = service,
         .slices = slices,
         .slice_count = slice_count,
-        .node = node,
+        .zone = zone,
         .family = family,
     };
     b.out->name = mem_printf("%s/%s", ns, name);
@@ -399,6 +349,20 @@ struct proxy_service *proxy_service_build(const cJSON *service, const cJSON *con
         b.out->local_ready = count_local_ready(&b);
     }
     return b.out;
+}
+
+struct proxy_service *proxy_service_build(const cJSON *service, const cJSON *const *slices,
+                                          size_t slice_count, const struct proxy_node *node,
+                                          int family)
+{
+    cleanup_free struct proxy_slice **parsed = mem_alloc((slice_count + 1) * sizeof *parsed);
+    for (size_t i = 0; i < slice_count; i++)
+        parsed[i] = proxy_slice_new(slices[i], node->name);
+    struct proxy_service *s =
+        proxy_service_of_slices(service, parsed, slice_count, node->zone, family);
+    for (size_t i = 0; i < slice_count; i++)
+        proxy_slice_free(parsed[i]);
+    return s;
 }
 
 void proxy_service_free(struct proxy_service *s)

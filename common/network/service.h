@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include "common/address.h"
+#include "common/network/proxy_slice.h"
 #include "common/network/ranges.h"
 
 /* A port's protocol as the API names it; NULL is TCP. False for others than TCP, UDP and SCTP. */
@@ -70,6 +71,10 @@ struct proxy_node {
 };
 /* family: AF_INET or AF_INET6; only addresses of that family count. NULL when there is nothing to
  * do for the Service in it (headless, ExternalName, another proxy's, malformed). */
+struct proxy_service *proxy_service_of_slices(const cJSON *service,
+                                              struct proxy_slice *const *slices, size_t slice_count,
+                                              const char *zone, int family);
+/* The same from the slices' JSON. */
 struct proxy_service *proxy_service_build(const cJSON *service, const cJSON *const *slices,
                                           size_t slice_count, const struct proxy_node *node,
                                           int family);

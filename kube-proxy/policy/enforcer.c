@@ -1,5 +1,5 @@
 /* The sync loop of NetworkPolicies, on a thread of its own beside that of Services. Informers only
- * mark keys as dirty; the thread gives those objects to table.c and runs the one nftables
+ * note what changed; the thread gives those objects to table.c and runs the one nftables
  * transaction that results. At the start, after a failure, and when somebody has removed the table,
  * it is written whole. */
 #include "kube-proxy/policy/enforcer.h"
@@ -10,6 +10,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
+#include "common/object_feed.h"
 #include "common/strmap.h"
 #include "common/thread.h"
 #include "common/timefmt.h"
@@ -25,6 +26,7 @@ struct enforcer {
     struct kube_client *client;
     char *node_name;
     struct informer *informers[KINDS];
+    struct object_feed *pod_feed; /* owns informers[POD] */
     struct nft *nft; /* the thread's */
     pthread_mutex_t state_lock; /* the thread changes these four under it */
     struct policies *state;
@@ -34,7 +36,7 @@ struct enforcer {
     pthread_t thread;
     pthread_mutex_t lock; /* for what follows */
     pthread_cond_t changed;
-    struct strmap dirty[KINDS]; /* keys */
+    struct strmap dirty[KINDS]; /* keys; those of pods -> the new struct policy_pod, or NULL */
     bool stopping, synced_once;
     struct metric *duration, *failures;
 };
@@ -56,11 +58,14 @@ static void on_policy(void *userdata, enum informer_event event, const struct ku
     mark(userdata, POLICY, now ? now->key : old->key);
 }
 
-static void on_pod(void *userdata, enum informer_event event, const struct kube_object *old,
-                   const struct kube_object *now)
+static void on_pod(void *userdata, const char *key, const cJSON *json)
 {
-    (void)event;
-    mark(userdata, POD, now ? now->key : old->key);
+    struct enforcer *e = userdata;
+    struct policy_pod *pod = json ? policy_pod_new(json, e->node_name) : NULL;
+    pthread_mutex_lock(&e->lock);
+    policy_pod_free(strmap_put(&e->dirty[POD], key, pod));
+    pthread_cond_signal(&e->changed);
+    pthread_mutex_unlock(&e->lock);
 }
 
 static void on_namespace(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -76,14 +81,14 @@ static void on_namespace(void *userdata, enum informer_event event, const struct
 static const char pod_fields[] =
     "metadata.labels metadata.deletionTimestamp spec.nodeName spec.hostNetwork "
     "spec.containers.ports spec.containers.restartPolicy spec.initContainers.ports "
-    "spec.initContainers.restartPolicy status.phase status.podIP status.podIPs";
+    "spec.initContainers.restartPolicy metadata.uid status.phase status.podIP status.podIPs";
 static const char all_but_annotations[] = "* -metadata.annotations";
 
 static void start_informer(struct enforcer *e, enum kind kind, const char *api_version,
                            const char *resource, informer_handler *handler, const char *fields)
 {
     struct informer *i = informer_new(&(struct informer_options){
-        .client = e->client, .api_version = api_version, .resource = resource, .fields = fields, .shares_json = kind == POD});
+        .client = e->client, .api_version = api_version, .resource = resource, .fields = fields});
     informer_add_handler(i, handler, e);
     pthread_mutex_lock(&e->lock);
     e->informers[kind] = i;
@@ -94,8 +99,14 @@ static void start_informer(struct enforcer *e, enum kind kind, const char *api_v
 /* False when stopping. */
 static bool watch_pods(struct enforcer *e)
 {
-    start_informer(e, NAMESPACE, "v1", "namespaces", on_namespace, all_but_annotations);
-    start_informer(e, POD, "v1", "pods", on_pod, pod_fields);
+    start_informer(e, NAMESPACE, "v1", "namespaces", on_namespace, "metadata.labels");
+    const struct informer_options pods = {
+        .client = e->client, .api_version = "v1", .resource = "pods", .fields = pod_fields};
+    e->pod_feed = object_feed_new(&pods, on_pod, e);
+    pthread_mutex_lock(&e->lock);
+    e->informers[POD] = object_feed_informer(e->pod_feed);
+    pthread_mutex_unlock(&e->lock);
+    informer_start(e->informers[POD]);
     return informer_wait_synced(e->informers[NAMESPACE]) && informer_wait_synced(e->informers[POD]);
 }
 
@@ -126,9 +137,17 @@ static void apply_changed_objects(struct enforcer *e, struct strmap changed[KIND
         policies_set_namespace(e->state, h->key, labels ? json_dup(labels) : NULL);
     }
     STRMAP_EACH (h, &changed[POD]) {
-        cleanup_object struct kube_object *o = informer_get(e->informers[POD], h->key);
-        policies_set_pod(e->state, h->key, o ? policy_pod_new(o->json, e->node_name) : NULL);
+        policies_set_pod(e->state, h->key, h->value);
+        h->value = NULL;
     }
+}
+
+static void clear_changes(struct strmap changed[KINDS])
+{
+    STRMAP_EACH (h, &changed[POD])
+        policy_pod_free(h->value);
+    for (int k = 0; k < KINDS; k++)
+        strmap_clear(&changed[k], NULL);
 }
 
 static bool program(struct enforcer *e, bool everything)
@@ -206,8 +225,7 @@ static void *enforce(void *arg)
             metric_observe(e->duration, "", (double)(time_now_micros() - began) / 1e6);
             look = time_monotonic_ms() + (everything ? RETRY_MS : LOOK_MS);
         }
-        for (int k = 0; k < KINDS; k++)
-            strmap_clear(&changed[k], NULL);
+        clear_changes(changed);
         pthread_mutex_lock(&e->lock);
         e->synced_once |= go_on && !everything;
         int64_t until = time_monotonic_ms() + MIN_SYNC_MS;
@@ -323,11 +341,10 @@ void enforcer_stop(struct enforcer *e)
     pthread_cond_signal(&e->changed);
     pthread_mutex_unlock(&e->lock);
     pthread_join(e->thread, NULL);
-    for (int k = 0; k < KINDS; k++) {
-        if (e->informers[k])
-            informer_free(e->informers[k]);
-        strmap_clear(&e->dirty[k], NULL);
-    }
+    informer_free(e->informers[POLICY]);
+    informer_free(e->informers[NAMESPACE]);
+    object_feed_free(e->pod_feed);
+    clear_changes(e->dirty);
     policies_free(e->state);
     strmap_clear(&e->hashes, NULL);
     pthread_mutex_destroy(&e->state_lock);

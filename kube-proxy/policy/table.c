@@ -30,6 +30,7 @@ struct combination {
 };
 
 struct pod_entry {
+    const char *key;               /* of its entry in `pods` */
     struct policy_pod *pod;        /* NULL: gone */
     struct element_list selected;  /* keys of the policies that select it, if it is local */
     struct element_list isolation; /* its elements in the maps */
@@ -44,6 +45,7 @@ struct policies {
     struct strmap
         combinations;         /* name of the direction and keys of policies -> struct combination */
     struct strmap owners;     /* address of a local pod -> its struct pod_entry */
+    struct strmap waiting;    /* keys of the pods that are waiting, and of some that were */
     struct strmap dirty;      /* keys of pods to look at */
     unsigned last_number;     /* of a combination's chain */
     struct element_commands removed, added;
@@ -105,6 +107,7 @@ void policies_free(struct policies *p)
     strmap_clear(&p->namespaces, free_labels);
     strmap_clear(&p->combinations, free_combination);
     strmap_clear(&p->owners, NULL);
+    strmap_clear(&p->waiting, NULL);
     strmap_clear(&p->dirty, NULL);
     element_commands_clear(&p->removed);
     element_commands_clear(&p->added);
@@ -177,7 +180,9 @@ void policies_set_pod(struct policies *p, const char *key, struct policy_pod *ta
     }
     if (!pod) {
         pod = mem_alloc(sizeof *pod);
-        strmap_put(&p->pods, key, pod);
+        struct strmap_entry *entry = strmap_at(&p->pods, key);
+        entry->value = pod;
+        pod->key = entry->key;
     }
     policy_pod_free(pod->pod);
     pod->pod = taken;
@@ -287,6 +292,7 @@ static bool claim_addresses(struct policies *p, struct pod_entry *pod)
             struct element_list nothing = {0};
             isolate(p, owner, &nothing);
             owner->waiting = true;
+            strmap_add(&p->waiting, owner->key);
         }
         strmap_put(&p->owners, text, pod);
     }
@@ -300,6 +306,8 @@ static void look_at_pod(struct policies *p, struct pod_entry *pod)
     release_addresses(p, pod);
     struct combination *combinations[POLICY_DIRECTIONS] = {0};
     pod->waiting = pod->pod && pod->pod->local && !claim_addresses(p, pod);
+    if (pod->waiting)
+        strmap_add(&p->waiting, pod->key);
     if (pod->pod && !pod->waiting) {
         for (int d = 0; d < POLICY_DIRECTIONS; d++) {
             struct combination *c = combinations[d] = combination_for(p, pod, d);
@@ -407,16 +415,18 @@ static void look_at_dirty_pods(struct policies *p)
                 look_at_pod(p, pod);
         }
     }
-    STRMAP_EACH (h, &p->pods) {
-        if (((struct pod_entry *)h->value)->waiting) {
-            look_at_pod(p, h->value);
+    STRMAP_EACH (h, &p->waiting) {
+        struct pod_entry *pod = strmap_get(&p->pods, h->key);
+        if (pod && pod->waiting) {
+            look_at_pod(p, pod);
             strmap_put(&p->dirty, h->key, p);
+        } else {
+            strmap_remove(&p->waiting, h->key);
         }
     }
     /* That may have displaced others. */
-    STRMAP_EACH (h, &p->pods)
-        if (((struct pod_entry *)h->value)->waiting)
-            strmap_put(&p->dirty, h->key, p);
+    STRMAP_EACH (h, &p->waiting)
+        strmap_put(&p->dirty, h->key, p);
 }
 
 static void stale_combinations(struct policies *p, struct buf *out)

@@ -1,0 +1,101 @@
+#include "common/network/proxy_slice.h"
+#include <string.h>
+#include "common/json.h"
+#include "common/mem.h"
+#include "common/network/service.h"
+
+static bool has_name(const cJSON *hints, const char *name)
+{
+    const cJSON *hint;
+    cJSON_ArrayForEach (hint, hints)
+        if (strcmp(json_str_or(hint, "name", ""), name) == 0)
+            return true;
+    return false;
+}
+
+static void add_port(struct proxy_slice *slice, const cJSON *port)
+{
+    uint8_t protocol;
+    int64_t number = json_int(port, "port", 0);
+    if (!proxy_protocol_parse(json_str(port, "protocol"), &protocol) || number < 1 ||
+        number > UINT16_MAX)
+        return;
+    ARRAY_GROW(slice->ports, slice->port_count);
+    slice->ports[slice->port_count++] = (struct proxy_slice_port){
+        mem_strdup(json_str_or(port, "name", "")), protocol, (uint16_t)number};
+}
+
+/* The API allows 1,000 endpoints in a slice, so the position fits. */
+static uint16_t intern_zone_hints(struct proxy_slice *slice, const cJSON *zones)
+{
+    if (cJSON_GetArraySize(zones) == 0)
+        return 0;
+    for (size_t i = 0; i < slice->zone_hint_count; i++)
+        if (json_equal(slice->zone_hints[i], zones))
+            return (uint16_t)(i + 1);
+    ARRAY_GROW(slice->zone_hints, slice->zone_hint_count);
+    slice->zone_hints[slice->zone_hint_count++] = json_dup(zones);
+    return (uint16_t)slice->zone_hint_count;
+}
+
+static void add_endpoint(struct proxy_slice *slice, const cJSON *endpoint, const char *node_name)
+{
+    const cJSON *conditions = json_get(endpoint, "conditions"),
+                *hints = json_get(endpoint, "hints");
+    bool ready = json_bool(conditions, "ready", true);
+    if (!ready &&
+        !(json_bool(conditions, "serving", false) && json_bool(conditions, "terminating", false)))
+        return;
+    struct proxy_slice_endpoint *e = &slice->endpoints[slice->endpoint_count++];
+    /* All addresses of one endpoint are fungible; clients use the first. */
+    const cJSON *first = cJSON_GetArrayItem(json_get(endpoint, "addresses"), 0);
+    if (!address_parse(cJSON_GetStringValue(first), &e->ip) || e->ip.family != slice->family)
+        e->ip = (struct address){0};
+    e->ready = ready;
+    e->local = strcmp(json_str_or(endpoint, "nodeName", ""), node_name) == 0;
+    e->has_node_hints = cJSON_GetArraySize(json_get(hints, "forNodes")) > 0;
+    e->hinted_here = has_name(json_get(hints, "forNodes"), node_name);
+    e->zone_hints = intern_zone_hints(slice, json_get(hints, "forZones"));
+}
+
+struct proxy_slice *proxy_slice_new(const cJSON *json, const char *node_name)
+{
+    struct proxy_slice *slice = mem_alloc(sizeof *slice);
+    const char *type = json_str_or(json, "addressType", "IPv4");
+    slice->family = strcmp(type, "IPv4") == 0 ? AF_INET : strcmp(type, "IPv6") == 0 ? AF_INET6 : 0;
+    const cJSON *endpoints = json_get(json, "endpoints"), *item;
+    cJSON_ArrayForEach (item, json_get(json, "ports"))
+        add_port(slice, item);
+    slice->endpoints =
+        mem_alloc(((size_t)cJSON_GetArraySize(endpoints) + 1) * sizeof *slice->endpoints);
+    cJSON_ArrayForEach (item, endpoints)
+        add_endpoint(slice, item, node_name);
+    return slice;
+}
+
+void proxy_slice_free(void *proxy_slice)
+{
+    struct proxy_slice *slice = proxy_slice;
+    for (size_t i = 0; i < slice->port_count; i++)
+        free(slice->ports[i].name);
+    for (size_t i = 0; i < slice->zone_hint_count; i++)
+        cJSON_Delete(slice->zone_hints[i]);
+    free(slice->ports);
+    free(slice->endpoints);
+    free(slice->zone_hints);
+    free(slice);
+}
+
+uint16_t proxy_slice_port(const struct proxy_slice *slice, const char *name, uint8_t protocol)
+{
+    for (size_t i = 0; i < slice->port_count; i++)
+        if (slice->ports[i].protocol == protocol && strcmp(slice->ports[i].name, name) == 0)
+            return slice->ports[i].number;
+    return 0;
+}
+
+bool proxy_slice_hints_zone(const struct proxy_slice *slice,
+                            const struct proxy_slice_endpoint *endpoint, const char *zone)
+{
+    return endpoint->zone_hints && has_name(slice->zone_hints[endpoint->zone_hints - 1], zone);
+}
