@@ -87,6 +87,21 @@ static size_t round_robin_start(size_t count)
     return count ? counter++ % count : 0;
 }
 
+/* Goes round the endpoints of a Service that has some. */
+struct endpoint_cursor {
+    const struct zone_service *service;
+    size_t slice, next; /* `next` may lie beyond that slice */
+};
+
+static const struct zone_endpoint *next_endpoint(struct endpoint_cursor *c)
+{
+    while (c->next >= c->service->slices[c->slice]->endpoint_count) {
+        c->next -= c->service->slices[c->slice]->endpoint_count;
+        c->slice = (c->slice + 1) % c->service->slice_count;
+    }
+    return &c->service->slices[c->slice]->endpoints[c->next++];
+}
+
 static void put_soa(struct reply *r, enum dns_section section)
 {
     const struct answer_config *c = r->c;
@@ -122,9 +137,9 @@ static void put_service_addresses(struct reply *r, const struct zone_service *s,
         if (s->kind != ZONE_HEADLESS)
             return;
     }
-    size_t first = round_robin_start(s->endpoint_count);
+    struct endpoint_cursor cursor = {.service = s, .next = round_robin_start(s->endpoint_count)};
     for (size_t i = 0; i < s->endpoint_count; i++) {
-        const struct zone_endpoint *e = &s->endpoints[(first + i) % s->endpoint_count];
+        const struct zone_endpoint *e = next_endpoint(&cursor);
         if (endpoint && strcmp(e->name, endpoint))
             continue;
         r->exists = true;
@@ -155,17 +170,21 @@ static void put_srv(struct reply *r, const struct srv *srv, uint16_t weight)
 static void put_service_ports(struct reply *r, const struct zone_service *s, const char *port,
                               const char *protocol)
 {
-    size_t count = 0, most = s->port_count * (s->endpoint_count ? s->endpoint_count : 1);
-    struct srv *list = mem_alloc((most ? most : 1) * sizeof(*list));
+    size_t count = 0, capacity = 0;
+    struct srv *list = NULL;
     bool headless = s->kind == ZONE_HEADLESS;
-    size_t rounds = headless ? s->endpoint_count : 1, first_round = round_robin_start(rounds);
+    size_t rounds = headless ? s->endpoint_count : 1;
+    struct endpoint_cursor cursor = {.service = s, .next = round_robin_start(rounds)};
     for (size_t i = 0; i < rounds; i++) {
-        const struct zone_endpoint *e = headless ? &s->endpoints[(first_round + i) % rounds] : NULL;
-        size_t first = e ? e->first_port : 0, last = e ? first + e->port_count : s->port_count;
-        for (size_t p = first; p < last; p++)
-            if (!port ||
-                (!strcmp(s->ports[p].name, port) && !strcmp(s->ports[p].protocol, protocol)))
-                list[count++] = (struct srv){s, e, s->ports[p].number};
+        const struct zone_endpoint *e = headless ? next_endpoint(&cursor) : NULL;
+        const struct zone_port *ports = e ? s->slices[cursor.slice]->ports : s->ports;
+        size_t port_count = e ? s->slices[cursor.slice]->port_count : s->port_count;
+        for (size_t p = 0; p < port_count; p++) {
+            if (port && (strcmp(ports[p].name, port) || strcmp(ports[p].protocol, protocol)))
+                continue;
+            ARRAY_RESERVE(list, count, capacity);
+            list[count++] = (struct srv){s, e, ports[p].number};
+        }
     }
     r->exists |= count > 0;
     if (r->type == LDNS_RR_TYPE_SRV && count) {
@@ -193,6 +212,10 @@ static bool has_protocol(const struct zone_service *s, const char *protocol)
     for (size_t i = 0; i < s->port_count; i++)
         if (!strcmp(s->ports[i].protocol, protocol))
             return true;
+    for (size_t i = 0; s->kind == ZONE_HEADLESS && i < s->slice_count; i++)
+        for (size_t p = 0; p < s->slices[i]->port_count; p++)
+            if (!strcmp(s->slices[i]->ports[p].protocol, protocol))
+                return true;
     return false;
 }
 

@@ -1,6 +1,6 @@
 /* Feeds the zone from informers. Handlers of Services and EndpointSlices queue the Service's key,
- * and one worker builds its record anew; those of namespaces and pods write to the zone directly.
- * Only the fields that DNS needs are parsed and cached. */
+ * and one worker builds its record from those of its slices; the handlers of namespaces and pods
+ * write to the zone directly. Only the fields that DNS needs are parsed and cached. */
 #include "dns/watch.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -9,17 +9,19 @@
 #include "common/informer.h"
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/pace.h"
+#include "common/network/slice_cache.h"
+#include "common/object_feed.h"
 #include "common/span_step.h"
 #include "common/thread.h"
 #include "common/workqueue.h"
 
-#define SERVICE_NAME_LABEL "kubernetes.io/service-name"
-#define SYNCED_KEY         "" /* after all that the first lists queued */
+#define SYNCED_KEY "" /* after all that the first lists queued */
 
 struct watch {
     struct zone *zone;
     struct informer *services, *slices, *namespaces, *pods;
+    struct object_feed *slice_feed;  /* owns `slices` */
+    struct slice_cache *slice_cache; /* of struct zone_slice */
     struct workqueue *queue;
     pthread_t worker, waiter;
     atomic_bool synced;
@@ -27,26 +29,9 @@ struct watch {
 
 static const char service_fields[] =
     "spec.type spec.clusterIP spec.clusterIPs spec.ports spec.externalName";
-static const char slice_fields[] = "metadata.labels addressType ports endpoints.addresses "
+static const char slice_fields[] = "metadata.labels ports endpoints.addresses "
                                    "endpoints.hostname endpoints.conditions.ready";
 static const char pod_fields[] = "spec.hostNetwork status.podIP status.podIPs status.phase";
-
-/* "namespace/service" of a slice; false if it belongs to none. */
-static bool slice_service(const cJSON *slice, char *out, size_t size)
-{
-    const char *name = json_map_str(json_path(slice, "metadata.labels"), SERVICE_NAME_LABEL);
-    if (!name || !*name)
-        return false;
-    return (size_t)snprintf(out, size, "%s/%s", json_str_or(slice, "metadata.namespace", ""),
-                            name) < size;
-}
-
-static void index_by_service(const cJSON *object, void (*add)(void *, const char *), void *ctx)
-{
-    char key[512];
-    if (slice_service(object, key, sizeof(key)))
-        add(ctx, key);
-}
 
 static void on_service(void *userdata, enum informer_event event, const struct kube_object *old,
                        const struct kube_object *new_object)
@@ -55,16 +40,17 @@ static void on_service(void *userdata, enum informer_event event, const struct k
     workqueue_add(((struct watch *)userdata)->queue, (new_object ? new_object : old)->key);
 }
 
-static void on_slice(void *userdata, enum informer_event event, const struct kube_object *old,
-                     const struct kube_object *new_object)
+static void *parse_slice(void *userdata, const cJSON *slice, const void *previous)
 {
-    struct watch *w = userdata;
-    char key[512];
-    (void)event;
-    if (old && slice_service(old->json, key, sizeof(key)))
-        workqueue_add(w->queue, key);
-    if (new_object && slice_service(new_object->json, key, sizeof(key)))
-        workqueue_add(w->queue, key);
+    (void)userdata;
+    (void)previous;
+    return zone_slice_new(slice);
+}
+
+static void on_endpoints(void *userdata, const char *ns, const char *service)
+{
+    cleanup_free char *key = mem_printf("%s/%s", ns, service);
+    workqueue_add(((struct watch *)userdata)->queue, key);
 }
 
 static void on_namespace(void *userdata, enum informer_event event, const struct kube_object *old,
@@ -100,10 +86,12 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
 static void sync_service(struct watch *w, const char *key)
 {
     cleanup_object struct kube_object *service = informer_get(w->services, key);
-    cleanup_objects struct kube_object_list slices = {0};
-    if (service)
-        informer_by_index(w->slices, "service", key, &slices);
-    zone_put_service(w->zone, key, service ? zone_service_new(service->json, &slices) : NULL);
+    struct slice_records slices = slice_cache_lock(w->slice_cache, key);
+    struct zone_service *record =
+        service ? zone_service_new(service->json, (struct zone_slice **)slices.items, slices.count)
+                : NULL;
+    slice_cache_unlock(w->slice_cache);
+    zone_put_service(w->zone, key, record);
     if (!step_current())
         return;
     const char *slash = strchr(key, '/');
@@ -122,12 +110,10 @@ static void *run_worker(void *arg)
     struct watch *w = arg;
     char *key;
     while ((key = workqueue_get(w->queue))) {
-        struct pace pace = pace_begin();
         if (*key)
             sync_service(w, key);
         else
             atomic_store(&w->synced, true);
-        workqueue_hold(w->queue, key, pace_pause_ms(pace));
         workqueue_done(w->queue, key);
         free(key);
     }
@@ -154,15 +140,25 @@ static struct informer *watch_new(struct kube_client *client, const char *api_ve
     return i;
 }
 
+static void watch_slices(struct kube_client *client, struct watch *w)
+{
+    w->slice_cache = slice_cache_new(&(struct slice_cache_handlers){
+        .parse = parse_slice, .release = zone_slice_unref, .changed = on_endpoints, .userdata = w});
+    const struct informer_options o = {.client = client,
+                                       .api_version = "discovery.k8s.io/v1",
+                                       .resource = "endpointslices",
+                                       .fields = slice_fields};
+    w->slice_feed = object_feed_new(&o, slice_cache_set, w->slice_cache);
+    w->slices = object_feed_informer(w->slice_feed);
+}
+
 struct watch *watch_start(struct kube_client *client, struct zone *zone, bool pods)
 {
     struct watch *w = mem_alloc(sizeof(*w));
     w->zone = zone;
     w->queue = workqueue_new("dns", 5, 30000);
     w->services = watch_new(client, "v1", "services", service_fields, on_service, w);
-    w->slices =
-        watch_new(client, "discovery.k8s.io/v1", "endpointslices", slice_fields, on_slice, w);
-    informer_add_index(w->slices, "service", index_by_service);
+    watch_slices(client, w);
     w->namespaces = watch_new(client, "v1", "namespaces", "", on_namespace, w);
     if (pods)
         w->pods = watch_new(client, "v1", "pods", pod_fields, on_pod, w);
@@ -192,8 +188,10 @@ void watch_stop(struct watch *w)
     workqueue_shut_down(w->queue);
     pthread_join(w->worker, NULL);
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
-        if (all[i])
+        if (all[i] != w->slices)
             informer_free(all[i]);
+    object_feed_free(w->slice_feed);
+    slice_cache_free(w->slice_cache);
     workqueue_free(w->queue);
     free(w);
 }

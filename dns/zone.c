@@ -12,7 +12,7 @@
 /* One user of an address. */
 struct holder {
     struct holder *next;
-    const struct zone_service *service;
+    const void *record; /* a zone_slice with an endpoint, and a zone_service without */
     const struct zone_endpoint *endpoint; /* NULL: the Service's own address */
 };
 struct by_address {
@@ -88,7 +88,9 @@ void zone_service_unref(struct zone_service *s)
     free(s->external_name);
     free(s->addresses);
     free(s->ports);
-    free(s->endpoints);
+    for (size_t i = 0; i < s->slice_count; i++)
+        zone_slice_unref(s->slices[i]);
+    free(s->slices);
     free(s);
 }
 
@@ -134,7 +136,7 @@ void zone_free(struct zone *z)
 }
 
 static void index_address(struct zone *z, const struct zone_address *address,
-                          const struct zone_service *s, const struct zone_endpoint *e)
+                          const void *record, const struct zone_endpoint *e)
 {
     struct by_address **found = tfind(address, &z->addresses, compare_addresses);
     if (!found) {
@@ -143,12 +145,12 @@ static void index_address(struct zone *z, const struct zone_address *address,
         found = tsearch(a, &z->addresses, compare_addresses);
     }
     struct holder *h = mem_alloc(sizeof(*h));
-    *h = (struct holder){.next = (*found)->holders, .service = s, .endpoint = e};
+    *h = (struct holder){.next = (*found)->holders, .record = record, .endpoint = e};
     (*found)->holders = h;
 }
 
 static void unindex_address(struct zone *z, const struct zone_address *address,
-                            const struct zone_service *s)
+                            const void *record)
 {
     struct by_address **found = tfind(address, &z->addresses, compare_addresses);
     if (!found)
@@ -156,7 +158,7 @@ static void unindex_address(struct zone *z, const struct zone_address *address,
     struct by_address *a = *found;
     for (struct holder **p = &a->holders; *p;) {
         struct holder *h = *p;
-        if (h->service != s) {
+        if (h->record != record) {
             p = &h->next;
             continue;
         }
@@ -169,6 +171,20 @@ static void unindex_address(struct zone *z, const struct zone_address *address,
     }
 }
 
+static void index_slice(struct zone *z, struct zone_slice *slice, const struct zone_service *s)
+{
+    for (size_t i = 0; !slice->service && i < slice->endpoint_count; i++)
+        index_address(z, &slice->endpoints[i].address, slice, &slice->endpoints[i]);
+    slice->service = s;
+}
+
+static void unindex_slice(struct zone *z, struct zone_slice *slice)
+{
+    for (size_t i = 0; i < slice->endpoint_count; i++)
+        unindex_address(z, &slice->endpoints[i].address, slice);
+    slice->service = NULL;
+}
+
 void zone_put_service(struct zone *z, const char *key, struct zone_service *s)
 {
     struct zone_service wanted = {.key = (char *)key}, *old = NULL;
@@ -178,17 +194,18 @@ void zone_put_service(struct zone *z, const char *key, struct zone_service *s)
         old = *found;
         for (size_t i = 0; i < old->address_count; i++)
             unindex_address(z, &old->addresses[i], old);
-        for (size_t i = 0; i < old->endpoint_count; i++)
-            unindex_address(z, &old->endpoints[i].address, old);
         tdelete(old, &z->services, compare_services);
     }
     if (s) {
         tsearch(s, &z->services, compare_services);
         for (size_t i = 0; i < s->address_count; i++)
             index_address(z, &s->addresses[i], s, NULL);
-        for (size_t i = 0; i < s->endpoint_count; i++)
-            index_address(z, &s->endpoints[i].address, s, &s->endpoints[i]);
+        for (size_t i = 0; i < s->slice_count; i++)
+            index_slice(z, s->slices[i], s);
     }
+    for (size_t i = 0; old && i < old->slice_count; i++)
+        if (old->slices[i]->service == old) /* the new record does not have it */
+            unindex_slice(z, old->slices[i]);
     pthread_rwlock_unlock(&z->lock);
     zone_service_unref(old);
 }
@@ -277,6 +294,7 @@ void zone_by_address(struct zone *z, const struct zone_address *a,
     pthread_rwlock_rdlock(&z->lock);
     struct by_address **found = tfind(a, &z->addresses, compare_addresses);
     for (const struct holder *h = found ? (*found)->holders : NULL; h; h = h->next)
-        fn(ctx, h->service, h->endpoint);
+        fn(ctx, h->endpoint ? ((const struct zone_slice *)h->record)->service : h->record,
+           h->endpoint);
     pthread_rwlock_unlock(&z->lock);
 }

@@ -5,7 +5,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include "common/informer.h"
 #include "dns/message.h"
 
 struct zone_address {
@@ -29,8 +28,19 @@ struct zone_port {
 struct zone_endpoint {
     char name[64]; /* the pod's hostname, or the address with dashes */
     struct zone_address address;
-    size_t first_port, port_count; /* ZONE_HEADLESS: of the Service's ports */
 };
+/* An EndpointSlice. The records of a Service share those of its slices that did not change. */
+struct zone_slice {
+    int refs; /* atomic */
+    struct zone_port *ports;
+    size_t port_count;
+    struct zone_endpoint *endpoints; /* the ready ones */
+    size_t endpoint_count;
+    const struct zone_service *service; /* the zone's current record with it; under its lock */
+};
+struct zone_slice *zone_slice_new(const cJSON *slice);
+void zone_slice_unref(void *slice);
+
 enum zone_kind { ZONE_CLUSTER_IP, ZONE_HEADLESS, ZONE_EXTERNAL_NAME };
 struct zone_service {
     int refs;  /* atomic */
@@ -39,13 +49,15 @@ struct zone_service {
     uint8_t *external_name; /* wire form */
     struct zone_address *addresses;
     size_t address_count;
-    struct zone_port *ports; /* ZONE_HEADLESS: those of the endpoints */
+    struct zone_port *ports; /* ZONE_HEADLESS: none, see the slices */
     size_t port_count;
-    struct zone_endpoint *endpoints; /* the ready ones */
-    size_t endpoint_count;
+    struct zone_slice **slices;
+    size_t slice_count;
+    size_t endpoint_count; /* of all slices */
 };
 /* NULL: a Service without names (an ExternalName that is no name). slices: of this Service. */
-struct zone_service *zone_service_new(const cJSON *service, const struct kube_object_list *slices);
+struct zone_service *zone_service_new(const cJSON *service, struct zone_slice *const *slices,
+                                      size_t slice_count);
 void zone_service_unref(struct zone_service *s);
 static inline void zone_service_cleanup(struct zone_service **s)
 {

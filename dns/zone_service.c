@@ -18,16 +18,16 @@ static void add_address(struct zone_service *s, const char *text)
     s->addresses[s->address_count++] = a;
 }
 
-static void add_ports(struct zone_service *s, const cJSON *ports)
+static struct zone_port *read_ports(const cJSON *ports, size_t *count)
 {
     size_t more = (size_t)(cJSON_IsArray(ports) ? cJSON_GetArraySize(ports) : 0);
     if (!more)
-        return;
-    s->ports = mem_realloc(s->ports, (s->port_count + more) * sizeof(*s->ports));
+        return NULL;
+    struct zone_port *list = mem_alloc(more * sizeof(*list));
     const cJSON *p;
     cJSON_ArrayForEach(p, ports)
     {
-        struct zone_port *port = &s->ports[s->port_count];
+        struct zone_port *port = &list[*count];
         const char *protocol = json_str_or(p, "protocol", "TCP");
         const char *name = json_str_or(p, "name", "");
         int64_t number = json_int(p, "port", 0);
@@ -38,8 +38,9 @@ static void add_ports(struct zone_service *s, const cJSON *ports)
         strcpy(port->name, name);
         for (size_t i = 0; protocol[i]; i++)
             port->protocol[i] = (char)tolower((unsigned char)protocol[i]);
-        s->port_count++;
+        ++*count;
     }
+    return list;
 }
 
 static void dashed(char out[64], const char *address)
@@ -52,16 +53,16 @@ static void dashed(char out[64], const char *address)
 
 /* hostname.subdomain of a pod, as far as the slice tells; a label is lower case and at most 63
  * bytes long. */
-static void add_endpoints(struct zone_service *s, const cJSON *slice)
+struct zone_slice *zone_slice_new(const cJSON *slice)
 {
     const cJSON *endpoints = json_get(slice, "endpoints"), *e;
-    size_t first_port = s->port_count;
-    if (s->kind == ZONE_HEADLESS)
-        add_ports(s, json_get(slice, "ports"));
+    struct zone_slice *s = mem_alloc(sizeof(*s));
+    s->refs = 1;
+    s->ports = read_ports(json_get(slice, "ports"), &s->port_count);
     size_t more = (size_t)(cJSON_IsArray(endpoints) ? cJSON_GetArraySize(endpoints) : 0);
     if (!more)
-        return;
-    s->endpoints = mem_realloc(s->endpoints, (s->endpoint_count + more) * sizeof(*s->endpoints));
+        return s;
+    s->endpoints = mem_alloc(more * sizeof(*s->endpoints));
     cJSON_ArrayForEach(e, endpoints)
     {
         /* More addresses than one stand for the same endpoint: the first is as good as any. */
@@ -76,13 +77,23 @@ static void add_endpoints(struct zone_service *s, const cJSON *slice)
             strcpy(out->name, hostname);
         else
             dashed(out->name, first->valuestring);
-        out->first_port = first_port;
-        out->port_count = s->port_count - first_port;
         s->endpoint_count++;
     }
+    return s;
 }
 
-struct zone_service *zone_service_new(const cJSON *service, const struct kube_object_list *slices)
+void zone_slice_unref(void *slice)
+{
+    struct zone_slice *s = slice;
+    if (__atomic_sub_fetch(&s->refs, 1, __ATOMIC_ACQ_REL) > 0)
+        return;
+    free(s->ports);
+    free(s->endpoints);
+    free(s);
+}
+
+struct zone_service *zone_service_new(const cJSON *service, struct zone_slice *const *slices,
+                                      size_t slice_count)
 {
     struct zone_service *s = mem_alloc(sizeof(*s));
     s->refs = 1;
@@ -106,9 +117,13 @@ struct zone_service *zone_service_new(const cJSON *service, const struct kube_ob
         const cJSON *ip;
         cJSON_ArrayForEach(ip, json_path(service, "spec.clusterIPs")) if (cJSON_IsString(ip))
             add_address(s, ip->valuestring);
-        add_ports(s, json_path(service, "spec.ports"));
+        s->ports = read_ports(json_path(service, "spec.ports"), &s->port_count);
     }
-    for (size_t i = 0; s->kind != ZONE_EXTERNAL_NAME && i < slices->count; i++)
-        add_endpoints(s, slices->items[i]->json);
+    for (size_t i = 0; s->kind != ZONE_EXTERNAL_NAME && i < slice_count; i++) {
+        __atomic_add_fetch(&slices[i]->refs, 1, __ATOMIC_RELAXED);
+        ARRAY_GROW(s->slices, s->slice_count);
+        s->slices[s->slice_count++] = slices[i];
+        s->endpoint_count += slices[i]->endpoint_count;
+    }
     return s;
 }

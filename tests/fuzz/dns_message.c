@@ -10,7 +10,7 @@
 static struct zone_service *service(const char *text)
 {
     cleanup_json cJSON *o = json_parse(text, strlen(text), NULL);
-    return zone_service_new(o, &(struct kube_object_list){0});
+    return zone_service_new(o, NULL, 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

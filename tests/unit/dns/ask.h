@@ -16,15 +16,16 @@ static inline void add_service(struct zone *z, const char *key, const char *spec
                    (int)(slash - key), key, slash + 1, spec);
     cleanup_json cJSON *service = json_parse(text, strlen(text), NULL);
     ck_assert_ptr_nonnull(service);
-    cleanup_objects struct kube_object_list slices = {0};
+    struct zone_slice *record = NULL;
     if (slice) {
-        cleanup_free char *slice_text = mem_printf("{\"metadata\":{\"name\":\"s\"},%s}", slice);
-        cJSON *o = json_parse(slice_text, strlen(slice_text), NULL);
+        cleanup_free char *slice_text = mem_printf("{%s}", slice);
+        cleanup_json cJSON *o = json_parse(slice_text, strlen(slice_text), NULL);
         ck_assert_ptr_nonnull(o);
-        slices.items = mem_alloc(sizeof(*slices.items));
-        slices.items[slices.count++] = kube_object_new(o);
+        record = zone_slice_new(o);
     }
-    zone_put_service(z, key, zone_service_new(service, &slices));
+    zone_put_service(z, key, zone_service_new(service, &record, record ? 1 : 0));
+    if (record)
+        zone_slice_unref(record);
 }
 
 /* A question's bytes. edns_size: 0 for no EDNS. */

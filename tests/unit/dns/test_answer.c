@@ -232,6 +232,46 @@ START_TEST(pointers)
 }
 END_TEST
 
+static struct zone_slice *slice_with(const char *endpoints, int port)
+{
+    cleanup_free char *text =
+        mem_printf("{\"ports\":[{\"name\":\"p\",\"port\":%d}],\"endpoints\":[%s]}", port, endpoints);
+    cleanup_json cJSON *slice = json_parse(text, strlen(text), NULL);
+    return zone_slice_new(slice);
+}
+
+static void put_headless(struct zone_slice *const *slices, size_t count)
+{
+    static const char text[] =
+        "{\"metadata\":{\"namespace\":\"default\",\"name\":\"h\"},\"spec\":{\"clusterIP\":\"None\"}}";
+    cleanup_json cJSON *service = json_parse(text, strlen(text), NULL);
+    zone_put_service(config.zone, "default/h", zone_service_new(service, slices, count));
+}
+
+START_TEST(one_of_several_slices_changes)
+{
+    struct zone_slice *slices[] = {
+        slice_with("{\"addresses\":[\"10.244.8.1\"],\"hostname\":\"old\"}", 1), slice_with("", 2),
+        slice_with("{\"addresses\":[\"10.244.8.2\"],\"hostname\":\"kept\"}", 3),
+        slice_with("{\"addresses\":[\"10.244.8.3\"],\"hostname\":\"new\"}", 4)};
+    put_headless(slices, 3);
+    EXPECT("1.8.244.10.in-addr.arpa", PTR,
+           "NOERROR aa|1.8.244.10.in-addr.arpa. 30 IN PTR old.h.default.svc.cluster.local.");
+    put_headless(slices + 1, 3);
+    for (size_t i = 0; i < ARRAY_LEN(slices); i++)
+        zone_slice_unref(slices[i]);
+    EXPECT("1.8.244.10.in-addr.arpa", PTR, "NXDOMAIN aa");
+    EXPECT("2.8.244.10.in-addr.arpa", PTR,
+           "NOERROR aa|2.8.244.10.in-addr.arpa. 30 IN PTR kept.h.default.svc.cluster.local.");
+    for (int start = 0; start < 2; start++) {
+        cleanup_free char *srv =
+            ask_limited("_p._tcp.h.default.svc.cluster.local", LDNS_RR_TYPE_SRV, 1232, false);
+        ck_assert_ptr_nonnull(strstr(srv, "SRV 0 50 3 kept.h."));
+        ck_assert_ptr_nonnull(strstr(srv, "SRV 0 50 4 new.h."));
+    }
+}
+END_TEST
+
 START_TEST(external_names)
 {
     EXPECT("out.default.svc.cluster.local", CNAME,
@@ -346,6 +386,7 @@ int main(void)
     tcase_add_test(t, endpoints_of_a_cluster_ip);
     tcase_add_test(t, pods);
     tcase_add_test(t, pointers);
+    tcase_add_test(t, one_of_several_slices_changes);
     tcase_add_test(t, external_names);
     tcase_add_test(t, apex);
     tcase_add_test(t, sizes);
