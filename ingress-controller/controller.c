@@ -1,7 +1,8 @@
 /* The controller's sync loop. Every change queues the same key, and one worker builds all documents
  * anew from the informers' caches. Those that differ from what nginx has are posted, certificates
- * and backends before the routes that name them. Every replica does so for its own nginx; only the
- * leader writes statuses. */
+ * and backends before the routes that name them. A change of endpoints has a key of its own, which
+ * updates only the backends. Every replica does so for its own nginx; only the leader writes
+ * statuses. */
 #include "ingress-controller/controller.h"
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +17,7 @@
 #include "ingress-controller/controller_internal.h"
 #include "ingress-controller/gateway_services.h"
 
-#define SERVICE_NAME_LABEL "kubernetes.io/service-name"
+#define ENDPOINTS_KEY      "endpoints"
 #define SYNC_KEY           "sync"
 #define ELECT_KEY          "elect"
 /* How long readiness waits for the Gateway API, which may be installed but kept from this
@@ -25,8 +26,7 @@
 /* When a Secret is asked for again that could not be read. */
 #define CREDENTIALS_RETRY_MS 5000
 
-static const char *const document_names[DOCUMENTS] = {"certificates", "backends", "gateway",
-                                                      "routes"};
+static const char *const document_names[DOCUMENTS] = {"certificates", "gateway", "routes"};
 
 /* --- what is watched --- */
 
@@ -34,6 +34,7 @@ static void on_change(void *userdata, enum informer_event event, const struct ku
                       const struct kube_object *new_object)
 {
     (void)event;
+    atomic_store(&((struct controller *)userdata)->objects_changed, true);
     steps_note_change(userdata, new_object ? new_object : old);
     workqueue_add(((struct controller *)userdata)->queue, SYNC_KEY);
 }
@@ -48,14 +49,26 @@ static void strip_secret(cJSON *o)
     }
 }
 
-static void index_by_service(const cJSON *slice, void (*add)(void *, const char *), void *ctx)
+static void on_slice(void *userdata, enum informer_event event, const struct kube_object *old,
+                     const struct kube_object *new_object)
 {
-    const char *name = json_map_str(json_path(slice, "metadata.labels"), SERVICE_NAME_LABEL);
-    if (!name)
+    (void)event;
+    struct controller *c = userdata;
+    bool was_backend = backends_note_slice(c->backends, old);
+    if (!backends_note_slice(c->backends, new_object) && !was_backend)
         return;
-    cleanup_free char *key =
-        mem_printf("%s/%s", json_str_or(slice, "metadata.namespace", ""), name);
-    add(ctx, key);
+    steps_note_change(c, new_object ? new_object : old);
+    workqueue_add(c->queue, ENDPOINTS_KEY);
+}
+
+static struct informer *watch_slices(struct controller *c)
+{
+    struct informer *i = informer_new(&(struct informer_options){.client = c->options.client,
+                                                                 .api_version = "discovery.k8s.io/v1",
+                                                                 .resource = "endpointslices",
+                                                                 .fields = BACKENDS_SLICE_FIELDS});
+    informer_add_handler(i, on_slice, c);
+    return i;
 }
 
 static struct informer *start_informer(struct controller *c, const char *api_version,
@@ -246,31 +259,14 @@ static cJSON *clients_document(const cJSON *routes)
     return clients;
 }
 
-struct key_list {
-    const char **items;
-    size_t count, size;
-};
-
-static void add_key(void *ctx, const char *key)
+static void add_key(void *keys, const char *key)
 {
-    struct key_list *l = ctx;
-    ARRAY_RESERVE(l->items, l->count, l->size);
-    l->items[l->count++] = key;
+    strmap_add(keys, key);
 }
 
-static cJSON *endpoints_of(struct controller *c, const char *backend)
+static void choose_backends(struct round *r)
 {
-    cleanup_free char *service_key =
-        mem_strndup(backend, (size_t)(strrchr(backend, '/') - backend));
-    cleanup_object struct kube_object *service = informer_get(c->services, service_key);
-    cleanup_objects struct kube_object_list slices = {0};
-    informer_by_index(c->slices, "service", service_key, &slices);
-    return model_endpoints(backend, service ? service->json : NULL, &slices);
-}
-
-static cJSON *backends(struct round *r)
-{
-    struct key_list keys = {0};
+    cleanup_strmap struct strmap keys = {0};
     const cJSON *g;
     for (size_t i = 0; i < r->count; i++)
         ingress_each_backend(r->ingresses[i], add_key, &keys);
@@ -278,14 +274,7 @@ static cJSON *backends(struct round *r)
     cleanup_free char *fallback = mem_printf("%s/", r->c->options.default_backend);
     if (fallback[0] != '/')
         add_key(&keys, fallback);
-    if (keys.count)
-        qsort(keys.items, keys.count, sizeof(*keys.items), text_compare);
-    cJSON *document = cJSON_CreateObject();
-    for (size_t i = 0; i < keys.count; i++)
-        if (!i || strcmp(keys.items[i], keys.items[i - 1]))
-            cJSON_AddItemToObject(document, keys.items[i], endpoints_of(r->c, keys.items[i]));
-    free(keys.items);
-    return document;
+    backends_set(r->c->backends, &keys);
 }
 
 /* Gives a document to nginx unless it has it. */
@@ -305,8 +294,24 @@ static bool post_if_changed(struct round *r, int which, const cJSON *document, s
     return true;
 }
 
+static bool post_backends(struct round *r, struct error **err)
+{
+    const char *name;
+    cleanup_json cJSON *document = backends_take_document(r->c->backends, &name);
+    if (!document)
+        return true;
+    cleanup_free char *text = json_text(document);
+    if (!nginx_post(r->c->nginx, name, text, strlen(text), err)) {
+        backends_forget_posted(r->c->backends);
+        return false;
+    }
+    r->posted = true;
+    return true;
+}
+
 static void forget_posted(struct controller *c)
 {
+    backends_forget_posted(c->backends);
     for (int i = 0; i < DOCUMENTS; i++) {
         if (c->posted[i])
             explicit_bzero(c->posted[i], strlen(c->posted[i]));
@@ -392,18 +397,18 @@ static bool sync_all(struct controller *c, struct error **err)
         return true;
     cleanup_json cJSON *no_gateway = cJSON_CreateObject();
     cleanup_json cJSON *certificate_document = certificates(&r);
-    cleanup_json cJSON *backend_document = backends(&r);
+    choose_backends(&r);
     cleanup_json cJSON *routes = route_document(&r);
     json_map_set(certificate_document, "clients", clients_document(routes));
-    if (!round_configure_relay(&r, backend_document, err))
+    if (!round_configure_relay(&r, err))
         return false;
     if (!post_if_changed(&r, DOCUMENT_CERTIFICATES, certificate_document, err) ||
-        !post_if_changed(&r, DOCUMENT_BACKENDS, backend_document, err) ||
+        !post_backends(&r, err) ||
         !post_if_changed(&r, DOCUMENT_GATEWAY, r.gateway.document ? r.gateway.document : no_gateway,
                          err) ||
         !post_if_changed(&r, DOCUMENT_ROUTES, routes, err))
         return false;
-    steps_report(&r, backend_document);
+    steps_report(&r);
     if (!credentials_sweep(c->credentials))
         workqueue_add_after(c->queue, SYNC_KEY, CREDENTIALS_RETRY_MS);
     if (!atomic_exchange(&c->ready, true))
@@ -412,6 +417,20 @@ static bool sync_all(struct controller *c, struct error **err)
     status_sync(c, r.ingresses, r.count);
     if (atomic_load(&c->leader))
         round_write_gateways(&r);
+    return true;
+}
+
+/* A full round is needed if more than nginx's endpoints may be out of date. */
+static bool sync_key(struct controller *c, const char *key, struct error **err)
+{
+    if (atomic_exchange(&c->objects_changed, false) || strcmp(key, ENDPOINTS_KEY) != 0 ||
+        workqueue_retries(c->queue, SYNC_KEY) || workqueue_retries(c->queue, ENDPOINTS_KEY) ||
+        nginx_generation(c->nginx) != c->posted_to || backends_copy_is_stale(c->backends))
+        return sync_all(c, err);
+    struct round r = {.c = c};
+    if (!post_backends(&r, err))
+        return false;
+    steps_report(&r);
     return true;
 }
 
@@ -425,7 +444,7 @@ static void *process_queue(void *arg)
             status_elect(c);
         } else if (atomic_load(&c->synced)) {
             span_batch_begin(&c->steps, "program-ingress", "ingress");
-            if (sync_all(c, &err)) {
+            if (sync_key(c, key, &err)) {
                 workqueue_forget(c->queue, key);
             } else {
                 if (workqueue_retries(c->queue, key) > 5) /* nginx needs a moment to start */
@@ -493,8 +512,8 @@ struct controller *controller_start(const struct controller_options *o, struct e
     c->ingresses = start_informer(c, "networking.k8s.io/v1", "ingresses", NULL);
     c->classes = start_informer(c, "networking.k8s.io/v1", "ingressclasses", NULL);
     c->services = start_informer(c, "v1", "services", NULL);
-    c->slices = start_informer(c, "discovery.k8s.io/v1", "endpointslices", NULL);
-    informer_add_index(c->slices, "service", index_by_service);
+    c->slices = watch_slices(c);
+    c->backends = backends_new(c->services, c->slices);
     informer_add_index(c->services, GATEWAY_SERVICE_INDEX, gateway_services_index);
     c->secrets = start_informer(c, "v1", "secrets", "type=kubernetes.io/tls");
     c->config = watch_config(c);
@@ -541,6 +560,7 @@ void controller_stop(struct controller *c, int64_t grace_ms)
     workqueue_free(c->queue);
     span_batch_clear(&c->steps);
     forget_posted(c);
+    backends_free(c->backends);
     cJSON_Delete(c->key_pairs);
     cJSON_Delete(c->reported);
     free(c);

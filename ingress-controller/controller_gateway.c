@@ -76,7 +76,7 @@ void round_write_gateways(struct round *r)
 /* --- connections that nginx can't take itself --- */
 
 /* The application behind a host's "/": the oldest Ingress that wants it so has the host. */
-static cJSON *passthrough(const struct round *r, const cJSON *backends)
+static cJSON *passthrough(const struct round *r)
 {
     cJSON *hosts = cJSON_CreateObject();
     for (size_t i = 0; i < r->count; i++) {
@@ -85,9 +85,11 @@ static cJSON *passthrough(const struct round *r, const cJSON *backends)
                            ingress_setting_flag(&ingress->settings, "ssl-passthrough");
              n++) {
             const struct ingress_location *l = &ingress->locations[n];
-            const cJSON *endpoints = l->backend ? json_get(backends, l->backend) : NULL;
-            if (*l->host && !strcmp(l->path, "/") && !ingress->settings.closed &&
-                cJSON_IsArray(endpoints) && !json_get(hosts, l->host))
+            if (!l->backend || !*l->host || strcmp(l->path, "/") != 0 || ingress->settings.closed ||
+                json_get(hosts, l->host))
+                continue;
+            cleanup_json cJSON *endpoints = backends_copy_endpoints(r->c->backends, l->backend);
+            if (cJSON_IsArray(endpoints))
                 json_map_set(hosts, l->host, json_dup(endpoints));
         }
     }
@@ -104,11 +106,11 @@ static cJSON *gateway_ports(const struct round *r)
     return ports;
 }
 
-bool round_configure_relay(struct round *r, const cJSON *backends, struct error **err)
+bool round_configure_relay(struct round *r, struct error **err)
 {
     struct controller *c = r->c;
     cleanup_json cJSON *document = cJSON_CreateObject();
-    json_map_set(document, "passthrough", passthrough(r, backends));
+    json_map_set(document, "passthrough", passthrough(r));
     json_map_set(document, "ports", gateway_ports(r));
     if (!relay_configure(c->relay, document, err))
         return false;

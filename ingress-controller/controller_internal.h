@@ -7,6 +7,7 @@
 #include "common/recorder.h"
 #include "common/span_batch.h"
 #include "common/workqueue.h"
+#include "ingress-controller/backends.h"
 #include "ingress-controller/controller.h"
 #include "ingress-controller/credentials.h"
 #include "ingress-controller/gateway_api.h"
@@ -16,12 +17,13 @@
 #include "ingress-controller/nginx.h"
 #include "ingress-controller/relay.h"
 
-enum { DOCUMENT_CERTIFICATES, DOCUMENT_BACKENDS, DOCUMENT_GATEWAY, DOCUMENT_ROUTES, DOCUMENTS };
+enum { DOCUMENT_CERTIFICATES, DOCUMENT_GATEWAY, DOCUMENT_ROUTES, DOCUMENTS };
 
 struct controller {
     struct controller_options options;
     struct informer *ingresses, *classes, *services, *slices, *secrets;
     struct informer *config; /* the administrator's ConfigMap alone */
+    struct backends *backends;
     struct credentials *credentials;
     struct gateway_api *gateway;
     struct workqueue *queue;
@@ -31,6 +33,7 @@ struct controller {
     struct relay *relay;
     pthread_t worker, waiter;
     atomic_bool synced, ready, leader;
+    atomic_bool objects_changed; /* other than EndpointSlices, since the last full round began */
     struct leader_election *election;
     int64_t started_ms;
     /* The worker's own. */
@@ -60,7 +63,7 @@ struct round {
 /* From an informer's handler: notes the Ingress or Service that a change is about. */
 void steps_note_change(struct controller *c, const struct kube_object *object);
 /* Reports a step for each of these that is served, once nginx has the round's documents. */
-void steps_report(struct round *r, const cJSON *backends);
+void steps_report(struct round *r);
 /* Leaves the steps that a round has not reported to the next round. */
 void steps_postpone(struct controller *c);
 /* What Gateways and HTTPRoutes come to. */
@@ -68,7 +71,7 @@ void round_translate_gateways(struct round *r);
 /* Statuses, and Services that give Gateways addresses; by the leader. */
 void round_write_gateways(struct round *r);
 /* What the relay listens on, and whose TLS it passes to applications. */
-bool round_configure_relay(struct round *r, const cJSON *backends, struct error **err);
+bool round_configure_relay(struct round *r, struct error **err);
 /* The checked pair of a Secret, owned by the cache; NULL with the reason. */
 const cJSON *controller_key_pair(struct controller *c, const char *secret_key, struct error **err);
 

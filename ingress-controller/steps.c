@@ -30,17 +30,12 @@ void steps_note_change(struct controller *c, const struct kube_object *object)
     }
 }
 
-struct outcome {
-    const struct round *round;
-    struct strmap services; /* the keys of those that are backends */
-};
-
-static void describe_step(void *outcome, const char *resource, const char *key)
+static void describe_step(void *round, const char *resource, const char *key)
 {
-    const struct outcome *o = outcome;
-    struct controller *c = o->round->c;
+    const struct round *r = round;
+    struct controller *c = r->c;
     bool is_service = same_text(resource, "services");
-    if (!o->round->posted || (is_service && !strmap_has(&o->services, key)))
+    if (!r->posted || (is_service && !backends_include_service(c->backends, key)))
         return;
     cleanup_object struct kube_object *object =
         informer_get(is_service ? c->services : c->ingresses, key);
@@ -53,17 +48,9 @@ static void describe_step(void *outcome, const char *resource, const char *key)
                               : "nginx has dropped the routes");
 }
 
-void steps_report(struct round *r, const cJSON *backends)
+void steps_report(struct round *r)
 {
-    struct outcome o = {.round = r};
-    /* A backend's key is "namespace/service/port". */
-    for (const cJSON *b = r->c->steps.begun.count ? backends->child : NULL; b; b = b->next) {
-        cleanup_free char *key =
-            mem_strndup(b->string, (size_t)(strrchr(b->string, '/') - b->string));
-        strmap_add(&o.services, key);
-    }
-    span_batch_end(&r->c->steps, false, describe_step, &o);
-    strmap_clear(&o.services, NULL);
+    span_batch_end(&r->c->steps, false, describe_step, r);
 }
 
 static void describe_nothing(void *userdata, const char *resource, const char *key)

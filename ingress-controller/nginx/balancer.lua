@@ -1,32 +1,32 @@
 -- Which of a backend's endpoints a try goes to: in turns, leaving out for a moment those that have just failed, or by what binds the
 -- client to one.
-local state = require "state"
+local backends = require "backends"
 local requests = require "requests"
 local ngx_balancer = require "ngx.balancer"
 local balancer = {}
 
 local MORE_TRIES = 2
 local FAILED_SECONDS = 2
+local SWEEP_SECONDS = 10
 local turns = {}  -- backend -> the endpoint that was asked last; each worker's own
 local failed = {} -- "address:port" -> until when it is left out
+local next_sweep = 0
 
-local function build(document)
-    local now = ngx.now()
+local function sweep(now)
+    next_sweep = now + SWEEP_SECONDS
     for endpoint, ends in pairs(failed) do
         if ends < now then
             failed[endpoint] = nil
         end
     end
-    for backend in pairs(turns) do
-        if not document[backend] then
-            turns[backend] = nil
-        end
-    end
-    return document
+    backends.sweep(function(backend) turns[backend] = nil end)
 end
 
 local function endpoints(backend)
-    return state.get("backends", build)[backend]
+    if ngx.now() >= next_sweep then
+        sweep(ngx.now())
+    end
+    return backends.endpoints(backend)
 end
 
 function balancer.has_endpoints(backend)

@@ -1,4 +1,5 @@
 -- What the controller has posted, as JSON in shared memory; each worker decodes a document again when its version changed.
+local backends = require "backends"
 local cjson = require "cjson.safe"
 local dict = ngx.shared.ingress
 local state = {}
@@ -21,7 +22,22 @@ function state.get(name, build)
 end
 
 local names = {["/configuration/routes"] = "routes", ["/configuration/backends"] = "backends",
+               ["/configuration/backend-changes"] = "backend-changes",
                ["/configuration/certificates"] = "certificates", ["/configuration/gateway"] = "gateway"}
+
+-- Returns an error, or nil.
+local function keep(name, body)
+    if name == "backends" or name == "backend-changes" then
+        local document, err = cjson.decode(body)
+        return err or backends.receive(document, name == "backends")
+    end
+    -- safe_set never pushes another document out to make room.
+    local ok, err = dict:safe_set(name, body)
+    if not ok then
+        return err
+    end
+    dict:incr(name .. ".version", 1, 0)
+end
 
 -- POST on the control socket.
 function state.receive()
@@ -34,13 +50,11 @@ function state.receive()
     if not body then
         return ngx.exit(ngx.HTTP_BAD_REQUEST)
     end
-    -- safe_set never pushes another document out to make room.
-    local ok, err = dict:safe_set(name, body)
-    if not ok then
+    local err = keep(name, body)
+    if err then
         ngx.log(ngx.ERR, "cannot keep ", name, " (", #body, " bytes): ", err)
         return ngx.exit(ngx.HTTP_INSUFFICIENT_STORAGE)
     end
-    dict:incr(name .. ".version", 1, 0)
     ngx.status = ngx.HTTP_NO_CONTENT
 end
 

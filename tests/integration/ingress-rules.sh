@@ -382,6 +382,17 @@ check_output "what nobody serves" 'page 404' get nobody /
 check_output "headers for all answers" 'X-Frame-Options: DENY' get main / -D -
 check_output "and all requests" '"x-key":"good"' get main /
 check_equal "an Ingress adds only those that it may" 503 "$(status headers /)"
+change_backends() { post backend-changes <(echo "$1"); }
+answerers() { for _ in 1 2 3 4 5 6 7 8 9 10 11 12; do get main / | cut -d' ' -f1; done | sort -u | paste -sd' '; }
+check_equal "a backend is posted by slices" 204 "$(change_backends '{"n/a/80": {"slices": ["n/a/80 1", "n/a/80 2"]},
+    "n/a/80 1": [["127.0.0.1", 9002]], "n/a/80 2": [["127.0.0.1", 9003]]}')"
+check_equal "all of its slices serve" "b c" "$(answerers)"
+change_backends '{"n/a/80": {"slices": ["n/a/80 1", "n/a/80 2"]}, "n/a/80 2": [["127.0.0.1", 9004]]}' >/dev/null
+check_equal "one slice changes and the other stays" "b d" "$(answerers)"
+change_backends '{"n/a/80": {"slices": ["n/a/80 2"]}, "n/a/80 1": false}' >/dev/null
+check_equal "a slice is removed" d "$(answerers)"
+post backends <(echo '{}') >/dev/null
+check_equal "a whole document removes the backends that it lacks" 503 "$(status main /)"
 check_output "text is no configuration" 'server-tokens: "on; return 200" is not true or false' cat "$work/told"
 check_output "nor is what is unknown" 'tomorrow is not supported' cat "$work/told"
 grep -E '\[(error|emerg|alert)\]' "$work/nginx.log" | grep -v 'auth-of\|access forbidden\|user ".*" was not\|password mismatch\|too many\|client intended' | head -5 | cut -c1-400
