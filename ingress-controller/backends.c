@@ -1,3 +1,6 @@
+/* For each Service behind an Ingress or route, remembers the values that nginx has and the versions
+ * of the objects that they were made from. An update reads only the slices whose version differs,
+ * and a document has only the values whose text differs. */
 #include "ingress-controller/backends.h"
 #include <pthread.h>
 #include <string.h>

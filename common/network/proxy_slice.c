@@ -1,8 +1,21 @@
 #include "common/network/proxy_slice.h"
+#include <netinet/in.h>
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/network/service.h"
+
+bool proxy_protocol_parse(const char *text, uint8_t *protocol)
+{
+    if (!text || strcmp(text, "TCP") == 0)
+        *protocol = IPPROTO_TCP;
+    else if (strcmp(text, "UDP") == 0)
+        *protocol = IPPROTO_UDP;
+    else if (strcmp(text, "SCTP") == 0)
+        *protocol = IPPROTO_SCTP;
+    else
+        return false;
+    return true;
+}
 
 static bool has_name(const cJSON *hints, const char *name)
 {

@@ -37,6 +37,9 @@ struct proxy_slice {
     int64_t trigger_time; /* for the caller's use */
 };
 
+/* A port's protocol as the API names it; NULL is TCP. False for others than TCP, UDP and SCTP. */
+bool proxy_protocol_parse(const char *text, uint8_t *protocol);
+
 struct proxy_slice *proxy_slice_new(const cJSON *slice, const char *node_name);
 void proxy_slice_free(void *slice);
 /* The number of the port with that name and protocol, or 0. */

@@ -13,19 +13,6 @@ static bool parse_ip(const char *text, int family, struct address *ip)
     return address_parse(text, ip) && ip->family == family;
 }
 
-bool proxy_protocol_parse(const char *text, uint8_t *protocol)
-{
-    if (!text || strcmp(text, "TCP") == 0)
-        *protocol = IPPROTO_TCP;
-    else if (strcmp(text, "UDP") == 0)
-        *protocol = IPPROTO_UDP;
-    else if (strcmp(text, "SCTP") == 0)
-        *protocol = IPPROTO_SCTP;
-    else
-        return false;
-    return true;
-}
-
 const char *proxy_protocol_name(uint8_t protocol)
 {
     return protocol == IPPROTO_TCP ? "tcp" : protocol == IPPROTO_UDP ? "udp" : "sctp";

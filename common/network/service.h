@@ -9,8 +9,6 @@
 #include "common/network/proxy_slice.h"
 #include "common/network/ranges.h"
 
-/* A port's protocol as the API names it; NULL is TCP. False for others than TCP, UDP and SCTP. */
-bool proxy_protocol_parse(const char *text, uint8_t *protocol);
 const char *proxy_protocol_name(uint8_t protocol); /* as nftables names it */
 
 struct proxy_endpoint {

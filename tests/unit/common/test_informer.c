@@ -1,5 +1,6 @@
 #include <check.h>
 #include "common/informer.h"
+#include "common/object_feed.h"
 #include "tests/unit/common/fake_api.h"
 #include "tests/unit/suite.h"
 
@@ -162,6 +163,46 @@ START_TEST(lists_again_on_410)
     fake_add(a, "v1/pods", POD("x", "new"));
     EXPECT_LOG(&r, 9, "+x/new ");
     end(a, c, i, &r);
+}
+END_TEST
+
+static void on_fed(void *userdata, const char *key, const cJSON *object)
+{
+    struct record *r = userdata;
+    pthread_mutex_lock(&r->lock);
+    buf_printf(&r->log, "%c%s ", object ? '+' : '-', key);
+    pthread_mutex_unlock(&r->lock);
+    atomic_fetch_add(&r->events, 1);
+}
+
+START_TEST(a_feed_reports_what_a_new_list_lacks)
+{
+    struct fake_api *a = fake_api_new();
+    struct kube_client *c = fake_client(a);
+    struct record r = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    fake_add(a, "v1/pods", POD("x", "missed"));
+    const struct informer_options o = {
+        .client = c, .api_version = "v1", .resource = "pods", .fields = "spec"};
+    struct object_feed *feed = object_feed_new(&o, on_fed, &r);
+    informer_start(object_feed_informer(feed));
+    fake_eventually(fake_counter(a, &a->watches) == 1);
+    fake_add(a, "v1/pods", POD("x", "seen"));
+    fake_delete(a, "v1/pods", "x", "seen");
+    fake_add(a, "v1/pods", POD("x", "stays"));
+    EXPECT_LOG(&r, 4, "+x/missed +x/seen -x/seen +x/stays ");
+    pthread_mutex_lock(&a->lock);
+    a->fail_requests = 1000;
+    a->fail_code = 503;
+    pthread_mutex_unlock(&a->lock);
+    fake_break_watches(a);
+    fake_delete(a, "v1/pods", "x", "missed");
+    fake_expire(a);
+    pthread_mutex_lock(&a->lock);
+    a->fail_requests = 0;
+    pthread_mutex_unlock(&a->lock);
+    EXPECT_LOG(&r, 6, "+x/stays -x/missed ");
+    object_feed_free(feed);
+    end(a, c, NULL, &r);
 }
 END_TEST
 
@@ -375,6 +416,7 @@ int main(void)
     tcase_add_test(t, list_and_watch);
     tcase_add_test(t, resumes_after_disconnect);
     tcase_add_test(t, lists_again_on_410);
+    tcase_add_test(t, a_feed_reports_what_a_new_list_lacks);
     tcase_add_test(t, error_event_and_bookmark);
     tcase_add_test(t, lists_again_after_a_restore);
     tcase_add_test(t, waits_for_a_server);
