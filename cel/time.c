@@ -5,69 +5,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "cel/text.h"
+#include "common/duration.h"
 
 /* --- durations --- */
 
-/* Digits, a point, digits; as much of the fraction as counts. */
-static const char *read_number(const char *s, const char *end, uint64_t *whole, double *fraction)
-{
-    const char *from = s;
-    double scale = 1;
-    *whole = 0;
-    *fraction = 0;
-    for (; s < end && *s >= '0' && *s <= '9'; s++)
-        if (__builtin_mul_overflow(*whole, 10, whole) ||
-            __builtin_add_overflow(*whole, (uint64_t)(*s - '0'), whole))
-            return NULL;
-    bool digits = s > from;
-    if (s < end && *s == '.')
-        for (s++; s < end && *s >= '0' && *s <= '9'; s++, digits = true)
-            *fraction += (*s - '0') * (scale /= 10);
-    return digits ? s : NULL;
-}
-
-static const char *read_unit(const char *s, const char *end, uint64_t *unit)
-{
-    static const struct {
-        const char *name;
-        uint64_t size;
-    } units[] = {{"ns", 1},       {"us", 1000},      {"\xc2\xb5s", 1000}, {"\xce\xbcs", 1000},
-                 {"ms", 1000000}, {"s", 1000000000}, {"m", 60000000000},  {"h", 3600000000000}};
-    const char *from = s;
-    while (s < end && *s != '.' && (*s < '0' || *s > '9'))
-        s++;
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++)
-        if (strlen(units[i].name) == (size_t)(s - from) &&
-            !memcmp(units[i].name, from, (size_t)(s - from))) {
-            *unit = units[i].size;
-            return s;
-        }
-    return NULL;
-}
-
 bool cel_read_duration(const char *s, size_t len, int64_t *nanoseconds)
 {
-    const char *end = s + len;
-    bool negative = len && *s == '-';
-    uint64_t sum = 0, whole, unit;
-    double fraction;
-    s += len && (*s == '-' || *s == '+');
-    if (end - s == 1 && *s == '0') {
-        *nanoseconds = 0;
-        return true;
-    }
-    if (s == end)
+    __int128 value;
+    if (!duration_parse(s, len, &value, NULL) || value < INT64_MIN || value > INT64_MAX)
         return false;
-    while (s < end) {
-        if (!(s = read_number(s, end, &whole, &fraction)) || !(s = read_unit(s, end, &unit)) ||
-            __builtin_mul_overflow(whole, unit, &whole) ||
-            __builtin_add_overflow(sum, whole + (uint64_t)(fraction * (double)unit + 1e-7), &sum) ||
-            sum > (uint64_t)INT64_MAX + 1)
-            return false;
-    }
-    if (sum > (uint64_t)INT64_MAX && !negative)
-        return false;
-    *nanoseconds = (int64_t)(negative ? -sum : sum);
+    *nanoseconds = (int64_t)value;
     return true;
 }
 

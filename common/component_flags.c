@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/duration.h"
 #include "common/log.h"
 #include "common/mem.h"
 
@@ -76,49 +77,10 @@ static bool parse_bool(const char *text, bool *out)
 /* Go's time.ParseDuration, down to milliseconds: "1h15m30.5s", "100ms", "0". */
 bool component_parse_duration(const char *text, int64_t *out)
 {
-    static const struct {
-        const char *unit;
-        double ms;
-    } units[] = {{"ns", 1e-6}, {"us", 1e-3}, {"ms", 1}, {"s", 1e3}, {"m", 60e3}, {"h", 3600e3}};
-    const char *p = text;
-    double sign = 1, total = 0;
-    if (*p == '-' || *p == '+')
-        sign = *p++ == '-' ? -1 : 1;
-    if (!strcmp(p, "0")) {
-        *out = 0;
-        return true;
-    }
-    if (!*p)
+    __int128 nanoseconds;
+    if (!duration_parse(text, strlen(text), &nanoseconds, NULL) || fabs((double)nanoseconds) > 9e21)
         return false;
-    while (*p) {
-        if (!isdigit((unsigned char)*p) && *p != '.')
-            return false;
-        size_t digits = strspn(p, "0123456789.");
-        char number[32];
-        if (digits >= sizeof(number))
-            return false;
-        memcpy(number, p, digits);
-        number[digits] = 0;
-        char *end;
-        double v = strtod(number, &end);
-        if (*end || end == number)
-            return false;
-        p += digits;
-        size_t n = strcspn(p, "0123456789.");
-        bool known = false;
-        for (size_t i = 0; i < ARRAY_LEN(units) && !known; i++) {
-            if (strlen(units[i].unit) == n && !strncmp(units[i].unit, p, n)) {
-                total += v * units[i].ms;
-                known = true;
-            }
-        }
-        if (!known)
-            return false;
-        p += n;
-    }
-    if (total > 9e15)
-        return false;
-    *out = (int64_t)llround(sign * total);
+    *out = (int64_t)((nanoseconds + (nanoseconds < 0 ? -500000 : 500000)) / 1000000);
     return true;
 }
 

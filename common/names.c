@@ -2,6 +2,7 @@
  * addresses. The messages quote Kubernetes' regular expressions, but none is run here: each check
  * walks the bytes, allocates nothing and reports the first fault only. */
 #include "common/names.h"
+#include "common/address.h"
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <stdio.h>
@@ -352,15 +353,14 @@ const char *name_ip(const char *s)
 
 const char *name_cidr(const char *s)
 {
-    char address[64];
-    unsigned char bytes[16] = {0};
-    if (!is_cidr(s))
+    char address[ADDRESS_TEXT_MAX];
+    struct address first, given;
+    uint8_t prefix;
+    if (!is_cidr(s) || !address_parse_cidr(s, &first, &prefix))
         return "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
     snprintf(address, sizeof address, "%.*s", (int)strcspn(s, "/"), s);
-    inet_pton(strchr(s, ':') ? AF_INET6 : AF_INET, address, bytes);
-    for (long bit = strtol(strchr(s, '/') + 1, NULL, 10); bit < 128; bit++)
-        if (bytes[bit / 8] & 0x80u >> bit % 8)
-            return "must not have bits set beyond the prefix length";
+    if (address_parse(address, &given) && !address_equal(&given, &first))
+        return "must not have bits set beyond the prefix length";
     return name_ip(address);
 }
 
@@ -383,16 +383,9 @@ bool is_ip(const char *s, int family)
 
 bool is_cidr(const char *s)
 {
-    char address[64];
-    const char *slash = strchr(s, '/');
-    if (!slash || (size_t)(slash - s) >= sizeof address || !isdigit((unsigned char)slash[1]) ||
-        strlen(slash + 1) > 3)
-        return false;
-    memcpy(address, s, (size_t)(slash - s));
-    address[slash - s] = '\0';
-    char *end;
-    long bits = strtol(slash + 1, &end, 10);
-    return !*end && is_ip(address, 0) && bits <= (is_ip(address, AF_INET) ? 32 : 128);
+    struct address first;
+    uint8_t prefix;
+    return address_parse_cidr(s, &first, &prefix) && strlen(strchr(s, '/') + 1) <= 3;
 }
 
 const char *name_account_or_all(const char *s)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/address.h"
 #include "common/mem.h"
 
 enum { MAX_BLOCK_BITS = 16 };
@@ -21,26 +22,17 @@ static cidr_number host_bits(int family, int mask)
 
 bool cidr_parse(const char *text, int *family, cidr_number *network, int *mask, struct error **err)
 {
-    char address[INET6_ADDRSTRLEN];
-    const char *slash = text ? strchr(text, '/') : NULL;
-    unsigned char bytes[16] = {0};
-    char *end = NULL;
-    long m = slash ? strtol(slash + 1, &end, 10) : -1;
-    *family = text && strchr(text, ':') ? AF_INET6 : AF_INET;
-    if (slash && (size_t)(slash - text) < sizeof(address)) {
-        memcpy(address, text, (size_t)(slash - text));
-        address[slash - text] = 0;
-    }
-    if (!slash || (size_t)(slash - text) >= sizeof(address) || end == slash + 1 || *end || m < 0 ||
-        m > width(*family) || inet_pton(*family, address, bytes) != 1) {
+    struct address first;
+    uint8_t prefix;
+    if (!address_parse_cidr(text, &first, &prefix)) {
         error_setf(err, "invalid CIDR address: %s", text ? text : "");
         return false;
     }
-    cidr_number n = 0;
-    for (int i = 0; i < width(*family) / 8; i++)
-        n = n << 8 | bytes[i];
-    *mask = (int)m;
-    *network = n & ~host_bits(*family, *mask);
+    *family = first.family;
+    *mask = prefix;
+    *network = 0;
+    for (size_t i = 0; i < address_size(&first); i++)
+        *network = *network << 8 | first.bytes[i];
     return true;
 }
 

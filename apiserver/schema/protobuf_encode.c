@@ -7,6 +7,7 @@
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/schema/go_escapes.h"
 #include "common/buf.h"
+#include "common/duration.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
@@ -94,32 +95,12 @@ static void put_time(uint32_t number, const cJSON *v, struct buf *out)
     wire_close(out, at);
 }
 
-/* Go's duration text: a sign, then numbers with units. */
 static int64_t duration_nanos(const char *s)
 {
-    static const struct {
-        const char *unit;
-        double nanos;
-    } units[] = {{"ns", 1},  {"us", 1e3}, {"\xc2\xb5s", 1e3}, {"ms", 1e6},
-                 {"s", 1e9}, {"m", 60e9}, {"h", 3600e9}};
-    double total = 0;
-    bool negative = *s == '-';
-    if (negative || *s == '+')
-        s++;
-    while (*s) {
-        char *end;
-        double n = strtod(s, &end);
-        if (end == s)
-            break;
-        size_t i = 0;
-        while (i < ARRAY_LEN(units) && strncmp(end, units[i].unit, strlen(units[i].unit)) != 0)
-            i++;
-        if (i == ARRAY_LEN(units))
-            break;
-        total += n * units[i].nanos;
-        s = end + strlen(units[i].unit);
-    }
-    return (int64_t)(negative ? -total : total);
+    __int128 nanos;
+    if (!duration_parse(s, strlen(s), &nanos, NULL))
+        return 0;
+    return nanos < INT64_MIN ? INT64_MIN : nanos > INT64_MAX ? INT64_MAX : (int64_t)nanos;
 }
 
 static void put_int_or_string(uint32_t number, const cJSON *v, struct buf *out)

@@ -7,6 +7,7 @@
 #include "apiserver/structural/number_formats.h"
 #include "apiserver/structural/structural.h"
 #include "apiserver/validation/names.h"
+#include "common/duration.h"
 #include "common/mem.h"
 #include "common/timefmt.h"
 
@@ -92,7 +93,8 @@ static bool is_ipv6(const char *s)
 /* "1h30m" as Go reads durations, or a number and a unit somewhere: "3 days". */
 static bool is_duration(const char *s)
 {
-    return matches("^[-+]?(0|((\\d+(\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+)$", s) ||
+    __int128 nanoseconds;
+    return duration_parse(s, strlen(s), &nanoseconds, NULL) ||
            matches(
                "(?i)\\d\\s*((ns|us|\u00b5s|ms|s|m|h|hr|d|w|wk)($|[^a-z\u00b5])|nano|micro|milli|sec|min|hour|day|week)",
                s);

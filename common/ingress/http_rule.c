@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "common/duration.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/ingress/ingress.h"
@@ -150,28 +151,16 @@ static bool read_backends(const cJSON *rule, const char *ns, const struct http_r
 
 bool http_rule_duration(const char *text, int64_t *ms)
 {
-    static const struct {
-        const char *unit;
-        int64_t ms;
-    } units[] = {{"ms", 1}, {"h", 3600000}, {"m", 60000}, {"s", 1000}};
+    /* GEP-2257: at most five digits in a number, no sign or fraction, and no unit below ms. */
+    __int128 nanoseconds;
     *ms = 0;
-    if (!*text)
+    for (const char *p = text; *p; p++)
+        if (!strchr("0123456789hms", *p) || strspn(p, "0123456789") > 5)
+            return false;
+    if (!strcmp(text, "0") || !duration_parse(text, strlen(text), &nanoseconds, NULL) ||
+        nanoseconds / 1000000 > INT64_C(99999) * 3600000 * 4)
         return false;
-    while (*text) {
-        size_t digits = strspn(text, "0123456789"), u = 0;
-        if (digits < 1 || digits > 5)
-            return false;
-        int64_t n = strtol(text, NULL, 10);
-        text += digits;
-        while (u < ARRAY_LEN(units) && strncmp(text, units[u].unit, strlen(units[u].unit)))
-            u++;
-        if (u == ARRAY_LEN(units))
-            return false;
-        text += strlen(units[u].unit);
-        *ms += n * units[u].ms;
-        if (*ms > INT64_C(99999) * 3600000 * 4)
-            return false;
-    }
+    *ms = (int64_t)(nanoseconds / 1000000);
     return true;
 }
 
