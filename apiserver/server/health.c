@@ -223,11 +223,12 @@ static void on_store_checked(void *userdata, const struct error *err)
 static void reply_version(struct server_request *q)
 {
     /* Build metadata, not a pre-release: charts ask for ">= 1.2x". */
-    static const char text[] =
-        "{\"major\":\"1\",\"minor\":\"" KUBERNETES_MINOR "\",\"gitVersion\":\"" KUBERNETES_VERSION "+skiff.3\","
+    char *text = mem_printf(
+        "{\"major\":\"1\",\"minor\":\"" KUBERNETES_MINOR "\",\"gitVersion\":\"" KUBERNETES_VERSION "+%s\","
         "\"gitCommit\":\"\",\"gitTreeState\":\"clean\",\"buildDate\":\"1970-01-01T00:00:00Z\","
-        "\"goVersion\":\"\",\"compiler\":\"gcc\",\"platform\":\"linux/" ARCHITECTURE "\"}";
-    reply_text(&q->pub, 200, mem_strdup(text), sizeof text - 1);
+        "\"goVersion\":\"\",\"compiler\":\"gcc\",\"platform\":\"linux/" ARCHITECTURE "\"}",
+        strchr(SKIFF_VERSION, '-') + 1);
+    reply_text(&q->pub, 200, text, strlen(text));
     request_done(q);
 }
 
