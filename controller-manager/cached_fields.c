@@ -6,7 +6,7 @@
 #define CONTAINER(list) list ".name " list ".ports " list ".resources " list ".restartPolicy "
 #define CONTAINER_STATUS(list)                                                                     \
     list ".name " list ".restartCount " list ".state.terminated.exitCode " list                    \
-         ".state.terminated.finishedAt "
+         ".state.terminated.finishedAt " list ".state.waiting.reason "
 
 // clang-format off
 static const char pod_fields[] =

@@ -324,6 +324,22 @@ START_TEST(a_broken_rollout_takes_no_pod_of_the_good_template)
 }
 END_TEST
 
+START_TEST(a_pod_that_began_to_crash_does_not_hold_up_the_next_template)
+{
+    struct cluster *c = begin_sets(NAME);
+    cluster_add(c, SETS, STATEFULSET(2, "a:1", ROLLING));
+    reaches(c, settled(c, "2"));
+    fake_change(c->api, PODS, "x", "web-0",
+                "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"False\","
+                "\"lastTransitionTime\":\"2100-01-01T00:00:00Z\"}],\"containerStatuses\":[{"
+                "\"state\":{\"waiting\":{\"reason\":\"CrashLoopBackOff\"}}}]}}");
+    fake_eventually(status_is(c, "readyReplicas", "1"));
+    change(c, IMAGE("a:2"));
+    fake_eventually(ending(c) == 1);
+    cluster_free(c);
+}
+END_TEST
+
 START_TEST(claims_are_saved_while_a_lower_pod_is_down)
 {
     struct cluster *c = begin_sets(NAME);
