@@ -24,6 +24,14 @@ struct disruption {
     struct discovery kinds; /* the worker's */
 };
 
+/* The pods that a budget selects, counted a group at a time. */
+struct selected {
+    struct label_selector *selector; /* NULL: it is invalid and selects none */
+    int64_t count, healthy;
+    size_t unmanaged;
+    struct strmap controllers; /* UID -> the name and owners of one of its pods */
+};
+
 /* --- how many pods there should be --- */
 
 /* The scale of what controls a pod; -1 with an error. *uid: whose it is (caller frees). */
@@ -80,17 +88,14 @@ struct expected {
 };
 
 /* The scales of all that control the pods, each once. */
-static bool sum_scales(struct controller *c, const struct kube_object_list *pods,
+static bool sum_scales(struct controller *c, const struct selected *pods,
                        struct expected *out, struct error **err)
 {
     struct strmap seen = {0};
     bool ok = true;
-    for (size_t i = 0; ok && i < pods->count; i++) {
-        const cJSON *pod = pods->items[i]->json, *ref = controller_ref(pod);
-        if (!ref) {
-            out->unmanaged++;
-            continue;
-        }
+    out->unmanaged = pods->unmanaged;
+    for (const struct strmap_entry *e = pods->controllers.first; ok && e; e = e->next) {
+        const cJSON *pod = e->value, *ref = controller_ref(pod);
         if (strmap_get(&seen, json_str_or(ref, "uid", "")))
             continue;
         cleanup_free char *uid = NULL;
@@ -107,14 +112,14 @@ static bool sum_scales(struct controller *c, const struct kube_object_list *pods
     return ok;
 }
 
-static bool expect(struct controller *c, const cJSON *budget, const struct kube_object_list *pods,
+static bool expect(struct controller *c, const cJSON *budget, const struct selected *pods,
                    struct expected *out, struct error **err)
 {
     const cJSON *min = json_path(budget, "spec.minAvailable"),
                 *max = json_path(budget, "spec.maxUnavailable");
     *out = (struct expected){0};
     if (cJSON_IsNumber(min)) {
-        out->count = (int64_t)pods->count;
+        out->count = pods->count;
         out->healthy = json_number_int(min);
         return true;
     }
@@ -133,50 +138,98 @@ static bool expect(struct controller *c, const cJSON *budget, const struct kube_
 
 /* --- the pods --- */
 
-static void find_pods(struct disruption *d, const cJSON *budget, struct kube_object_list *out)
+static void free_json(void *json)
 {
-    struct label_selector *s = label_selector_from_json(json_path(budget, "spec.selector"), NULL);
-    if (s)
-        pods_selected(d->pods, meta_ns(budget), s, out);
-    label_selector_free(s);
+    cJSON_Delete(json);
 }
 
-/* Evicted pods whose end is still to come. *again: seconds until one of them must be looked at
- * anew, 0 for never. */
+static void selected_clear(struct selected *pods)
+{
+    label_selector_free(pods->selector);
+    strmap_clear(&pods->controllers, free_json);
+}
+
+static bool is_healthy(const cJSON *pod)
+{
+    return !meta_deleting(pod) && pod_ready(pod);
+}
+
+static bool count_group(void *selected, const cJSON *pod, size_t count)
+{
+    struct selected *pods = selected;
+    if (!label_selector_matches(pods->selector, meta_labels(pod)))
+        return false;
+    pods->count += (int64_t)count;
+    pods->healthy += is_healthy(pod) ? (int64_t)count : 0;
+    const char *controller = controller_uid(pod);
+    if (!controller) {
+        pods->unmanaged += count;
+    } else if (!strmap_has(&pods->controllers, controller)) {
+        cJSON *copy = cJSON_CreateObject();
+        json_set(copy, "metadata", json_dup(json_get(pod, "metadata")));
+        strmap_put(&pods->controllers, controller, copy);
+    }
+    return false;
+}
+
+/* The pod of that name, if the budget selects it and it is not being deleted. */
+static struct kube_object *remaining_pod(struct disruption *d, const cJSON *budget,
+                                         const struct selected *pods, const char *name)
+{
+    cleanup_object struct kube_object *pod = informer_get_ns(d->pods, meta_ns(budget), name);
+    return pod && !meta_deleting(pod->json) &&
+                   label_selector_matches(pods->selector, meta_labels(pod->json))
+               ? kube_object_ref(pod)
+               : NULL;
+}
+
+/* Evicted pods whose end is still to come; `ready` gets the names of those that are ready. *again:
+ * seconds until one of them must be looked at anew, 0 for never. */
 static cJSON *still_disrupted(struct disruption *d, const cJSON *budget,
-                              const struct kube_object_list *pods, int64_t now, int64_t *again)
+                              const struct selected *pods, struct strmap *ready, int64_t *again)
 {
     cJSON *result = cJSON_CreateObject();
-    const cJSON *before = json_path(budget, "status.disruptedPods");
-    *again = 0;
-    for (size_t i = 0; i < pods->count; i++) {
-        const cJSON *pod = pods->items[i]->json;
-        const char *since = json_map_str(before, meta_name(pod));
-        int64_t micros;
-        if (!since || meta_deleting(pod) || !time_parse(since, &micros))
+    const cJSON *since;
+    int64_t now = time_now_seconds(), micros;
+    cJSON_ArrayForEach(since, json_path(budget, "status.disruptedPods"))
+    {
+        cleanup_object struct kube_object *pod = remaining_pod(d, budget, pods, since->string);
+        if (!pod || !cJSON_IsString(since) || !time_parse(since->valuestring, &micros))
             continue;
         int64_t left = micros / 1000000 + DELETION_TIMEOUT_S - now;
         if (left < 0) {
-            recorder_event(d->recorder, pod, "Warning", "NotDeleted",
+            recorder_event(d->recorder, pod->json, "Warning", "NotDeleted",
                            "Pod was expected by PDB %s/%s to be deleted but it wasn't",
                            meta_ns(budget), meta_name(budget));
             continue;
         }
-        json_map_set_str(result, meta_name(pod), since);
+        json_map_set_str(result, pod->name, since->valuestring);
+        if (pod_ready(pod->json))
+            strmap_add(ready, pod->name);
         if (!*again || left + 1 < *again)
             *again = left + 1;
     }
     return result;
 }
 
-static int64_t count_healthy(const struct kube_object_list *pods, const cJSON *disrupted)
+/* Counts the pods and returns still_disrupted(). An evicted pod may change while the groups are
+ * counted, so it is subtracted if it is ready before or after: an error then allows fewer
+ * evictions, not more. */
+static cJSON *find_pods(struct disruption *d, const cJSON *budget, struct selected *pods,
+                        int64_t *again)
 {
-    int64_t n = 0;
-    for (size_t i = 0; i < pods->count; i++) {
-        const cJSON *pod = pods->items[i]->json;
-        n += !meta_deleting(pod) && !json_map_str(disrupted, meta_name(pod)) && pod_ready(pod);
+    *again = 0;
+    if (!pods->selector)
+        return cJSON_CreateObject();
+    cleanup_strmap struct strmap ready = {0};
+    cJSON *disrupted = still_disrupted(d, budget, pods, &ready, again);
+    informer_by_group(d->pods, POD_LABELS_INDEX, meta_ns(budget), count_group, pods, NULL);
+    for (const cJSON *name = disrupted->child; name; name = name->next) {
+        cleanup_object struct kube_object *pod = remaining_pod(d, budget, pods, name->string);
+        if (pods->healthy && (strmap_has(&ready, name->string) || (pod && pod_ready(pod->json))))
+            pods->healthy--;
     }
-    return n;
+    return disrupted;
 }
 
 /* --- the status --- */
@@ -216,7 +269,7 @@ static bool fail_safe(struct controller *c, const cJSON *budget, const char *why
 }
 
 static void record_selector_events(struct disruption *d, const cJSON *budget,
-                                   const struct kube_object_list *pods, const struct expected *e)
+                                   const struct selected *pods, const struct expected *e)
 {
     if (!pods->count)
         recorder_event(d->recorder, budget, "Normal", "NoPods", "No matching pods found");
@@ -264,8 +317,10 @@ static bool sync_budget(struct controller *c, const char *key, struct error **er
     if (!cached)
         return true;
     const cJSON *budget = cached->json;
-    cleanup_objects struct kube_object_list pods = {0};
-    find_pods(d, budget, &pods);
+    __attribute__((cleanup(selected_clear))) struct selected pods = {
+        .selector = label_selector_from_json(json_path(budget, "spec.selector"), NULL)};
+    int64_t again;
+    cleanup_json cJSON *disrupted = find_pods(d, budget, &pods, &again);
     struct expected expected;
     cleanup_error struct error *e = NULL;
     bool known = expect(c, budget, &pods, &expected, &e);
@@ -278,12 +333,9 @@ static bool sync_budget(struct controller *c, const char *key, struct error **er
             return false;
         return write_settled(false, &e, NULL, err);
     }
-    int64_t now = time_now_seconds(), again;
-    cJSON *disrupted = still_disrupted(d, budget, &pods, now, &again);
-    int64_t healthy = count_healthy(&pods, disrupted);
     if (again)
         workqueue_add_after(c->queue, key, again * 1000);
-    return write_status(c, budget, new_status(budget, &expected, healthy, disrupted), err);
+    return write_status(c, budget, new_status(budget, &expected, pods.healthy, json_dup(disrupted)), err);
 }
 
 /* --- what feeds the queue --- */

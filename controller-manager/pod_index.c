@@ -14,7 +14,8 @@ bool pod_retired(const cJSON *pod)
 static void add_group(const cJSON *pod, const char *value, const char *ignored_label,
                       void (*add)(void *, const char *), void *ctx)
 {
-    uint64_t hash = TEXT_HASH_START;
+    const char *controller = controller_uid(pod);
+    uint64_t hash = text_hash(TEXT_HASH_START, controller ? controller : "");
     const cJSON *label;
     cJSON_ArrayForEach (label, meta_labels(pod)) {
         if (!cJSON_IsString(label) || !label->string || same_text(label->string, ignored_label))

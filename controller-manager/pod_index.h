@@ -8,8 +8,8 @@
 #define POD_LABELS_INDEX "labels"
 #define SELECTOR_INDEX   "selector"
 
-/* Adds `value` with the pod's group. The pods of a group agree in their labels, pod_ready(),
- * pod_terminal(), meta_deleting() and pod_retired(). */
+/* Adds `value` with the pod's group. The pods of a group agree in their labels, controller,
+ * pod_ready(), pod_terminal(), meta_deleting() and pod_retired(). */
 void index_pod_group(const cJSON *pod, const char *value, void (*add)(void *, const char *),
                      void *ctx);
 /* Has it succeeded and lost its finalizers? Then its Job has counted it. */
