@@ -10,13 +10,14 @@
 #include "common/timefmt.h"
 #include "controller-manager/claim.h"
 #include "controller-manager/controller.h"
+#include "controller-manager/large_sets.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/pod_control.h"
 #include "controller-manager/pod_index.h"
 #include "controller-manager/ranking.h"
 #include "controller-manager/requests.h"
 
-enum { BURST = 500, STALE_CACHE_RECHECK_MS = 1000 };
+enum { BURST = 500, STALE_CACHE_RECHECK_MS = 1000, KEPT_ORDER_SHARE = 32 };
 
 struct replicas_kind {
     const char *api_version, *kind, *resource, *component;
@@ -45,6 +46,7 @@ struct replicas {
     struct informer *sets, *pods;
     struct recorder *recorder;
     struct expectations *expectations;
+    struct large_sets *large;
 };
 
 /* --- what feeds the queue --- */
@@ -64,8 +66,10 @@ static void on_set(void *userdata, enum informer_event event, const struct kube_
     struct controller *c = userdata;
     struct replicas *r = c->state;
     const char *key = new_object ? new_object->key : old->key;
-    if (event == INFORMER_DELETED || (old && new_object && strcmp(old->uid, new_object->uid) != 0))
+    if (event == INFORMER_DELETED || (old && new_object && strcmp(old->uid, new_object->uid) != 0)) {
         expectations_forget(r->expectations, key);
+        large_sets_forget(r->large, old->uid);
+    }
     workqueue_add(c->queue, key);
 }
 
@@ -87,13 +91,13 @@ static bool create_one(void *ctx, int i, struct error **err)
 
 struct deletion {
     const struct pod_control *pods;
-    const struct ranked_pod *ranked;
+    const struct kube_object_list *victims;
 };
 
 static bool delete_one(void *ctx, int i, struct error **err)
 {
     const struct deletion *x = ctx;
-    return pod_control_delete(x->pods, x->ranked[i].pod, err);
+    return pod_control_delete(x->pods, x->victims->items[i]->json, err);
 }
 
 /* Active pods of all sets with the same owner (a Deployment's other ReplicaSets): they double up on
@@ -122,9 +126,29 @@ static void count_related(struct replicas *r, const struct kube_object *set,
         ranked[i].related_on_node = (int)strmap_number(&on_node, json_str_or(ranked[i].pod, "spec.nodeName", ""), 0);
 }
 
+/* A large set keeps the beginning of the order for its next syncs. It then deletes as if it had
+ * shrunk by that much at once, and ranking costs the same for each pod whatever the set's size. */
+static void choose_victims(struct replicas *r, const struct kube_object *set,
+                           const struct kube_object_list *active, size_t surplus,
+                           struct kube_object_list *victims)
+{
+    cleanup_free struct ranked_pod *ranked = mem_alloc((active->count + 1) * sizeof(*ranked));
+    for (size_t i = 0; i < active->count; i++)
+        ranked[i] = (struct ranked_pod){.pod = active->items[i]->json, .object = active->items[i]};
+    if (surplus < active->count) {
+        count_related(r, set, active, ranked, active->count);
+        rank_pods_for_deletion(ranked, active->count, time_now_seconds());
+    }
+    struct kube_object_list later = {0};
+    size_t kept = active->count < LARGE_SET_PODS ? 0 : active->count / KEPT_ORDER_SHARE;
+    for (size_t i = 0; i < active->count && i < surplus + kept; i++)
+        object_list_add(i < surplus ? victims : &later, ranked[i].object);
+    large_sets_keep_order(r->large, set->uid, later);
+}
+
 /* diff: pods too many (positive) or too few. */
 static bool manage_replicas(struct controller *c, const struct kube_object *set,
-                            const struct kube_object_list *active, int64_t diff, struct error **err)
+                            const struct kube_object_list *victims, int64_t diff, struct error **err)
 {
     struct replicas *r = c->state;
     const struct pod_control control = {.client = c->client,
@@ -139,20 +163,13 @@ static bool manage_replicas(struct controller *c, const struct kube_object *set,
         run_slow_start((int)missing, create_one, &x, &e);
         return write_settled(!e || refused_by_namespace_end(e), &e, NULL, err);
     }
-    int64_t surplus = diff < BURST ? diff : BURST;
-    cleanup_free struct ranked_pod *ranked = mem_alloc((active->count + 1) * sizeof(*ranked));
-    for (size_t i = 0; i < active->count; i++)
-        ranked[i].pod = active->items[i]->json;
-    if ((size_t)surplus < active->count) {
-        count_related(r, set, active, ranked, active->count);
-        rank_pods_for_deletion(ranked, active->count, time_now_seconds());
-    }
-    struct deletion x = {.pods = &control, .ranked = ranked};
+    struct deletion x = {.pods = &control, .victims = victims};
     struct error *e = NULL;
-    log_debug(2, "Too many replicas", "set", set->key, "deleting", log_int(surplus));
-    run_parallel((int)surplus, delete_one, &x, &e);
+    log_debug(2, "Too many replicas", "set", set->key, "deleting", log_int((long long)victims->count));
+    run_parallel((int)victims->count, delete_one, &x, &e);
     if (!e)
         return true;
+    large_sets_forget(r->large, set->uid); /* the pods that stayed are still the first to go */
     error_move(err, e);
     return false;
 }
@@ -175,6 +192,7 @@ struct pod_counts {
     const cJSON *template_labels;
     int64_t min_ready, now;
     int64_t active, labeled, ready, available, terminating;
+    int64_t next_available; /* seconds until one more is; 0: none is waiting */
 };
 
 static void count_pods(void *ctx, const cJSON *pod, size_t alike)
@@ -191,27 +209,54 @@ static void count_pods(void *ctx, const cJSON *pod, size_t alike)
     n->available += pod_available(pod, n->min_ready, n->now) * count;
 }
 
-/* Counts by group where that is enough. `active` is filled where single pods matter: when some are
- * to be deleted, adopted or released, or become available by their own times. */
-static bool find_pods(struct replicas *r, const struct claim *claim, bool may_delete, struct pod_counts *n,
-                      struct kube_object_list *active, struct error **err)
+static size_t surplus_of(const cJSON *set, const struct pod_counts *n)
+{
+    int64_t diff = n->active - json_int(set, "spec.replicas", 1);
+    return diff < 0 ? 0 : (size_t)(diff < BURST ? diff : BURST);
+}
+
+/* Completes counts that were taken by group. False if the single pods must be read. */
+static bool groups_suffice(struct replicas *r, const struct kube_object *set, size_t surplus,
+                           struct pod_counts *n, struct kube_object_list *victims)
+{
+    if (n->active < LARGE_SET_PODS) {
+        large_sets_forget(r->large, set->uid);
+        return n->min_ready <= 0 && !surplus;
+    }
+    if (n->min_ready > 0) {
+        struct availability a = large_sets_availability(r->large, set->uid, n->min_ready, n->now);
+        n->available = a.available < n->ready ? a.available : n->ready;
+        n->next_available = a.next_seconds;
+    }
+    return !surplus || large_sets_take_victims(r->large, set->uid, surplus, victims);
+}
+
+/* Counts the pods, and chooses those to delete. Single pods are read when some are to be adopted or
+ * released, or when large_sets.h cannot say which are available or go first. */
+static bool find_pods(struct replicas *r, const struct kube_object *set, const struct claim *claim,
+                      bool may_delete, struct pod_counts *n, struct kube_object_list *victims,
+                      struct error **err)
 {
     const struct pod_counts none = {.template_labels = json_path(claim->owner, "spec.template.metadata.labels"),
                                     .min_ready = json_int(claim->owner, "spec.minReadySeconds", 0),
                                     .now = time_now_seconds()};
     *n = none;
-    if (n->min_ready <= 0 && claim_count(claim, r->pods, count_pods, n) &&
-        (!may_delete || n->active <= json_int(claim->owner, "spec.replicas", 1)))
+    if (!claim_count(claim, r->pods, count_pods, n))
+        large_sets_forget(r->large, set->uid);
+    else if (groups_suffice(r, set, may_delete ? surplus_of(set->json, n) : 0, n, victims))
         return true;
     *n = none;
-    cleanup_objects struct kube_object_list pods = {0};
+    cleanup_objects struct kube_object_list pods = {0}, active = {0};
     if (!claim_children(claim, r->pods, &pods, err))
         return false;
     for (size_t i = 0; i < pods.count; i++) {
         count_pods(n, pods.items[i]->json, 1);
         if (pod_active(pods.items[i]->json))
-            object_list_add(active, pods.items[i]);
+            object_list_add(&active, pods.items[i]);
     }
+    n->next_available = pods_next_available(&active, n->min_ready);
+    if (may_delete && surplus_of(set->json, n))
+        choose_victims(r, set, &active, surplus_of(set->json, n), victims);
     return true;
 }
 
@@ -263,9 +308,12 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
                                 .selector = selector,
                                 .eligible = pod_active};
     struct pod_counts counts;
-    cleanup_objects struct kube_object_list active = {0};
-    bool claimed = find_pods(r, &claim, fresh, &counts, &active, err);
+    cleanup_objects struct kube_object_list victims = {0};
+    bool claimed = find_pods(r, set, &claim, fresh && !meta_deleting(set->json), &counts, &victims, err);
     label_selector_free(selector);
+    cleanup_object struct kube_object *latest = informer_get(r->sets, key);
+    if (!latest || strcmp(latest->uid, set->uid) != 0) /* on_set may have come before find_pods */
+        large_sets_forget(r->large, set->uid);
     if (!claimed)
         return false;
 
@@ -275,7 +323,7 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
         workqueue_add_after(c->queue, key,
                             STALE_CACHE_RECHECK_MS); /* the pods' events come first, as a rule */
     else if (!meta_deleting(set->json) && diff != 0)
-        manage_replicas(c, set, &active, diff, &failure);
+        manage_replicas(c, set, &victims, diff, &failure);
 
     cleanup_error struct error *status_failure = NULL;
     int64_t began_ms = time_monotonic_ms();
@@ -292,9 +340,8 @@ static bool sync_replicaset(struct controller *c, const char *key, struct error 
             status_failure = NULL;
         return false;
     }
-    int64_t next = pods_next_available(&active, json_int(set->json, "spec.minReadySeconds", 0));
-    if (next)
-        workqueue_add_after(c->queue, key, next * 1000);
+    if (counts.next_available)
+        workqueue_add_after(c->queue, key, counts.next_available * 1000);
     return true;
 }
 
@@ -310,6 +357,7 @@ static void setup_kind(struct controller *c, const struct replicas_kind *kind)
     manager_index(c->manager, r->sets, "controller", index_controller);
     manager_index(c->manager, r->sets, SELECTOR_INDEX, index_selector);
     manager_index(c->manager, r->pods, "controller", index_controller);
+    r->large = large_sets_new(r->pods);
     informer_add_handler(r->sets, on_set, c);
     informer_add_handler(r->pods, on_pod, c);
 }
@@ -328,6 +376,7 @@ static void free_replica_sets(struct controller *c)
 {
     struct replicas *r = c->state;
     expectations_free(r->expectations);
+    large_sets_free(r->large);
     free(r);
 }
 

@@ -6,27 +6,63 @@
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/quota.h"
+#include "common/text.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/discovery.h"
 #include "controller-manager/objects.h"
+#include "controller-manager/quota_pods.h"
 #include "controller-manager/requests.h"
 
 enum { COUNT_AGAIN_MS = 60000, ASK_AGAIN_MS = 10000 };
 
 struct quotas {
     struct informer *quotas, *pods;
+    struct quota_pods *classes;
     struct discovery kinds; /* the worker's */
 };
 
-/* Adds what the namespace's objects of one informer use. */
-static void add_objects(struct informer *i, const char *group, const char *plural,
-                        const cJSON *quota, cJSON *used)
+struct tally {
+    const char *group, *plural;
+    const cJSON *quota;
+    cJSON *used;
+};
+
+/* Adds what `count` objects like the sample use. */
+static void add_alike(void *tally, const cJSON *sample, size_t count)
 {
-    cleanup_objects struct kube_object_list list = {0};
-    informer_by_index(i, "namespace", json_str_or(quota, "metadata.namespace", ""), &list);
-    for (size_t k = 0; k < list.count; k++)
-        if (quota_in_scope(quota, group, plural, list.items[k]->json))
-            quota_add_usage(group, plural, list.items[k]->json, used);
+    const struct tally *t = tally;
+    if (!count || !quota_in_scope(t->quota, t->group, t->plural, sample))
+        return;
+    cleanup_json cJSON *one = cJSON_CreateObject(), *all = cJSON_CreateObject();
+    const cJSON *amount;
+    quota_add_usage(t->group, t->plural, sample, one);
+    cJSON_ArrayForEach(amount, one)
+    {
+        struct quantity q;
+        char text[QUANTITY_TEXT_MAX];
+        if (!quantity_parse(amount->valuestring, &q))
+            continue;
+        q.nano *= count;
+        cJSON_AddStringToObject(all, amount->string, quantity_print(q, text));
+    }
+    quota_sum(t->used, all, NULL, false);
+}
+
+/* Adds what the namespace's objects of one informer use. */
+static void add_objects(struct quotas *s, struct informer *i, struct tally *t)
+{
+    const char *ns = json_str_or(t->quota, "metadata.namespace", "");
+    if (!*t->group && !strcmp(t->plural, "pods")) {
+        quota_pods_each_class(s->classes, ns, add_alike, t);
+    } else if (!*t->group && one_of(t->plural, "services,persistentvolumeclaims")) {
+        cleanup_objects struct kube_object_list list = {0};
+        informer_by_index(i, "namespace", ns, &list);
+        for (size_t k = 0; k < list.count; k++)
+            if (quota_in_scope(t->quota, t->group, t->plural, list.items[k]->json))
+                quota_add_usage(t->group, t->plural, list.items[k]->json, t->used);
+    } else { /* of all others only the number counts */
+        add_alike(t, NULL, informer_count_by_index(i, "namespace", ns));
+    }
 }
 
 /* "count/widgets.example.com". NULL: nothing of that name can be counted. */
@@ -77,7 +113,7 @@ static cJSON *count(struct controller *c, const cJSON *quota, bool *asked)
         if (!informer_synced(i) || json_get(followed, name))
             continue;
         json_map_set_str(followed, name, "");
-        add_objects(i, group, resource, quota, all);
+        add_objects(c->state, i, &(struct tally){group, resource, quota, all});
     }
     cJSON *used = cJSON_CreateObject();
     const cJSON *hard;
@@ -101,8 +137,11 @@ static bool sync_quota(struct controller *c, const char *key, struct error **err
 {
     struct quotas *s = c->state;
     cleanup_object struct kube_object *cached = informer_get(s->quotas, key);
-    if (!cached || meta_deleting(cached->json))
+    if (!cached || meta_deleting(cached->json)) {
+        cleanup_free char *ns = mem_strndup(key, strcspn(key, "/"));
+        quota_pods_forget(s->classes, ns); /* another quota's next sync reads them again */
         return true;
+    }
     /* The API server changes it all the time: begin with the newest. */
     cleanup_free char *path = kube_path_new("v1", "resourcequotas", cached->ns, cached->name, NULL);
     cleanup_error struct error *e = NULL;
@@ -131,10 +170,10 @@ static void on_quota(void *userdata, enum informer_event event, const struct kub
                      const struct kube_object *new_object)
 {
     struct controller *c = userdata;
-    if (event == INFORMER_DELETED ||
-        (old && json_equal(json_get(old->json, "spec"), json_get(new_object->json, "spec"))))
+    if (event == INFORMER_UPDATED &&
+        json_equal(json_get(old->json, "spec"), json_get(new_object->json, "spec")))
         return;
-    workqueue_add(c->queue, new_object->key);
+    workqueue_add(c->queue, (new_object ? new_object : old)->key);
 }
 
 static void count_namespace(struct controller *c, const char *ns)
@@ -189,6 +228,7 @@ static void setup_resource_quotas(struct controller *c)
     c->state = s;
     s->quotas = manager_informer(c->manager, "v1", "resourcequotas");
     s->pods = manager_informer(c->manager, "v1", "pods");
+    s->classes = quota_pods_new(s->pods);
     informer_add_handler(s->quotas, on_quota, c);
     informer_add_handler(s->pods, on_pod, c);
     informer_add_handler(manager_informer(c->manager, "v1", "services"), on_changeable, c);
@@ -202,6 +242,7 @@ static void setup_resource_quotas(struct controller *c)
 static void free_resource_quotas(struct controller *c)
 {
     struct quotas *s = c->state;
+    quota_pods_free(s->classes);
     api_resources_clear(&s->kinds.resources);
     free(s);
 }

@@ -22,6 +22,7 @@ static const struct {
     {"v1", "services", "Service", true},
     {"v1", "endpoints", "Endpoints", true},
     {"v1", "configmaps", "ConfigMap", true},
+    {"v1", "resourcequotas", "ResourceQuota", true},
     {"v1", "secrets", "Secret", true},
     {"v1", "serviceaccounts", "ServiceAccount", true},
     {"v1", "events", "Event", true},

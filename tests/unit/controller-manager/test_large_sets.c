@@ -140,6 +140,112 @@ START_TEST(endpoints_shrink_below_their_capacity)
 }
 END_TEST
 
+/* --- a ReplicaSet and a quota --- */
+
+enum { MEMBERS = 200 };
+
+/* The lower a pod's number, the lower its deletion cost. since: when it became ready, or NULL. */
+static void set_member(struct cluster *c, int i, const char *since, bool is_new)
+{
+    cleanup_free char *name = mem_printf("p%d", i);
+    cleanup_free char *text = mem_printf(
+        "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"metadata\":{\"name\":\"%s\",\"namespace\":\"x\","
+        "\"labels\":{\"app\":\"web\"},\"annotations\":{\"controller.kubernetes.io/pod-deletion-cost\":"
+        "\"%d\"},\"ownerReferences\":[{\"apiVersion\":\"apps/v1\",\"kind\":\"ReplicaSet\",\"name\":"
+        "\"web\",\"uid\":\"uid-1\",\"controller\":true}]},\"spec\":{\"containers\":[{\"resources\":{"
+        "\"requests\":{\"memory\":\"%dMi\"}}}]},\"status\":{\"phase\":\"Running\",\"conditions\":[{"
+        "\"type\":\"Ready\",\"status\":\"%s\",\"lastTransitionTime\":\"%s\"}]}}",
+        name, i, 1 + i % 2, since ? "True" : "False", since ? since : "2020-01-01T00:00:00Z");
+    if (is_new)
+        cluster_add(c, "v1/pods", text);
+    else
+        fake_change(c->api, "v1/pods", "x", name, text);
+}
+
+static struct cluster *begin_set(const char *controllers)
+{
+    struct cluster *c = cluster_new();
+    cluster_add(c, "apps/v1/replicasets", /* the API gives it uid-1 */
+                "{\"metadata\":{\"name\":\"web\",\"namespace\":\"x\"},\"spec\":{\"replicas\":200,"
+                "\"minReadySeconds\":3600,\"selector\":{\"matchLabels\":{\"app\":\"web\"}}}}");
+    for (int i = 0; i < MEMBERS; i++)
+        set_member(c, i, "2020-01-01T00:00:00Z", true);
+    cluster_start(c, controllers, NULL);
+    return c;
+}
+
+static bool field_is(struct cluster *c, const char *collection, const char *path, const char *want)
+{
+    cleanup_free char *have = fake_field(c->api, collection, "x", "web", path);
+    return strcmp(have, want) == 0;
+}
+
+static bool has_name(const cJSON *pod, const void *name)
+{
+    return strcmp(meta_name(pod), name) == 0;
+}
+
+static void expect_next_victim(struct cluster *c, const char *name)
+{
+    int left = cluster_count(c, "v1/pods", "x") - 1;
+    cleanup_free char *change = mem_printf("{\"spec\":{\"replicas\":%d}}", left);
+    fake_change(c->api, "apps/v1/replicasets", "x", "web", change);
+    fake_eventually(cluster_count(c, "v1/pods", "x") == left);
+    cleanup_json cJSON *victim = cluster_find(c, "v1/pods", has_name, name);
+    ck_assert_msg(!victim, "%s is still there", name);
+}
+
+START_TEST(a_large_set_deletes_in_order)
+{
+    struct cluster *c = begin_set("replicaset-controller");
+    for (int i = 0; i < 10; i++) { /* more than one ranking keeps */
+        cleanup_free char *name = mem_printf("p%d", i);
+        expect_next_victim(c, name);
+    }
+    set_member(c, 150, NULL, false);
+    fake_eventually(field_is(c, "apps/v1/replicasets", "status.readyReplicas", "189"));
+    expect_next_victim(c, "p150");
+    expect_next_victim(c, "p10");
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_large_set_counts_available_pods)
+{
+    const char *sets = "apps/v1/replicasets", *available = "status.availableReplicas";
+    char since[TIME_TEXT_MAX];
+    struct cluster *c = begin_set("replicaset-controller");
+    fake_eventually(field_is(c, sets, available, "200"));
+    set_member(c, 1, NULL, false);
+    set_member(c, 2, time_format(time_now_seconds(), since), false);
+    fake_eventually(field_is(c, sets, available, "198"));
+    ck_assert(field_is(c, sets, "status.readyReplicas", "199"));
+    set_member(c, 1, time_format(time_now_seconds() - 3598, since), false);
+    fake_eventually(field_is(c, sets, available, "199")); /* without another event */
+    fake_change(c->api, sets, "x", "web", "{\"spec\":{\"minReadySeconds\":1}}");
+    fake_eventually(field_is(c, sets, available, "200"));
+    cluster_free(c);
+}
+END_TEST
+
+START_TEST(a_quota_counts_classes_of_pods)
+{
+    const char *quotas = "v1/resourcequotas";
+    struct cluster *c = begin_set("resourcequota-controller");
+    cluster_add(c, quotas,
+                "{\"metadata\":{\"name\":\"web\",\"namespace\":\"x\"},\"spec\":{\"hard\":{"
+                "\"memory\":\"1Gi\",\"pods\":\"500\"}}}");
+    fake_eventually(field_is(c, quotas, "status.used.memory", "300Mi"));
+    set_member(c, MEMBERS + 1, NULL, true);
+    fake_change(c->api, "v1/pods", "x", "p2", "{\"status\":{\"phase\":\"Failed\"}}");
+    fake_delete(c->api, "v1/pods", "x", "p0");
+    fake_delete(c->api, "v1/pods", "x", "p1");
+    fake_eventually(field_is(c, quotas, "status.used.pods", "198"));
+    ck_assert(field_is(c, quotas, "status.used.memory", "298Mi"));
+    cluster_free(c);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("large_sets");
@@ -147,6 +253,9 @@ int main(void)
     tcase_set_timeout(t, 120);
     tcase_add_loop_test(t, slices_follow_their_pods, 1, 3);
     tcase_add_test(t, endpoints_shrink_below_their_capacity);
+    tcase_add_test(t, a_large_set_deletes_in_order);
+    tcase_add_test(t, a_large_set_counts_available_pods);
+    tcase_add_test(t, a_quota_counts_classes_of_pods);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
