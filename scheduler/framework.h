@@ -22,6 +22,7 @@ struct owners {
     struct informer *csi_nodes, *attachments; /* how many volumes a node can have, and has */
     struct informer *budgets;                 /* PodDisruptionBudgets */
     struct informer *resource_claims, *resource_slices, *device_classes;
+    struct device_stock *device_stock;
 };
 
 /* One pod's way through the plugins. Valid while the cache is locked. */

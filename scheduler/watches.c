@@ -6,6 +6,7 @@
 #include "common/json.h"
 #include "common/json_skim.h"
 #include "common/mem.h"
+#include "scheduler/devices/stock.h"
 #include "scheduler/hints.h"
 #include "scheduler/metrics.h"
 #include "scheduler/selector_index.h"
@@ -320,6 +321,7 @@ void watches_start(struct watches *w)
     o->resource_claims = follow(w, devices, "resourceclaims", NULL, on_device);
     o->resource_slices = follow(w, devices, "resourceslices", NULL, on_device);
     o->device_classes = follow(w, devices, "deviceclasses", NULL, on_device);
+    o->device_stock = device_stock_new(o->resource_slices, o->resource_claims);
 
     selector_index_add_to_services(o->services);
     selector_index_add_to_budgets(o->budgets);
@@ -358,6 +360,7 @@ void watches_clear(struct watches *w)
     for (size_t i = 0; i < w->count; i++)
         informer_free(w->informers[i]);
     free(w->informers);
+    device_stock_free(w->owners.device_stock);
     strmap_clear(&w->unlisted_pods, NULL);
     strmap_clear(&w->unlisted_nodes, NULL);
 }

@@ -37,8 +37,8 @@ struct device_pick {
 
 /* Starts zeroed but for the inventory and the deadline. */
 struct allocator {
-    struct inventory inventory;
-    int64_t deadline_ms; /* monotonic: no node is searched after it */
+    struct inventory *inventory; /* borrowed */
+    int64_t deadline_ms;         /* monotonic: no node is searched after it */
     struct device_request *requests;
     size_t request_count;
     struct device_pick picks[POD_DEVICES_MAX]; /* of the last search */

@@ -197,7 +197,7 @@ void device_give_back(struct inventory *v, struct device *d, const cJSON *consum
     add_user(v, d, consumed, -1);
 }
 
-void inventory_subtract(struct inventory *v, const cJSON *allocation)
+void inventory_count(struct inventory *v, const cJSON *allocation, int sign)
 {
     static const cJSON nothing = {.type = cJSON_Object};
     const cJSON *r;
@@ -211,6 +211,6 @@ void inventory_subtract(struct inventory *v, const cJSON *allocation)
                      !json_get(r, "shareID") ? NULL
                      : consumed              ? consumed
                                              : &nothing,
-                     1);
+                     sign);
     }
 }

@@ -1,5 +1,5 @@
-/* The devices that ResourceSlices offer, and what allocated claims have left of them. Made for one
- * scheduling cycle. Amounts are in thousandths. */
+/* The devices that ResourceSlices offer, and what allocated claims have left of them. Amounts
+ * are in thousandths. */
 #pragma once
 #include "common/informer.h"
 #include "scheduler/cache/cache.h"
@@ -26,8 +26,8 @@ struct inventory {
 /* Of the slices in inventory->slices, which are the inventory's; all else is zeroed. */
 void inventory_index(struct inventory *v);
 void inventory_clear(struct inventory *v);
-/* Takes what an AllocationResult uses; NULL uses nothing. */
-void inventory_subtract(struct inventory *v, const cJSON *allocation);
+/* Takes (sign 1) or gives back (-1) what an AllocationResult uses; NULL uses nothing. */
+void inventory_count(struct inventory *v, const cJSON *allocation, int sign);
 /* The devices that a node can reach, one after the other; begins and ends with NULL. */
 struct device *inventory_next(const struct inventory *v, const struct node_info *n,
                               const struct device *after);

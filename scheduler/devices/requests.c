@@ -85,7 +85,6 @@ void allocator_clear(struct allocator *a)
         free(r->name);
     }
     free(a->requests);
-    inventory_clear(&a->inventory);
 }
 
 bool request_is_named(const struct device_request *r, const cJSON *item)
@@ -169,7 +168,7 @@ bool request_find_candidates(const struct allocator *a, struct device_request *r
     struct error *why = NULL;
     bool some_unusable = false;
     drop_candidates(r);
-    for (struct device *d = NULL; !why && (d = inventory_next(&a->inventory, n, d));) {
+    for (struct device *d = NULL; !why && (d = inventory_next(a->inventory, n, d));) {
         cleanup_json cJSON *consumed = d->shareable ? cJSON_CreateObject() : NULL;
         if (!is_selected(a, r, d, &why) || !has_capacity(r, d, consumed))
             continue;

@@ -54,12 +54,12 @@ static bool pick_devices(struct allocator *a, size_t request, size_t from, size_
     for (size_t i = from; i + wanted <= r->candidate_count && --a->steps_left > 0; i++) {
         const struct device_candidate *c = &r->candidates[i];
         if (!fits_claim(a, r, c->device) ||
-            (!r->admin_access && !device_take(&a->inventory, c->device, c->consumed)))
+            (!r->admin_access && !device_take(a->inventory, c->device, c->consumed)))
             continue;
         a->picks[a->pick_count++] = (struct device_pick){r, c};
         bool found = pick_devices(a, request, i + 1, wanted - 1);
         if (!r->admin_access)
-            device_give_back(&a->inventory, c->device, c->consumed);
+            device_give_back(a->inventory, c->device, c->consumed);
         if (found)
             return true;
         a->pick_count--;

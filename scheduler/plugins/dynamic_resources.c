@@ -11,6 +11,7 @@
 #include "common/volumes.h"
 #include "scheduler/devices/allocator.h"
 #include "scheduler/devices/plan.h"
+#include "scheduler/devices/stock.h"
 
 enum { USERS_MAX = 256 };
 
@@ -87,20 +88,6 @@ static bool add_claim(struct cycle *c, const cJSON *pod_claim, struct error **er
     return true;
 }
 
-static void take_inventory(const struct cycle *c, struct inventory *v)
-{
-    cleanup_objects struct kube_object_list claims = {0};
-    informer_list(c->owners->resource_slices, &v->slices);
-    inventory_index(v);
-    informer_list(c->owners->resource_claims, &claims);
-    for (size_t i = 0; i < claims.count; i++) {
-        const cJSON *allocation = allocation_of(claims.items[i]);
-        const struct strmap_entry *assumed =
-            strmap_find(&c->cache->assumed_allocations, claims.items[i]->uid);
-        inventory_subtract(v, !allocation && assumed ? assumed->value : allocation);
-    }
-}
-
 static bool prepare_state(struct cycle *c, struct error **err)
 {
     struct device_state *s = c->devices;
@@ -116,7 +103,8 @@ static bool prepare_state(struct cycle *c, struct error **err)
             !allocator_add_claim(&s->allocator, s->claims.items[i], &classes, err))
             return false;
     if (s->allocator.request_count)
-        take_inventory(c, &s->allocator.inventory);
+        s->allocator.inventory =
+            device_stock_update(c->owners->device_stock, &c->cache->assumed_allocations);
     int64_t timeout_ms = c->profile->device_filter_timeout_ms;
     s->allocator.deadline_ms = timeout_ms ? time_monotonic_ms() + timeout_ms : INT64_MAX;
     return true;
