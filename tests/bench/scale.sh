@@ -5,7 +5,7 @@
 #   SCALE_NODES='500 5000'          cluster sizes; the default takes hours with Kubernetes
 #   SCALE_SIDES='skiff kubernetes'  also "mixed": Kubernetes' scheduler and controller-manager on Skiff's API
 #   SCALE_CASES='rollout job'       run in this order on one cluster; default: all
-#   SCALE_LOAD=5000                 size "rollout", "job", "service" and "namespace" as for that many nodes
+#   SCALE_LOAD=5000                 size the load of "rollout", "steps", "job", "service", "endpoints" and "namespace" as for that many nodes
 #   SCALE_PODS_PER_NODE=30          for the case "fill"
 #   SCALE_FILL=copy                 that case copies most of its pods in the store, which is faster
 #   SCALE_IDLE_SECONDS=20           how long the cluster rests before its memory is measured
