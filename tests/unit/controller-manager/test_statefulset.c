@@ -616,6 +616,7 @@ int main(void)
     ADD(s, on_delete_nothing_is_replaced_unasked);
     ADD(s, a_good_template_mends_a_broken_rollout);
     ADD(s, a_broken_rollout_takes_no_pod_of_the_good_template);
+    ADD(s, a_pod_that_began_to_crash_does_not_hold_up_the_next_template);
     ADD(s, claims_are_saved_while_a_lower_pod_is_down);
     ADD(s, a_claim_goes_with_its_pod_though_the_cache_lacked_it);
     ADD(s, pods_must_be_ready_for_long_enough);
