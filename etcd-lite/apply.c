@@ -23,7 +23,7 @@ static int64_t revision_now(const struct state *s)
 static struct key_value *new_key_value(struct arena *a, const struct kv_version *v)
 {
     struct key_value *kv = arena_alloc(a, sizeof(*kv));
-    key_value_fill(kv, v);
+    key_value_fill(kv, v, a);
     return kv;
 }
 
@@ -48,7 +48,7 @@ static struct put_response *apply_put(struct state *s, const struct put_request 
     struct bytes value = r->value;
     int64_t lease = r->lease;
     if (old && r->ignore_value)
-        value = kv_value(old);
+        value = kv_value(old, a);
     if (old && r->ignore_lease)
         lease = old->lease;
     int64_t old_lease = old ? old->lease : 0;
@@ -86,7 +86,7 @@ delete_range(struct state *s, const struct delete_range_request *r, struct arena
         if (!v)
             continue;
         if (r->prev_kv)
-            key_value_fill(msg_list_add(&resp->prev_kvs, sizeof(struct key_value), a), v);
+            key_value_fill(msg_list_add(&resp->prev_kvs, sizeof(struct key_value), a), v, a);
         delete_key(s, k);
         resp->deleted++;
     }
@@ -100,13 +100,14 @@ delete_range(struct state *s, const struct delete_range_request *r, struct arena
  * made. So a transaction happens whole or not at all. */
 static bool compare_one(const struct compare *c, const struct kv_version *v)
 {
+    cleanup_arena struct arena unpacked = {0};
     int order;
     int64_t have, want;
     switch (c->target) {
     case COMPARE_VALUE:
         if (!v)
             return false; /* an absent key has no value, whatever is asked */
-        order = bytes_compare(kv_value(v), c->value);
+        order = bytes_compare(kv_value(v, &unpacked), c->value);
         break;
     default:
         want = c->target == COMPARE_VERSION  ? c->version

@@ -55,8 +55,9 @@ static void revision_key(char key[REVISION_KEY + 1], int64_t main, uint32_t sub)
 size_t backup_record(const struct kv_version *v, char key[REVISION_KEY + 1], struct buf *value)
 {
     struct key_value kv = {.key = kv_key_bytes(v->key)};
+    cleanup_arena struct arena unpacked = {0};
     if (!kv_is_delete(v))
-        key_value_fill(&kv, v);
+        key_value_fill(&kv, v, &unpacked);
     msg_encode(&key_value_type, &kv, value);
     revision_key(key, v->mod, v->sub);
     return kv_is_delete(v) ? REVISION_KEY + 1 : REVISION_KEY;

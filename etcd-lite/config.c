@@ -93,6 +93,7 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                          .heartbeat_ms = 100,
                          .election_ms = 500,
                          .max_request_bytes = 1536 * 1024,
+                         .compress_from_bytes = 64 << 20,
                          .compact_check = true,
                          .auto_repair = true,
                          .compact_check_ms = 60000,
@@ -162,6 +163,8 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
         {"snapshot-count", FLAG_INT, &c->snapshot_count,
          "Number of log entries after which changes are saved to a snapshot and the log is "
          "truncated; 0 decides by size"},
+        {"snapshot-compression-bytes", FLAG_INT, &c->compress_from_bytes,
+         "Size of the data from which snapshot files are compressed; a negative value turns compression off"},
         {"experimental-initial-corrupt-check", FLAG_BOOL, &c->initial_check,
          "Compare this member's data with the other members' before serving clients"},
         {"experimental-corrupt-check-time", FLAG_DURATION_MS, &c->corrupt_check_ms,

@@ -21,7 +21,8 @@ struct config {
     struct member_tls peer;
     bool mark_compacted, skip_hash_check, initial_check, compact_check, auto_repair;
     int64_t bump_revision, heartbeat_ms, election_ms, max_request_bytes, quota_bytes,
-        snapshot_count, corrupt_check_ms, compact_check_ms, progress_interval_ms;
+        snapshot_count, corrupt_check_ms, compact_check_ms, progress_interval_ms,
+        compress_from_bytes;
 };
 /* False with *err NULL: help or the version was asked for. To be cleared in either case. */
 bool config_parse(int argc, char **argv, struct config *c, struct error **err);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "etcd-lite/gateway_internal.h"
-#include "etcd-lite/value_file.h"
 
 /* What a key takes beside its bytes, as the quota counts it. */
 #define KEY_OVERHEAD 256
@@ -32,7 +31,7 @@ static void answer_range(struct call *c, enum kv_status status, struct range_res
         return;
     }
     if (!((const struct range_request *)c->request)->keys_only)
-        version_pins_read(pins);
+        version_pins_read(pins, resp, &c->arena);
     server_fill_header(c->g->server, resp->header);
     call_answer(c, &range_response_type, resp);
 }
@@ -67,7 +66,7 @@ static void on_range_confirmed(struct server *s, struct op *op, enum kv_status s
     status = state_range(server_state(s), r, &c->arena, &resp, &pins);
     /* One key whose value is at hand is worth no other thread. */
     const struct kv_version *v = pins.n ? pins.items[0] : NULL;
-    if (!v || !v->file || value_is_near(v->value, v->value_len))
+    if (!v || kv_value_is_near(v))
         answer_range(c, status, &resp, &pins);
     else
         server_offload(s, range_and_answer, c);

@@ -97,16 +97,17 @@ static const struct encoded *encode(struct watch_event *e, bool protobuf, bool w
     void **slot = &e->encoded[protobuf * 2 + with_prev];
     if (*slot)
         return *slot;
+    cleanup_arena struct arena unpacked = {0};
     struct key_value kv = {0}, prev;
     struct event ev = {.type = kv_is_delete(e->version) ? EVENT_DELETE : EVENT_PUT, .kv = &kv};
     if (ev.type == EVENT_DELETE) {
         kv.key = kv_key_bytes(e->version->key);
         kv.mod_revision = e->version->mod;
     } else {
-        key_value_fill(&kv, e->version);
+        key_value_fill(&kv, e->version, &unpacked);
     }
     if (with_prev && e->prev) {
-        key_value_fill(&prev, e->prev);
+        key_value_fill(&prev, e->prev, &unpacked);
         ev.prev_kv = &prev;
     }
     struct buf b = {0};

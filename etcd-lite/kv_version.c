@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "etcd-lite/damage.h"
+#include "etcd-lite/packed_value.h"
 #include "etcd-lite/value_file.h"
 
 #define SHORT_VALUE 64 /* a place in a file costs nearly as much */
@@ -53,16 +54,37 @@ void kv_unref(struct kv_version *v)
         unref(v, 1);
 }
 
-struct bytes kv_value(const struct kv_version *v)
+/* NULL if the file has changed under it. */
+static const char *unpack(const struct kv_version *v, struct arena *a)
 {
-    if (v->file && crc32c(0, v->value, v->value_len) != v->sum) {
+    struct bytes packed = {v->value, v->packed_len};
+    if (!packed_value_is_valid(packed, value_file_offset(v->file, v->value), v->value_len))
+        return NULL;
+    char *value = arena_alloc(a, v->value_len);
+    return packed_value_unpack(packed, value, v->value_len) ? value : NULL;
+}
+
+struct bytes kv_value(const struct kv_version *v, struct arena *a)
+{
+    const char *value = v->packed_len ? unpack(v, a) : v->value;
+    if (v->file && (!value || crc32c(0, value, v->value_len) != v->sum)) {
         struct bytes key = kv_key_bytes(v->key);
         cleanup_free char *name = mem_strndup(key.p, key.n);
         log_error("A value that was saved is damaged on this member's disk", "key", name);
         damage_restart("a value in a snapshot file is damaged");
         abort();
     }
-    return (struct bytes){v->value, v->value_len};
+    return (struct bytes){value, v->value_len};
+}
+
+bool kv_value_is_near(const struct kv_version *v)
+{
+    if (!v->file || !v->packed_len)
+        return !v->file || value_is_near(v->value, v->value_len);
+    if (!value_is_near(v->value, v->packed_len))
+        return false;
+    struct bytes dictionary = packed_value_dictionary((struct bytes){v->value, v->packed_len});
+    return value_is_near(dictionary.p, dictionary.n);
 }
 
 static struct kv_version *new_version(size_t len)
@@ -87,13 +109,15 @@ struct kv_version *kv_version_new(struct bytes value)
 
 struct kv_version *kv_version_load(const struct kv_saved *s)
 {
+    size_t len = s->unpacked_len ? s->unpacked_len : s->value.n;
     const char *there =
-        s->file && s->value.n > SHORT_VALUE ? value_file_at(s->file, s->at, s->value.n) : NULL;
-    struct kv_version *v = there ? new_version(s->value.n) : kv_version_new(s->value);
+        s->file && len > SHORT_VALUE ? value_file_at(s->file, s->at, s->value.n) : NULL;
+    struct kv_version *v = there ? new_version(len) : kv_version_new(s->value);
     if (there) {
         v->value = there;
         v->file = value_file_ref(s->file);
-        v->sum = crc32c(0, s->value.p, s->value.n);
+        v->packed_len = s->unpacked_len ? (uint32_t)s->value.n : 0;
+        v->sum = v->packed_len ? packed_value_sum(s->value) : crc32c(0, s->value.p, s->value.n);
     }
     v->mod = s->mod;
     v->sub = s->sub;
@@ -104,13 +128,13 @@ struct kv_version *kv_version_load(const struct kv_saved *s)
 }
 
 /* --- lists --- */
-void kv_moves_add(struct kv_moves *l, struct kv_version *v, uint64_t at)
+void kv_moves_add(struct kv_moves *l, struct kv_version *v, uint64_t at, uint32_t packed_len)
 {
     if (v->value_len <= SHORT_VALUE)
         return;
     ARRAY_RESERVE(l->items, l->n, l->cap);
     atomic_fetch_add_explicit(&v->refs, MOVE, memory_order_relaxed);
-    l->items[l->n++] = (struct kv_move){v, at};
+    l->items[l->n++] = (struct kv_move){v, at, packed_len};
 }
 
 void kv_moves_clear(struct kv_moves *l)
@@ -161,15 +185,17 @@ void value_moves_add(struct value_moves *m, struct kv_moves *l, struct value_fil
     append(&m->queue, g);
 }
 
-static void move(struct kv_version *v, struct value_file *f, uint64_t at)
+static void move(const struct kv_move *to, struct value_file *f)
 {
-    const char *there = value_file_at(f, at, v->value_len);
+    struct kv_version *v = to->version;
+    const char *there = value_file_at(f, to->at, to->packed_len ? to->packed_len : v->value_len);
     if (!there || v->file == f)
         return;
     if (!v->file)
         v->sum = crc32c(0, v->value, v->value_len);
     drop_value(v);
     v->value = there;
+    v->packed_len = to->packed_len;
     v->file = value_file_ref(f);
 }
 
@@ -180,7 +206,7 @@ static bool try_move(struct moving *g, const struct kv_move *i)
     if (readers > 1) /* one is the store's */
         return false;
     if (readers == 1)
-        move(i->version, g->file, i->at);
+        move(i, g->file);
     unref(i->version, MOVE);
     return true;
 }

@@ -3,6 +3,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include "common/arena.h"
 #include "etcd-lite/msg.h"
 
 struct value_file;
@@ -17,6 +18,7 @@ struct kv_version {
     uint32_t value_len;
     atomic_uint refs;
     uint32_t sum;            /* CRC-32C of a value in a file */
+    uint32_t packed_len;     /* of a value that is packed there (packed_value.h), else 0 */
     const char *value;       /* read it by kv_value */
     struct value_file *file; /* that has the value; NULL: it is in memory */
     char here[];             /* a short value */
@@ -40,14 +42,17 @@ static inline bool kv_is_delete(const struct kv_version *v)
 /* While referenced, its value also stays where it is. */
 struct kv_version *kv_ref(struct kv_version *v);
 void kv_unref(struct kv_version *v);
-/* May wait for the disk (value_is_near). A file that is damaged ends the process: this member's
- * data are not what it acknowledged. */
-struct bytes kv_value(const struct kv_version *v);
+/* May wait for the disk. A packed value is unpacked into the arena. A file that is damaged ends
+ * the process: this member's data are not what it acknowledged. */
+struct bytes kv_value(const struct kv_version *v, struct arena *a);
+/* True when kv_value() waits for no disk. */
+bool kv_value_is_near(const struct kv_version *v);
 
 /* Values that a file has now. */
 struct kv_move {
     struct kv_version *version;
-    uint64_t at; /* where its value begins in the file */
+    uint64_t at;         /* where its value begins in the file */
+    uint32_t packed_len; /* 0: it is not packed there */
 };
 /* Keeps the versions alive. Zero-initialized is empty. */
 struct kv_moves {
@@ -55,7 +60,7 @@ struct kv_moves {
     size_t n, cap;
 };
 /* Any thread that may read v. */
-void kv_moves_add(struct kv_moves *l, struct kv_version *v, uint64_t at);
+void kv_moves_add(struct kv_moves *l, struct kv_version *v, uint64_t at, uint32_t packed_len);
 void kv_moves_clear(struct kv_moves *l);
 
 /* A version as it was saved. */
@@ -65,6 +70,7 @@ struct kv_saved {
     struct bytes value;
     struct value_file *file; /* that has the value, */
     uint64_t at;             /* there; NULL: none */
+    uint32_t unpacked_len;   /* if the value is packed, which it may be only with a file */
 };
 
 void kv_key_unref(struct kv_key *k);

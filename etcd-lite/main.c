@@ -171,6 +171,7 @@ static bool run_member(const struct config *c, const char *damage, struct error 
                                    .heartbeat_ms = (unsigned)c->heartbeat_ms,
                                    .election_ms = (unsigned)c->election_ms,
                                    .snapshot_count = (unsigned)c->snapshot_count,
+                                   .compress_from_bytes = c->compress_from_bytes,
                                    .initial_check = c->initial_check,
                                    .corrupt_check_ms = c->corrupt_check_ms,
                                    .compact_check_ms = c->compact_check ? c->compact_check_ms : 0,

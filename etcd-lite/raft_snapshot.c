@@ -96,10 +96,12 @@ struct snapshots {
 
 static void new_name(struct snapshots *sn, struct snapshot_file *f, const char *kind)
 {
+    int64_t from = sn->server->o.compress_from_bytes;
+    bool packed = from >= 0 && mvcc_bytes(sn->server->state.kv) >= (uint64_t)from;
     memset(f, 0, sizeof(*f));
-    snprintf(f->name, sizeof(f->name), "%012" PRIx64 "-%x-%08" PRIx64 ".%s",
+    snprintf(f->name, sizeof(f->name), "%012" PRIx64 "-%x-%08" PRIx64 ".%s%s",
              (uint64_t)time_now_micros() / 1000, sn->names++ & 0xfff,
-             sn->server->o.member_id & 0xffffffff, kind);
+             sn->server->o.member_id & 0xffffffff, kind, packed ? SNAPSHOT_PACKED_SUFFIX : "");
 }
 
 /* --- a new base --- */

@@ -11,20 +11,20 @@ static void fill_unread(struct key_value *out, const struct kv_version *v)
                               .create_revision = v->create,
                               .mod_revision = v->mod,
                               .version = v->version,
-                              .value = {v->value, v->value_len},
                               .lease = v->lease};
 }
 
-void key_value_fill(struct key_value *out, const struct kv_version *v)
+void key_value_fill(struct key_value *out, const struct kv_version *v, struct arena *a)
 {
     fill_unread(out, v);
-    out->value = kv_value(v);
+    out->value = kv_value(v, a);
 }
 
-void version_pins_read(const struct version_pins *p)
+void version_pins_read(const struct version_pins *p, struct range_response *out, struct arena *a)
 {
+    struct key_value *kvs = out->kvs.items;
     for (size_t i = 0; i < p->n; i++)
-        kv_value(p->items[i]);
+        kvs[i].value = kv_value(p->items[i], a);
 }
 
 void version_pins_clear(struct version_pins *p)
@@ -53,9 +53,14 @@ struct sorting {
     bool descend;
 };
 
+struct found {
+    struct key_value kv; /* with its value only if that is sorted by */
+    struct kv_version *version;
+};
+
 static int compare_items(const void *a, const void *b, void *arg)
 {
-    const struct key_value *x = a, *y = b;
+    const struct key_value *x = &((const struct found *)a)->kv, *y = &((const struct found *)b)->kv;
     const struct sorting *s = arg;
     int c;
     if (s->target == SORT_BY_KEY) {
@@ -90,6 +95,9 @@ enum kv_status state_range(const struct state *s, const struct range_request *r,
     int64_t fetch =
         r->sort_order != SORT_NONE || filtered || r->limit <= 0 ? INT64_MAX : r->limit + 1;
 
+    cleanup_arena struct arena scratch = {0};
+    cleanup_free struct found *found = NULL;
+    size_t n = 0, cap = 0;
     for (struct kv_key *k = mvcc_range_first(m, r->key, r->range_end); k;
          k = mvcc_range_next(k, r->range_end)) {
         struct kv_version *v = mvcc_visible(k, at);
@@ -98,30 +106,33 @@ enum kv_status state_range(const struct state *s, const struct range_request *r,
         out->count++;
         if (r->count_only)
             continue;
-        if ((int64_t)out->kvs.n >= fetch)
+        if ((int64_t)n >= fetch)
             continue;
         if (filtered && ((r->min_mod_revision && v->mod < r->min_mod_revision) ||
                          (r->max_mod_revision && v->mod > r->max_mod_revision) ||
                          (r->min_create_revision && v->create < r->min_create_revision) ||
                          (r->max_create_revision && v->create > r->max_create_revision)))
             continue;
-        struct key_value *kv = msg_list_add(&out->kvs, sizeof(*kv), a);
-        fill_unread(kv, v);
-        if (pins)
-            pin(pins, v);
-        else if (!r->keys_only)
-            kv->value = kv_value(v);
+        ARRAY_RESERVE(found, n, cap);
+        found[n].version = v;
+        fill_unread(&found[n].kv, v);
+        if (sorted && sorting.target == SORT_BY_VALUE)
+            found[n].kv.value = kv_value(v, &scratch);
+        n++;
     }
-    if (sorted && out->kvs.n)
-        qsort_r(out->kvs.items, out->kvs.n, sizeof(struct key_value), compare_items, &sorting);
-    if (r->limit > 0 && (int64_t)out->kvs.n > r->limit) {
-        out->kvs.n = (size_t)r->limit;
+    if (sorted && n)
+        qsort_r(found, n, sizeof(*found), compare_items, &sorting);
+    if (r->limit > 0 && (int64_t)n > r->limit) {
+        n = (size_t)r->limit;
         out->more = true;
     }
-    if (r->keys_only) {
-        struct key_value *kv = out->kvs.items;
-        for (size_t i = 0; i < out->kvs.n; i++)
-            kv[i].value = (struct bytes){NULL, 0};
+    for (size_t i = 0; i < n; i++) {
+        struct key_value *kv = msg_list_add(&out->kvs, sizeof(*kv), a);
+        fill_unread(kv, found[i].version);
+        if (pins)
+            pin(pins, found[i].version);
+        else if (!r->keys_only)
+            kv->value = kv_value(found[i].version, a);
     }
     out->header = arena_alloc(a, sizeof(*out->header));
     out->header->revision = current;

@@ -85,6 +85,7 @@ struct server_options {
     bool initial_check;
     int64_t compact_check_ms, corrupt_check_ms;
     unsigned snapshot_count; /* log entries, at most, between snapshots; 0: by their bytes only */
+    int64_t compress_from_bytes; /* of data, from which snapshots are packed; negative: never */
     const struct watch_sink *watch_sink; /* NULL: no watches */
     int64_t progress_interval_ms;        /* of watchers without events; 0: never */
     /* Called on the raft thread, again and again, after three election timeouts without a leader.

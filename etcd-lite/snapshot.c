@@ -7,6 +7,7 @@
 #include <string.h>
 #include "common/mem.h"
 #include "etcd-lite/members.h"
+#include "etcd-lite/packed_value.h"
 #include "etcd-lite/value_file.h"
 
 /* Records; integers are varints, strings and bytes a length and themselves, lists a count and the
@@ -14,6 +15,8 @@
  *   'K'  key; list of versions, oldest first: mod, sub, create, version, lease, value.
  *        In a base in order of keys, and a key may come again with newer versions; among changes in
  *        order of revisions, one version each.
+ *   'P'  in packed files, in place of 'K': the same, with a number before each value. It is 0, or
+ *        the length that the value has after unpacking it (packed_value.h).
  *   'H'  revision, compact revision; leases: id, TTL; members: id, name, client URLs, 1 for a
  *        learner, peer URLs; 1 when it is known who belongs to the cluster; removed members: id;
  *        alarms: member, alarm. Last in each file of changes. */
@@ -55,31 +58,59 @@ static void put_strings(struct buf *b, char *const *list)
         put_string(b, list[i]);
 }
 
-static void put_key(struct buf *b, const struct kv_key *k, size_t versions)
+struct writer {
+    struct snapshot_blocks blocks;
+    bool packs;
+    struct value_packer packer;
+    struct arena unpacked;
+    struct kv_moves *moves; /* gets where each value stands; may be NULL */
+};
+
+static void writer_cleanup(struct writer *w)
 {
+    snapshot_blocks_abandon(&w->blocks);
+    value_packer_clear(&w->packer);
+    arena_free(&w->unpacked);
+}
+#define cleanup_writer __attribute__((cleanup(writer_cleanup)))
+
+static bool flush_if_full(struct writer *w, struct error **err)
+{
+    if (w->blocks.block.len < SNAPSHOT_BLOCK)
+        return true;
+    value_packer_clear(&w->packer);
+    return snapshot_blocks_flush(&w->blocks, err);
+}
+
+static void write_key(struct writer *w, const struct kv_key *k, size_t versions)
+{
+    struct buf *b = &w->blocks.block;
     struct bytes key = kv_key_bytes(k);
-    buf_addc(b, 'K');
+    buf_addc(b, w->packs ? 'P' : 'K');
     put_bytes(b, key.p, key.n);
     put_int(b, versions);
 }
 
-static void put_version(struct buf *b, const struct kv_version *v)
+static void write_version(struct writer *w, struct kv_version *v)
 {
+    struct buf *b = &w->blocks.block;
     put_int(b, (uint64_t)v->mod);
     put_int(b, v->sub);
     put_int(b, (uint64_t)v->create);
     put_int(b, (uint64_t)v->version);
     put_int(b, (uint64_t)v->lease);
-    struct bytes value = kv_value(v);
-    put_bytes(b, value.p, value.n);
-}
-
-/* Into the block, and where its value stands into the list. */
-static void write_version(struct snapshot_blocks *b, struct kv_version *v, struct kv_moves *moves)
-{
-    put_version(&b->block, v);
-    if (moves)
-        kv_moves_add(moves, v, snapshot_blocks_place(b) - v->value_len);
+    struct bytes value = kv_value(v, &w->unpacked), packed = {0};
+    if (w->packs) {
+        packed = value_packer_pack(&w->packer, b, kv_key_bytes(v->key), value);
+        put_int(b, packed.n ? value.n : 0);
+    }
+    struct bytes written = packed.n ? packed : value;
+    put_bytes(b, written.p, written.n);
+    if (w->packs)
+        value_packer_placed(&w->packer, b, written.n);
+    if (w->moves)
+        kv_moves_add(w->moves, v, snapshot_blocks_place(&w->blocks) - written.n, (uint32_t)packed.n);
+    arena_reset(&w->unpacked);
 }
 
 void snapshot_values_move(struct snapshot_values *v, struct mvcc *m)
@@ -153,20 +184,19 @@ struct snapshot_changes *snapshot_changes_begin(struct state *s, int64_t from)
     return c;
 }
 
-static bool write_versions(struct snapshot_changes *c, struct snapshot_blocks *b,
-                           struct error **err)
+static bool write_versions(struct snapshot_changes *c, struct writer *w, struct error **err)
 {
     for (size_t i = 0; i < c->n;) {
         /* The write lock is what adds to the log, and moves it when it grows. */
         pthread_rwlock_rdlock(&c->state->lock);
-        size_t end = b->block.len + SLICE_BYTES;
-        for (size_t k = 0; i < c->n && k < SLICE_KEYS && b->block.len < end; k++, i++) {
+        for (size_t k = 0, bytes = 0; i < c->n && k < SLICE_KEYS && bytes < SLICE_BYTES; k++, i++) {
             struct kv_version *v = mvcc_unsaved_at(c->kv, c->position, i);
-            put_key(&b->block, v->key, 1);
-            write_version(b, v, &c->values.moves);
+            write_key(w, v->key, 1);
+            write_version(w, v);
+            bytes += v->key->len + v->value_len;
         }
         pthread_rwlock_unlock(&c->state->lock);
-        if (b->block.len >= SNAPSHOT_BLOCK && !snapshot_blocks_flush(b, err))
+        if (!flush_if_full(w, err))
             return false;
     }
     return true;
@@ -179,15 +209,13 @@ bool snapshot_changes_write(struct snapshot_changes *c, const char *dir, struct 
     file->from = c->from;
     file->to = c->to;
     file->compacted = c->compacted;
-    struct snapshot_blocks b;
-    if (!snapshot_blocks_open(&b, dir, file, false, err) || !write_versions(c, &b, err)) {
-        snapshot_blocks_abandon(&b);
+    cleanup_writer struct writer w = {.packs = snapshot_file_is_packed(file), .moves = &c->values.moves};
+    if (!snapshot_blocks_open(&w.blocks, dir, file, false, err) || !write_versions(c, &w, err))
         return false;
-    }
-    buf_add(&b.block, c->head.data, c->head.len);
-    if (!snapshot_blocks_finish(&b, err))
+    buf_add(&w.blocks.block, c->head.data, c->head.len);
+    if (!snapshot_blocks_finish(&w.blocks, err))
         return false;
-    *file = b.file;
+    *file = w.blocks.file;
     c->values.file = value_file_open(dir, file->name, file->bytes);
     return true;
 }
@@ -285,13 +313,13 @@ static bool pick_slice(struct state *s, struct slice *slice, struct place *at, i
     return k != NULL;
 }
 
-static void write_slice(struct snapshot_blocks *b, struct slice *s, struct kv_moves *moves)
+static void write_slice(struct writer *w, struct slice *s)
 {
     for (size_t i = 0; i < s->n; i++) {
         struct kv_version *v = s->items[i].version;
         if (s->items[i].count)
-            put_key(&b->block, v->key, s->items[i].count);
-        write_version(b, v, moves);
+            write_key(w, v->key, s->items[i].count);
+        write_version(w, v);
         kv_unref(v);
     }
     s->n = s->bytes = 0;
@@ -301,33 +329,30 @@ bool snapshot_base_write(struct state *s, const char *dir, struct snapshot_file 
                          const atomic_bool *stop, struct snapshot_values *values,
                          struct error **err)
 {
-    struct snapshot_blocks b;
+    cleanup_writer struct writer w = {.packs = snapshot_file_is_packed(file),
+                                      .moves = values ? &values->moves : NULL};
     struct place at = {0};
     struct slice slice = {0};
     file->kind = SNAPSHOT_BASE;
     pthread_rwlock_rdlock(&s->lock);
     file->from = mvcc_revision(s->kv);
     pthread_rwlock_unlock(&s->lock);
-    bool ok = snapshot_blocks_open(&b, dir, file, true, err);
+    bool ok = snapshot_blocks_open(&w.blocks, dir, file, true, err);
     for (bool more = ok; more;) {
-        more = pick_slice(s, &slice, &at, &b.file.to);
-        write_slice(&b, &slice, values ? &values->moves : NULL);
+        more = pick_slice(s, &slice, &at, &w.blocks.file.to);
+        write_slice(&w, &slice);
         if (atomic_load(stop)) {
             error_setf(err, "stopped");
             ok = false;
         }
-        ok = ok && (b.block.len < SNAPSHOT_BLOCK || snapshot_blocks_flush(&b, err));
+        ok = ok && flush_if_full(&w, err);
         more = more && ok;
     }
     buf_free(&at.key);
     free(slice.items);
-    if (!ok) {
-        snapshot_blocks_abandon(&b);
+    if (!ok || !snapshot_blocks_finish(&w.blocks, err))
         return false;
-    }
-    if (!snapshot_blocks_finish(&b, err))
-        return false;
-    *file = b.file;
+    *file = w.blocks.file;
     if (values)
         values->file = value_file_open(dir, file->name, file->bytes);
     return true;
@@ -440,8 +465,26 @@ static void read_head(struct reader *r, struct snapshot_loader *l)
     }
 }
 
-static void read_key(struct reader *r, const struct snapshot_loader *l, const uint8_t *block)
+/* Leaves a value packed if it can stay in its file. */
+static bool take_packed(struct kv_saved *v, uint64_t len, size_t at_in_block, struct buf *unpacked)
 {
+    if (!packed_value_is_valid(v->value, at_in_block, len))
+        return false;
+    if (v->file && value_file_at(v->file, v->at, v->value.n)) {
+        v->unpacked_len = (uint32_t)len;
+        return true;
+    }
+    buf_reserve(unpacked, (size_t)len);
+    bool ok = packed_value_unpack(v->value, unpacked->data, (size_t)len);
+    v->value = (struct bytes){unpacked->data, (size_t)len};
+    v->file = NULL;
+    return ok;
+}
+
+static void read_key(struct reader *r, const struct snapshot_loader *l, const uint8_t *block,
+                     bool packed)
+{
+    cleanup_buf struct buf unpacked = {0};
     struct mvcc *kv = l->state->kv;
     struct bytes name = get_bytes(r);
     uint64_t n = get_int(r);
@@ -458,13 +501,17 @@ static void read_key(struct reader *r, const struct snapshot_loader *l, const ui
         v.create = (int64_t)get_int(r);
         v.version = (int64_t)get_int(r);
         v.lease = (int64_t)get_int(r);
+        uint64_t unpacked_len = packed ? get_int(r) : 0;
         v.value = get_bytes(r);
         if (v.mod <= 0 || sub > UINT32_MAX || v.create < 0 || v.version < 0)
             r->bad = true;
         if (r->bad)
             return;
-        v.at = l->at + (uint64_t)((const uint8_t *)v.value.p - block);
-        mvcc_load_version(kv, k, &v);
+        size_t at_in_block = (size_t)((const uint8_t *)v.value.p - block);
+        v.at = l->at + at_in_block;
+        r->bad = unpacked_len && !take_packed(&v, unpacked_len, at_in_block, &unpacked);
+        if (!r->bad)
+            mvcc_load_version(kv, k, &v);
     }
 }
 
@@ -473,8 +520,8 @@ bool snapshot_load_block(struct snapshot_loader *l, const uint8_t *p, size_t n)
     struct reader r = {p, p + n, false};
     while (!r.bad && r.p < r.end) {
         uint8_t kind = *r.p++;
-        if (kind == 'K')
-            read_key(&r, l, p);
+        if (kind == 'K' || kind == 'P')
+            read_key(&r, l, p, kind == 'P');
         else if (kind == 'H')
             read_head(&r, l);
         else

@@ -19,6 +19,7 @@
 
 #define LIST_MAGIC   "SKIFFSNP"
 #define LIST_VERSION 3
+#define LIST_PACKED  4 /* the version of a list that has packed files */
 #define FILE_MAGIC   "SKIFFDAT"
 #define ALIGN        4096u
 #define WRITE_SIZE   ((size_t)256 << 10)
@@ -31,6 +32,20 @@ struct list_header {
     uint32_t version, count;
     uint32_t crc, zero; /* of the files */
 };
+
+bool snapshot_file_is_packed(const struct snapshot_file *f)
+{
+    const char *dot = strrchr(f->name, '.');
+    return dot && strcmp(dot, SNAPSHOT_PACKED_SUFFIX) == 0;
+}
+
+static uint32_t list_version(const struct snapshot_list *l)
+{
+    for (size_t i = 0; i < l->n; i++)
+        if (snapshot_file_is_packed(&l->files[i]))
+            return LIST_PACKED;
+    return LIST_VERSION;
+}
 
 int64_t snapshot_list_revision(const struct snapshot_list *l)
 {
@@ -66,7 +81,7 @@ void snapshot_list_clear(struct snapshot_list *l)
 
 void snapshot_list_encode(const struct snapshot_list *l, struct buf *out)
 {
-    struct list_header h = {.magic = LIST_MAGIC, .version = LIST_VERSION, .count = (uint32_t)l->n};
+    struct list_header h = {.magic = LIST_MAGIC, .version = list_version(l), .count = (uint32_t)l->n};
     h.crc = (uint32_t)crc32_z(0, (const Bytef *)l->files, l->n * sizeof(*l->files));
     buf_add(out, &h, sizeof(h));
     if (l->n)
@@ -90,9 +105,9 @@ bool snapshot_list_decode(struct snapshot_list *l, const void *data, size_t len,
         return false;
     }
     memcpy(&h, data, sizeof(h));
-    if (h.version != LIST_VERSION) {
-        error_setf(err, "the snapshot has format %u, and this program reads format %d only",
-                   h.version, LIST_VERSION);
+    if (snapshot_list_is_foreign(data, len)) {
+        error_setf(err, "the snapshot has format %u, and this program reads formats %d and %d only",
+                   h.version, LIST_VERSION, LIST_PACKED);
         return false;
     }
     const char *files = (const char *)data + sizeof(h);
@@ -113,7 +128,7 @@ bool snapshot_list_decode(struct snapshot_list *l, const void *data, size_t len,
         snapshot_list_add(l, &f);
     }
     const struct snapshot_file *last = good ? &l->files[l->n - 1] : NULL;
-    good = good && last->kind == SNAPSHOT_CHANGES && last->to >= l->files[0].from &&
+    good = good && h.version == list_version(l) && last->kind == SNAPSHOT_CHANGES && last->to >= l->files[0].from &&
            (l->files[0].kind == SNAPSHOT_CHANGES || last->to >= l->files[0].to);
     if (!good) {
         snapshot_list_clear(l);
@@ -128,7 +143,7 @@ bool snapshot_list_is_foreign(const void *data, size_t len)
     if (len < sizeof(h) || memcmp(data, LIST_MAGIC, 8) != 0)
         return false;
     memcpy(&h, data, sizeof(h));
-    return h.version != LIST_VERSION;
+    return h.version != LIST_VERSION && h.version != LIST_PACKED;
 }
 
 bool snapshot_list_news(const struct snapshot_list *l, int64_t have, struct snapshot_list *news)

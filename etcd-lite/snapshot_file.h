@@ -27,6 +27,11 @@ struct snapshot_file {
     int64_t compacted; /* of changes: the compact revision then */
     uint64_t bytes;
 };
+/* A file whose name ends like this has packed values (packed_value.h). A list that names one has a
+ * higher version, so that releases which cannot read it say so instead of reporting damage. */
+#define SNAPSHOT_PACKED_SUFFIX ".lz4"
+bool snapshot_file_is_packed(const struct snapshot_file *f);
+
 struct snapshot_list {
     struct snapshot_file *files; /* malloc'd; a base first, then changes in order */
     size_t n;

@@ -64,11 +64,11 @@ struct version_pins {
     struct kv_version **items;
     size_t n, cap;
 };
-void version_pins_read(const struct version_pins *p);
+void version_pins_read(const struct version_pins *p, struct range_response *out, struct arena *a);
 void version_pins_clear(struct version_pins *p);
 enum kv_status state_range(const struct state *s, const struct range_request *r, struct arena *a,
                            struct range_response *out, struct version_pins *pins);
-void key_value_fill(struct key_value *out, const struct kv_version *v);
+void key_value_fill(struct key_value *out, const struct kv_version *v, struct arena *a);
 
 /* Checks that need no state; etcd makes them before a request enters the log. */
 #define TXN_MAX_OPS 128

@@ -62,6 +62,11 @@ const char *value_file_at(const struct value_file *f, uint64_t at, size_t len)
     return at <= f->len && len <= f->len - at ? f->data + at : NULL;
 }
 
+size_t value_file_offset(const struct value_file *f, const char *value)
+{
+    return (size_t)(value - f->data);
+}
+
 bool value_is_near(const char *value, size_t len)
 {
     uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE), from = (uintptr_t)value & ~(page - 1);

@@ -14,6 +14,7 @@ struct value_file *value_file_ref(struct value_file *f);
 void value_file_unref(struct value_file *f); /* NULL: nothing */
 /* Where the bytes [at, at + len) are; NULL when the file does not have them. */
 const char *value_file_at(const struct value_file *f, uint64_t at, size_t len);
+size_t value_file_offset(const struct value_file *f, const char *value);
 
 /* True when reading it waits for no disk. */
 bool value_is_near(const char *value, size_t len);

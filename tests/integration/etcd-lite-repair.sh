@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh
 store_begin repair 24200
-COMMON=(--snapshot-count 30 --experimental-initial-corrupt-check --initial-cluster-token "$DIR")
+COMMON=(--snapshot-count 30 --snapshot-compression-bytes 0 --experimental-initial-corrupt-check --initial-cluster-token "$DIR")
 KEYS=0
 
 add_keys() { # member, count

@@ -148,4 +148,18 @@ run_member 13 "$BIN" --initial-cluster "m13=$(peer 13)" --initial-cluster-token 
 check "a new cluster begins with it" eventually 10 answers 13
 stored 13 "restored"
 
+# --- format 2: the same directory, after 300 long values were added and all was written anew, compressed ---
+mkdir "$DIR/m17"
+tar xzf tests/integration/etcd-lite-format-2.tar.gz -C "$DIR/m17"
+run_member 17 "$BIN" --initial-cluster "m17=$(peer 17)" --initial-cluster-token format-1 --snapshot-compression-bytes=-1
+check "data of format 2 is opened" eventually 10 answers 17
+long_values() { at 17 get /registry/ --prefix --print-value-only | sha256sum; }
+written=$(for ((n = 100; n < 400; n++)); do printf '%0500d\n' $n; done | sha256sum)
+check_equal "format 2: the compressed values" "$written" "$(long_values)"
+check_equal "format 2: the sum over what format 1 had" 3826287777 "$(post 17 maintenance/hashkv '{"revision":"139"}' | jq .hash)"
+at 17 defrag >/dev/null
+no_compressed_file() { ! compgen -G "$DIR/m17/member/snap/*.lz4" >/dev/null; }
+check "without compression, a defragmentation returns to format 1" eventually 20 no_compressed_file
+check_equal "and keeps the values" "$written" "$(long_values)"
+
 finish

@@ -60,10 +60,10 @@ check_equal "all keys are there after a restart" $KEYS "$(count 1)"
 check_equal "and all else is the same" "$before" "$(hash 1)"
 # On demand all is written anew, without what compaction has freed; writes go on meanwhile.
 touch "$work/mark"
-new_base() { find "$work/m$1/member/snap" -name '*.base' -newer "$work/mark" | grep -q . && settled "$1"; }
+new_base() { find "$work/m$1/member/snap" -name '*.base*' -newer "$work/mark" | grep -q . && settled "$1"; }
 ask 1 maintenance/defragment '{}' >/dev/null
 check "defragment writes the data anew" eventually 20 new_base 1
-bases() { find "$work/m1/member/snap" -name '*.base' | wc -l; }
+bases() { find "$work/m1/member/snap" -name '*.base*' | wc -l; }
 before=$(bases)
 for _ in 1 2 3; do
     touch "$work/mark"

@@ -4,12 +4,15 @@
 #include <unistd.h>
 #include "etcd-lite/snapshot.h"
 
+/* Of the names of new files: "" or SNAPSHOT_PACKED_SUFFIX. */
+static const char *file_suffix = "";
+
 /* Ends the job, and adds its file to the list. */
 static inline void save_changes(struct state *s, struct snapshot_changes *c,
                                 struct snapshot_list *saved, const char *dir, int number)
 {
     struct snapshot_file f = {0};
-    snprintf(f.name, sizeof(f.name), "%d.changes", number);
+    snprintf(f.name, sizeof(f.name), "%d.changes%s", number, file_suffix);
     ck_assert(snapshot_changes_write(c, dir, &f, NULL));
     snapshot_changes_end(c);
     snapshot_list_add(saved, &f);

@@ -19,6 +19,7 @@ static void setup(void)
     strcpy(dir + sizeof(dir) - 7, "XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(dir));
     files = 0;
+    file_suffix = "";
 }
 
 static void teardown(void)
@@ -32,7 +33,7 @@ static struct snapshot_file write_base(void)
 {
     struct snapshot_file f = {0};
     atomic_bool stop = false;
-    snprintf(f.name, sizeof(f.name), "%d.base", files++);
+    snprintf(f.name, sizeof(f.name), "%d.base%s", files++, file_suffix);
     ck_assert(snapshot_base_write(&s, dir, &f, &stop, &base_values, NULL));
     return f;
 }
@@ -123,6 +124,7 @@ START_TEST(random_walk)
     state_init(&follower, test_now_ms);
     for (int step = 0; step < 1500; step++) {
         change(&seed, step);
+        file_suffix = _i % 2 && step / 100 % 3 ? SNAPSHOT_PACKED_SUFFIX : "";
         switch (chance(&seed, 40)) {
         case 0:
         case 1:
@@ -315,7 +317,7 @@ START_TEST(other_format)
     ck_assert(snapshot_list_is_foreign(b.data, b.len));
     ck_assert(!snapshot_list_decode(&got, b.data, b.len, &e));
     ck_assert_str_eq(error_message(e),
-                     "the snapshot has format 2, and this program reads format 3 only");
+                     "the snapshot has format 2, and this program reads formats 3 and 4 only");
     snapshot_list_clear(&l);
 }
 END_TEST
