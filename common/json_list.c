@@ -7,36 +7,38 @@ enum { PART_MAX = 64 << 20, ITEMS_DEPTH = 2 };
 /* Moves behind the closing quote of the current string, or to the end of the bytes. */
 static const char *skip_string(struct json_list_reader *list, const char *at, const char *end)
 {
-    if (list->escaped) {
-        list->escaped = false;
+    if (list->scan.escaped) {
+        list->scan.escaped = false;
         at++;
     }
     while (at < end) {
         char c = *at++;
         if (c == '"') {
-            list->in_string = false;
+            list->scan.in_string = false;
             break;
         }
         if (c == '\\' && at == end)
-            list->escaped = true;
+            list->scan.escaped = true;
         else if (c == '\\')
             at++;
     }
     return at;
 }
 
-/* The next bracket or comma outside strings, or `end`. */
+/* The next bracket or comma that is neither in a string nor within an item, or `end`. */
 static const char *next_delimiter(struct json_list_reader *list, const char *at, const char *end)
 {
+    if (list->scan.depth > ITEMS_DEPTH)
+        at = json_scan_out(&list->scan, ITEMS_DEPTH, at, end);
     while (at < end) {
-        if (list->in_string) {
+        if (list->scan.in_string) {
             at = skip_string(list, at, end);
             continue;
         }
         char c = *at;
         if (c == '{' || c == '[' || c == '}' || c == ']' || c == ',')
             return at;
-        list->in_string = c == '"';
+        list->scan.in_string = c == '"';
         at++;
     }
     return end;
@@ -81,12 +83,12 @@ bool json_list_feed(struct json_list_reader *list, const char *bytes, size_t len
     const char *end = bytes + len, *pending = bytes;
     for (const char *at = bytes; (at = next_delimiter(list, at, end)) < end; at++) {
         bool opens = *at == '{' || *at == '[';
-        if (list->in_items && list->depth == ITEMS_DEPTH && !opens) {
+        if (list->in_items && list->scan.depth == ITEMS_DEPTH && !opens) {
             if (!end_item(list, pending, (size_t)(at - pending)))
                 return false;
             list->in_items = *at == ',';
             pending = at + list->in_items;
-        } else if (!list->in_items && list->depth == ITEMS_DEPTH - 1 && *at == '[') {
+        } else if (!list->in_items && list->scan.depth == ITEMS_DEPTH - 1 && *at == '[') {
             buf_add(&list->envelope, pending, (size_t)(at - pending));
             if (ends_with_items_key(&list->envelope))
                 begin_items(list);
@@ -94,9 +96,9 @@ bool json_list_feed(struct json_list_reader *list, const char *bytes, size_t len
             pending = at + 1;
         }
         if (opens)
-            list->depth++;
-        else if (*at != ',' && list->depth)
-            list->depth--;
+            list->scan.depth++;
+        else if (*at != ',' && list->scan.depth)
+            list->scan.depth--;
     }
     buf_add(list->in_items ? &list->item : &list->envelope, pending, (size_t)(end - pending));
     return list->item.len <= PART_MAX && list->envelope.len <= PART_MAX;

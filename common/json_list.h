@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include "common/buf.h"
 #include "common/error.h"
+#include "common/json_scan.h"
 
 struct json_list_handlers {
     /* Called before the first item with the members that precede "items". */
@@ -20,8 +21,8 @@ struct json_list_reader {
     struct json_list_handlers handlers;
     struct buf envelope; /* the list without its items */
     struct buf item;     /* the part of an item that earlier calls brought */
-    size_t depth;
-    bool in_items, in_string, escaped;
+    struct json_scan scan;
+    bool in_items;
 };
 
 /* False when a handler stopped it, or when an item is larger than any object can be. */

@@ -1,6 +1,7 @@
 #include "common/json_skim.h"
 #include <string.h>
 #include "common/json.h"
+#include "common/json_scan.h"
 
 static void skip_space(struct json_slice *s)
 {
@@ -29,28 +30,15 @@ static void skip_string(struct json_slice *s)
 
 void json_skip_value(struct json_slice *s)
 {
-    unsigned depth = 0;
-    while (s->at < s->end) {
+    for (; s->at < s->end; s->at++) {
         char c = *s->at;
-        if (c == '"') {
+        if (c == '"')
             skip_string(s);
-            if (!depth)
-                return;
+        else if (c == '{' || c == '[')
+            s->at = json_scan_out(&(struct json_scan){.depth = 1}, 0, s->at + 1, s->end);
+        else if (c != '}' && c != ']' && c != ',' && !json_is_space(c))
             continue;
-        }
-        if (c == '{' || c == '[') {
-            depth++;
-        } else if (c == '}' || c == ']') {
-            if (!depth)
-                return; /* of what the value stands in */
-            if (--depth == 0) {
-                s->at++;
-                return;
-            }
-        } else if (!depth && (c == ',' || json_is_space(c))) {
-            return;
-        }
-        s->at++;
+        return;
     }
 }
 

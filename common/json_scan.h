@@ -1,0 +1,15 @@
+/* Finds where an object or array ends in JSON text, 64 bytes at a time. It checks no syntax. The
+ * text may come in pieces. */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+
+/* The state between two bytes. Zero-initialized is before a value. */
+struct json_scan {
+    size_t depth; /* of the brackets that are open */
+    bool in_string, escaped;
+};
+
+/* Goes on until a closing bracket brings the depth down to `depth`, and returns the place behind
+ * it. Returns `end` with a greater depth if there is none. The depth must be greater at first. */
+const char *json_scan_out(struct json_scan *scan, size_t depth, const char *at, const char *end);
