@@ -5,14 +5,16 @@
 #include "apiserver/auth/auth.h"
 #include "common/buf.h"
 #include "common/mem.h"
+#include "common/strmap.h"
+#include "common/volumes.h"
 
 struct token {
-    struct token *next;
-    char *text, *user, *uid;
+    char *user, *uid;
     char **groups; /* NULL-terminated */
 };
-/* Set by token_file_load() before requests are served, constant afterwards. */
-static struct token *tokens;
+/* By the token's SHA-256, so that the time of a lookup says nothing about a token. Set by
+ * token_file_load() before requests are served, constant afterwards. */
+static struct strmap tokens;
 
 /* One CSV field (RFC 4180) from *at on, unquoted in place; *at is behind it, or NULL at the end of
  * the line. */
@@ -43,6 +45,18 @@ static void add_group(struct token *t, size_t *count, const char *name)
     t->groups[*count] = NULL;
 }
 
+static void token_free(struct token *t)
+{
+    if (!t)
+        return;
+    for (char **group = t->groups; *group; group++)
+        free(*group);
+    free(t->groups);
+    free(t->user);
+    free(t->uid);
+    free(t);
+}
+
 static bool add_token(char *line)
 {
     char *at = line;
@@ -50,15 +64,15 @@ static bool add_token(char *line)
     if (!*text || !*user)
         return false;
     struct token *t = mem_alloc(sizeof *t);
-    *t = (struct token){
-        .next = tokens, .text = mem_strdup(text), .user = mem_strdup(user), .uid = mem_strdup(uid)};
+    *t = (struct token){.user = mem_strdup(user), .uid = mem_strdup(uid)};
     size_t count = 0;
     char *save = NULL, *groups = next_field(&at);
     for (char *g = *groups ? strtok_r(groups, ", ", &save) : NULL; g;
          g = strtok_r(NULL, ", ", &save))
         add_group(t, &count, g);
     add_group(t, &count, GROUP_AUTHENTICATED);
-    tokens = t;
+    cleanup_free char *digest = sha256_hex(text);
+    token_free(strmap_put(&tokens, digest, t));
     return true;
 }
 
@@ -83,26 +97,13 @@ bool token_file_load(const char *path, struct error **err)
     return ok;
 }
 
-/* Takes as long for a wrong token as for a right one. */
-static bool equal(const char *a, const char *b)
-{
-    size_t n = strlen(a);
-    if (strlen(b) != n)
-        return false;
-    unsigned char differs = 0;
-    for (size_t i = 0; i < n; i++)
-        differs |= (unsigned char)(a[i] ^ b[i]);
-    return !differs;
-}
-
 bool token_file_authenticate(const char *token, struct api_user *user)
 {
-    for (const struct token *t = tokens; t; t = t->next) {
-        if (!equal(t->text, token))
-            continue;
-        api_user_set(user, t->user, (const char *const *)t->groups);
-        user->uid = mem_strdup(t->uid);
-        return true;
-    }
-    return false;
+    cleanup_free char *digest = tokens.count ? sha256_hex(token) : NULL;
+    const struct token *t = strmap_get(&tokens, digest);
+    if (!t)
+        return false;
+    api_user_set(user, t->user, (const char *const *)t->groups);
+    user->uid = mem_strdup(t->uid);
+    return true;
 }
