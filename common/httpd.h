@@ -147,6 +147,9 @@ bool httpd_stream_write(struct httpd_stream *s, const void *p, size_t n);
 /* The same, but waits for room in the queue instead of cutting a slow client off. For a stream with
  * one writer, on a thread that may block. n at most max_queued. */
 bool httpd_stream_write_wait(struct httpd_stream *s, const void *p, size_t n);
+/* Waits until fewer than so many bytes are queued, which is also so once the stream is over. False
+ * if the monotonic clock reached until_ms first. */
+bool httpd_stream_wait_below(struct httpd_stream *s, size_t bytes, int64_t until_ms);
 /* Shares without a copy; release(owner) is called once, also when it fails. */
 bool httpd_stream_write_shared(struct httpd_stream *s, const void *p, size_t n,
                                void (*release)(void *), void *owner);

@@ -8,6 +8,8 @@
 
 #include "common/httpd_internal.h"
 #include "common/mem.h"
+#include "common/thread.h"
+#include "common/timefmt.h"
 
 static void chunk_free(struct chunk *c)
 {
@@ -180,7 +182,7 @@ struct httpd_stream *httpd_stream_new(size_t max_queued, void (*gone)(void *), v
     s->userdata = userdata;
     s->wake_fd = -1;
     pthread_mutex_init(&s->mutex, NULL);
-    pthread_cond_init(&s->told, NULL);
+    thread_cond_init(&s->told);
     return s;
 }
 
@@ -249,6 +251,16 @@ bool httpd_stream_write_wait(struct httpd_stream *s, const void *p, size_t n)
     bool ok = !s->dead;
     pthread_mutex_unlock(&s->mutex);
     return ok && httpd_stream_write(s, p, n);
+}
+
+bool httpd_stream_wait_below(struct httpd_stream *s, size_t bytes, int64_t until_ms)
+{
+    pthread_mutex_lock(&s->mutex);
+    while (!s->dead && s->queued >= bytes && time_monotonic_ms() < until_ms)
+        thread_cond_wait_until(&s->told, &s->mutex, until_ms);
+    bool below = s->queued < bytes;
+    pthread_mutex_unlock(&s->mutex);
+    return below;
 }
 
 bool httpd_stream_write_shared(struct httpd_stream *s, const void *p, size_t n,

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "apiserver/backend/backend.h"
 #include "apiserver/kinds/kind.h"
+#include "apiserver/storage/packed.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/quantity.h"
@@ -196,7 +197,8 @@ static void add_subject(struct subjects *out, struct stored *s, bool is_pod)
 {
     char *node = NULL;
     if (is_pod) {
-        cleanup_json cJSON *pod = json_parse(s->json, s->len, NULL);
+        cleanup_buf struct buf unpacked = {0};
+        cleanup_json cJSON *pod = json_parse(stored_text(s, &unpacked), s->len, NULL);
         if (!strcmp(json_str_or(pod, "status.phase", ""), "Running"))
             node = mem_strdup(json_str(pod, "spec.nodeName"));
     } else {
@@ -227,7 +229,8 @@ static bool find_subjects(struct write *w, const struct resource *of, struct sub
     uint64_t revision;
     bool ok = !label_text || !*label_text || (labels = label_selector_parse(label_text, err));
     ok = ok && (!field_text || !*field_text || field_selector_parse(field_text, &fields, err)) &&
-         storage_list(w->req->storage, of, *w->ns ? w->ns : NULL, &items, &count, &revision, err);
+         storage_list_packed(w->req->storage, of, *w->ns ? w->ns : NULL, &items, &count, &revision,
+                             err);
     out->items = mem_alloc((count + 1) * sizeof *out->items);
     for (size_t i = 0; i < count; i++) {
         bool known = true;

@@ -1,6 +1,6 @@
 /* WATCH requests, from their options to the end of their stream. A watch either resumes after a
- * resourceVersion or begins with the present state. Once it has started, only the keeper thread
- * frees it. Watches that need a conversion webhook go on in watch_converted.c. */
+ * resourceVersion or begins with the present state (watch_initial.c). Once it has started, only the
+ * keeper thread frees it. Watches that need a conversion webhook go on in watch_converted.c. */
 #include <inttypes.h>
 #include <pthread.h>
 #include <string.h>
@@ -74,11 +74,18 @@ static void on_gone(void *userdata)
     watch_wake_keeper(w->watches);
 }
 
-static void watch_free(struct watch *w)
+void watch_drop_pending(struct watch *w)
 {
     for (size_t i = 0; i < w->pending_count; i++)
         cache_event_unref(w->pending[i]);
     free(w->pending);
+    w->pending = NULL;
+    w->pending_count = w->pending_cap = 0;
+}
+
+static void watch_free(struct watch *w)
+{
+    watch_drop_pending(w);
     filter_clear(&w->filter);
     resource_release(w->resource);
     free(w->ns);
@@ -133,7 +140,7 @@ static void tend_watch(struct watch *w, int64_t now)
 
 /* As in Kubernetes, a changed definition ends the watches of its objects: clients come again and
  * see the new form. */
-static bool is_over(const struct watch *w, int64_t now)
+bool watch_is_over(const struct watch *w, int64_t now)
 {
     return atomic_load(&w->gone) || now >= w->deadline_ms || resource_is_replaced(w->resource);
 }
@@ -151,7 +158,7 @@ static void *run_keeper(void *arg)
             if (!atomic_load(&w->ready))
                 continue;
             tend_watch(w, now); /* a short watch, too, has its last bookmark */
-            bool over = is_over(w, now) || all->stopping;
+            bool over = watch_is_over(w, now) || all->stopping;
             if (over && w->converts && !atomic_load(&w->ended)) {
                 atomic_store(&w->gone, true);
                 sem_post(&w->wake);
@@ -303,52 +310,6 @@ static void watch_since(struct server_request *q)
     atomic_store(&w->ready, true);
     if (!ok)
         watch_wake_keeper(all);
-}
-
-static size_t initial_bytes(const struct watch *w, const struct tree_root *root, const char *prefix)
-{
-    struct tree_cursor cursor;
-    tree_seek(&cursor, root, prefix, false);
-    size_t n = 0, prefix_len = strlen(prefix);
-    struct stored *s;
-    while ((s = tree_next(&cursor)) && !strncmp(s->key, prefix, prefix_len))
-        n += s->len * (watch_shares_bytes(w) ? 1 : 3) + 4096;
-    return n;
-}
-
-/* The watch begins with what there is. On a worker. */
-static void watch_from_now(struct server_request *q)
-{
-    struct watch_request *r = q->state;
-    struct watch *w = r->w;
-    bool initial = !r->options.has_initial_events || r->options.initial_events;
-    bool initial_end =
-        r->options.has_initial_events && r->options.initial_events && r->options.bookmarks;
-    if (!watch_enlist(q))
-        return;
-    w->starting = true;
-    uint64_t revision;
-    struct tree_root *root = cache_watch_list(w->cache, &w->base, &revision);
-    cleanup_buf struct buf prefix = {0};
-    cache_prefix(w->cache, w->filter.ns, &prefix);
-    watch_start_stream(q, w, QUEUE_BYTES + (initial ? initial_bytes(w, root, prefix.data) : 0));
-    struct tree_cursor cursor;
-    tree_seek(&cursor, root, prefix.data, false);
-    struct stored *s;
-    while (initial && !w->over && (s = tree_next(&cursor)) &&
-           !strncmp(s->key, prefix.data, prefix.len))
-        if (filter_matches(&w->filter, s))
-            watch_send_initial(w, s);
-    tree_root_unref(root);
-    struct cache *cache = w->cache;
-    cache_lock_watchers(cache);
-    if (initial_end && !w->over)
-        watch_write_bookmark(w, revision, true);
-    for (size_t i = 0; i < w->pending_count && !w->over; i++)
-        watch_send(w, w->pending[i]);
-    w->starting = false;
-    atomic_store(&w->ready, true);
-    cache_unlock_watchers(cache);
 }
 
 static void from_now_ready(void *userdata, const struct error *failed)

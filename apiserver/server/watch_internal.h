@@ -1,5 +1,6 @@
 /* What the files of watches share: watch.c (their life), watch_events.c (what is written),
- * watch_converted.c (objects that a webhook must convert). */
+ * watch_initial.c (their initial events), watch_converted.c (objects that a webhook must convert).
+ */
 #pragma once
 #include <pthread.h>
 #include <semaphore.h>
@@ -42,7 +43,7 @@ struct watches {
     pthread_mutex_t mutex;
     pthread_cond_t wake;
     struct watch *list;
-    bool stopping;
+    atomic_bool stopping;
     pthread_t keeper;
 };
 
@@ -69,6 +70,12 @@ bool watch_enlist(struct server_request *q);
 /* Answers with the stream; consumes q. queue: what it may hold at once. */
 void watch_start_stream(struct server_request *q, struct watch *w, size_t queue);
 void watch_wake_keeper(struct watches *all);
+bool watch_is_over(const struct watch *w, int64_t now_ms);
+void watch_drop_pending(struct watch *w);
+
+/* --- watch_initial.c --- */
+/* The watch begins with what there is. On a worker; consumes q. */
+void watch_from_now(struct server_request *q);
 
 /* --- watch_converted.c --- */
 /* A thread of its own writes what this watch gets; consumes q. from_now: it begins with what there

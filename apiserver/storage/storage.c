@@ -178,8 +178,8 @@ struct stored *storage_seen(struct storage *s, const struct resource *r, const c
     return o || !c ? o : storage_get(s, r, ns, name, err);
 }
 
-bool storage_list(struct storage *s, const struct resource *r, const char *ns,
-                  struct stored ***items, size_t *count, uint64_t *revision, struct error **err)
+bool storage_list_packed(struct storage *s, const struct resource *r, const char *ns,
+                         struct stored ***items, size_t *count, uint64_t *revision, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
     if (!c || !wait_consistent(s, err) || !cache_readable(c, ns, "", err))
@@ -196,11 +196,23 @@ bool storage_list(struct storage *s, const struct resource *r, const char *ns,
     struct stored *o;
     while ((o = tree_next(&cursor)) && !strncmp(o->key, prefix.data, prefix.len)) {
         ARRAY_RESERVE(*items, *count, cap);
-        (*items)[(*count)++] = stored_unpack(o);
+        (*items)[(*count)++] = stored_ref(o);
     }
     tree_root_unref(root);
     if (revision)
         *revision = at;
+    return true;
+}
+
+bool storage_list(struct storage *s, const struct resource *r, const char *ns,
+                  struct stored ***items, size_t *count, uint64_t *revision, struct error **err)
+{
+    if (!storage_list_packed(s, r, ns, items, count, revision, err))
+        return false;
+    for (size_t i = 0; i < *count; i++) {
+        cleanup_stored struct stored *packed = (*items)[i];
+        (*items)[i] = stored_unpack(packed);
+    }
     return true;
 }
 

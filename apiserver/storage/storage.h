@@ -62,6 +62,10 @@ struct stored *storage_delete(struct storage *s, const struct resource *r, const
  * and frees the array. ns NULL: all. */
 bool storage_list(struct storage *s, const struct resource *r, const char *ns,
                   struct stored ***items, size_t *count, uint64_t *revision, struct error **err);
+/* The same for a collection that may be large: the items may lack their text (packed.h). */
+bool storage_list_packed(struct storage *s, const struct resource *r, const char *ns,
+                         struct stored ***items, size_t *count, uint64_t *revision,
+                         struct error **err);
 
 /* --- start and stop --- */
 struct storage_options {

@@ -437,8 +437,8 @@ static bool delete_matching(struct write *w, const struct delete_options *o,
     struct stored **list = NULL;
     size_t count = 0;
     uint64_t revision;
-    if (!storage_list(w->req->storage, w->stored, *w->ns ? w->ns : NULL, &list, &count, &revision,
-                      err))
+    if (!storage_list_packed(w->req->storage, w->stored, *w->ns ? w->ns : NULL, &list, &count,
+                             &revision, err))
         return false;
     bool ok = true;
     int64_t room = page->limit ? page->limit : INT64_MAX;

@@ -46,4 +46,24 @@ check_equal "a restarted apiserver has the same pods" "$before" "$(api_get "$POD
 check_readers "as loaded"
 check "a pod is changed" api_merge "$PODS/web-900" '{"metadata":{"labels":{"changed":"yes"}}}'
 check_output "and found by its new label" '^web-900$' api_get "$PODS?labelSelector=changed" ".items[] | $intact | .metadata.name"
+
+# More than 8 MB of initial events are sent as fast as the client reads them.
+padding=$(printf '%0100000d' 0)
+create_many "$PODS" 300 "$(jq -c --arg padding "$padding" '.metadata += {name: "large-@", annotations: {padding: $padding}}' <<<"$pod")"
+watch_list="$PODS?watch=true&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan"
+read_after_a_change() {
+    local first
+    read -r first && api_merge "$PODS/web-901" '{"metadata":{"labels":{"changed":"yes"}}}' >/dev/null &&
+        { echo "$first" && sed '/^{"type":"MODIFIED"/q'; } | jq -r .type | uniq -c | xargs
+    api_merge "$PODS/web-902" '{"metadata":{"labels":{"changed":"yes"}}}' >/dev/null # so that curl notices the closed pipe
+}
+slow_watch() { read_after_a_change < <(exec "${CURL[@]}" -N "$API$watch_list" 2>/dev/null); }
+check_output "a slow client gets all initial events, their end, and then what changed meanwhile" \
+    "^$((COUNT + 300)) ADDED 1 BOOKMARK 1 MODIFIED\$" slow_watch
+exec {stalled}< <(exec "${CURL[@]}" -N "$API$watch_list" 2>/dev/null)
+read -r -u "$stalled" _
+kill -TERM "${CP_APISERVER[0]}"
+has_ended() { ! kill -0 "${CP_APISERVER[0]}"; }
+check "a client that has stopped reading them does not keep the apiserver from ending" eventually 20 has_ended
+exec {stalled}<&-
 finish

@@ -1,0 +1,121 @@
+/* The beginning of a watch that starts with the present state. The objects of a snapshot are sent
+ * first, and events that come meanwhile wait in `pending`. A large snapshot is sent by a thread of
+ * its own, as fast as the client reads, so that only a small part of it is unpacked at a time. */
+#include <string.h>
+#include "apiserver/server/watch_internal.h"
+#include "common/mem.h"
+#include "common/thread.h"
+#include "common/timefmt.h"
+
+enum { THREADS_MAX = 512, AHEAD_BYTES = 1 << 20, LOOK_MS = 200, EVENT_OVERHEAD = 4096 };
+
+struct snapshot {
+    struct watch *watch;
+    struct tree_root *root;
+    uint64_t revision;
+    struct stored **items; /* those that the watch selects; the root holds them */
+    size_t count, bytes;
+    bool ends_with_bookmark, paced;
+};
+
+static atomic_int threads;
+
+static void select_items(struct snapshot *snapshot)
+{
+    struct watch *w = snapshot->watch;
+    cleanup_buf struct buf prefix = {0};
+    cache_prefix(w->cache, w->filter.ns, &prefix);
+    struct tree_cursor cursor;
+    tree_seek(&cursor, snapshot->root, prefix.data, false);
+    size_t capacity = 0;
+    for (struct stored *s; (s = tree_next(&cursor)) && !strncmp(s->key, prefix.data, prefix.len);) {
+        if (!filter_matches(&w->filter, s))
+            continue;
+        ARRAY_RESERVE(snapshot->items, snapshot->count, capacity);
+        snapshot->items[snapshot->count++] = s;
+        snapshot->bytes += s->len;
+    }
+}
+
+/* False if the watch has to end instead. */
+static bool wait_for_client(struct watch *w)
+{
+    while (!httpd_stream_wait_below(w->stream, AHEAD_BYTES, time_monotonic_ms() + LOOK_MS))
+        if (watch_is_over(w, time_monotonic_ms()) || atomic_load(&w->watches->stopping))
+            return false;
+    return true;
+}
+
+/* Frees the snapshot, and hands the watch over to the cache and the keeper. */
+static void finish_snapshot(struct snapshot *snapshot, bool complete)
+{
+    struct watch *w = snapshot->watch;
+    struct cache *cache = w->cache;
+    cache_lock_watchers(cache);
+    if (!complete) {
+        w->over = true;
+        atomic_store(&w->gone, true);
+    }
+    if (snapshot->ends_with_bookmark && !w->over)
+        watch_write_bookmark(w, snapshot->revision, true);
+    for (size_t i = 0; i < w->pending_count && !w->over; i++)
+        watch_send(w, w->pending[i]);
+    watch_drop_pending(w);
+    w->starting = false;
+    atomic_store(&w->ready, true);
+    cache_unlock_watchers(cache);
+    tree_root_unref(snapshot->root);
+    free(snapshot->items);
+    free(snapshot);
+}
+
+static void send_snapshot(struct snapshot *snapshot)
+{
+    struct watch *w = snapshot->watch;
+    size_t sent = 0;
+    while (sent < snapshot->count && !w->over && (!snapshot->paced || wait_for_client(w)))
+        watch_send_initial(w, snapshot->items[sent++]);
+    finish_snapshot(snapshot, sent == snapshot->count);
+}
+
+static void *send_paced(void *snapshot)
+{
+    send_snapshot(snapshot);
+    atomic_fetch_sub(&threads, 1);
+    return NULL;
+}
+
+static void start_paced(struct snapshot *snapshot)
+{
+    if (atomic_fetch_add(&threads, 1) < THREADS_MAX &&
+        thread_start_detached(send_paced, snapshot, NULL))
+        return;
+    atomic_fetch_sub(&threads, 1);
+    cleanup_error struct error *err = NULL;
+    error_set(&err, 429, "TooManyRequests",
+              "the server is sending too many large collections, please try again later");
+    watch_write_error(snapshot->watch, err);
+    finish_snapshot(snapshot, false);
+}
+
+void watch_from_now(struct server_request *q)
+{
+    const struct watch_request *r = q->state;
+    const struct list_options *o = &r->options;
+    struct watch *w = r->w;
+    if (!watch_enlist(q))
+        return;
+    w->starting = true;
+    struct snapshot *snapshot = mem_alloc(sizeof *snapshot);
+    snapshot->watch = w;
+    snapshot->root = cache_watch_list(w->cache, &w->base, &snapshot->revision);
+    snapshot->ends_with_bookmark = o->has_initial_events && o->initial_events && o->bookmarks;
+    if (!o->has_initial_events || o->initial_events)
+        select_items(snapshot);
+    snapshot->paced = snapshot->bytes > QUEUE_BYTES;
+    /* A client that takes long over the snapshot may also be that much behind afterwards. */
+    watch_start_stream(q, w,
+                       QUEUE_BYTES + snapshot->bytes * (watch_shares_bytes(w) ? 1 : 3) +
+                           snapshot->count * EVENT_OVERHEAD);
+    (snapshot->paced ? start_paced : send_snapshot)(snapshot);
+}
