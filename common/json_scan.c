@@ -65,6 +65,15 @@ static uint64_t find_strings(struct json_scan *scan, uint64_t quotes)
     return inside;
 }
 
+/* Within a string: the next quote or the end, or the first of the backslashes before that. */
+static const char *skip_plain_text(const char *at, const char *end)
+{
+    const char *quote = memchr(at, '"', (size_t)(end - at)), *to = quote ? quote : end;
+    while (to > at && to[-1] == '\\')
+        to--;
+    return to;
+}
+
 const char *json_scan_out(struct json_scan *scan, size_t depth, const char *at, const char *end)
 {
     while (at < end) {
@@ -84,6 +93,8 @@ const char *json_scan_out(struct json_scan *scan, size_t depth, const char *at, 
             }
         }
         at += len;
+        if (scan->in_string && !m.quotes && !scan->escaped)
+            at = skip_plain_text(at, end);
     }
     return end;
 }

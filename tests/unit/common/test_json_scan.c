@@ -30,6 +30,9 @@ START_TEST(agrees_with_reading_byte_by_byte)
         size_t len = (size_t)rand_r(&seed) % TEXT_MAX;
         for (size_t i = 0; i < len; i++)
             text[i] = letters[(size_t)rand_r(&seed) % (sizeof letters - 1)];
+        for (size_t i = 0; round % 2 && i < len; i++) /* long strings */
+            if (text[i] == '"' && rand_r(&seed) % 10)
+                text[i] = 'q';
         struct json_scan wanted = {.depth = 1 + (size_t)rand_r(&seed) % 8}, got = wanted;
         const char *end = text + scan_bytes(&wanted, text, len), *at = text;
         while (got.depth && at < text + len) {
