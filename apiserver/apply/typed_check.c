@@ -65,7 +65,9 @@ static void check_scalar(struct check *c, const struct schema_field *f, const cJ
     switch ((enum schema_value)f->value) {
     case SCHEMA_STRING:
     case SCHEMA_BYTES:
-        if (!cJSON_IsString(v))
+        if (f->flags & SCHEMA_ANY_SCALAR && (cJSON_IsArray(v) || cJSON_IsObject(v)))
+            report_wrong_type(c, p, "any scalar", v);
+        else if (!(f->flags & SCHEMA_ANY_SCALAR) && !cJSON_IsString(v))
             report_not_a_string(c, p, v);
         break;
     case SCHEMA_BOOL:

@@ -48,14 +48,16 @@ enum { SCHEMA_PATCH_MERGE = 1, SCHEMA_PATCH_RETAIN_KEYS = 2, SCHEMA_PATCH_REPLAC
  * empty. Deduced: server-side apply sees objects in it as maps, though no schema says what they
  * are. Nested: what this list or map of a custom resource has in it are lists or maps themselves:
  * schema_element(). Always: Go writes the field even when it is not set, so field ownership treats
- * an absent one as its zero value. */
+ * an absent one as its zero value. Any scalar: server-side apply takes a number or a boolean for
+ * this string too, and leaves it to validation. */
 enum {
     SCHEMA_REQUIRED = 1,
     SCHEMA_KEEP_ZERO = 2,
     SCHEMA_VALUE = 4,
     SCHEMA_DEDUCED = 8,
     SCHEMA_NESTED = 16,
-    SCHEMA_ALWAYS = 32
+    SCHEMA_ALWAYS = 32,
+    SCHEMA_ANY_SCALAR = 64
 };
 /* type->flags. A kind has apiVersion and kind; a list is a kind with ListMeta and items; preserve
  * unknown: members that are no fields stay; custom: a custom resource, whose definition decides

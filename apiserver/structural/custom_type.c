@@ -64,6 +64,9 @@ static void set_value(struct schema_field *f, const struct place *at, const cJSO
     }
     if (f->value != SCHEMA_MESSAGE && keeps_unknown(schema))
         f->flags |= SCHEMA_DEDUCED;
+    const char *format = json_str_or(schema, "format", "");
+    if (f->value == SCHEMA_STRING && *format && strcmp(format, "byte") != 0)
+        f->flags |= SCHEMA_ANY_SCALAR;
 }
 
 static char *joined(const cJSON *list)

@@ -10,6 +10,7 @@
 #include "common/strmap.h"
 #include "common/mem.h"
 #include "common/names.h"
+#include "common/text.h"
 
 static const char *type_of(const cJSON *service)
 {
@@ -322,7 +323,9 @@ bool service_prepare(cJSON *service, const cJSON *old, const struct subresource 
         cJSON_AddItemToObject(status, "loadBalancer", cJSON_CreateObject());
         json_map_set(service, "status", status);
     }
-    if (!strcmp(json_str_or(service, "spec.type", ""), "ExternalName"))
+    if (!strcmp(json_str_or(service, "spec.type", ""), "ExternalName") &&
+        one_of(json_str_or(service, "spec.internalTrafficPolicy", ""),
+               "Cluster,Local")) /* others are refused */
         json_remove(service, "spec.internalTrafficPolicy");
     join_cluster_ips(service, old);
     set_families(service, old);

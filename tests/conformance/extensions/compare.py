@@ -210,6 +210,20 @@ def emptied_to_null(ours, theirs):
     return nulled(ours, theirs) or (refused_as_empty and all(refused_as_empty))
 
 
+def lost_its_managers(ours, theirs):
+    """Both accept a list for a string that has a format. Kubernetes then drops the object's managedFields, and fails each later apply."""
+    if "object" not in ours or "object" not in theirs or "managedFields" in theirs["object"]["metadata"]:
+        return False
+    metadata = {k: v for k, v in ours["object"]["metadata"].items() if k != "managedFields"}
+    return {**ours["object"], "metadata": metadata} == theirs["object"]
+
+
+def name_one_embedded_resource(ours, theirs):
+    """Of several mistakes in an embedded resource, Kubernetes reports the first in a random order."""
+    found = [re.search(r"cannot be handled as a \w+: (\S+)\.(apiVersion|kind|metadata): ", str(x.get("errors"))) for x in (ours, theirs)]
+    return all(found) and found[0].groups() != found[1].groups()
+
+
 class Comparison:
     def __init__(self, ours, theirs):
         self.servers, self.passed, self.failed, self.set_aside = (ours, theirs), 0, 0, 0
@@ -224,6 +238,9 @@ class Comparison:
             ours["errors"] = [e for e in ours["errors"] if "Checked value must be" not in e[1]]
         by_format = ours.get("errors") == [] or re.search("must be of type int(32|64)", str(ours.get("errors")))
         if older and ours != theirs and (by_format or what == "apply" and emptied_to_null(ours, theirs)):
+            self.set_aside += 1
+            return 0
+        if ours != theirs and (lost_its_managers(ours, theirs) or name_one_embedded_resource(ours, theirs)):
             self.set_aside += 1
             return 0
         if ours == theirs:
@@ -294,7 +311,7 @@ def main():
         compare_objects(c, r, number, s)
         for server in c.servers:
             server.ask("DELETE", f"{CRDS}/things{number}.{GROUP}")
-    print(f"{c.set_aside} answers set aside, in which the other server's release differs from 1.36")
+    print(f"{c.set_aside} answers set aside, in which the other server's release differs from 1.36, has a fault, or chooses at random")
     print(f"{c.passed} passed, {c.failed} failed")
     raise SystemExit(c.failed > 0)
 
