@@ -54,7 +54,7 @@ rewrite_all() { # store
     local mark=$work/mark
     touch "$mark"
     curl -s -m 300 "http://127.0.0.1:$(port 0)/v3/maintenance/defragment" -d '{}' >/dev/null
-    [ "$1" = etcd ] || eventually 300 bash -c "find '$work/$1-0/member/snap' -name '*.base' -newer '$mark' | grep -q ."
+    [ "$1" = etcd ] || eventually 300 bash -c "find '$work/$1-0/member/snap' -name '*.base*' ! -name '*.tmp' -newer '$mark' | grep -q ."
 }
 declare -A result
 for count in ${BENCH_MEMBERS:-1 3}; do

@@ -34,7 +34,7 @@ damage() { # the kind of damage to $member
     "the last write") dd if=/dev/zero of="$(in_use)" bs=512 seek=$(($(last_value_in "$(in_use)") / 512)) count=4 conv=notrunc status=none ;;
     "a closed segment") overwrite "$(last_of "$member"/raft/0*)" 100 ;;
     "a missing segment") rm "$(in_use)" ;;
-    "a snapshot file") overwrite "$(last_of "$member"/snap/*.changes)" 100 ;;
+    "a snapshot file") overwrite "$(last_of "$member"/snap/*.changes.lz4)" 100 ;;
     "missing snapshot files") rm "$member"/snap/* ;;
     "the snapshot's list") for file in "$member"/raft/snapshot-*[0-9]; do overwrite "$file" 24; done ;;
     "the votes") truncate -s 0 "$member"/raft/metadata* ;;
