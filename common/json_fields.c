@@ -37,8 +37,8 @@ static void decide(struct json_fields *fields, bool keep)
 void json_fields_add(struct json_fields *fields, const char *paths)
 {
     while (*(paths += strspn(paths, " "))) {
-        bool keep = *paths != '-';
-        paths += !keep;
+        bool keep = *paths != '-', as_text = *paths == '=';
+        paths += !keep || as_text;
         struct json_fields *at = fields;
         while (*paths && *paths != ' ') {
             size_t len = strcspn(paths, ". ");
@@ -47,6 +47,7 @@ void json_fields_add(struct json_fields *fields, const char *paths)
             paths += len + (paths[len] == '.');
         }
         at->decided = true;
+        at->as_text = as_text;
         decide(at, keep);
     }
 }
@@ -57,6 +58,7 @@ void json_fields_add_below(struct json_fields *fields, const char *name,
     struct json_fields *child = ensure_child(fields, name, strlen(name));
     child->keep = below->keep;
     child->decided = below->decided;
+    child->as_text = below->as_text;
     for (size_t i = 0; i < below->child_count; i++)
         json_fields_add_below(child, below->children[i].name, &below->children[i]);
 }

@@ -12,6 +12,7 @@ struct json_fields {
     size_t name_len;
     bool decided; /* a path ends here */
     bool keep;    /* applies to the members that have no entry in `children` */
+    bool as_text; /* the value becomes one cJSON_Raw node */
     struct json_fields *children;
     size_t child_count;
 };
@@ -19,7 +20,8 @@ struct json_fields {
 /* Adds dotted paths, separated by spaces, to a zero-initialized or earlier choice:
  * "metadata spec.containers.name -metadata.annotations". A path keeps the field with everything
  * below it, "-path" leaves it out, and "*" keeps the whole document. The longest matching path
- * decides. A path that leads through an array applies to each element. */
+ * decides. A path that leads through an array applies to each element. "=path" keeps the
+ * field as text, for a tree that is printed again without looking into it. */
 void json_fields_add(struct json_fields *fields, const char *paths);
 /* Applies a copy of another choice to one member. */
 void json_fields_add_below(struct json_fields *fields, const char *name,

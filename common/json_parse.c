@@ -446,10 +446,24 @@ static bool parse_or_skip_member(struct parser *p, cJSON *object, const struct j
     return true;
 }
 
+static bool keep_as_text(struct parser *p, cJSON *item)
+{
+    struct json_slice rest = {p->at, p->end};
+    json_skip_value(&rest);
+    if (rest.at == p->at)
+        return fail(p, "looking for beginning of value");
+    json_set_type(item, cJSON_Raw);
+    item->valuestring = copy_text(p->at, (size_t)(rest.at - p->at));
+    p->at = rest.at;
+    return true;
+}
+
 /* Arrays in arrays are parsed whole, so the recursion is no deeper than twice the longest path. */
 static bool parse_chosen(struct parser *p, cJSON *item, const struct json_fields *fields)
 {
     skip_space(p);
+    if (fields && fields->as_text)
+        return keep_as_text(p, item);
     if (!fields || !fields->child_count || (peek(p) != '{' && peek(p) != '['))
         return parse_tree(p, item);
     bool is_object = peek(p) == '{';

@@ -15,6 +15,7 @@
 #include "apiserver/storage/packed.h"
 #include "apiserver/storage/stored_value.h"
 #include "common/json.h"
+#include "common/json_fields.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/text.h"
@@ -594,7 +595,7 @@ struct stored *storage_update(struct storage *s, const struct resource *r, const
     bool fresh = false;
     cleanup_stored struct stored *old = newest(s, c, r, key, ns, name, &fresh, err);
     while (old) {
-        cleanup_json cJSON *current = json_parse(old->json, old->len, err);
+        cleanup_json cJSON *current = json_parse_fields(old->json, old->len, u->fields, err);
         if (!current)
             return NULL;
         struct error *why = NULL;

@@ -40,10 +40,13 @@ struct stored *storage_create(struct storage *s, const struct resource *r, const
  * (Kubernetes' GuaranteedUpdate). change: returns the new object (owned by storage afterwards), or
  * NULL with an error to stop, or NULL without an error when nothing changes. current is a private
  * copy that it may consume parts of but not free. It may be called several times. */
+struct json_fields;
 struct storage_update {
     cJSON *(*change)(void *userdata, cJSON *current, const struct stored *stored,
                      struct error **err);
     void *userdata;
+    /* NULL, or which parts of `current` stay text (json_fields.h). It must leave out nothing. */
+    const struct json_fields *fields;
     /* Set by change() in each call if needed; owned by the caller. */
     struct storage_claim *claims;
     int claim_count;

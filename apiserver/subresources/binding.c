@@ -1,4 +1,5 @@
 /* pods/binding: a scheduler gives a pod to a node. */
+#include <pthread.h>
 #include <string.h>
 #include "apiserver/admission/admission.h"
 #include "apiserver/schema/members.h"
@@ -6,11 +7,23 @@
 #include "apiserver/write/write.h"
 #include "common/conditions.h"
 #include "common/json.h"
+#include "common/json_fields.h"
 #include "common/mem.h"
 
 static const struct resource *pod_resource(void)
 {
     return resource_find("", "v1", "pods");
+}
+
+/* A binding changes little of a pod, so its large parts are copied as text. */
+static struct json_fields pod_fields;
+static pthread_once_t pod_fields_once = PTHREAD_ONCE_INIT;
+
+static void choose_pod_fields(void)
+{
+    json_fields_add(&pod_fields, "* =metadata.managedFields =metadata.ownerReferences =spec.containers "
+                                 "=spec.initContainers =spec.volumes =spec.tolerations =spec.affinity "
+                                 "=spec.securityContext =spec.topologySpreadConstraints");
 }
 
 struct bind {
@@ -114,7 +127,8 @@ void pod_bind(struct write *w)
         if (pod)
             may_bind(&b, pod, &err);
     } else {
-        struct storage_update u = {.change = bind_change, .userdata = &b};
+        pthread_once(&pod_fields_once, choose_pod_fields);
+        struct storage_update u = {.change = bind_change, .userdata = &b, .fields = &pod_fields};
         stored_unref(storage_update(w->req->storage, pod_resource(), w->ns, name, &u, &err));
     }
     if (err)

@@ -47,6 +47,13 @@ check_readers "as loaded"
 check "a pod is changed" api_merge "$PODS/web-900" '{"metadata":{"labels":{"changed":"yes"}}}'
 check_output "and found by its new label" '^web-900$' api_get "$PODS?labelSelector=changed" ".items[] | $intact | .metadata.name"
 
+api_post "$PODS" "$(pod_template web | jq -c '.metadata.name = "unbound"')"
+unchanged='del(.metadata.resourceVersion, .spec.nodeName, .status.conditions)'
+before=$(api_get "$PODS/unbound" "$unchanged")
+api_post "$PODS/unbound/binding" '{"metadata":{"name":"unbound"},"target":{"name":"node-2"}}'
+check_equal "a binding sets the node and keeps the rest of the pod" "$before" \
+    "$(api_get "$PODS?fieldSelector=spec.nodeName=node-2" ".items[] | {kind: \"Pod\", apiVersion: \"v1\"} + . | $unchanged")"
+
 # More than 8 MB of initial events are sent as fast as the client reads them.
 padding=$(printf '%0100000d' 0)
 create_many "$PODS" 300 "$(jq -c --arg padding "$padding" '.metadata += {name: "large-@", annotations: {padding: $padding}}' <<<"$pod")"
@@ -59,7 +66,7 @@ read_after_a_change() {
 }
 slow_watch() { read_after_a_change < <(exec "${CURL[@]}" -N "$API$watch_list" 2>/dev/null); }
 check_output "a slow client gets all initial events, their end, and then what changed meanwhile" \
-    "^$((COUNT + 300)) ADDED 1 BOOKMARK 1 MODIFIED\$" slow_watch
+    "^$((COUNT + 301)) ADDED 1 BOOKMARK 1 MODIFIED\$" slow_watch
 exec {stalled}< <(exec "${CURL[@]}" -N "$API$watch_list" 2>/dev/null)
 read -r -u "$stalled" _
 kill -TERM "${CP_APISERVER[0]}"
