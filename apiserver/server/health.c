@@ -32,6 +32,10 @@ void health_init(void)
                           "Counter of apiserver requests broken out for each verb, group, version, "
                           "resource, scope and code.",
                           "verb,group,version,resource,subresource,scope,component,code", NULL);
+    /* kubernetes-mixin's burn rates add errors to slow requests, and have no value unless there is
+     * a series of errors for reads and one for writes. */
+    metric_add(requests, "GET\037\037\037\037\037\037apiserver\037500", 0);
+    metric_add(requests, "POST\037\037\037\037\037\037apiserver\037500", 0);
     static const double buckets[] = {0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1,  1.25, 1.5, 2,
                                      3,     4,     5,    6,   8,   10,  15,  20,  30, 45,   60,  0};
     durations = metric_new(METRIC_HISTOGRAM, "apiserver_request_duration_seconds",

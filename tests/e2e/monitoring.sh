@@ -91,8 +91,14 @@ check "kube-proxy measures how long the endpoint took" \
     eventually 10 positive kubeproxy_network_programming_duration_seconds_count proxy
 
 check "the apiserver times requests for the SLO" positive 'apiserver_request_sli_duration_seconds_count\{verb="GET"' apiserver
+for verb in GET POST; do
+    check_output "the SLO's burn rate has a series of errors for $verb" "^apiserver_request_total\{verb=\"$verb\".*code=\"500\"\} " apiserver
+done
 check "it sees clients' certificates" positive apiserver_client_certificate_expiration_seconds_count apiserver
-check "none of which expires within a day" is 0 'apiserver_client_certificate_expiration_seconds_bucket\{le="86400"' apiserver
+# Another suite on this cluster may have used a certificate that is valid for an hour.
+lives=apiserver_client_certificate_expiration_seconds
+check "most of which last longer than a day" \
+    [ $(($(total "$lives"'_bucket\{le="86400"' apiserver) * 2)) -lt "$(total "${lives}_count" apiserver)" ]
 
 k apply -f - >/dev/null <<YAML
 apiVersion: apiregistration.k8s.io/v1
