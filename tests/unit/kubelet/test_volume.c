@@ -158,6 +158,8 @@ static cJSON *api_request(void *userdata, const char *method, const char *path, 
                                    : "{\"metadata\":{\"name\":\"cm\"},\"data\":{\"color\":\"blue\"}}");
     if (strcmp(path, "/api/v1/namespaces/ns/secrets/s") == 0)
         return parse("{\"metadata\":{\"name\":\"s\"},\"data\":{\"password\":\"aHVudGVyMg==\"}}");
+    if (*color == 'r' && strstr(path, "/v1beta1/clustertrustbundles?"))
+        return parse("{\"items\":[{\"spec\":{\"trustBundle\":\"-----BEGIN CERTIFICATE-----\\nAA\\nAA\\n-----END CERTIFICATE-----\"}}]}");
     if (strcmp(method, "POST") == 0 && strcmp(path, "/api/v1/namespaces/ns/serviceaccounts/default/token") == 0) {
         tokens_given++;
         ck_assert_str_eq(json_str(body, "spec.boundObjectRef.uid"), "u");
@@ -175,6 +177,26 @@ static const char pod_text[] =
     "{\"name\":\"host\",\"hostPath\":{\"path\":\"/tmp\",\"type\":\"Directory\"}}],"
     "\"containers\":[{\"name\":\"c\",\"volumeMounts\":[{\"name\":\"cm\",\"mountPath\":\"/cm\"},{\"name\":\"one\",\"mountPath\":\"/one\"},"
     "{\"name\":\"empty\",\"mountPath\":\"/e\"},{\"name\":\"opt\",\"mountPath\":\"/o\"},{\"name\":\"host\",\"mountPath\":\"/h\",\"readOnly\":true}]}]}}";
+
+/* An API server without the feature gate empties the source, and one with it may have only v1beta1. */
+START_TEST(trust_bundles_of_older_servers)
+{
+    char color = 'r';
+    struct kubelet_api api = {api_request, NULL, &color};
+    struct volume_node n = {.api = &api, .objects = object_cache_new(&api)};
+    cleanup_json cJSON *pod = parse(pod_text);
+    cleanup_json cJSON *volume = parse("{\"projected\":{\"sources\":[{},{\"clusterTrustBundle\":{\"name\":\"b\",\"path\":\"ca\"}}]}}");
+    struct downward_source d = {.pod = pod};
+    cleanup_payload struct payload files = {0};
+    cleanup_error struct error *err = NULL;
+    ck_assert(volume_payload(&n, &d, volume, 0, &files, NULL));
+    ck_assert_str_eq(files.items[0].data, "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
+    color = 'b';
+    ck_assert(!volume_payload(&n, &d, volume, 0, &files, &err));
+    ck_assert_str_eq(err->message, "the API server does not serve ClusterTrustBundles");
+    object_cache_free(n.objects);
+}
+END_TEST
 
 START_TEST(volumes)
 {
@@ -227,8 +249,10 @@ START_TEST(volumes)
         cJSON_ReplaceItemInArray(json_path(bad, "spec.volumes"), 0, parse(failing[i][0]));
         struct downward_source of_bad = {.pod = bad};
         cleanup_error struct error *why = NULL;
-        ck_assert(!volumes_ensure(&n, &of_bad, 0, &why));
+        ck_assert_int_eq(unlink(moded), 0);
+        ck_assert(!volumes_ensure(&n, &of_bad, 1, &why));
         ck_assert_str_eq(why->message, failing[i][1]);
+        expect_file(pods, "kubernetes.io~configmap/one/x/y", "blue"); /* a running pod's later volumes are still renewed */
     }
     ck_assert(volumes_teardown(&n, "u", &err));
     ck_assert(volumes_teardown(&n, "u", &err)); /* nothing left to do */
@@ -438,6 +462,7 @@ int main(void)
     tcase_add_test(t, atomic_keeps_mount_points);
     tcase_add_test(t, payload_paths);
     tcase_add_test(t, volumes);
+    tcase_add_test(t, trust_bundles_of_older_servers);
     tcase_add_test(t, volumes_in_memory);
     tcase_add_test(t, nested_mounts_get_their_places);
     tcase_add_test(t, huge_pages);
