@@ -36,6 +36,9 @@ end
 
 -- A list of {address, port}, or {external = "host:port"}, or nil for an unknown backend.
 function backends.endpoints(name)
+    if type(name) ~= "string" then
+        return nil
+    end
     local backend = decoded[name]
     for _ = 1, 2 do -- a slice is removed only after the backend has a value without it
         local known = backend
