@@ -34,12 +34,18 @@ tree_cpu_us() {
     done | awk '{sum += $1} END {printf "%.0f", sum / 1000}'
 }
 
+is_idle() { # program
+    local before
+    before=$(tree_cpu_us "$1") && sleep 1 && (($(tree_cpu_us "$1") - before < 10000))
+}
+
 # measure_changes PROGRAM CHANGES PAUSE: the first endpoint of each Service leaves and comes back, CHANGES times in all.
 measure_changes() {
     local service size before n bodies HEADING=$1
     for service in small large; do
         size=$([[ $service == small ]] && echo 50 || echo "$LOAD")
         bodies=("$(slice $service 0 $((size < 100 ? size : 100)) '')" "$(slice $service 0 $((size < 100 ? size : 100)) 10.201.0.1)")
+        wait_until is_idle "$1" || return
         before=$(tree_cpu_us "$1")
         for ((n = 0; n < $2; n++)); do
             "${CURL[@]}" -fo /dev/null -X PUT -H 'Content-Type: application/json' -d "${bodies[n % 2]}" "$API$slices/$service-0" || return
@@ -69,7 +75,7 @@ measure_proxy() {
     sleep "$seconds"
     figure "  at rest, CPU ms per second" "$(quotient $(($(tree_cpu_us kube-proxy) - before)) $((seconds * 1000)) 2)"
     stop_program kube-proxy
-    nft flush ruleset
+    nft delete table ip kube-proxy
 }
 
 table_has_endpoints() { nft list table ip kube-proxy 2>/dev/null | grep -c '10\.201\.0\.1' >/dev/null; }
@@ -96,6 +102,10 @@ measure_ingress() {
     rm -rf --one-file-system "$root"
 }
 
+# kube-proxy has a route to each node, which needs the node's pod range and a link to its address.
+nodes_have_ranges() { (($(api_raw /api/v1/nodes | grep -o '"podCIDR"' | wc -l) >= NODES)); }
+POLL=2 wait_until nodes_have_ranges && ip link add nodes up type veth peer name nodes-peer && ip link set nodes-peer up &&
+    ip address add 172.16.0.2/16 dev nodes || return
 create_namespace endpoints && create_backend small 50 && create_backend large "$LOAD" && measure_proxy || return
 [[ $SIDE != skiff ]] || { measure_dns && measure_ingress; } || return
-delete_namespace endpoints
+ip link delete nodes && delete_namespace endpoints
