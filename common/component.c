@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include "common/mem.h"
 #include "common/service_notify.h"
+#include "common/timefmt.h"
 #include "common/tls_memory.h"
 
 /* Process-wide because signals are: set by component_init_signals(), written by the handler. */
@@ -63,11 +64,14 @@ void component_init_signals(void)
 #define REST_PERIOD_MS 2000
 #define HEAP_PERIOD    5  /* looks: walking the heap takes longer */
 #define CALM_SHARE     20 /* a process that used less than a twentieth of one processor is calm */
+#define BUSY_PERIOD_MS 20000
+#define BUSY_SHARE     200 /* a busy process spends at most this part of the time on its heap */
 
 struct rest {
     unsigned looks;
     int64_t processor_ms; /* used at the last look */
     size_t resident;      /* after the heap was last given back */
+    int64_t due_ms;       /* when a busy process does that again; monotonic */
 };
 
 static int64_t processor_time_ms(void)
@@ -87,20 +91,23 @@ static size_t resident_memory(void)
     return resident * (size_t)sysconf(_SC_PAGESIZE);
 }
 
-/* Gives memory back when the process has been calm since the last look. A busy one only gives freed
- * memory back, and only when it has grown by a half. */
+/* Gives memory back when the process has been calm since the last look. A busy one does so less
+ * often, or when it has grown by a half: heartbeats alone keep a large cluster's programs busy. */
 static void release(struct rest *r)
 {
     int64_t now = processor_time_ms();
     bool first = r->looks == 0;
     bool calm = first || now - r->processor_ms < REST_PERIOD_MS / CALM_SHARE;
+    int64_t began_ms = time_monotonic_ms();
     bool heap = r->looks++ % HEAP_PERIOD == 0 &&
-                (calm || resident_memory() > r->resident + r->resident / 2);
+                (calm || began_ms >= r->due_ms || resident_memory() > r->resident + r->resident / 2);
     r->processor_ms = now;
     if (heap) {
         tls_memory_release();
         mem_release_heap();
         r->resident = resident_memory();
+        int64_t pause_ms = (time_monotonic_ms() - began_ms) * BUSY_SHARE;
+        r->due_ms = began_ms + (pause_ms > BUSY_PERIOD_MS ? pause_ms : BUSY_PERIOD_MS);
     }
 }
 
