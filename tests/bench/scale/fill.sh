@@ -3,6 +3,9 @@
 # 40 of 30 and 80 of 10; the first two sizes have Services. With SCALE_FILL=copy only the first namespace is filled through the API.
 # Its workloads and pods are then copied in the store while the other programs are stopped, which takes a tenth of the time.
 namespaces=$(((NODES * ${SCALE_PODS_PER_NODE:-30} + 2999) / 3000)) created=0
+if [[ $SIDE != skiff ]]; then # Kubernetes takes about 700 MB for each; the figure "Pods" shows what it got
+    namespaces=$(awk -v wanted="$namespaces" '/^MemAvailable/ {fit = int($2 / 900000); print (fit < 1 ? 1 : fit < wanted ? fit : wanted)}' /proc/meminfo)
+fi
 team() { printf 'team-%03d' "$1"; }
 
 create_services() {
