@@ -115,7 +115,7 @@ struct component_server *component_serve(const struct component_server_options *
                                          struct error **err);
 
 #define KUBERNETES_MINOR   "36"
-#define SKIFF_VERSION      "v1.36.0-skiff.3"
+#define SKIFF_VERSION      "v1.36.0-skiff.4"
 #define KUBERNETES_VERSION "v1.36.0"
 const char *component_user_agent(const char *component, struct buf *b);
 
