@@ -68,10 +68,13 @@ function choose(key) {
   if (object) setTarget(object);
 }
 
+/** @param {string} address */
+const chooseByAddress = (address) => choose(new URLSearchParams(new URL(address).hash.slice(1)).get('object') ?? '');
+
 export function startPicker() {
-  const chooseByAddress = () => choose(new URLSearchParams(location.hash.slice(1)).get('object') ?? '');
-  chooseByAddress();
-  addEventListener('hashchange', chooseByAddress);
+  chooseByAddress(location.href);
+  // The page may be drawn before the event arrives, which puts the old target back into the address.
+  addEventListener('hashchange', (event) => chooseByAddress(event.newURL));
   byId('target').addEventListener('change', () => choose(inputById('target').value));
   byId('follows-user').addEventListener('change', () => change({ followsUser: inputById('follows-user').checked }));
   byId('other-form').addEventListener('submit', (event) => {

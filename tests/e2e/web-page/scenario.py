@@ -41,7 +41,8 @@ def set_target_port(port):
 
 
 def choose(page, key):
-    page.run("location.hash = new URLSearchParams({object: arguments[0]})", key)
+    """Also puts the old address back at once, as the page does when it happens to be drawn at that moment."""
+    page.run("const old = location.href; location.hash = new URLSearchParams({object: arguments[0]}); history.replaceState(null, '', old)", key)
 
 
 def keep_picture(page, name):
