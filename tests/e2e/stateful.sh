@@ -62,7 +62,9 @@ for size in 4 1 3; do
 done
 check "controllers that are killed leave the right number of pods" eventually 60 becomes sts db \
     '{.status.observedGeneration} {.status.availableReplicas} {.status.replicas}' "$(get sts db '{.metadata.generation}') 3 3"
-check_equal "with the right names" "db-0 db-1 db-2" "$(get pods "--selector=app=db" '{.items[*].metadata.name}')"
+# The status also counts a pod that was deleted for the size 1, as long as that is ready.
+check "with the right names, and none terminating" eventually 60 becomes pods --selector=app=db \
+    '{.items[*].metadata.name}{.items[*].metadata.deletionTimestamp}' "db-0 db-1 db-2"
 check_equal "and the first claims" "$claims" "$(uids pvc db | grep -E 'db-[01]=')"
 kn patch sts db -p '{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete","whenDeleted":"Delete"}}}' >/dev/null
 kn scale sts db --replicas=1 >/dev/null
