@@ -61,7 +61,7 @@ static size_t count_objects(struct cache *cache, const char *ns)
     tree_seek(&first, root, prefix.data, false);
     prefix.data[prefix.len - 1]++;
     tree_seek(&end, root, prefix.data, false);
-    size_t count = ns && *ns ? tree_distance(&first, &end) : tree_count(root);
+    size_t count = tree_distance(&first, &end);
     tree_root_unref(root);
     return count;
 }

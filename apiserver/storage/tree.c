@@ -264,14 +264,25 @@ struct stored *tree_next(struct tree_cursor *c)
     return NULL;
 }
 
+static size_t count_in_leaves(const struct tree_root *root, size_t from, size_t to)
+{
+    size_t n = 0;
+    for (size_t i = from; i < to; i++)
+        n += root->leaves[i]->count;
+    return n;
+}
+
 size_t tree_distance(const struct tree_cursor *a, const struct tree_cursor *b)
 {
     if (a->leaf > b->leaf || (a->leaf == b->leaf && a->item >= b->item))
         return 0;
     if (a->leaf == b->leaf)
         return b->item - a->item;
-    size_t n = a->root->leaves[a->leaf]->count - a->item + b->item;
-    for (size_t i = a->leaf + 1; i < b->leaf; i++)
-        n += a->root->leaves[i]->count;
-    return n;
+    /* For a range that has most of the leaves, counting the others is faster. */
+    const struct tree_root *root = a->root;
+    size_t n = b->leaf - a->leaf <= root->leaf_count / 2
+                   ? count_in_leaves(root, a->leaf, b->leaf)
+                   : root->count - count_in_leaves(root, 0, a->leaf) -
+                         count_in_leaves(root, b->leaf, root->leaf_count);
+    return n - a->item + b->item;
 }
