@@ -1,12 +1,12 @@
 /* Publishes --root-ca-file as the only ClusterTrustBundle of the signer
  * kubernetes.io/kube-apiserver-serving. The bundle is named after its content, as in Kubernetes,
  * and that of a new CA is created before the old one is deleted. */
-#include <gnutls/crypto.h>
 #include "common/json.h"
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/pem_certificates.h"
 #include "common/text.h"
+#include "common/volumes.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/requests.h"
 
@@ -15,7 +15,7 @@
 #define SIGNER      "kubernetes.io/kube-apiserver-serving"
 #define NAME_PREFIX "kubernetes.io:kube-apiserver-serving:"
 
-enum { NAME_HASH_BYTES = 12 };
+enum { NAME_HASH_DIGITS = 24 };
 
 struct publisher {
     struct informer *bundles;
@@ -24,17 +24,14 @@ struct publisher {
 
 static cJSON *build_bundle(const struct buf *pem)
 {
-    unsigned char hash[32];
-    if (!pem->len || gnutls_hash_fast(GNUTLS_DIG_SHA256, pem->data, pem->len, hash) < 0)
+    if (!pem->len)
         return NULL;
-    cleanup_buf struct buf name = {0};
-    buf_adds(&name, NAME_PREFIX);
-    for (int i = 0; i < NAME_HASH_BYTES; i++)
-        buf_printf(&name, "%02x", hash[i]);
+    cleanup_free char *hash = sha256_hex(pem->data);
+    cleanup_free char *name = mem_printf(NAME_PREFIX "%.*s", NAME_HASH_DIGITS, hash);
     cJSON *bundle = cJSON_CreateObject();
     json_set_str(bundle, "apiVersion", API);
     json_set_str(bundle, "kind", "ClusterTrustBundle");
-    json_set_str(bundle, "metadata.name", buf_str(&name));
+    json_set_str(bundle, "metadata.name", name);
     json_set_str(bundle, "spec.signerName", SIGNER);
     json_set_str(bundle, "spec.trustBundle", buf_str(pem));
     return bundle;

@@ -1,9 +1,9 @@
 /* NodeRestriction for PodCertificateRequests: signers believe what a request says about its pod,
  * so a kubelet may only name one of its own pods, as it is, and a signer that the pod asks for or
  * that RBAC grants (KEP-4317). */
-#include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "apiserver/auth/auth.h"
+#include "apiserver/validation/certificates.h"
 #include "common/json.h"
 #include "common/mem.h"
 #include "common/text.h"
@@ -45,9 +45,8 @@ static bool pod_asks_for_signer(const cJSON *pod, const char *signer)
 
 static bool is_signer_granted(const struct admission_request *a, const char *signer)
 {
-    cleanup_free char *resource = mem_strdup(signer);
-    for (char *slash = resource; (slash = strchr(slash, '/'));)
-        *slash = ':'; /* in RBAC a slash begins a subresource */
+    /* In RBAC a slash begins a subresource. */
+    cleanup_free char *resource = signer_name_with_colons(signer);
     return auth_allowed(
         &(struct auth_attributes){.user = a->user,
                                   .verb = "request-serviceaccounts-podcertificate-signer",

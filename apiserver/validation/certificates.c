@@ -63,12 +63,19 @@ static void replace_all(char *text, char from, char to)
         *text = to;
 }
 
+char *signer_name_with_colons(const char *signer)
+{
+    char *name = mem_strdup(signer);
+    replace_all(name, '/', ':');
+    return name;
+}
+
 char *trust_bundle_name_error(const char *name, const char *signer)
 {
     if (!*signer && strchr(name, ':'))
         return mem_strdup("ClusterTrustBundle without signer name must not have \":\" in its name");
-    cleanup_free char *prefix = mem_printf("%s%s", signer, *signer ? ":" : "");
-    replace_all(prefix, '/', ':');
+    cleanup_free char *spelled = signer_name_with_colons(signer);
+    cleanup_free char *prefix = mem_printf("%s%s", spelled, *signer ? ":" : "");
     const char *rest = text_after(name, prefix);
     if (!rest)
         return mem_printf("ClusterTrustBundle for signerName %s must be named with prefix %s",

@@ -108,7 +108,7 @@ static bool read_record(const char *path, struct id_range *range, struct error *
     const cJSON *users = json_get(record, "uidMappings"), *mapping = cJSON_GetArrayItem(users, 0);
     int64_t first = json_int(mapping, "hostId", 0), count = json_int(mapping, "length", 0);
     if (cJSON_GetArraySize(users) != 1 || json_int(mapping, "containerId", 0) != 0 ||
-        !cJSON_Compare(users, json_get(record, "gidMappings"), true) || !is_valid(first, count)) {
+        !json_equal(users, json_get(record, "gidMappings")) || !is_valid(first, count)) {
         error_setf(err, "invalid user namespace mappings file %s", path);
         return false;
     }
