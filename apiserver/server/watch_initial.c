@@ -40,10 +40,13 @@ static void select_items(struct snapshot *snapshot)
 /* False if the watch has to end instead. */
 static bool wait_for_client(struct watch *w)
 {
-    while (!httpd_stream_wait_below(w->stream, AHEAD_BYTES, time_monotonic_ms() + LOOK_MS))
-        if (watch_is_over(w, time_monotonic_ms()) || atomic_load(&w->watches->stopping))
-            return false;
-    return true;
+    while (!atomic_load(&w->watches->stopping)) {
+        if (httpd_stream_wait_below(w->stream, AHEAD_BYTES, time_monotonic_ms() + LOOK_MS))
+            return true;
+        if (watch_is_over(w, time_monotonic_ms()))
+            break;
+    }
+    return false;
 }
 
 /* Frees the snapshot, and hands the watch over to the cache and the keeper. */
