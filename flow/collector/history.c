@@ -142,6 +142,10 @@ static struct record record_of(const struct history *history, const cJSON *step)
         record.flags |= RECORD_BY_KUBELET;
     if (one_of(by, "kube-proxy,ingress-controller,dns"))
         record.flags |= RECORD_BY_PROXY;
+    const cJSON *change;
+    cJSON_ArrayForEach (change, json_get(step, "changes"))
+        if (same_text(json_str_or(change, "path", ""), "spec.replicas"))
+            record.flags |= RECORD_SCALES;
     return record;
 }
 

@@ -11,6 +11,7 @@ enum record_flags {
     RECORD_OF_NETWORK = 2, /* about a Service, an Ingress or the like */
     RECORD_BY_KUBELET = 4, /* can only be caused by a write of its own object */
     RECORD_BY_PROXY = 8,   /* can only be caused by a write that is RECORD_OF_NETWORK */
+    RECORD_SCALES = 16,    /* a write that changed the number of replicas */
 };
 /* Its size is half of what a step costs. Revisions are cut to their low 32 bits, which cannot
  * repeat within one history. A collision of hashes only adds a stranger's steps to a tree, where

@@ -168,7 +168,8 @@ static uint32_t find_cause(const struct search *search, uint64_t handle, uint32_
 }
 
 /* A cause that is part of the object's own story is best. The EndpointSlice controller is also
- * woken by its own last write, which says the least. */
+ * woken by its own last write, which says the least. A new number of replicas explains a step
+ * better than the changes of status that were waiting in the queue before it. */
 static uint32_t parent_of(const struct search *search, uint32_t position)
 {
     const struct record *record = record_at(search, position);
@@ -184,7 +185,8 @@ static uint32_t parent_of(const struct search *search, uint32_t position)
         const struct record *write = record_at(search, cause);
         bool is_echo = (write->flags & RECORD_OF_NETWORK) && !(record->flags & RECORD_BY_PROXY) &&
                        write->key != record->key;
-        int rank = 2 * (search->marks[cause] == DOWNSTREAM) + !is_echo;
+        bool scales_it = (write->flags & RECORD_SCALES) && write->key == record->key;
+        int rank = 4 * (search->marks[cause] == DOWNSTREAM) + 2 * !is_echo + scales_it;
         if (rank > best_rank) {
             best = cause;
             best_rank = rank;

@@ -40,7 +40,9 @@ check "-w begins with what has happened" eventually 10 grep -q '^Following' "$wo
 check "also in JSON" eventually 10 test -s "$work/watch.json"
 kn set env deployment/web VERSION=2 >/dev/null
 check "it is rolled out again" rolled_out
-tells "the rollout is folded" 'Deployment web changed: spec.template.*scaled from 3 to 2.*in 2 more steps to 0.*marked for deletion.*pod removed' deploy/web
+tells "the rollout is told to its end" 'Deployment web changed: spec.template.*scaled from 3 to 2.*marked for deletion.*pod removed' deploy/web
+# A sync that is already running may see the new number of replicas. That step then has no effects of its own, and stands apart.
+tells "and folded" 'scaled from [32] to [21][^[]*in [12] more steps? to [01]' deploy/web
 check "into few lines" test "$(wc -l <"$work/output")" -le 50
 kn scale deployment/web --replicas=1 >/dev/null
 tells "scaling" 'Deployment web scaled from 3 to 1.*ReplicaSet web-\w+ scaled from 3 to 1.*marked for deletion \(and 1 more\)' deploy/web

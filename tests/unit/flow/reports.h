@@ -16,7 +16,7 @@
 struct given {
     const char *name, *resource, *object, *namespace, *owner;
     const char *verb, *user, *node, *changes, *error, *summary, *scores;
-    uint64_t revision, woken_by;
+    uint64_t revision, woken_by, also_woken_by;
     unsigned id, link, parent;
     bool removed;
 };
@@ -70,7 +70,8 @@ static inline void encode(const struct given *given, int64_t time, struct buf *o
     if (given->revision)
         span_set_int(&span, "skiff.revision", (int64_t)given->revision);
     if (given->woken_by)
-        span_set_ints(&span, "skiff.woken_by", &given->woken_by, 1);
+        span_set_ints(&span, "skiff.woken_by", (uint64_t[]){given->woken_by, given->also_woken_by},
+                      given->also_woken_by ? 2 : 1);
     if (given->link)
         span_add_link(&span, &link);
     span_encode(&span, out);

@@ -41,6 +41,21 @@ START_TEST(an_owner_has_what_others_do_to_its_pods)
 }
 END_TEST
 
+START_TEST(a_step_with_several_causes_follows_the_scaling)
+{
+    cleanup_collector struct collector *collector = with_pod_start(new_collector(MEBIBYTE));
+    SEND(collector, apiserver, .verb = "patch", .resource = "pods", .object = "web-1",
+         .owner = "web", .revision = 4, .user = "bob");
+    SEND(collector, apiserver, .verb = "update", .resource = "replicasets", .object = "web",
+         .revision = 5, .user = "bob",
+         .changes = "[{\"path\":\"spec.replicas\",\"old\":1,\"new\":0}]");
+    SEND(collector, controllers, .name = "reconcile", .resource = "replicasets", .object = "web",
+         .id = 9, .woken_by = 4, .also_woken_by = 5);
+    ASSERT_OUTLINE(collector, "*", "replicasets", "web",
+                   POD_START " 0:patch/web-1 0:update/web 1:reconcile/web");
+}
+END_TEST
+
 START_TEST(clocks_that_differ_are_corrected)
 {
     cleanup_collector struct collector *collector = with_pod_start(new_collector(MEBIBYTE));
@@ -201,6 +216,7 @@ int main(void)
     tcase_add_loop_test(all, the_order_of_arrival_does_not_matter, 0, 20);
     tcase_add_test(all, a_pod_has_its_causes_but_not_its_siblings);
     tcase_add_test(all, an_owner_has_what_others_do_to_its_pods);
+    tcase_add_test(all, a_step_with_several_causes_follows_the_scaling);
     tcase_add_loop_test(all, clocks_that_differ_are_corrected, 0, 2);
     tcase_add_test(all, gaps_are_named);
     tcase_add_test(all, a_long_history_keeps_its_newest_steps);
