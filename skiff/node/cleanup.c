@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include "common/mem.h"
+#include "common/pod_bridge.h"
 #include "common/text.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
@@ -16,7 +17,7 @@
 #include "skiff/base/process.h"
 #include "skiff/node/containerd.h"
 
-#define CNI_STATE_DIR "/var/lib/cni/networks/skiff"
+#define CNI_STATE_DIR POD_BRIDGE_DEFAULT_DATA_DIR "/skiff"
 enum { KILL_WAIT_MS = 30000 };
 
 /* Kills the processes of a cgroup tree and removes it. Returns whether it is gone. */
@@ -98,12 +99,27 @@ static bool unmount_below(const char *directory, struct error **err)
     return true;
 }
 
+/* A sandbox has cached CNI results before it has a task, and after it. They are Skiff's if they are
+ * of its network, or name a network namespace in the state directory of its containerd. */
+static bool remove_network_results(const char *state, struct error **err)
+{
+    cleanup_free char *namespaces = mem_printf("\"%s/", state);
+    cleanup_names char **names = directory_names(POD_BRIDGE_RESULTS_DIR);
+    for (char **name = names; *name; name++) {
+        cleanup_free char *path = mem_printf(POD_BRIDGE_RESULTS_DIR "/%s", *name);
+        cleanup_free char *result = file_text(path);
+        bool is_ours = text_after(*name, "skiff-") || (result && strstr(result, namespaces));
+        if (is_ours && !tree_remove(path, NULL, err))
+            return false;
+    }
+    return true;
+}
+
 /* Every containerd on the machine keeps these in the same places, under the container's ID. */
 static bool remove_runtime_state(const char *state, struct error **err)
 {
     static const char *const places[][2] = {{"/run/containerd/runc/k8s.io/", ""},
-                                            {"/var/lib/cni/results/skiff-", "-eth0"},
-                                            {"/var/lib/cni/results/cni-loopback-", "-lo"}};
+                                            {POD_BRIDGE_RESULTS_DIR "/cni-loopback-", "-lo"}};
     cleanup_free char *tasks = mem_printf("%s/io.containerd.runtime.v2.task/k8s.io", state);
     cleanup_names char **ids = directory_names(tasks);
     for (char **id = ids; *id; id++) {
@@ -118,7 +134,7 @@ static bool remove_runtime_state(const char *state, struct error **err)
                 return false;
         }
     }
-    return true;
+    return remove_network_results(state, err);
 }
 
 bool cleanup_pods(const struct machine *machine, struct error **err)
@@ -169,8 +185,8 @@ bool cleanup_files(const struct machine *machine, bool delete_volumes, struct er
     static const char *const parents[] = {VOLUMES_DIR,
                                           DATA_DIR,
                                           "/var/log/kubernetes",
-                                          "/var/lib/cni/results",
-                                          "/var/lib/cni/networks",
+                                          POD_BRIDGE_RESULTS_DIR,
+                                          POD_BRIDGE_DEFAULT_DATA_DIR,
                                           "/var/lib/cni"};
     for (size_t i = 0; i < ARRAY_LEN(parents); i++)
         rmdir(parents[i]);

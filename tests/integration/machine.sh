@@ -178,11 +178,16 @@ echo "-- reset"
 mkdir -p "$root/srv/precious" "$root/var/lib/kubelet/mounted"
 echo keep >"$root/srv/precious/file"
 on Edge mount --bind /srv/precious /var/lib/kubelet/mounted
+# The results of a sandbox that has no task, as while its pod starts or ends, and one of another runtime.
+results=$root/var/lib/cni/results
+for result in "$results"/{skiff-*,cni-loopback-*}; do cp "$result" "${result%-*}0-${result##*-}"; done
+echo '{"result":{"interfaces":[{"name":"lo","sandbox":"/var/run/netns/cni-1"}]}}' >"$results/cni-loopback-other-lo"
 check_fails "reset asks first" 'add --yes' on Edge skiff reset
 check_fails "and takes no for an answer" 'nothing was changed' on Edge sh -c 'echo n | script -qec "skiff reset" /dev/null'
 check_output "it names a mount that it leaves alone" '^/var/lib/kubelet/mounted$' on Edge skiff reset --yes
 check_output "whose files are untouched" '^keep$' cat "$root/srv/precious/file"
 check_output "the volume's data is kept" "^$written\$" sh -c "cat $root/var/lib/skiff/volumes/*/index.html"
+check "of the cached CNI results, only that of another runtime is left" sh -ec "rm '$results/cni-loopback-other-lo'; rmdir '$results' '${results%/*}'"
 on Edge sh -c 'umount /var/lib/kubelet/mounted && rmdir /var/lib/kubelet/mounted /var/lib/kubelet; systemctl stop containerd'
 check_empty "no rule, link, mount, process or unit is left" traces Edge
 check "volumes are deleted on request" on Edge skiff reset --yes --delete-volumes
