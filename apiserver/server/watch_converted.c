@@ -108,6 +108,8 @@ static bool send_present(struct watch *w, struct tree_root *root, struct error *
             batch[n++] = stored_ref(s);
         ok = conversion_show(w->resource, batch, n, err);
         for (size_t i = 0; i < n; i++) {
+            if (ok && !w->over && !watch_wait_for_client(w))
+                w->over = true;
             if (ok && !w->over && filter_matches(&w->filter, batch[i]))
                 watch_write(w, "ADDED", json_parse(batch[i]->json, batch[i]->len, NULL));
             stored_unref(batch[i]);
@@ -126,7 +128,7 @@ static void begin_now(struct server_request *q, struct watch *w, const struct li
     cleanup_error struct error *err = NULL;
     if (initial && !send_present(w, root, &err))
         end_with_error(w, err);
-    else if (end)
+    else if (end && !w->over)
         watch_write_bookmark(w, revision, true);
     tree_root_unref(root);
 }

@@ -37,8 +37,7 @@ static void select_items(struct snapshot *snapshot)
     }
 }
 
-/* False if the watch has to end instead. */
-static bool wait_for_client(struct watch *w)
+bool watch_wait_for_client(struct watch *w)
 {
     while (!atomic_load(&w->watches->stopping)) {
         if (httpd_stream_wait_below(w->stream, AHEAD_BYTES, time_monotonic_ms() + LOOK_MS))
@@ -76,7 +75,7 @@ static void send_snapshot(struct snapshot *snapshot)
 {
     struct watch *w = snapshot->watch;
     size_t sent = 0;
-    while (sent < snapshot->count && !w->over && (!snapshot->paced || wait_for_client(w)))
+    while (sent < snapshot->count && !w->over && (!snapshot->paced || watch_wait_for_client(w)))
         watch_send_initial(w, snapshot->items[sent++]);
     finish_snapshot(snapshot, sent == snapshot->count);
 }

@@ -76,6 +76,8 @@ void watch_drop_pending(struct watch *w);
 /* --- watch_initial.c --- */
 /* The watch begins with what there is. On a worker; consumes q. */
 void watch_from_now(struct server_request *q);
+/* Waits until the client has read most of what was sent. False if the watch has to end instead. */
+bool watch_wait_for_client(struct watch *w);
 
 /* --- watch_converted.c --- */
 /* A thread of its own writes what this watch gets; consumes q. from_now: it begins with what there

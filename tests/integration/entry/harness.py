@@ -66,12 +66,16 @@ def client_tls(certificate):
     return context
 
 
+def connect(who="admin"):
+    return http.client.HTTPSConnection("127.0.0.1", API_PORT, context=client_tls(who), timeout=PATIENCE)
+
+
 def ask(path, body=None, method=None, who="admin", token=None, headers=None):
     """who: a certificate, or None for anonymous. A token takes its place."""
     sent = {"Content-Type": "application/merge-patch+json" if method == "PATCH" else "application/json", "User-Agent": "entry", **(headers or {})}
     if token:
         sent["Authorization"] = "Bearer " + token
-    with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", API_PORT, context=client_tls(None if token else who), timeout=PATIENCE)) as c:
+    with contextlib.closing(connect(None if token else who)) as c:
         c.request(method or ("GET" if body is None else "POST"), path, None if body is None else json.dumps(body), sent)
         answer = c.getresponse()
         text = answer.read().decode(errors="replace")

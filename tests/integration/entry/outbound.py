@@ -1,13 +1,15 @@
 """Calls to other people's servers: certificates, answers, redirects, retries and DNS, for each kind of caller."""
 import base64
 import contextlib
+import itertools
 import json
 import socket
 import ssl
+import time
 
 import authentication
 from foreign import CLOSE, NO_LENGTH, RESET, Reply, b64, certificate_cases, in_turn, issue, redirect, requests, routes, serve, use_chain
-from harness import CONFIG, MAPS, OURS, PATIENCE, PKI, acting_as, apiserver, ask, check, in_background, observe, wait_for, write
+from harness import CONFIG, MAPS, OURS, PATIENCE, PKI, acting_as, apiserver, ask, check, connect, in_background, observe, wait_for, write
 
 CASES = certificate_cases()
 SERVERS = {name: serve(chain) for name, (chain, _, _) in CASES.items()}
@@ -183,16 +185,48 @@ def convert(request):
     return {**request.body, "request": None, "response": {"uid": asked["uid"], "result": {"status": "Success"}, "convertedObjects": objects}}
 
 
-def converted(name, client_config):
+@contextlib.contextmanager
+def converted_kind(name, client_config):
+    """Defines Net, which is stored as v1 and also served as v2. Yields its group."""
     group, path = f"{name}.outbound.test", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-    versions = [{"name": v, "served": True, "storage": v == "v1", "schema": {"openAPIV3Schema": {"type": "object"}}} for v in ("v1", "v2")]
+    schema = {"openAPIV3Schema": {"type": "object", "properties": {"text": {"type": "string"}}}}
+    versions = [{"name": v, "served": True, "storage": v == "v1", "schema": schema} for v in ("v1", "v2")]
     create(path, {"metadata": {"name": "nets." + group}, "spec": {
         "group": group, "scope": "Cluster", "names": {"plural": "nets", "kind": "Net"}, "versions": versions,
         "conversion": {"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": client_config}}}})
-    net = {"apiVersion": group + "/v2", "kind": "Net", "metadata": {"name": "n"}}
-    answer = wait_for(lambda: (a := ask(f"/apis/{group}/v2/nets", net)).status != 404 and a)
+    yield group
     ask(f"{path}/nets.{group}", method="DELETE")
+
+
+def create_net(group, version, name, text=""):
+    net = {"apiVersion": f"{group}/{version}", "kind": "Net", "metadata": {"name": name}, "text": text}
+    return wait_for(lambda: (a := ask(f"/apis/{group}/{version}/nets", net)).status != 404 and a)
+
+
+def converted(name, client_config):
+    with converted_kind(name, client_config) as group:
+        answer = create_net(group, "v2", "n")
     return "admitted" if answer.status == 201 else answer.body["message"]
+
+
+def check_slow_reader():
+    """The webhook makes the objects large. Together they exceed what a watch may queue, and the client reads late."""
+    def inflate(request):
+        review = convert(request)
+        for converted_object in review["response"]["convertedObjects"]:
+            converted_object["text"] = "x" * 100_000
+        return review
+
+    count, routes["/inflate"] = 500, inflate
+    with converted_kind("large", by_url(PLAIN.url + "/inflate")) as group:
+        for i in range(count):
+            create_net(group, "v1", f"n{i}")
+        with contextlib.closing(connect()) as connection:
+            connection.request("GET", f"/apis/{group}/v2/nets?watch=1")
+            wait_for(lambda: sum(len(r.body["request"]["objects"]) for r in requests["/inflate"]) >= count)
+            time.sleep(2)
+            events = itertools.islice(connection.getresponse(), count)
+            check("a slow client gets all initial events of converted objects", sum(b'"type":"ADDED"' in line for line in events), count)
 
 
 def check_conversion():
@@ -236,7 +270,7 @@ def extension_servers():
         resolver.bind((address, 53))
         resolver.settimeout(PATIENCE)
         with apiserver(wrapper=wrapper):
-            for step in check_certificates, check_rotation, check_answers, check_request, check_http, check_conversion, check_aggregation:
+            for step in check_certificates, check_rotation, check_answers, check_request, check_http, check_conversion, check_slow_reader, check_aggregation:
                 step()
             check_slow_dns(resolver)
 
