@@ -1,9 +1,10 @@
 """For tests in Python: a client of one apiserver, and checks that print as those of tests/lib.sh do."""
-import collections, http.client, json, os, ssl, time
+import atexit, collections, http.client, json, os, ssl, sys, time
 
 Answer = collections.namedtuple("Answer", "status body warnings")
 MERGE = "application/merge-patch+json"
 counts = collections.Counter()
+finished = False
 
 
 class Api:
@@ -63,6 +64,16 @@ def check_becomes(what, wanted, get):
     check_equal(what, wanted, wanted if eventually(lambda: get() == wanted) else get())
 
 
+@atexit.register
+def leave():
+    """Runs after the test's own exit handlers. Its threads may be using OpenSSL, which a normal exit would free under them."""
+    if finished:
+        sys.stdout.flush()
+        os._exit(counts[False] > 0)
+
+
 def finish():
+    global finished
+    finished = True
     print(f"{counts[True]} passed, {counts[False]} failed")
     raise SystemExit(counts[False] > 0)

@@ -18,4 +18,5 @@ if "OBSERVATIONS" in os.environ:
     with open(os.environ["OBSERVATIONS"], "w") as out:
         json.dump(harness.observations, out)
 print(f"{harness.results.count(True)} passed, {harness.results.count(False)} failed")
-sys.exit(not all(harness.results))
+sys.stdout.flush()
+os._exit(not all(harness.results))  # The servers' threads may be using OpenSSL, which a normal exit would free under them.
