@@ -3,8 +3,6 @@
  * class, volume mode and access modes; of equally small ones the first by name is chosen. */
 #include "common/volumes.h"
 #include <stdlib.h>
-#include <gnutls/crypto.h>
-#include <gnutls/gnutls.h>
 #include <stdio.h>
 #include <string.h>
 #include "common/json.h"
@@ -12,6 +10,7 @@
 #include "common/node_selector.h"
 #include "common/quantity.h"
 #include "common/selector.h"
+#include "common/sha256.h"
 
 static const char *annotation(const cJSON *o, const char *key)
 {
@@ -137,16 +136,6 @@ bool claim_is_of_pod(const cJSON *claim, const cJSON *pod)
 }
 
 /* --- of CSI drivers --- */
-
-char *sha256_hex(const char *text)
-{
-    unsigned char digest[32] = {0};
-    gnutls_hash_fast(GNUTLS_DIG_SHA256, text, strlen(text), digest);
-    char *hex = mem_alloc(65);
-    for (int i = 0; i < 64; i++)
-        hex[i] = "0123456789abcdef"[digest[i / 2] >> (i % 2 ? 0 : 4) & 15];
-    return hex;
-}
 
 char *volume_attachment_name(const char *driver, const char *handle, const char *node)
 {

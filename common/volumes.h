@@ -51,4 +51,3 @@ char *volume_attachment_name(const char *driver, const char *handle, const char 
 /* As a node's status.volumesInUse and volumesAttached name it:
  * "kubernetes.io/csi/<driver>^<handle>". */
 char *volume_unique_name(const char *driver, const char *handle);
-char *sha256_hex(const char *text);

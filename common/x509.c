@@ -8,14 +8,10 @@
 #include <string.h>
 #include "common/address.h"
 #include "common/mem.h"
+#include "common/x509_cleanup.h"
 
 #define PEM_CERTIFICATE "-----BEGIN CERTIFICATE-----"
 
-static void certificate_cleanup(gnutls_x509_crt_t *certificate)
-{
-    if (*certificate)
-        gnutls_x509_crt_deinit(*certificate);
-}
 static void key_cleanup(gnutls_x509_privkey_t *key)
 {
     if (*key)
@@ -31,10 +27,9 @@ static void request_cleanup(gnutls_x509_crq_t *request)
     if (*request)
         gnutls_x509_crq_deinit(*request);
 }
-#define cleanup_certificate __attribute__((cleanup(certificate_cleanup)))
-#define cleanup_key         __attribute__((cleanup(key_cleanup)))
-#define cleanup_public_key  __attribute__((cleanup(public_key_cleanup)))
-#define cleanup_request     __attribute__((cleanup(request_cleanup)))
+#define cleanup_key        __attribute__((cleanup(key_cleanup)))
+#define cleanup_public_key __attribute__((cleanup(public_key_cleanup)))
+#define cleanup_request    __attribute__((cleanup(request_cleanup)))
 
 /* Makes a call unless an earlier one has failed, and keeps the first error code in rc. */
 #define THEN(rc, call) ((rc) = (rc) < 0 ? (rc) : (call))

@@ -7,7 +7,7 @@
 #include <string.h>
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/volumes.h"
+#include "common/sha256.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/objects.h"
 #include "controller-manager/requests.h"

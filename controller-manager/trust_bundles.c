@@ -5,8 +5,8 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/pem_certificates.h"
+#include "common/sha256.h"
 #include "common/text.h"
-#include "common/volumes.h"
 #include "controller-manager/controller.h"
 #include "controller-manager/requests.h"
 

@@ -7,6 +7,7 @@
 #include "common/ingress/model.h"
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/network/slice_cache.h"
 #include "common/text.h"
 
 /* A value as nginx has it. */
@@ -31,14 +32,6 @@ struct backends {
     bool copy_is_stale;
 };
 
-/* NULL if the slice belongs to no Service. */
-static char *service_of_slice(const cJSON *slice)
-{
-    const char *name =
-        json_map_str(json_path(slice, "metadata.labels"), "kubernetes.io/service-name");
-    return name ? mem_printf("%s/%s", json_str_or(slice, "metadata.namespace", ""), name) : NULL;
-}
-
 static char *service_of_backend(const char *backend)
 {
     return mem_strndup(backend, (size_t)(strrchr(backend, '/') - backend));
@@ -46,7 +39,7 @@ static char *service_of_backend(const char *backend)
 
 static void index_by_service(const cJSON *slice, void (*add)(void *, const char *), void *ctx)
 {
-    cleanup_free char *key = service_of_slice(slice);
+    cleanup_free char *key = slice_service_key(slice);
     if (key)
         add(ctx, key);
 }
@@ -110,7 +103,7 @@ void backends_set(struct backends *b, const struct strmap *wanted)
 
 bool backends_note_slice(struct backends *b, const struct kube_object *slice)
 {
-    cleanup_free char *key = slice ? service_of_slice(slice->json) : NULL;
+    cleanup_free char *key = slice ? slice_service_key(slice->json) : NULL;
     pthread_mutex_lock(&b->lock);
     const struct served_service *served = strmap_get(&b->served, key);
     if (served)

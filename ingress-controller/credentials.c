@@ -10,8 +10,8 @@
 #include "common/informer.h"
 #include "common/json.h"
 #include "common/mem.h"
-#include "common/volumes.h"
 #include "common/ingress/http_rule.h"
+#include "common/sha256.h"
 #include "ingress-controller/key_pair.h"
 
 struct credentials {

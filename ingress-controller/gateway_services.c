@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "common/mem.h"
 #include "common/names.h"
-#include "common/volumes.h"
+#include "common/sha256.h"
 #include "ingress-controller/relay.h"
 
 #define LABEL   "app.kubernetes.io/component"

@@ -5,8 +5,8 @@
 #include "apiserver/auth/auth.h"
 #include "common/buf.h"
 #include "common/mem.h"
+#include "common/sha256.h"
 #include "common/strmap.h"
-#include "common/volumes.h"
 
 struct token {
     char *user, *uid;

@@ -94,13 +94,6 @@ gnutls_x509_crt_t certificate_from_der(const struct buf *der)
     return certificate;
 }
 
-void certificate_free(gnutls_x509_crt_t *certificate)
-{
-    if (*certificate)
-        gnutls_x509_crt_deinit(*certificate);
-    *certificate = NULL;
-}
-
 /* --- checks that the schema names --- */
 
 void check_user_annotations(const cJSON *annotations, const struct field_path *p,

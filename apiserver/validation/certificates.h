@@ -3,6 +3,7 @@
 #include <gnutls/x509.h>
 #include "apiserver/validation/common.h"
 #include "common/buf.h"
+#include "common/x509_cleanup.h"
 
 enum { POD_CERTIFICATE_SECONDS_MIN = 3600 };
 
@@ -19,5 +20,3 @@ char *trust_bundle_name_error(const char *name, const char *signer);
 
 /* Parses DER; NULL if it is malformed. */
 gnutls_x509_crt_t certificate_from_der(const struct buf *der);
-void certificate_free(gnutls_x509_crt_t *certificate);
-#define cleanup_certificate __attribute__((cleanup(certificate_free)))

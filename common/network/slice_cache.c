@@ -50,16 +50,23 @@ void slice_cache_free(struct slice_cache *cache)
     free(cache);
 }
 
+char *slice_service_key(const cJSON *slice)
+{
+    const char *name =
+        json_map_str(json_path(slice, "metadata.labels"), "kubernetes.io/service-name");
+    return name && *name ? mem_printf("%s/%s", json_str_or(slice, "metadata.namespace", ""), name)
+                         : NULL;
+}
+
 /* NULL for a slice that belongs to no Service. */
 static struct cached_slice *parse_slice(const struct slice_cache *cache, const cJSON *json,
                                         const struct cached_slice *old)
 {
-    const char *service =
-        json_map_str(json_path(json, "metadata.labels"), "kubernetes.io/service-name");
-    if (!service || !*service)
+    char *service_key = slice_service_key(json);
+    if (!service_key)
         return NULL;
     struct cached_slice *slice = mem_alloc(sizeof *slice);
-    slice->service_key = mem_printf("%s/%s", json_str_or(json, "metadata.namespace", ""), service);
+    slice->service_key = service_key;
     slice->record = cache->handlers.parse(cache->handlers.userdata, json, old ? old->record : NULL);
     return slice;
 }

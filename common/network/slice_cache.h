@@ -4,6 +4,9 @@
 #include <cjson/cJSON.h>
 #include <stddef.h>
 
+/* Returns "namespace/service", or NULL if the slice belongs to no Service. The caller frees it. */
+char *slice_service_key(const cJSON *slice);
+
 struct slice_cache_handlers {
     /* Makes the record of a slice. `previous` is the record that it replaces, or NULL. */
     void *(*parse)(void *userdata, const cJSON *slice, const void *previous);

@@ -4,6 +4,7 @@
 #include "common/json.h"
 #include "common/kube_client.h"
 #include "common/mem.h"
+#include "common/sha256.h"
 #include "common/volumes.h"
 #include "kubelet/credential/token.h"
 #include "kubelet/csi/csi.h"

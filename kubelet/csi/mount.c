@@ -6,11 +6,11 @@
 #include "common/kube_client.h"
 #include "common/log.h"
 #include "common/mem.h"
-#include "common/volumes.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/csi/csi.pb-c.h"
 #include "kubelet/files/mounts.h"
 #include "common/remove_tree.h"
+#include "common/sha256.h"
 #include "kubelet/spec/spec.h"
 #include <errno.h>
 #include <string.h>

@@ -3,6 +3,7 @@
  * status.volumesInUse both work by walking them. */
 #include "common/json.h"
 #include "common/mem.h"
+#include "common/sha256.h"
 #include "common/timefmt.h"
 #include "common/volumes.h"
 #include "kubelet/csi/csi.h"
