@@ -40,6 +40,8 @@ spec: {selector: {app: lines}, ports: [{port: 80, targetPort: lines}]}
 YAML
 check "the pods are ready" kn rollout status deployment/lines --timeout=90s
 LINES_IP=$(service_ip lines)
+lines_answer() { on worker-1 timeout $((2 * PATIENCE)) bash -c "exec 3<>/dev/tcp/$LINES_IP/80 && echo who >&3 && read -r <&3"; }
+check "their Service answers on the clients' node" eventually 20 lines_answer
 INGRESS_IP=$(k -n ingress-nginx get service ingress-nginx-controller -o jsonpath='{.spec.clusterIP}')
 short() { [ "$(field "$1" span_ms)" -le $READINESS_MS ] || { cat "$work/$1"; false; }; }
 # Nobody whose server is alive has a failure. A connection that has not come about has no server: "-".
