@@ -26,6 +26,7 @@ flows_of() { on worker-1 conntrack -L -s "$1" 2>/dev/null; }
 
 pod server worker-2 server 'echo started'
 comes_to "the server runs" '^started$' kn logs server
+kn wait pod/server --for=condition=Ready --timeout=20s >/dev/null # its log can be read before its status is written
 SERVER=$(field server podIP)
 eventually 10 on worker-1 curl -sf --max-time 2 "http://$SERVER:8080/"
 
@@ -43,7 +44,7 @@ spec: {podSelector: {matchLabels: {role: shut}}, policyTypes: [Ingress, Egress]}
 END
 client first shut
 comes_to "with the cluster's first policy it waits, and an event says why" 'wait until NetworkPolicies apply.*kube-proxy' held_back first
-check_equal "its container has not started" ContainerCreating "$(field first 'containerStatuses[0].state.waiting.reason')"
+comes_to "its container has not started" '^ContainerCreating$' field first 'containerStatuses[0].state.waiting.reason'
 signal_proxy KILL
 comes_to "after kube-proxy has restarted, the pod's first packet is dropped" '^blocked$' kn logs first
 check_fails "and nothing gets in" 'Timeout|timed out' on worker-2 curl -sS --connect-timeout 1 "http://$(field first podIP):8080/"
@@ -62,7 +63,7 @@ eventually 20 on worker-1 test ! -e "$lease/$address"
 on worker-1 sh -c "printf ${address%.*}.$((${address##*.} - 1)) >$lease/last_reserved_ip.0"
 client heir shut
 comes_to "a pod that gets its address waits too" 'wait until NetworkPolicies apply' held_back heir
-check_equal "the address is the same" "$address" "$(field heir podIP)"
+check_equal "the address is the same" "$address" "$(eventually_output 20 . field heir podIP)"
 signal_proxy CONT
 comes_to "it does not inherit the rules" '^blocked$' kn logs heir
 check_lacks "nor the tracked connections" ASSURED flows_of "$address"

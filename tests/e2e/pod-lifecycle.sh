@@ -50,7 +50,7 @@ check "the kubelet is killed and back" eventually 15 component_restarted worker-
 uid=$(field static-worker-1 '{.metadata.uid}')
 check "the file changes" manifest "echo second"
 check_output "and so does what runs" '^second$' eventually_output 20 '^second$' kn logs static-worker-1
-check "the mirror is a new one" mirror_replaced
+check "the mirror is a new one" eventually 10 mirror_replaced
 check_equal "one container runs, never two" 1 "$(on worker-1 pgrep -fc 'sleep 76543$')"
 on worker-1 sh -c "echo '{no pod' >$MANIFESTS/lifecycle-bad.yaml; rm $MANIFESTS/lifecycle-static.yaml"
 check "the file goes, and the mirror" eventually 15 gone static-worker-1
