@@ -125,6 +125,13 @@ says ns/stuck-ending 'ConfigMap kept is being deleted.*example.com/backup'
 echo "== nodes"
 k cordon worker-1 >/dev/null
 k taint node worker-2 stuck=yes:NoSchedule >/dev/null
+# The scheduler watches nodes and pods separately. A pod that fits nowhere shows what it knows of the nodes.
+scheduler_sees_taint() {
+    local name=probe-$RANDOM
+    apply pod "$name" '' 'nodeSelector: {disk: ssd}' && kn wait "pod/$name" --for=condition=PodScheduled=False --timeout=10s &&
+        kn get "pod/$name" -o jsonpath='{.status.conditions[*].message}' | grep 'untolerated taint' | grep 'were unschedulable'
+}
+check "the scheduler knows of the cordon and the taint" eventually 20 scheduler_sees_taint
 apply pod late >/dev/null
 says pod/late 'worker-1: cordoned +worker-2: the pod does not tolerate the taint stuck=yes:NoSchedule'
 says node/worker-1 'Pod guarded-.* cannot be evicted from worker-1: the PodDisruptionBudget guarded'
@@ -151,6 +158,14 @@ scale_ingress "$ingress_replicas" >/dev/null
 check "it is started again" k -n ingress-nginx rollout status deployment/ingress-nginx-controller --timeout=30s
 check "four more are stopped" services down
 check "and a container runtime" runtime down
+exited() { # sv does not wait for that
+    local host
+    for host in "${CONTROL_PLANES[@]}"; do
+        if component_runs "$host" scheduler || component_runs "$host" controller-manager; then return 1; fi
+    done
+    ! component_runs worker-2 kubelet
+}
+check "those that would act on new objects have exited" eventually 20 exited
 apply deployment unnoticed >/dev/null
 apply pod unscheduled >/dev/null
 apply pod unstarted '' 'nodeName: worker-2' >/dev/null
