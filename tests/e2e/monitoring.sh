@@ -85,8 +85,8 @@ for series in 'kubelet_pleg_relist_duration_seconds_count' 'kubelet_pleg_relist_
     'storage_operation_errors_total.*kubernetes.io/host-path' process_max_fds; do
     check "the kubelet has $series" eventually 25 positive "$series" kubelet /metrics
 done
-volumes() { total "volume_manager_total_volumes.*host-path.*$1" kubelet /metrics; }
-check_equal "one volume is desired but absent" 1 "$(($(volumes desired) - $(volumes actual)))"
+absent_volumes() { kubelet /metrics | awk '/^volume_manager_total_volumes.*host-path/ {n += ($1 ~ /desired/ ? $2 : -$2)} END {print n + 0}'; }
+comes_to "one volume is desired but absent" '^1$' absent_volumes
 check "kube-proxy measures how long the endpoint took" \
     eventually 10 positive kubeproxy_network_programming_duration_seconds_count proxy
 
