@@ -85,6 +85,7 @@ check_output "kubectl shows them" "req-[a-z0-9]+ +keys +default +[a-z]+-[0-9] +$
 first=$(requests keys | head -n 1)
 kn delete "$first" >/dev/null
 check "a deleted request is repeated" eventually 20 has_requests keys 6
+for name in denied failed; do eventually 40 has_requests $name 1; done
 check_equal "a request carries the source's settings" '7200 {"example.com/role":"web"}' \
     "$(requests denied 'jsonpath={.items[0].spec.maxExpirationSeconds} {.items[0].spec.unverifiedUserAnnotations}')"
 answer "$(requests denied)" Denied >/dev/null

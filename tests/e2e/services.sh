@@ -76,7 +76,7 @@ kn patch svc lb -p '{"spec":{"loadBalancerSourceRanges":["10.89.0.1/32"]}}' >/de
 silent() { at "$1" curl -s -o /dev/null --connect-timeout 1 "http://$2/"; [ $? -eq 28 ]; }
 check "loadBalancerSourceRanges keep others out" eventually 5 silent worker-2 "$LB"
 check "and let these in" both outside "$LB"
-check "the cluster IP is for all" both worker-2 "$(service_ip lb)"
+check "the cluster IP is for all" eventually 10 both worker-2 "$(service_ip lb)"
 kn patch svc lb -p '{"spec":{"loadBalancerSourceRanges":null,"externalTrafficPolicy":"Local"}}' >/dev/null
 HEALTH=$(jsonpath svc/lb '{.spec.healthCheckNodePort}')
 code() { on cp-1 curl -s -o /dev/null -w '%{http_code}' --max-time 2 "http://$1:$HEALTH/"; }

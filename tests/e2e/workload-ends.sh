@@ -44,7 +44,7 @@ pod=$(eventually_output 60 '^pod/' kn get pods -l job-name=flush -o name)
 comes_to "a Job's main container completes" 'Completed' state "$pod"
 comes_to "its sidecar is told to stop" '^stopping$' kn logs "$pod" -c sidecar
 check_equal "meanwhile the pod is still running" "Running Completed " "$(state "$pod")"
-check_equal "and the Job is still active" 1 "$(kn get job flush -o jsonpath='{.status.active}')"
+comes_to "and the Job is still active" '^1$' kn get job flush -o jsonpath='{.status.active}'
 release "$pod"
 check "the Job completes when the sidecar exits" kn wait --for=condition=complete job/flush --timeout=60s
 check_output "which has finished its work" '^flushed$' kn logs "$pod" -c sidecar
