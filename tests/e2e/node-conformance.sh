@@ -259,7 +259,7 @@ check "a readiness probe with a delay" ready late
 started=$(date -d "$(field late '{.status.containerStatuses[0].state.running.startedAt}')" +%s) since=$(date -d "$(condition late Ready .lastTransitionTime)" +%s)
 check "is not asked before" test $((since - started)) -ge 4
 check "a liveness probe over HTTP restarts" eventually 60 sh -c "[ \"\$('$KUBECTL' -n $NS get pod live-http -o jsonpath='{.status.containerStatuses[0].restartCount}')\" -ge 1 ]"
-check_output "says what was answered" 'Liveness probe failed: HTTP probe failed with statuscode: 404' event live-http 404
+check_output "says what was answered" 'Liveness probe failed: HTTP probe failed with statuscode: 404' event live-http 'statuscode: 404'
 check_output "a probe that takes too long" 'Readiness probe failed: command timed out|Readiness probe failed: command .* timed out' event slow-probe 'timed out'
 check "a startup probe that fails restarts" eventually 60 sh -c "[ \"\$('$KUBECTL' -n $NS get pod startup-fails -o jsonpath='{.status.containerStatuses[0].restartCount}')\" -ge 1 ]"
 check_output "by its own event" 'Startup probe failed' event startup-fails 'Startup probe failed'
