@@ -95,7 +95,8 @@ check "a pod to resize" pod sized '' '    command: [sleep, "65432"]
     resizePolicy: [{resourceName: memory, restartPolicy: RestartContainer}]'
 check "runs" ready sized
 node=$(field sized '{.spec.nodeName}')
-pid=$(on "$node" pgrep -f '^sleep 65432$')
+container=$(field sized '{.status.containerStatuses[0].containerID}')
+pid=$(container_pid "$node" "${container#*//}")
 check_output "with its cpu limit" '^10000' cgroup_value "$node" "$pid" cpu cpu.cfs_quota_us cpu.max
 resize() { kn patch pod "$1" --subresource resize -p "{\"spec\":{\"containers\":[{\"name\":\"main\",\"resources\":$2}]}}"; }
 check "kubectl patch --subresource resize" resize sized '{"requests":{"cpu":"70m"},"limits":{"cpu":"200m"}}'

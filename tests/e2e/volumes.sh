@@ -125,6 +125,7 @@ check "a claim for two pods, one after the other" claim twice 100Mi
 pod first '[{name: d, persistentVolumeClaim: {claimName: twice}}]' "$user" >/dev/null
 check "the first runs" ready first
 node=$(get pod first '{.spec.nodeName}')
+eventually 20 kn exec first -- grep -qx first /data/log
 kn delete pod first >/dev/null
 pod second '[{name: d, persistentVolumeClaim: {claimName: twice}}]' "$user" >/dev/null
 check "the second runs" ready second
