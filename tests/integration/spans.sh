@@ -17,7 +17,7 @@ start() { # program, flags...
 }
 post() { "${CURL[@]}" -H 'Content-Type: application/json' -d "$2" "$API$1"; }
 patch() { "${CURL[@]}" -X PATCH -H 'Content-Type: application/merge-patch+json' -d "$2" "$API$1"; }
-spans() { jq -src "$1" "$SPANS"; }
+spans() { head -n "$(wc -l <"$SPANS")" "$SPANS" | jq -src "$1"; } # the collector may be in the middle of a line
 # writes RESOURCE NAME FILTER: the filter's output for each write of the object, on one line.
 writes() { spans "map(select(.name == \"write\" and .\"k8s.object.resource\" == \"$1\" and .\"k8s.object.name\" == \"$2\") | $3 | tostring) | join(\" \")"; }
 threads() { cat /proc/"$1"/task/*/comm; }
@@ -50,7 +50,8 @@ chain() {
         | reverse | map("\(."skiff.verb" // ."skiff.controller"):\(."k8s.object.kind")") | join(" ")'
 }
 comes_to "a pod's creation leads back to the Deployment" \
-    '^create:Deployment deployment:Deployment create:ReplicaSet replicaset:ReplicaSet create:Pod$' chain '.name == "write" and ."k8s.object.kind" == "Pod"'
+    '^create:Deployment deployment:Deployment create:ReplicaSet replicaset:ReplicaSet create:Pod$' \
+    chain '."k8s.object.kind" == "Pod" and ."skiff.verb" == "create" and ."skiff.subresource" == null'
 check_output "steps and writes agree on revisions, IDs and owners" '^true$' spans 'INDEX(.id) as $by_id | first(.[] | select(."skiff.controller" == "replicaset"))
     | $by_id[.parent] as $cause | . as $step | first($by_id[] | select(."skiff.revision" == $step."skiff.wrote"[0])) as $effect
     | $cause."skiff.revision" == ."skiff.woken_by"[0] and $cause.trace == .trace and $effect.links == [.id] and ."skiff.queue.wait_us" > 0
