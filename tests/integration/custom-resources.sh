@@ -187,8 +187,10 @@ k -n t patch shelf a --type=merge -p '{"spec":{"wood":"pine"}}' >/dev/null
 check_output "and written" '^stable.example.com/v1 pine stable.example.com/v1$' k -n t get shelf a s -o jsonpath='{.items[0].apiVersion} {.items[0].spec.wood} {.items[1].apiVersion}'
 LAST=$(change '[{"op":"remove","path":"/spec/versions/0"}]')
 check_output "a version that objects are stored as stays" 'status.storedVersions\[0\]: Invalid value: "v1": missing from spec.versions; v1 was previously a storage version' printf '%s\n' "$LAST"
-change '[{"op":"replace","path":"/spec/versions/0/storage","value":true},{"op":"replace","path":"/spec/versions/1/storage","value":false}]' >/dev/null
+change '[{"op":"replace","path":"/spec/versions/0/storage","value":true},{"op":"replace","path":"/spec/versions/1/storage","value":false},
+    {"op":"replace","path":"/spec/versions/0/additionalPrinterColumns/0/name","value":"Breadth"}]' >/dev/null
 check_equal "clients are told to prefer v1" v1 "$(k get --raw /apis/stable.example.com | jq -r .preferredVersion.version)"
+eventually_output 5 BREADTH k2 -n t get shelves >/dev/null # a watch that began before this last change would end with it
 "$KUBECTL" --server="$API2" -n t get shelves -w -o name >"$CP_DIR/watch" 2>&1 &
 watcher=$!
 eventually 5 grep -q '/a' "$CP_DIR/watch"
