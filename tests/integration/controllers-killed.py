@@ -167,9 +167,13 @@ def judge(history):
 
 
 def wait_for_history(history):
+    def has_caught_up(resource, uids):
+        last = {c.object["metadata"]["uid"]: c.type for c in list(history) if c.resource == resource}
+        return uids <= last.keys() and all(last[uid] == "DELETED" for uid in last.keys() - uids)
+
     for resource in ("pods", "persistentvolumeclaims", "jobs"):
         uids = {o["metadata"]["uid"] for o in api.must("GET", path(resource))["items"]}
-        eventually(lambda: uids <= {c.object["metadata"]["uid"] for c in list(history)})
+        eventually(lambda: has_caught_up(resource, uids))
 
 
 api = connect()
