@@ -13,12 +13,13 @@ start_single() { STORE_CLUSTER=4 store_start 4; }
 save() { store_kill 4 && cp -r "$DIR/m4" "$DIR/$1"; }
 load() { rm -rf "$DIR/m4" "$DIR/m4.log" && cp -r "$DIR/$1" "$DIR/m4"; }
 overwrite() { dd if="$1" of="$raft/open-1" bs=512 seek="$2" count=1 conv=notrunc status=none; } # source, sector
+is_marked() { od -An -v -tu8 -w512 "$DIR/m$1/member/committed" | awk -v n="$2" '$1 >= n {found = 1} END {exit !found}'; } # member, index; a slot in each sector
 yes garbage | head -c 512 >"$DIR/garbage"
 
 start_single
 eventually 10 healthy 4
 post_each 4 'range(100) | ["kv/put", {key: "k/\(.)", value: ("v" * 500)}]'
-sleep 0.3 # for member/committed, which may be a tick behind
+eventually 10 is_marked 4 "$(post 4 maintenance/status | jq -r .raftAppliedIndex)" # member/committed is written later
 save long
 start_single # closes that segment and begins another
 eventually 10 writes 4

@@ -6,6 +6,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh
 store_begin repair 24200
+export ETCDCTL_COMMAND_TIMEOUT=$((10 * PATIENCE))s
 COMMON=(--snapshot-count 30 --snapshot-compression-bytes 0 --experimental-initial-corrupt-check --initial-cluster-token "$DIR")
 KEYS=0
 
@@ -27,6 +28,7 @@ overwrite() { dd if="${3:-/dev/urandom}" of="$1" bs=1 seek="$2" count=64 conv=no
 last_of() { printf '%s\n' "$@" | tail -n 1; }
 in_use() { grep -l value "$member"/raft/open-* | head -n 1; }
 last_value_in() { grep -abo valuevalue "$1" | tail -n 1 | cut -d: -f1; }
+is_marked() { od -An -v -tu8 -w512 "$DIR/m$1/member/committed" | awk -v n="$2" '$1 >= n {found = 1} END {exit !found}'; } # member, index; a slot in each sector
 
 damage() { # the kind of damage to $member
     case $1 in
@@ -52,7 +54,7 @@ for i in 2 3; do
     store_start $i "${COMMON[@]}" --initial-cluster "$(cluster $(seq $i))" --initial-cluster-state existing
     eventually 10 healthy $i
 done
-add_keys 1 100
+eventually 10 add_keys 1 100
 
 victim=0
 for kind in "an emptied directory" "an open segment" "the last write" "a closed segment" "a missing segment" "a snapshot file" \
@@ -60,14 +62,14 @@ for kind in "an emptied directory" "an open segment" "the last write" "a closed 
     victim=$((victim % 3 + 1)) member=$DIR/m$victim/member
     old=$(id_of $victim)
     # Afterwards the member has closed segments, a snapshot of its own, and values in its open segment.
-    add_keys $victim 40
+    eventually 10 add_keys $victim 40
     store_stop $victim
     flags=${STORE_FLAGS[$victim]}
     store_start $victim "$flags" --snapshot-count 1000
     STORE_FLAGS[$victim]=$flags
     eventually 10 healthy $victim
     eventually 10 add_keys $victim 5
-    sleep 0.3 # for member/committed, which may be a tick behind
+    eventually 10 is_marked $victim "$(post $victim maintenance/status | jq -r .raftAppliedIndex)" # member/committed is written later
     store_kill $victim
     damage "$kind"
     : >"$DIR/m$victim.log"
