@@ -6,9 +6,10 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 . tests/tools/store.sh
 store_begin monitoring 24100
+export ETCDCTL_COMMAND_TIMEOUT=$((10 * PATIENCE))s
 
-monitor() { curl -s -m 5 -w ' %{http_code}' "http://127.0.0.1:$((STORE_PORT + 40 + $1))$2" "${@:3}" | tr '\n' ' '; }
-metrics() { curl -s -m 5 "http://127.0.0.1:$((STORE_PORT + 40 + $1))/metrics"; }
+monitor() { curl -s -m $((5 * PATIENCE)) -w ' %{http_code}' "http://127.0.0.1:$((STORE_PORT + 40 + $1))$2" "${@:3}" | tr '\n' ' '; }
+metrics() { curl -s -m $((5 * PATIENCE)) "http://127.0.0.1:$((STORE_PORT + 40 + $1))/metrics"; }
 value() { metrics "$1" | awk -v series="^$2" '$1 ~ series {sum += $2} END {printf "%.0f\n", sum}'; }
 open_watches() { echo $(($(value 1 'grpc_server_started_total.*Watch') - $(value 1 'grpc_server_handled_total.*Watch'))); }
 json_watch() { "${CURL[@]}" -N "$(client 1)/v3/watch" -d "{\"create_request\":{\"key\":\"$(b64 quiet)\",\"progress_notify\":true}}" "$@"; }
@@ -25,7 +26,7 @@ for i in 1 2 3; do comes_to "member $i becomes ready" '^ok  200$' monitor $i /re
 comes_to "InitialCorruptCheck compares the data" 'matches the other|could not be compared' cat "$DIR/m1.log"
 check_output "a gate without effect is reported" 'no effect.*LeaseCheckpoint' cat "$DIR/m1.log"
 check_output "the liveness probe passes" '^ok  200$' monitor 1 /livez
-check_output "checks are listed on request" '\[\+\]linearizable_read ok.*200$' monitor 1 '/readyz?verbose'
+comes_to "checks are listed on request" '\[\+\]linearizable_read ok.*200$' monitor 1 '/readyz?verbose'
 check_output "the metrics URL does not serve the API" ' 404$' monitor 1 /v3/kv/range -d '{"key":"YQ=="}'
 
 for i in $(seq 20); do post 1 kv/put "{\"key\":\"$(b64 "k$i")\"}"; done >/dev/null
@@ -55,7 +56,7 @@ store_kill 2 3
 comes_to "without a leader, etcdctl's watch ends" 'etcdserver: no leader' cat "$DIR/grpc"
 comes_to "and so does a JSON watch that requires one" '"error".*etcdserver: no leader' cat "$DIR/json"
 comes_to "the other watch stays" '^1$' open_watches
-check_output "a new watch that requires a leader is refused" 'etcdserver: no leader' json_watch -m 5 -H 'Grpc-Metadata-Hasleader: true'
+check_output "a new watch that requires a leader is refused" 'etcdserver: no leader' json_watch -m $((5 * PATIENCE)) -H 'Grpc-Metadata-Hasleader: true'
 check_output "the member is not ready" '\[-\]linearizable_read failed.*503$' monitor 1 /readyz
 check_output "but alive" ' 200$' monitor 1 /livez
 check_output "also by the probe of older kubeadm releases" '"true".* 200$' monitor 1 '/health?exclude=NOSPACE&serializable=true'

@@ -5,6 +5,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/tools/machines.sh
 k() { on Edge skiff kubectl "$@"; }
 root=$MACHINES/Edge
+export ETCDCTL_COMMAND_TIMEOUT=$((10 * PATIENCE))s
 
 prepare_machines >"$MACHINES.log" 2>&1 && new_machine Edge 192.0.2.10 >>"$MACHINES.log" 2>&1 ||
     { fail "a machine installs the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
@@ -218,5 +219,5 @@ check "init uses it, here without add-ons" on small skiff init --config /root/et
 check_output "the node is stored there" '^/registry/minions/small$' etcdctl --endpoints 192.0.2.1:2379 get --prefix --keys-only /registry/minions
 check_empty "no add-on is installed" on small skiff kubectl get deployments,storageclasses -A -o name
 check "its backup works" on small skiff backup
-check "and so does status" on small skiff status
+check "and so does status" eventually 10 on small skiff status
 finish

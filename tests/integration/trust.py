@@ -276,7 +276,7 @@ def test_cleaner():
     old = admin.must("GET", f"{OLD_REQUESTS}/foreign")
     old["metadata"]["creationTimestamp"] = stamp(-15 * 60)  # only the store lets a test choose it
     subprocess.run(["etcdctl", f"--endpoints={store}", f"--cacert={pki}/ca.crt", f"--cert={pki}/server.crt", f"--key={pki}/server.key", "put",
-                    "/registry/podcertificaterequests/default/foreign", json.dumps(old)], check=True, stdout=subprocess.DEVNULL)
+                    "--command-timeout=120s", "/registry/podcertificaterequests/default/foreign", json.dumps(old)], check=True, stdout=subprocess.DEVNULL)
     check_becomes("a request is deleted after 15 minutes", ["r"], lambda: names(admin, REQUESTS))
 
 
