@@ -253,6 +253,7 @@ route team '[team.test]' "[{backendRefs: [{name: a, port: 80, namespace: $NS}]}]
 visitor() { k -n $OTHER get httproute "$1" -o jsonpath="{range .status.parents[0].conditions[?(@.type=='$2')]}{.status} {.reason} {.message}{end}"; }
 check_output "a listener for all takes another namespace's route" '^True Accepted' eventually_output 10 True visitor visitor Accepted
 check_output "whose backend here needs a grant" '^False RefNotPermitted' visitor visitor ResolvedRefs
+await_each 500 status v.wild.test / # until then, the route for *.wild.test answers
 check_equal "and without it is an error" 500 "$(eventually_output 10 '^[235]' status v.wild.test /)"
 kn apply -f - >/dev/null <<YAML
 apiVersion: gateway.networking.k8s.io/v1beta1
