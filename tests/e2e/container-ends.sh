@@ -129,7 +129,8 @@ comes_to "a container could not start" '^Running ghost=0,terminated long=0,runni
 id=$(field ghost '{.status.containerStatuses[0].containerID}')
 kn exec ghost -c long -- ln -s /bin/busybox /late/sleep
 ghosts() { on $HOST pgrep -fc '^/late/sleep 54321$'; }
-haunt() { on $HOST ctr -n k8s.io tasks start --detach --null-io "${id#*://}" && [ "$(ghosts)" = 1 ]; }
+one_ghost() { [ "$(ghosts)" = 1 ]; }
+haunt() { on $HOST ctr -n k8s.io tasks start --detach --null-io "${id#*://}" && eventually 5 one_ghost; }
 check "and runs all the same" haunt
 on $HOST pkill -9 -x kubelet
 comes_to "the next kubelet ends it" '^0$' ghosts
