@@ -40,7 +40,7 @@ node=$(field env '{.spec.nodeName}')
 container=$(field env '{.status.containerStatuses[0].containerID}')
 container=${container#containerd://}
 pid=$(container_pid "$node" "$container")
-environment=$(on "$node" sh -c "tr '\0' '\n' </proc/$pid/environ")
+environment=$(eventually_output 10 '^NODE=' on "$node" sh -c "tr '\0' '\n' </proc/$pid/environ")
 check_output "fieldRef" "^NODE=$node\$" echo "$environment"
 check_output "configMapKeyRef" '^COLOR=red$' echo "$environment"
 check_output "secretKeyRef" '^PASSWORD=hunter2$' echo "$environment"
