@@ -97,7 +97,7 @@ check "the pod runs" ready early
 last_call() { on worker-1 jq -rs "map(select(.method == \"$1\")) | last | $2" "$LOG"; }
 check_output "the driver has the volume's mountOptions" '^noatime$' last_call NodeStageVolume '.volumeCapability.mount.mountFlags[]'
 check_output "with the domain that its kubelet's flags give: they win over the file" 'svc.cluster.local' kn exec early -- cat /etc/resolv.conf
-check_output "on the driver's volume" '^early$' on worker-1 cat "$DATA/vol-1/log"
+comes_to "on the driver's volume" '^early$' on worker-1 cat "$DATA/vol-1/log"
 check_output "the driver was told of volume, secret and pod" '^blue aHVudGVyMg==|^blue hunter2' on worker-1 sh -c "jq -r 'select(.method==\"NodeStageVolume\") | .volumeContext.color + \" \" + .secrets.password' $LOG | head -n 1"
 check_output "and of the pod" '^early$' on worker-1 sh -c "jq -r 'select(.method==\"NodePublishVolume\") | .volumeContext[\"csi.storage.k8s.io/pod.name\"]' $LOG"
 pod second '[{name: v, persistentVolumeClaim: {claimName: e2e-csi, readOnly: true}}]' >/dev/null
