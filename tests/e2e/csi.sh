@@ -138,9 +138,9 @@ pod grow '[{name: v, persistentVolumeClaim: {claimName: e2e-csi-grow}}]' >/dev/n
 check "a pod runs" ready grow
 capacity() { kn get pvc e2e-csi-grow -o jsonpath='{.status.capacity.storage}'; }
 check_equal "with as much as there is" 1Gi "$(capacity)"
-# What an external resizer does, by hand.
-k patch pv e2e-csi-grow --type=merge -p '{"spec":{"capacity":{"storage":"2Gi"}}}' >/dev/null
+# What an external resizer does, by hand. The condition comes first: the kubelet acts on the larger volume alone.
 kn patch pvc e2e-csi-grow --subresource=status --type=merge -p '{"status":{"conditions":[{"type":"FileSystemResizePending","status":"True"}]}}' >/dev/null
+k patch pv e2e-csi-grow --type=merge -p '{"spec":{"capacity":{"storage":"2Gi"}}}' >/dev/null
 # A pod is looked at once a minute, or when it changes; the kubelet's copy of its claim may be a second old by then.
 grown() { kn annotate pod grow --overwrite "look=$SECONDS" >/dev/null && capacity; }
 check_output "the claim has it when the driver has made the file system larger" '^2Gi$' eventually_output 75 2Gi grown
