@@ -86,7 +86,11 @@ uid=$(kn get plant owner -o jsonpath='{.metadata.uid}')
 kn apply -f - >/dev/null <<END
 ---
 {apiVersion: v1, kind: ConfigMap, metadata: {name: owned, ownerReferences: [{apiVersion: garden.example.com/v1, kind: Plant, name: owner, uid: $uid, blockOwnerDeletion: true}]}}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: stray, ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: none, uid: 00000000-0000-4000-8000-000000000001}]}}
 END
+# The collector sees ConfigMaps in order, but independently of Plants.
+check "the collector has seen the owned one" eventually 15 not_found kn get cm stray
 check_output "foreground: owner after owned" 'deleted' kn delete plant owner --cascade=foreground --timeout=15s
 check_empty "both are gone" kn get cm/owned plant/owner --ignore-not-found -o name
 
