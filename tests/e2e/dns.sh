@@ -122,6 +122,7 @@ check_output "and the search path" "^search $NS.$ZONE $ZONE cluster.local\$" app
 check_output "a short name, from a pod" "$ip" app nslookup "web.$NS.$ZONE"
 check_output "an endpoint of a cluster IP by its address" "^$app_ip\$" by_each . ask "$(dashes "$app_ip").web-app.$NS.$ZONE"
 check_output "and back" "^$(dashes "$app_ip").web-app.$NS.$ZONE.\$" ask -x "$app_ip"
+for host in "${WORKERS[@]}"; do eventually 10 who "$host" "$(service_ip web-app)" >/dev/null; done # kube-proxy has its own pace
 check_output "a web page by a short name" '^web-app-' app wget -qO- http://web-app/cgi-bin/who
 check_output "by namespace" '^web-app-' app wget -qO- "http://web-app.$NS/cgi-bin/who"
 nest() { k -n my-nest-app exec deploy/my-nest-app -- node -e "$1"; }
