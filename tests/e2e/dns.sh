@@ -186,8 +186,10 @@ check "a server's pod is deleted" k -n kube-system delete pod "$pod" --wait=true
 check "another one takes its place" eventually 30 both_ready
 check_empty "no question was lost" cat "$asking.lost"
 : >"$asking.lost"
+restart_counts() { k -n kube-system get pods -l k8s-app=kube-dns -o jsonpath='{.items[*].status.containerStatuses[0].restartCount}'; }
+counts_before=$(restart_counts) # earlier suites restart nodes
 check "a server is killed" on worker-2 pkill -9 -x dns
-restarted() { [ "$(k -n kube-system get pods -l k8s-app=kube-dns -o jsonpath='{.items[*].status.containerStatuses[0].restartCount}' | tr -d ' ')" != 00 ]; }
+restarted() { local counts && counts=$(restart_counts) && [ "$counts" != "$counts_before" ]; }
 check "and comes back" eventually 30 restarted
 check "ready" eventually 30 both_ready
 rm "$asking"
