@@ -74,8 +74,15 @@ check_output "the signers' roles exist" 'approver' k get clusterrole system:cert
 # Not as members of system:nodes, which may all renew their certificates in a cluster of `skiff init`.
 node() { request "$@" | k create --as="${2##*CN=}" --as-group=system:authenticated -f - 2>&1; }
 k create clusterrolebinding e2e-requesters --clusterrole=system:node-bootstrapper --user=system:node:e2e-node --user=system:node:e2e-node-2 >/dev/null
-may_ask() { k auth can-i create csr --as=system:node:e2e-node --as-group=system:authenticated; }
-eventually 10 may_ask
+may_ask() { # host: each API server learns of the binding in its own time
+    local pki=/etc/kubernetes/pki
+    on "$1" curl -sSf --max-time 20 --cacert $pki/ca.crt --cert $pki/apiserver-kubelet-client.crt --key $pki/apiserver-kubelet-client.key \
+        -H 'Content-Type: application/json' https://127.0.0.1:6443/apis/authorization.k8s.io/v1/subjectaccessreviews \
+        -d '{"apiVersion":"authorization.k8s.io/v1","kind":"SubjectAccessReview","spec":{"user":"system:node:e2e-node",
+            "resourceAttributes":{"verb":"create","group":"certificates.k8s.io","resource":"certificatesigningrequests"}}}' | jq .status.allowed
+}
+may_ask_everywhere() { for host in "${CONTROL_PLANES[@]}"; do may_ask "$host" | grep -qx true || return; done; }
+check "all API servers let a node ask" eventually 10 may_ask_everywhere
 node e2e-node /O=system:nodes/CN=system:node:e2e-node $KUBELET '[client auth, digital signature]' >/dev/null
 check_equal "who asks is who sent it" system:node:e2e-node "$(k get csr e2e-node -o jsonpath='{.spec.username}')"
 node e2e-node-2 /O=system:nodes/CN=system:node:e2e-node-2 $KUBELET '[client auth, digital signature]' >/dev/null
