@@ -140,8 +140,10 @@ bool auth_authenticate_token(const char *token, const cJSON *audiences, bool may
     if (token_file_authenticate(token, user))
         return check_audiences(wanted, NULL, found, err);
     cleanup_error struct error *of_account = NULL, *of_issuer = NULL, *of_webhook = NULL;
-    if (token_authenticate(token, audiences, user, found, &of_account))
+    if (token_authenticate(token, audiences, may_wait, user, found, &of_account))
         return true;
+    if (error_is(of_account, AUTH_MUST_WAIT))
+        return auth_must_wait(err);
     cleanup_json cJSON *local = user_of_local_token(token, may_wait, &of_issuer), *review = NULL;
     if (!local && !error_is(of_issuer, AUTH_MUST_WAIT))
         review = token_webhook_review(token, wanted, may_wait, &of_webhook);

@@ -157,6 +157,14 @@ static bool refuse(struct error **err, const char *why)
     return false;
 }
 
+#define INVALIDATED "TokenInvalidated"
+
+bool token_invalidated(struct error **err, const char *why)
+{
+    error_set(err, 401, INVALIDATED, "%s", why);
+    return false;
+}
+
 static bool check_times(const cJSON *claims, struct error **err)
 {
     int64_t now = time_now_seconds(), expires = json_int(claims, "exp", 0);
@@ -172,19 +180,19 @@ static bool check_bound(const cJSON *own, const char *ns, const char *account, s
 {
     if (!exists_with_uid("serviceaccounts", ns, account,
                          json_str_or(own, "serviceaccount.uid", "")))
-        return refuse(err, "service account token has been invalidated: its account is gone");
+        return token_invalidated(err, "service account token has been invalidated: its account is gone");
     if (json_get(own, "pod") && !exists_with_uid("pods", ns, json_str_or(own, "pod.name", ""),
                                                  json_str_or(own, "pod.uid", "")))
-        return refuse(err, "service account token has been invalidated: its pod is gone");
+        return token_invalidated(err, "service account token has been invalidated: its pod is gone");
     if (json_get(own, "secret") &&
         !exists_with_uid("secrets", ns, json_str_or(own, "secret.name", ""),
                          json_str_or(own, "secret.uid", "")))
-        return refuse(err, "service account token has been invalidated: its secret is gone");
+        return token_invalidated(err, "service account token has been invalidated: its secret is gone");
     /* A pod's token names the node for the record alone. */
     if (json_get(own, "node") && !json_get(own, "pod") &&
         !exists_with_uid("nodes", "", json_str_or(own, "node.name", ""),
                          json_str_or(own, "node.uid", "")))
-        return refuse(err, "service account token has been invalidated: its node is gone");
+        return token_invalidated(err, "service account token has been invalidated: its node is gone");
     return true;
 }
 
@@ -217,8 +225,8 @@ static void set_user(struct api_user *out, const cJSON *claims, const cJSON *own
     add_extra(out, "pod-uid", json_str(own, "pod.uid"));
 }
 
-bool token_authenticate(const char *token, const cJSON *audiences, struct api_user *out,
-                        cJSON **found, struct error **err)
+static bool authenticate_from_cache(const char *token, const cJSON *audiences, struct api_user *out,
+                                    cJSON **found, struct error **err)
 {
     cleanup_json cJSON *claims = claims_of(token, err);
     if (!claims)
@@ -256,6 +264,24 @@ bool token_authenticate(const char *token, const cJSON *audiences, struct api_us
     if (found)
         *found = json_dup(both);
     return true;
+}
+
+bool token_authenticate(const char *token, const cJSON *audiences, bool may_wait,
+                        struct api_user *out, cJSON **found, struct error **err)
+{
+    struct error *why = NULL;
+    if (authenticate_from_cache(token, audiences, out, found, &why))
+        return true;
+    if (!error_is(why, INVALIDATED) || !tokens.storage) {
+        error_move(err, why);
+        return false;
+    }
+    /* Another apiserver may have issued it for an object that this one has not seen yet. */
+    error_free(why);
+    if (!may_wait)
+        return auth_must_wait(err);
+    return storage_catch_up(tokens.storage, err) &&
+           authenticate_from_cache(token, audiences, out, found, err);
 }
 
 /* --- giving one --- */

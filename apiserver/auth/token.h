@@ -7,9 +7,10 @@
 /* Loads the keys of config; without any, no token is good and none is given. */
 bool token_start(const struct api_config *config, struct storage *storage, struct error **err);
 /* Whose token is it? audiences: array of strings of which one must be named by the token, or NULL
- * for the API's own. *found (may be NULL): those that are, a new array. Does not block. */
-bool token_authenticate(const char *token, const cJSON *audiences, struct api_user *out,
-                        cJSON **found, struct error **err);
+ * for the API's own. *found (may be NULL): those that are, a new array. It waits for the store
+ * only if the cache lacks what the token names. */
+bool token_authenticate(const char *token, const cJSON *audiences, bool may_wait,
+                        struct api_user *out, cJSON **found, struct error **err);
 /* What tokens for this API are meant for: an array of strings. */
 const cJSON *token_api_audiences(void);
 /* Those of `wanted` that are `named` (a string or an array); a new array. */

@@ -147,10 +147,8 @@ bool token_authenticate_secret(const char *token, const cJSON *claims, struct ap
     bool known = *ns && *account && !strcmp(json_str_or(claims, "sub", ""), user) && s &&
                  !strcmp(s->uid, uid);
     cleanup_json cJSON *secret = known ? secret_with(ns, name, token) : NULL;
-    if (!secret) {
-        error_setf(err, "service account token has been invalidated");
-        return false;
-    }
+    if (!secret)
+        return token_invalidated(err, "service account token has been invalidated");
     token_note_use(ns, secret);
     if (json_map_str(json_path(secret, "metadata.labels"), INVALID_SINCE)) {
         error_setf(err,

@@ -137,7 +137,7 @@ static void unblock(void *userdata, const struct error *err)
     pthread_mutex_unlock(&b->mutex);
 }
 
-static bool wait_consistent(struct storage *s, struct error **err)
+bool storage_catch_up(struct storage *s, struct error **err)
 {
     struct block b = {.mutex = PTHREAD_MUTEX_INITIALIZER, .cond = PTHREAD_COND_INITIALIZER};
     storage_consistent(s, unblock, &b);
@@ -163,7 +163,7 @@ struct stored *storage_get(struct storage *s, const struct resource *r, const ch
                            const char *name, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c || !wait_consistent(s, err) || !cache_readable(c, ns, name, err))
+    if (!c || !storage_catch_up(s, err) || !cache_readable(c, ns, name, err))
         return NULL;
     struct stored *o = cache_get(c, ns, name);
     if (!o)
@@ -183,7 +183,7 @@ bool storage_list_packed(struct storage *s, const struct resource *r, const char
                          struct stored ***items, size_t *count, uint64_t *revision, struct error **err)
 {
     struct cache *c = need_cache(s, r, err);
-    if (!c || !wait_consistent(s, err) || !cache_readable(c, ns, "", err))
+    if (!c || !storage_catch_up(s, err) || !cache_readable(c, ns, "", err))
         return false;
     uint64_t at;
     struct tree_root *root = cache_snapshot(c, &at);

@@ -22,6 +22,8 @@ struct storage_claim {
     cJSON *object; /* what is stored there; NULL: the key of the object that it belongs to */
 };
 
+/* Blocks until the caches have everything that the store held when this was called. */
+bool storage_catch_up(struct storage *s, struct error **err);
 /* Consistent read. NULL and 404 NotFound (with Kubernetes' message and details) when absent. */
 struct stored *storage_get(struct storage *s, const struct resource *r, const char *ns,
                            const char *name, struct error **err);

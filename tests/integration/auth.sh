@@ -170,6 +170,21 @@ check_output "the issuer's discovery" '"issuer":"https://kubernetes.default.svc.
 check_output "the keys" '"use":"sig","kty":"EC","kid":"[A-Za-z0-9_-]{43}","crv":"P-256","alg":"ES256","x":"[A-Za-z0-9_-]{43}","y":"[A-Za-z0-9_-]{43}".* 200$' bearer "$default" /openid/v1/jwks
 check_output "not for everybody" ' 403$' anonymous /openid/v1/jwks
 
+# A third apiserver reaches the store through a relay, which is paused while an account and its token are made.
+node_relay='net.createServer(c => stream.pipeline(c, net.connect(+process.argv[2], "127.0.0.1"), c, () => {})).listen(+process.argv[1], "127.0.0.1")'
+env node -e "$node_relay" $((CP_PORT + 50)) "$CP_PORT" &
+relay=$!
+CP_PIDS+=("$relay")
+CP_PORT=$((CP_PORT + 50)) CP_STORE=etcd CP_SINGLE=1 control_plane_apiserver 2
+behind=https://127.0.0.1:$((CP_PORT + 62))
+check "an apiserver behind a relay is ready" eventually 20 "${CURL[@]}" -f "$behind/readyz"
+kill -STOP "$relay"
+k create serviceaccount newcomer -n team >/dev/null
+newcomer=$(k create token newcomer -n team)
+{ sleep 0.5 && kill -CONT "$relay"; } &
+API=$behind check_output "it accepts the token of an account that it has not seen yet" ' 200$' bearer "$newcomer" /api
+control_plane_kill "${CP_APISERVER[2]}" "$relay"
+
 # --- metrics of the other programs, by token ------------------------------------------------------------------------
 k create serviceaccount scraper -n team >/dev/null
 scraper=$(k create token scraper -n team)
