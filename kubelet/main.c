@@ -591,6 +591,14 @@ static bool run_kubelet(struct error **err)
     if (!setup_node(&k, &node, &facts, err) || !resource_managers_start(&k, &flags.managers, &facts, err) ||
         !pod_resources_serve(&k, err))
         return false;
+    if (flags.provider_config && *flags.provider_config) {
+        k.credential_providers = credential_providers_load(
+            flags.provider_config, flags.provider_bin_dir ? flags.provider_bin_dir : "", err);
+        if (!k.credential_providers)
+            return false;
+    }
+    uint64_t image_bytes;
+    cri_image_fs(&k.cri, &image_bytes, &k.image_dir, NULL);
     volume_stats_start(&k, flags.volume_stats_ms);
     if (!start_server(&k, clients.client, err))
         return false;
@@ -598,6 +606,7 @@ static bool run_kubelet(struct error **err)
     struct node_agent *agent = node_agent_start(&k, &node, &facts);
     k.node_object = node_agent_object;
     __atomic_store_n(&k.agent, agent, __ATOMIC_RELEASE);
+    eviction_prepare(&k, &flags.evict, agent);
     if (!csi_start(k.volumes.csi, err))
         return false;
     if (flags.healthz_port &&
@@ -627,16 +636,8 @@ static bool run_kubelet(struct error **err)
     informer_start(pods);
     cri_events_start(runtime, strcmp(k.runtime_name, "containerd") == 0, container_changed, events_lost, &k);
     pool_run_after(k.pool, 10000, relist_again, &k);
-    if (flags.provider_config && *flags.provider_config) {
-        k.credential_providers = credential_providers_load(
-            flags.provider_config, flags.provider_bin_dir ? flags.provider_bin_dir : "", err);
-        if (!k.credential_providers)
-            return false;
-    }
-    uint64_t image_bytes;
-    cri_image_fs(&k.cri, &image_bytes, &k.image_dir, NULL);
     stats_start(&k);
-    eviction_start(&k, &flags.evict, agent);
+    eviction_start(&k);
     garbage_start(&k, &flags.garbage);
     shutdown_start(&k, &flags.shutdown, agent);
     log_info("Running", "node", k.node_name, "runtime", version, "version", SKIFF_VERSION);

@@ -220,15 +220,21 @@ static bool reclaim(struct kubelet *k, const struct threshold *t)
            now[t->signal].available >= threshold_value(t, now[t->signal].capacity);
 }
 
+static struct eviction_decision update_pressure(struct kubelet *k, struct observation now[SIGNAL_COUNT])
+{
+    observe(k, now);
+    struct eviction_decision d = eviction_decide(&eviction.state, &eviction.options.thresholds, now,
+                                                 time_monotonic_ms(), eviction.options.transition_ms);
+    if (atomic_exchange(&k->pressure, d.pressure) != d.pressure)
+        node_agent_report(eviction.agent);
+    return d;
+}
+
 static void check_node_pressure(struct kubelet *k)
 {
     struct observation now[SIGNAL_COUNT];
-    observe(k, now);
     const struct thresholds *all = &eviction.options.thresholds;
-    struct eviction_decision d = eviction_decide(&eviction.state, all, now, time_monotonic_ms(),
-                                                 eviction.options.transition_ms);
-    if (atomic_exchange(&k->pressure, d.pressure) != d.pressure)
-        node_agent_report(eviction.agent);
+    struct eviction_decision d = update_pressure(k, now);
     if (eviction_local_storage(k) || one_is_ending(k) || d.act_on < 0)
         return;
     const struct threshold *t = &all->items[d.act_on];
@@ -253,10 +259,16 @@ static void run_eviction_pass(void *arg)
                    run_eviction_pass, k);
 }
 
-void eviction_start(struct kubelet *k, const struct eviction_options *o, struct node_agent *agent)
+void eviction_prepare(struct kubelet *k, const struct eviction_options *o, struct node_agent *agent)
 {
     eviction.k = k;
     eviction.options = *o;
     eviction.agent = agent;
+    struct observation now[SIGNAL_COUNT];
+    update_pressure(k, now);
+}
+
+void eviction_start(struct kubelet *k)
+{
     pool_run(k->pool, run_eviction_pass, k);
 }

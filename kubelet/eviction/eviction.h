@@ -12,8 +12,11 @@ struct eviction_options {
     int64_t max_grace_seconds; /* of pods that end for a soft threshold */
     int64_t interval_ms;       /* between two looks; Kubernetes: 10 s */
 };
-/* Starts looking. agent: woken when the pressure changes; k->pressure tells it. */
-void eviction_start(struct kubelet *k, const struct eviction_options *o, struct node_agent *agent);
+/* Sets k->pressure, which admission needs before the first pod. agent: woken when it changes. */
+void eviction_prepare(struct kubelet *k, const struct eviction_options *o,
+                      struct node_agent *agent);
+/* Starts the passes that evict pods. */
+void eviction_start(struct kubelet *k);
 
 /* Quantities as messages show them; caller frees. */
 char *eviction_amount(enum eviction_signal s, int64_t value);
