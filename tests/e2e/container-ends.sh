@@ -128,7 +128,7 @@ pod_of ghost Never "volumes: [{name: late, emptyDir: {}}], containers: [{name: g
 comes_to "a container could not start" '^Running ghost=0,terminated long=0,running$' runs ghost
 id=$(field ghost '{.status.containerStatuses[0].containerID}')
 kn exec ghost -c long -- ln -s /bin/busybox /late/sleep
-ghosts() { on $HOST pgrep -fc '^/late/sleep 54321$'; }
+ghosts() { on $HOST pgrep -fc '^/late/sleep 54321$' || [ $? = 1 ]; }
 one_ghost() { [ "$(ghosts)" = 1 ]; }
 haunt() { on $HOST ctr -n k8s.io tasks start --detach --null-io "${id#*://}" && eventually 5 one_ghost; }
 check "and runs all the same" haunt
