@@ -235,7 +235,11 @@ static void check_defaults(const cJSON *s, bool kind, bool own, const struct fie
         structural_prune(s, pruned, "", NULL);
         if (!json_equal(pruned, value))
             field_invalid(e, &at, value, "must not have unknown fields");
-        structural_validate(s, value, NULL, &at, e);
+        /* As in Kubernetes, a default has to be of the declared type, whatever objects may have. */
+        cleanup_json cJSON *declared = structural_flag(s, INT_OR_STRING) ? json_dup(s) : NULL;
+        if (declared)
+            cJSON_DeleteItemFromObjectCaseSensitive(declared, INT_OR_STRING);
+        structural_validate(declared ? declared : s, value, NULL, &at, e);
     }
     if (cJSON_IsObject(json_get(s, "items")))
         check_defaults(json_get(s, "items"), false, own, PATH_CHILD(p, "items"), e);

@@ -66,6 +66,8 @@ static const struct {
     {"{'type':'array','x-kubernetes-list-type':'set','items':{'type':'object'}}",
      "s.properties[a].items.x-kubernetes-map-type: Invalid value: null: must be atomic as item of a list with "
      "x-kubernetes-list-type=set"},
+    {"{'type':'integer','x-kubernetes-int-or-string':true,'default':'x'}",
+     "s.properties[a].default: Invalid value: \"string\":  in body must be of type integer: \"string\""},
     {"{'type':'integer','default':'x'}",
      "s.properties[a].default: Invalid value: \"string\":  in body must be of type integer: \"string\""},
 };
