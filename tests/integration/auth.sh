@@ -324,7 +324,9 @@ k create namespace quoted >/dev/null
 k create role some --verb=get --resource=pods -n quoted >/dev/null
 eventually 10 k get serviceaccount default -n quoted >/dev/null
 eventually 10 "${CURL[@]}" -f "$API/api/v1/namespaces/quoted/configmaps/kube-root-ca.crt"
-check "a quota" k create quota q -n quoted --hard=pods=2,requests.cpu=1,count/deployments.apps=1,services.nodeports=1,configmaps=3,count/leases.coordination.k8s.io=9,count/roles.rbac.authorization.k8s.io=1
+check "a quota" k create quota q -n quoted --hard=pods=2,requests.cpu=1,count/deployments.apps=1,services.nodeports=1,configmaps=3
+# Kinds without an informer are counted every ten seconds. That would take back the charge of a write that is under way.
+check "and one of other kinds" k create quota polled -n quoted --hard=count/leases.coordination.k8s.io=9,count/roles.rbac.authorization.k8s.io=1
 used() { k get quota q -n quoted -o json | jq -c ".status.used[\"$1\"]"; }
 used_is() { [ "$(used "$1")" = "\"$2\"" ]; }
 check "its use is counted" eventually 10 used_is pods 0
@@ -352,7 +354,8 @@ many() { # eight at once for the last two places
 }
 (many)
 check_equal "requests at once through two apiservers: no more than there is room for" 3 "$(k get configmaps -n quoted -o name | wc -l)"
-comes_to "what kubectl get shows" 'configmaps: 3/3, count/deployments.apps: 1/1, count/leases.coordination.k8s.io: 0/9, count/roles.rbac.authorization.k8s.io: 1/1, pods: 1/2, requests.cpu: 100m/1, services.nodeports: 0/1' k get quota q -n quoted
+comes_to "what kubectl get shows" 'configmaps: 3/3, count/deployments.apps: 1/1, pods: 1/2, requests.cpu: 100m/1, services.nodeports: 0/1' k get quota q -n quoted
+comes_to "... and of the other kinds" 'count/leases.coordination.k8s.io: 0/9, count/roles.rbac.authorization.k8s.io: 1/1' k get quota polled -n quoted
 
 # --- who is not known costs little ---------------------------------------------------------------------------------
 half_a_request() { # the rest of the body never comes
