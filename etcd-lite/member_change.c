@@ -57,7 +57,9 @@ const char *members_resolve(void *userdata, uint64_t id, unsigned attempt)
     for (size_t i = 0; i < s->o.n_members; i++)
         if (s->o.members[i].id == id && !state_member_removed(&s->state, id))
             return s->o.members[i].peer_url;
-    return NULL;
+    /* Until it has a leader, a restarted member may know its own listed URL only from its log. */
+    const struct raft_server *listed = id == s->o.member_id ? find_server(s, id) : NULL;
+    return listed ? listed->address : NULL;
 }
 
 /* Removed, and no longer needed to complete the removal. */
