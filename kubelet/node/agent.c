@@ -31,6 +31,7 @@ struct node_agent {
     pthread_cond_t wake;
     bool woken, report_now;
     struct kube_object *node; /* the newest known; guarded by lock */
+    bool node_is_from_watch;
     bool registered, runtime_answered;
     /* the thread's own */
     cJSON *lease;
@@ -273,12 +274,23 @@ static void set_labels(struct node_agent *a, cJSON *node)
     }
 }
 
+static unsigned long long version_of(const struct kube_object *o)
+{
+    return strtoull(o->resource_version, NULL, 10);
+}
+
+/* The watch may have brought a later version while the answer was on its way, and will not repeat it. */
 static void take_node(struct node_agent *a, cJSON *json)
 {
     struct kube_object *o = kube_object_new(json);
     pthread_mutex_lock(&a->lock);
-    kube_object_unref(a->node);
-    a->node = o;
+    if (a->node_is_from_watch && version_of(a->node) > version_of(o)) {
+        kube_object_unref(o);
+    } else {
+        kube_object_unref(a->node);
+        a->node = o;
+        a->node_is_from_watch = false;
+    }
     a->registered = true;
     pthread_mutex_unlock(&a->lock);
 }
@@ -687,11 +699,6 @@ void node_agent_report(struct node_agent *a)
     node_agent_wake(a);
 }
 
-static unsigned long long version_of(const struct kube_object *o)
-{
-    return strtoull(o->resource_version, NULL, 10);
-}
-
 void node_agent_changed(void *agent, enum informer_event event, const struct kube_object *old,
                         const struct kube_object *new_object)
 {
@@ -711,6 +718,7 @@ void node_agent_changed(void *agent, enum informer_event event, const struct kub
         wake = !a->node || !json_equal_at(a->node->json, new_object->json, "spec.podCIDRs");
         kube_object_unref(a->node);
         a->node = kube_object_ref((struct kube_object *)new_object);
+        a->node_is_from_watch = true;
     }
     pthread_mutex_unlock(&a->lock);
     if (wake)

@@ -406,8 +406,12 @@ bool static_mirror_ensure(struct pod *p, struct error **err)
     struct kube_object *fresh = kube_object_new(made);
     made = NULL;
     pthread_mutex_lock(&p->lock);
-    kube_object_unref(p->mirror);
-    p->mirror = fresh;
+    if (p->mirror && strcmp(p->mirror->uid, fresh->uid) == 0) {
+        kube_object_unref(fresh); /* the watch was faster, and may have brought a later version */
+    } else {
+        kube_object_unref(p->mirror);
+        p->mirror = fresh;
+    }
     pthread_mutex_unlock(&p->lock);
     return true;
 }
