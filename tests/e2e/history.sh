@@ -26,7 +26,7 @@ check_lacks "which is complete" 'incomplete' cat "$work/output"
 check_output "kubectl finds the plugin" 'Deployment web created' kubectl flow deploy web -n "$NS"
 check_output "and so does skiff" 'Deployment web created' skiff kubectl flow deploy/web -n "$NS"
 check_output "--all shows the status writes too" 'ReplicaSet web-\w+ status updated' flow deploy/web --all
-linked() { flow deploy/web -o json | jq -e '.diagnosis.state == "ok" and (.history.steps | [.[].id] as $ids | length > 30 and all(.parent == null or IN(.parent; $ids[]) and (.parent as $p | $ids | index($p))))'; }
+linked() { flow deploy/web -o json | jq -en 'input | .diagnosis.state == "ok" and (.history.steps | [.[].id] as $ids | length > 30 and all(.parent == null or IN(.parent; $ids[]) and (.parent as $p | $ids | index($p))))'; }
 check "-o json has the diagnosis and linked steps" linked
 pod=$(kn get pods -o jsonpath='{.items[0].metadata.name}')
 tells "a pod has the causes above it" "Deployment web created.*Pod $pod created +\[" "pod/$pod"

@@ -33,7 +33,7 @@ spec:
 YAML
 check "a pod that works, writes and logs" kn wait pod/busy --for=condition=Ready --timeout=30s
 
-pod() { admin /stats/summary | jq -e --arg ns "$NS" '.pods[] | select(.podRef.namespace == $ns and .podRef.name == "busy") | '"$1"; }
+pod() { admin /stats/summary | jq -en --arg ns "$NS" 'input | .pods[] | select(.podRef.namespace == $ns and .podRef.name == "busy") | '"$1"; }
 check "/stats/summary has it, with a rate in the limit's bounds" eventually 30 pod '.containers[] | select(.name == "spin") | .cpu.usageNanoCores > 50000000 and .cpu.usageNanoCores < 150000000'
 check "its memory" pod '.memory.workingSetBytes > 0 and (.containers[] | select(.name == "spin") | .memory.availableBytes > 0)'
 check "its network" pod '.network.name == "eth0" and .network.rxBytes >= 0'
@@ -41,7 +41,7 @@ check "what its container wrote" eventually 20 pod '.containers[] | select(.name
 check "its log" eventually 10 pod '.containers[] | select(.name == "spin") | .logs.usedBytes > 0'
 check "its volume" eventually 10 pod '[.volume[] | select(.name == "data")][0].usedBytes >= 3145728'
 check "its local storage as a whole" eventually 10 pod '."ephemeral-storage".usedBytes >= 8388608'
-node() { admin /stats/summary | jq -e ".node | $1"; }
+node() { admin /stats/summary | jq -en "input | .node | $1"; }
 check "the node's own" node '.nodeName == "worker-1" and .cpu.usageNanoCores > 0 and .memory.availableBytes > 0 and .fs.capacityBytes > 0 and .runtime.imageFs.usedBytes > 0 and .rlimit.curproc > 0'
 check_equal "only_cpu_and_memory leaves the rest out" null "$(admin '/stats/summary?only_cpu_and_memory=true' | jq -c '.node.fs')"
 check_output "/metrics/resource: container" "^container_cpu_usage_seconds_total\{container=\"spin\",namespace=\"$NS\",pod=\"busy\"\} [0-9.]+ [0-9]+\$" admin /metrics/resource

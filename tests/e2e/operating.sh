@@ -87,7 +87,7 @@ check "all of them healthy" eventually 20 healthy
 same_data() { # at a revision that all have
     local revision
     revision=$(deploy/host cp-2 etcdctl get none -w json | jq .header.revision)
-    deploy/host cp-2 etcdctl endpoint hashkv --cluster --rev "$revision" -w json | jq -e 'length == 3 and (map(.HashKV.hash) | unique | length) == 1'
+    deploy/host cp-2 etcdctl endpoint hashkv --cluster --rev "$revision" -w json | jq -en 'input | length == 3 and (map(.HashKV.hash) | unique | length) == 1'
 }
 check "the new one has what the others have, the restored data too" eventually 10 same_data
 errors() { cat build/cluster/hosts/cp-*/log/etcd-lite/current | grep -c '^[EW]'; }
