@@ -633,11 +633,12 @@ bool cri_pull_image(const struct cri *c, const char *image, cri_auth *auth, cri_
     return true;
 }
 
-Runtime__V1__ListImagesResponse *cri_list_images(const struct cri *c, struct error **err)
+Runtime__V1__ListImagesResponse *cri_list_images(const struct cri *c, int64_t timeout_ms,
+                                                 struct error **err)
 {
     Runtime__V1__ListImagesRequest request = RUNTIME__V1__LIST_IMAGES_REQUEST__INIT;
     return call_runtime(c, "ImageService/ListImages", &request, DESCRIPTOR(list_images),
-                        CALL_TIMEOUT_MS, err);
+                        timeout_ms ? timeout_ms : CALL_TIMEOUT_MS, err);
 }
 
 bool cri_image_fs(const struct cri *c, uint64_t *used, char **mountpoint, struct error **err)

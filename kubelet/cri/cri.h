@@ -143,7 +143,9 @@ bool cri_pull_image(const struct cri *c, const char *image, cri_auth *auth,
                     cri_sandbox_config *sandbox, char **ref, struct error **err);
 /* The answer as it came, for the node's image list; free with
  * runtime__v1__list_images_response__free_unpacked. */
-Runtime__V1__ListImagesResponse *cri_list_images(const struct cri *c, struct error **err);
+/* timeout_ms 0: that of other calls. */
+Runtime__V1__ListImagesResponse *cri_list_images(const struct cri *c, int64_t timeout_ms,
+                                                 struct error **err);
 /* Used bytes of the image store and a path on its file system (caller frees). */
 bool cri_image_fs(const struct cri *c, uint64_t *used, char **mountpoint, struct error **err);
 

@@ -115,7 +115,7 @@ static bool refresh_seen_images(struct kubelet *k, struct error **err)
     cleanup_runtime_containers struct runtime_containers containers = {0};
     if (!cri_list_containers(&k->cri, NULL, &containers, err))
         return false;
-    Runtime__V1__ListImagesResponse *list = cri_list_images(&k->cri, err);
+    Runtime__V1__ListImagesResponse *list = cri_list_images(&k->cri, 0, err);
     if (!list)
         return false;
     cleanup_json cJSON *pinned = pinned_images_list(k, seen.pinned_images, err);

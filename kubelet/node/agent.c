@@ -123,8 +123,9 @@ static int larger_first(const void *x, const void *y)
 
 static void refresh_images(struct node_agent *a)
 {
-    enum { NAMES_MAX = 5 };
-    Runtime__V1__ListImagesResponse *list = cri_list_images(&a->k->cri, NULL);
+    /* A call waits for a runtime that is down, and this thread also renews the Lease. */
+    enum { NAMES_MAX = 5, TIMEOUT_MS = 5000 };
+    Runtime__V1__ListImagesResponse *list = cri_list_images(&a->k->cri, TIMEOUT_MS, NULL);
     if (!list)
         return;
     qsort(list->images, list->n_images, sizeof(*list->images), larger_first);
@@ -406,7 +407,7 @@ static bool report_status(struct node_agent *a, struct error **err)
 {
     struct kubelet *k = a->k;
     int64_t now = time_monotonic_ms();
-    if (now >= a->images_at) {
+    if (now >= a->images_at && a->runtime_answered) {
         refresh_images(a);
         a->images_at = now + IMAGES_MS;
     }
