@@ -269,7 +269,7 @@ def a_user_of_one_namespace_sees_only_that(page):
     with page_server("--as=viewer", "-n", NS) as address:
         page.driver.get(f"{address}#object={NS}/Deployment/my-nest-app")
         page.wait_for_text("#notices", "You may not list nodes")
-        page.wait_for_text(".row", "Deployment my-nest-app")
+        page.wait_for_text(".row", "Deployment my-nest-app|Pod .* not ready")  # the latest episode, before or after worker-2 is NotReady
         page.wait_for_text(OWN_PODS, "my-nest-app")
         keep_picture(page, "few-rights")
         everything = page.driver.page_source
