@@ -260,7 +260,8 @@ static void address_cost(struct call *c, bool range_within)
     c->cost = scale(add(bytes, bytes), TRAVERSAL);
     if (range_within)
         c->cost = add(c->cost, add(scale(bytes, TRAVERSAL), one));
-    if (c->node->parts[1]->type->kind == CEL_KIND_STRING)
+    const struct cel_type *argument = c->node->parts[1]->type;
+    if (argument->kind == CEL_KIND_STRING || cel_type_is_dyn(argument))
         c->cost = add(c->cost, scale(size_of(c->args[1]), TRAVERSAL));
 }
 

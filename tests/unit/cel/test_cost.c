@@ -74,6 +74,17 @@ START_TEST(elements_of_computed_lists)
 }
 END_TEST
 
+START_TEST(an_argument_of_unknown_type_costs_as_much_as_a_string)
+{
+    struct cel_program *text = compile("['10.0.0.1'].all(v, cidr('::/0').containsIP(v))"),
+                       *any = compile("dyn(['10.0.0.1']).all(v, cidr('::/0').containsIP(v))");
+    ck_assert_uint_eq(cel_estimate(any, NULL).max,
+                      cel_estimate(text, NULL).max + 1); /* for dyn() */
+    cel_program_free(text);
+    cel_program_free(any);
+}
+END_TEST
+
 START_TEST(types_that_double)
 {
     for (int steps = 4; steps <= 64; steps *= 4) {
@@ -147,6 +158,7 @@ int main(void)
     TCase *t = tcase_create("cost");
     tcase_add_test(t, estimates);
     tcase_add_test(t, elements_of_computed_lists);
+    tcase_add_test(t, an_argument_of_unknown_type_costs_as_much_as_a_string);
     tcase_add_test(t, types_that_double);
     tcase_add_test(t, limit);
     tcase_add_test(t, declared_values);
