@@ -199,7 +199,7 @@ test-debian:
 test-upgrade:
 	@tests/upgrade/run $(FROM)
 test-vm:
-	@tests/vm/worker.sh && tests/vm/machines.sh && tests/vm/install.sh && tests/vm/arm64.sh
+	@tests/vm/worker.sh && tests/vm/resources.sh && tests/vm/machines.sh && tests/vm/install.sh && tests/vm/arm64.sh
 bench:
 	@tests/bench/run
 conformance:

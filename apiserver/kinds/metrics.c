@@ -88,6 +88,11 @@ static bool set_usage(cJSON *o, const cJSON *stats)
     cleanup_free char *bytes = mem_printf("%.0fKi", memory->valuedouble / 1024);
     json_set_str(o, "usage.cpu", cpu);
     json_set_str(o, "usage.memory", bytes);
+    int64_t swapped = json_int(stats, "swap.swapUsageBytes", 0);
+    if (swapped > 0) { /* for `kubectl top --show-swap` */
+        cleanup_free char *swap = mem_printf("%lldKi", (long long)swapped / 1024);
+        json_set_str(o, "usage.swap", swap);
+    }
     return true;
 }
 

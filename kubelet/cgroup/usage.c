@@ -58,6 +58,7 @@ static void read_v2(const char *dir, struct cgroup_usage *out)
         out->page_faults = usage_stat_value(text, "pgfault");
         out->major_page_faults = usage_stat_value(text, "pgmajfault");
         read_number(dir, "memory.swap.current", &out->swap);
+        out->has_swap_limit = read_number(dir, "memory.swap.max", &out->swap_limit);
         read_number(dir, "memory.max", &out->memory_limit); /* "max" is no number */
     }
     out->has_pids = read_number(dir, "pids.current", &out->pids);
@@ -171,8 +172,9 @@ void usage_of_node(struct cgroup_usage *out)
         out->memory = at_least_zero(out->memory_limit, meminfo_bytes(text, "MemFree:"));
         out->working_set = at_least_zero(out->memory, meminfo_bytes(text, "Inactive(file):"));
         out->rss = meminfo_bytes(text, "AnonPages:");
-        out->swap =
-            at_least_zero(meminfo_bytes(text, "SwapTotal:"), meminfo_bytes(text, "SwapFree:"));
+        out->has_swap_limit = true;
+        out->swap_limit = meminfo_bytes(text, "SwapTotal:");
+        out->swap = at_least_zero(out->swap_limit, meminfo_bytes(text, "SwapFree:"));
     }
     if (buf_read_file(&vm, "/proc/vmstat", NULL)) {
         out->page_faults = usage_stat_value(buf_str(&vm), "pgfault");

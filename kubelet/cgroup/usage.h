@@ -12,6 +12,8 @@ struct cgroup_usage {
     uint64_t cpu_ns;                    /* since the group was made */
     uint64_t memory, working_set, rss, page_faults, major_page_faults, swap;
     uint64_t memory_limit; /* 0: none */
+    bool has_swap_limit;
+    uint64_t swap_limit; /* for the node: its swap space */
     uint64_t pids;
 };
 /* path as of cgroups_pod_path(). Absent groups give nothing. */

@@ -420,6 +420,10 @@ static bool report_status(struct node_agent *a, struct error **err)
         return true;
     cleanup_json cJSON *patch = cJSON_CreateObject();
     json_set(patch, "status", json_dup(status));
+    const cJSON *fact;
+    cJSON_ArrayForEach (fact, json_get(old, "nodeInfo")) /* one that no longer holds, such as swap space */
+        if (!json_get(json_get(status, "nodeInfo"), fact->string))
+            json_map_set(json_path(patch, "status.nodeInfo"), fact->string, cJSON_CreateNull());
     /* Addresses are merged by their type, and a node may have two of one type: the list is replaced as a whole. */
     cJSON *directive = cJSON_CreateObject();
     json_map_set_str(directive, "$patch", "replace");

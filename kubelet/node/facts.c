@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
+#include <sys/sysinfo.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -163,4 +164,7 @@ void node_set_facts(cJSON *status, const struct node_facts *f, const struct node
     json_set_str(info, "architecture", strcmp(u.machine, "x86_64") == 0    ? "amd64"
                                        : strcmp(u.machine, "aarch64") == 0 ? "arm64"
                                                                            : u.machine);
+    struct sysinfo memory;
+    if (sysinfo(&memory) == 0 && memory.totalswap)
+        json_set_int(info, "swap.capacity", (int64_t)memory.totalswap * memory.mem_unit);
 }

@@ -95,11 +95,15 @@ void stats_write_claim_metrics(const struct node_stats *s, struct buf *out)
 
 /* --- resource --- */
 
-enum field { CPU, MEMORY, SWAP, START };
+enum field { CPU, MEMORY, SWAP, SWAP_LIMIT, START };
 
 static bool field_of(const struct measured *m, enum field f, double *v)
 {
     const struct cgroup_usage *u = &m->usage;
+    if (f == SWAP_LIMIT) {
+        *v = (double)u->swap_limit;
+        return u->has_swap_limit;
+    }
     *v = f == CPU ? metric_seconds(u->cpu_ns) : f == MEMORY ? (double)u->working_set : (double)u->swap;
     return f == CPU ? u->has_cpu : u->has_memory;
 }
@@ -165,6 +169,8 @@ void stats_write_resource_metrics(const struct node_stats *s, struct buf *out)
          "[STABLE] Current working set of the container in bytes", containers, MEMORY},
         {"container_start_time_seconds", "gauge",
          "[STABLE] Start time of the container since unix epoch in seconds", containers, START},
+        {"container_swap_limit_bytes", "gauge",
+         "[ALPHA] How much swap space the container may use, in bytes", containers, SWAP_LIMIT},
         {"container_swap_usage_bytes", "gauge",
          "[ALPHA] Current amount of the container swap usage in bytes. Reported only on "
          "non-windows systems",

@@ -66,6 +66,9 @@ static void set_cpu_and_memory(cJSON *o, const struct measured *m)
         cJSON *swap = json_ensure_object(o, "swap");
         set_time(swap, "time", u->time_us);
         set_number(swap, "swapUsageBytes", u->swap);
+        if (u->has_swap_limit)
+            set_number(swap, "swapAvailableBytes",
+                       u->swap_limit > u->swap ? u->swap_limit - u->swap : 0);
     }
     set_pressure(o, "cpu", m, STALLED_CPU);
     set_pressure(o, "memory", m, STALLED_MEMORY);

@@ -73,6 +73,7 @@ START_TEST(test_cgroup_v2)
     put("kubepods/podx/memory.max", "max\n");
     put("kubepods/podx/memory.stat", "anon 10\ninactive_file 9000\npgfault 3\n");
     put("kubepods/podx/memory.swap.current", "12\n");
+    put("kubepods/podx/memory.swap.max", "4096\n");
     struct cgroups *g = cgroups_new(root, "/");
     struct cgroup_usage u;
     usage_of_cgroup(g, "/kubepods/podx", &u);
@@ -81,7 +82,11 @@ START_TEST(test_cgroup_v2)
     ck_assert_uint_eq(u.working_set, 0); /* never below zero */
     ck_assert_uint_eq(u.memory_limit, 0);
     ck_assert_uint_eq(u.swap, 12);
+    ck_assert(u.has_swap_limit && u.swap_limit == 4096);
     ck_assert(!u.has_pids);
+    put("kubepods/podx/memory.swap.max", "max\n");
+    usage_of_cgroup(g, "/kubepods/podx", &u);
+    ck_assert(!u.has_swap_limit);
     cgroups_free(g);
 }
 END_TEST
