@@ -117,7 +117,8 @@ static bool something_removed(const cJSON *now, const cJSON *old)
     return false;
 }
 
-static void check_resized(const cJSON *c, const cJSON *old, bool plain_init,
+/* `c` is a container, or with `whole_pod` the pod's spec. */
+static void check_resized(const cJSON *c, const cJSON *old, bool plain_init, bool whole_pod,
                           const struct field_path *p, struct field_errors *e)
 {
     const cJSON *now = json_get(c, "resources"), *before = json_get(old, "resources");
@@ -128,14 +129,19 @@ static void check_resized(const cJSON *c, const cJSON *old, bool plain_init,
         field_forbidden(e, &at, "resources for non-sidecar init containers are immutable");
         return;
     }
+    if (whole_pod && !now) {
+        field_forbidden(e, &at, "pod-level resources cannot be removed");
+        return;
+    }
     static const char *const lists[] = {"limits", "requests"};
     for (int i = 0; i < 2; i++) {
         const cJSON *n = json_get(now, lists[i]), *o = json_get(before, lists[i]);
         if (something_removed(n, o))
-            field_forbidden(e, PATH_CHILD(&at, lists[i]), "resource %s cannot be removed",
-                            lists[i]);
+            field_forbidden(e, PATH_CHILD(&at, lists[i]), "%sresource %s cannot be removed",
+                            whole_pod ? "pod-level " : "", lists[i]);
         if (!only_resizable_differ(n, o)) {
-            field_forbidden(e, SPEC, "only cpu and memory resources are mutable");
+            field_forbidden(e, SPEC, "only cpu and memory resources are mutable%s",
+                            whole_pod ? " at pod-level" : "");
             return;
         }
     }
@@ -158,16 +164,25 @@ void validate_pod_resize(const cJSON *pod, const cJSON *old, struct field_errors
     if (strcmp(class_of(old), pod_qos_class(pod)) != 0)
         field_invalid_str(e, SPEC, class_of(old),
                           "Pod QOS Class may not change as a result of resizing");
-    cleanup_json_index struct json_index index = {0};
+    check_resized(json_get(pod, "spec"), json_get(old, "spec"), false, true, SPEC, e);
     for (int l = 0; l < 2; l++) {
         const struct field_path list = {SPEC, lists[l], NULL, 0};
-        const cJSON *before = json_path(old, l ? "spec.containers" : "spec.initContainers");
+        const cJSON *now = json_get(json_get(pod, "spec"), lists[l]),
+                    *before = json_get(json_get(old, "spec"), lists[l]);
+        if (cJSON_GetArraySize(now) != cJSON_GetArraySize(before)) {
+            field_forbidden(e, &list, "%s may not be added or removed on resize", lists[l]);
+            continue;
+        }
         int i = 0;
-        EACH (c, json_get(json_get(pod, "spec"), lists[l])) {
+        const cJSON *was = before ? before->child : NULL;
+        for (const cJSON *c = now ? now->child : NULL; c && was; c = c->next, was = was->next) {
             const struct field_path at = {&list, NULL, NULL, i++};
             bool plain = !l && strcmp(text_of(c, "restartPolicy"), "Always") != 0;
-            check_resized(c, json_index_find(&index, before, "name", text_of(c, "name")), plain,
-                          &at, e);
+            if (strcmp(text_of(c, "name"), text_of(was, "name")) != 0)
+                field_forbidden(e, PATH_CHILD(&at, "name"),
+                                "%s may not be renamed or reordered on resize", lists[l]);
+            else
+                check_resized(c, was, plain, false, &at, e);
         }
     }
 }

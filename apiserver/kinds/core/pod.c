@@ -54,6 +54,7 @@ static void take_resources(cJSON *pod, const cJSON *asked, const char *list)
 {
     cleanup_json_index struct json_index index = {0};
     cJSON *c;
+    int matches = 0;
     cJSON_ArrayForEach (c, json_path(pod, list)) {
         const cJSON *found =
             json_index_find(&index, json_path(asked, list), "name", json_str_or(c, "name", ""));
@@ -61,7 +62,13 @@ static void take_resources(cJSON *pod, const cJSON *asked, const char *list)
             continue;
         copy_field(c, found, "resources");
         copy_field(c, found, "resizePolicy");
+        matches++;
     }
+    /* A list of other containers is taken as it is, so that validation refuses it. */
+    const cJSON *wanted = json_path(asked, list);
+    if (matches != cJSON_GetArraySize(json_path(pod, list)) ||
+        matches != cJSON_GetArraySize(wanted))
+        json_set(pod, list, wanted ? json_dup(wanted) : cJSON_CreateArray());
 }
 
 static cJSON *confine_to_resources(const struct resource *r, cJSON *asked, const cJSON *old)

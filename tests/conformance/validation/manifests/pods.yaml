@@ -212,13 +212,24 @@
     hostIPs: [{ip: 10.0.0.2}]
     conditions: [{type: a.io/b, status: "True", observedGeneration: 1}]
     resourceClaimStatuses: [{name: gpu, resourceClaimName: c}]
-    containerStatuses: [{name: a, image: a, imageID: a, ready: true, restartCount: 0, state: {running: {}}, user: {linux: {uid: 1, gid: 1, supplementalGroups: [1]}}}]
+    containerStatuses: [{name: a, image: a, imageID: a, ready: true, restartCount: 0, state: {running: {}}, resources: {requests: {cpu: "1"}}, user: {linux: {uid: 1, gid: 1, supplementalGroups: [1]}}}]
   resize:
   - spec: {containers: {0: {resources: {requests: {cpu: "2"}}}}}
   - spec: {containers: {0: {resources: {requests: {cpu: "3"}}}}}
   - spec: {containers: {0: {resources: {limits: {cpu: null}}}}}
   - spec: {containers: {0: {resources: {limits: {ephemeral-storage: 1Gi}}}}}
   - spec: {containers: {0: {image: b}}}
+  - spec: {containers: {0: {resources: {requests: {cpu: "-1"}}}}}
+  - spec: {containers: {0: {resources: {limits: {memory: 1Mi}}}}}
+  - spec: {containers: {0: {resources: {requests: {cpu: "2"}, limits: {cpu: "3"}}}}}
+  - spec: {containers: {0: {resources: {claims: [{name: gpu}]}}}}
+  - spec: {containers: {0: {resizePolicy: [{resourceName: cpu, restartPolicy: RestartContainer}]}}}
+  - spec: {containers: {0: {resizePolicy: [{resourceName: disk, restartPolicy: Odd}]}}}
+  - spec: {containers: {0: {name: b}}}
+  - spec: {containers: [{name: a, image: a, resources: {requests: {cpu: "1", memory: 1Gi}, limits: {cpu: "2", memory: 1Gi}}}, {name: b, image: a}]}
+  - spec: {initContainers: null}
+  - spec: {initContainers: {0: {name: j}}}
+  - spec: {initContainers: {0: {resources: {requests: {cpu: 100m}}}}}
   ephemeralcontainers:
   - spec: {ephemeralContainers: [{name: e, image: a, targetContainerName: a}]}
   - spec: {ephemeralContainers: [{name: a, image: a}]}
