@@ -229,6 +229,10 @@ static cJSON *status_now(struct node_agent *a, const cJSON *old)
     set_addresses(a, status);
     json_set_int(status, "daemonEndpoints.kubeletEndpoint.Port", a->config.port);
     json_set_bool(status, "features.supplementalGroupsPolicy", atomic_load(&k->strict_groups));
+    /* From 1.36, Kubernetes' scheduler and apiserver use these features only on nodes that declare them. */
+    static const char *const declared[] = {"InPlacePodLevelResourcesVerticalScaling",
+                                           "RestartAllContainersOnContainerExits"};
+    json_set(status, "declaredFeatures", cJSON_CreateStringArray(declared, ARRAY_LEN(declared)));
     if (a->images)
         json_set(status, "images", json_dup(a->images));
     unsigned under = atomic_load(&k->pressure);

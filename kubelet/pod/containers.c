@@ -495,10 +495,8 @@ void pod_sync_containers(struct pod *p, const struct kube_object *o)
         bool came_up = bring_up(p, o, &all.items[i], sandbox, initialized, &resized);
         up = came_up || all.items[i].kind >= CONTAINER_MAIN;
     }
-    if (p->resizing && resized) { /* now that no container is above them, the pod's own limits may shrink */
-        p->limits = limits;
-        cgroups_ensure_pod(k->cgroups, cgroup, &limits, NULL);
-    }
+    if (p->resizing && resized)
+        resized = pod_actuate_cgroup(p, o, cgroup, &limits);
     pod_resize_settle(p, o, resized);
 }
 

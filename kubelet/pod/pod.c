@@ -61,6 +61,7 @@ static void state_clear(struct pod_container_state *s)
         free(all[i]);
     image_state_clear(&s->image);
     cJSON_Delete(s->applied);
+    cJSON_Delete(s->pod_resources);
     free(s->probe_totals);
 }
 
@@ -82,6 +83,7 @@ void pod_unref(struct pod *p)
     kube_object_unref(p->mirror);
     kube_object_unref(p->effective);
     cJSON_Delete(p->allocation);
+    cJSON_Delete(p->applied);
     free(p->resize_reason);
     free(p->resize_message);
     free(p->resize_error);

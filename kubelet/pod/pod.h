@@ -49,6 +49,7 @@ struct pod_container_state {
     unsigned probing;
     struct probe_totals *probe_totals; /* by enum probe_kind; NULL before the first probe */
     cJSON *applied;                    /* resources that it runs with: resize.h; NULL: not known */
+    cJSON *pod_resources;              /* the pod-level resources at that time */
 };
 
 struct image_volume {
@@ -103,6 +104,7 @@ struct pod {
 
     /* in-place resize (resize.c) */
     cJSON *allocation; /* {container: resources} that the pod was given */
+    cJSON *applied;    /* the pod-level resources that its cgroup has */
     struct kube_object
         *effective; /* the object with these, while the spec asks for others; else NULL */
     char *resize_reason, *resize_message; /* why it waits; NULL: it does not */

@@ -17,7 +17,7 @@
 static const char *const own_members[] = {
     "phase",    "reason", "message", "hostIP",    "hostIPs",  "podIP",
     "podIPs",   "startTime", "qosClass", "conditions", "initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses",
-    "observedGeneration",
+    "observedGeneration", "resources", "allocatedResources",
 };
 
 /* Equality that takes null for absent: the API may write either. */
@@ -315,7 +315,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
         if (!(pod_is_terminal(o->json) && !p->containers.count)) {
             cJSON *fresh = status_compute(&in);
             keep_end(p->status || !p->is_static ? in.old_status : NULL, fresh); /* a file's pod starts anew with the kubelet */
-            resize_conditions(p, fresh, in.now);
+            resize_status(p, fresh, in.now);
             restart_all_condition(p, o->json, fresh);
             cJSON_Delete(p->status);
             p->status = fresh;

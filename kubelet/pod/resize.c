@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define RETRY_MS 10000 /* what the runtime refused; room that may come without our seeing it */
+#define WHOLE_POD "" /* in an allocation: spec.resources, under a name that no container can have */
 
 static bool same_resources(const cJSON *a, const cJSON *b)
 {
@@ -55,6 +56,8 @@ static char *resize_text(const struct kube_object *o, const char *error)
         json_set(e, "resources", copy_or_empty(json_get(all.items[i].spec, "resources")));
         cJSON_AddItemToArray(list, e);
     }
+    if (json_path(o->json, "spec.resources"))
+        json_set(text, "resources", json_dup(json_path(o->json, "spec.resources")));
     json_set_int(text, "generation", json_int(o->json, "metadata.generation", 0));
     if (error)
         json_set_str(text, "error", error);
@@ -127,6 +130,14 @@ static bool fits(struct pod *p, const struct kube_object *o, const cJSON *given)
     return true;
 }
 
+static void set_pod_resources(cJSON *pod, const cJSON *resources)
+{
+    if (cJSON_GetArraySize(resources))
+        json_set(pod, "spec.resources", json_dup(resources));
+    else
+        json_remove(pod, "spec.resources");
+}
+
 /* The object with the resources that are allocated in place of those that are asked for. With the lock held. */
 static cJSON *with_allocation(const struct pod *p, const struct kube_object *o)
 {
@@ -141,6 +152,7 @@ static cJSON *with_allocation(const struct pod *p, const struct kube_object *o)
                 json_set(c, "resources", json_dup(given));
         }
     }
+    set_pod_resources(copy, json_get(p->allocation, WHOLE_POD));
     return copy;
 }
 
@@ -149,9 +161,14 @@ struct kube_object *pod_allocate(struct pod *p, const struct kube_object *o)
     cleanup_pod_containers struct pod_container_list all = {0};
     pod_containers(o->json, &all);
     pthread_mutex_lock(&p->lock);
-    if (!p->allocation)
+    const cJSON *whole = json_path(o->json, "spec.resources");
+    if (!p->allocation) {
+        const cJSON *told = whole ? json_get(pod_reported_status(p, o), "resources") : NULL;
+        p->applied = copy_or_empty(told ? told : whole);
         p->allocation = cJSON_CreateObject();
-    bool differs = false;
+        json_map_set(p->allocation, WHOLE_POD, json_dup(p->applied));
+    }
+    bool differs = !same_resources(json_get(p->allocation, WHOLE_POD), whole);
     for (size_t i = 0; i < all.count && all.items[i].kind != CONTAINER_EPHEMERAL; i++) {
         const cJSON *wanted = json_get(all.items[i].spec, "resources");
         const cJSON *given = json_get(p->allocation, all.items[i].name);
@@ -180,8 +197,11 @@ struct kube_object *pod_allocate(struct pod *p, const struct kube_object *o)
         pthread_mutex_unlock(&p->lock);
         return given;
     }
+    if (!p->resizing) /* a restarted kubelet has not set them yet, and must not shrink them unchecked */
+        cgroup_pod_limits(copy, p->kubelet->pod_max_pids, &p->limits);
     cJSON_Delete(copy);
     pthread_mutex_lock(&p->lock);
+    json_map_set(p->allocation, WHOLE_POD, copy_or_empty(whole));
     for (size_t i = 0; i < all.count && all.items[i].kind != CONTAINER_EPHEMERAL; i++)
         json_map_set(p->allocation, all.items[i].name, copy_or_empty(json_get(all.items[i].spec, "resources")));
     clear_pending(p);
@@ -223,6 +243,11 @@ void pod_held_resources(const struct pod *p, const cJSON *given, struct pod_reso
             json_set(cJSON_GetArrayItem(json_path(before, lists[i]), index), "resources", json_dup(held));
         }
     }
+    if (p->applied && !same_resources(p->applied, json_path(given, "spec.resources"))) {
+        if (!before)
+            before = json_dup(given);
+        set_pod_resources(before, p->applied);
+    }
     if (!before)
         return;
     struct pod_resources had;
@@ -248,23 +273,37 @@ void pods_retry_resizes(struct kubelet *k)
 
 /* --- actuation --- */
 
-void pod_set_applied(struct pod_container_state *s, const cJSON *spec)
+void pod_set_applied(struct pod_container_state *s, const cJSON *pod, const cJSON *spec)
 {
+    cJSON_Delete(s->pod_resources);
+    s->pod_resources = copy_or_empty(json_path(pod, "spec.resources"));
     cJSON_Delete(s->applied);
     s->applied = copy_or_empty(json_get(spec, "resources"));
 }
 
-static bool needs_restart(const cJSON *spec, const cJSON *applied)
+/* A container without a limit of its own has that of its pod. */
+static bool inherits_new_limit(const struct pod_container_state *s, const cJSON *pod, const cJSON *spec,
+                               const char *resource)
 {
+    return !json_get(json_path(spec, "resources.limits"), resource) &&
+           strcmp(json_str_or(json_get(s->pod_resources, "limits"), resource, ""),
+                  json_str_or(json_path(pod, "spec.resources.limits"), resource, "")) != 0;
+}
+
+static bool needs_restart(const struct pod_container_state *s, const cJSON *pod, const cJSON *spec)
+{
+    if (!json_get(spec, "resizePolicy"))
+        return false;
     cleanup_json cJSON *was = cJSON_CreateObject();
-    json_set(was, "resources", json_dup(applied));
+    json_set(was, "resources", json_dup(s->applied));
     const cJSON *policy;
     cJSON_ArrayForEach(policy, json_get(spec, "resizePolicy"))
     {
         const char *resource = json_str_or(policy, "resourceName", "");
         if (strcmp(json_str_or(policy, "restartPolicy", ""), "RestartContainer") == 0 &&
             (container_resource(spec, false, resource) != container_resource(was, false, resource) ||
-             container_resource(spec, true, resource) != container_resource(was, true, resource)))
+             container_resource(spec, true, resource) != container_resource(was, true, resource) ||
+             inherits_new_limit(s, pod, spec, resource)))
             return true;
     }
     return false;
@@ -280,6 +319,17 @@ static void note_error(struct pod *p, char *message_taken)
         pod_wake_after(p, RETRY_MS);
 }
 
+/* The kernel would kill a process to get below such a limit. */
+static bool is_below_usage(struct pod *p, const char *cgroup, int64_t limit)
+{
+    int64_t usage = limit > 0 ? cgroups_memory_usage(p->kubelet->cgroups, cgroup) : 0;
+    if (limit <= 0 || usage <= limit)
+        return false;
+    note_error(p, mem_printf("attempting to set pod memory limit (%lld) below current usage (%lld)", (long long)limit,
+                             (long long)usage));
+    return true;
+}
+
 bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_container_state *s, const cJSON *spec,
                  const struct runtime_container *c)
 {
@@ -288,9 +338,10 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
     if (!s->applied) {
         const cJSON *told = reported(pod_reported_status(p, o), s->kind, s->name);
         s->applied = copy_or_empty(told ? told : json_get(spec, "resources"));
+        s->pod_resources = copy_or_empty(p->applied);
     }
-    bool same = same_resources(s->applied, json_get(spec, "resources"));
-    bool restart = !same && needs_restart(spec, s->applied);
+    bool restart = needs_restart(s, o->json, spec);
+    bool same = !restart && same_resources(s->applied, json_get(spec, "resources"));
     bool limited = json_map_str(json_get(s->applied, "limits"), "cpu") != NULL;
     if (!same)
         p->resizing = true;
@@ -312,12 +363,8 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
         resources->memory_limit_in_bytes = -1;
     cleanup_free char *group = cgroups_pod_path(k->cgroups, pod_qos_class(o->json), p->uid);
     cleanup_free char *own = cgroups_container_path(k->cgroups, group, c->id);
-    int64_t usage = cgroups_memory_usage(k->cgroups, own), limit = resources->memory_limit_in_bytes;
-    if (limit > 0 && usage > limit) {
-        note_error(p, mem_printf("attempting to set pod memory limit (%lld) below current usage (%lld)", (long long)limit,
-                                 (long long)usage));
+    if (is_below_usage(p, own, resources->memory_limit_in_bytes))
         return false;
-    }
     cleanup_error struct error *failure = NULL;
     if (!cri_update_resources(&k->cri, c->id, resources, &failure)) {
         log_warn("Could not resize a container", "pod", p->key, "container", s->name, "err", error_message(failure));
@@ -326,7 +373,27 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
     }
     note_error(p, NULL);
     pthread_mutex_lock(&p->lock);
-    pod_set_applied(s, spec);
+    pod_set_applied(s, o->json, spec);
+    pthread_mutex_unlock(&p->lock);
+    return true;
+}
+
+bool pod_actuate_cgroup(struct pod *p, const struct kube_object *o, const char *cgroup,
+                        const struct cgroup_limits *limits)
+{
+    const cJSON *whole = json_path(o->json, "spec.resources");
+    if (whole && limits->memory != p->limits.memory && is_below_usage(p, cgroup, limits->memory))
+        return false;
+    cleanup_error struct error *failure = NULL;
+    if (!cgroups_ensure_pod(p->kubelet->cgroups, cgroup, limits, &failure)) {
+        note_error(p, mem_strdup(error_message(failure)));
+        return false;
+    }
+    p->limits = *limits;
+    note_error(p, NULL);
+    pthread_mutex_lock(&p->lock);
+    cJSON_Delete(p->applied);
+    p->applied = copy_or_empty(whole);
     pthread_mutex_unlock(&p->lock);
     return true;
 }
@@ -369,8 +436,13 @@ static void add_resize_condition(const struct pod *p, cJSON *status, const char 
     cJSON_AddItemToArray(json_ensure_array(status, "conditions"), o);
 }
 
-void resize_conditions(const struct pod *p, cJSON *status, int64_t now)
+void resize_status(const struct pod *p, cJSON *status, int64_t now)
 {
+    const cJSON *requests = json_get(json_get(p->allocation, WHOLE_POD), "requests");
+    if (cJSON_GetArraySize(requests))
+        json_set(status, "allocatedResources", json_dup(requests));
+    if (cJSON_GetArraySize(p->applied))
+        json_set(status, "resources", json_dup(p->applied));
     if (p->resize_reason)
         add_resize_condition(p, status, "PodResizePending", p->resize_reason, p->resize_message,
                              now);

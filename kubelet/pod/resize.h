@@ -12,7 +12,11 @@ struct kube_object *pod_allocate(struct pod *p, const struct kube_object *o);
 bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_container_state *s,
                  const cJSON *spec, const struct runtime_container *c);
 /* The container was started with this. */
-void pod_set_applied(struct pod_container_state *s, const cJSON *spec);
+void pod_set_applied(struct pod_container_state *s, const cJSON *pod, const cJSON *spec);
+/* Sets the limits of the pod's cgroup, once no container is above them. False: it is tried again
+ * later. */
+bool pod_actuate_cgroup(struct pod *p, const struct kube_object *o, const char *cgroup,
+                        const struct cgroup_limits *limits);
 /* After all containers were looked at; done: all have what they were given. */
 void pod_resize_settle(struct pod *p, const struct kube_object *o, bool done);
 /* What the pod takes of the node: what it is given, but no less than what it still runs with, until
@@ -20,5 +24,6 @@ void pod_resize_settle(struct pod *p, const struct kube_object *o, bool done);
 void pod_held_resources(const struct pod *p, const cJSON *given, struct pod_resources *out);
 /* Pods whose resize waits for room try again: another pod has ended, or shrunk. */
 void pods_retry_resizes(struct kubelet *k);
-/* Adds PodResizePending and PodResizeInProgress to a status. With the lock held. */
-void resize_conditions(const struct pod *p, cJSON *status, int64_t now);
+/* Adds the pod-level resources, PodResizePending and PodResizeInProgress to a status. With the lock
+ * held. */
+void resize_status(const struct pod *p, cJSON *status, int64_t now);

@@ -456,7 +456,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     s->ready = !json_get(spec, "readinessProbe");
     s->post_start_running = hook;
     s->settling_until_ms = json_bool(spec, "stdin", false) ? time_monotonic_ms() + SETTLING_MS : 0;
-    pod_set_applied(s, spec);
+    pod_set_applied(s, o->json, spec);
     s->probing = 0;
     free(s->kill_reason);
     s->kill_reason = NULL;

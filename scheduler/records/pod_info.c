@@ -86,6 +86,8 @@ static const struct excerpt_field status_fields[] = {
     {"nominatedNodeName", 0, NOMINATED, NULL},
     {"conditions", BOUND, CONDITIONS, condition_fields},
     {"resourceClaimStatuses", 0, CLAIM_STATUSES, NULL},
+    {"allocatedResources", BOUND, 0, NULL},
+    {"resources", BOUND, 0, resources_fields},
     {"containerStatuses", BOUND, 0, container_status_fields},
     {"initContainerStatuses", BOUND, 0, container_status_fields},
     {0},

@@ -132,13 +132,13 @@ static void resize_from_status(struct resize *resize, const cJSON *status)
         resize->infeasible |= !strcmp(json_str_or(item, "reason", ""), "Infeasible");
 }
 
-/* While a container is being resized, it holds the larger of its old and new requests. */
-static void container_requests(struct resources *r, const cJSON *container,
-                               const struct resize *resize, bool nonzero)
+/* While a container or a whole pod is being resized, it holds the larger of its old and new
+ * requests. */
+static void held_requests(struct resources *r, const cJSON *requests, const cJSON *status,
+                          const struct resize *resize, bool nonzero)
 {
-    const cJSON *status = strmap_get(&resize->statuses, json_str(container, "name"));
     const cJSON *lists[] = {
-        status && resize->infeasible ? NULL : json_path(container, "resources.requests"),
+        status && resize->infeasible ? NULL : requests,
         json_path(status, "resources.requests"),
         json_get(status, "allocatedResources"),
     };
@@ -155,6 +155,13 @@ static void container_requests(struct resources *r, const cJSON *container,
         r->cpu = DEFAULT_CPU;
     if (nonzero && !has_memory)
         r->memory = DEFAULT_MEMORY;
+}
+
+static void container_requests(struct resources *r, const cJSON *container,
+                               const struct resize *resize, bool nonzero)
+{
+    held_requests(r, json_path(container, "resources.requests"),
+                  strmap_get(&resize->statuses, json_str(container, "name")), resize, nonzero);
 }
 
 void resources_of_pod(struct resources *r, const cJSON *pod, bool nonzero)
@@ -192,14 +199,17 @@ void resources_of_pod(struct resources *r, const cJSON *pod, bool nonzero)
      */
     const cJSON *pod_level = json_path(spec, "resources.requests");
     if (pod_level) {
+        const cJSON *pod_status =
+            json_path(pod, "status.resources") ? json_get(pod, "status") : NULL;
         struct resources whole = {0};
-        resources_from_json(&whole, pod_level);
+        held_requests(&whole, pod_level, pod_status, &resize, false);
         if (json_get(pod_level, "cpu"))
             r->cpu = whole.cpu;
         if (json_get(pod_level, "memory"))
             r->memory = whole.memory;
         for (size_t i = 0; i < whole.scalar_count; i++)
-            *scalar_at(r, whole.scalars[i].name) = whole.scalars[i].value;
+            if (json_get(pod_level, whole.scalars[i].name))
+                *scalar_at(r, whole.scalars[i].name) = whole.scalars[i].value;
         resources_clear(&whole);
     }
     struct resources overhead = {0};

@@ -117,6 +117,44 @@ check "a restarted kubelet" eventually 15 component_restarted "$node" kubelet "$
 check "a smaller size" resize sized '{"requests":{"cpu":"30m"},"limits":{"cpu":"60m"}}'
 check "is no more pending" eventually 10 field_becomes sized '{.status.conditions[?(@.type=="PodResizePending")].reason}{.status.containerStatuses[0].resources.limits.cpu}' 60m
 check_equal "without another restart" 1 "$(field sized '{.status.containerStatuses[0].restartCount}')"
+check_fails "a resize of a container that does not exist is refused" 'containers may not be added or removed on resize' \
+    kn patch pod sized --subresource resize -p '{"spec":{"containers":[{"name":"typo","resources":{"limits":{"cpu":"1"}}}]}}'
+
+# --- in-place resize of pod-level resources ---
+check "a pod with resources of its own" pod whole 'resources: {requests: {cpu: 50m, memory: 16Mi}, limits: {cpu: 500m, memory: 64Mi}}' \
+    '    command: [sh, -c, "dd if=/dev/zero bs=20M count=1 | { head -c 1 >/filled; sleep 65433; }"]
+    resizePolicy: [{resourceName: cpu, restartPolicy: RestartContainer}]'
+check "runs" ready whole
+node=$(field whole '{.spec.nodeName}')
+pod_memory() {
+    local pattern
+    pattern="*$(field whole '{.metadata.uid}' | tr - '?')"
+    on "$node" find /sys/fs/cgroup '(' -path "$pattern/memory.limit_in_bytes" -o -path "$pattern/memory.max" ')' -exec cat {} +
+}
+resize_pod() { kn patch pod whole --subresource resize -p "{\"spec\":{\"resources\":$1}}"; }
+SIZE='{.status.resources.limits.memory} {.status.allocatedResources.cpu} {.status.containerStatuses[0].restartCount}'
+CONDITION='{.status.conditions[?(@.reason=="Infeasible")].type}{.status.conditions[?(@.reason=="Error")].type}'
+check_equal "its status has them" "64Mi 50m 0" "$(field whole "$SIZE")"
+check "its node declares that it can resize them" grep -q InPlacePodLevelResourcesVerticalScaling \
+    <(k get node "$node" -o 'jsonpath={.status.declaredFeatures}')
+check "more memory" resize_pod '{"requests":{"cpu":"60m"},"limits":{"memory":"96Mi"}}'
+check "is reported, without a restart" eventually 10 field_becomes whole "$SIZE" "96Mi 60m 0"
+check_equal "the pod's cgroup has it" $((96 << 20)) "$(pod_memory)"
+check "the container has filled its memory" eventually 10 kn exec whole -- test -s /filled
+check "less memory than it uses" resize_pod '{"limits":{"memory":"16Mi"}}'
+check "is an error" eventually 10 field_becomes whole "$CONDITION" PodResizeInProgress
+old=$(component_pid "$node" kubelet)
+on "$node" pkill -9 -x kubelet
+check "also for a restarted kubelet" eventually 15 component_restarted "$node" kubelet "$old"
+kn annotate pod whole again=yes >/dev/null
+check "which runs the pod" eventually 10 kn exec whole -- true
+check_equal "the limit stays" "$((96 << 20)) 96Mi 60m 0" "$(pod_memory) $(field whole "$SIZE")"
+check "more CPU than the node has" resize_pod '{"requests":{"cpu":"1000"},"limits":{"cpu":"1000","memory":"96Mi"}}'
+check "is infeasible" eventually 10 field_becomes whole '{.status.conditions[?(@.type=="PodResizePending")].reason}' Infeasible
+check_equal "and changes nothing" "96Mi 60m 0" "$(field whole "$SIZE")"
+check "another CPU limit" resize_pod '{"requests":{"cpu":"70m"},"limits":{"cpu":"600m","memory":"80Mi"}}'
+check "restarts the container whose policy says so" eventually 20 field_becomes whole "$CONDITION$SIZE" "80Mi 70m 1"
+check_equal "the pod's cgroup has shrunk" $((80 << 20)) "$(pod_memory)"
 
 # --- restart policies of containers ---
 check "a container with rules of its own" pod rules 'restartPolicy: Never' '    command: [sh, -c, "[ -e /e/once ] || { touch /e/once; exit 42; }; exit 3"]

@@ -207,6 +207,16 @@ START_TEST(a_pod_that_is_being_resized_holds_the_larger_amount)
     ck_assert_int_eq(shrinks->template->requests.cpu, 2000);
     ck_assert_int_eq(grows->template->requests.cpu, 3000);
     ck_assert_int_eq(never->template->requests.cpu, 2000);
+#define POD_RESIZED(spec_cpu, reason)                                                              \
+    "{\"spec\":{\"nodeName\":\"n\",\"resources\":{\"requests\":{\"cpu\":\"" spec_cpu "\"}}},"      \
+    "\"status\":{\"conditions\":[{\"reason\":\"" reason                                            \
+    "\"}],\"resources\":{\"requests\":{\"cpu\":\"2\"}}}}"
+    cleanup_pod struct pod_info *pod_shrinks = parse_pod(POD_RESIZED("1", ""));
+    cleanup_pod struct pod_info *pod_grows = parse_pod(POD_RESIZED("3", "Deferred"));
+    cleanup_pod struct pod_info *pod_never = parse_pod(POD_RESIZED("99", "Infeasible"));
+    ck_assert_int_eq(pod_shrinks->template->requests.cpu, 2000);
+    ck_assert_int_eq(pod_grows->template->requests.cpu, 3000);
+    ck_assert_int_eq(pod_never->template->requests.cpu, 2000);
 }
 END_TEST
 
