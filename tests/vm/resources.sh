@@ -43,7 +43,7 @@ MI=1048576
 BURSTABLE='requests: {memory: 48Mi}, limits: {memory: 80Mi}'
 
 echo "-- LimitedSwap"
-check_equal "a node without swap space reports none" "" "$(swap_capacity)"
+check_empty "a node without swap space reports none" swap_capacity
 check "it gets some" on worker-2 sh -c 'fallocate -l 2G /disk/swap && chmod 600 /disk/swap && mkswap /disk/swap && swapon /disk/swap' || finish || exit 1
 check "the kubelet restarts" kubelet_flags worker-2 --swap-behavior=LimitedSwap --cpu-manager-policy=static --kube-reserved=cpu=100m
 swap=$(meminfo SwapTotal)
