@@ -292,8 +292,6 @@ static bool inherits_new_limit(const struct pod_container_state *s, const cJSON 
 
 static bool needs_restart(const struct pod_container_state *s, const cJSON *pod, const cJSON *spec)
 {
-    if (!json_get(spec, "resizePolicy"))
-        return false;
     cleanup_json cJSON *was = cJSON_CreateObject();
     json_set(was, "resources", json_dup(s->applied));
     const cJSON *policy;
@@ -340,8 +338,9 @@ bool pod_actuate(struct pod *p, const struct kube_object *o, struct pod_containe
         s->applied = copy_or_empty(told ? told : json_get(spec, "resources"));
         s->pod_resources = copy_or_empty(p->applied);
     }
-    bool restart = needs_restart(s, o->json, spec);
-    bool same = !restart && same_resources(s->applied, json_get(spec, "resources"));
+    bool same = same_resources(s->applied, json_get(spec, "resources")) &&
+                !inherits_new_limit(s, o->json, spec, "cpu") && !inherits_new_limit(s, o->json, spec, "memory");
+    bool restart = !same && needs_restart(s, o->json, spec);
     bool limited = json_map_str(json_get(s->applied, "limits"), "cpu") != NULL;
     if (!same)
         p->resizing = true;

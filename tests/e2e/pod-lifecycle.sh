@@ -140,6 +140,9 @@ check "its node declares that it can resize them" grep -q InPlacePodLevelResourc
 check "more memory" resize_pod '{"requests":{"cpu":"60m"},"limits":{"memory":"96Mi"}}'
 check "is reported, without a restart" eventually 10 field_becomes whole "$SIZE" "96Mi 60m 0"
 check_equal "the pod's cgroup has it" $((96 << 20)) "$(pod_memory)"
+container=$(field whole '{.status.containerStatuses[0].containerID}')
+check_equal "and so has that of the container, which sets no limit" $((96 << 20)) \
+    "$(cgroup_value "$node" "$(container_pid "$node" "${container#*//}")" memory memory.limit_in_bytes memory.max)"
 check "the container has filled its memory" eventually 10 kn exec whole -- test -s /filled
 check "less memory than it uses" resize_pod '{"limits":{"memory":"16Mi"}}'
 check "is an error" eventually 10 field_becomes whole "$CONDITION" PodResizeInProgress
