@@ -48,6 +48,8 @@ void raft_guard_stopped(struct raft_io *io, enum raft_guard_fault why);
 void raft_guard_init(struct raft_guard *g, struct raft *r, struct raft_io *io);
 /* After raft_start: which configuration is committed. */
 void raft_guard_started(struct raft_guard *g);
+/* From the state machine's restore: a snapshot replaces the log. */
+void raft_guard_restored(struct raft_guard *g);
 void raft_guard_free(struct raft_guard *g);
 
 /* What libraft puts into an entry of type RAFT_CHANGE. */

@@ -23,7 +23,10 @@
  * 10. A member that agrees to a heartbeat reports all that it has, even what it has of former
  *    leaders and the leader has not compared: this may be counted as a copy of what the leader has
  *    since appended there, and so an entry be acknowledged that only the leader has. ->
- *    raft_guard_send. */
+ *    raft_guard_send.
+ * 11. A change stays marked as uncommitted when a snapshot replaces the log that holds it. The
+ *    member then never takes a snapshot, and as the leader never changes the membership. ->
+ *    raft_guard_restored. */
 
 #ifndef RAFT_VERSION_NUMBER
 /* --- libraft's log --- */
@@ -256,6 +259,12 @@ void raft_guard_started(struct raft_guard *g)
     raft_index before = last_change(&r->log, last);
     r->configuration_uncommitted_index = last;
     r->configuration_index = before ? before : g->snapshot_configuration_index;
+}
+
+/* 11: the configuration of a snapshot is committed. */
+void raft_guard_restored(struct raft_guard *g)
+{
+    g->raft->configuration_uncommitted_index = 0;
 }
 
 void raft_guard_init_release(struct raft_guard *g, struct raft_io *io)

@@ -119,6 +119,11 @@ void raft_guard_started(struct raft_guard *g)
     (void)g;
 }
 
+void raft_guard_restored(struct raft_guard *g)
+{
+    (void)g;
+}
+
 void raft_guard_free(struct raft_guard *g)
 {
     (void)g;

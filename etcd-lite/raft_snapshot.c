@@ -348,6 +348,7 @@ static int on_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
         return RAFT_CORRUPT;
     }
     raft_free(buf->base);
+    raft_guard_restored(&s->guard);
     snapshot_list_clear(&sn->saved);
     sn->saved = l;
     mvcc_saved(s->state.kv, snapshot_list_revision(&l));

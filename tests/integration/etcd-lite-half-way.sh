@@ -77,6 +77,29 @@ check "writes" writes
 for _ in 1 2; do round 1 2 3; done
 for i in 1 2 3; do store_kill $i; done
 rm -rf "$DIR"/m?
+
+echo "-- a snapshot replaces a log with a change that the member has not seen committed"
+for i in 1 2; do store_start $i --snapshot-count 30; done
+store_start 3 --snapshot-count 100000
+check "three members" eventually 10 healthy 1 2 3
+add_learner() { listed 4 || ctl 3 member add m4 --learner --peer-urls "$(peer 4)"; }
+remove_learner() { unlisted 4 || ctl 3 member remove "$(id 4)"; }
+store_endpoints 1 2 3
+check "a learner is added" eventually 10 add_learner
+check "and removed" eventually 10 remove_learner
+store_kill 3
+check "two members go on" eventually 10 healthy 1 2
+check "and write more than their logs keep" post_each 1 'range(400) | ["kv/put", {key: "k/\(.)", value: "v"}]'
+: >"$DIR/m3.log"
+store_start 3
+check "the third fetches a snapshot" eventually 10 grep -q 'Fetched a snapshot' "$DIR/m3.log"
+leads() { [ "$(store_leader)" = "$1" ] || { ctl "$(store_leader)" move-leader "$(id "$1")" && false; }; }
+check "it becomes the leader" eventually 10 leads 3
+check "it adds a learner" eventually 10 add_learner
+check "also to Raft's configuration" eventually 10 grep -q 'change="add"' "$DIR/m3.log"
+for i in 1 2 3; do store_kill $i; done
+rm -rf "$DIR"/m?
+
 FIRST=1
 : >"$DIR/acked"
 start 1
