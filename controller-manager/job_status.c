@@ -243,8 +243,10 @@ cJSON *job_status_new(const struct job_state *s, const struct job_end *end, int6
         bool success = strcmp(end->condition, "SuccessCriteriaMet") == 0;
         set_condition(status, success ? "Complete" : "Failed", "True", end->reason, end->message,
                       now);
+        /* The API refuses an end before the start, which a clock that was set back would give. */
+        int64_t start = json_time(status, "startTime", now);
         if (success)
-            set_time(status, "completionTime", now);
+            set_time(status, "completionTime", start > now ? start : now);
     }
     return status;
 }

@@ -438,6 +438,23 @@ START_TEST(what_a_pod_of_an_index_gets)
 }
 END_TEST
 
+START_TEST(a_job_completes_after_the_clock_was_set_back)
+{
+    cleanup_json cJSON *job =
+        parse("{\"metadata\":{\"name\":\"j\"},\"spec\":{\"completions\":1},"
+              "\"status\":{\"succeeded\":1,\"startTime\":\"2099-01-01T00:00:00Z\"}}");
+    struct kube_object_list pods = {0};
+    cleanup_job_state struct job_state s;
+    job_state_read(&s, job, &pods);
+    cleanup_job_end struct job_end end;
+    job_end_find(&s, NOW, &end);
+    job_end_if_complete(&s, &end);
+    bool settled[1];
+    cleanup_json cJSON *status = job_status_new(&s, &end, NOW, settled);
+    ck_assert_pstr_eq(json_str(status, "completionTime"), "2099-01-01T00:00:00Z");
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("job parts");
@@ -448,6 +465,7 @@ int main(void)
     tcase_add_test(t, success_policies);
     tcase_add_test(t, backing_off);
     tcase_add_loop_test(t, a_look_at_a_job, 0, ARRAY_LEN(looks));
+    tcase_add_test(t, a_job_completes_after_the_clock_was_set_back);
     tcase_add_test(t, pods_wanted_and_too_many);
     tcase_add_test(t, what_a_pod_of_an_index_gets);
     suite_add_tcase(s, t);
