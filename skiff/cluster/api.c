@@ -5,9 +5,10 @@
 #include "common/conditions.h"
 #include "common/http_client.h"
 #include "common/mem.h"
+#include "common/timefmt.h"
 #include "skiff/base/files.h"
 
-enum { GET_TIMEOUT_MS = 10000, READY_TIMEOUT_MS = 5000 };
+enum { GET_TIMEOUT_MS = 10000, READY_TIMEOUT_MS = 5000, RETRY_FOR_MS = 4000, RETRY_PAUSE_MS = 200 };
 
 void api_cleanup(struct kube_client **client)
 {
@@ -54,6 +55,29 @@ cJSON *api_get(struct kube_client *client, struct error **err, const char *forma
     vsnprintf(path, sizeof path, format, arguments);
     va_end(arguments);
     return kube_request_timeout(client, "GET", path, NULL, NULL, GET_TIMEOUT_MS, err);
+}
+
+cJSON *api_request_retrying(struct kube_client *client, const char *method, const cJSON *body,
+                            struct error **err, const char *format, ...)
+{
+    char path[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(path, sizeof path, format, arguments);
+    va_end(arguments);
+    const char *type = strcmp(method, "PATCH") == 0 ? "application/merge-patch+json" : NULL;
+    for (int64_t end = time_monotonic_ms() + RETRY_FOR_MS;; time_sleep_ms(RETRY_PAUSE_MS)) {
+        struct error *failure = NULL;
+        cJSON *answer =
+            kube_request_timeout(client, method, path, type, body, GET_TIMEOUT_MS, &failure);
+        if (answer)
+            return answer;
+        if ((failure->code != 0 && failure->code != 503) || time_monotonic_ms() >= end) {
+            error_move(err, failure);
+            return NULL;
+        }
+        error_free(failure);
+    }
 }
 
 bool api_is_ready(const char *server, struct error **err)

@@ -18,6 +18,12 @@ struct kube_client *api_connect_as_machine(const struct machine *machine, struct
 /* A GET with a short timeout. The path is a format; its arguments must be safe in a URL. */
 cJSON *api_get(struct kube_client *client, struct error **err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* For requests that may be repeated, in a command that would fail without an answer: tries again
+ * for a few seconds when there is none, as when a load balancer changes its backend. A PATCH is a
+ * merge patch. */
+cJSON *api_request_retrying(struct kube_client *client, const char *method, const cJSON *body,
+                            struct error **err, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
 /* Whether the apiserver at this URL answers /readyz with "ok". Needs the administrator's files. */
 bool api_is_ready(const char *server, struct error **err);
 /* The addresses of all apiservers, as a new array. */

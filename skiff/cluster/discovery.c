@@ -18,7 +18,8 @@ static bool fetch_ca(struct discovery *result, const char *pin, struct error **e
 {
     struct kube_client_config config = {.server = mem_strdup(result->server), .insecure = true};
     cleanup_api struct kube_client *anonymous = api_connect_with(&config, err);
-    cleanup_json cJSON *info = anonymous ? api_get(anonymous, err, CLUSTER_INFO_PATH) : NULL;
+    cleanup_json cJSON *info =
+        anonymous ? api_request_retrying(anonymous, "GET", NULL, err, CLUSTER_INFO_PATH) : NULL;
     if (!info) {
         error_wrap(err, "%s does not answer as a Skiff control plane does", result->server);
         return false;
@@ -35,8 +36,9 @@ static bool fetch_ca(struct discovery *result, const char *pin, struct error **e
 static bool fetch_settings(struct discovery *result, struct error **err)
 {
     cleanup_error struct error *failure = NULL;
-    cleanup_json cJSON *map = api_get(
-        result->client, &failure, "/api/v1/namespaces/kube-system/configmaps/" SETTINGS_CONFIG_MAP);
+    cleanup_json cJSON *map =
+        api_request_retrying(result->client, "GET", NULL, &failure,
+                             "/api/v1/namespaces/kube-system/configmaps/" SETTINGS_CONFIG_MAP);
     if (map) {
         const char *text = json_str_or(map, "data.settings", "");
         cleanup_json cJSON *all = settings_parse(text, strlen(text), err);
@@ -100,8 +102,8 @@ bool discovery_check_name(const struct discovery *discovery, const struct machin
                           struct error **err)
 {
     struct error *failure = NULL;
-    cleanup_json cJSON *node =
-        api_get(discovery->client, &failure, "/api/v1/nodes/%s", machine_name(machine));
+    cleanup_json cJSON *node = api_request_retrying(discovery->client, "GET", NULL, &failure,
+                                                    "/api/v1/nodes/%s", machine_name(machine));
     if (!node && failure->code != 404) {
         error_move(err, failure);
         return false;

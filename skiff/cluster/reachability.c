@@ -50,7 +50,8 @@ bool reachability_check(const struct machine *machine, int64_t patience_ms, stru
     /* A kubelet may read only its own Node, but kube-proxy reads all. */
     cleanup_api struct kube_client *client = api_connect(machine, PROXY_KUBECONFIG, err);
     cleanup_json cJSON *nodes =
-        client ? api_get(client, err, "/api/v1/nodes?limit=%d", NODES_MAX) : NULL;
+        client ? api_request_retrying(client, "GET", NULL, err, "/api/v1/nodes?limit=%d", NODES_MAX)
+               : NULL;
     cJSON *node;
     cJSON_ArrayForEach (node, json_get(nodes, "items"))
         if (node_is_ready(node) &&

@@ -193,7 +193,8 @@ static void decode_value(const cJSON *secret, const char *key, struct buf *out)
 
 cJSON *token_fetch_keys(struct kube_client *client, const struct token *token, struct error **err)
 {
-    cleanup_json cJSON *secret = api_get(client, err, SECRETS "/skiff-keys-%s", token->id);
+    cleanup_json cJSON *secret =
+        api_request_retrying(client, "GET", NULL, err, SECRETS "/skiff-keys-%s", token->id);
     if (!secret) {
         error_wrap(err, "this token cannot add a control plane");
         return NULL;

@@ -50,7 +50,7 @@ static char *request_certificate(const struct machine *machine, struct kube_clie
     json_set_str(request, "spec.signerName", signer);
     json_set_str(request, "spec.request", encoded.data);
     json_set(request, "spec.usages", json_split_commas("digital signature,client auth"));
-    cleanup_json cJSON *created = kube_create(client, REQUESTS, request, err);
+    cleanup_json cJSON *created = api_request_retrying(client, "POST", request, err, REQUESTS);
     struct pending pending = {client, json_str_or(created, "metadata.name", ""), {0}};
     if (created && wait_until(machine_timeout_ms(machine), is_signed, &pending, err))
         return buf_take(&pending.certificate);
@@ -157,14 +157,16 @@ bool worker_credentials_renew_with_token(const struct machine *machine, struct e
 bool worker_credentials_fetch_token(const struct machine *machine, struct error **err)
 {
     cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
-    cleanup_json cJSON *node =
-        client ? api_get(client, err, "/api/v1/nodes/%s", machine_name(machine)) : NULL;
+    cleanup_json cJSON *node = client
+                                   ? api_request_retrying(client, "GET", NULL, err,
+                                                          "/api/v1/nodes/%s", machine_name(machine))
+                                   : NULL;
     if (!node)
         return false;
     char id[RENEWAL_TOKEN_ID_SIZE];
     renewal_token_id(json_str_or(node, "metadata.uid", ""), id);
-    cleanup_json cJSON *secret =
-        api_get(client, NULL, "/api/v1/namespaces/kube-system/secrets/bootstrap-token-%s", id);
+    cleanup_json cJSON *secret = api_request_retrying(
+        client, "GET", NULL, NULL, "/api/v1/namespaces/kube-system/secrets/bootstrap-token-%s", id);
     const char *encoded = json_map_str(json_get(secret, "data"), "token-secret");
     cleanup_buf struct buf token = {0};
     buf_printf(&token, "%s.", id);

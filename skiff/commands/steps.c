@@ -174,7 +174,8 @@ static bool label_control_plane(const struct machine *machine, struct error **er
     cleanup_json cJSON *patch = cJSON_CreateObject();
     json_map_set_str(json_ensure_object(patch, "metadata.labels"),
                      "node-role.kubernetes.io/control-plane", "");
-    cleanup_json cJSON *node = client ? kube_merge_patch(client, path, patch, err) : NULL;
+    cleanup_json cJSON *node =
+        client ? api_request_retrying(client, "PATCH", patch, err, "%s", path) : NULL;
     return node != NULL;
 }
 

@@ -33,7 +33,8 @@ check_empty "none of this changed the machine" traces Far
 
 echo "-- a worker behind the router"
 nft 'add table ip router; add chain ip router forward {type filter hook forward priority 0;}; add rule ip router forward udp dport 8472 drop'
-check_fails "join names the port that the router blocks" 'allow UDP port 8472' joins Far "$as_worker --timeout $((48 * PATIENCE))s"
+nft 'add rule ip router forward tcp dport 6443 tcp flags syn numgen inc mod 2 == 1 reject with tcp reset'
+check_fails "join outlasts failed connections, and names the port that the router blocks" 'allow UDP port 8472' joins Far "$as_worker --timeout $((48 * PATIENCE))s"
 nft delete table ip router
 check "and succeeds when it is open" joins Far "$as_worker"
 check_output "the kubelet got its certificate with the bootstrap token" "kube-apiserver-client-kubelet +system:bootstrap:${token%%.*} .*Approved,Issued" k get csr
