@@ -484,22 +484,16 @@ static int64_t swap_limit(const struct translate_node *node, const cJSON *pod, i
     return (int64_t)((double)request / (double)node->memory * (double)node->swap);
 }
 
-/* Programs size themselves by the limits of their own cgroup, so it shows the pod's if it has none. */
-static int64_t own_or_pod_limit(const cJSON *pod, const cJSON *container, const char *resource)
-{
-    int64_t own = container_resource(container, true, resource);
-    return own > 0 ? own : container_resource(json_get(pod, "spec"), true, resource);
-}
-
 cri_resources *translate_resources(struct arena *a, const struct translate_node *node, const cJSON *pod,
                                    const cJSON *container)
 {
     cri_resources *r = arena_alloc(a, sizeof(*r));
     runtime__v1__linux_container_resources__init(r);
     int64_t cpu_request = container_resource(container, false, "cpu");
-    int64_t cpu_limit = own_or_pod_limit(pod, container, "cpu");
+    /* Programs size themselves by the limits of their own cgroup, so it shows the pod's if it has none. */
+    int64_t cpu_limit = container_limit(pod, container, "cpu");
     int64_t memory_request = container_resource(container, false, "memory");
-    int64_t memory_limit = own_or_pod_limit(pod, container, "memory");
+    int64_t memory_limit = container_limit(pod, container, "memory");
     r->cpu_shares = cpu_shares(cpu_request);
     if (cpu_limit > 0) {
         r->cpu_period = CPU_PERIOD_US;

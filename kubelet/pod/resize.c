@@ -320,8 +320,10 @@ static void note_error(struct pod *p, char *message_taken)
 /* The kernel would kill a process to get below such a limit. */
 static bool is_below_usage(struct pod *p, const char *cgroup, int64_t limit)
 {
-    int64_t usage = limit > 0 ? cgroups_memory_usage(p->kubelet->cgroups, cgroup) : 0;
-    if (limit <= 0 || usage <= limit)
+    if (limit <= 0)
+        return false;
+    int64_t usage = cgroups_memory_usage(p->kubelet->cgroups, cgroup);
+    if (usage <= limit)
         return false;
     note_error(p, mem_printf("attempting to set pod memory limit (%lld) below current usage (%lld)", (long long)limit,
                              (long long)usage));

@@ -78,6 +78,12 @@ int64_t container_resource(const cJSON *container, bool limit, const char *resou
     return request >= 0 ? request : amount_of(json_get(resources, "limits"), resource);
 }
 
+int64_t container_limit(const cJSON *pod, const cJSON *container, const char *resource)
+{
+    int64_t own = container_resource(container, true, resource);
+    return own > 0 ? own : container_resource(json_get(pod, "spec"), true, resource);
+}
+
 bool pod_is_critical(const cJSON *pod)
 {
     /* What a file on the node asks for, the node's owner asks for: such pods may be the control plane itself. */
@@ -377,10 +383,8 @@ bool downward_resource(const struct downward_source *s, const cJSON *container, 
     bool cpu = strcmp(what, "cpu") == 0;
     int64_t value;
     if (limit) {
-        value = container_resource(container, true, what);
-        /* Without a limit a container may use all of its pod's, or else the whole node. */
-        if (value <= 0)
-            value = container_resource(json_get(s->pod, "spec"), true, what);
+        value = container_limit(s->pod, container, what);
+        /* Without any limit a container may use the whole node. */
         if (value <= 0)
             value = cpu ? s->allocatable_cpu_milli
                     : strcmp(what, "memory") == 0 ? s->allocatable_memory

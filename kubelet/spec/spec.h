@@ -52,6 +52,8 @@ struct pod_resources {
 void pod_effective_resources(const cJSON *pod, struct pod_resources *out);
 /* One resource of a container; the request falls back to the limit. -1 when there is none. */
 int64_t container_resource(const cJSON *container, bool limit, const char *resource);
+/* The container's limit, or else its pod's. Not positive when there is none. */
+int64_t container_limit(const cJSON *pod, const cJSON *container, const char *resource);
 
 /* FNV-1a (32 bit) over what makes a running container another one: name and image. */
 uint64_t container_hash(const cJSON *container);

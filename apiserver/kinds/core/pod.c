@@ -53,11 +53,11 @@ static cJSON *confine_to_ephemeral_containers(const struct resource *r, cJSON *a
 static void take_resources(cJSON *pod, const cJSON *asked, const char *list)
 {
     cleanup_json_index struct json_index index = {0};
+    const cJSON *wanted = json_path(asked, list);
     cJSON *c;
     int matches = 0;
     cJSON_ArrayForEach (c, json_path(pod, list)) {
-        const cJSON *found =
-            json_index_find(&index, json_path(asked, list), "name", json_str_or(c, "name", ""));
+        const cJSON *found = json_index_find(&index, wanted, "name", json_str_or(c, "name", ""));
         if (!found)
             continue;
         copy_field(c, found, "resources");
@@ -65,7 +65,6 @@ static void take_resources(cJSON *pod, const cJSON *asked, const char *list)
         matches++;
     }
     /* A list of other containers is taken as it is, so that validation refuses it. */
-    const cJSON *wanted = json_path(asked, list);
     if (matches != cJSON_GetArraySize(json_path(pod, list)) ||
         matches != cJSON_GetArraySize(wanted))
         json_set(pod, list, wanted ? json_dup(wanted) : cJSON_CreateArray());
