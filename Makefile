@@ -76,7 +76,7 @@ PKG_CONFIG ?= pkg-config
 # deploy/install unpacks packages here that conflict with installed ones. A cross build has its own.
 UNPACKED := $(if $(PKG_CONFIG_SYSROOT_DIR),,$(wildcard $(CURDIR)/build/packages/usr))
 ifneq ($(UNPACKED),)
-TRIPLET := $(shell gcc -print-multiarch)
+TRIPLET := $(shell gcc -print-multiarch 2>/dev/null)
 override CPPFLAGS += -idirafter $(UNPACKED)/include -idirafter $(UNPACKED)/include/$(TRIPLET)
 override LDFLAGS += -L$(UNPACKED)/lib/$(TRIPLET)
 PKG_CONFIG := PKG_CONFIG_PATH=$$PKG_CONFIG_PATH:$(UNPACKED)/lib/$(TRIPLET)/pkgconfig $(PKG_CONFIG)

@@ -2,11 +2,10 @@
 STORE_CHAOS := tests/chaos/store
 STORE_CHECK_OBJS := $(patsubst %,$(BUILD)/obj/$(STORE_CHAOS)/%.o,history linear check)
 STORE_WORK_OBJS := $(patsubst %,$(BUILD)/obj/$(STORE_CHAOS)/%.o,workload clients watcher net history)
-CFLAGS_store-chaos := $(call pkg_cflags,$(PKGS_common))
 
 $(BUILD)/obj/$(STORE_CHAOS)/%.o: $(STORE_CHAOS)/%.c Makefile
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CFLAGS_all) $(CFLAGS_store-chaos) -MMD -MP -MT $@ -MF $(@:.o=.d) -c $< -o $@.$$$$ && mv -f $@.$$$$ $@
+	$(Q)$(CC) $(CFLAGS_all) $(CFLAGS_common) -MMD -MP -MT $@ -MF $(@:.o=.d) -c $< -o $@.$$$$ && mv -f $@.$$$$ $@
 $(BUILD)/bin/store-workload: $(STORE_WORK_OBJS) $(BUILD)/lib/common.a
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(LDFLAGS_all) -o $@.$$$$ $^ $(call pkg_libs,libcurl $(PKGS_common)) $(LIBS_common) && mv -f $@.$$$$ $@
@@ -15,7 +14,7 @@ $(BUILD)/bin/store-checker: $(BUILD)/obj/$(STORE_CHAOS)/checker.o $(STORE_CHECK_
 	$(Q)$(CC) $(LDFLAGS_all) -o $@.$$$$ $^ $(call pkg_libs,$(PKGS_common)) $(LIBS_common) && mv -f $@.$$$$ $@
 $(BUILD)/tests/unit/store-chaos/test_check: $(STORE_CHAOS)/test_check.c $(STORE_CHECK_OBJS) $(BUILD)/lib/common.a
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CFLAGS_all) $(CFLAGS_store-chaos) -MMD -MP -MT $@ -MF $@.d $(LDFLAGS_all) -o $@ $(filter %.c %.o %.a,$^) \
+	$(Q)$(CC) $(CFLAGS_all) $(CFLAGS_common) -MMD -MP -MT $@ -MF $@.d $(LDFLAGS_all) -o $@ $(filter %.c %.o %.a,$^) \
 	  $(call pkg_libs,check $(PKGS_common)) $(LIBS_common)
 
 .PHONY: store-chaos
