@@ -4,9 +4,10 @@
 #   make node-image     the image skiff/node for kind and Docker (ARCH=arm64 cross-compiles); make test-kind tests it at length
 #   make envtest        build/envtest for controller-runtime's KUBEBUILDER_ASSETS, and an archive of it
 #   make install        the packages' files without a package manager (DESTDIR=... PREFIX=/usr)
-#   make test / bench   all tests / figures beside the peers (make test SUITE='unit e2e-flow' runs some)
+#   make test           unit tests, linters and the main suites (SUITE='unit e2e-flow' chooses any); make test-all: all suites
+#   make bench          figures beside the peers
 #   make test-vm        virtual machines: as hosts of the sandbox, with the package on Debian 13, and on arm64 (long without KVM)
-#   make test-debian    builds and tests on the other Debian release of the two supported, all of make test too; a store of members of both, a first start on each
+#   make test-debian    the README's commands on a bare Debian 12 and 13; unit tests on the other release, and a store of members of both
 #   make test-upgrade   upgrades a sandbox of the previous release, built from the git history (FROM=COMMIT chooses another)
 #   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; takes long)
 #   make chaos          half an hour of faults for the store and for a whole cluster
@@ -37,7 +38,7 @@ OPT := -O1 -g1
 CC := clang
 else
 BUILD := build
-OPT := -O2 -g
+OPT := -O2 -g1 # line numbers only, which builds a fifth faster; CFLAGS=-g adds variables
 include common/hardening.mk
 endif
 
@@ -46,7 +47,7 @@ CC := gcc
 endif
 # V=1 shows the commands.
 ifneq ($(V),1)
-Q = @echo "  $(if $(filter %.o,$@),CC,LD)  $@";
+Q = @echo "  $(if $(filter %.o %.gch,$@),CC,LD)  $@";
 endif
 MAKE_FOLDER = $(if $(wildcard $(@D)),,@mkdir -p $(@D))
 # Libraries besides common, and who uses them.
@@ -122,11 +123,12 @@ objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out %/main.c $(wildcard $(1)/
 # Generated code: a component's own rules stand in <component>/build.mk; it may add to GENOBJ_<component>
 # (objects) and GENHDR_<component> (headers that must exist before its sources are compiled).
 -include $(wildcard $(addsuffix /build.mk,common $(COMPONENTS)))
+include common/system_headers.mk
 
 define component_rules
-$(BUILD)/obj/$(1)/%.o: $(1)/%.c Makefile $$(GENHDR_$(1))
+$(BUILD)/obj/$(1)/%.o: $(1)/%.c Makefile $$(GENHDR_$(1)) $(PRECOMPILED)
 	$$(MAKE_FOLDER)
-	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) -MMD -MP -MT $$@ -MF $$(@:.o=.d) -c $$< -o $$@.$$$$$$$$ && mv -f $$@.$$$$$$$$ $$@
+	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) $(USE_PRECOMPILED) -pipe -MMD -MP -MT $$@ -MF $$(@:.o=.d) -c $$< -o $$@.$$$$$$$$ && mv -f $$@.$$$$$$$$ $$@
 $(BUILD)/lib/$(1).a: $(call objects,$(1))
 	$$(MAKE_FOLDER)
 	$$(Q)$$(AR) rcs $$@.$$$$$$$$ $$^ && mv -f $$@.$$$$$$$$ $$@
@@ -205,7 +207,7 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/run $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: up down package archive node-image envtest install uninstall test test-kind test-vm test-debian test-upgrade bench conformance clean format
+.PHONY: up down package archive node-image envtest install uninstall test test-all test-kind test-vm test-debian test-upgrade bench conformance clean format
 up:
 	@deploy/up
 down:
@@ -228,6 +230,8 @@ uninstall:
 	  share/bash-completion/completions/skiff,"$(DESTDIR)$(PREFIX)/$(path)")
 test:
 	@tests/run $(SUITE)
+test-all:
+	@tests/run $(or $(SUITE),--all)
 test-debian:
 	@deploy/install tests/packages.txt && tests/debian/run
 test-kind:
