@@ -1,0 +1,64 @@
+# shellcheck shell=bash
+# Makes from the sources what the package brings ready made: packages, programs, tools and images. Sourced after progress.sh, never run.
+
+MAKE_LOG=$ROOT/build/make.log
+
+compile() {
+    [[ -z ${NO_BUILD:-} ]] || return 0
+    local san=() as_owner=()
+    [[ $BUILD != build/san ]] || san=(SAN=1)
+    # As the checkout's owner, so that even a run that is killed leaves objects that a plain `make` can replace.
+    [[ -O $ROOT ]] || as_owner=(setpriv --reuid "$(stat -c %u "$ROOT")" --regid "$(stat -c %g "$ROOT")" --clear-groups)
+    "${as_owner[@]}" test -w "$ROOT/build" || as_owner=()
+    # The downloads beside it are one long chain, so they get the processor first.
+    if ! nice "${as_owner[@]}" make -C "$ROOT" --no-print-directory -s -j"$(nproc)" "${san[@]}" all >"$MAKE_LOG" 2>&1; then
+        grep -vE '^  (CC|LD)  ' "$MAKE_LOG" >&2
+        return 1
+    fi
+}
+
+# download LIST|PACKAGE...: all that does not need Skiff's programs. $download_more names a command that fetches more.
+download() {
+    "$DEPLOY/install" "$@"
+    [[ -z ${SUDO_UID:-} ]] || local -x npm_config_cache=$IMAGES/npm-cache # not in a home directory
+    "${download_more:-true}"
+    "$DEPLOY/tools"
+    "$DEPLOY/images/build" pause busybox demo
+}
+
+# A pipeline, through which nothing flows: a command that & starts would outlive Ctrl-C.
+compile_and_download() { { download "$@" >&3 3>&- | compile 3>&-; } 3>&1; }
+
+describe_installation() {
+    local total unpacked
+    [[ -s $ROOT/build/installing ]] || return 0
+    total=$(wc -l <"$ROOT/build/installing")
+    unpacked=$(grep -c '^Selecting previously' "$ROOT/build/apt.log")
+    if ((unpacked == 0)); then
+        echo "downloading $total packages"
+    elif ((unpacked < total)); then
+        echo "unpacked $unpacked of $total packages"
+    else
+        echo "setting up $total packages"
+    fi
+}
+
+describe_build() {
+    local compiled total packages
+    compiled=$(grep -c '^  CC  ' "$MAKE_LOG")
+    [[ -z $is_first_build ]] || total=$(find "$ROOT" \( -path "$ROOT/build" -o -path "$ROOT/tests" -o -path "$DEPLOY" -o -name .git \) -prune -o -name '*.c' -print | wc -l)
+    packages=$(describe_installation)
+    echo "compiled $compiled${total:+ of about $total} files${packages:+, $packages}"
+}
+
+# prepare_checkout [LIST|PACKAGE...]: with these further Debian packages. Only the compiler and the libraries are installed before compiling.
+prepare_checkout() {
+    is_first_build=
+    [[ -d $ROOT/$BUILD/obj ]] || is_first_build=1
+    [[ -z $is_first_build ]] || echo "The first run installs packages and compiles Skiff, which takes two to three minutes on two cores."
+    details=describe_installation step "compiler and libraries" "$DEPLOY/install" --compiler
+    mkdir -p "$TOOLS" # the compiler writes there too
+    return_build_to_owner
+    details=describe_build step "programs, packages and tools" compile_and_download "$@"
+    step "images" "$DEPLOY/images/build"
+}
