@@ -33,9 +33,13 @@ fail() {
     [ -z "${2:-}" ] || printf '%s\n' "$2" | head -n 40 | sed 's/^/        | /'
 }
 
+# Records what the suite is waiting for, which is reported if it misses its deadline (tests/tools/deadline.sh).
+waiting_for() { [ -z "${SUITE_WAITS_FOR:-}" ] || printf '%s\n' "${what:+$what: }$*" 2>/dev/null >"$SUITE_WAITS_FOR" || true; }
+
 check() {
     local what=$1
     shift
+    waiting_for "$@"
     if LAST_OUTPUT=$("$@" 2>&1 </dev/null); then
         pass "$what"
     else
@@ -93,6 +97,7 @@ check_lacks() { check "$1" lacks "${@:2}"; }
 check_output() {
     local what=$1 regex=$2
     shift 2
+    waiting_for "$@"
     LAST_OUTPUT=$("$@" 2>&1 </dev/null)
     if has_line "$regex" "$LAST_OUTPUT"; then
         pass "$what"
@@ -121,6 +126,7 @@ pause() { if [ "$1" -lt 8 ]; then sleep "0.$(($1 / 2 * 2 + 2))"; else sleep 1; f
 eventually() {
     local end=$((SECONDS + $1 * PATIENCE)) tries=0
     shift
+    waiting_for "$@"
     until "$@" >/dev/null 2>&1 </dev/null; do
         [ $SECONDS -lt $end ] || {
             "$@" </dev/null
@@ -170,6 +176,7 @@ finish() {
 eventually_output() {
     local end=$((SECONDS + $1 * PATIENCE)) regex=$2 output tries=0
     shift 2
+    waiting_for "$@"
     until output=$("$@" 2>&1 </dev/null) && has_line "$regex" "$output"; do
         [ $SECONDS -lt $end ] || break
         pause $((tries++))
