@@ -13,28 +13,38 @@ build_package() {
     NO_BUILD=1 VERSION=$1 COMPRESSION=1 OUT=$out deploy/package/build skiff >&2 && ls "$out"/skiff_*.deb
 }
 
-# prepare_machines [PACKAGE...]: the root that all machines are copies of.
-# It has what the package depends on, systemd, and the tools that the tests use.
-# shellcheck disable=SC2120
-prepare_machines() {
-    local root=$MACHINES/base names unit subnet
-    PACKAGE=$(build_package 1.0) || return
-    read -ra names < <(dpkg-deb --field "$PACKAGE" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/,/ /g')
-    deploy/host-rootfs "$root" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps "$@" || return
-    systemd-sysusers --root="$root" >/dev/null 2>&1
-    # The kernel and its devices are those of the machine that runs the tests.
+# mask_units_of_hardware ROOT: the kernel and its devices are those of the machine that runs the tests.
+mask_units_of_hardware() {
+    local root=$1 unit
     mkdir -p "$root/etc/systemd/system"
     for unit in systemd-{sysctl,modules-load,binfmt,pstore,random-seed,remount-fs,firstboot,udevd}.service getty.target kmod-static-nodes.service \
         {dev-hugepages,sys-kernel-{config,debug,tracing},sys-fs-fuse-connections}.mount proc-sys-fs-binfmt_misc.automount; do
         ln -sf /dev/null "$root/etc/systemd/system/$unit"
     done
-    install -D build/tools/kubectl "$root/usr/local/bin/kubectl"
-    printf '#!/bin/sh\nexec "$@"\n' | install /dev/stdin "$root/usr/local/bin/sudo"
-    cp build/images/busybox.tar "$root/root/"
+}
+
+create_subnets() {
+    local subnet
     sysctl -qw net.ipv4.ip_forward=1
     for subnet in "${SUBNETS[@]}"; do
         ip link add "lan${subnet%%.*}" type bridge && ip address add "$subnet.1/24" dev "lan${subnet%%.*}" && ip link set "lan${subnet%%.*}" up
     done
+}
+
+# prepare_machines [PACKAGE...]: the root that all machines are copies of.
+# It has what the package depends on, systemd, and the tools that the tests use.
+# shellcheck disable=SC2120
+prepare_machines() {
+    local root=$MACHINES/base names
+    PACKAGE=$(build_package 1.0) || return
+    read -ra names < <(dpkg-deb --field "$PACKAGE" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/,/ /g')
+    deploy/host-rootfs "$root" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps "$@" || return
+    systemd-sysusers --root="$root" >/dev/null 2>&1
+    mask_units_of_hardware "$root"
+    install -D build/tools/kubectl "$root/usr/local/bin/kubectl"
+    printf '#!/bin/sh\nexec "$@"\n' | install /dev/stdin "$root/usr/local/bin/sudo"
+    cp build/images/busybox.tar "$root/root/"
+    create_subnets
 }
 
 # new_machine NAME [ADDRESS]: a running machine with the package installed. Without an address it has no network.
