@@ -48,7 +48,7 @@ describe_build() {
     compiled=$(grep -c '^  CC  ' "$MAKE_LOG")
     [[ -z $is_first_build ]] || total=$(find "$ROOT" \( -path "$ROOT/build" -o -path "$ROOT/tests" -o -path "$DEPLOY" -o -name .git \) -prune -o -name '*.c' -print | wc -l)
     packages=$(describe_installation)
-    echo "compiled $compiled${total:+ of about $total} files${packages:+, $packages}"
+    if ((compiled)); then echo "compiled $compiled${total:+ of about $total} files${packages:+, $packages}"; else echo "$packages"; fi
 }
 
 # prepare_checkout [LIST|PACKAGE...]: with these further Debian packages. Only the compiler and the libraries are installed before compiling.

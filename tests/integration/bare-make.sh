@@ -26,10 +26,8 @@ done
 check_fails "compiling names what is missing" 'Missing libraries: .*sudo deploy/install' bare make dns
 
 # Without root, a target goes as far as the installation, and says how to continue.
-printf '#!/bin/sh\n[ "$1" = --print-architecture ] && echo %s\n' "$(dpkg --print-architecture)" | install /dev/stdin "$work/dpkg"
-printf '#!/bin/sh\n' | install /dev/stdin "$work/dpkg-query"
-mv "$work"/dpkg{,-query} "$work/bin/"
-as_user() { bare setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"; }
+install -D -m 644 /dev/null "$work/dpkg/status" # no package is installed
+as_user() { bare DPKG_ADMINDIR="$work/dpkg" setpriv --reuid=nobody --regid=nogroup --clear-groups "$@"; }
 for target in "${targets[@]}"; do
     check_fails "make $target asks for sudo" '^Run .sudo ' as_user make "$target"
     check_lacks "and misses no program before that" 'not found|No such file' echo "$LAST_OUTPUT"

@@ -2,6 +2,7 @@
 # `make down` in one checkout leaves the mount points that another checkout's sandbox needs, and the last one removes them.
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
+[ "${1:-}" = apart ] || exec tests/tools/apart bash "$0" apart
 . deploy/mount-points.sh
 work=$PWD/build/cluster/checkouts
 mkdir -p "$work"/{a,b}/build/cluster "$work/mnt"
