@@ -6,7 +6,7 @@
 #   INSTALLER=1            instead, builds clusters and cuts the power during each of skiff's commands
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
-[ $# -gt 0 ] || set -- 10 1 # as in `make test`
+[ $# -gt 0 ] || set -- 10 1 # as in `make test-all`
 seconds=$1 seed=${2:-$((RANDOM * 32768 + RANDOM))}
 logs=$PWD/build/chaos/cluster-$seed-$$
 python=(/usr/bin/python3 -B)

@@ -10,7 +10,7 @@ set -u
 BUILD_DIR=${BUILD:-build}
 
 if [ -z "${CHAOS_DIR:-}" ]; then
-    [ $# -gt 0 ] || set -- 40 1 # as by `make test`, which does the same each time
+    [ $# -gt 0 ] || set -- 40 1 # as by `make test-all`, which does the same each time
     seconds=$1
     seed=${2:-$((RANDOM * 32768 + RANDOM))}
     echo "seed $seed, faults for $seconds s: repeat with $0 $seconds $seed"

@@ -1,4 +1,4 @@
-"""One case for each source of evidence. These run in `make test`."""
+"""One case for each source of evidence. These run in `make test-all`."""
 from manifests import *
 
 EVERY_WAY = "http://NAMESPACE.test/,ingress/web,service/web,deployment/web,namespace/NAMESPACE,"
