@@ -19,7 +19,7 @@ check_fails "and no pkg-config" 'No such file' bare pkg-config --version
 
 mapfile -t targets < <(sed -nE 's/^(sudo )?make ([a-z-]+).*/\2/p' README.md | sort -u)
 check_output "the README's targets are found" '\bdown\b.* test .*\bup$' echo "${targets[*]}"
-complaints() { bare make --dry-run "$1" 2>&1 >/dev/null; }
+complaints() { { bare make --dry-run "$1" >/dev/null; } 2>&1; }
 for target in "${targets[@]}" test-all test-debian archive install uninstall clean; do
     check_empty "make reads its files for \`make $target\` without an error" complaints "$target"
 done
