@@ -11,7 +11,7 @@ compile() {
     [[ -O $ROOT ]] || as_owner=(setpriv --reuid "$(stat -c %u "$ROOT")" --regid "$(stat -c %g "$ROOT")" --clear-groups)
     "${as_owner[@]}" test -w "$ROOT/build" || as_owner=()
     # The downloads beside it are one long chain, so they get the processor first.
-    if ! nice "${as_owner[@]}" make -C "$ROOT" --no-print-directory -s -j"$(nproc)" "${san[@]}" all >"$MAKE_LOG" 2>&1; then
+    if ! nice -n 3 "${as_owner[@]}" make -C "$ROOT" --no-print-directory -s -j"$(nproc)" "${san[@]}" all >"$MAKE_LOG" 2>&1; then
         grep -vE '^  (CC|LD)  ' "$MAKE_LOG" >&2
         return 1
     fi

@@ -16,7 +16,7 @@ make_bare_root() {
     { cat /etc/hosts && echo "127.0.1.1 $HOSTNAME"; } >"$root/etc/hosts"
     echo 'nameserver 10.0.2.3' >"$root/etc/resolv.conf" # slirp4netns
     chroot "$root" useradd --create-home --uid 1000 --shell /bin/bash newcomer || return
-    echo 'newcomer ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/newcomer"
+    printf '%s\n' 'newcomer ALL=(ALL) NOPASSWD: ALL' 'Defaults env_keep += PATIENCE' >"$root/etc/sudoers.d/newcomer"
     git clone --quiet "file://$PWD" "$root$CLONE" && git -C "$root$CLONE" checkout --quiet "${COMMIT:-HEAD}" && chown -R 1000:1000 "$root$CLONE"
 }
 
@@ -43,7 +43,7 @@ as_root() { nsenter --target "$first" --all --root --wd="/proc/$first/root" env 
 # as_newcomer COMMAND: in the clone. OFFLINE closes the sandbox, as in all tests.
 as_newcomer() {
     as_root setpriv --reuid newcomer --regid newcomer --init-groups env -i --chdir=$CLONE HOME=/home/newcomer USER=newcomer \
-        PATH=/usr/local/bin:/usr/bin:/bin OFFLINE=1 bash -c "$1"
+        PATH=/usr/local/bin:/usr/bin:/bin OFFLINE=1 ${BUSY:+"PATIENCE=$PATIENCE"} bash -c "$1"
 }
 
 # What the README expects of those who use kind and Docker.
