@@ -34,6 +34,8 @@ UNPACKED=$ROOT/build/packages  # packages that conflict with installed ones (dep
 BUSYBOX_PROGRAM=$IMAGES/busybox # statically linked, for images
 [[ :$PATH: == *:/usr/sbin:* ]] || PATH+=:/usr/sbin:/sbin # `su` leaves these out
 [[ ! -d $UNPACKED || $PATH == *"$UNPACKED"* ]] || PATH+=:$UNPACKED/usr/sbin:$UNPACKED/usr/bin:$UNPACKED/sbin:$UNPACKED/bin
+NPM_PACKAGE=$ROOT/build/tools/npm.package # on a machine without npm (deploy/unpack-npm)
+[[ -n $INSTALLED || $PATH == *"$NPM_PACKAGE"* ]] || PATH+=:$NPM_PACKAGE/usr/bin
 umask 022 # the users in containers must be able to read what goes into images
 # shellcheck source=user.sh
 . "$DEPLOY/user.sh"

@@ -26,8 +26,12 @@ download() {
     "$DEPLOY/images/build" pause busybox demo
 }
 
-# A pipeline, through which nothing flows: a command that & starts would outlive Ctrl-C.
+# These run two commands at once as a pipeline, through which nothing flows: a command that & starts would outlive Ctrl-C.
 compile_and_download() { { download "$@" >&3 3>&- | compile 3>&-; } 3>&1; }
+install_compiler_and_unpack() { { "$DEPLOY/install" --compiler >&3 3>&- | unpack_early 3>&-; } 3>&1; }
+
+# dpkg keeps only one processor busy. What fails here is tried again, and reported, when it is needed.
+unpack_early() { { "$DEPLOY/unpack-npm" && "$DEPLOY/images/build" --fetch; } &>/dev/null || true; }
 
 describe_installation() {
     local total unpacked
@@ -53,10 +57,15 @@ describe_build() {
 
 # prepare_checkout [LIST|PACKAGE...]: with these further Debian packages. Only the compiler and the libraries are installed before compiling.
 prepare_checkout() {
+    . "$DEPLOY/apt.sh" # not in the package
     is_first_build=
-    [[ -d $ROOT/$BUILD/obj ]] || is_first_build=1
-    [[ -z $is_first_build ]] || echo "The first run installs packages and compiles Skiff, which takes two to three minutes on two cores."
-    details=describe_installation step "compiler and libraries" "$DEPLOY/install" --compiler
+    [[ -d $ROOT/$BUILD/obj || -n ${NO_BUILD:-} ]] || is_first_build=1
+    if [[ -n $is_first_build ]]; then
+        echo "The first run installs packages and compiles Skiff, which takes two to three minutes on two cores."
+        step "package lists" update_package_lists
+        local -x PACKAGE_LISTS_ARE_CURRENT=1
+    fi
+    details=describe_installation step "compiler and libraries" install_compiler_and_unpack
     mkdir -p "$TOOLS" # the compiler writes there too
     return_build_to_owner
     details=describe_build step "programs, packages and tools" compile_and_download "$@"
