@@ -6,12 +6,17 @@
 
 MOUNT_POINTS=/run/skiff-mount-points
 
+lock_mount_points() {
+    exec 7>>$MOUNT_POINTS
+    chmod 600 $MOUNT_POINTS # whoever can open it can lock it
+    flock --shared 7
+}
+
 # create_mount_points LIST: creates the missing ones of the directories on standard input, and records them in the file LIST. They are
 # safe until the caller closes descriptor 7.
 create_mount_points() {
     local path
-    exec 7>>$MOUNT_POINTS
-    flock --shared 7
+    lock_mount_points
     while read -r path; do
         [[ ! -d $path ]] || continue
         echo "$path" >>"$1"
@@ -26,8 +31,7 @@ is_mounted_anywhere() { grep -qsF " $1 " /proc/[0-9]*/mountinfo; }
 release_mount_points() {
     local path in_use=()
     [[ -e $1 || -s $MOUNT_POINTS ]] || return 0
-    exec 7>>$MOUNT_POINTS
-    flock --shared 7
+    lock_mount_points
     [[ ! -e $1 ]] || cat "$1" >&7
     rm -f "$1"
     if flock --exclusive --nonblock 7; then
