@@ -47,10 +47,14 @@ describe_installation() {
     fi
 }
 
+count_sources() {
+    env --chdir="$ROOT" find . -regextype egrep -regex '\./(build|deploy|tests|\.git)' -prune -o -regex '.*\.(c|proto)' -print | wc -l
+}
+
 describe_build() {
     local compiled total packages
     compiled=$(grep -c '^  CC  ' "$MAKE_LOG")
-    [[ -z $is_first_build ]] || total=$(find "$ROOT" \( -path "$ROOT/build" -o -path "$ROOT/tests" -o -path "$DEPLOY" -o -name .git \) -prune -o -name '*.c' -print | wc -l)
+    [[ -z $is_first_build ]] || total=$(count_sources)
     packages=$(describe_installation)
     if ((compiled)); then echo "compiled $compiled${total:+ of about $total} files${packages:+, $packages}"; else echo "$packages"; fi
 }

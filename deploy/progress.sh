@@ -21,13 +21,15 @@ step() {
     current_step=$1
     report_progress "$1" $$ 7>&- 9>&- & # without the caller's locks
     progress_pid=$!
+    disown "$progress_pid"
     "${@:2}"
     stop_progress
     printf '%-46s %6d ms\n' "$current_step" $((($(date +%s%N) - from) / 1000000))
     current_step=
 }
 
+# SIGKILL, because a subshell that gets SIGTERM just after its start runs the script's EXIT trap.
 stop_progress() {
-    [[ -z ${progress_pid:-} ]] || kill "$progress_pid" 2>/dev/null || true
+    [[ -z ${progress_pid:-} ]] || kill -KILL "$progress_pid" 2>/dev/null || true
     progress_pid=
 }

@@ -52,13 +52,14 @@ run_with_deadline() {
     suite_pid=$!
     watch_suite "$suite_pid" "$log" $(((300 + 3 * $(usual_seconds "$1")) * PATIENCE / 4)) &>/dev/null &
     watcher=$!
+    disown "$watcher"
     if [ -n "${LIVE:-}" ]; then
         tail -n +1 -s 0.2 --pid="$suite_pid" -f "$log" &
         viewer=$!
     fi
     wait "$suite_pid" 2>/dev/null
     status=$?
-    kill "$watcher" 2>/dev/null
+    kill -KILL "$watcher" 2>/dev/null # with SIGTERM just after its start, it would run our EXIT trap
     end_session "$suite_pid"
     suite_pid=''
     [ -z "$viewer" ] || wait "$viewer"
