@@ -69,7 +69,7 @@ static bool has_known_issuer(const char *digits, size_t length)
 /* Everything but the digits is ignored. The checksum is Luhn's. */
 bool format_is_credit_card(const char *text)
 {
-    char digits[16];
+    char digits[16] = {0};
     size_t length = 0;
     for (; (text = strpbrk(text, DIGITS)); text++) {
         if (length == sizeof digits)

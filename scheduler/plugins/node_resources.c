@@ -162,7 +162,7 @@ static bool score_balanced(struct cycle *c, int64_t *scores)
     if (!asks) /* the pod changes no node's balance */
         return false;
     for (size_t i = 0; i < c->node_count; i++) {
-        double fractions[SCORED_RESOURCES_MAX];
+        double fractions[SCORED_RESOURCES_MAX] = {0};
         size_t count = 0;
         for (size_t k = 0; k < resources->count; k++) {
             struct usage u = usage_of(c, c->nodes[i], &resources->items[k], false);

@@ -35,7 +35,8 @@ static void read_as_name(const uint8_t *data, size_t size)
     enum client_hello verdict = client_hello_read((const uint8_t *)hello.data, hello.len, name);
     size_t expected = size < sizeof name && !memchr(data, 0, size) ? size : 0;
     assert(verdict == CLIENT_HELLO_WHOLE && strlen(name) == expected);
-    assert(!strncasecmp(name, (const char *)data, expected) && !strpbrk(name, "AZ"));
+    assert(!strncasecmp(name, (const char *)data, expected));
+    assert(!strchr(name, 'A') && !strchr(name, 'Z'));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

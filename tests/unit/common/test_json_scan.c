@@ -26,7 +26,7 @@ START_TEST(agrees_with_reading_byte_by_byte)
     static const char letters[] = "\"\"\\\\\\{}[]ab;=\xfb\xdd, ";
     unsigned seed = 1, closed = 0;
     for (int round = 0; round < 20000; round++) {
-        char text[TEXT_MAX];
+        char text[TEXT_MAX] = {0};
         size_t len = (size_t)rand_r(&seed) % TEXT_MAX;
         for (size_t i = 0; i < len; i++)
             text[i] = letters[(size_t)rand_r(&seed) % (sizeof letters - 1)];
