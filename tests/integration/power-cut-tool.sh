@@ -27,4 +27,15 @@ record 'echo new >$d/tmp; sync $d/tmp; mv $d/tmp $d/state'
 check_fails "an unsynced directory is caught" 'failed in state' cut
 record 'echo new >$d/state; sync $d/state'
 check_fails "overwriting in place is caught" 'failed in state' cut
+
+# libraft 0.22 writes a snapshot to a file that has no name yet.
+record_unnamed() { # what Python does before it links the file
+    record "cd \$d; /usr/bin/python3 -Sc \"import os; f = os.open('.', os.O_TMPFILE | os.O_WRONLY, 0o644); os.write(f, b'new'); $1
+os.link(f'/proc/self/fd/{f}', 'tmp', dst_dir_fd=os.open('.', os.O_RDONLY))\"; mv \$d/tmp \$d/state; sync \$d"
+}
+record_unnamed 'os.fsync(f)'
+check "a file that gets its name later is explained" $tool verify "$DIR/recording"
+check_output "it passes if it was synced" '80 states passed' cut
+record_unnamed pass
+check_fails "and is caught if not" 'failed in state' cut
 finish

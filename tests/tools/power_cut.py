@@ -135,6 +135,7 @@ class Disk:
         self.name_changes: list[NameChange] = []
         self.files: set[Node] = set()
         self.open_files: dict[tuple[Node, str], OpenFile] = {}
+        self.unnamed: dict[str, Node] = {}  # opened with O_TMPFILE, by strace's path and by /proc/self/fd/N
         self.submitted: dict[tuple[str, str], tuple[Node, Change]] = {}
         self.position = self.call_began = 0
         self.root = self.load(recording / "before")
@@ -191,10 +192,13 @@ class Disk:
 
     def on_open(self, call: str, arguments: str, result: str) -> Iterator[str]:
         opened = DESCRIPTOR.match(result)
-        if not opened or opened[3]:
+        if not opened or (opened[3] and "O_TMPFILE" not in arguments):
             return
         path = os.fsdecode(unhex(opened[2]))
         node = self.find(path)
+        if "O_TMPFILE" in arguments and self.find(os.path.dirname(path)):
+            node = Node(stat.S_IFREG | int(arguments.rsplit(" ", 1)[1], 8) & ~0o022)
+            self.unnamed[path] = self.unnamed[f"/proc/self/fd/{opened[1]}"] = node
         if node and node.current_size and ("O_TRUNC" in arguments or call == "creat"):
             self.change(node, 0, None)
             yield f"truncate {path}"
@@ -208,8 +212,8 @@ class Disk:
 
     def on_descriptor(self, call: str, arguments: str, result: int) -> Iterator[str]:
         used = DESCRIPTOR.search(arguments)
-        path = os.fsdecode(unhex(used[2])) if used and not used[3] else ""
-        node = self.find(path)
+        path = os.fsdecode(unhex(used[2])) if used else ""
+        node = self.unnamed.get(path) if used and used[3] else self.find(path)
         if not used or not node:
             return
         file = self.open_file(node, used[1])
@@ -255,7 +259,7 @@ class Disk:
             other = self.find(paths[1]) if "RENAME_EXCHANGE" in arguments else None
             changed = self.set_names((paths[0], other), (paths[1], node))
         elif call.startswith("link"):
-            changed = self.set_names((paths[1], node))
+            changed = self.set_names((paths[1], node or self.unnamed.get(paths[0])))
         elif call.startswith("symlink"):
             changed = self.set_names((paths[1], Node(stat.S_IFLNK, bytearray(os.fsencode(found[0][1])))))
         elif call.startswith("mkdir"):
