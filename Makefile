@@ -38,7 +38,7 @@ OPT := -O1 -g1
 CC := clang
 else
 BUILD := build
-OPT := -O2 -g1 # line numbers only, which builds a fifth faster; CFLAGS=-g adds variables
+OPT := -O2 # CFLAGS=-g adds debug information, which takes a third longer to build
 include common/hardening.mk
 endif
 
