@@ -10,8 +10,8 @@ compile() {
     # As the checkout's owner, so that even a run that is killed leaves objects that a plain `make` can replace.
     [[ -O $ROOT ]] || as_owner=(setpriv --reuid "$(stat -c %u "$ROOT")" --regid "$(stat -c %g "$ROOT")" --clear-groups)
     "${as_owner[@]}" test -w "$ROOT/build" || as_owner=()
-    # The downloads beside it are one long chain, so they get the processor first.
-    if ! nice -n 3 "${as_owner[@]}" make -C "$ROOT" --no-print-directory -s -j"$(nproc)" "${san[@]}" all >"$MAKE_LOG" 2>&1; then
+    # The downloads beside it are one long chain, so they get the processor first. The extra job runs while make itself waits.
+    if ! nice -n 3 "${as_owner[@]}" make -C "$ROOT" --no-print-directory -s -j$(($(nproc) + 1)) "${san[@]}" all >"$MAKE_LOG" 2>&1; then
         grep -vE '^  (CC|LD)  ' "$MAKE_LOG" >&2
         return 1
     fi
@@ -53,8 +53,12 @@ count_sources() {
 
 describe_build() {
     local compiled total packages
-    compiled=$(grep -c '^  CC  ' "$MAKE_LOG")
-    [[ -z $is_first_build ]] || total=$(count_sources)
+    if [[ -n $is_first_build ]]; then # a killed run may have compiled some
+        compiled=$(find "$ROOT/$BUILD/obj" -name '*.o' | wc -l)
+        total=$(count_sources)
+    else
+        compiled=$(grep -c '^  CC  ' "$MAKE_LOG")
+    fi
     packages=$(describe_installation)
     if ((compiled)); then echo "compiled $compiled${total:+ of about $total} files${packages:+, $packages}"; else echo "$packages"; fi
 }
@@ -63,7 +67,7 @@ describe_build() {
 prepare_checkout() {
     . "$DEPLOY/apt.sh" # not in the package
     is_first_build=
-    [[ -d $ROOT/$BUILD/obj || -n ${NO_BUILD:-} ]] || is_first_build=1
+    [[ -x $RELAY || -n ${NO_BUILD:-} ]] || is_first_build=1
     if [[ -n $is_first_build ]]; then
         echo "The first run installs packages and compiles Skiff, which takes two to three minutes on two cores."
         step "package lists" update_package_lists
