@@ -1,10 +1,8 @@
 # shellcheck shell=bash
-# Runs one suite under a deadline. Sourced by run-suites, never run.
+# Runs one suite under a deadline. Sourced by tests/run and run-suites, never run.
 
-SUITE_DEADLINE=${TEST_DEADLINE:-$((675 * PATIENCE))} # seconds
-
-# usual_seconds NAME: how long the suite takes beside others.
-usual_seconds() { awk -v name="$1" '$1 == name {found = $2} END {print found ? found : 60}' tests/seconds; }
+# usual_seconds NAME [FILE]: how long the suite takes beside others, according to that file or else to tests/seconds.
+usual_seconds() { cat "${@:2}" tests/seconds 2>/dev/null | awk -v name="$1" '$1 == name && !found {found = $2} END {print found ? found : 60}'; }
 
 # end_session PID: ends all processes of the session that PID leads. The leader is killed last, because tests/tools/apart must clean up.
 end_session() {
@@ -20,14 +18,14 @@ end_session() {
 
 # watch_suite PID LOG SECONDS: ends the suite when it has printed nothing for that long, or at its deadline, and says why in LOG.late.
 watch_suite() {
-    local began=$SECONDS changed=$SECONDS size last_size=0 reason=''
+    local began=$SECONDS changed=$SECONDS size last_size=0 reason='' deadline=${TEST_DEADLINE:-$((675 * PATIENCE))}
     while [ -z "$reason" ]; do
         sleep 3
         kill -0 "$1" 2>/dev/null || return 0
         size=$(stat -c %s "$2")
         [ "$size" = "$last_size" ] || changed=$SECONDS last_size=$size
         ((SECONDS - changed < $3)) || reason="it printed nothing for $3 s"
-        ((SECONDS - began < SUITE_DEADLINE)) || reason="it did not finish in $SUITE_DEADLINE s"
+        ((SECONDS - began < deadline)) || reason="it did not finish in $deadline s"
     done
     {
         echo "  FAIL  the suite ends in time: $reason"
