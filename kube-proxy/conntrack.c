@@ -1,3 +1,6 @@
+/* Deletes connection tracking entries that would send packets to the wrong place. Each function
+ * lists the entries of one IP family, selects the stale ones, and then deletes them one by one.
+ * The next packet of a deleted flow passes the NAT rules again, like that of a new one. */
 #include "kube-proxy/conntrack.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -7,10 +10,15 @@
 #include "common/base/mem.h"
 #include "kube-proxy/own_addresses.h"
 
+/* The status of an attempt, within its mask. */
+enum { ATTEMPT_STATUS = IPS_DST_NAT, ATTEMPT_MASK = IPS_DST_NAT | IPS_SEEN_REPLY };
+
 struct dump {
     int family;
     const struct rules_udp_list *frontends;
     const struct address *reused; /* instead of frontends: every flow of this address is stale */
+    conntrack_attempt_filter *filter; /* instead of both: selects among attempts */
+    void *userdata;
     struct address *own; /* this host's: those of node ports */
     size_t own_count;
     struct nf_conntrack *
@@ -50,15 +58,36 @@ static void read_address(const struct dump *d, struct nf_conntrack *ct, enum nf_
         memcpy(out->bytes, bytes, address_size(out));
 }
 
+static struct proxy_endpoint read_endpoint(const struct dump *d, struct nf_conntrack *ct)
+{
+    struct proxy_endpoint reached = {.port = ntohs(nfct_get_attr_u16(ct, ATTR_REPL_PORT_SRC))};
+    read_address(d, ct, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV6_SRC, &reached.ip);
+    return reached;
+}
+
 static bool is_stale_udp_flow(const struct dump *d, struct nf_conntrack *ct)
 {
     if (nfct_get_attr_u8(ct, ATTR_ORIG_L4PROTO) != IPPROTO_UDP)
         return false;
     struct address to;
-    struct proxy_endpoint reached = {.port = ntohs(nfct_get_attr_u16(ct, ATTR_REPL_PORT_SRC))};
-    read_address(d, ct, ATTR_REPL_IPV4_SRC, ATTR_REPL_IPV6_SRC, &reached.ip);
+    struct proxy_endpoint reached = read_endpoint(d, ct);
     read_address(d, ct, ATTR_ORIG_IPV4_DST, ATTR_ORIG_IPV6_DST, &to);
     return is_stale(d, &to, ntohs(nfct_get_attr_u16(ct, ATTR_ORIG_PORT_DST)), &reached);
+}
+
+static bool is_stale_attempt(const struct dump *d, struct nf_conntrack *ct)
+{
+    struct conntrack_attempt attempt = {.id = nfct_get_attr_u32(ct, ATTR_ID),
+                                        .protocol = nfct_get_attr_u8(ct, ATTR_ORIG_L4PROTO),
+                                        .port = ntohs(nfct_get_attr_u16(ct, ATTR_ORIG_PORT_DST)),
+                                        .endpoint = read_endpoint(d, ct)};
+    /* Kernels before 5.15 ignore the status in the dump's filter. */
+    if ((nfct_get_attr_u32(ct, ATTR_STATUS) & ATTEMPT_MASK) != ATTEMPT_STATUS ||
+        (attempt.protocol != IPPROTO_TCP && attempt.protocol != IPPROTO_SCTP))
+        return false;
+    read_address(d, ct, ATTR_ORIG_IPV4_DST, ATTR_ORIG_IPV6_DST, &attempt.to);
+    attempt.to_this_host = is_own_address(d, &attempt.to);
+    return d->filter(d->userdata, &attempt);
 }
 
 /* The two sources are the real ends of a flow, whatever was translated between them. */
@@ -74,11 +103,30 @@ static int on_entry(enum nf_conntrack_msg_type type, struct nf_conntrack *ct, vo
 {
     (void)type;
     struct dump *d = data;
-    if (!(d->reused ? has_reused_address(d, ct) : is_stale_udp_flow(d, ct)))
+    bool stale = d->filter   ? is_stale_attempt(d, ct)
+                 : d->reused ? has_reused_address(d, ct)
+                             : is_stale_udp_flow(d, ct);
+    if (!stale)
         return NFCT_CB_CONTINUE;
     ARRAY_GROW(d->stale, d->stale_count);
     d->stale[d->stale_count++] = nfct_clone(ct);
     return NFCT_CB_CONTINUE;
+}
+
+/* For attempts the kernel filters by status, so that established connections are not copied. */
+static bool list_entries(struct nfct_handle *h, const struct dump *d)
+{
+    struct nfct_filter_dump *wanted = nfct_filter_dump_create();
+    if (!wanted)
+        return false;
+    nfct_filter_dump_set_attr_u8(wanted, NFCT_FILTER_DUMP_L3NUM, (uint8_t)d->family);
+    if (d->filter)
+        nfct_filter_dump_set_attr(
+            wanted, NFCT_FILTER_DUMP_STATUS,
+            &(struct nfct_filter_dump_mark){.val = ATTEMPT_STATUS, .mask = ATTEMPT_MASK});
+    bool listed = nfct_query(h, NFCT_Q_DUMP_FILTER, wanted) == 0;
+    nfct_filter_dump_destroy(wanted);
+    return listed;
 }
 
 static int delete_stale_flows(struct dump d, struct error **err)
@@ -89,10 +137,9 @@ static int delete_stale_flows(struct dump d, struct error **err)
         return -1;
     }
     d.own_count = own_addresses(&d.own);
-    uint32_t family = (uint32_t)d.family;
     nfct_callback_register(h, NFCT_T_ALL, on_entry, &d);
     int deleted = 0;
-    if (nfct_query(h, NFCT_Q_DUMP, &family) != 0) {
+    if (!list_entries(h, &d)) {
         error_set_errno(err, errno, "listing tracked connections");
         deleted = -1;
     }
@@ -118,4 +165,11 @@ int conntrack_clean(int family, const struct rules_udp_list *frontends, struct e
 bool conntrack_forget_address(const struct address *ip, struct error **err)
 {
     return delete_stale_flows((struct dump){.family = ip->family, .reused = ip}, err) >= 0;
+}
+
+int conntrack_delete_attempts(int family, conntrack_attempt_filter *filter, void *userdata,
+                              struct error **err)
+{
+    return delete_stale_flows(
+        (struct dump){.family = family, .filter = filter, .userdata = userdata}, err);
 }

@@ -31,6 +31,7 @@
 #include "kube-proxy/policy/enforcer.h"
 #include "kube-proxy/policy/query_server.h"
 #include "kube-proxy/rules.h"
+#include "kube-proxy/stale_attempts.h"
 #include "kube-proxy/table_query.h"
 #include "kube-proxy/latency.h"
 #include "kube-proxy/nat.h"
@@ -43,6 +44,7 @@ struct family {
     int family;                   /* AF_INET, AF_INET6 */
     struct service_ranges ranges; /* of Services' addresses */
     struct rules *rules;
+    struct stale_attempts attempts;
     uint64_t table_handle; /* when the whole table was last written */
 };
 
@@ -335,6 +337,7 @@ static void describe_step(void *proxy, const char *resource, const char *key)
 static void clean_flows(struct proxy *p)
 {
     for (size_t i = 0; i < p->family_count; i++) {
+        p->families[i].attempts.rules_changed |= p->rules_changed;
         struct rules_udp_list udp = rules_take_udp(p->families[i].rules);
         if (udp.count > 0) {
             cleanup_error struct error *err = NULL;
@@ -459,6 +462,8 @@ static void check_kernel(struct proxy *p)
     cni_repair_run(p->cni, changed);
     bool missing = changed.ruleset && programmed &&
                    !(tables_are_ours(p) && pod_network_has_rules(p->network));
+    for (size_t i = 0; i < p->family_count && !p->everything; i++)
+        stale_attempts_run(&p->families[i].attempts, p->families[i].family, p->families[i].rules);
     p->check_kernel_at_ms = time_monotonic_ms() + KERNEL_WATCH_PERIOD_MS;
     pthread_mutex_lock(&p->lock);
     p->tables_missing |= missing;
@@ -621,6 +626,7 @@ static void free_families(struct proxy *p)
 {
     for (size_t i = 0; i < ARRAY_LEN(p->families); i++) {
         rules_free(p->families[i].rules);
+        stale_attempts_clear(&p->families[i].attempts);
         service_ranges_clear(&p->families[i].ranges);
     }
 }

@@ -251,6 +251,28 @@ static void target_elements(struct applied *a, const struct proxy_group *g, enum
     }
 }
 
+enum { FRONTEND_KEY_MAX = 72 };
+
+static void print_frontend_key(char key[FRONTEND_KEY_MAX], uint8_t protocol,
+                               const struct address *ip, uint16_t port)
+{
+    char text[ADDRESS_TEXT_MAX];
+    /* The protocol's number: for a name, nft reads /etc/protocols each time. */
+    if (ip->family)
+        snprintf(key, FRONTEND_KEY_MAX, "%s . %d . %d", address_text(ip, text), protocol, port);
+    else
+        snprintf(key, FRONTEND_KEY_MAX, "%d . %d", protocol, port);
+}
+
+const struct proxy_service *rules_find_service(const struct rules *r, uint8_t protocol,
+                                               const struct address *ip, uint16_t port)
+{
+    char text[1 + FRONTEND_KEY_MAX] = {'a' + CLAIM};
+    print_frontend_key(text + 1, protocol, ip, port);
+    const struct applied *owner = strmap_get(&r->claims, text);
+    return owner ? owner->service : NULL;
+}
+
 /* Claims the frontend's address; false when another Service has it. */
 static bool claim(struct rules *r, struct applied *owner, const char *key, struct element_list *l)
 {
@@ -282,12 +304,8 @@ static void frontend_elements(struct rules *r, struct applied *a, const struct p
     const struct proxy_group *outside = &a->service->groups[f->group];
     const struct proxy_group *g = f->has_inside ? &a->service->groups[f->inside_group] : outside;
     bool by_port = !f->ip.family;
-    char key[72], ip[ADDRESS_TEXT_MAX];
-    /* The protocol's number: for a name, nft reads /etc/protocols each time. */
-    if (by_port)
-        snprintf(key, sizeof key, "%d . %d", g->protocol, f->port);
-    else
-        snprintf(key, sizeof key, "%s . %d . %d", address_text(&f->ip, ip), g->protocol, f->port);
+    char key[FRONTEND_KEY_MAX];
+    print_frontend_key(key, g->protocol, &f->ip, f->port);
     if (!claim(r, a, key, l)) {
         a->conflict = true;
         return;

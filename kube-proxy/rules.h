@@ -36,6 +36,9 @@ void rules_free(struct rules *r);
 bool rules_configure(struct rules *r, const struct rules_options *o);
 /* Makes the state of one Service the desired one (taken; NULL: no such Service any more). */
 void rules_set(struct rules *r, const char *name, struct proxy_service *desired);
+/* The Service that has this frontend (no address: a node port), or NULL. Valid until rules_set. */
+const struct proxy_service *rules_find_service(const struct rules *r, uint8_t protocol,
+                                               const struct address *ip, uint16_t port);
 /* Appends the transaction that brings the kernel from the state of the last call to now; nothing
  * when all is equal. */
 void rules_take_changes(struct rules *r, struct buf *out);

@@ -125,12 +125,23 @@ check "none was refused for longer than a readiness period" short new
 there=$(kn get pods -l app=lines --field-selector spec.nodeName=worker-2 -o jsonpath='{range .items[*]}{.metadata.name}|{end}')
 start kept kept "$LINES_IP" 80 16 50
 check "worker-2 is killed" deploy/host-stop --power-off worker-2
+# Connection tracking sends a source port to the endpoint that it had before, and busy clients reuse their ports within seconds.
+connects_from() { [ "$(on worker-1 curl -s -o /dev/null -w '%{num_connects}' --local-port "$1" --max-time "$PATIENCE" "http://$LINES_IP/")" = 1 ]; }
+unanswered=()
+for port in {20000..20063}; do
+    connects_from "$port" || unanswered+=("$port")
+    [ ${#unanswered[@]} -lt 4 ] || break
+done
+check "its pods do not answer" [ ${#unanswered[@]} -gt 0 ]
 gone() { # namespace, Service
     k -n "$1" get endpointslices -l kubernetes.io/service-name="$2" -o jsonpath='{range .items[*].endpoints[?(@.conditions.ready==true)]}{.nodeName} {end}' | grep -qv worker-2
 }
 check "its pods are endpoints no more" eventually 120 gone "$NS" lines
 check "nor those of the Ingress" eventually 30 gone ingress-nginx ingress-nginx-controller
 eventually 30 gone my-nest-app my-nest-app # what is behind the Ingress
+for port in "${unanswered[@]}"; do
+    check "a source port that got no answer reaches a living pod" eventually 5 connects_from "$port"
+done
 start new new "$LINES_IP" 80 4 20
 start http http "$INGRESS_IP" 80 2 50 my-nest-app.local
 results=build/cluster/hosts/worker-2/var/lib/cni/results
