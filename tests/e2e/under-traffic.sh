@@ -123,6 +123,8 @@ check "none was refused for longer than a readiness period" short new
 
 # A node, as by pulling its plug.
 there=$(kn get pods -l app=lines --field-selector spec.nodeName=worker-2 -o jsonpath='{range .items[*]}{.metadata.name}|{end}')
+mac_addresses() { { on worker-2 ip -j link show eth0 && deploy/network outside ip -j link show br0; } | jq -r '.[].address'; }
+macs=$(mac_addresses)
 start kept kept "$LINES_IP" 80 16 50
 check "worker-2 is killed" deploy/host-stop --power-off worker-2
 # Connection tracking sends a source port to the endpoint that it had before, and busy clients reuse their ports within seconds.
@@ -149,6 +151,7 @@ truncate -s 0 "$results"/* # the runtime does not sync these, so a plug that is 
 check "the node comes back" deploy/host-start worker-2
 check "and is ready" k wait node/worker-2 --for=condition=Ready --timeout=120s
 stop
+check_equal "the node and the switch have kept their MAC addresses" "$macs" "$(mac_addresses)"
 check "connections to the living node's pods went on" living_unharmed kept "${there%|}"
 check "then new connections were made" total new 50
 check "and none was refused for longer than a readiness period" short new

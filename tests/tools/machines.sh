@@ -27,7 +27,8 @@ create_subnets() {
     local subnet
     sysctl -qw net.ipv4.ip_forward=1
     for subnet in "${SUBNETS[@]}"; do
-        ip link add "lan${subnet%%.*}" type bridge && ip address add "$subnet.1/24" dev "lan${subnet%%.*}" && ip link set "lan${subnet%%.*}" up
+        ip link add "lan${subnet%%.*}" address "$(mac_of "lan${subnet%%.*}")" type bridge &&
+            ip address add "$subnet.1/24" dev "lan${subnet%%.*}" && ip link set "lan${subnet%%.*}" up
     done
 }
 
@@ -68,13 +69,17 @@ hierarchies() {
     if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo /sys/fs/cgroup; else awk '$3 == "cgroup" {print $2}' /proc/mounts | sort -u; fi
 }
 
+# The MAC address for a name. Machines and bridges keep theirs: after a change, neighbours send to the old one for many seconds.
+mac_of() { md5sum <<<"$1" | sed -E 's/^(..)(..)(..)(..)(..).*/02:\1:\2:\3:\4:\5/'; }
+add_network_card() { ip link add "to-$1" type veth peer name eth0 address "$(mac_of "$1")" netns "$1"; }
+
 plug_in() {
     local address=${ADDRESS[$1]}
     ip link delete "to-$1" 2>/dev/null
     ip netns delete "$1" 2>/dev/null
     ip netns add "$1"
     [ -n "$address" ] || return 0
-    ip link add "to-$1" type veth peer name eth0 netns "$1"
+    add_network_card "$1"
     ip link set "to-$1" master "lan${address%%.*}" up
     printf '%s\n' "address add $address/24 dev eth0" "link set eth0 up" "route add default via ${address%.*}.1" | ip -n "$1" -batch -
 }

@@ -59,7 +59,7 @@ boot_at() { # machine, address
     power_on "$1" && { [ -z "$2" ] || announce_address "$1"; }
 }
 # connect MACHINE ADDRESS: plugs in a machine that booted without a network.
-connect() { ip link add "to-$1" type veth peer name eth0 netns "$1" && ip link set "to-$1" up && ip -n "$1" link set eth0 up && set_address "$@"; }
+connect() { add_network_card "$1" && ip link set "to-$1" up && ip -n "$1" link set eth0 up && set_address "$@"; }
 join_cluster() { on "$1" sh -c "$(on "$at" skiff token create "${@:2}")" && import_busybox "$1"; }
 
 # A web server on every node, behind a LoadBalancer Service and an Ingress, and a pod on every node's own network. They ignore SIGTERM.

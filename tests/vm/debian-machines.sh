@@ -32,7 +32,7 @@ switch_on() {
     local bridge=net${subnet##*.}
     mkdir -p "$run"
     if ! ip link show "$bridge" >/dev/null 2>&1; then
-        ip link add "$bridge" up type bridge && ip address add "$subnet.1/24" dev "$bridge" || return
+        ip link add "$bridge" address 02:00:00:00:00:01 up type bridge && ip address add "$subnet.1/24" dev "$bridge" || return
         sysctl -qe net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=0
     fi
     ip tuntap add "v-$1" mode tap && ip link set "v-$1" master "$bridge" up || return

@@ -22,7 +22,7 @@ set_sysctl ipv6/conf/default/accept_dad 0
 
 add_link() { # number
     ip -batch - <<END
-link add link$1 type bridge
+link add link$1 address 02:00:00:00:00:01 type bridge
 addr add 10.$1.0.1/24 dev link$1
 addr add fd00:$1::1/64 dev link$1 nodad
 link set link$1 up
