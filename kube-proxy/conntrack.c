@@ -15,9 +15,11 @@ enum { ATTEMPT_STATUS = IPS_DST_NAT, ATTEMPT_MASK = IPS_DST_NAT | IPS_SEEN_REPLY
 
 struct dump {
     int family;
-    const struct rules_udp_list *frontends;
-    const struct address *reused; /* instead of frontends: every flow of this address is stale */
-    conntrack_attempt_filter *filter; /* instead of both: selects among attempts */
+    bool (*is_stale)(const struct dump *d, struct nf_conntrack *ct);
+    struct nfct_filter_dump_mark status; /* only such entries are listed; zero: all */
+    const struct rules_udp_list *frontends; /* for is_stale_udp_flow */
+    const struct address *reused; /* for has_reused_address */
+    conntrack_attempt_filter *filter; /* for is_stale_attempt */
     void *userdata;
     struct address *own; /* this host's: those of node ports */
     size_t own_count;
@@ -41,10 +43,7 @@ static bool is_stale(const struct dump *d, const struct address *to, uint16_t po
         const struct rules_udp *f = &d->frontends->items[i];
         if (f->port != port || (f->ip.family ? !address_equal(&f->ip, to) : !is_own_address(d, to)))
             continue;
-        for (size_t j = 0; j < f->count; j++)
-            if (proxy_endpoint_equal(&f->endpoints[j], reached))
-                return false;
-        return true;
+        return !proxy_endpoints_contain(f->endpoints, f->count, reached);
     }
     return false;
 }
@@ -103,27 +102,21 @@ static int on_entry(enum nf_conntrack_msg_type type, struct nf_conntrack *ct, vo
 {
     (void)type;
     struct dump *d = data;
-    bool stale = d->filter   ? is_stale_attempt(d, ct)
-                 : d->reused ? has_reused_address(d, ct)
-                             : is_stale_udp_flow(d, ct);
-    if (!stale)
+    if (!d->is_stale(d, ct))
         return NFCT_CB_CONTINUE;
     ARRAY_GROW(d->stale, d->stale_count);
     d->stale[d->stale_count++] = nfct_clone(ct);
     return NFCT_CB_CONTINUE;
 }
 
-/* For attempts the kernel filters by status, so that established connections are not copied. */
 static bool list_entries(struct nfct_handle *h, const struct dump *d)
 {
     struct nfct_filter_dump *wanted = nfct_filter_dump_create();
     if (!wanted)
         return false;
     nfct_filter_dump_set_attr_u8(wanted, NFCT_FILTER_DUMP_L3NUM, (uint8_t)d->family);
-    if (d->filter)
-        nfct_filter_dump_set_attr(
-            wanted, NFCT_FILTER_DUMP_STATUS,
-            &(struct nfct_filter_dump_mark){.val = ATTEMPT_STATUS, .mask = ATTEMPT_MASK});
+    if (d->status.mask)
+        nfct_filter_dump_set_attr(wanted, NFCT_FILTER_DUMP_STATUS, &d->status);
     bool listed = nfct_query(h, NFCT_Q_DUMP_FILTER, wanted) == 0;
     nfct_filter_dump_destroy(wanted);
     return listed;
@@ -159,17 +152,23 @@ static int delete_stale_flows(struct dump d, struct error **err)
 
 int conntrack_clean(int family, const struct rules_udp_list *frontends, struct error **err)
 {
-    return delete_stale_flows((struct dump){.family = family, .frontends = frontends}, err);
+    return delete_stale_flows(
+        (struct dump){.family = family, .is_stale = is_stale_udp_flow, .frontends = frontends}, err);
 }
 
 bool conntrack_forget_address(const struct address *ip, struct error **err)
 {
-    return delete_stale_flows((struct dump){.family = ip->family, .reused = ip}, err) >= 0;
+    struct dump d = {.family = ip->family, .is_stale = has_reused_address, .reused = ip};
+    return delete_stale_flows(d, err) >= 0;
 }
 
 int conntrack_delete_attempts(int family, conntrack_attempt_filter *filter, void *userdata,
                               struct error **err)
 {
-    return delete_stale_flows(
-        (struct dump){.family = family, .filter = filter, .userdata = userdata}, err);
+    struct dump d = {.family = family,
+                     .is_stale = is_stale_attempt,
+                     .status = {.val = ATTEMPT_STATUS, .mask = ATTEMPT_MASK},
+                     .filter = filter,
+                     .userdata = userdata};
+    return delete_stale_flows(d, err);
 }

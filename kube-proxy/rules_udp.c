@@ -16,13 +16,11 @@ void rules_udp_add(struct rules_udp_list *l, const struct proxy_service *fronten
                    const struct proxy_service *now)
 {
     for (size_t i = 0; frontends && i < frontends->frontend_count; i++) {
-        const struct proxy_frontend *f = &frontends->frontends[i], *current = NULL;
+        const struct proxy_frontend *f = &frontends->frontends[i];
         if (frontends->groups[f->group].protocol != IPPROTO_UDP)
             continue;
-        for (size_t j = 0; now && j < now->frontend_count && !current; j++)
-            if (address_equal(&now->frontends[j].ip, &f->ip) && now->frontends[j].port == f->port &&
-                now->groups[now->frontends[j].group].protocol == IPPROTO_UDP)
-                current = &now->frontends[j];
+        const struct proxy_frontend *current =
+            proxy_service_find_frontend(now, IPPROTO_UDP, &f->ip, f->port);
         ARRAY_GROW(l->items, l->count);
         struct rules_udp *u = &l->items[l->count++];
         *u = (struct rules_udp){.ip = f->ip, .port = f->port};

@@ -12,10 +12,7 @@ struct scan {
 
 static bool has_endpoint(const struct proxy_group *group, const struct proxy_endpoint *endpoint)
 {
-    for (size_t i = 0; i < group->count; i++)
-        if (proxy_endpoint_equal(&group->endpoints[i], endpoint))
-            return true;
-    return false;
+    return proxy_endpoints_contain(group->endpoints, group->count, endpoint);
 }
 
 /* False also when the destination is not a Service: the entry then belongs to other rules. */
@@ -30,17 +27,12 @@ static bool leads_to_removed_endpoint(const struct rules *rules,
         ip = &node_port;
         service = rules_find_service(rules, attempt->protocol, ip, attempt->port);
     }
-    for (size_t i = 0; service && i < service->frontend_count; i++) {
-        const struct proxy_frontend *frontend = &service->frontends[i];
-        const struct proxy_group *group = &service->groups[frontend->group];
-        if (frontend->port != attempt->port || group->protocol != attempt->protocol ||
-            !address_equal(&frontend->ip, ip))
-            continue;
-        return !has_endpoint(group, &attempt->endpoint) &&
-               !(frontend->has_inside &&
-                 has_endpoint(&service->groups[frontend->inside_group], &attempt->endpoint));
-    }
-    return false;
+    const struct proxy_frontend *frontend =
+        proxy_service_find_frontend(service, attempt->protocol, ip, attempt->port);
+    if (!frontend || has_endpoint(&service->groups[frontend->group], &attempt->endpoint))
+        return false;
+    return !frontend->has_inside ||
+           !has_endpoint(&service->groups[frontend->inside_group], &attempt->endpoint);
 }
 
 static bool should_delete(void *userdata, const struct conntrack_attempt *attempt)

@@ -23,6 +23,28 @@ bool proxy_endpoint_equal(const struct proxy_endpoint *a, const struct proxy_end
     return a->port == b->port && memcmp(&a->ip, &b->ip, sizeof a->ip) == 0;
 }
 
+bool proxy_endpoints_contain(const struct proxy_endpoint *endpoints, size_t count,
+                             const struct proxy_endpoint *e)
+{
+    for (size_t i = 0; i < count; i++)
+        if (proxy_endpoint_equal(&endpoints[i], e))
+            return true;
+    return false;
+}
+
+const struct proxy_frontend *proxy_service_find_frontend(const struct proxy_service *s,
+                                                         uint8_t protocol, const struct address *ip,
+                                                         uint16_t port)
+{
+    for (size_t i = 0; s && i < s->frontend_count; i++) {
+        const struct proxy_frontend *f = &s->frontends[i];
+        if (f->port == port && s->groups[f->group].protocol == protocol &&
+            address_equal(&f->ip, ip))
+            return f;
+    }
+    return NULL;
+}
+
 struct proxy_group_index proxy_group_index_new(size_t most)
 {
     size_t size = 8;

@@ -79,3 +79,9 @@ struct proxy_service *proxy_service_build(const cJSON *service, const cJSON *con
 void proxy_service_free(struct proxy_service *s); /* NULL is fine */
 bool proxy_endpoint_equal(const struct proxy_endpoint *a,
                           const struct proxy_endpoint *b); /* same address and port */
+bool proxy_endpoints_contain(const struct proxy_endpoint *endpoints, size_t count,
+                             const struct proxy_endpoint *e);
+/* No address: a node port. NULL when there is no such frontend, or s is NULL. */
+const struct proxy_frontend *proxy_service_find_frontend(const struct proxy_service *s,
+                                                         uint8_t protocol, const struct address *ip,
+                                                         uint16_t port);
