@@ -26,6 +26,7 @@
 #include "apiserver/server/cert_dir.h"
 #include "apiserver/server/envtest_gc.h"
 #include "apiserver/server/flow_route.h"
+#include "apiserver/storage/store_check.h"
 #include "apiserver/tracing/writes.h"
 #include "apiserver/validation/common.h"
 #include "common/program/component.h"
@@ -42,7 +43,7 @@ enum { INFLIGHT_MAX = 1000000000 }; /* seats times shares must fit 64 bits */
 struct options {
     char *etcd_servers, *etcd_ca, *etcd_cert, *etcd_key;
     char *encryption_config;
-    bool encryption_reload, disable_http2;
+    bool encryption_reload, disable_http2, validate_store;
     char *bind_address, *tls_cert, *tls_key, *cert_dir;
     int64_t event_ttl_ms, not_ready_seconds, unreachable_seconds;
     int64_t compaction_ms, request_timeout_ms, max_requests, max_mutating, client_memory_mib;
@@ -214,6 +215,9 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"enable-metrics-api", FLAG_BOOL, &o->metrics_api,
          "Serve metrics.k8s.io, which kubectl top and autoscalers read"},
         FLAG_VALIDATE_ONLY,
+        {"validate-store", FLAG_BOOL, &o->validate_store,
+         "As --validate-only, but also read and decrypt every object in the store, and print the "
+         "UID of the Namespace kube-system"},
         FLAGS_MEANINGLESS_EVERYWHERE,
         {"enable-aggregator-routing,enable-garbage-collector,"
          "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
@@ -290,6 +294,7 @@ static void probe_storage(void *storage)
 
 static bool run_apiserver(struct options *o, struct error **err)
 {
+    validate_only |= o->validate_store;
     if (validate_only)
         o->audit.log_path = NULL; /* the running server has it open */
     if (!o->tls_cert &&
@@ -320,6 +325,10 @@ static bool run_apiserver(struct options *o, struct error **err)
                                       .request_timeout_ms = o->request_timeout_ms};
     if (o->encryption_config && !encryption_start(o->encryption_config, o->encryption_reload, err))
         return false;
+    if (o->validate_store) {
+        cleanup_free char *cluster = store_check(&storage, err);
+        return cluster && puts(cluster) >= 0;
+    }
     if (validate_only)
         return true;
     write_spans_start(o->flow_socket);
