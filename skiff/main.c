@@ -12,6 +12,7 @@
 #include "skiff/commands/sandbox.h"
 #include "skiff/commands/test.h"
 #include "skiff/machine/machine.h"
+#include "skiff/machine/settings_reference.h"
 
 static bool print_text(const struct invocation *invocation, struct error **err);
 
@@ -53,7 +54,7 @@ static const struct command_group groups[] = {
               SANDBOX("configure", "--renew", "Renew the certificates of all hosts"))},
     {"Test without a cluster", COMMANDS(&command_test)},
     {"Other commands",
-     COMMANDS(PRINTS("settings", "", "Print all settings with their defaults", 0),
+     COMMANDS(PRINTS("settings", "[json]", "Print all settings with their defaults", 1),
               PRINTS("version", "", "Print the version", 0),
               PRINTS("help", "[COMMAND]", "Print help", 1),
               PRINTS("completion", "[bash]", "Print the script for bash completion", 1),
@@ -73,6 +74,18 @@ static const struct command *find_command(const char *name, struct error **err)
     return NULL;
 }
 
+static bool print_settings(const char *format, struct error **err)
+{
+    if (format && !same_text(format, "json")) {
+        error_setf(err, "usage: skiff settings [json]");
+        return false;
+    }
+    cleanup_buf struct buf text = {0};
+    (format ? settings_print_table : settings_print_reference)(&text);
+    fputs(text.data, stdout);
+    return true;
+}
+
 static bool print_text(const struct invocation *invocation, struct error **err)
 {
     const char *name = find_command(invocation->argv[0], NULL)->name;
@@ -80,9 +93,7 @@ static bool print_text(const struct invocation *invocation, struct error **err)
     if (strcmp(name, "version") == 0) {
         puts("Kubernetes " KUBERNETES_VERSION " (Skiff " SKIFF_VERSION ")");
     } else if (strcmp(name, "settings") == 0) {
-        cleanup_buf struct buf text = {0};
-        settings_print_reference(&text);
-        fputs(text.data, stdout);
+        return print_settings(topic, err);
     } else if (strcmp(name, "man") == 0) {
         help_print_man_page(groups);
     } else if (strcmp(name, "completion") == 0) {

@@ -75,6 +75,37 @@ static void copy_line_breaks(struct buf *out, const char *from, const char *to)
             buf_addc(out, '\n');
 }
 
+static bool accept_any(void *userdata, const cJSON *document, size_t line, struct error **err)
+{
+    (void)userdata, (void)document, (void)line, (void)err;
+    return true;
+}
+
+/* Returns 0 if there is none. */
+static size_t first_line_indented_by_tab(const char *text)
+{
+    for (size_t line = 1; *text; line++) {
+        size_t blanks = strspn(text, " \t");
+        if (memchr(text, '\t', blanks) && !strchr("#\r\n", text[blanks]))
+            return line;
+        text += strcspn(text, "\n");
+        text += *text != '\0';
+    }
+    return 0;
+}
+
+bool documents_each_yaml(const char *text, const struct yaml_visitor *visitor, struct error **err)
+{
+    if (yaml_each_document(text, strlen(text), visitor, err))
+        return true;
+    size_t line = first_line_indented_by_tab(text);
+    cleanup_buf struct buf duplicates = {0};
+    const struct yaml_visitor syntax_only = {accept_any, NULL, &duplicates};
+    if (line && !yaml_each_document(text, strlen(text), &syntax_only, NULL))
+        error_wrap(err, "line %zu is indented with a tab, but YAML needs spaces", line);
+    return false;
+}
+
 bool documents_each(const char *text, const struct yaml_visitor *visitor, struct error **err)
 {
     const char *end = text + strlen(text);
@@ -92,5 +123,5 @@ bool documents_each(const char *text, const struct yaml_visitor *visitor, struct
         copy_line_breaks(&rest, start, text);
     }
     buf_adds(&rest, text);
-    return yaml_each_document(buf_str(&rest), rest.len, visitor, err);
+    return documents_each_yaml(buf_str(&rest), visitor, err);
 }

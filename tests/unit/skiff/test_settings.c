@@ -4,6 +4,7 @@
 #include "skiff/node/components.h"
 #include "skiff/node/registries.h"
 #include "skiff/machine/identity.h"
+#include "skiff/machine/settings_reference.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text, struct error **err)
@@ -38,6 +39,14 @@ static const char *const refused[][2] = {
     {"timeout: 1m\ntimeout: 2m", "given twice"},
     {"kind: ClusterConfiguration", "leave out apiVersion and kind"},
     {"[a]", "expected settings"},
+    {"addons:\n\tmetrics: false\n", "line 2 is indented with a tab"},
+    {"backup: {keep: '12'}", "backup.keep: must be a positive number, without quotes"},
+    {"addons: {dns: 'false'}", "without quotes"},
+    {"clusterName: 2024", "put it in quotes"},
+    {"proxy: {extraArgs: [v=2]}", "must map flag names to values"},
+    {"proxy: {extraArgs: {labels: a=b,c=d}}", "\"c=d\" has no value; if it follows a comma"},
+    {"proxy: {extraArgs: {gates: [a, b]}}", "gates must be a string"},
+    {"registries:\n  docker.io:\n    mirrors:\n", "registries: docker.io: mirrors: must be a list"},
 };
 
 START_TEST(bad_settings_are_refused_by_name)
