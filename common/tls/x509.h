@@ -29,6 +29,7 @@ char *x509_request(const struct x509_subject *subject, const char *key, struct e
 /* These read the first certificate of the text, which may be NULL or malformed. */
 int64_t x509_expiry(const char *certificate); /* seconds since 1970; 0 if unreadable */
 bool x509_is_valid_at(const char *certificate, int64_t seconds);
+char *x509_common_name(const char *certificate); /* "" if it has none; NULL if unreadable */
 bool x509_has_name(const char *certificate, const char *name);
 bool x509_belongs_to_key(const char *certificate, const char *key);
 bool x509_is_signed_by(const char *certificate, const char *ca_certificate);

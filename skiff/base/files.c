@@ -59,12 +59,12 @@ bool tree_remove(const char *path, struct buf *skipped, struct error **err)
            (!existed || durable_sync_name(path, err));
 }
 
-char *file_rejected_name(const char *path)
+char *file_unused_name(const char *path, const char *ending)
 {
-    char *name = mem_printf("%s.rejected", path);
+    char *name = mem_printf("%s.%s", path, ending);
     for (int number = 2; file_exists(name); number++) {
         free(name);
-        name = mem_printf("%s.rejected.%d", path, number);
+        name = mem_printf("%s.%s.%d", path, ending, number);
     }
     return name;
 }

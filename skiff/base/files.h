@@ -12,9 +12,8 @@ bool file_exists(const char *path);
 char *file_text(const char *path);
 /* Creates missing parent directories. A file that already has this content is not touched. */
 bool file_write(const char *path, const char *text, unsigned mode, struct error **err);
-/* An unused name for setting a file aside: PATH.rejected, PATH.rejected.2... The caller frees it.
- */
-char *file_rejected_name(const char *path);
+/* An unused name for setting a file aside: PATH.ENDING, PATH.ENDING.2... The caller frees it. */
+char *file_unused_name(const char *path, const char *ending);
 /* Returns the sorted names in a directory, without those that begin with a dot, ended by NULL. The
  * list is empty if the directory is missing. Free it with text_list_free(). */
 char **directory_names(const char *path);

@@ -11,6 +11,7 @@
 #include "skiff/cluster/discovery.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/kubeconfig.h"
+#include "skiff/machine/supplied_files.h"
 
 #define REQUESTS   "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 #define PROXY_USER "system:kube-proxy"
@@ -66,7 +67,7 @@ static bool follow_ca(struct kube_client *client, bool unverified, struct error 
     cleanup_free char *published = pin ? discovery_pinned_ca(info, pin) : NULL;
     return x509_expiry(published) <= x509_expiry(own) ||
            (unverified && !x509_is_signed_by(published, own)) ||
-           file_write(CA_FILE, published, 0644, err);
+           supplied_replace(CA_FILE, published, 0644, err);
 }
 
 void worker_credentials_replace_expired_ca(const char *server)

@@ -142,6 +142,10 @@ static void print_kept(const struct machine *machine, bool with_volumes,
     }
     if (count > LINES_MAX)
         printf("... and %d more\n", count - LINES_MAX);
+    if ((file_exists(SETTINGS_FILE) && !json_has_str(plan->paths, SETTINGS_FILE)) ||
+        (file_exists(CA_FILE) && !json_has_str(plan->paths, CA_FILE)))
+        puts("The next `skiff init` or `skiff join` uses your settings and keys, unless you delete "
+             "them.");
 }
 
 bool reset_machine(const struct invocation *invocation, struct machine *machine, struct error **err)
@@ -191,7 +195,7 @@ static const char *question_for(const struct invocation *invocation)
                ? "This stops all pods on this machine, and deletes its copy of the cluster's "
                  "objects, its keys, its settings and THE DATA OF ITS VOLUMES."
                : "This stops all pods on this machine, and deletes its copy of the cluster's "
-                 "objects, its keys and its settings. Volumes and backups stay.";
+                 "objects, its keys and its settings. Volumes, backups and your own files stay.";
 }
 
 static bool run(const struct invocation *invocation, struct error **err)
@@ -219,7 +223,8 @@ const struct command command_reset = {
     .summary = "Remove the cluster from this machine",
     .description =
         "Stops all pods here, and removes the services, network rules, links, mounts and files.\n"
-        "Volumes, backups, and files that Skiff did not create stay. --dry-run lists the paths.\n\n"
+        "Volumes, backups, and files that Skiff did not create stay, such as a CA that you supplied\n"
+        "and a skiff.yaml that you wrote or edited. --dry-run lists the paths.\n\n"
         "It does not inform the other machines. To take a machine out of a cluster that goes on,\n"
         "use `skiff leave`.",
     .examples = "sudo skiff reset\nsudo skiff reset --yes --delete-volumes",

@@ -54,7 +54,7 @@ void drop_ins_record(cJSON *revision)
 static bool set_aside(const char *name, struct error **err)
 {
     cleanup_free char *path = mem_printf(DROP_INS_DIR "/%s", name);
-    cleanup_free char *rejected = file_rejected_name(path);
+    cleanup_free char *rejected = file_unused_name(path, "rejected");
     if (!durable_rename(path, rejected, err))
         return false;
     printf("The replaced drop-in is saved in %s.\n", rejected);

@@ -13,6 +13,7 @@
 #include "skiff/base/network.h"
 #include "skiff/machine/revision.h"
 #include "skiff/machine/settings_file.h"
+#include "skiff/machine/supplied_files.h"
 
 #define LOCK_FILE "/run/skiff.lock"
 
@@ -83,7 +84,8 @@ void machine_record_ranges(struct machine *machine, const cJSON *settings)
 bool machine_save(struct machine *machine, struct error **err)
 {
     machine_record_ranges(machine, machine->settings);
-    if (!settings_file_save(machine->settings, err))
+    if ((!machine_is_set_up() && !supplied_record(err)) ||
+        !settings_file_replace(machine->settings, err))
         return false;
     revision_record_settings(machine->state, machine->settings);
     return machine_save_state(machine, err);

@@ -16,12 +16,14 @@ struct machine {
      *   server            the URL of the API that it asks first; absent after `init`
      *   networking        podSubnet and serviceSubnet, which cannot change later
      *   store             initialCluster, initialClusterState and initialClusterToken
+     *   programsBackup    the backup from before the last change of programs, which is not pruned
      *   complete          true when `init`, `join` or `restore` has finished
      *   left              true when `leave` has deleted the Node
      * and the revisions of revision.h. */
     cJSON *state;
     int64_t timeout_ms; /* for this command only; 0: as in the settings */
     bool skips_waiting; /* for this command only: --no-wait */
+    bool skips_backup;  /* for this command only: --skip-backup, or it has written one */
 };
 void machine_clear(struct machine *machine);
 #define cleanup_machine __attribute__((cleanup(machine_clear)))

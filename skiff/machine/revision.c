@@ -74,6 +74,7 @@ void revision_commit(cJSON *state, const cJSON *revision, bool remember)
     json_set(state, "applied", json_dup(revision));
     json_remove(state, "trial");
     json_remove(state, "failure");
+    json_remove(state, "failedUndo");
     trim_history(state);
 }
 
@@ -174,7 +175,7 @@ static bool set_file_aside(struct error **err)
     cleanup_buf struct buf text = {0};
     if (!buf_read_file(&text, SETTINGS_FILE, err))
         return false;
-    cleanup_free char *path = file_rejected_name(SETTINGS_FILE);
+    cleanup_free char *path = file_unused_name(SETTINGS_FILE, "rejected");
     if (!durable_write(path, buf_str(&text), text.len, 0600, err))
         return false;
     printf("The replaced settings are saved in %s.\n", path);

@@ -6,6 +6,7 @@
  *   history      earlier ones, the newest first
  *   trial        the one that a command is trying, or was trying when it was interrupted
  *   failure      why the last trial was undone
+ *   failedUndo   1 if the applied revision did not become healthy after that
  *   dataFormat   the newest format of all programs that have run on this machine's store
  * A trial is in force only while its command holds a lock. After a kill or a power cut, whatever
  * starts therefore runs from the applied revision, although nobody has written anything. */

@@ -8,6 +8,7 @@
 #include "skiff/base/yaml_edit.h"
 #include "skiff/machine/paths.h"
 #include "skiff/machine/settings.h"
+#include "skiff/machine/supplied_files.h"
 
 #define HEADER                                                                                     \
     "# This machine's settings. `skiff settings` lists them all, and\n"                            \
@@ -76,4 +77,22 @@ bool settings_file_save(const cJSON *settings, struct error **err)
         return true;
     error_setf(err, "%s was saved, but could not be given back to its owner", real);
     return false;
+}
+
+/* Whether saving these settings only adds to what the file says. */
+static bool extends_file(const cJSON *settings)
+{
+    cleanup_json cJSON *in_file = settings_read(SETTINGS_FILE, NULL);
+    cleanup_json cJSON *merged = json_dup(settings);
+    settings_overlay(merged, in_file);
+    return in_file && json_equal(merged, settings);
+}
+
+bool settings_file_replace(const cJSON *settings, struct error **err)
+{
+    if (supplied_has_settings())
+        return (extends_file(settings) || supplied_set_aside(SETTINGS_FILE, err)) &&
+               settings_file_save(settings, err);
+    cleanup_free char *text = settings_file_save(settings, err) ? file_text(SETTINGS_FILE) : NULL;
+    return text && supplied_note_generated_settings(text, err);
 }

@@ -7,3 +7,6 @@
 char *settings_file_update(const char *old, const cJSON *settings);
 /* Does that to SETTINGS_FILE, or to the file that it links to. */
 bool settings_file_save(const cJSON *settings, struct error **err);
+/* The same for `init`, `join` and `restore`, whose settings may come from elsewhere. If the user's
+ * file would lose a value, it is set aside first. */
+bool settings_file_replace(const cJSON *settings, struct error **err);

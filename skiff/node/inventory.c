@@ -1,12 +1,15 @@
 /* The names of everything that Skiff and its components create on a machine.
- * Ownership goes by name and not by a record, so it also holds for machines that an earlier release
- * set up and for commands that were interrupted. Keep the patterns narrow: any of these directories
- * may be a disk with other files, and "admin.conf.backup" is the user's. */
+ * These names also hold for machines that an earlier release set up, and for commands that were
+ * interrupted. Files that the user may supply under them are recorded (machine/supplied_files.h).
+ * Keep the patterns narrow: any of these directories may be a disk with other files, and
+ * "admin.conf.backup" is the user's. */
 #include "skiff/node/inventory.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/linux/pod_bridge.h"
 #include "skiff/base/files.h"
+#include "skiff/machine/supplied_files.h"
+#include "skiff/pki/encryption_file.h"
 
 #define HEX4 "[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
 #define HEX8 HEX4 HEX4
@@ -46,7 +49,8 @@ static const struct names own_files[] = {
     {CONFIG_DIR, "skiff-{store,backup-command}.json"},
     {CONFIG_DIR, "{,*/,*/*/}.skiff-copy"},
     /* The state goes last, so that an interrupted reset can be run again. */
-    {CONFIG_DIR, "{containerd.toml,skiff-disks,skiff-purge-list,skiff.yaml,skiff-state.json}"},
+    {CONFIG_DIR, "{containerd.toml,skiff-disks,skiff-purge-list,skiff.yaml}"},
+    {CONFIG_DIR, "skiff-{supplied,state}.json"},
 };
 
 static const struct names own_directories[] = {
@@ -150,13 +154,23 @@ static void add_interrupted_backups(const struct machine *machine, struct deleti
     deletion_add(plan, settings_text(machine->settings, "backup.directory"), pattern);
 }
 
+static void protect_supplied_files(struct deletion *plan)
+{
+    supplied_protect(plan);
+    cleanup_json cJSON *unedited = encryption_file_read(NULL);
+    if (!unedited)
+        deletion_protect(plan, ENCRYPTION_FILE);
+}
+
 void inventory_add_files(const struct machine *machine, struct deletion *plan)
 {
     const char *images = "{" CONTAINERD_PLUGINS
-                         ",skifftrial??????,tmpmounts,skiff-synced-layers,skiff-imported-archives}";
+                         ",skifftrial??????,tmpmounts,skiff-synced-layers,skiff-imported-archives,"
+                         "skiff-moved-images.tar{,.new}}";
     cleanup_free char *root = directory_in_use("root", "containerd.root");
     cleanup_free char *networks = directory_in_use("conf_dir", "containerd.cniConfigDirectory");
     protect_user_data(machine, plan);
+    protect_supplied_files(plan);
     add_interrupted_backups(machine, plan);
     add_of_containerd(plan, root, images);
     add_of_containerd(plan, settings_text(NULL, "containerd.root"), images);

@@ -11,6 +11,7 @@
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/pki/kubeconfig.h"
+#include "skiff/machine/supplied_files.h"
 
 #define YEAR_SECONDS       (INT64_C(365) * 24 * 3600)
 #define CA_SECONDS         (10 * YEAR_SECONDS)
@@ -105,7 +106,7 @@ bool certificates_create_cas(const char *directory, struct error **err)
         return true;
     cleanup_free char *key = certificates_key(key_path, err);
     cleanup_free char *public = key ? x509_public_key(key, err) : NULL;
-    return public && file_write(public_path, public, 0644, err);
+    return public && supplied_replace(public_path, public, 0644, err);
 }
 
 bool certificates_create_encryption_key(struct error **err)
@@ -165,25 +166,26 @@ bool certificates_write_shared(const cJSON *files, struct error **err)
             error_setf(err, "%s is missing from the cluster's keys", name);
             return false;
         }
-        if (text && !file_write(path, text, strstr(name, ".crt") ? 0644 : 0600, err))
+        if (text && !supplied_replace(path, text, strstr(name, ".crt") ? 0644 : 0600, err))
             return false;
     }
     return true;
 }
 
-static bool extend_ca(const char *name, struct error **err)
+static bool extend_ca(const char *name, bool on_request, struct error **err)
 {
+    cleanup_free char *path = mem_printf(PKI_DIR "/%s.crt", name);
     cleanup_free char *old = read_pki(PKI_DIR, name, ".crt", err);
     if (!old)
         return false;
-    /* A CA that the user brought, and that another CA has signed, is the user's to renew. */
-    if (x509_expiry(old) - time_now_seconds() > CA_RENEWAL_SECONDS || !x509_is_signed_by(old, old))
+    /* A CA that another CA has signed can only be renewed by that one. */
+    if (x509_expiry(old) - time_now_seconds() > CA_RENEWAL_SECONDS ||
+        !x509_is_signed_by(old, old) || (!on_request && supplied_has(path)))
         return true;
     cleanup_free char *key = read_pki(PKI_DIR, name, ".key", err);
     cleanup_free char *renewed =
         key ? x509_extend_ca(old, key, signing_time() + CA_SECONDS, err) : NULL;
-    cleanup_free char *path = mem_printf(PKI_DIR "/%s.crt", name);
-    return renewed && file_write(path, renewed, 0644, err);
+    return renewed && supplied_replace(path, renewed, 0644, err);
 }
 
 static void add_name(cJSON *names, const char *name)
@@ -263,6 +265,12 @@ char *certificates_sign_user(const char *user, const char *groups, const char *k
                 signing_time() + seconds, err);
 }
 
+/* One from another CA may have been put there after `init`. */
+static bool is_users(const char *path, const char *certificate, const char *ca)
+{
+    return x509_expiry(certificate) && (supplied_has(path) || !x509_is_signed_by(certificate, ca));
+}
+
 static bool ensure_leaf(const struct machine *machine, const struct leaf *leaf, bool renew,
                         struct error **err)
 {
@@ -282,6 +290,8 @@ static bool ensure_leaf(const struct machine *machine, const struct leaf *leaf, 
         int64_t expires = signing_time() + validity_seconds(machine);
         if (time_now_seconds() < paths_build_time())
             expires = MAX(expires, x509_expiry(certificate));
+        if (is_users(path, certificate, ca) && !supplied_set_aside(path, err))
+            return false;
         free(certificate);
         certificate = sign(leaf->ca, &subject, key, expires, err);
         if (!certificate || !file_write(path, certificate, 0644, err))
@@ -298,7 +308,7 @@ static bool ensure_leaf(const struct machine *machine, const struct leaf *leaf, 
 bool certificates_ensure(const struct machine *machine, bool renew_all, struct error **err)
 {
     for (size_t i = 0; i < ARRAY_LEN(cas); i++)
-        if (!extend_ca(cas[i], err))
+        if (!extend_ca(cas[i], renew_all, err))
             return false;
     for (size_t i = 0; i < ARRAY_LEN(leaves); i++) {
         const struct leaf *leaf = &leaves[i];
@@ -308,6 +318,17 @@ bool certificates_ensure(const struct machine *machine, bool renew_all, struct e
             return false;
         }
     }
+    return true;
+}
+
+bool certificates_drop_names(const cJSON *former, const struct machine *machine, struct error **err)
+{
+    const struct machine before = {.settings = (cJSON *)former, .state = machine->state};
+    cleanup_json cJSON *old = names_of(&before, API_NAMES), *wanted = names_of(machine, API_NAMES);
+    const cJSON *name;
+    cJSON_ArrayForEach (name, old)
+        if (!json_has_str(wanted, name->valuestring))
+            return ensure_leaf(machine, &leaves[ARRAY_LEN(leaves) - 1], true, err);
     return true;
 }
 

@@ -26,3 +26,6 @@ char *certificates_sign_user(const char *user, const char *groups, const char *k
 char *certificates_key(const char *path, struct error **err);
 /* Returns the paths of this machine's certificates as a new array. */
 cJSON *certificates_list(const struct machine *machine);
+/* Signs the API's certificate again if the `former` settings gave it a name that these do not. */
+bool certificates_drop_names(const cJSON *former, const struct machine *machine,
+                             struct error **err);
