@@ -45,6 +45,16 @@ void console_end_step(bool ok)
     step = NULL;
 }
 
+void console_say(const char *format, ...)
+{
+    close_line();
+    va_list arguments;
+    va_start(arguments, format);
+    vprintf(format, arguments);
+    va_end(arguments);
+    putchar('\n');
+}
+
 void console_warn(const char *format, ...)
 {
     close_line();

@@ -7,6 +7,8 @@
 /* Prints the description at once, and the time that the step took when it ends. */
 void console_begin_step(const char *description);
 void console_end_step(bool ok);
+/* Prints a line, also in the middle of a step. */
+void console_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void console_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Asks a yes-or-no question. Fails if the answer is not yes, or if there is no terminal. */
 bool console_confirm(const char *question, struct error **err);

@@ -62,3 +62,13 @@ bool process_has_part(long pid, const char *file, const char *part)
             return true;
     return false;
 }
+
+const char **process_argv_of(const cJSON *words)
+{
+    const char **argv = mem_alloc((size_t)(cJSON_GetArraySize(words) + 1) * sizeof *argv);
+    size_t count = 0;
+    const cJSON *word;
+    cJSON_ArrayForEach (word, words)
+        argv[count++] = word->valuestring;
+    return argv;
+}

@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/base/error.h"
 #include "common/linux/child.h"
+#include "common/json/json.h"
 
 /* Runs a program from the PATH and waits for it. input is its standard input, or -1 for none. What
  * it prints is appended to output, which may be NULL, and is part of the error if it fails. */
@@ -17,3 +18,5 @@ bool process_is_installed(const char *program);
 /* Reads a file of /proc/PID whose parts are separated by NUL bytes, such as "cmdline" or "environ",
  * and returns whether one part equals `part`. */
 bool process_has_part(long pid, const char *file, const char *part);
+/* An array of strings as an argv, which points into it. The caller frees the result. */
+const char **process_argv_of(const cJSON *words);

@@ -1,6 +1,7 @@
 /* The objects that joining needs, and the add-ons.
  * The manifests of deploy/addons are compiled in and adapted to the settings here. They are applied
- * by `init` and `upgrade` only, so an administrator's changes last until the next upgrade. */
+ * by `init` and `upgrade` only, so an administrator's changes last until the next upgrade.
+ * Only the objects that Skiff has created are updated and deleted (ownership.h). */
 #include "skiff/cluster/addons.h"
 #include <string.h>
 #include "common/base/mem.h"
@@ -15,9 +16,13 @@
 #include "skiff/cluster/offline_dns.h"
 #include "skiff/node/images.h"
 #include "skiff/pki/kubeconfig.h"
+#include "skiff/cluster/ownership.h"
 
 /* The replica count that skiff last chose. A Deployment is scaled only when that choice changes. */
 #define REPLICAS_ANNOTATION "skiff.dev/replicas"
+/* On the published settings. Without it, the add-ons are those of a release that kept no record. */
+#define RECORDS_ANNOTATION "skiff.dev/records-created-objects"
+#define SETTINGS_PATH      "/api/v1/namespaces/kube-system/configmaps/" SETTINGS_CONFIG_MAP
 enum { REPLICAS_MAX = 2 };
 
 #define EMBED(name, path)                                                                          \
@@ -81,6 +86,7 @@ static const struct addon {
     void (*adapt)(const struct machine *machine, cJSON *object);
     const char *image, *deployment; /* NULL if it runs no pods */
 } addons[] = {
+    {"addons.flow", flow_manifest, NULL, NULL, NULL},
     {"addons.dns", dns_manifest, adapt_dns, "dns",
      "/apis/apps/v1/namespaces/kube-system/deployments/dns"},
     {"addons.storage", storage_manifest, NULL, NULL, NULL},
@@ -93,8 +99,8 @@ static bool runs_pods(const struct machine *machine, const struct addon *addon)
     return addon->deployment && settings_bool(machine->settings, addon->setting);
 }
 
-static void add_config_map(cJSON *objects, const char *namespace, const char *name, const char *key,
-                           const char *value)
+static cJSON *add_config_map(cJSON *objects, const char *namespace, const char *name,
+                             const char *key, const char *value)
 {
     cJSON *object = cJSON_CreateObject();
     json_set_str(object, "apiVersion", "v1");
@@ -103,6 +109,34 @@ static void add_config_map(cJSON *objects, const char *namespace, const char *na
     json_set_str(object, "metadata.name", name);
     json_map_set_str(json_ensure_object(object, "data"), key, value);
     cJSON_AddItemToArray(objects, object);
+    return object;
+}
+
+/* The published settings say which add-ons the earlier release has applied. A cluster that has none
+ * was set up by the sandbox's scripts, with kubectl. */
+static bool adopt_earlier_objects(const struct machine *machine, struct kube_client *client,
+                                  struct error **err)
+{
+    struct error *failure = NULL;
+    cleanup_json cJSON *published = api_get(client, &failure, SETTINGS_PATH);
+    if (!published && failure->code != 404) {
+        error_move(err, failure);
+        return false;
+    }
+    error_free(failure);
+    if (published
+            ? json_get(json_path(published, "metadata.annotations"), RECORDS_ANNOTATION) != NULL
+            : !json_bool(machine->state, "complete", false))
+        return true;
+    const char *text = json_str_or(published, "data.settings", "{}");
+    cleanup_json cJSON *settings = json_parse(text, strlen(text), NULL);
+    for (size_t i = 0; i < ARRAY_LEN(addons); i++) {
+        cleanup_json cJSON *objects = manifests_parse(addons[i].manifest, err);
+        if (!objects || (settings_bool(settings, addons[i].setting) &&
+                         !ownership_adopt(client, objects, !published, err)))
+            return false;
+    }
+    return offline_dns_adopt(client, err);
 }
 
 bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *client,
@@ -112,17 +146,20 @@ bool addons_apply_bootstrap(const struct machine *machine, struct kube_client *c
     cleanup_free char *server = mem_printf("https://%s", endpoint);
     cleanup_free char *info = kubeconfig_cluster_info(server, err);
     cleanup_json cJSON *objects = info ? manifests_parse(bootstrap_manifest, err) : NULL;
-    if (!objects)
+    if (!objects || !adopt_earlier_objects(machine, client, err))
         return false;
     /* Applied this early, because the components report their steps from the start. */
     cleanup_json cJSON *flow = manifests_parse(flow_manifest, err);
     bool has_flow = settings_bool(machine->settings, "addons.flow");
-    if (!flow || !(has_flow ? manifests_apply : manifests_delete)(client, flow, err))
+    if (!flow || (has_flow && !ownership_apply(client, flow, err)))
         return false;
     cleanup_json cJSON *shared = settings_of_cluster(machine->settings);
     cleanup_free char *settings = json_text(shared);
     add_config_map(objects, "kube-public", "cluster-info", "kubeconfig", info);
-    add_config_map(objects, "kube-system", SETTINGS_CONFIG_MAP, "settings", settings);
+    cJSON *published =
+        add_config_map(objects, "kube-system", SETTINGS_CONFIG_MAP, "settings", settings);
+    json_map_set_str(json_ensure_object(published, "metadata.annotations"), RECORDS_ANNOTATION,
+                     "true");
     return manifests_apply(client, objects, err);
 }
 
@@ -200,8 +237,6 @@ static bool apply_addon(const struct machine *machine, struct kube_client *clien
     cleanup_json cJSON *objects = manifests_parse(addon->manifest, err);
     if (!objects)
         return false;
-    if (!settings_bool(machine->settings, addon->setting))
-        return manifests_delete(client, objects, err);
     cJSON *object;
     cJSON_ArrayForEach (object, objects) {
         if (addon->adapt)
@@ -216,26 +251,48 @@ static bool apply_addon(const struct machine *machine, struct kube_client *clien
         json_map_set_str(json_ensure_object(object, "spec.template.metadata.annotations"),
                          "skiff.local/image", stamp);
     }
-    struct error *failure = NULL;
-    if (manifests_apply(client, objects, &failure))
-        return true;
-    if (!strstr(failure->message, "being terminated")) {
-        error_move(err, failure);
-        return false;
-    }
-    console_warn("%s; run `skiff upgrade` when the namespace is gone", failure->message);
-    error_free(failure);
-    return true;
+    return ownership_apply(client, objects, err);
 }
 
 bool addons_apply(const struct machine *machine, struct kube_client *client, struct error **err)
 {
     int replicas = replicas_for_nodes(client, err);
+    if (replicas < 0)
+        return false;
     if (replicas == 0 && machine_runs_pods(machine))
         replicas = 1;
     for (size_t i = 0; i < ARRAY_LEN(addons); i++)
-        if (replicas < 0 || !apply_addon(machine, client, &addons[i], replicas, err))
+        if (settings_bool(machine->settings, addons[i].setting) &&
+            addons[i].manifest != flow_manifest &&
+            !apply_addon(machine, client, &addons[i], replicas, err))
             return false;
+    return true;
+}
+
+bool addons_remove(const struct machine *machine, struct kube_client *client,
+                   enum removal_mode mode, struct error **err)
+{
+    cleanup_buf struct buf text = {0};
+    for (size_t i = 0; i < ARRAY_LEN(addons); i++)
+        if (!settings_bool(machine->settings, addons[i].setting))
+            buf_printf(&text, "---\n%s", addons[i].manifest);
+    cleanup_json cJSON *objects = manifests_parse(buf_str(&text), err);
+    return objects && removal_run(machine, client, objects, mode, err);
+}
+
+bool addons_check_names(const cJSON *former, const struct machine *machine, struct error **err)
+{
+    for (size_t i = 0; i < ARRAY_LEN(addons) && machine_is_control_plane(machine); i++) {
+        if (settings_bool(former, addons[i].setting) ||
+            !settings_bool(machine->settings, addons[i].setting))
+            continue;
+        cleanup_api struct kube_client *client = api_connect_as_machine(machine, NULL);
+        cleanup_json cJSON *objects = manifests_parse(addons[i].manifest, NULL);
+        if (client && !ownership_check_free(client, objects, err)) {
+            error_wrap(err, "%s", addons[i].setting);
+            return false;
+        }
+    }
     return true;
 }
 

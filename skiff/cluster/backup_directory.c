@@ -96,12 +96,14 @@ bool backup_is_due(const struct machine *machine)
 }
 
 /* Names that sort after `latest` were made before the clock was set back, so they count as older
- * than all others. */
+ * than all others. The backup from before the last change of programs may be the only way back to
+ * the earlier release, so it stays. */
 static bool prune(const struct machine *machine, enum backup_kind kind, const char *latest,
                   struct error **err)
 {
     int64_t keep = kind == BACKUP_UPGRADE ? UPGRADE_BACKUPS_KEPT
                                           : settings_int(machine->settings, "backup.keep");
+    const char *pinned = json_str_or(machine->state, "programsBackup", "");
     cleanup_json cJSON *paths = list_backups(machine, kind);
     int count = cJSON_GetArraySize(paths), earlier = 0;
     const cJSON *item;
@@ -109,7 +111,8 @@ static bool prune(const struct machine *machine, enum backup_kind kind, const ch
         earlier += strcmp(item->valuestring, latest) < 0;
     for (int i = 1; i <= count; i++) {
         const char *path = cJSON_GetArrayItem(paths, (earlier + count - i) % count)->valuestring;
-        if (strcmp(path, latest) != 0 && --keep <= 0 && !tree_remove(path, NULL, err))
+        if (strcmp(path, latest) != 0 && --keep <= 0 && !same_text(path, pinned) &&
+            !tree_remove(path, NULL, err))
             return false;
     }
     return true;

@@ -80,6 +80,19 @@ static char *identity_of(const cJSON *object)
         json_str_or(object, "metadata.namespace", "default"), json_str(object, "metadata.name"));
 }
 
+bool manifests_define(const cJSON *files, const cJSON *object)
+{
+    cleanup_free char *wanted = identity_of(object);
+    const cJSON *file, *other;
+    cJSON_ArrayForEach (file, files)
+        cJSON_ArrayForEach (other, file) {
+            cleanup_free char *identity = identity_of(other);
+            if (same_text(identity, wanted))
+                return true;
+        }
+    return false;
+}
+
 struct definition {
     cJSON *file, *object;
 };

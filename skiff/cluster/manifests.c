@@ -6,6 +6,8 @@
 #include "common/base/mem.h"
 #include "common/base/names.h"
 #include "skiff/base/documents.h"
+#include "skiff/cluster/ownership.h"
+#include "common/base/text.h"
 
 #define FIELD_MANAGER "skiff"
 #define WRITE_OPTIONS "?fieldManager=" FIELD_MANAGER "&fieldValidation=Strict"
@@ -30,6 +32,7 @@ static cJSON *without_server_fields(const cJSON *object)
     cJSON *copy = json_dup(object), *metadata = json_get(copy, "metadata");
     for (size_t i = 0; i < ARRAY_LEN(fields); i++)
         json_remove(metadata, fields[i]);
+    cJSON_DeleteItemFromObjectCaseSensitive(json_get(metadata, "annotations"), OWNED_ANNOTATION);
     if (!*json_str_or(metadata, "namespace", "not given"))
         json_remove(metadata, "namespace");
     return copy;
@@ -83,8 +86,7 @@ static const cJSON *find_resource(const cJSON *list, const char *kind)
     return NULL;
 }
 
-/* discovery: the resource lists fetched so far, by apiVersion. The caller frees the path. */
-static char *path_of(struct kube_client *client, cJSON *discovery, const cJSON *object,
+char *manifests_path(struct kube_client *client, cJSON *discovery, const cJSON *object,
                      struct error **err)
 {
     const char *version = json_str(object, "apiVersion"), *kind = json_str(object, "kind");
@@ -113,41 +115,40 @@ static char *path_of(struct kube_client *client, cJSON *discovery, const cJSON *
 
 /* Server-side apply refuses a list with a repeated key, such as an environment variable that is set
  * twice. `kubectl apply` accepts it. */
-static bool merge_or_create(struct kube_client *client, const char *path, const cJSON *object,
-                            struct error **err)
+static cJSON *merge_or_create(struct kube_client *client, const char *path, const cJSON *object,
+                              struct error **err)
 {
     struct error *failure = NULL;
     cleanup_free char *request = mem_printf("%s" WRITE_OPTIONS, path);
-    cleanup_json cJSON *merged =
+    cJSON *merged =
         kube_request(client, "PATCH", request, "application/merge-patch+json", object, &failure);
     if (merged)
-        return true;
+        return merged;
     if (failure->code != 404) {
         error_move(err, failure);
-        return false;
+        return NULL;
     }
     error_free(failure);
     cleanup_free char *collection =
         mem_printf("%.*s" WRITE_OPTIONS, (int)(strrchr(path, '/') - path), path);
-    cleanup_json cJSON *created = kube_create(client, collection, object, err);
-    return created != NULL;
+    return kube_create(client, collection, object, err);
 }
 
-static bool apply_object(struct kube_client *client, cJSON *discovery, const cJSON *object,
-                         struct error **err)
+cJSON *manifests_apply_object(struct kube_client *client, cJSON *discovery, const cJSON *object,
+                              struct error **err)
 {
-    cleanup_free char *path = path_of(client, discovery, object, err);
+    cleanup_free char *path = manifests_path(client, discovery, object, err);
     if (!path)
-        return false;
+        return NULL;
     struct error *failure = NULL;
     cleanup_free char *request = mem_printf("%s" WRITE_OPTIONS "&force=true", path);
-    cleanup_json cJSON *answer =
+    cJSON *answer =
         kube_request(client, "PATCH", request, "application/apply-patch+yaml", object, &failure);
     if (answer)
-        return true;
+        return answer;
     bool repeats_key = strstr(failure->message, "duplicate entries for key") != NULL;
     error_move(repeats_key ? NULL : err, failure);
-    return repeats_key && merge_or_create(client, path, object, err);
+    return repeats_key ? merge_or_create(client, path, object, err) : NULL;
 }
 
 bool manifests_apply(struct kube_client *client, const cJSON *objects, struct error **err)
@@ -157,7 +158,8 @@ bool manifests_apply(struct kube_client *client, const cJSON *objects, struct er
     const cJSON *object;
     cJSON_ArrayForEach (object, objects) {
         struct error *failure = NULL;
-        if (apply_object(client, discovery, object, &failure))
+        cleanup_json cJSON *stored = manifests_apply_object(client, discovery, object, &failure);
+        if (stored)
             continue;
         bool is_unreachable = failure->code == 0;
         error_wrap(&failure, "%s %s", json_str(object, "kind"), json_str(object, "metadata.name"));
@@ -175,30 +177,23 @@ bool manifests_apply_text(struct kube_client *client, const char *text, struct e
     return objects && manifests_apply(client, objects, err);
 }
 
-static bool was_applied_by_skiff(const cJSON *object)
+static bool has_applier(const cJSON *object, bool is_skiff)
 {
     const cJSON *entry;
     cJSON_ArrayForEach (entry, json_path(object, "metadata.managedFields"))
-        if (strcmp(json_str_or(entry, "manager", ""), FIELD_MANAGER) == 0)
+        if (same_text(json_str_or(entry, "operation", ""), "Apply") &&
+            !json_get(entry, "subresource") &&
+            same_text(json_str_or(entry, "manager", ""), FIELD_MANAGER) == is_skiff)
             return true;
     return false;
 }
 
-bool manifests_delete(struct kube_client *client, const cJSON *objects, struct error **err)
+bool manifests_were_applied_to(const cJSON *object)
 {
-    cleanup_json cJSON *discovery = cJSON_CreateObject();
-    for (int i = cJSON_GetArraySize(objects); i-- > 0;) {
-        struct error *failure = NULL;
-        cleanup_free char *path =
-            path_of(client, discovery, cJSON_GetArrayItem(objects, i), &failure);
-        cleanup_json cJSON *live = path ? kube_get(client, path, &failure) : NULL;
-        if (was_applied_by_skiff(live))
-            kube_delete(client, path, json_str(live, "metadata.uid"), -1, "Background", &failure);
-        if (failure && failure->code != 404) {
-            error_move(err, failure);
-            return false;
-        }
-        error_free(failure);
-    }
-    return true;
+    return has_applier(object, true);
+}
+
+bool manifests_has_other_applier(const cJSON *object)
+{
+    return has_applier(object, false);
 }

@@ -10,11 +10,20 @@ cJSON *manifests_parse_noting(const char *text, struct buf *duplicates, struct e
 /* Applies all objects, also after one has failed; the error is that of the first failure. */
 bool manifests_apply(struct kube_client *client, const cJSON *objects, struct error **err);
 bool manifests_apply_text(struct kube_client *client, const char *text, struct error **err);
-/* Deletes those of the objects that skiff has applied, in reverse order. */
-bool manifests_delete(struct kube_client *client, const cJSON *objects, struct error **err);
+/* For one object. discovery is a map in which these keep the API's resource lists. The caller frees
+ * the path, and the object as it was stored. */
+char *manifests_path(struct kube_client *client, cJSON *discovery, const cJSON *object,
+                     struct error **err);
+cJSON *manifests_apply_object(struct kube_client *client, cJSON *discovery, const cJSON *object,
+                              struct error **err);
+/* Whether skiff, or somebody else, has used server-side apply on a stored object. */
+bool manifests_were_applied_to(const cJSON *object);
+bool manifests_has_other_applier(const cJSON *object);
 /* Reads the .yaml, .yml and .json files in the order of their names, into a new map from each path
  * to its objects. Of several definitions of an object the last stays. Appends a line to `problems`
  * for everything that is left out. */
 cJSON *manifests_read_directory(const char *directory, struct buf *problems);
+/* Whether such a map has an object of this one's kind, namespace and name. */
+bool manifests_define(const cJSON *files, const cJSON *object);
 /* Reads and applies MANIFESTS_DIR, and also appends a line for each file that fails. */
 void manifests_apply_directory(struct kube_client *client, struct buf *problems);

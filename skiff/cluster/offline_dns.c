@@ -1,6 +1,8 @@
 #include "skiff/cluster/offline_dns.h"
 #include "common/network/local_pods.h"
 #include "skiff/cluster/manifests.h"
+#include "skiff/cluster/ownership.h"
+#include "skiff/cluster/removal.h"
 
 #define APPS     "/apis/apps/v1/namespaces/kube-system"
 #define LABELS   "{k8s-app: " OFFLINE_DNS_NAME "}"
@@ -80,9 +82,15 @@ bool offline_dns_reconcile(struct kube_client *client, struct error **err)
         const cJSON *deployment = cJSON_GetArrayItem(json_get(found, "items"), 0);
         if (deployment) {
             inherit_template(objects->child, deployment);
-            return manifests_apply(client, objects, err);
+            return ownership_apply(client, objects, err);
         }
     }
     cleanup_json cJSON *present = api_get(client, NULL, APPS "/daemonsets/" OFFLINE_DNS_NAME);
-    return !present || manifests_delete(client, objects, err);
+    return !present || removal_run(NULL, client, objects, REMOVAL_WITHOUT_BACKUP, err);
+}
+
+bool offline_dns_adopt(struct kube_client *client, struct error **err)
+{
+    cleanup_json cJSON *objects = manifests_parse(manifest, err);
+    return objects && ownership_adopt(client, objects, false, err);
 }

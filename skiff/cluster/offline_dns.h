@@ -6,3 +6,4 @@
 /* Keeps its DaemonSet and Service like the DNS add-on's while there are such nodes, and deletes
  * them otherwise. */
 bool offline_dns_reconcile(struct kube_client *client, struct error **err);
+bool offline_dns_adopt(struct kube_client *client, struct error **err);

@@ -1,6 +1,7 @@
 /* A change is a trial: its revision is written to the state, the services are restarted from it and
  * watched, and one more write makes it the applied one. Undoing it restarts the services from the
  * applied revision. The store's data is never touched, so no write is lost either way.
+ * Objects of add-ons are deleted only after that write, because a deletion cannot be undone.
  *
  * Each release knows its own flags, units and add-ons. Kept programs are therefore started by
  * their own skiff, to which the machine's lock is handed over. */
@@ -9,6 +10,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include "common/base/mem.h"
 #include "skiff/agent/duplicate.h"
 #include "skiff/base/console.h"
@@ -17,14 +19,18 @@
 #include "skiff/base/process.h"
 #include "skiff/cluster/backup.h"
 #include "skiff/cluster/store_guard.h"
+#include "skiff/commands/aftermath.h"
 #include "skiff/commands/restart.h"
 #include "skiff/machine/address.h"
 #include "skiff/machine/programs.h"
 #include "skiff/machine/revision.h"
+#include "skiff/node/image_transfer.h"
+#include "skiff/node/pod_settings.h"
 #include "skiff/node/rollback_service.h"
 #include "skiff/node/services.h"
 #include "skiff/upgrade/compatibility.h"
 #include "skiff/upgrade/health.h"
+#include "skiff/upgrade/transition.h"
 
 #define CHANGE_LOCK RUN_DIR "/upgrade.lock"
 enum { LOCK_WAIT_MS = 120000, STEADY_SETTINGS_MS = 3000, STEADY_PROGRAMS_MS = 10000 };
@@ -39,6 +45,7 @@ static void unlock(int *lock)
 void change_clear(struct change *change)
 {
     machine_clear(&change->machine);
+    free(change->backup);
     unlock(&change->machine_lock);
     unlock(&change->change_lock);
 }
@@ -48,7 +55,7 @@ static bool is_service(const struct change *change)
     return invocation_has(change->invocation, "if-interrupted");
 }
 
-/* --timeout is for the trial. One that is too short must not make the rollback fail as well. */
+/* A timeout that is too short for the trial must not make the rollback fail as well. */
 static bool reload(struct change *change, struct error **err)
 {
     int64_t seconds = 0;
@@ -60,6 +67,9 @@ static bool reload(struct change *change, struct error **err)
     }
     if (revision_is_on_trial(loaded.state) || !json_get(loaded.state, "trial"))
         loaded.timeout_ms = seconds * 1000;
+    else
+        loaded.timeout_ms = MAX(machine_timeout_ms(&loaded), settings_duration_ms(NULL, "timeout"));
+    loaded.skips_backup = change->backup || invocation_has(change->invocation, "skip-backup");
     machine_clear(&change->machine);
     change->machine = loaded;
     return true;
@@ -107,7 +117,9 @@ bool change_begin(struct change *change, struct error **err)
         change->change_lock = open(CHANGE_LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
         if (change->change_lock < 0)
             error_set_errno(err, errno, "open " CHANGE_LOCK);
-        if (change->change_lock < 0 || !lock_and_reload(change, err))
+        if (change->change_lock < 0 || !lock_and_reload(change, err) ||
+            (services_pid(&change->machine, "containerd") &&
+             !pod_settings_adopt(&change->machine, err)))
             return false;
     }
     const cJSON *state = change->machine.state;
@@ -165,8 +177,14 @@ static bool hand_over(struct change *change, const char *root, const cJSON *revi
 static bool start_revision(struct change *change, const cJSON *revision, struct error **err)
 {
     cleanup_free char *root = revision_other_programs(change->machine.state);
-    return root ? hand_over(change, root, revision, err)
-                : restart_outdated(&change->machine, false, err);
+    if (!root)
+        return restart_outdated(&change->machine, false, err);
+    /* Earlier programs may not know that a setting needs this. */
+    int64_t timeout_ms = change->machine.timeout_ms;
+    bool are_stopped =
+        steps_run(STEPS(&step_stop_pods), &change->machine, &(struct invocation){0}, err);
+    change->machine.timeout_ms = timeout_ms;
+    return are_stopped && hand_over(change, root, revision, err);
 }
 
 static bool wait_for_health(const struct machine *machine, unsigned parts, int64_t steady_ms,
@@ -191,9 +209,17 @@ static bool tidy_up(const struct change *change, struct error **err)
     return rollback_service_remove(machine, !is_service(change), err);
 }
 
+static void pin_backup(struct change *change, const cJSON *revision)
+{
+    cJSON *state = change->machine.state;
+    if (change->backup && !json_equal_at(json_get(state, "applied"), revision, "programs"))
+        json_set_str(state, "programsBackup", change->backup);
+}
+
 bool change_commit(struct change *change, const cJSON *revision, struct error **err)
 {
     cJSON *state = change->machine.state;
+    pin_backup(change, revision);
     cleanup_free char *installed = programs_own_id();
     json_remove(state, "declinedPrograms");
     if (change->is_rollback) {
@@ -229,22 +255,68 @@ static bool prepare_undo(struct change *change, struct error **err)
     return machine_save_state(machine, err);
 }
 
+/* The trial's apiserver may have written what the applied settings cannot read. Then they take over
+ * the trial's way of reading the store, which was checked before it began. */
+static bool keep_what_reads_the_store(struct change *change, const cJSON *tried, struct error **err)
+{
+    struct machine *machine = &change->machine;
+    const struct setting *setting = transition_find_one_way(machine, tried);
+    if (!setting)
+        return true;
+    if (!services_stop(machine, "apiserver", err))
+        return false;
+    services_start(machine, "etcd-lite", NULL); /* if it fails, nothing can be read */
+    if (transition_can_return(machine, tried))
+        return true;
+    change->kept_setting = setting->path;
+    console_warn("%s keeps its new value, because the earlier one cannot read the store any more",
+                 setting->path);
+    cleanup_json cJSON *settings = json_dup(json_path(machine->state, "applied.settings"));
+    transition_keep_one_way(settings, tried);
+    cleanup_json cJSON *revision = revision_new(settings, NULL);
+    json_set(machine->state, "applied.settings", json_dup(settings));
+    json_set_str(machine->state, "applied.text", json_str(revision, "text"));
+    return machine_save_state(machine, err) && reload(change, err);
+}
+
+static void record_outcome(struct change *change, const char *reason, bool is_undone)
+{
+    cJSON *state = change->machine.state;
+    json_remove(state, "trial");
+    cleanup_free char *line =
+        reason ? mem_printf("%.*s%s%s%s", (int)strcspn(reason, "\n"), reason,
+                            change->kept_setting ? "; " : "",
+                            change->kept_setting ? change->kept_setting : "",
+                            change->kept_setting ? " had to keep its new value" : "")
+               : NULL;
+    json_set_str(state, "failure", line);
+    json_set_nonzero(state, "failedUndo", !is_undone);
+}
+
 bool change_undo(struct change *change, const char *reason, struct error **err)
 {
     struct machine *machine = &change->machine;
     if (!lock_and_reload(change, err) || !prepare_undo(change, err))
         return false;
+    cleanup_json cJSON *tried = json_dup(json_path(machine->state, "trial.settings"));
     unsigned health = (unsigned)json_int(machine->state, "trial.healthBefore", 0);
+    if (!keep_what_reads_the_store(change, tried, err))
+        return false;
+    if (settings_differ(tried, machine->settings, settings_find("containerd.root")))
+        image_transfer_discard(tried);
     bool ok = start_revision(change, json_get(machine->state, "applied"), err) &&
               wait_for_health(machine, health, 0, err);
     if (change->machine_lock < 0)
         return false;
-    json_remove(machine->state, "trial");
-    json_remove(machine->state, "failure");
-    cleanup_free char *line = reason ? mem_strndup(reason, strcspn(reason, "\n")) : NULL;
-    if (line)
-        json_set_str(machine->state, "failure", line);
-    return machine_save_state(machine, ok ? err : NULL) && tidy_up(change, ok ? err : NULL) && ok;
+    if (ok)
+        aftermath_run(tried, machine);
+    record_outcome(change, reason, ok);
+    if (!machine_save_state(machine, ok ? err : NULL) || !tidy_up(change, ok ? err : NULL) || !ok)
+        return false;
+    cleanup_error struct error *failure = NULL;
+    if (!remove_disabled_addons(machine, false, &failure))
+        console_warn("%s", error_message(failure));
+    return true;
 }
 
 void change_fail(struct change *change, const struct error *failure, struct error **err)
@@ -253,29 +325,33 @@ void change_fail(struct change *change, const struct error *failure, struct erro
     cleanup_error struct error *second = NULL;
     cleanup_free char *programs =
         programs_find(json_str(change->machine.state, "applied.programs"));
-    if (change_undo(change, error_message(failure), &second))
-        error_setf(
-            err, "%s\n%s", error_message(failure),
-            programs
-                ? "The change was rolled back."
-                : "Only the settings were rolled back: there is no copy of the previous programs.");
+    const char *message = error_message(failure);
+    if (!change_undo(change, message, &second))
+        error_setf(err, "%s\nThe rollback has failed too: %s", message, error_message(second));
+    else if (change->kept_setting)
+        error_setf(err, "%s\nThe change was rolled back, except for %s.", message,
+                   change->kept_setting);
+    else if (programs)
+        error_setf(err, "%s\nThe change was rolled back.", message);
     else
-        error_setf(err, "%s\nThe rollback has failed too: %s", error_message(failure),
-                   error_message(second));
+        error_setf(
+            err,
+            "%s\nOnly the settings were rolled back: there is no copy of the previous programs.",
+            message);
 }
 
 /* A control plane that is down must not be kept from its repair by the lack of a backup. */
-static bool write_backup(const struct change *change, bool is_required, struct error **err)
+static bool write_backup(struct change *change, bool is_required, struct error **err)
 {
     if (machine_is_worker(&change->machine) || invocation_has(change->invocation, "skip-backup"))
         return true;
     cleanup_error struct error *failure = NULL;
     console_begin_step("Write a backup");
-    cleanup_free char *path = backup_create(&change->machine, BACKUP_UPGRADE, &failure);
-    bool ok = path != NULL;
+    change->backup = backup_create(&change->machine, BACKUP_UPGRADE, &failure);
+    bool ok = change->backup != NULL;
     console_end_step(ok);
     if (ok)
-        printf("The backup is %s.\n", path);
+        printf("The backup is %s.\n", change->backup);
     else if (is_required)
         error_setf(err, "%s\nNothing was changed. To go on without a backup, add --skip-backup.",
                    error_message(failure));
@@ -286,8 +362,9 @@ static bool write_backup(const struct change *change, bool is_required, struct e
 }
 
 /* Once the new programs have run, older ones may not read the store, not even after a power cut. */
-static void record_data_format(struct machine *machine, const cJSON *revision)
+static void record_data_format(struct change *change, const cJSON *revision)
 {
+    struct machine *machine = &change->machine;
     const char *id = json_str(revision, "programs");
     cleanup_free char *next = programs_find(id);
     cleanup_free char *applied = programs_find(json_str(machine->state, "applied.programs"));
@@ -298,6 +375,7 @@ static void record_data_format(struct machine *machine, const cJSON *revision)
     console_warn("the new programs have a newer data format, so they cannot be rolled back");
     cleanup_json cJSON *fallback = json_dup(json_get(machine->state, "applied"));
     json_set_str(fallback, "programs", id);
+    pin_backup(change, fallback);
     revision_commit(machine->state, fallback, true);
 }
 
@@ -325,9 +403,12 @@ static bool run_trial(struct change *change, const cJSON *revision, unsigned hea
     if (trial < 0 || !reload(change, err))
         return false;
     int64_t steady_ms = steady_time_ms(machine, revision);
-    if (start_revision(change, revision, err))
-        return wait_for_health(machine, health, steady_ms, err) &&
-               change_commit(change, revision, err);
+    if (start_revision(change, revision, err)) {
+        if (!wait_for_health(machine, health, steady_ms, err))
+            return false;
+        aftermath_run(json_path(machine->state, "applied.settings"), machine);
+        return change_commit(change, revision, err);
+    }
     bool depends_on_others = !(health & HEALTH_API) && error_is(*err, RESTART_API_IS_DOWN);
     return depends_on_others && wait_for_health(machine, 0, steady_ms, NULL) &&
            change_commit(change, revision, NULL);
@@ -341,7 +422,7 @@ bool change_try(struct change *change, const cJSON *revision, struct error **err
     if (differs && !write_backup(change, health & HEALTH_API, err))
         return false;
     health |= (unsigned)json_int(machine->state, "trial.healthBefore", 0);
-    record_data_format(machine, revision);
+    record_data_format(change, revision);
     if (!record_trial(change, revision, health, err))
         return false;
     cleanup_error struct error *failure = NULL;
@@ -357,5 +438,24 @@ bool change_try(struct change *change, const cJSON *revision, struct error **err
     } else {
         change_fail(change, failure, err);
     }
-    return !failure;
+    return !failure && remove_disabled_addons(machine, false, err);
+}
+
+bool change_announce(const struct invocation *invocation, const char *plan, struct error **err)
+{
+    if (isatty(STDIN_FILENO) && !invocation_has(invocation, "yes") &&
+        !invocation_has(invocation, "dry-run"))
+        return invocation_confirm(invocation, plan, err);
+    puts(plan);
+    return true;
+}
+
+char *change_describe_pod_restart(const struct machine *wanted)
+{
+    const struct setting *setting = pod_settings_find_change(wanted);
+    return setting
+               ? mem_printf("Because %s changes, all pods on this machine will be stopped%s.",
+                            setting->path,
+                            machine_runs_pods(wanted) ? " and started again, as by a reboot" : "")
+               : NULL;
 }

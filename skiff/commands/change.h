@@ -9,7 +9,9 @@ struct change {
     int change_lock; /* keeps other changes out, also while another release has the machine's lock
                       */
     int machine_lock;
-    bool is_rollback; /* the revision is the first of the history */
+    bool is_rollback;         /* the revision is the first of the history */
+    char *backup;             /* the path of the one that this change has written */
+    const char *kept_setting; /* one that an undo could not take back */
 };
 #define CHANGE_INIT(given)                                                                         \
     {                                                                                              \
@@ -30,3 +32,8 @@ bool change_undo(struct change *change, const char *reason, struct error **err);
 void change_fail(struct change *change, const struct error *failure, struct error **err);
 /* Makes it the applied revision, and deletes the programs that are no longer needed. */
 bool change_commit(struct change *change, const cJSON *revision, struct error **err);
+/* Prints the plan, and on a terminal asks whether to go on. Nothing is lost by a change, so a
+ * script need not confirm it. */
+bool change_announce(const struct invocation *invocation, const char *plan, struct error **err);
+/* A sentence if these settings need the pods stopped, else NULL. The caller frees it. */
+char *change_describe_pod_restart(const struct machine *wanted);

@@ -14,6 +14,7 @@
 #include "skiff/pki/certificates.h"
 #include "skiff/machine/identity.h"
 #include "skiff/node/validation.h"
+#include "skiff/upgrade/transition.h"
 
 static bool disable_addons(const struct invocation *invocation, struct error **err)
 {
@@ -98,17 +99,21 @@ static bool run(const struct invocation *invocation, struct error **err)
         return false;
     }
     json_set_bool(machine.state, "controlPlane", true);
-    if (!machine_check_unchanged(&machine, err) || !machine_identify(&machine, NULL, err) ||
+    if (!transition_check(&machine, err) || !machine_identify(&machine, NULL, err) ||
         !preflight_run(&machine, err) || !validation_check_flags(&machine, false, err))
         return false;
+    bool is_repeated = machine_is_set_up();
     printf("Setting up the control plane %s at %s.\n", machine_name(&machine),
            machine_address(&machine));
-    if (!steps_run(STEPS(&step_create_keys, &step_sign_certificates, &step_install_services,
-                         &step_start_control_plane, &step_apply_bootstrap_objects,
-                         &step_apply_addons, &step_start_runtime, &step_start_node,
-                         &step_wait_for_node, &step_finish, &step_test_api_path,
+    if (!steps_run(STEPS(&step_create_keys, &step_sign_certificates, &step_stop_pods,
+                         &step_install_services, &step_start_control_plane,
+                         &step_apply_bootstrap_objects, &step_apply_addons, &step_start_runtime,
+                         &step_start_node, &step_wait_for_node, &step_finish, &step_test_api_path,
                          &step_wait_for_addons),
                    &machine, invocation, err))
+        return false;
+    if (is_repeated && json_bool(machine.state, "complete", false) &&
+        !remove_disabled_addons(&machine, invocation_has(invocation, "dry-run"), err))
         return false;
     if (invocation_has(invocation, "dry-run")) {
         print_component_commands(&machine);

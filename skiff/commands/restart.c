@@ -48,8 +48,9 @@ bool restart_outdated(struct machine *machine, bool dry_run, struct error **err)
         json_set_str(options, "dry-run", "true");
     const struct invocation invocation = {.options = options};
     /* The node's own services come first: they must not wait for an API that may be down. */
-    if (!steps_run(STEPS(&step_adopt_address, &step_sign_certificates, &step_install_services,
-                         &step_start_runtime, &step_start_node, &step_start_agent),
+    if (!steps_run(STEPS(&step_adopt_address, &step_sign_certificates, &step_stop_pods,
+                         &step_install_services, &step_start_runtime, &step_start_node,
+                         &step_start_agent),
                    machine, &invocation, err))
         return false;
     if (steps_run(STEPS(&step_start_control_plane, &step_request_certificates,

@@ -3,27 +3,17 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/commands/change.h"
-#include "skiff/machine/identity.h"
 #include "skiff/machine/programs.h"
 #include "skiff/machine/revision.h"
 #include "skiff/node/rollback_service.h"
 #include "skiff/upgrade/compatibility.h"
 #include "skiff/upgrade/pending.h"
-
-/* Nothing is lost by a rollback, so a script need not confirm it. */
-static bool announce(const struct invocation *invocation, const char *plan, struct error **err)
-{
-    if (isatty(STDIN_FILENO) && !invocation_has(invocation, "yes") &&
-        !invocation_has(invocation, "dry-run"))
-        return invocation_confirm(invocation, plan, err);
-    puts(plan);
-    return true;
-}
+#include "skiff/upgrade/transition.h"
 
 static bool give_up_pending_change(struct change *change, struct error **err)
 {
     struct machine *machine = &change->machine;
-    if (!announce(
+    if (!change_announce(
             change->invocation,
             "This gives up the change that has not been applied, and keeps the settings and programs that worked last.",
             err))
@@ -51,28 +41,30 @@ static bool check_revision(const struct machine *machine, const cJSON *revision,
                    "this machine has no copy of the previous programs; install that release again");
         return false;
     }
-    const struct machine earlier = {.settings = json_get(revision, "settings"),
-                                    .state = machine->state};
-    return compatibility_check_programs(machine, root, err) &&
-           compatibility_check_settings(machine->settings, earlier.settings, err) &&
-           machine_check_unchanged(&earlier, err);
+    return compatibility_check_programs(machine, root, err);
 }
 
 static bool go_back(struct change *change, struct error **err)
 {
     const cJSON *state = change->machine.state, *applied = json_get(state, "applied");
     const cJSON *previous = cJSON_GetArrayItem(json_get(state, "history"), 0);
-    if (!check_revision(&change->machine, previous, err))
+    const struct machine earlier = {.settings = json_get(previous, "settings"),
+                                    .state = change->machine.state};
+    if (!check_revision(&change->machine, previous, err) || !transition_check(&earlier, err))
         return false;
+    cleanup_free char *pod_restart = change_describe_pod_restart(&earlier);
     cleanup_json cJSON *revision = json_dup(previous);
     cleanup_free char *plan =
-        mem_printf("This returns to the previous %s. The cluster's objects stay as they are.",
+        mem_printf("This returns to the previous %s. The cluster's objects stay as they are.%s%s",
                    json_equal_at(applied, revision, "programs")   ? "settings"
                    : json_equal_at(applied, revision, "settings") ? "programs"
-                                                                  : "programs and settings");
+                                                                  : "programs and settings",
+                   pod_restart ? "\n" : "", pod_restart ? pod_restart : "");
     change->is_rollback = true;
-    return announce(change->invocation, plan, err) &&
-           (invocation_has(change->invocation, "dry-run") || change_try(change, revision, err));
+    return change_announce(change->invocation, plan, err) &&
+           (invocation_has(change->invocation, "dry-run")
+                ? remove_disabled_addons(&earlier, true, err)
+                : change_try(change, revision, err));
 }
 
 static bool undo_if_interrupted(struct change *change, struct error **err)

@@ -17,6 +17,9 @@
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/upgrade/compatibility.h"
 #include "skiff/cluster/revocation.h"
+#include "skiff/cluster/ownership.h"
+#include "skiff/node/image_transfer.h"
+#include "skiff/node/pod_restart.h"
 
 bool steps_run(const struct step *const *steps, struct machine *machine,
                const struct invocation *invocation, struct error **err)
@@ -70,6 +73,13 @@ static bool sign_certificates(struct machine *machine, struct error **err)
 }
 const struct step step_sign_certificates = {"Sign the certificates", sign_certificates,
                                             machine_is_control_plane};
+
+static bool stop_pods(struct machine *machine, struct error **err)
+{
+    return pod_restart_stop_pods(machine, err);
+}
+const struct step step_stop_pods = {"Stop the pods on this machine", stop_pods,
+                                    pod_restart_is_needed};
 
 static bool install_services(struct machine *machine, struct error **err)
 {
@@ -127,8 +137,8 @@ const struct step step_apply_bootstrap_objects = {
 static bool start_runtime(struct machine *machine, struct error **err)
 {
     return services_start(machine, "containerd", err) && layers_recover(machine, err) &&
-           images_import(machine, err) && layers_record(machine, err) &&
-           cni_plugins_prepare(machine, err);
+           image_transfer_load(machine, err) && images_import(machine, err) &&
+           layers_record(machine, err) && cni_plugins_prepare(machine, err);
 }
 const struct step step_start_runtime = {"Start containerd and import the images", start_runtime,
                                         machine_runs_pods};
@@ -170,14 +180,33 @@ static bool try_addons(void *machine, struct error **err)
     return client && addons_apply(machine, client, err);
 }
 
+/* A Namespace that cannot be deleted must not keep the machine from every other change. */
 static bool apply_addons(struct machine *machine, struct error **err)
 {
-    return wait_until(machine_timeout_ms(machine) / 8, try_addons, machine, err);
+    struct error *failure = NULL;
+    bool ok = wait_until(machine_timeout_ms(machine) / 8, try_addons, machine, &failure);
+    if (error_is(failure, NAMESPACE_IS_TERMINATING)) {
+        console_warn("%s; run `skiff upgrade` when it is gone", failure->message);
+        ok = true;
+    }
+    error_move(ok ? NULL : err, failure);
+    return ok;
 }
 const struct step step_apply_addons = {"Apply the add-ons", apply_addons, machine_is_control_plane};
 
-/* A kubelet may not give its own Node this label. */
-static bool label_control_plane(const struct machine *machine, struct error **err)
+bool remove_disabled_addons(const struct machine *machine, bool is_dry_run, struct error **err)
+{
+    if (machine_is_worker(machine))
+        return true;
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    return client && addons_remove(machine, client,
+                                   is_dry_run              ? REMOVAL_LIST
+                                   : machine->skips_backup ? REMOVAL_WITHOUT_BACKUP
+                                                           : REMOVAL_AFTER_BACKUP,
+                                   err);
+}
+
+bool label_control_plane(const struct machine *machine, struct error **err)
 {
     cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, machine_name(machine), NULL);

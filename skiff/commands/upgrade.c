@@ -2,16 +2,17 @@
  * What the checks refuse never reaches a running service. */
 #include <stdio.h>
 #include "common/base/mem.h"
+#include "skiff/base/console.h"
+#include "skiff/commands/aftermath.h"
 #include "skiff/commands/change.h"
 #include "skiff/commands/restart.h"
 #include "skiff/machine/drop_ins.h"
-#include "skiff/machine/identity.h"
 #include "skiff/machine/programs.h"
 #include "skiff/machine/revision.h"
-#include "skiff/node/inventory.h"
 #include "skiff/node/services.h"
 #include "skiff/node/validation.h"
 #include "skiff/upgrade/compatibility.h"
+#include "skiff/upgrade/transition.h"
 
 static bool uses_rollback(const struct machine *machine)
 {
@@ -33,19 +34,6 @@ static bool check_programs(struct change *change, struct error **err)
     else if (change_adopt_machine(change, err))
         change_fail(change, failure, err);
     return false;
-}
-
-static bool check_settings(const struct machine *current, const struct machine *wanted,
-                           struct error **err)
-{
-    const char *root = settings_text(wanted->settings, "containerd.root");
-    if (!json_equal_at(current->settings, wanted->settings, "containerd.root") &&
-        inventory_is_foreign_containerd(root)) {
-        error_setf(err, "containerd.root: %s belongs to another containerd", root);
-        return false;
-    }
-    return machine_check_unchanged(wanted, err) &&
-           validation_check_flags(wanted, uses_rollback(wanted), err);
 }
 
 /* Returns whether any service is affected. */
@@ -81,7 +69,21 @@ static bool apply(struct change *change, const struct machine *wanted, bool rest
     if (uses_rollback(wanted) && is_change)
         return change_adopt_machine(change, err) && change_try(change, revision, err);
     compatibility_record_programs(machine, own);
-    return change_commit(change, revision, err) && restart_outdated(machine, false, err);
+    cleanup_json cJSON *former = json_dup(json_path(machine->state, "applied.settings"));
+    if (!change_commit(change, revision, err) || !restart_outdated(machine, false, err))
+        return false;
+    aftermath_run(former, machine);
+    return remove_disabled_addons(machine, false, err);
+}
+
+static bool show_dry_run(struct machine *wanted, struct error **err)
+{
+    cleanup_error struct error *failure = NULL;
+    if (!restart_outdated(wanted, true, err))
+        return false;
+    if (!remove_disabled_addons(wanted, true, &failure))
+        console_warn("cannot list what would be deleted: %s", error_message(failure));
+    return true;
 }
 
 /* Later releases call this on a kept copy, so it must stay. */
@@ -105,14 +107,17 @@ static bool run(const struct invocation *invocation, struct error **err)
     cleanup_machine struct machine wanted = {0};
     if (!change_begin(&change, err) || !check_programs(&change, err))
         return false;
-    if (!machine_prepare(&wanted, NULL, NULL, err) ||
-        !check_settings(&change.machine, &wanted, err)) {
+    if (!machine_prepare(&wanted, NULL, NULL, err) || !transition_check(&wanted, err) ||
+        !validation_check_flags(&wanted, uses_rollback(&wanted), err)) {
         error_wrap(err, "nothing was changed");
         return false;
     }
     drop_ins_record(json_ensure_object(wanted.state, "applied")); /* for the plan; never saved */
     bool restarts = print_plan(&wanted);
-    return invocation_has(invocation, "dry-run") ? restart_outdated(&wanted, true, err)
+    cleanup_free char *pod_restart = change_describe_pod_restart(&wanted);
+    if (pod_restart && !change_announce(invocation, pod_restart, err))
+        return false;
+    return invocation_has(invocation, "dry-run") ? show_dry_run(&wanted, err)
                                                  : apply(&change, &wanted, restarts, err);
 }
 
@@ -123,13 +128,16 @@ const struct command command_upgrade = {
     .description =
         "Checks the programs and settings, writes a backup, restarts the components that are\n"
         "affected, and updates the add-ons. If the components do not become healthy, the previous\n"
-        "ones run again. Your pods keep running. Installing a new package runs this command.",
+        "ones run again. Installing a new package runs this command.\n\n"
+        "Your pods keep running, except for the few settings that `skiff settings` marks.\n"
+        "--dry-run also lists the objects of add-ons that would be deleted.",
     .examples = "sudoedit /etc/kubernetes/skiff.yaml && sudo skiff upgrade",
     .options =
         (const struct command_option[]){
             {"skip-backup", NULL, "Do not write a backup first", NULL},
             {"take-over", NULL, "Let a copy of a node's disk replace the original", NULL},
             {"restart-only", NULL, "Only start what does not run with the applied settings", NULL},
+            OPTION_YES,
             OPTION_TIMEOUT,
             OPTION_DRY_RUN,
             {0}},

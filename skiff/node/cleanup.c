@@ -18,7 +18,7 @@
 #include "skiff/node/cni_plugins.h"
 #include "skiff/node/inventory.h"
 
-enum { KILL_WAIT_MS = 30000 };
+enum { TERM_WAIT_MS = 10000, KILL_WAIT_MS = 30000 };
 
 /* Kills the processes of a cgroup tree and removes it. Returns whether it is gone. */
 static bool remove_cgroup(const char *path)
@@ -56,19 +56,65 @@ static bool remove_pod_cgroups(const char *root, int levels)
     return gone;
 }
 
-static bool kill_containers(void *socket, struct error **err)
+static bool is_shim(long pid, const char *socket)
 {
-    bool gone =
-        remove_pod_cgroups("/sys/fs/cgroup", !file_exists("/sys/fs/cgroup/cgroup.controllers"));
+    return pid > 0 && process_has_part(pid, "cmdline", socket) &&
+           process_has_part(pid, "cmdline", "-address");
+}
+
+/* 0 for a process that has exited. The program's name before these fields may hold anything. */
+static long parent_of(long pid)
+{
+    cleanup_free char *path = mem_printf("/proc/%ld/stat", pid);
+    cleanup_free char *status = file_text(path);
+    const char *name_end = status ? strrchr(status, ')') : NULL;
+    return name_end && strlen(name_end) > 4 && name_end[2] != 'Z' ? strtol(name_end + 4, NULL, 10)
+                                                                  : 0;
+}
+
+enum target { CONTAINERS, SHIMS };
+
+/* A container's first process is a child of its shim. Returns whether there was any target. */
+static bool signal_all(enum target target, int signal)
+{
+    cleanup_free char *state = inventory_containerd_state();
+    cleanup_free char *socket = mem_printf("%s/containerd.sock", state);
     cleanup_names char **processes = directory_names("/proc");
+    bool any = false;
     for (char **name = processes; *name; name++) {
         long pid = strtol(*name, NULL, 10);
-        if (pid > 0 && process_has_part(pid, "cmdline", socket) &&
-            process_has_part(pid, "cmdline", "-address")) {
-            kill((pid_t)pid, SIGKILL);
-            gone = false;
+        if (pid > 0 && is_shim(target == SHIMS ? pid : parent_of(pid), socket)) {
+            kill((pid_t)pid, signal);
+            any = true;
         }
     }
+    return any;
+}
+
+bool cleanup_has_containers(void)
+{
+    return signal_all(CONTAINERS, 0);
+}
+
+static bool containers_have_ended(void *unused, struct error **err)
+{
+    (void)unused;
+    if (!cleanup_has_containers())
+        return true;
+    error_setf(err, "some containers are still running");
+    return false;
+}
+
+/* With a cgroup root of its own, the machine may share the top of the tree with another kubelet. */
+static bool kill_containers(void *machine, struct error **err)
+{
+    bool has_own_root = settings_find_arg(((const struct machine *)machine)->settings,
+                                          "nodeRegistration.kubeletExtraArgs", "cgroup-root");
+    bool gone = !signal_all(CONTAINERS, SIGKILL);
+    if (!has_own_root || machine_uses_systemd(machine))
+        gone &=
+            remove_pod_cgroups("/sys/fs/cgroup", !file_exists("/sys/fs/cgroup/cgroup.controllers"));
+    gone &= !signal_all(SHIMS, SIGKILL);
     if (!gone)
         error_setf(err, "some containers do not end; reboot, and run the command again");
     return gone;
@@ -165,12 +211,18 @@ static bool remove_runtime_state(const char *state, struct error **err)
     return remove_network_results(state, err);
 }
 
-bool cleanup_pods(const struct machine *machine, struct error **err)
+bool cleanup_network(const struct machine *machine, struct error **err)
+{
+    cleanup_free char *proxy = mem_printf("%s/kube-proxy", paths_programs());
+    return process_run(ARGV(proxy, "--cleanup", "--cni-conf-dir",
+                            settings_text(machine->settings, "containerd.cniConfigDirectory")),
+                       -1, NULL, err);
+}
+
+static bool remove_pods(const struct machine *machine, struct error **err)
 {
     cleanup_free char *state = inventory_containerd_state();
-    cleanup_free char *socket = mem_printf("%s/containerd.sock", state);
-    cleanup_free char *proxy = mem_printf("%s/kube-proxy", paths_programs());
-    if (!wait_until(KILL_WAIT_MS, kill_containers, socket, err))
+    if (!wait_until(KILL_WAIT_MS, kill_containers, (void *)machine, err))
         return false;
     /* The slice is not loaded if no pod ever ran. containerd's unit lingers as long as it has
      * shims. */
@@ -181,11 +233,20 @@ bool cleanup_pods(const struct machine *machine, struct error **err)
     cni_plugins_remove_loopback();
     cleanup_deletion struct deletion runtime = {0};
     inventory_add_runtime(machine, &runtime);
-    return remove_runtime_state(state, err) && unmount_pods(err) &&
-           process_run(ARGV(proxy, "--cleanup", "--cni-conf-dir",
-                            settings_text(machine->settings, "containerd.cniConfigDirectory")),
-                       -1, NULL, err) &&
-           (strcmp(json_str_or(machine->state, "address", ""), ISOLATED_ADDRESS) != 0 ||
-            network_set_isolated_address(false, err)) &&
+    return remove_runtime_state(state, err) && unmount_pods(err) && cleanup_network(machine, err) &&
            deletion_run(&runtime, NULL, err);
+}
+
+bool cleanup_pods(const struct machine *machine, struct error **err)
+{
+    return remove_pods(machine, err) &&
+           (strcmp(json_str_or(machine->state, "address", ""), ISOLATED_ADDRESS) != 0 ||
+            network_set_isolated_address(false, err));
+}
+
+bool cleanup_pods_gracefully(const struct machine *machine, struct error **err)
+{
+    signal_all(CONTAINERS, SIGTERM);
+    wait_until(TERM_WAIT_MS, containers_have_ended, NULL, NULL);
+    return remove_pods(machine, err);
 }

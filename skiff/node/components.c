@@ -18,6 +18,7 @@
 #include "skiff/node/layers.h"
 #include "skiff/node/node_disks.h"
 #include "skiff/node/users.h"
+#include "skiff/node/pod_settings.h"
 
 const struct component components[] = {
     {"etcd-lite", "store", machine_runs_store, flags_of_store, "etcd.local.extraArgs", "agent",
@@ -166,6 +167,19 @@ cJSON *component_command(const struct component *component, const struct machine
     return command;
 }
 
+char *component_flag(const struct component *component, const struct machine *machine,
+                     const char *name)
+{
+    cleanup_json cJSON *command = component_command(component, machine);
+    cleanup_free char *prefix = mem_printf("--%s=", name);
+    const char *value = NULL;
+    const cJSON *word;
+    cJSON_ArrayForEach (word, command)
+        if (text_after(word->valuestring, prefix))
+            value = text_after(word->valuestring, prefix);
+    return mem_strdup(value);
+}
+
 static uint64_t hash_file_identity(uint64_t hash, const char *path)
 {
     struct stat status;
@@ -246,7 +260,8 @@ static void request_confinement(const struct component *component, const struct 
 void component_exec(const struct component *component, const struct machine *machine,
                     struct error **err)
 {
-    if (one_of(component->name, "containerd,kubelet") && !node_disks_require(machine, err))
+    if (one_of(component->name, "containerd,kubelet") &&
+        (!node_disks_require(machine, err) || !pod_settings_claim(machine, err)))
         return; /* the service manager tries again */
     if (is(component, "containerd")) {
         set_proxy_variables(machine);
@@ -269,11 +284,7 @@ void component_exec(const struct component *component, const struct machine *mac
     if (component_is_confined(component, machine))
         request_confinement(component, machine);
     cleanup_json cJSON *command = component_command(component, machine);
-    cleanup_free char **argv = mem_alloc((size_t)(cJSON_GetArraySize(command) + 1) * sizeof *argv);
-    size_t count = 0;
-    const cJSON *word;
-    cJSON_ArrayForEach (word, command)
-        argv[count++] = word->valuestring;
-    execv(argv[0], argv);
+    cleanup_free const char **argv = process_argv_of(command);
+    execv(argv[0], (char **)argv);
     error_set_errno(err, errno, "run %s", argv[0]);
 }

@@ -30,6 +30,9 @@ bool component_runs_on(const struct component *component, const struct machine *
 bool component_is_confined(const struct component *component, const struct machine *machine);
 /* The command line, as a new array. */
 cJSON *component_command(const struct component *component, const struct machine *machine);
+/* The value of one flag on it, or NULL. The caller frees it. */
+char *component_flag(const struct component *component, const struct machine *machine,
+                     const char *name);
 /* "SKIFF_FINGERPRINT=HASH", which changes when the component must be restarted: with its program,
  * its command line or its configuration. The caller frees it. */
 char *component_fingerprint(const struct component *component, const struct machine *machine);

@@ -6,6 +6,7 @@
 #include "skiff/machine/revision.h"
 #include "skiff/node/rollback_service.h"
 #include "skiff/node/service_manager.h"
+#include "skiff/node/cleanup.h"
 
 static const struct service_manager *manager_of(const struct machine *machine)
 {
@@ -41,6 +42,10 @@ bool services_install(const struct machine *machine, struct error **err)
         return false;
     if (runs_earlier_programs(machine) && services_pid(machine, "kube-proxy"))
         return true;
+    /* Rules that nobody updates would send Services' traffic to pods that are gone. */
+    if (!machine_runs_proxy(machine) && services_pid(machine, "kube-proxy") &&
+        !(services_stop(machine, "kube-proxy", err) && cleanup_network(machine, err)))
+        return false;
     return install(machine, component_runs_on, err);
 }
 

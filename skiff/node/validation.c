@@ -55,30 +55,12 @@ static bool check_command(const struct component *component, const struct machin
     json_append_str(command, with_files && !one_of(component->name, "etcd-lite,flow")
                                  ? "--validate-only"
                                  : "--version");
-    cleanup_free const char **argv =
-        mem_alloc((size_t)(cJSON_GetArraySize(command) + 1) * sizeof *argv);
-    size_t count = 0;
     const cJSON *word;
-    cJSON_ArrayForEach (word, command) {
+    cJSON_ArrayForEach (word, command)
         if (with_files && !check_credential_file(word->valuestring, err))
             return false;
-        argv[count++] = word->valuestring;
-    }
+    cleanup_free const char **argv = process_argv_of(command);
     return process_run_within(TIMEOUT_MS, argv, -1, NULL, err);
-}
-
-/* containerd would start without them, and fail only at the next pod. */
-static bool check_runtime(const struct machine *machine, struct error **err)
-{
-    const char *runtime = settings_text(machine->settings, "containerd.runtime");
-    const char *shim = settings_text(machine->settings, "containerd.shim");
-    if (*runtime && !(*runtime == '/' ? file_exists(runtime) : process_is_installed(runtime)))
-        error_setf(err, "containerd.runtime: %s is not installed", runtime);
-    else if (*shim && !(*shim == '/' ? file_exists(shim) : strchr(shim, '.') != NULL))
-        error_setf(err, "containerd.shim: %s is not installed", shim);
-    else
-        return true;
-    return false;
 }
 
 bool validation_check_flags(const struct machine *machine, bool with_files, struct error **err)
@@ -90,6 +72,24 @@ bool validation_check_flags(const struct machine *machine, bool with_files, stru
         error_wrap(err, "%s would not start; see %s", component->name, component->extra_args);
         return false;
     }
-    return !machine_runs_pods(machine) || ((!with_files || check_runtime(machine, err)) &&
-                                           containerd_check_drop_in_files(machine, err));
+    return !machine_runs_pods(machine) || containerd_check_drop_in_files(machine, err);
+}
+
+char *validation_read_store(const struct machine *machine, struct error **err)
+{
+    enum { LARGE_STORE_TIMEOUT_MS = 30 * 60 * 1000 };
+    cleanup_json cJSON *words = component_command(component_named("apiserver"), machine);
+    json_append_str(words, "--validate-store");
+    cleanup_free const char **argv = process_argv_of(words);
+    cleanup_buf struct buf cluster = {0}, messages = {0};
+    const struct child_command command = {.argv = argv,
+                                          .timeout_ms = LARGE_STORE_TIMEOUT_MS,
+                                          .out.buffer = &cluster,
+                                          .err.buffer = &messages};
+    cleanup_error struct error *failure = NULL;
+    if (child_run(&command, &failure) == 0)
+        return mem_strdup(buf_str(&cluster));
+    error_setf(err, "the apiserver could not read the cluster's objects: %s",
+               messages.len ? messages.data : error_message(failure));
+    return NULL;
 }

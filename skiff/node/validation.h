@@ -7,3 +7,6 @@ bool validation_check_programs(const struct machine *machine, struct error **err
 /* Lets each component parse its command line. with_files: it also checks the values and reads the
  * configuration files, for which the machine must have been set up. */
 bool validation_check_flags(const struct machine *machine, bool with_files, struct error **err);
+/* Lets the apiserver read and decrypt every object with these settings. Returns what identifies the
+ * cluster in that store, which the caller frees. */
+char *validation_read_store(const struct machine *machine, struct error **err);

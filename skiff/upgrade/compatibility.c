@@ -12,8 +12,9 @@ bool compatibility_check_programs(const struct machine *machine, const char *roo
     error_setf(
         err,
         "the store's data may be in format %lld, and the programs in %s read formats up to %lld only; "
-        "to go back, run `skiff reset`, install that release, and restore the backup from before the upgrade",
-        written, root, readable);
+        "to go back, run `skiff reset`, install that release, and restore %s",
+        written, root, readable,
+        json_str_or(machine->state, "programsBackup", "the backup from before the upgrade"));
     return false;
 }
 
@@ -22,34 +23,4 @@ void compatibility_record_programs(struct machine *machine, const char *root)
     int64_t format = programs_data_format(root);
     if (machine_runs_store(machine) && format > json_int(machine->state, "dataFormat", 0))
         json_set_int(machine->state, "dataFormat", format);
-}
-
-static const cJSON *find_value(const cJSON *settings, const char *path, const char *flag)
-{
-    if (!flag)
-        return json_path(settings, path);
-    const cJSON *item = settings_find_arg(settings, path, flag);
-    return !item || item->string ? item : json_get(item, "value");
-}
-
-bool compatibility_check_settings(const cJSON *current, const cJSON *earlier, struct error **err)
-{
-    static const struct {
-        const char *path, *flag;
-    } of_data[] = {{"etcd.local.program", NULL},
-                   {"etcd.external.endpoints", NULL},
-                   {"etcd.local.extraArgs", "data-dir"},
-                   {"apiServer.extraArgs", "etcd-servers"},
-                   {"apiServer.extraArgs", "encryption-provider-config"}};
-    for (size_t i = 0; i < ARRAY_LEN(of_data); i++) {
-        const char *path = of_data[i].path, *flag = of_data[i].flag;
-        if (json_equal(find_value(current, path, flag), find_value(earlier, path, flag)))
-            continue;
-        error_setf(err,
-                   "%s has changed, so the earlier settings may not read what was written since; "
-                   "if you are sure, edit " SETTINGS_FILE " and run `skiff upgrade`",
-                   flag ? flag : path);
-        return false;
-    }
-    return true;
 }

@@ -1,0 +1,12 @@
+/* Takes the images along when containerd.root changes, because there may be no registry for them.
+ * They travel as one archive in the new directory, which works for any two snapshotters and also
+ * when that directory has images already. */
+#pragma once
+#include "skiff/machine/machine.h"
+
+/* Call while containerd still runs with the settings `from`. If it does not, this only warns. */
+bool image_transfer_save(const struct machine *from, const struct machine *to, struct error **err);
+/* Imports and deletes the archive, if there is one. */
+bool image_transfer_load(const struct machine *machine, struct error **err);
+/* Deletes the archive of a change to these settings that has failed. */
+void image_transfer_discard(const cJSON *settings);

@@ -1,0 +1,278 @@
+/* One check for each setting whose value can be well-formed and still not work here.
+ * A value that stays as it is passes unchecked, so that an upgrade of the programs is never
+ * refused for a setting that the machine has been running with. */
+#include "skiff/node/setting_checks.h"
+#include <sys/stat.h>
+#include <sys/un.h>
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "skiff/base/files.h"
+#include "skiff/base/network.h"
+#include "skiff/base/process.h"
+#include "skiff/base/toml_tree.h"
+#include "skiff/base/tree.h"
+#include "skiff/machine/drop_ins.h"
+#include "skiff/node/containerd.h"
+#include "skiff/node/inventory.h"
+#include "skiff/node/kernel.h"
+#include "skiff/node/trial.h"
+
+#define REFUSE(err, ...) (error_setf(err, __VA_ARGS__), false)
+
+static bool is_within(const char *path, const char *directory)
+{
+    const char *rest = text_after(path, directory);
+    return rest && (!*rest || *rest == '/');
+}
+
+static bool check_timeout(const struct machine *machine, const char *value, struct error **err)
+{
+    enum { SHORTEST_MS = 10000 };
+    return settings_duration_ms(machine->settings, "timeout") >= SHORTEST_MS ||
+           REFUSE(err, "%s is too short for a service to start; use at least 10s", value);
+}
+
+static bool check_backup_timeout(const struct machine *machine, const char *value,
+                                 struct error **err)
+{
+    int64_t ms = settings_duration_ms(machine->settings, "backup.timeout");
+    return ms == 0 || ms >= 1000 || REFUSE(err, "%s is too short for a backup", value);
+}
+
+static bool check_is_node(const struct machine *machine, const char *value, struct error **err)
+{
+    return machine_is_control_plane(machine) || same_text(value, "true") ||
+           REFUSE(err, "a worker is always a Node; `skiff leave` takes it out of the cluster");
+}
+
+static bool check_behind_nat(const struct machine *machine, const char *value, struct error **err)
+{
+    return machine_is_worker(machine) || same_text(value, "false") ||
+           REFUSE(err, "only a worker can be behind NAT");
+}
+
+static bool check_backend(const struct machine *machine, const char *value, struct error **err)
+{
+    return !machine_runs_proxy(machine) || !one_of(value, "vxlan,wireguard") ||
+           kernel_has_module(value) || REFUSE(err, "the kernel module %s is missing", value);
+}
+
+static bool check_balancer_ranges(const struct machine *machine, const char *value,
+                                  struct error **err)
+{
+    cleanup_json cJSON *ranges = json_split_commas(value);
+    for (size_t i = 0; i < ARRAY_LEN(machine_fixed_ranges); i++) {
+        cleanup_json cJSON *others = settings_split(machine->settings, machine_fixed_ranges[i]);
+        const cJSON *range, *other;
+        cJSON_ArrayForEach (range, ranges)
+            cJSON_ArrayForEach (other, others)
+                if (network_ranges_overlap(range->valuestring, other->valuestring))
+                    return REFUSE(err, "%s overlaps %s", range->valuestring,
+                                  machine_fixed_ranges[i]);
+    }
+    return true;
+}
+
+static bool check_file(const struct machine *machine, const char *path, struct error **err)
+{
+    (void)machine;
+    struct stat status;
+    return !*path || (stat(path, &status) == 0 && S_ISREG(status.st_mode)) ||
+           REFUSE(err, "%s: there is no such file", path);
+}
+
+static bool check_registries(const struct machine *machine, const char *value, struct error **err)
+{
+    (void)value;
+    const cJSON *registry;
+    cJSON_ArrayForEach (registry, json_get(machine->settings, "registries"))
+        if (!check_file(machine, json_str_or(registry, "caFile", ""), err))
+            return false;
+    return true;
+}
+
+/* It need not exist yet. */
+static bool check_directory(const struct machine *machine, const char *path, struct error **err)
+{
+    (void)machine;
+    static const char *const taken[] = {"/proc",        "/sys",      "/dev",
+                                        STORE_DATA_DIR, VOLUMES_DIR, KUBELET_DIR "/pods"};
+    for (size_t i = 0; i < ARRAY_LEN(taken); i++)
+        if (is_within(path, taken[i]))
+            return REFUSE(err, "%s cannot be used for this", taken[i]);
+    cleanup_free char *existing = mem_strdup(path);
+    while (*existing && !tree_has_entry(existing))
+        *strrchr(existing, '/') = '\0';
+    if (*existing && !tree_is_directory(existing, TREE_FOLLOW_LINKS))
+        return REFUSE(err, "%s is not a directory", existing);
+    return access(*existing ? existing : "/", W_OK) == 0 ||
+           REFUSE(err, "%s is on a read-only file system", path);
+}
+
+/* containerd takes other users' access to its two directories away. */
+static bool check_containerd_directory(const struct machine *machine, const char *path,
+                                       struct error **err)
+{
+    const char *const needed[] = {CONFIG_DIR, STORE_DIR, KUBELET_DIR, paths_programs()};
+    for (size_t i = 0; i < ARRAY_LEN(needed); i++)
+        if (is_within(needed[i], path))
+            return REFUSE(err, "containerd needs a directory of its own, but %s is in %s",
+                          needed[i], path);
+    if (same_text(settings_text(machine->settings, "containerd.root"),
+                  settings_text(machine->settings, "containerd.state")))
+        return REFUSE(err, "containerd.root and containerd.state must differ");
+    return check_directory(machine, path, err);
+}
+
+static bool check_root(const struct machine *machine, const char *path, struct error **err)
+{
+    if (inventory_is_foreign_containerd(path))
+        return REFUSE(err, "%s belongs to another containerd", path);
+    return check_containerd_directory(machine, path, err);
+}
+
+static bool check_state(const struct machine *machine, const char *path, struct error **err)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    cleanup_free char *own = inventory_containerd_state();
+    if (strlen(socket) + strlen(".ttrpc") >= sizeof((struct sockaddr_un){0}).sun_path - 4)
+        return REFUSE(err, "%s is too long for the name of a socket", socket);
+    if (!same_text(path, own) && file_exists(socket))
+        return REFUSE(err, "%s belongs to another containerd", socket);
+    return check_containerd_directory(machine, path, err);
+}
+
+static bool check_config_file(const struct machine *machine, const char *value, struct error **err)
+{
+    (void)value;
+    static const char *const keys[][2] = {{"root", "containerd.root"},
+                                          {"state", "containerd.state"}};
+    const char *path = settings_text(machine->settings, "containerd.configFile");
+    if (!*path)
+        return true;
+    cleanup_free char *text = check_file(machine, path, err) ? file_text(path) : NULL;
+    cleanup_json cJSON *config = text ? toml_tree_parse(text, err) : NULL;
+    for (size_t i = 0; config && i < ARRAY_LEN(keys); i++) {
+        cleanup_free char *directory = toml_tree_string(config, keys[i][0]);
+        const char *wanted = settings_text(machine->settings, keys[i][1]);
+        if (!same_text(directory, wanted))
+            return REFUSE(err, "%s must have %s = \"%s\"", path, keys[i][0], wanted);
+    }
+    return config != NULL;
+}
+
+static bool has_own_containerd_config(const struct machine *machine)
+{
+    cleanup_json cJSON *drop_ins = drop_ins_read();
+    return drop_ins || *settings_text(machine->settings, "containerd.configFile");
+}
+
+static bool containerd_has_snapshotter(const char *name)
+{
+    cleanup_free char *state = inventory_containerd_state();
+    cleanup_free char *socket = mem_printf("%s/containerd.sock", state);
+    cleanup_buf struct buf plugins = {0};
+    if (!file_exists(socket) ||
+        !process_run(ARGV("ctr", "--address", socket, "plugins", "list"), -1, &plugins, NULL))
+        return true; /* the trial will show it */
+    for (char *rest = plugins.data, *line; (line = strsep(&rest, "\n"));) {
+        char id[64], status[16];
+        if (sscanf(line, "io.containerd.snapshotter.v1 %63s %*s %15s", id, status) == 2 &&
+            same_text(id, name) && same_text(status, "ok"))
+            return true;
+    }
+    return false;
+}
+
+static bool check_snapshotter(const struct machine *machine, const char *name, struct error **err)
+{
+    const char *root = settings_text(machine->settings, "containerd.root");
+    if (same_text(name, "overlayfs"))
+        return !file_exists(root) || trial_mount_overlay(root, err);
+    return !*name || has_own_containerd_config(machine) || containerd_has_snapshotter(name) ||
+           REFUSE(err, "containerd has no snapshotter \"%s\"; use overlayfs or native", name);
+}
+
+/* containerd would start without the runtime or the shim, and fail only at the next pod. */
+static bool require_program(const char *program, struct error **err)
+{
+    return (*program == '/' ? access(program, X_OK) == 0 : process_is_installed(program)) ||
+           REFUSE(err, "%s is not installed", program);
+}
+
+static bool check_runtime(const struct machine *machine, const char *name, struct error **err)
+{
+    return !*name || (require_program(name, err) &&
+                      (!one_of(name, "crun,runc") ||
+                       trial_run_container(name, machine_uses_systemd(machine), err)));
+}
+
+/* "io.containerd.runc.v2" stands for the program containerd-shim-runc-v2. */
+static bool check_shim(const struct machine *machine, const char *name, struct error **err)
+{
+    (void)machine;
+    if (!*name || *name == '/')
+        return !*name || require_program(name, err);
+    const char *version = strrchr(name, '.');
+    const char *kind = version ? memrchr(name, '.', (size_t)(version - name)) : NULL;
+    if (!kind)
+        return REFUSE(err,
+                      "%s is not installed; give a path, or a name such as "
+                      "io.containerd.runc.v2",
+                      name);
+    cleanup_free char *program =
+        mem_printf("containerd-shim-%.*s-%s", (int)(version - kind - 1), kind + 1, version + 1);
+    return require_program(program, err);
+}
+
+static bool check_cgroup_driver(const struct machine *machine, const char *name, struct error **err)
+{
+    const char *other = machine_uses_systemd(machine) ? "cgroupfs" : "systemd";
+    return !same_text(name, other) || has_own_containerd_config(machine) ||
+           REFUSE(err, "containerd does not use %s on this machine, so no pod would start", other);
+}
+
+static const struct {
+    const char *path;
+    bool (*applies)(const struct machine *machine); /* NULL: always */
+    bool (*check)(const struct machine *machine, const char *value, struct error **err);
+} checks[] = {
+    {"timeout", NULL, check_timeout},
+    {"nodeRegistration.enabled", NULL, check_is_node},
+    {"nodeRegistration.behindNAT", NULL, check_behind_nat},
+    {"nodeRegistration.kubeletExtraArgs.cgroup-driver", machine_runs_pods, check_cgroup_driver},
+    {"networking.backend", NULL, check_backend},
+    {"networking.loadBalancerSubnet", NULL, check_balancer_ranges},
+    {"etcd.external.caFile", machine_is_control_plane, check_file},
+    {"etcd.external.certFile", machine_is_control_plane, check_file},
+    {"etcd.external.keyFile", machine_is_control_plane, check_file},
+    {"backup.directory", machine_is_control_plane, check_directory},
+    {"backup.timeout", machine_is_control_plane, check_backup_timeout},
+    {"registries", machine_runs_pods, check_registries},
+    {"containerd.root", machine_runs_pods, check_root},
+    {"containerd.root", machine_runs_pods, check_config_file},
+    {"containerd.state", machine_runs_pods, check_state},
+    {"containerd.state", machine_runs_pods, check_config_file},
+    {"containerd.cniConfigDirectory", machine_runs_pods, check_directory},
+    {"containerd.configFile", machine_runs_pods, check_config_file},
+    {"containerd.runtime", machine_runs_pods, check_runtime},
+    {"containerd.shim", machine_runs_pods, check_shim},
+    {"containerd.snapshotter", machine_runs_pods, check_snapshotter},
+};
+
+bool setting_checks_run(const cJSON *former, const struct machine *machine, struct error **err)
+{
+    const struct machine before = {.settings = (cJSON *)former, .state = machine->state};
+    for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
+        if (checks[i].applies && !checks[i].applies(machine))
+            continue;
+        cleanup_free char *old = settings_value(former, settings_find(checks[i].path));
+        cleanup_free char *value = settings_value(machine->settings, settings_find(checks[i].path));
+        bool is_new = !same_text(old, value) || (checks[i].applies && !checks[i].applies(&before));
+        if (is_new && !checks[i].check(machine, value, err)) {
+            error_wrap(err, "%s", checks[i].path);
+            return false;
+        }
+    }
+    return true;
+}
