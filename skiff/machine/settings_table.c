@@ -135,7 +135,7 @@ const struct setting settings_table[] = {
     {"controlPlaneEndpoint", TEXT, CLUSTER, &freely, "", settings_check_endpoint,
      "a load balancer or DNS name in front of the API, if you have one"},
     {"certificateValidityPeriod", DURATION, CLUSTER, &freely, "8760h", NULL,
-     "certificates are renewed when a third of this is left"},
+     "certificates are renewed when a third of this is left, or a year if that is less"},
     {"encryptSecrets", BOOLEAN, CLUSTER, &first_encryption, "true", NULL,
      "whether `skiff init` creates a key for them"},
     {"timeout", DURATION, MACHINE, &freely, "4m", NULL, "how long a command waits for one step"},

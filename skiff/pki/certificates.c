@@ -236,7 +236,8 @@ static int64_t validity_seconds(const struct machine *machine)
 
 bool certificates_is_due(const struct machine *machine, const char *certificate, int64_t now)
 {
-    return x509_expiry(certificate) - now < validity_seconds(machine) / 3;
+    /* A worker's ends with its CA at the latest, however long the period is. */
+    return x509_expiry(certificate) - now < MIN(validity_seconds(machine) / 3, YEAR_SECONDS);
 }
 
 static bool is_good(const struct machine *machine, const char *certificate, const char *key,
