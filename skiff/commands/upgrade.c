@@ -2,6 +2,7 @@
  * What the checks refuse never reaches a running service. */
 #include <stdio.h>
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "skiff/base/console.h"
 #include "skiff/commands/aftermath.h"
 #include "skiff/commands/change.h"
@@ -52,6 +53,19 @@ static bool print_plan(const struct machine *wanted)
     return any;
 }
 
+/* Both are kept, because a trial may issue tokens and then be undone. */
+static void remember_domain(cJSON *state, const cJSON *wanted)
+{
+    const char *domains[] = {
+        settings_text(json_path(state, "applied.settings"), "networking.dnsDomain"),
+        settings_text(wanted, "networking.dnsDomain")};
+    if (!json_get(state, "applied") || same_text(domains[0], domains[1]))
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(domains); i++)
+        if (!json_has_str(json_get(state, "domains"), domains[i]))
+            json_append_str(json_ensure_array(state, "domains"), domains[i]);
+}
+
 /* The packaged programs of a machine with runit are not kept, so only its settings go back. */
 static bool apply(struct change *change, const struct machine *wanted, bool restarts,
                   struct error **err)
@@ -64,6 +78,7 @@ static bool apply(struct change *change, const struct machine *wanted, bool rest
     if (machine_uses_systemd(machine) &&
         (!change_adopt_machine(change, err) || !programs_keep(err)))
         return false;
+    remember_domain(machine->state, wanted->settings);
     bool is_change = restarts || json_get(machine->state, "trial") ||
                      !revision_equal(revision, json_get(machine->state, "applied"));
     if (uses_rollback(wanted) && is_change)

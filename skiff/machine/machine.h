@@ -17,6 +17,7 @@ struct machine {
      *   networking        podSubnet and serviceSubnet, which cannot change later
      *   store             initialCluster, initialClusterState and initialClusterToken
      *   programsBackup    the backup from before the last change of programs, which is not pruned
+     *   domains           earlier values of networking.dnsDomain, whose tokens are still accepted
      *   complete          true when `init`, `join` or `restore` has finished
      *   left              true when `leave` has deleted the Node
      * and the revisions of revision.h. */

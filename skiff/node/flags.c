@@ -14,6 +14,7 @@
 
 /* For the apiserver on the same machine, which needs neither TLS nor the network. */
 #define STORE_SOCKET_URL "unix://" STORE_DIR "/client.sock"
+#define ISSUER_PREFIX    "https://kubernetes.default.svc."
 
 /* A flag without a value is left out. */
 static void set(cJSON *flags, const char *name, const char *value)
@@ -117,6 +118,20 @@ static void set_store_client(const struct machine *machine, cJSON *flags)
     set_from(flags, "etcd-keyfile", machine, "etcd.external.keyFile");
 }
 
+/* The first one issues tokens. Those of the cluster's other domains stay valid until they expire.
+ */
+static char *token_issuers(const struct machine *machine)
+{
+    const char *current = settings_text(machine->settings, "networking.dnsDomain");
+    struct buf issuers = {0};
+    buf_printf(&issuers, ISSUER_PREFIX "%s", current);
+    const cJSON *domain;
+    cJSON_ArrayForEach (domain, json_get(machine->state, "domains"))
+        if (strcmp(domain->valuestring, current) != 0)
+            buf_printf(&issuers, "," ISSUER_PREFIX "%s", domain->valuestring);
+    return buf_take(&issuers);
+}
+
 void flags_of_apiserver(const struct machine *machine, cJSON *flags)
 {
     set_store_client(machine, flags);
@@ -129,9 +144,7 @@ void flags_of_apiserver(const struct machine *machine, cJSON *flags)
     set_from(flags, "service-cluster-ip-range", machine, "networking.serviceSubnet");
     set(flags, "service-account-key-file", PKI_DIR "/sa.pub");
     set(flags, "service-account-signing-key-file", PKI_DIR "/sa.key");
-    set_and_free(flags, "service-account-issuer",
-                 mem_printf("https://kubernetes.default.svc.%s",
-                            settings_text(machine->settings, "networking.dnsDomain")));
+    set_and_free(flags, "service-account-issuer", token_issuers(machine));
     set(flags, "proxy-client-cert-file", PKI_DIR "/front-proxy-client.crt");
     set(flags, "proxy-client-key-file", PKI_DIR "/front-proxy-client.key");
     set(flags, "requestheader-client-ca-file", PKI_DIR "/front-proxy-ca.crt");
