@@ -282,7 +282,7 @@ static bool start_controllers(const struct api_config *config, struct storage *s
 {
     webhooks_start(storage);
     policies_start(storage);
-    return services_start(config, err) && bootstrap_start(config, storage, err) &&
+    return bootstrap_start(config, storage, err) &&
            service_repair_start(storage, err) && crd_start(storage, err);
 }
 
@@ -324,6 +324,8 @@ static bool run_apiserver(struct options *o, struct error **err)
                                       .event_ttl_seconds = o->event_ttl_ms / 1000,
                                       .request_timeout_ms = o->request_timeout_ms};
     if (o->encryption_config && !encryption_start(o->encryption_config, o->encryption_reload, err))
+        return false;
+    if (!services_start(&server.config, err))
         return false;
     if (o->validate_store) {
         cleanup_free char *cluster = store_check(&storage, err);
@@ -394,7 +396,10 @@ int main(int argc, char **argv)
     if (o.metrics_api)
         kinds_register_metrics();
     if (!run_apiserver(&o, &err)) {
-        log_error("The API server cannot run", "err", error_message(err));
+        if (o.validate_store)
+            fprintf(stderr, "%s\n", error_message(err));
+        else
+            log_error("The API server cannot run", "err", error_message(err));
         return 1;
     }
     return 0;

@@ -288,6 +288,9 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
     else if (!is_amount(f->node_eviction_rate) || !is_amount(f->autoscaler_tolerance))
         error_setf(err, "--node-eviction-rate and --horizontal-pod-autoscaler-tolerance must be "
                         "numbers that are not negative");
+    else if (f->node_cidr_mask_size < 1 || f->node_cidr_mask_size > 128 ||
+             (f->node_cidr_mask_size > 32 && f->cluster_cidr && strchr(f->cluster_cidr, '.')))
+        error_setf(err, "--node-cidr-mask-size must be the length of a prefix, such as 24");
     else if (f->secure_port < 0 || f->secure_port > 65535)
         error_setf(err, "--secure-port must be between 0 and 65535");
     else
@@ -373,7 +376,7 @@ int main(int argc, char **argv)
                       .autoscaler_tolerance = mem_strdup("0.1"),
                       .terminated_pod_gc_threshold = p.options.terminated_pod_gc_threshold};
     cleanup_error struct error *e = NULL;
-    if (!parse_flags(argc, argv, &f, &e)) {
+    if (!parse_flags(argc, argv, &f, &e) || !tls_policy_validate(&e)) {
         if (e)
             fprintf(stderr, "controller-manager: %s\n", error_message(e));
         return e ? 1 : 0;

@@ -8,6 +8,9 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/json/json.h"
+#include "common/program/validate_only.h"
+#include "etcd-lite/wire/url.h"
 
 #define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 
@@ -81,6 +84,25 @@ static bool parse_retention(struct config *c, struct error **err)
     error_setf(err, "--auto-compaction-retention: \"%s\" is not %s", text,
                periodic ? "a duration or a number of hours" : "a number of revisions");
     return false;
+}
+
+static void check_urls(const struct config *c, struct error **err)
+{
+    const char *const lists[][2] = {
+        {"listen-client-urls", c->listen_client_urls},
+        {"listen-metrics-urls", c->listen_metrics_urls},
+        {"listen-peer-urls", c->listen_peer_urls},
+        {"initial-advertise-peer-urls", c->initial_advertise_peer_urls}};
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        cleanup_json cJSON *urls = json_split_commas(lists[i][1]);
+        const cJSON *url;
+        cJSON_ArrayForEach (url, urls)
+            if (!text_after(url->valuestring, "unix://") &&
+                !url_parse(url->valuestring, &(struct url){0}, err)) {
+                error_wrap(err, "--%s", lists[i][0]);
+                return;
+            }
+    }
 }
 
 bool config_parse(int argc, char **argv, struct config *c, struct error **err)
@@ -198,6 +220,7 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
         {"mark-compacted", FLAG_BOOL, &c->mark_compacted,
          "For restore with --bump-revision: mark all earlier revisions as compacted, so that "
          "watchers list again"},
+        FLAG_VALIDATE_ONLY,
         {0}};
     if (!component_parse_flags(
             argc, argv, flags,
@@ -262,7 +285,9 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
         error_setf(err, "--snapshot-count must be between 0 and 1000000000");
         return false;
     }
-    return true;
+    if (validate_only)
+        check_urls(c, err);
+    return !validate_only;
 }
 
 void config_clear(struct config *c)

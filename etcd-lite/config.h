@@ -24,6 +24,7 @@ struct config {
         snapshot_count, corrupt_check_ms, compact_check_ms, progress_interval_ms,
         compress_from_bytes;
 };
-/* False with *err NULL: help or the version was asked for. To be cleared in either case. */
+/* False with *err NULL: help, the version or only a check was asked for. To be cleared in either
+ * case. */
 bool config_parse(int argc, char **argv, struct config *c, struct error **err);
 void config_clear(struct config *c);

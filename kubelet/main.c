@@ -544,12 +544,25 @@ static void probe_pods(void *kubelet)
     pthread_mutex_unlock(&k->lock);
 }
 
+static bool check_reservations(struct error **err)
+{
+    const struct node_config config = {.system_reserved = flags.system_reserved,
+                                       .kube_reserved = flags.kube_reserved,
+                                       .reserved_cpu_milli = flags.reserved_cpu_milli,
+                                       .eviction = &flags.evict.thresholds};
+    /* The kubelet's directory is created at its first start. */
+    const char *disk = access(flags.root_dir, F_OK) == 0 ? flags.root_dir : "/";
+    return node_read_facts(&config, disk, flags.max_pods, &(struct node_facts){0}, err);
+}
+
 static bool run_kubelet(struct error **err)
 {
     static struct kubelet k; /* lives as long as the process: jobs may still point to it at the end */
     if (!check_flags(err))
         return false;
-    if (validate_only || !settle_node_ip())
+    if (validate_only)
+        return check_reservations(err);
+    if (!settle_node_ip())
         return true;
     static struct api_clients clients;
     clients.client = client_certificate_connect(&(struct client_certificate_options){.kubeconfig = flags.kubeconfig,

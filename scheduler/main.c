@@ -232,7 +232,7 @@ int main(int argc, char **argv)
         return 1;
     cleanup_error struct error *err = NULL;
     const struct config *config = configure(argc, argv, &err);
-    if (!config) {
+    if (!config || !tls_policy_validate(&err)) {
         if (err)
             fprintf(stderr, "Error: %s\n", err->message);
         return err ? 1 : 0;

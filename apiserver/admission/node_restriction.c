@@ -11,6 +11,7 @@
 #include "common/base/mem.h"
 #include "common/base/names.h"
 #include "common/base/text.h"
+#include "common/api/node_labels.h"
 
 #define MIRROR_POD_ANNOTATION "kubernetes.io/config.mirror"
 
@@ -161,26 +162,9 @@ static bool admit_pod(struct admission_request *a, const char *node, struct erro
 
 /* --- the node itself --- */
 
-/* Labels of Kubernetes' own that are not for kubelets to set. */
-static bool label_is_forbidden(const char *key)
-{
-    static const char for_kubelets[] =
-        "kubernetes.io/hostname,topology.kubernetes.io/zone,topology.kubernetes.io/region,"
-        "failure-domain.beta.kubernetes.io/zone,failure-domain.beta.kubernetes.io/region,"
-        "beta.kubernetes.io/instance-type,node.kubernetes.io/instance-type,"
-        "kubernetes.io/os,kubernetes.io/arch,beta.kubernetes.io/os,beta.kubernetes.io/arch";
-    const char *slash = strchr(key, '/');
-    cleanup_free char *domain = mem_strndup(key, slash ? (size_t)(slash - key) : 0);
-    bool kubernetes =
-        name_is_or_below(domain, "kubernetes.io") || name_is_or_below(domain, "k8s.io");
-    return kubernetes && !one_of(key, for_kubelets) &&
-           !name_is_or_below(domain, "kubelet.kubernetes.io") &&
-           !name_is_or_below(domain, "node.kubernetes.io");
-}
-
 static void add_forbidden(struct buf *b, const char *key)
 {
-    if (label_is_forbidden(key))
+    if (node_label_is_forbidden(key))
         buf_printf(b, "%s%s", b->len ? ", " : "", key);
 }
 

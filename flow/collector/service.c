@@ -1,5 +1,6 @@
 #include "flow/collector/service.h"
 #include <limits.h>
+#include "common/program/validate_only.h"
 #include "common/component/component_main.h"
 #include "common/program/component.h"
 #include "common/http/http_client.h"
@@ -32,6 +33,7 @@ static const struct flag flags[] = {
     {"etcd-cafile", FLAG_STRING, &store_ca, "CA certificate of the store"},
     {"etcd-certfile", FLAG_STRING, &store_certificate, "Client certificate for the store"},
     {"etcd-keyfile", FLAG_STRING, &store_key, "Private key of --etcd-certfile"},
+    FLAG_VALIDATE_ONLY,
     {0},
 };
 
@@ -112,6 +114,8 @@ static bool run(struct error **err)
                                          : "--history-size must be a quantity of at least 64Ki");
         return false;
     }
+    if (validate_only)
+        return true;
     service.api =
         api_connect(&(struct kubeconfig_flags){.kubeconfig = kubeconfig}, API_TIMEOUT_MS, err);
     if (!service.api)

@@ -117,7 +117,7 @@ bool machine_check_unchanged(const struct machine *machine, struct error **err)
         if (!check_same(machine_fixed_ranges[i], json_str(machine->state, machine_fixed_ranges[i]),
                         settings_text(settings, machine_fixed_ranges[i]), err))
             return false;
-    if (!check_same("the node's name", machine_name(machine),
+    if (!check_same("nodeRegistration.name", machine_name(machine),
                     settings_text(settings, "nodeRegistration.name"), err))
         return false;
     const char *fixed = settings_text(settings, "localAPIEndpoint.advertiseAddress");
@@ -125,9 +125,10 @@ bool machine_check_unchanged(const struct machine *machine, struct error **err)
         return true;
     cleanup_free char *usable = address_wanted(machine, false, false);
     if (!usable)
-        error_setf(err,
-                   "the node's address is %s and cannot be changed to %s, which is not an address "
-                   "of this machine in the same IP family",
-                   machine_address(machine), fixed);
+        error_setf(
+            err,
+            "localAPIEndpoint.advertiseAddress: the node's address is %s and cannot be changed to %s, which is not an address "
+            "of this machine in the same IP family",
+            machine_address(machine), fixed);
     return usable != NULL;
 }

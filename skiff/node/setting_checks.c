@@ -4,6 +4,7 @@
 #include "skiff/node/setting_checks.h"
 #include <sys/stat.h>
 #include <sys/un.h>
+#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/base/files.h"
@@ -13,6 +14,7 @@
 #include "skiff/base/tree.h"
 #include "skiff/machine/drop_ins.h"
 #include "skiff/node/containerd.h"
+#include "skiff/node/flag_checks.h"
 #include "skiff/node/inventory.h"
 #include "skiff/node/kernel.h"
 #include "skiff/node/trial.h"
@@ -37,6 +39,22 @@ static bool check_backup_timeout(const struct machine *machine, const char *valu
 {
     int64_t ms = settings_duration_ms(machine->settings, "backup.timeout");
     return ms == 0 || ms >= 1000 || REFUSE(err, "%s is too short for a backup", value);
+}
+
+static bool check_url_has_host(const struct machine *machine, const char *url, struct error **err)
+{
+    (void)machine;
+    const char *host = strstr(url, "://");
+    return !*url || (host && strcspn(host + strlen("://"), ":/") > 0) ||
+           REFUSE(err, "%s has no host", url);
+}
+
+static bool check_public_address(const struct machine *machine, const char *value,
+                                 struct error **err)
+{
+    (void)machine;
+    return !*value || address_parse(value, &(struct address){0}) ||
+           REFUSE(err, "%s is not the address of a machine", value);
 }
 
 static bool check_is_node(const struct machine *machine, const char *value, struct error **err)
@@ -238,6 +256,9 @@ static const struct {
     bool (*check)(const struct machine *machine, const char *value, struct error **err);
 } checks[] = {
     {"timeout", NULL, check_timeout},
+    {"localAPIEndpoint.publicAddress", NULL, check_public_address},
+    {"tracing.endpoint", NULL, check_url_has_host},
+    {"httpProxy.url", machine_runs_pods, check_url_has_host},
     {"nodeRegistration.enabled", NULL, check_is_node},
     {"nodeRegistration.behindNAT", NULL, check_behind_nat},
     {"nodeRegistration.kubeletExtraArgs.cgroup-driver", machine_runs_pods, check_cgroup_driver},
@@ -274,5 +295,11 @@ bool setting_checks_run(const cJSON *former, const struct machine *machine, stru
             return false;
         }
     }
+    for (const struct component *component = components; component->name; component++)
+        if (component->extra_args && component_runs_on(component, machine) &&
+            !flag_checks_run(component, &before, machine, err)) {
+            error_wrap(err, "%s", component->extra_args);
+            return false;
+        }
     return true;
 }

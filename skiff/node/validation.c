@@ -1,8 +1,6 @@
 #include "skiff/node/validation.h"
-#include <fnmatch.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "skiff/base/files.h"
 #include "skiff/base/process.h"
 #include "skiff/node/components.h"
 #include "skiff/node/containerd.h"
@@ -35,30 +33,14 @@ bool validation_check_programs(const struct machine *machine, struct error **err
            (check_program("containerd-shim", err) && check_program("cni", err));
 }
 
-/* Components read these only when they connect or listen. skiff creates those in its directory. */
-static bool check_credential_file(const char *word, struct error **err)
-{
-    if (fnmatch("--*([a-z-])@(@(cert|key|ca)?(-)file|kubeconfig)=/*", word, FNM_EXTMATCH) != 0)
-        return true;
-    const char *path = word + strcspn(word, "/");
-    if (text_after(path, CONFIG_DIR "/") || strchr(path, ',') || file_exists(path))
-        return true;
-    error_setf(err, "%s: there is no such file", word);
-    return false;
-}
-
 static bool check_command(const struct component *component, const struct machine *machine,
                           bool with_files, struct error **err)
 {
     cleanup_json cJSON *command = component_command(component, machine);
     /* --version exits when the flags before it have been parsed. */
-    json_append_str(command, with_files && !one_of(component->name, "etcd-lite,flow")
-                                 ? "--validate-only"
-                                 : "--version");
-    const cJSON *word;
-    cJSON_ArrayForEach (word, command)
-        if (with_files && !check_credential_file(word->valuestring, err))
-            return false;
+    bool can_validate = !same_text(component->name, "etcd-lite") ||
+                        component_is_confined(component, machine); /* etcd itself cannot */
+    json_append_str(command, with_files && can_validate ? "--validate-only" : "--version");
     cleanup_free const char **argv = process_argv_of(command);
     return process_run_within(TIMEOUT_MS, argv, -1, NULL, err);
 }
@@ -89,7 +71,10 @@ char *validation_read_store(const struct machine *machine, struct error **err)
     cleanup_error struct error *failure = NULL;
     if (child_run(&command, &failure) == 0)
         return mem_strdup(buf_str(&cluster));
-    error_setf(err, "the apiserver could not read the cluster's objects: %s",
-               messages.len ? messages.data : error_message(failure));
+    /* The reason is the last line, after the log. */
+    const char *end = messages.len > 1 ? memrchr(messages.data, '\n', messages.len - 1) : NULL;
+    const char *reason = end ? end + 1 : messages.len ? messages.data : error_message(failure);
+    error_setf(err, "the apiserver could not read the cluster's objects: %.*s",
+               (int)strcspn(reason, "\n"), reason);
     return NULL;
 }

@@ -23,6 +23,8 @@ audit policy|apiServer: {extraArgs: {audit-policy-file: /etc/audit.yaml}}
 no such file|scheduler: {extraArgs: {tls-cert-file: /srv/missing.crt}}
 heartbeat-interval|etcd: {local: {extraArgs: {heartbeat-interval: often}}}
 must be cgroupfs or systemd|nodeRegistration: {kubeletExtraArgs: {cgroup-driver: sytemd}}
+not an address of this machine|apiServer: {extraArgs: {bind-address: 192.0.2.99}}
+could not read the cluster's objects|apiServer: {extraArgs: {etcd-servers: "https://127.0.0.1:9"}}
 crunn is not installed|containerd: {runtime: crunn}
 no such setting|apiSrever: {}
 EOF
@@ -35,16 +37,16 @@ check "the file is as it was" has_remembered_settings
 check "and the user's text is saved" grep apiSrever "$MACHINES/one/etc/kubernetes/skiff.yaml.rejected"
 
 echo "-- settings that fail only when they run"
-add_settings 'apiServer: {extraArgs: {bind-address: 192.0.2.99}}'
+add_settings 'scheduler: {extraArgs: {secure-port: 6443}}'
 must "are rolled back" fails_with 'was rolled back' on one skiff upgrade
 check "and the API answers" k get configmap first
 check "a backup was written first" compgen -G "$MACHINES/one/var/lib/skiff/backups/*upgrade*.tar.gz"
-check_fails "status says what happened" 'PROBLEM +changes .*rolled back \(apiserver did not start' on one skiff status
-add_settings 'apiServer: {extraArgs: {etcd-servers: "https://127.0.0.1:9"}}'
-begin_upgrade one apiserver 127.0.0.1:9
+check_fails "status says what happened" 'PROBLEM +changes .*rolled back \(scheduler did not start' on one skiff status
+add_settings 'apiServer: {extraArgs: {bind-address: 192.0.2.10}}'
+begin_upgrade one apiserver bind-address=192.0.2.10
 on one systemctl kill --signal=KILL upgrading
 recovers "a killed upgrade is rolled back" is_rolled_back one
-begin_upgrade one apiserver 127.0.0.1:9
+begin_upgrade one apiserver bind-address=192.0.2.10
 cut_power one && power_on one
 recovers "and so is one that loses its power" is_rolled_back one
 
