@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "common/base/text.h"
+#include "skiff/cluster/ownership.h"
 
 /* The Lease is the ingress controller's, and the metrics are computed from the pods. */
 #define AUTOMATIC_KINDS "Event,PodMetrics"
@@ -52,11 +53,17 @@ static char *name_of(const cJSON *object)
     return mem_printf("%s %s", json_str(object, "kind"), json_str_or(object, "metadata.name", ""));
 }
 
+/* The agent deletes its DaemonSets when their add-on is gone. */
+static bool is_agents(const cJSON *object)
+{
+    return same_text(json_str(object, "kind"), "DaemonSet") && ownership_is_recorded(object);
+}
+
 /* `going` has the UIDs of the objects that are deleted anyway, and the names of their Endpoints. */
 static bool goes_anyway(const cJSON *object, const struct strmap *going)
 {
     cleanup_free char *name = name_of(object);
-    if (one_of(name, AUTOMATIC_OBJECTS) || strmap_has(going, name) ||
+    if (one_of(name, AUTOMATIC_OBJECTS) || is_agents(object) || strmap_has(going, name) ||
         strmap_has(going, json_str_or(object, "metadata.uid", "")))
         return true;
     const cJSON *owners = json_path(object, "metadata.ownerReferences"), *owner;

@@ -40,7 +40,7 @@ static bool is_defined_by_user(struct ownership *ownership, const cJSON *manifes
     return manifests_define(ownership->user_files, manifest);
 }
 
-static bool has_record(const cJSON *object)
+bool ownership_is_recorded(const cJSON *object)
 {
     const char *record = json_map_str(json_path(object, "metadata.annotations"), OWNED_ANNOTATION);
     return record && (same_text(record, UID_UNKNOWN) ||
@@ -55,7 +55,7 @@ bool ownership_look_up(struct ownership *ownership, const cJSON *manifest, struc
     struct error *failure = NULL;
     live->path = manifests_path(ownership->client, ownership->discovery, manifest, &failure);
     live->object = live->path ? kube_get(ownership->client, live->path, &failure) : NULL;
-    live->is_ours = has_record(live->object) && !is_defined_by_user(ownership, manifest);
+    live->is_ours = ownership_is_recorded(live->object) && !is_defined_by_user(ownership, manifest);
     bool ok = !failure || failure->code == 404;
     error_move(ok ? NULL : err, failure);
     return ok;

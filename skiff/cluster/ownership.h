@@ -16,6 +16,8 @@ struct ownership {
 void ownership_clear(struct ownership *ownership);
 #define cleanup_ownership __attribute__((cleanup(ownership_clear)))
 
+bool ownership_is_recorded(const cJSON *object);
+
 /* What the API has under the name of a manifest's object. */
 struct live_object {
     char *path;

@@ -231,7 +231,7 @@ const struct setting settings_table[] = {
     {KUBELET "provider-id", FLAG, MACHINE, &registration, "", NULL, NULL},
     {KUBELET "container-runtime-endpoint", FLAG, MACHINE, &stops_pods, "", NULL, NULL},
     {KUBELET "cgroup-driver", FLAG, MACHINE, &stops_pods, "", NULL, NULL},
-    {KUBELET "cgroup-root", FLAG, MACHINE, &stops_pods, "", NULL, NULL},
+    {KUBELET "cgroup-root", FLAG, MACHINE, &stops_pods, "/", NULL, NULL},
     {KUBELET "cpu-manager-policy", FLAG, MACHINE, &stops_pods, "none", NULL, NULL},
     {APISERVER "encryption-provider-config", FLAG, CLUSTER, &store_access, "", NULL, NULL},
     {APISERVER "etcd-servers", FLAG, CLUSTER, &store_access, "", NULL, NULL},

@@ -77,9 +77,10 @@ char *settings_value(const cJSON *settings, const struct setting *setting)
         setting->type == FLAG ? flag_value(settings, setting) : json_path(settings, setting->path);
     if (cJSON_IsString(value) && *value->valuestring)
         return mem_strdup(value->valuestring);
-    return !value || cJSON_IsNull(value) || cJSON_IsString(value)
-               ? mem_strdup(setting->default_value)
-               : json_text(value);
+    /* An empty flag replaces the one that skiff sets. An empty setting stands for its default. */
+    bool is_default =
+        !value || cJSON_IsNull(value) || (cJSON_IsString(value) && setting->type != FLAG);
+    return is_default ? mem_strdup(setting->default_value) : json_text(value);
 }
 
 char *settings_ruled_value(const cJSON *settings, const struct setting *setting)

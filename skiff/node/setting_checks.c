@@ -49,12 +49,12 @@ static bool check_url_has_host(const struct machine *machine, const char *url, s
            REFUSE(err, "%s has no host", url);
 }
 
-static bool check_public_address(const struct machine *machine, const char *value,
-                                 struct error **err)
+static bool check_address(const struct machine *machine, const char *value, struct error **err)
 {
     (void)machine;
-    return !*value || address_parse(value, &(struct address){0}) ||
-           REFUSE(err, "%s is not the address of a machine", value);
+    bool is_loopback = text_after(value, "127.") || same_text(value, "::1");
+    return !*value || (!is_loopback && address_parse(value, &(struct address){0})) ||
+           REFUSE(err, "%s is not an address at which other machines can reach this one", value);
 }
 
 static bool check_is_node(const struct machine *machine, const char *value, struct error **err)
@@ -256,7 +256,8 @@ static const struct {
     bool (*check)(const struct machine *machine, const char *value, struct error **err);
 } checks[] = {
     {"timeout", NULL, check_timeout},
-    {"localAPIEndpoint.publicAddress", NULL, check_public_address},
+    {"localAPIEndpoint.advertiseAddress", NULL, check_address},
+    {"localAPIEndpoint.publicAddress", NULL, check_address},
     {"tracing.endpoint", NULL, check_url_has_host},
     {"httpProxy.url", machine_runs_pods, check_url_has_host},
     {"nodeRegistration.enabled", NULL, check_is_node},
