@@ -2,6 +2,7 @@
  * dispatches them to the methods of service.c, all on the event loop. A call may outlive its
  * socket, so a connection is freed only when it is closed and its last call is answered. */
 #include "containerd-shim/server.h"
+#include "common/base/accept.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "containerd-shim/messages.pb-c.h"
@@ -17,6 +18,7 @@ struct connection {
 
 static struct {
     struct watch listening;
+    struct timer pause;
     const struct method *methods;
     int connections;
     void (*alone)(void);
@@ -119,10 +121,20 @@ static void closed(struct channel *channel)
         server.alone();
 }
 
+static void resume_accepting(struct timer *unused)
+{
+    (void)unused;
+    loop_change(&server.listening, EPOLLIN);
+}
+
 static void accept_one(struct watch *w, uint32_t unused)
 {
     (void)unused;
-    int fd = accept4(w->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    int fd = accept_client(w->fd, NULL, NULL);
+    if (fd == ACCEPT_PAUSE) {
+        loop_change(w, 0);
+        timer_set(&server.pause, ACCEPT_PAUSE_MS);
+    }
     if (fd < 0)
         return;
     /* The socket is in a folder of root's; who else could reach it is not served either. */
@@ -144,6 +156,7 @@ void server_init(int listening, const struct method *methods, void (*alone)(void
 {
     server.alone = alone;
     server.methods = methods;
+    server.pause.fired = resume_accepting;
     server.listening = (struct watch){.fd = listening, .ready = accept_one};
     loop_add(&server.listening, EPOLLIN);
 }

@@ -194,8 +194,8 @@ static void on_timer(void *userdata)
 static bool tick_wanted(void *userdata)
 {
     const struct server *s = userdata;
-    return s->dirty || s->connections || (s->forwarder && forwarder_busy(s->forwarder)) ||
-           server_domains_busy(s);
+    return s->dirty || s->connections || s->tcp_paused ||
+           (s->forwarder && forwarder_busy(s->forwarder)) || server_domains_busy(s);
 }
 
 int server_socket(struct server *s, int type, struct error **err)

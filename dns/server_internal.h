@@ -11,6 +11,7 @@ struct server {
     struct server_options options;
     struct loop loop;
     struct loop_source udp, tcp;
+    bool tcp_paused; /* no connections are accepted until the next tick */
     int port;
     struct cache *cache;
     struct forwarder *forwarder; /* NULL without upstream servers */

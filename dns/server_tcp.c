@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include "common/base/accept.h"
 #include "common/base/mem.h"
 #include "dns/server_internal.h"
 
@@ -167,7 +168,7 @@ static void accept_connections(struct loop_source *source, uint32_t events)
     struct server *s = (struct server *)((char *)source - offsetof(struct server, tcp));
     (void)events;
     int fd;
-    while ((fd = accept4(source->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
+    while ((fd = accept_client(source->fd, NULL, NULL)) >= 0) {
         struct connection *c = mem_alloc(sizeof(*c));
         *c = (struct connection){.server = s,
                                  .source = {fd, on_connection_ready},
@@ -186,10 +187,17 @@ static void accept_connections(struct loop_source *source, uint32_t events)
         s->connections = c;
         s->connection_count++;
     }
+    if (fd == ACCEPT_PAUSE) {
+        loop_change(&s->loop, source, 0);
+        s->tcp_paused = true;
+    }
 }
 
 void tcp_tick(struct server *s)
 {
+    if (s->tcp_paused)
+        loop_change(&s->loop, &s->tcp, EPOLLIN);
+    s->tcp_paused = false;
     for (struct connection *c = s->connections, *next; c; c = next) {
         next = c->next;
         if (c->held == 1 && s->loop.now_ms - c->active_ms > IDLE_MS)

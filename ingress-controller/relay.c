@@ -6,6 +6,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include "common/base/accept.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/thread.h"
@@ -19,10 +20,19 @@
 
 enum { EVENTS = 64, SOCKET_LINGER_MS = 10000 };
 
+static void set_accepting(struct relay *r, bool accepts)
+{
+    struct epoll_event e = {.events = accepts ? EPOLLIN : 0};
+    epoll_ctl(r->epoll, EPOLL_CTL_MOD, r->listener_epoll, &e);
+    r->paused_until_ms = accepts ? 0 : time_monotonic_ms() + ACCEPT_PAUSE_MS;
+}
+
 static void accept_clients(struct relay *r, const struct relay_listener *l)
 {
     for (int i = 0; i < EVENTS; i++) {
-        int fd = accept4(l->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int fd = accept_client(l->fd, NULL, NULL);
+        if (fd == ACCEPT_PAUSE)
+            set_accepting(r, false);
         if (fd < 0)
             return;
         stream_open(r, l, fd);
@@ -59,7 +69,11 @@ static void *relay_connections(void *arg)
     struct epoll_event events[EVENTS];
     for (int64_t until; !(until = must_end_by(r)) || (r->streams && time_monotonic_ms() < until);) {
         /* Only deadlines need a look when nothing has happened. */
-        int n = epoll_wait(r->epoll, events, EVENTS, r->waiting || until ? 1000 : -1);
+        int timeout_ms = r->waiting || until ? 1000 : -1;
+        int n =
+            epoll_wait(r->epoll, events, EVENTS, r->paused_until_ms ? ACCEPT_PAUSE_MS : timeout_ms);
+        if (r->paused_until_ms && r->paused_until_ms <= time_monotonic_ms())
+            set_accepting(r, true);
         for (int i = 0; i < n; i++) {
             if (events[i].data.ptr)
                 stream_handle_event(r, events[i].data.ptr, events[i].events);

@@ -33,6 +33,7 @@ struct relay {
     struct stream *over;    /* events of this round may still name them */
     size_t waiting;         /* streams with a deadline */
     unsigned turn;
+    int64_t paused_until_ms;                          /* 0 while listener_epoll is polled */
     pthread_mutex_t lock;                             /* for what follows */
     struct relay_listener listeners[RELAY_PORTS + 1]; /* the last one is the shared TLS port */
     struct strmap backend_listeners;                  /* by path */

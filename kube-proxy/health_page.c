@@ -1,13 +1,13 @@
 #include "kube-proxy/health_page.h"
-#include <microhttpd.h>
 #include "common/http/httpd.h"
+#include "common/http/microhttpd_listener.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
 
 enum { IDLE_SECONDS = 30 };
 
 struct health_page {
-    struct MHD_Daemon *daemon;
+    struct microhttpd_listener *listener;
     health_page_fn *fn;
     void *userdata;
 };
@@ -52,19 +52,18 @@ struct health_page *health_page_start(const char *address, health_page_fn *fn, v
         return NULL;
     struct health_page *page = mem_alloc(sizeof *page);
     *page = (struct health_page){.fn = fn, .userdata = userdata};
-    page->daemon = MHD_start_daemon(
-        MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, NULL, NULL, serve_page, page,
-        MHD_OPTION_LISTEN_SOCKET, listener, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS,
-        MHD_OPTION_THREAD_STACK_SIZE, THREAD_STACK_SIZE, MHD_OPTION_END);
-    if (page->daemon)
+    struct MHD_Daemon *daemon = MHD_start_daemon(
+        MICROHTTPD_LISTENER_FLAGS, 0, NULL, NULL, serve_page, page, MHD_OPTION_CONNECTION_TIMEOUT,
+        IDLE_SECONDS, MHD_OPTION_THREAD_STACK_SIZE, THREAD_STACK_SIZE, MHD_OPTION_END);
+    page->listener = microhttpd_listener_start(daemon, listener, err);
+    if (page->listener)
         return page;
-    error_setf(err, "libmicrohttpd does not start");
     free(page);
     return NULL;
 }
 
 void health_page_stop(struct health_page *page)
 {
-    MHD_stop_daemon(page->daemon);
+    microhttpd_listener_stop(page->listener);
     free(page);
 }

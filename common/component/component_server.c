@@ -11,6 +11,7 @@
 #include "common/component/component_access.h"
 #include "common/component/component_server.h"
 #include "common/http/httpd.h"
+#include "common/http/microhttpd_listener.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/tls/self_signed.h"
@@ -22,7 +23,7 @@ enum { ASKING_MAX = 8 }; /* questions to the API at once */
 enum { IDLE_SECONDS = 60, CONNECTIONS_MAX = 4096 };
 
 struct component_server {
-    struct MHD_Daemon *daemon;
+    struct microhttpd_listener *listener;
     struct tls_files *tls; /* NULL: plain HTTP */
     struct kube_client *client;
     atomic_int asking;
@@ -235,7 +236,6 @@ static bool start_daemon(struct component_server *s, const struct component_serv
     if (listener < 0)
         return false;
     struct MHD_OptionItem options[] = {
-        {MHD_OPTION_LISTEN_SOCKET, listener, NULL},
         {MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS, NULL},
         {MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX, NULL},
         {MHD_OPTION_THREAD_STACK_SIZE, THREAD_STACK_SIZE, NULL},
@@ -247,14 +247,13 @@ static bool start_daemon(struct component_server *s, const struct component_serv
         {MHD_OPTION_END, 0, NULL},
     };
     unsigned flags =
-        MHD_USE_POLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME | (s->tls ? MHD_USE_TLS : 0);
-    s->daemon = MHD_start_daemon(flags, 0, NULL, NULL, serve_page, s, MHD_OPTION_ARRAY, options,
-                                 MHD_OPTION_END);
+        MICROHTTPD_LISTENER_FLAGS | MHD_ALLOW_SUSPEND_RESUME | (s->tls ? MHD_USE_TLS : 0);
+    struct MHD_Daemon *daemon = MHD_start_daemon(flags, 0, NULL, NULL, serve_page, s,
+                                                 MHD_OPTION_ARRAY, options, MHD_OPTION_END);
     if (key.data)
         explicit_bzero(key.data, key.len);
-    if (!s->daemon)
-        error_setf(err, "libmicrohttpd does not start");
-    return s->daemon != NULL;
+    s->listener = microhttpd_listener_start(daemon, listener, err);
+    return s->listener != NULL;
 }
 
 struct component_server *component_serve(const struct component_server_options *o,

@@ -14,13 +14,13 @@
 #include <unistd.h>
 
 #include "common/http/httpd_http2.h"
+#include "common/base/accept.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/tls/tls_policy.h"
 
 #define CONNECTION_LIMIT 65536U
 #define ACCEPTS_MAX      64    /* at one go */
-#define DEAF_MS          100   /* after running out of descriptors */
 #define SWEEP_MS         5000  /* how often silent clients are looked for, at least */
 #define GREETING_MS      10000 /* for the handshake */
 #define READ_SECONDS     60    /* for a request, unless the options say otherwise */
@@ -222,11 +222,10 @@ static bool accept_clients(struct httpd *h)
         socklen_t len = sizeof from;
         if (atomic_load(&h->connection_count) >= CONNECTION_LIMIT)
             return false;
-        int fd = accept4(h->listener, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd >= 0)
-            httpd_add_connection(h, fd, (struct sockaddr *)&from, len);
-        else if (errno != ECONNABORTED && errno != EINTR)
-            return errno == EAGAIN;
+        int fd = accept_client(h->listener, (struct sockaddr *)&from, &len);
+        if (fd < 0)
+            return fd == ACCEPT_NONE;
+        httpd_add_connection(h, fd, (struct sockaddr *)&from, len);
     }
     return true;
 }
@@ -254,7 +253,7 @@ static int may_sleep(struct httpd_loop *l, bool deaf)
     l->awake = work;
     pthread_mutex_unlock(&l->mutex);
     return work                                      ? 0
-           : atomic_load(&l->server->ending) || deaf ? DEAF_MS
+           : atomic_load(&l->server->ending) || deaf ? ACCEPT_PAUSE_MS
            : l->connections                          ? l->server->sweep_ms
                                                      : -1;
 }

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/base/buf.h"
+#include "common/base/accept.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "etcd-lite/network/peer_locations.h"
@@ -69,6 +70,7 @@ struct transport {
     char *advertise_url;
     int listen_fd;
     uv_poll_t listener;
+    uv_timer_t pause; /* of the listener */
     bool listening, stopped;
     struct handshake *handshakes;
     unsigned n_incoming, attempts;
@@ -502,6 +504,14 @@ bool transport_connect(struct transport *t, enum connection_kind kind, uint64_t 
 }
 
 /* --- listening --- */
+static void on_incoming(uv_poll_t *poll, int status, int events);
+
+static void resume_accepting(uv_timer_t *pause)
+{
+    struct transport *t = pause->data;
+    uv_poll_start(&t->listener, UV_READABLE, on_incoming);
+}
+
 static void on_incoming(uv_poll_t *poll, int status, int events)
 {
     (void)events;
@@ -509,13 +519,17 @@ static void on_incoming(uv_poll_t *poll, int status, int events)
     if (status < 0)
         return;
     int fd;
-    while ((fd = accept4(t->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
+    while ((fd = accept_client(t->listen_fd, NULL, NULL)) >= 0) {
         if (t->n_incoming >= MAX_PENDING) {
             close(fd);
             continue;
         }
         t->n_incoming++;
         start_stream(new_handshake(t, true), fd, t->listen.tls);
+    }
+    if (fd == ACCEPT_PAUSE) {
+        uv_poll_stop(poll);
+        uv_timer_start(&t->pause, resume_accepting, ACCEPT_PAUSE_MS, 0);
     }
 }
 
@@ -580,7 +594,8 @@ struct transport *transport_new(const struct transport_options *o, struct error 
     if (!o->listen_url)
         return t;
     uv_poll_init(o->loop, &t->listener, t->listen_fd);
-    t->listener.data = t;
+    uv_timer_init(o->loop, &t->pause);
+    t->listener.data = t->pause.data = t;
     t->listening = true;
     uv_poll_start(&t->listener, UV_READABLE, on_incoming);
     return t;
@@ -596,8 +611,10 @@ void transport_stop(struct transport *t)
     if (t->stopped)
         return;
     t->stopped = true;
-    if (t->listening)
+    if (t->listening) {
         uv_close((uv_handle_t *)&t->listener, NULL);
+        uv_close((uv_handle_t *)&t->pause, NULL);
+    }
     t->listening = false;
     for (struct handshake *h = t->handshakes, *next; h; h = next) {
         next = h->next;

@@ -6,6 +6,7 @@
 #include <microhttpd.h>
 #include <string.h>
 #include "common/http/httpd.h"
+#include "common/http/microhttpd_listener.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "flow/web/files.h"
@@ -172,11 +173,9 @@ bool web_server_start(struct web_server *server, int port, struct error **err)
     int listener = httpd_listen(address, &server->port, err);
     if (listener < 0)
         return false;
-    if (MHD_start_daemon(MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_THREAD_PER_CONNECTION, 0, NULL,
-                         NULL, serve, server, MHD_OPTION_LISTEN_SOCKET, listener,
-                         MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS, MHD_OPTION_CONNECTION_LIMIT,
-                         CONNECTIONS_MAX, MHD_OPTION_END))
-        return true;
-    error_setf(err, "libmicrohttpd does not start");
-    return false;
+    struct MHD_Daemon *daemon =
+        MHD_start_daemon(MICROHTTPD_LISTENER_FLAGS | MHD_USE_THREAD_PER_CONNECTION, 0, NULL, NULL,
+                         serve, server, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS,
+                         MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX, MHD_OPTION_END);
+    return microhttpd_listener_start(daemon, listener, err) != NULL;
 }

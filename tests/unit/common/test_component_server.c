@@ -9,6 +9,7 @@
 #include "common/component/component_server.h"
 #include "common/program/component.h"
 #include "common/base/mem.h"
+#include "tests/unit/accept_failures.h"
 #include "tests/unit/suite.h"
 
 static int free_port(void)
@@ -106,6 +107,17 @@ START_TEST(a_stopping_component_may_free_its_state)
 }
 END_TEST
 
+START_TEST(accepting_pauses_without_descriptors)
+{
+    cleanup_buf struct buf body = {0};
+    const struct component_server_options o = {.bind_address = "127.0.0.1", .port = free_port()};
+    ck_assert_ptr_nonnull(component_serve(&o, NULL));
+    make_accept_fail();
+    ck_assert_int_eq(get(o.port, "GET", "/healthz", &body), 200);
+    assert_accept_paused();
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("component_server");
@@ -113,6 +125,7 @@ int main(void)
     tcase_add_test(t, health_and_metrics);
     tcase_add_test(t, no_port_no_server);
     tcase_add_test(t, a_stopping_component_may_free_its_state);
+    tcase_add_test(t, accepting_pauses_without_descriptors);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

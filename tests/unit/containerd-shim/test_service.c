@@ -1,5 +1,6 @@
 /* A shim's whole life, as containerd sees it. */
 #include "fake.h"
+#include "tests/unit/accept_failures.h"
 #include "tests/unit/suite.h"
 #include <poll.h>
 
@@ -406,6 +407,18 @@ START_TEST(nonsense_is_refused)
 }
 END_TEST
 
+START_TEST(accepting_pauses_without_descriptors)
+{
+    struct fake f;
+    make_accept_fail();
+    fake_start(&f, "");
+    Shim__ProcessRequest first = process("");
+    ck_assert_int_eq(fake_call(&f, "Start", &first.base), TTRPC_NOT_FOUND);
+    assert_accept_paused();
+    fake_stop(&f);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("service");
@@ -421,6 +434,7 @@ int main(void)
     tcase_add_test(t, a_new_containerd_hears_what_the_old_one_did_not);
     tcase_add_test(t, a_failure_has_the_runtimes_words);
     tcase_add_test(t, nonsense_is_refused);
+    tcase_add_test(t, accepting_pauses_without_descriptors);
     suite_add_tcase(s, t);
     return suite_run(s);
 }

@@ -7,6 +7,7 @@
 #include "dns/server.h"
 #include "dns/server_internal.h"
 #include "tests/unit/dns/ask.h"
+#include "tests/unit/accept_failures.h"
 #include "tests/unit/suite.h"
 
 /* --- the other server --- */
@@ -300,6 +301,20 @@ START_TEST(external_name_asks)
 }
 END_TEST
 
+START_TEST(accepting_pauses_without_descriptors)
+{
+    start(NULL, NULL);
+    make_accept_fail();
+    cleanup_close int fd = connect_server(SOCK_STREAM);
+    uint8_t wire[512];
+    size_t len = question(wire + 2, "web.default.svc.cluster.local", LDNS_RR_TYPE_A, 0);
+    dns_put16(wire, (uint16_t)len);
+    ck_assert_int_eq(send(fd, wire, len + 2, 0), (ssize_t)len + 2);
+    ck_assert_int_gt(recv(fd, wire, sizeof wire, 0), 0);
+    assert_accept_paused();
+}
+END_TEST
+
 START_TEST(truncated_answers_come_over_tcp)
 {
     start(other.address, NULL);
@@ -432,6 +447,7 @@ int main(void)
     tcase_add_test(t, both_families);
     tcase_add_test(t, external_name_asks);
     tcase_add_test(t, truncated_answers_come_over_tcp);
+    tcase_add_test(t, accepting_pauses_without_descriptors);
     tcase_add_test(t, servers_that_fail);
     tcase_add_test(t, nobody_there);
     tcase_add_test(t, without_upstream_and_before_the_first_lists);

@@ -17,6 +17,7 @@
 #include "common/json/yaml.h"
 #include "common/tls/self_signed.h"
 #include "ingress-controller/relay.h"
+#include "tests/unit/accept_failures.h"
 #include "tests/unit/ingress-controller/tls_client.h"
 #include "tests/unit/suite.h"
 
@@ -248,6 +249,19 @@ START_TEST(behind_a_load_balancer)
 }
 END_TEST
 
+START_TEST(accepting_pauses_without_descriptors)
+{
+    cleanup_close int http = server("http.sock");
+    configure("{\"ports\":{\"20000\":\"http\"}}");
+    make_accept_fail();
+    cleanup_close int front = client(20000);
+    say(front, "GET", 3);
+    cleanup_close int back = accepted(http);
+    heard(back, "PROXY TCP4");
+    assert_accept_paused();
+}
+END_TEST
+
 static void *send_much(void *arg)
 {
     static const char block[100000];
@@ -382,6 +396,7 @@ int main(void)
     tcase_add_test(t, a_gateways_port);
     tcase_add_test(t, tls_of_applications);
     tcase_add_test(t, behind_a_load_balancer);
+    tcase_add_test(t, accepting_pauses_without_descriptors);
     tcase_add_test(t, much_at_a_time);
     tcase_add_test(t, tls_passes_on_a_half_close);
     tcase_add_test(t, an_unverified_backend_gets_nothing);
