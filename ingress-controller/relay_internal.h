@@ -45,5 +45,6 @@ struct relay {
 void stream_open(struct relay *r, const struct relay_listener *l, int fd);
 struct side;
 void stream_handle_event(struct relay *r, struct side *side, uint32_t events);
-/* Ends the streams that are past their deadline, or all, and frees those that have ended. */
+/* Ends the streams that are past their deadline, or all, and frees those that have ended. A stream
+ * whose connect has timed out tries its next endpoint instead. */
 void streams_sweep(struct relay *r, bool all);

@@ -365,14 +365,20 @@ static bool begin_relaying(struct stream *s)
            pass_on(&s->client, &s->server, first.data, first.len);
 }
 
+static void try_next_endpoint(struct relay *r, struct stream *s)
+{
+    forget_side(r, &s->server);
+    close(s->server.fd);
+    s->server.fd = -1;
+    connected(r, s, s->target ? connect_to_endpoint(s) : -1);
+}
+
 static void on_connected(struct relay *r, struct stream *s)
 {
     int problem = 0;
     getsockopt(s->server.fd, SOL_SOCKET, SO_ERROR, &problem, &(socklen_t){sizeof problem});
     if (problem) {
-        close(s->server.fd);
-        s->server.fd = -1;
-        connected(r, s, s->target ? connect_to_endpoint(s) : -1);
+        try_next_endpoint(r, s);
         return;
     }
     s->connected = true;
@@ -421,7 +427,10 @@ void streams_sweep(struct relay *r, bool all)
     int64_t now = time_monotonic_ms();
     for (struct stream *s = r->streams, *next; s && (all || r->waiting); s = next) {
         next = s->next;
-        if (all || (s->deadline && s->deadline < now))
+        bool is_late = s->deadline && s->deadline < now;
+        if (is_late && !all && s->server.fd >= 0 && !s->connected)
+            try_next_endpoint(r, s);
+        else if (is_late || all)
             end_stream(r, s);
     }
     while (r->over) {

@@ -19,6 +19,7 @@
 #include "ingress-controller/relay.h"
 #include "tests/unit/accept_failures.h"
 #include "tests/unit/ingress-controller/tls_client.h"
+#include "tests/unit/silent_port.h"
 #include "tests/unit/suite.h"
 
 static char folder[] = "/tmp/relay-XXXXXX";
@@ -220,6 +221,19 @@ START_TEST(tls_of_applications)
 }
 END_TEST
 
+START_TEST(the_next_endpoint_is_tried_after_a_timeout)
+{
+    int port;
+    cleanup_close int public = httpd_listen("127.0.0.1:0", &port, NULL);
+    cleanup_close int application = server("127.0.0.1:9443");
+    open_silent_port(9);
+    configure(APPLICATION);
+    relay_take_tls(relay, public, false);
+    for (int i = 0; i < 2; i++) /* each endpoint comes first once */
+        goes_to("a.app.test", application, true, port);
+}
+END_TEST
+
 START_TEST(behind_a_load_balancer)
 {
     static const char header[] = "PROXY TCP4 192.0.2.7 192.0.2.8 1234 443\r\n";
@@ -395,6 +409,7 @@ int main(void)
     tcase_set_timeout(t, 60);
     tcase_add_test(t, a_gateways_port);
     tcase_add_test(t, tls_of_applications);
+    tcase_add_test(t, the_next_endpoint_is_tried_after_a_timeout);
     tcase_add_test(t, behind_a_load_balancer);
     tcase_add_test(t, accepting_pauses_without_descriptors);
     tcase_add_test(t, much_at_a_time);
