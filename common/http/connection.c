@@ -207,6 +207,19 @@ static void dial_error(struct error **err, const char *network, const char *addr
         error_setf(err, "dial %s %s: connect: %s", network, address, text);
 }
 
+/* As in Go's net.Dialer, the addresses share the time that is left, so that one that drops packets
+ * does not keep the others from being tried. */
+static int64_t deadline_of_address(const struct addrinfo *address, int64_t deadline_ms)
+{
+    enum { SHARE_MIN_MS = 2000 };
+    int count = 1;
+    for (const struct addrinfo *a = address->ai_next; a; a = a->ai_next)
+        count++;
+    int64_t now = time_monotonic_ms(), share = (deadline_ms - now) / count;
+    int64_t until = now + (share > SHARE_MIN_MS ? share : SHARE_MIN_MS);
+    return until < deadline_ms ? until : deadline_ms;
+}
+
 static bool dial(struct connection *c, const char *host, const char *port, int64_t deadline_ms,
                  int wake_fd, struct error **err)
 {
@@ -219,7 +232,7 @@ static bool dial(struct connection *c, const char *host, const char *port, int64
     bool ok = false;
     int why = 0;
     for (const struct addrinfo *a = all; a && !ok && why != ECANCELED; a = a->ai_next) {
-        ok = connect_to(c, a->ai_addr, a->ai_addrlen, deadline_ms, wake_fd);
+        ok = connect_to(c, a->ai_addr, a->ai_addrlen, deadline_of_address(a, deadline_ms), wake_fd);
         why = errno;
     }
     freeaddrinfo(all);
