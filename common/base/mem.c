@@ -73,6 +73,8 @@ static void start_with_tunables(char **argv, const char *tunables)
 {
 #ifndef __SANITIZE_ADDRESS__
     const char *set = getenv(TUNABLES_NAME);
+    if (getauxval(AT_SECURE))
+        return; /* With file capabilities or setuid, glibc ignores the variable and may remove it. */
     if (!set) {
         char self[PATH_MAX];
         ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/base/mem.h"
@@ -27,10 +28,24 @@ static void *litter(void *unused)
     return unused;
 }
 
+/* In secure-execution mode, newer releases of glibc remove GLIBC_TUNABLES at each start. */
+static int secure_child(char **argv)
+{
+    if (!getauxval(AT_SECURE))
+        _exit(2);
+    if (getenv("TEST_STARTED"))
+        _exit(3);
+    setenv("TEST_STARTED", "1", 1);
+    mem_tune(argv, MEM_CALM);
+    _exit(0); /* the leak check cannot trace such a process */
+}
+
 /* The started program: 0 if all is as it should be, or which check failed. */
 static int child(char **argv)
 {
     const char *parent = getenv("TEST_PARENT");
+    if (strcmp(argv[1], "secure") == 0)
+        return secure_child(argv);
     mem_tune(argv, MEM_CALM); /* starts this once more */
     if (!parent || atoi(parent) != getppid())
         return 2; /* not the same process any more, or without its environment */
@@ -58,7 +73,7 @@ static int child(char **argv)
     return kept == (size_t)-1;
 }
 
-static void run_child(const char *tunables, int expected)
+static void run_child(const char *mode, const char *tunables, int expected)
 {
     pid_t pid = fork();
     if (pid == 0) {
@@ -69,7 +84,7 @@ static void run_child(const char *tunables, int expected)
             setenv("GLIBC_TUNABLES", tunables, 1);
         else
             unsetenv("GLIBC_TUNABLES");
-        execl("/proc/self/exe", "a name of its own", "child", (char *)NULL);
+        execl("/proc/self/exe", "a name of its own", mode, (char *)NULL);
         _exit(127);
     }
     ck_assert_int_gt(pid, 0);
@@ -81,13 +96,21 @@ static void run_child(const char *tunables, int expected)
 
 START_TEST(starts_once_more_in_the_same_process)
 {
-    run_child(NULL, 0);
+    run_child("child", NULL, 0);
 }
 END_TEST
 
 START_TEST(own_tunables_are_kept)
 {
-    run_child("glibc.malloc.tcache_count=2", 4);
+    run_child("child", "glibc.malloc.tcache_count=2", 4);
+}
+END_TEST
+
+/* Different real and effective groups select that mode, as a file capability does. */
+START_TEST(no_restart_in_secure_execution_mode)
+{
+    ck_assert_int_eq(setegid(getgid() + 1), 0);
+    run_child("secure", NULL, 0);
 }
 END_TEST
 
@@ -100,6 +123,8 @@ int main(int argc, char **argv)
     tcase_set_timeout(t, 60);
     tcase_add_test(t, starts_once_more_in_the_same_process);
     tcase_add_test(t, own_tunables_are_kept);
+    if (geteuid() == 0)
+        tcase_add_test(t, no_restart_in_secure_execution_mode);
     suite_add_tcase(s, t);
     return suite_run(s);
 }
