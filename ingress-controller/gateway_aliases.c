@@ -21,12 +21,24 @@ static const char *annotation(const cJSON *service, const char *key)
     return value ? value : "";
 }
 
+/* A user's copy of an alias has its annotations and owner too, but not one of these names. */
+static bool has_alias_name(const cJSON *service, const cJSON *owner)
+{
+    const char *name = json_str_or(service, "metadata.name", "");
+    const char *class = json_map_str(json_path(service, "metadata.labels"), GATEWAY_CLASS_LABEL);
+    cleanup_free char *usual =
+        mem_printf("%s-%s", json_str_or(owner, "name", ""), class ? class : "");
+    cleanup_free char *fallback = mem_printf("gateway-%s", json_str_or(owner, "uid", ""));
+    return same_text(name, usual) || same_text(name, fallback);
+}
+
 static bool is_alias(const cJSON *service)
 {
     const cJSON *owner = cJSON_GetArrayItem(json_path(service, "metadata.ownerReferences"), 0);
     return *annotation(service, HASH_ANNOTATION) &&
            same_text(json_str_or(owner, "kind", ""), "Gateway") &&
-           same_text(json_str_or(service, "spec.type", ""), "ExternalName");
+           same_text(json_str_or(service, "spec.type", ""), "ExternalName") &&
+           has_alias_name(service, owner);
 }
 
 static void index_by_controller(const cJSON *service, void (*add)(void *, const char *), void *ctx)

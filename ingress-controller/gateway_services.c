@@ -17,12 +17,21 @@
 #define VALUE   "gateway"
 #define GATEWAY "skiff.local/gateway" /* annotation: "namespace/name" */
 
+static char *service_name(const char *gateway)
+{
+    cleanup_free char *hash = sha256_hex(gateway);
+    return mem_printf("gateway-%.16s", hash);
+}
+
+/* NULL if the controller has not made it. A user's copy has the label and the annotation too. */
 static const char *gateway_of(const cJSON *service)
 {
     const char *label = json_map_str(json_path(service, "metadata.labels"), LABEL);
-    return label && !strcmp(label, VALUE)
-               ? json_map_str(json_path(service, "metadata.annotations"), GATEWAY)
-               : NULL;
+    const char *gateway = json_map_str(json_path(service, "metadata.annotations"), GATEWAY);
+    if (!label || strcmp(label, VALUE) != 0 || !gateway)
+        return NULL;
+    cleanup_free char *name = service_name(gateway);
+    return strcmp(name, json_str_or(service, "metadata.name", "")) == 0 ? gateway : NULL;
 }
 
 void gateway_services_index(const cJSON *service, void (*add)(void *ctx, const char *value),
@@ -154,14 +163,13 @@ static void add_name_label(cJSON *labels, const char *key, const char *name)
 cJSON *gateway_service_metadata(const char *gateway, const cJSON *wanted)
 {
     cJSON *metadata = cJSON_CreateObject();
-    cleanup_free char *hash = sha256_hex(gateway), *name = mem_printf("gateway-%.16s", hash);
+    cleanup_free char *name = service_name(gateway);
     json_map_set_str(metadata, "name", name);
     take_over(metadata, "labels", wanted);
     take_over(metadata, "annotations", wanted);
     cJSON *labels = json_get(metadata, "labels");
     add_name_label(labels, "gateway.networking.k8s.io/gateway-name", strchr(gateway, '/') + 1);
-    add_name_label(labels, "gateway.networking.k8s.io/gateway-class-name",
-                   json_str(wanted, "class"));
+    add_name_label(labels, GATEWAY_CLASS_LABEL, json_str(wanted, "class"));
     return metadata;
 }
 

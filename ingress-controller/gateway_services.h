@@ -7,6 +7,7 @@
 #include "common/client/informer.h"
 
 #define GATEWAY_SERVICE_INDEX "gateway"
+#define GATEWAY_CLASS_LABEL   "gateway.networking.k8s.io/gateway-class-name"
 
 /* For an informer of Services: finds those of Gateways by GATEWAY_SERVICE_INDEX, whose values are
  * their namespaces. */

@@ -119,6 +119,25 @@ START_TEST(read_back)
 }
 END_TEST
 
+static void count_entry(void *count, const char *value)
+{
+    (void)value;
+    ++*(int *)count;
+}
+
+/* The controller changes and deletes only what is in the index. */
+START_TEST(a_users_copy_is_not_indexed)
+{
+    int count = 0;
+    cleanup_json cJSON *service = json_dup(write_for("n/a", "{\"ports\":[80]}"));
+    gateway_services_index(service, count_entry, &count);
+    ck_assert_int_eq(count, 1);
+    json_set_str(service, "metadata.name", "my-copy");
+    gateway_services_index(service, count_entry, &count);
+    ck_assert_int_eq(count, 1);
+}
+END_TEST
+
 START_TEST(no_more_ports)
 {
     cleanup_buf struct buf many = {0};
@@ -141,6 +160,7 @@ int main(void)
     tcase_add_test(t, labels_of_the_gateway);
     tcase_add_test(t, names_too_long_for_a_label_are_left_out);
     tcase_add_test(t, read_back);
+    tcase_add_test(t, a_users_copy_is_not_indexed);
     tcase_add_test(t, no_more_ports);
     suite_add_tcase(s, t);
     return suite_run(s);
