@@ -1,5 +1,7 @@
 /* An alias carries a hash of its content. One that is out of date is deleted, and created again in
- * the next round, so the controller needs no right to change Services in other namespaces. */
+ * the next round, so the controller needs no right to change Services in other namespaces. What
+ * is_alias() requires is also required by the admission policy in deploy/addons/ingress-nginx.yaml.
+ */
 #include "ingress-controller/gateway_aliases.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"

@@ -15,6 +15,53 @@ metadata:
   name: ingress-nginx
   namespace: ingress-nginx
 ---
+# RBAC cannot tell the Services that the controller makes for Gateways from the user's. The variables `own` and `alias`
+# follow ingress-controller/gateway_services.c and gateway_aliases.c. This comes before the roles that it limits.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: ingress-nginx-services
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], resources: [services], operations: [CREATE, UPDATE, DELETE]}
+  matchConditions:
+    - name: is-controller
+      expression: request.userInfo.username == 'system:serviceaccount:ingress-nginx:ingress-nginx'
+  variables:
+    - name: services
+      expression: "[object, oldObject].filter(s, s != null)"
+    - name: own
+      expression: >-
+        request.namespace == 'ingress-nginx' && variables.services.all(s,
+          s.metadata.name.matches('^gateway-[0-9a-f]{16}$') && s.spec.type != 'ExternalName' &&
+          s.metadata.?labels[?'app.kubernetes.io/component'].orValue('') == 'gateway' &&
+          s.metadata.?annotations[?'skiff.local/gateway'].hasValue())
+    - name: alias
+      expression: >-
+        variables.services.all(s,
+          s.spec.type == 'ExternalName' && s.spec.externalName.matches('^gateway-[0-9a-f]{16}[.]ingress-nginx[.]svc[.]') &&
+          s.metadata.?annotations[?'skiff.local/gateway-alias-hash'].hasValue() &&
+          s.metadata.?ownerReferences.orValue([]).exists(owner,
+            owner.kind == 'Gateway' && owner.apiVersion == 'gateway.networking.k8s.io/v1' && s.metadata.name in [
+              owner.name + '-' + s.metadata.?labels[?'gateway.networking.k8s.io/gateway-class-name'].orValue(''),
+              'gateway-' + owner.uid]))
+  validations:
+    - expression: >-
+        (variables.own || variables.alias) && (object == null ||
+          object.spec.?externalIPs.orValue([]) == (oldObject == null ? [] : oldObject.spec.?externalIPs.orValue([])))
+      reason: Forbidden
+      message: the ingress controller may only write the Services of Gateways
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: ingress-nginx-services
+spec:
+  policyName: ingress-nginx-services
+  validationActions: [Deny]
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -47,7 +94,7 @@ rules:
                 udproutes/status, backendtlspolicies/status]
     verbs: [patch]
   - apiGroups: [""]
-    resources: [services] # with a Gateway's infrastructure labels, in its namespace
+    resources: [services] # with a Gateway's infrastructure labels, in its namespace; limited by the policy above
     verbs: [create, delete]
   - apiGroups: [""]
     resources: [namespaces]

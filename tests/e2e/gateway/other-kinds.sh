@@ -100,7 +100,11 @@ aliases() {
 }
 comes_to "infrastructure labels reach the Gateway's namespace" '^more-skiff one$' aliases
 comes_to "on a Service that leads to the Gateway" "^$more\$" on worker-1 dig +short @10.96.0.10 "more-skiff.$NS.svc.cluster.local"
+. tests/e2e/gateway/service-rights.sh
 kn patch gateway more --type=merge -p '{"spec": {"infrastructure": {"annotations": {"note": "two"}}}}' >/dev/null
 comes_to "and follows it" '^more-skiff two$' aliases
 kn delete gateway more >/dev/null
 check "and goes with it" eventually 20 prints_nothing aliases
+check "as does its own Service" eventually 20 not_found k -n ingress-nginx get service "$(jq -r .metadata.name <<<"$own_json")"
+check "but the user's copies stay" kn get service my-copy
+check "also in the controller's namespace" k -n ingress-nginx delete service my-copy
