@@ -6,6 +6,7 @@
 #include "ingress-controller/controller.h"
 #include <stdlib.h>
 #include <string.h>
+#include "common/client/offline.h"
 #include "common/program/component.h"
 #include "common/ingress/classes.h"
 #include "common/json/json.h"
@@ -21,6 +22,7 @@
 #define ENDPOINTS_KEY      "endpoints"
 #define SYNC_KEY           "sync"
 #define ELECT_KEY          "elect"
+#define USED_CERTIFICATES  "used-certificates"
 /* How long readiness waits for the Gateway API, which may be installed but kept from this
  * controller. */
 #define GATEWAY_MS 10000
@@ -80,6 +82,7 @@ static struct informer *start_informer(struct controller *c, const char *api_ver
                                                 .api_version = api_version,
                                                 .resource = resource,
                                                 .field_selector = field_selector,
+                                                .saved_subset = field_selector ? USED_CERTIFICATES : NULL,
                                                 .strip = field_selector ? strip_secret : NULL});
     informer_add_handler(i, on_change, c);
     return i;
@@ -180,6 +183,7 @@ const cJSON *controller_key_pair(struct controller *c, const char *secret_key, s
         error_setf(err, "it was not found");
         return NULL;
     }
+    used_objects_keep(c->used_certificates, secret_key, secret->json);
     const cJSON *known = json_get(c->key_pairs, secret_key);
     if (known && !strcmp(json_str_or(known, "version", ""), secret->resource_version))
         return known;
@@ -394,6 +398,7 @@ static bool sync_all(struct controller *c, struct error **err)
     c->posted_to = generation;
     read_global_settings(c);
     translate(&r);
+    bool knew_gateways = gateway_api_synced(c->gateway);
     round_translate_gateways(&r);
     if (!atomic_load(&c->ready) && more_awaited(c))
         return true;
@@ -416,7 +421,9 @@ static bool sync_all(struct controller *c, struct error **err)
         !post_if_changed(&r, DOCUMENT_ROUTES, routes, err))
         return false;
     steps_report(&r);
-    if (!credentials_sweep(c->credentials))
+    bool saw_all = knew_gateways && gateway_api_synced(c->gateway) && !offline_is_active();
+    used_objects_end_round(c->used_certificates, saw_all);
+    if (!credentials_sweep(c->credentials, saw_all))
         workqueue_add_after(c->queue, SYNC_KEY, CREDENTIALS_RETRY_MS);
     if (!atomic_exchange(&c->ready, true))
         log_info("Serving", "ingresses", log_int((long long)r.count));
@@ -478,7 +485,8 @@ static void *wait_synced(void *arg)
         return NULL;
     atomic_store(&c->synced, true);
     workqueue_add(c->queue, SYNC_KEY);
-    workqueue_add(c->queue, ELECT_KEY);
+    if (c->options.update_status)
+        workqueue_add(c->queue, ELECT_KEY);
     return NULL;
 }
 
@@ -497,6 +505,7 @@ struct controller *controller_start(const struct controller_options *o, struct e
     c->queue = workqueue_new("ingress", 20, 5000);
     c->key_pairs = cJSON_CreateObject();
     c->reported = cJSON_CreateObject();
+    c->used_certificates = used_objects_open(USED_CERTIFICATES);
     /* Until the ConfigMap is known. */
     cleanup_buf struct buf resolv_conf = {0}, warnings = {0};
     buf_read_file(&resolv_conf, "/etc/resolv.conf", NULL);
@@ -570,6 +579,7 @@ void controller_stop(struct controller *c, int64_t grace_ms)
     forget_posted(c);
     backends_free(c->backends);
     cJSON_Delete(c->key_pairs);
+    used_objects_free(c->used_certificates);
     cJSON_Delete(c->reported);
     strmap_clear(&c->address_deadlines, NULL);
     free(c);

@@ -16,6 +16,7 @@
 #include "ingress-controller/key_pair.h"
 #include "ingress-controller/nginx.h"
 #include "ingress-controller/relay.h"
+#include "ingress-controller/used_objects.h"
 
 enum { DOCUMENT_CERTIFICATES, DOCUMENT_GATEWAY, DOCUMENT_ROUTES, DOCUMENTS };
 
@@ -41,6 +42,7 @@ struct controller {
     unsigned posted_to; /* nginx' generation */
     cJSON *key_pairs;   /* by Secret: what was checked already */
     cJSON *reported;    /* by Ingress: what its last event was about */
+    struct used_objects *used_certificates;
     struct global_settings global;
     struct strmap address_deadlines; /* by Gateway whose Service has no address */
     bool relays_tls;      /* ssl-passthrough or a TLSRoute has needed the shared TLS port */

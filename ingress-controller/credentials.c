@@ -14,12 +14,17 @@
 #include "common/tls/sha256.h"
 #include "common/tls/tls_verify.h"
 #include "ingress-controller/key_pair.h"
+#include "ingress-controller/used_objects.h"
+
+#define USED_SECRETS     "used-secrets"
+#define USED_CONFIG_MAPS "used-configmaps"
 
 struct credentials {
     struct kube_client *client;
     char *run_dir;
     struct informer *secrets,
         *config_maps; /* metadata only; the latter is NULL until somebody names one */
+    struct used_objects *used_secrets, *used_config_maps;
     void (*changed)(void *userdata);
     void *userdata;
     /* By "purpose namespace/name": {"version": the Secret's, "value": a file's path or PEM, "used":
@@ -251,10 +256,14 @@ static void on_change(void *userdata, enum informer_event event, const struct ku
     c->changed(c->userdata);
 }
 
-static struct informer *watch_names(struct credentials *c, const char *resource)
+static struct informer *watch_names(struct credentials *c, const char *resource,
+                                    const char *saved_subset)
 {
-    struct informer *i = informer_new(&(struct informer_options){
-        .client = c->client, .api_version = "v1", .resource = resource, .metadata_only = true});
+    struct informer *i = informer_new(&(struct informer_options){.client = c->client,
+                                                                 .api_version = "v1",
+                                                                 .resource = resource,
+                                                                 .metadata_only = true,
+                                                                 .saved_subset = saved_subset});
     informer_add_handler(i, on_change, c);
     informer_start(i);
     return i;
@@ -272,7 +281,7 @@ static const char *value_of(void *ctx, enum credentials_purpose purpose, const c
     struct credentials *c = ctx;
     cleanup_free char *id = mem_printf("%c %s", purpose, key);
     if (is_in_config_map(purpose) && !c->config_maps)
-        c->config_maps = watch_names(c, "configmaps");
+        c->config_maps = watch_names(c, "configmaps", USED_CONFIG_MAPS);
     cleanup_object struct kube_object *seen =
         informer_get(is_in_config_map(purpose) ? c->config_maps : c->secrets, key);
     cJSON *known = json_get(c->known, id);
@@ -280,8 +289,13 @@ static const char *value_of(void *ctx, enum credentials_purpose purpose, const c
         error_setf(err, "it was not found");
         return NULL;
     }
+    struct used_objects *used = is_in_config_map(purpose) ? c->used_config_maps : c->used_secrets;
+    used_objects_keep(used, key, NULL);
     if (!known || strcmp(json_str_or(known, "version", ""), seen->resource_version) != 0) {
-        cleanup_json cJSON *secret = fetch(c, purpose, key, err);
+        cleanup_json cJSON *secret = used_objects_get(used, key, seen->resource_version);
+        if (!secret)
+            secret = fetch(c, purpose, key, err);
+        used_objects_keep(used, key, secret);
         cleanup_free char *value =
             secret ? credentials_read(purpose, secret, c->run_dir, err) : NULL;
         c->failed |= !secret;
@@ -326,8 +340,10 @@ static bool still_named(const struct credentials *c, const char *path)
     return false;
 }
 
-bool credentials_sweep(struct credentials *c)
+bool credentials_sweep(struct credentials *c, bool saw_all)
 {
+    used_objects_end_round(c->used_secrets, saw_all);
+    used_objects_end_round(c->used_config_maps, saw_all && !credentials_awaited(c));
     bool complete = !c->failed;
     c->failed = false;
     for (cJSON *k = c->known->child, *next; k; k = next) {
@@ -353,10 +369,12 @@ struct credentials *credentials_start(struct kube_client *client, const char *ru
     struct credentials *c = mem_alloc(sizeof(*c));
     *c = (struct credentials){.client = client,
                               .run_dir = mem_strdup(run_dir),
+                              .used_secrets = used_objects_open(USED_SECRETS),
+                              .used_config_maps = used_objects_open(USED_CONFIG_MAPS),
                               .changed = changed,
                               .userdata = userdata,
                               .known = cJSON_CreateObject()};
-    c->secrets = watch_names(c, "secrets");
+    c->secrets = watch_names(c, "secrets", USED_SECRETS);
     return c;
 }
 
@@ -377,6 +395,8 @@ void credentials_free(struct credentials *c)
     informer_free(c->secrets);
     if (c->config_maps)
         informer_free(c->config_maps);
+    used_objects_free(c->used_secrets);
+    used_objects_free(c->used_config_maps);
     cJSON_Delete(c->known);
     free(c->run_dir);
     free(c);

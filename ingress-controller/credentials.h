@@ -28,8 +28,8 @@ const char *credentials_ca_of(struct credentials *c, bool is_secret, const char 
  * somebody names one. */
 bool credentials_awaited(struct credentials *c);
 /* Forgets all that nobody has asked for since the last call. False: an object could not be read
- * since then; try again. */
-bool credentials_sweep(struct credentials *c);
+ * since then; try again. saw_all: as for used_objects_end_round(). */
+bool credentials_sweep(struct credentials *c, bool saw_all);
 void credentials_stop(struct credentials *c); /* asks its thread to end */
 void credentials_free(struct credentials *c);
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/api/conditions.h"
+#include "common/client/offline.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -117,7 +118,7 @@ bool gateway_api_follows(const struct gateway_api *g, const char *resource)
 static bool may_list(struct gateway_api *g, int which, const char *version)
 {
     const char *resource = resources[which].resource;
-    if (which <= NAMESPACES || g->informers[which])
+    if (which <= NAMESPACES || g->informers[which] || offline_is_active())
         return true;
     if (time_monotonic_ms() < g->denied_until_ms[which])
         return false;

@@ -1,5 +1,6 @@
 /* ingress-controller: requests from outside, by the rules of Ingresses and HTTPRoutes, to Services.
- */
+ * This file has the flags, the connection to the API and the order of the shutdown; the work is
+ * done in controller.c. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -9,6 +10,7 @@
 #include "common/program/component.h"
 #include "common/client/leader_election.h"
 #include "common/ingress/classes.h"
+#include "common/network/local_pods.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/trace/span_export.h"
@@ -18,8 +20,8 @@
 #define WORKERS_MAX 64
 
 static char *kubeconfig, *controller_class, *ingress_class, *gateway_controller, *publish_service,
-    *default_certificate, *config_map, *default_backend, *nginx, *nginx_conf, *run_dir;
-static bool without_class;
+    *default_certificate, *config_map, *default_backend, *nginx, *nginx_conf, *run_dir, *offline_dir;
+static bool without_class, update_status = true;
 static int64_t workers, health_port = 10254, shutdown_grace_ms = 5000, drain_ms = 240000;
 
 static const struct flag flags[] = {
@@ -35,6 +37,8 @@ static const struct flag flags[] = {
      "Also serve Ingresses that have no class"},
     {"publish-service", FLAG_STRING, &publish_service,
      "namespace/name of the Service whose addresses are written to the status of Ingresses"},
+    {"update-status", FLAG_BOOL, &update_status,
+     "Take part in electing the replica that writes statuses, events and the Services of Gateways"},
     {"default-ssl-certificate", FLAG_STRING, &default_certificate,
      "namespace/name of the Secret with the certificate for hosts that have none"},
     {"configmap", FLAG_STRING, &config_map,
@@ -46,6 +50,9 @@ static const struct flag flags[] = {
     {"nginx-configuration", FLAG_STRING, &nginx_conf, "Path of nginx.conf"},
     {"run-dir", FLAG_STRING, &run_dir,
      "Directory for the control socket, preferably on a tmpfs"},
+    {"offline-dir", FLAG_STRING, &offline_dir,
+     "Directory in which to save routes and the Secrets that they name, for use while the API is "
+     "unreachable; needs a kubelet with --offline-restart"},
     {"worker-processes", FLAG_INT, &workers,
      "Number of nginx worker processes; 0 means one per CPU, at most 4"},
     {"healthz-port", FLAG_INT, &health_port, "Port for /healthz, /readyz and /metrics"},
@@ -80,7 +87,7 @@ static bool run_controller(struct error **err)
     if (!kube_client_config_find(kubeconfig, &config, err))
         return false;
     struct kube_client *client = component_connect(&config, "ingress-controller", err);
-    if (!client)
+    if (!client || !local_pods_enable_offline(offline_dir, err))
         return false;
     span_export_start_client("ingress-controller", NULL, client);
     const char *ns = getenv("POD_NAMESPACE"), *pod = getenv("POD_NAME");
@@ -102,6 +109,7 @@ static bool run_controller(struct error **err)
             .default_certificate = default_certificate,
             .config_map = config_map,
             .default_backend = default_backend,
+            .update_status = update_status,
             .ns = ns,
             .identity = identity,
             .nginx = nginx,

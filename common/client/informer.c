@@ -97,7 +97,7 @@ struct informer *informer_new(const struct informer_options *o)
         i->sink = *o->sink;
     i->shares_json = o->shares_json;
     i->strip = o->strip;
-    i->saved = offline_copy_new(o->resource);
+    i->saved = offline_copy_new(o->resource, o->saved_subset);
     i->list_consistent = o->consistent;
     i->seed = (unsigned)time_now_micros() ^ (unsigned)(uintptr_t)i;
     return i;

@@ -54,6 +54,9 @@ struct informer_options {
     const char *fields;
     /* Called on each object before it is stored, to drop what paths cannot name. NULL: none. */
     void (*strip)(cJSON *object);
+    /* With offline.h: the informer saves nothing, and falls back to the objects that the caller has
+     * put into the map of this name. NULL: it saves all. */
+    const char *saved_subset;
     const struct informer_sink *sink; /* copied; NULL: none */
 };
 struct informer *informer_new(const struct informer_options *o); /* strings are copied */

@@ -26,6 +26,7 @@ struct offline_copy {
     struct saved_map *objects; /* by namespace/name */
     struct strmap listed;
     int64_t failing_since_ms; /* 0: it is not */
+    bool is_subset;           /* somebody else writes the map */
     bool is_offline, has_delivered;
     cJSON *context; /* of the last delivery */
 };
@@ -67,24 +68,30 @@ bool offline_is_active(void)
 
 struct saved_map *offline_open_map(const char *name)
 {
+    if (!config.directory)
+        return NULL;
     cleanup_free char *file = mem_printf("%s.json", name);
     pthread_mutex_lock(&lock);
     struct strmap_entry *entry = strmap_at(&maps, file);
     if (!entry->value)
         entry->value = saved_map_open(config.directory, file);
+    struct saved_map *map = entry->value;
     pthread_mutex_unlock(&lock);
-    return entry->value;
+    return map;
 }
 
 /* --- saving --- */
 
-struct offline_copy *offline_copy_new(const char *resource)
+struct offline_copy *offline_copy_new(const char *resource, const char *subset)
 {
     if (!config.directory)
         return NULL;
     struct offline_copy *copy = mem_alloc(sizeof *copy);
     copy->resource = mem_strdup(resource);
-    copy->objects = offline_open_map(resource);
+    copy->objects = offline_open_map(subset ? subset : resource);
+    copy->is_subset = subset != NULL;
+    /* An informer that starts late need not wait for the API once more. */
+    copy->is_offline = active;
     copy->failing_since_ms = time_monotonic_ms();
     return copy;
 }
@@ -115,6 +122,13 @@ static void save_object(struct offline_copy *copy, const char *key, cJSON *objec
         json_remove(object, "status.images");
         json_set_str(object, "metadata.resourceVersion", "1");
     }
+    /* Schemas take megabytes, and are not needed to know what is served. */
+    if (same_text(copy->resource, "customresourcedefinitions")) {
+        cJSON *version;
+        json_remove(object, "metadata.annotations");
+        cJSON_ArrayForEach (version, json_path(object, "spec.versions"))
+            json_remove(version, "schema");
+    }
     saved_map_set(copy->objects, key, object);
 }
 
@@ -134,7 +148,7 @@ void offline_copy_begin_list(struct offline_copy *copy)
 void offline_copy_add_item(struct offline_copy *copy, const char *kind, const char *text,
                            size_t len)
 {
-    cleanup_json cJSON *object = copy ? json_parse(text, len, NULL) : NULL;
+    cleanup_json cJSON *object = copy && !copy->is_subset ? json_parse(text, len, NULL) : NULL;
     if (!object)
         return;
     cleanup_free char *key = key_of(object);
@@ -147,14 +161,15 @@ void offline_copy_end_list(struct offline_copy *copy)
 {
     if (!copy)
         return;
-    saved_map_retain(copy->objects, &copy->listed);
+    if (!copy->is_subset)
+        saved_map_retain(copy->objects, &copy->listed);
     strmap_clear(&copy->listed, NULL);
     copy->has_delivered = true;
 }
 
 void offline_copy_add_event(struct offline_copy *copy, const char *line, size_t len)
 {
-    if (!copy)
+    if (!copy || copy->is_subset)
         return;
     cleanup_json cJSON *event = json_parse_watch_event(line, len, NULL);
     const char *type = json_str_or(event, "type", "");

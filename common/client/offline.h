@@ -12,18 +12,21 @@ struct offline_options {
     /* May change a saved object before it is delivered. Returns false to leave it out. */
     bool (*adapt)(const char *resource, cJSON *object, const cJSON *context);
 };
-/* Call it before the first informer is created. The process may have one for each resource. */
+/* Call it before the first informer is created. Of the informers for one resource, only one may be
+ * without a `saved_subset`. */
 bool offline_enable(const struct offline_options *options, struct error **err);
 /* Whether the process has given up waiting for the API. Always false unless enabled. */
 bool offline_is_active(void);
-/* A map in the directory that is flushed in the background, and lives as long as the process. */
+/* A map in the directory that is flushed in the background, and lives as long as the process.
+ * NULL unless enabled. */
 struct saved_map *offline_open_map(const char *name);
 /* Writes all changes now. Does nothing unless enabled. */
 void offline_flush(void);
 
 /* --- for an informer's thread; all but the last accept NULL --- */
 struct offline_copy;
-struct offline_copy *offline_copy_new(const char *resource); /* NULL unless enabled */
+/* subset: see informer_options.saved_subset. NULL unless enabled. */
+struct offline_copy *offline_copy_new(const char *resource, const char *subset);
 void offline_copy_free(struct offline_copy *copy);
 void offline_copy_begin_list(struct offline_copy *copy);
 void offline_copy_add_item(struct offline_copy *copy, const char *kind, const char *text,

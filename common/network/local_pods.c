@@ -1,7 +1,9 @@
 #include "common/network/local_pods.h"
+#include <stdatomic.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/client/offline.h"
+#include "common/network/local_ingress.h"
 
 #define SERVICE_LABEL "kubernetes.io/service-name"
 
@@ -77,9 +79,22 @@ static void update_endpoints(cJSON *slice, const cJSON *context)
     json_set(slice, "endpoints", local);
 }
 
+/* The ingress controller skips a slice whose resourceVersion it has already seen. */
+static void renew_version(cJSON *slice)
+{
+    static atomic_uint count;
+    cleanup_free char *version =
+        mem_printf("%s-%u", json_str_or(slice, "metadata.resourceVersion", ""), ++count);
+    json_set_str(slice, "metadata.resourceVersion", version);
+}
+
 static bool adapt_slice(cJSON *slice, const cJSON *context)
 {
+    const char *ingress = json_str(context, "readyIngress");
+    if (ingress)
+        local_ingress_adapt_slice(slice, ingress, json_str_or(context, "node", ""));
     update_endpoints(slice, context);
+    renew_version(slice);
     if (!json_bool(context, "dnsReady", false))
         return true;
     if (!has_system_label(slice, SERVICE_LABEL, OFFLINE_DNS_NAME))
@@ -99,6 +114,7 @@ static bool adapt_pod(cJSON *pod, const cJSON *context)
     json_set_str(pod, "status.podIP", json_str(addresses->child, "ip"));
     if (local_pods_is_offline_dns(pod)) /* NetworkPolicies allow DNS by this label */
         json_set_str(pod, "metadata.labels.k8s-app", "kube-dns");
+    local_ingress_adapt_pod(pod);
     return true;
 }
 
@@ -106,6 +122,8 @@ bool local_pods_adapt(const char *resource, cJSON *object, const cJSON *context)
 {
     if (same_text(resource, "endpointslices"))
         return adapt_slice(object, context);
+    if (same_text(resource, "services") && json_str(context, "readyIngress"))
+        local_ingress_adapt_service(object, json_str_or(context, "node", ""));
     return !same_text(resource, "pods") || adapt_pod(object, context);
 }
 

@@ -1,8 +1,10 @@
 /* Keeps Services, names and NetworkPolicies right on a node that is cut off. Its pods get new
  * addresses after a reboot, and no controller can update the EndpointSlices. So the kubelet writes
- * LOCAL_PODS_FILE, and kube-proxy and the DNS server correct their saved objects by it:
+ * LOCAL_PODS_FILE, and kube-proxy, DNS and the ingress controller correct their saved objects by
+ * it:
  *
- *   {"node": NAME, "dnsReady": BOOL, "pods": {"NAMESPACE/NAME": {"podIPs": [...], "ready": BOOL}}}
+ *   {"node": NAME, "dnsReady": BOOL, "readyIngress": NAME OF THE POD OF local_ingress.h,
+ *    "pods": {"NAMESPACE/NAME": {"podIPs": [...], "ready": BOOL}}}
  */
 #pragma once
 #include "common/json/json.h"

@@ -2,6 +2,7 @@
  * started, probed and later reconciled like any others. This file chooses them, and reports their
  * addresses to kube-proxy and DNS (common/network/local_pods.h). */
 #include "kubelet/offline/restart.h"
+#include <sys/stat.h>
 #include "common/api/conditions.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -9,6 +10,7 @@
 #include "common/client/offline.h"
 #include "common/linux/durable.h"
 #include "common/linux/remove_tree.h"
+#include "common/network/local_ingress.h"
 #include "common/network/local_pods.h"
 #include "kubelet/offline/responses.h"
 #include "kubelet/pod/pod.h"
@@ -76,7 +78,7 @@ bool offline_restart_hides_pods(void)
 }
 
 /* With the pod's lock held. Its status keeps the address of a sandbox that has stopped. */
-static void describe_pod(struct pod *p, cJSON *state)
+static void describe_pod(struct pod *p, cJSON *state, cJSON *ingress_uids)
 {
     const struct runtime_sandbox *sandbox = pod_current_sandbox(p);
     cleanup_json cJSON *ips = json_split_commas(pod_ips(p));
@@ -94,16 +96,34 @@ static void describe_pod(struct pod *p, cJSON *state)
     json_map_set(json_ensure_object(state, "pods"), p->key, pod);
     if (ready && local_pods_is_offline_dns(p->object->json))
         json_set_bool(state, "dnsReady", true);
+    if (!local_ingress_is_offline_pod(p->object->json))
+        return;
+    json_append_str(ingress_uids, p->uid);
+    if (ready)
+        json_set_str(state, "readyIngress", p->object->name);
+}
+
+/* The volume belongs to the pod, so nothing in it is opened for reading. */
+static void copy_to_ingress(struct kubelet *k, const char *uid, const char *text, bool has_changed)
+{
+    cleanup_free char *directory = volumes_pod_dir(&k->volumes, uid);
+    cleanup_free char *path = mem_printf(
+        "%s/volumes/kubernetes.io~empty-dir/" OFFLINE_INGRESS_VOLUME "/pods.json", directory);
+    cleanup_error struct error *failure = NULL;
+    if ((has_changed || lstat(path, &(struct stat){0}) != 0) &&
+        !buf_write_file_atomic(path, text, strlen(text), 0644, &failure))
+        log_error("Cannot give the pods' addresses to the ingress controller", "err",
+                  error_message(failure));
 }
 
 static void publish_pods(struct kubelet *k)
 {
-    cleanup_json cJSON *state = cJSON_CreateObject();
+    cleanup_json cJSON *state = cJSON_CreateObject(), *ingress_uids = cJSON_CreateArray();
     json_set_str(state, "node", k->node_name);
     struct pod **list = pods_all(k);
     for (size_t i = 0; list[i]; i++) {
         pthread_mutex_lock(&list[i]->lock);
-        describe_pod(list[i], state);
+        describe_pod(list[i], state, ingress_uids);
         pthread_mutex_unlock(&list[i]->lock);
     }
     pods_free_list(list);
@@ -111,8 +131,10 @@ static void publish_pods(struct kubelet *k)
     cleanup_buf struct buf old = {0};
     cleanup_error struct error *failure = NULL;
     buf_read_file(&old, LOCAL_PODS_FILE, NULL);
-    if (!same_text(text, buf_str(&old)) &&
-        !buf_write_file_atomic(LOCAL_PODS_FILE, text, strlen(text), 0644, &failure))
+    bool has_changed = !same_text(text, buf_str(&old));
+    for (const cJSON *uid = ingress_uids->child; uid; uid = uid->next)
+        copy_to_ingress(k, uid->valuestring, text, has_changed);
+    if (has_changed && !buf_write_file_atomic(LOCAL_PODS_FILE, text, strlen(text), 0644, &failure))
         log_error("Cannot publish the pods' addresses", "err", error_message(failure));
 }
 

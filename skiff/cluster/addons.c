@@ -14,6 +14,7 @@
 #include "skiff/cluster/discovery.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/offline_dns.h"
+#include "skiff/cluster/offline_ingress.h"
 #include "skiff/node/images.h"
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/cluster/ownership.h"
@@ -318,7 +319,7 @@ bool addons_scale(const struct machine *machine, struct kube_client *client, str
         }
         error_free(failure);
     }
-    return offline_dns_reconcile(client, err);
+    return offline_dns_reconcile(client, err) && offline_ingress_reconcile(client, err);
 }
 
 static long long version_of(const cJSON *object)

@@ -43,7 +43,9 @@ kind: NetworkPolicy
 metadata: {name: web}
 spec:
   podSelector: {matchLabels: {app: web}}
-  ingress: [{from: [{podSelector: {matchLabels: {app: client}}}, {ipBlock: {cidr: 198.51.100.0/24}}]}]
+  ingress:
+    - from: [{podSelector: {matchLabels: {app: client}}}, {ipBlock: {cidr: 198.51.100.0/24}}]
+    - from: [{namespaceSelector: {}, podSelector: {matchLabels: {app.kubernetes.io/name: ingress-nginx, app.kubernetes.io/component: controller}}}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
