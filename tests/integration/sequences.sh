@@ -11,31 +11,12 @@ cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 [ -n "${SEQUENCES_APART:-}" ] || SEQUENCES_APART=1 exec tests/tools/apart bash tests/integration/sequences.sh "$@"
 . tests/tools/machines.sh
+. tests/integration/sequences/random.sh
 . tests/integration/sequences/layout.sh
 . tests/integration/sequences/model.sh
 . tests/integration/sequences/actions.sh
 # The default seed gives a restore, a late disk, dry runs and a reset. Choose it again after you add an action.
 seed=${1:-3084} steps=${2:-4}
-picks=0
-
-# pick VARIABLE CHOICE...: bash's RANDOM differs between its releases.
-pick() {
-    local hash
-    hash=$(md5sum <<<"$seed $picks")
-    picks=$((picks + 1))
-    printf -v "$1" %s "${@:2 + 16#${hash:0:7} % ($# - 1):1}"
-}
-
-# As check, but a failure ends the run, because later steps would fail with it.
-must() {
-    check "$@" && return
-    on one skiff status
-    k describe pods 2>/dev/null | tail -n 15
-    on one journalctl --no-pager -n 40 -u 'skiff-*' | cut -c 1-300
-    echo "To repeat this run: tests/integration/sequences.sh $seed $steps"
-    finish
-    exit 1
-}
 
 # Each action comes once before any comes again.
 choose_actions() {

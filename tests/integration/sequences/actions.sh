@@ -2,8 +2,6 @@
 # The steps. Each function action_NAME starts and ends with a working cluster on the machine "one".
 SETTINGS=/etc/kubernetes/skiff.yaml
 
-reboot_machine() { cut_power "$1" && power_on "$1" && on "$1" busybox arping -q -U -c 1 -w 0 -I eth0 "${ADDRESS[$1]}"; has_booted "$1"; }
-
 # first_attempt MACHINE COMMAND...: does nothing, runs the command, or interrupts it by a signal or a power cut.
 first_attempt() {
     local how delay
