@@ -200,6 +200,7 @@ test-sanitizers:
 .PHONY: docs
 docs: all
 	@tests/lint/flag_reference.py --write
+	@tests/lint/settings_reference.py --write
 
 # The store and a whole cluster under faults for CHAOS_SECONDS; SEED=N repeats a run.
 CHAOS_SECONDS ?= 1800

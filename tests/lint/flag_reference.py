@@ -8,7 +8,7 @@ import re
 import subprocess
 import sys
 import textwrap
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
 PAGE = Path("docs/flags.md")
@@ -82,20 +82,20 @@ def reference() -> str:
     return "\n".join([INTRODUCTION, contents, *map(program_section, PROGRAMS), *(configuration_section(*c) for c in CONFIGURATIONS.items())])
 
 
-def main() -> int:
+def compare_or_write(page: Path, generate: Callable[[], str], usage: str) -> int:
     if sys.argv[1:] not in ([], ["--write"]):
-        print(__doc__)
+        print(usage)
         return 0 if sys.argv[1] == "--help" else 2
     os.chdir(Path(__file__).resolve().parents[2])
-    current = reference()
+    current = generate()
     if sys.argv[1:]:
-        PAGE.write_text(current)
-    elif PAGE.read_text() != current:
-        print(f"{PAGE} is stale: run `make docs`.")
-        print("\n".join(difflib.unified_diff(PAGE.read_text().splitlines(), current.splitlines(), str(PAGE), "programs", n=0, lineterm="")))
+        page.write_text(current)
+    elif page.read_text() != current:
+        print(f"{page} is stale: run `make docs`.")
+        print("\n".join(difflib.unified_diff(page.read_text().splitlines(), current.splitlines(), str(page), "programs", n=0, lineterm="")))
         return 1
     return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(compare_or_write(PAGE, reference, __doc__))
