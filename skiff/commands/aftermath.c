@@ -2,6 +2,7 @@
 #include "skiff/base/console.h"
 #include "skiff/cluster/node_flags.h"
 #include "skiff/commands/steps.h"
+#include "skiff/node/cni_plugins.h"
 #include "skiff/pki/certificates.h"
 
 static void warn_of(const char *task, struct error **failure)
@@ -16,6 +17,7 @@ void aftermath_run(const cJSON *former, const struct machine *machine)
 {
     const struct machine before = {.settings = (cJSON *)former, .state = machine->state};
     struct error *failure = NULL;
+    cni_remove_former_config(former, machine);
     node_flags_drop_labels(former, machine, &failure);
     warn_of("remove the Node's former labels", &failure);
     if (machine_is_control_plane(machine))

@@ -116,3 +116,13 @@ char *cni_unused_config(const struct machine *machine)
                ? NULL
                : first_config(STANDARD_CONFIGS);
 }
+
+void cni_remove_former_config(const cJSON *former, const struct machine *machine)
+{
+    const char *setting = "containerd.cniConfigDirectory";
+    cleanup_free char *old = realpath(settings_text(former, setting), NULL);
+    cleanup_free char *current = realpath(settings_text(machine->settings, setting), NULL);
+    cleanup_free char *path = old ? mem_printf("%s/10-skiff.conflist", old) : NULL;
+    if (old && current && !same_text(old, current))
+        unlink(path);
+}

@@ -17,3 +17,5 @@ void cni_plugins_remove_loopback(void);
 char *cni_active_config(const struct machine *machine, struct error **err);
 /* The path of a configuration in /etc/cni/net.d if containerd does not look there; else NULL. */
 char *cni_unused_config(const struct machine *machine);
+/* Deletes Skiff's network configuration from the directory that only the `former` settings name. */
+void cni_remove_former_config(const cJSON *former, const struct machine *machine);

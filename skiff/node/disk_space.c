@@ -10,7 +10,7 @@ static const int percentages[] = {[DISK_PODS] = 10, [DISK_IMAGES] = 15};
 
 struct space {
     const char *directory;
-    int64_t available, threshold; /* both 0 if the disk's size is unknown */
+    int64_t available, size, threshold; /* all 0 if the disk's size is unknown */
 };
 
 int64_t disk_space_threshold(enum disk_use use, int64_t capacity)
@@ -33,8 +33,15 @@ static struct space measure(const struct machine *machine, enum disk_use use)
         *slash = '\0';
     }
     space.available = (int64_t)(disk.f_bavail * disk.f_frsize);
-    space.threshold = disk_space_threshold(use, (int64_t)(disk.f_blocks * disk.f_frsize));
+    space.size = (int64_t)(disk.f_blocks * disk.f_frsize);
+    space.threshold = disk_space_threshold(use, space.size);
     return space;
+}
+
+struct free_room disk_space_measure(const struct machine *machine, enum disk_use use)
+{
+    struct space space = measure(machine, use);
+    return (struct free_room){space.available, space.size};
 }
 
 static char *threshold_text(const struct machine *machine, enum disk_use use)

@@ -40,6 +40,19 @@ static const char *check_listen_address(const struct given_flag *flag)
     return can_listen ? NULL : "is not an address of this machine";
 }
 
+static const char *check_node_addresses(const struct given_flag *flag)
+{
+    cleanup_json cJSON *addresses = json_split_commas(flag->value);
+    const cJSON *address;
+    cJSON_ArrayForEach (address, addresses) {
+        const char *problem =
+            check_listen_address(&(struct given_flag){.value = address->valuestring});
+        if (problem)
+            return problem;
+    }
+    return NULL;
+}
+
 static const char *check_port(const struct given_flag *flag)
 {
     long port = strtol(flag->value, NULL, 10);
@@ -158,6 +171,7 @@ static const struct {
 } checks[] = {
     {"validate-only|validate-store|check-config|cleanup|help|version", check_runs_on},
     {"address|bind-address|healthz-bind-address|metrics-bind-address", check_listen_address},
+    {"node-ip", check_node_addresses},
     {"port|*-port", check_port},
     {"*cert?(-)file|*ca?(-)file|kubelet-@(client-certificate|certificate-authority)",
      check_certificate},

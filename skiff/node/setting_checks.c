@@ -14,6 +14,7 @@
 #include "skiff/base/tree.h"
 #include "skiff/machine/drop_ins.h"
 #include "skiff/node/containerd.h"
+#include "skiff/node/eviction_check.h"
 #include "skiff/node/flag_checks.h"
 #include "skiff/node/inventory.h"
 #include "skiff/node/kernel.h"
@@ -168,6 +169,8 @@ static bool check_config_file(const struct machine *machine, const char *value, 
     const char *path = settings_text(machine->settings, "containerd.configFile");
     if (!*path)
         return true;
+    if (same_text(path, CONTAINERD_CONFIG))
+        return REFUSE(err, "Skiff overwrites %s; give your copy another name", path);
     cleanup_free char *text = check_file(machine, path, err) ? file_text(path) : NULL;
     cleanup_json cJSON *config = text ? toml_tree_parse(text, err) : NULL;
     for (size_t i = 0; config && i < ARRAY_LEN(keys); i++) {
@@ -282,6 +285,20 @@ static const struct {
     {"containerd.snapshotter", machine_runs_pods, check_snapshotter},
 };
 
+/* A node that is short of room already must still be able to change. */
+static bool check_no_new_eviction(const struct machine *before, const struct machine *machine,
+                                  struct error **err)
+{
+    const struct setting *root = settings_find("containerd.root");
+    const struct setting *flags = settings_find("nodeRegistration.kubeletExtraArgs");
+    bool has_moved = settings_differ(before->settings, machine->settings, root);
+    if ((!has_moved && !settings_differ(before->settings, machine->settings, flags)) ||
+        !eviction_check(before, NULL) || eviction_check(machine, err))
+        return true;
+    error_wrap(err, "%s", has_moved ? root->path : flags->path);
+    return false;
+}
+
 bool setting_checks_run(const cJSON *former, const struct machine *machine, struct error **err)
 {
     const struct machine before = {.settings = (cJSON *)former, .state = machine->state};
@@ -302,5 +319,5 @@ bool setting_checks_run(const cJSON *former, const struct machine *machine, stru
             error_wrap(err, "%s", component->extra_args);
             return false;
         }
-    return true;
+    return check_no_new_eviction(&before, machine, err);
 }

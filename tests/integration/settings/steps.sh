@@ -43,8 +43,8 @@ set_up_cluster() {
     etcd --data-dir "$MACHINES/etcd" --listen-client-urls http://192.0.2.1:2379 --advertise-client-urls http://192.0.2.1:2379 >"$MACHINES/etcd.log" 2>&1 &
     must "init" on one skiff init
     if [ "$target" != one ]; then
-        must "a second machine installs the package" new_machine "$target" 192.0.2.20
-        must "and joins" on "$target" sh -c "$(on one skiff token create)"
+        new_machine "$target" 192.0.2.20 >>"$MACHINES.log" 2>&1
+        must "a second machine joins" on "$target" sh -c "$(on one skiff token create)"
     fi
     must "the image is imported" on "$target" skiff image /root/busybox.tar
     must "the application is deployed" eventually 10 deploy_application
@@ -105,6 +105,22 @@ expected_outcome() { # path, outcome, value
     fi
 }
 
+try_doubtful_value() { # settings before
+    local output
+    if output=$(upgrade 2>&1 </dev/null); then
+        echo "        it is applied"
+        sleep 5 # for the harm to begin
+        check_nothing_is_lost
+        take_back "$1"
+    else
+        echo "        ${output##*skiff: }" | cut -c 1-250
+        must "it is refused or rolled back" has_line 'nothing was changed|The change was rolled back' "$output"
+        check_nothing_is_lost
+        give_up_change
+    fi
+    check_everything
+}
+
 change_setting() {
     local path outcome value effect before wanted second=nothing interruption=nothing afterwards=stays
     IFS=$'\t' read -r path outcome value effect <<<"${1// | /$'\t'}"
@@ -127,6 +143,10 @@ change_setting() {
         expect_refusal "$path"
         give_up_change
         check_nothing_is_lost
+        return
+    fi
+    if [ "$outcome" = doubtful ]; then
+        try_doubtful_value "$before"
         return
     fi
     if [ "$second" != nothing ]; then
