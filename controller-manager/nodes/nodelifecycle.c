@@ -33,7 +33,6 @@ struct zone {
 struct node_lifecycle {
     struct informer *nodes, *leases, *pods;
     struct recorder *recorder;
-    struct controller *pods_controller; /* may be NULL */
     /* The clock's own: it has one worker. */
     struct strmap health, zones;
     bool all_disrupted;
@@ -230,12 +229,9 @@ static const char *check_node(struct controller *c, struct kube_object **node)
     log_info("Node has stopped posting its status", "node", (*node)->name);
     kube_object_unref(*node);
     *node = kube_object_new(answer);
-    if (was_ready) {
+    if (was_ready)
         recorder_event(s->recorder, (*node)->json, "Normal", "NodeNotReady",
                        "Node %s status is now: NodeNotReady", (*node)->name);
-        if (s->pods_controller)
-            workqueue_add(s->pods_controller->queue, (*node)->name);
-    }
     return node_ready_status((*node)->json);
 }
 
@@ -400,7 +396,7 @@ static bool reconcile_pods(struct controller *c, const char *key, struct error *
     informer_by_group(s->pods, "node", key, is_ready, NULL, &pods);
     if (!pods.count)
         return true;
-    /* The clock may have written the node a moment ago; ask for the newest. */
+    /* The node may have come back a moment ago; ask for the newest. */
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, key, NULL);
     cleanup_error struct error *e = NULL;
     cleanup_json cJSON *node = kube_get(c->client, path, &e);
@@ -425,6 +421,25 @@ static void on_pod(void *userdata, enum informer_event event, const struct kube_
     cleanup_object struct kube_object *node = informer_get(s->nodes, node_name);
     if (node && strcmp(node_ready_status(node->json), "True") != 0)
         workqueue_add(c->queue, node_name);
+}
+
+/* A kubelet that reports its own node as not ready, as while containerd restarts, still reports
+ * the readiness of its pods. */
+static bool is_lost(const cJSON *node)
+{
+    if (condition_is(node, "Ready", "False"))
+        return strcmp(json_str_or(condition_of(node, "Ready"), "reason", ""), "KubeletNotReady") != 0;
+    return condition_is(node, "Ready", "Unknown");
+}
+
+/* The condition may come from the clock, from an earlier leader, or from another program. */
+static void on_node_of_pods(void *userdata, enum informer_event event, const struct kube_object *old,
+                            const struct kube_object *new_object)
+{
+    struct controller *c = userdata;
+    (void)old;
+    if (event != INFORMER_DELETED && is_lost(new_object->json))
+        workqueue_add(c->queue, new_object->name);
 }
 
 /* --- setup: each of the three has its own small state, pointing to the shared informers --- */
@@ -478,8 +493,6 @@ static void setup_monitor(struct controller *c)
 
 static void start_monitor(struct controller *c)
 {
-    struct node_lifecycle *s = c->state;
-    s->pods_controller = manager_controller(c->manager, "node-lifecycle-pods");
     workqueue_add(c->queue, MONITOR_KEY);
 }
 
@@ -487,6 +500,7 @@ static void setup_pods(struct controller *c)
 {
     struct node_lifecycle *s = setup_common(c);
     informer_add_handler(s->pods, on_pod, c);
+    informer_add_handler(s->nodes, on_node_of_pods, c);
 }
 
 static void free_node_lifecycle(struct controller *c)

@@ -108,7 +108,8 @@ static bool replace_data(struct machine *machine, struct error **err)
 }
 static const struct step step_replace_data = {"Replace the store's data", replace_data, NULL};
 
-/* The node controller would take a minute to notice, and `skiff join` tests all ready nodes. */
+/* The node controller would take a minute to notice. Until then, these nodes' pods would get a
+ * share of the Services' traffic, and `skiff join` tests all ready nodes. */
 static bool mark_former_nodes(const struct machine *machine, struct error **err)
 {
     cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
