@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <unistd.h>
 #include "common/base/buf.h"
 #include "common/base/mem.h"
@@ -90,11 +91,27 @@ static void write_leases(struct bolt *out, const struct backup *b)
     }
 }
 
+static int open_unnamed(const char *dir)
+{
+    if (!dir)
+        return memfd_create("backup", MFD_CLOEXEC);
+    int fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    if (fd >= 0 || errno != EOPNOTSUPP)
+        return fd;
+    /* FAT and NFS have no O_TMPFILE. */
+    cleanup_free char *path = mem_printf("%s/.etcd-lite-backup-XXXXXX", dir);
+    fd = mkostemp(path, O_CLOEXEC);
+    if (fd >= 0)
+        unlink(path);
+    return fd;
+}
+
 int backup_write(struct backup *b, const char *dir, uint64_t *size, struct error **err)
 {
-    int fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    const char *place = dir ? dir : "memory";
+    int fd = open_unnamed(dir);
     if (fd < 0) {
-        error_set_errno(err, errno, "make a file in %s", dir);
+        error_set_errno(err, errno, "make a file in %s", place);
         return -1;
     }
     struct bolt *out = bolt_new(fd);
@@ -118,7 +135,7 @@ int backup_write(struct backup *b, const char *dir, uint64_t *size, struct error
     }
     bool ok = bolt_finish(out, size);
     if (!ok) {
-        error_set_errno(err, errno, "write a backup to %s", dir);
+        error_set_errno(err, errno, "write a backup to %s", place);
         close(fd);
         fd = -1;
     }

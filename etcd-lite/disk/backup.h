@@ -4,7 +4,8 @@
 
 struct backup;
 struct backup *backup_begin(struct state *s, uint64_t applied); /* raft thread; holds the store */
-/* Writes the file (any thread, slow). -1 on failure; else a descriptor of a file without a name. */
+/* Writes the file in a directory, or in memory if that is NULL (any thread, slow). -1 on failure;
+ * else a descriptor of a file without a name. */
 int backup_write(struct backup *b, const char *dir, uint64_t *size, struct error **err);
 void backup_end(struct backup *b); /* raft thread */
 

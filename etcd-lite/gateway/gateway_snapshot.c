@@ -25,6 +25,7 @@ struct download {
     struct call *call;
     struct backup *backup;
     int fd;
+    struct error *failure; /* why there is no file */
     uint64_t size, sent;
     gnutls_hash_hd_t hash;
     bool hash_sent;
@@ -55,6 +56,7 @@ static void end_download(struct download *d, int code, const char *message)
         close(d->fd);
     if (d->hash)
         gnutls_hash_deinit(d->hash, NULL);
+    error_free(d->failure);
     call_free(d->call);
     free(d);
 }
@@ -143,7 +145,9 @@ static void on_given_back(struct server *s, struct op *op, enum kv_status status
     backup_end(d->backup);
     pthread_rwlock_unlock(&st->lock);
     if (d->fd < 0) {
-        end_download(d, GRPC_UNKNOWN, "etcdserver: cannot write the snapshot");
+        cleanup_free char *message =
+            mem_printf("etcdserver: cannot write the snapshot: %s", error_message(d->failure));
+        end_download(d, GRPC_UNKNOWN, message);
         return;
     }
     if (!d->call->rpc)
@@ -151,18 +155,32 @@ static void on_given_back(struct server *s, struct op *op, enum kv_status status
     send_next(d);
 }
 
+/* The file may take half of the available memory. Its pages are about two thirds full. */
+static bool fits_in_memory(struct server *s)
+{
+    static const char field[] = "MemAvailable:";
+    struct server_status status;
+    server_get_status(s, &status);
+    cleanup_buf struct buf text = {0};
+    const char *line =
+        buf_read_file(&text, "/proc/meminfo", NULL) ? strstr(buf_str(&text), field) : NULL;
+    return line && strtoull(line + strlen(field), NULL, 10) * 1024 / 3 > status.bytes;
+}
+
 static void write_file(void *data)
 {
     struct download *d = data;
     struct server *s = d->call->g->server;
-    cleanup_error struct error *e = NULL;
-    d->fd = backup_write(d->backup, server_data_dir(s), &d->size, &e);
+    d->fd = backup_write(d->backup, server_data_dir(s), &d->size, &d->failure);
+    /* A backup is needed most when the disk is full or failing. */
+    if (d->fd < 0 && fits_in_memory(s))
+        d->fd = backup_write(d->backup, NULL, &d->size, NULL);
     if (d->fd >= 0 && gnutls_hash_init(&d->hash, GNUTLS_DIG_SHA256) < 0) {
         close(d->fd);
         d->fd = -1;
     }
-    if (e)
-        log_error("Cannot make a backup", "err", error_message(e));
+    if (d->fd < 0)
+        log_error("Cannot make a backup", "err", error_message(d->failure));
     d->op.kind = OP_CALL;
     d->op.done = on_given_back;
     server_submit(s, &d->op);

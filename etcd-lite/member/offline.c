@@ -80,15 +80,12 @@ static bool copy_with_hash(int from, FILE *to)
            fsync(fileno(to)) == 0;
 }
 
-static bool write_state(struct state *state, const char *data_dir, const char *path,
-                        struct error **err)
+static bool write_state(struct state *state, const char *path, struct error **err)
 {
     cleanup_free char *copy = mem_strdup(path);
     uint64_t size;
     struct backup *backup = backup_begin(state, 0);
-    cleanup_close int database = backup_write(backup, dirname(copy), &size, NULL);
-    if (database < 0) /* FAT and NFS have no unnamed files */
-        database = backup_write(backup, data_dir, &size, err);
+    cleanup_close int database = backup_write(backup, dirname(copy), &size, err);
     backup_end(backup);
     if (database < 0)
         return false;
@@ -112,7 +109,7 @@ bool offline_export(const char *data_dir, const char *path, struct error **err)
     struct state state;
     state_init(&state, stopped_clock);
     bool ok = check_has_log(data_dir, err) && read_state(data_dir, path, &state, err) &&
-              write_state(&state, data_dir, path, err);
+              write_state(&state, path, err);
     state_clear(&state);
     return ok;
 }

@@ -44,6 +44,9 @@ fill
 check_output "until the log has no room" 'timed out|space exceeded' until_refused 4
 comes_to "then writes are refused for lack of space" 'database space exceeded' put 4
 check_output "reads continue" '"count":"1"' post 4 kv/range "{\"key\":\"$(b64 big)\",\"count_only\":true}"
+fill
+post 4 maintenance/snapshot | jq -r .result.blob | base64 -d >"$DIR/full.db"
+check_output "and so do backups" '"keys":1,' "${STORE_COMMAND[0]}" inspect "$DIR/full.db"
 rm "$DIR/disk/filler"
 check "writes resume when there is room" eventually 20 writes 4
 check_equal "without a restart" 1 "$(grep -c 'Serving clients' "$DIR/m4.log")"
