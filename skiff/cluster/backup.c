@@ -10,16 +10,17 @@
 #include <libgen.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/statvfs.h>
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/linux/disks.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
+#include "skiff/base/free_space.h"
 #include "skiff/base/process.h"
 #include "skiff/base/tree.h"
 #include "skiff/cluster/backup_archive.h"
 #include "skiff/cluster/backup_command.h"
+#include "skiff/cluster/backup_target.h"
 #include "skiff/cluster/control_planes.h"
 #include "skiff/cluster/store.h"
 #include "skiff/cluster/store_data.h"
@@ -76,34 +77,42 @@ static int64_t store_size(const struct job *job)
     struct store_status status;
     if (job->url && store_get_status(job->machine, job->url, &status, NULL))
         return status.size_bytes;
-    cleanup_free char *member = store_data_path(job->machine, "/member");
-    cleanup_json cJSON *files = tree_list(member, TREE_KEEP_LINKS, NULL, NULL);
-    return tree_size(member, files);
+    cleanup_free char *data = store_data_path(job->machine, "");
+    return backup_unpacked_size(data);
 }
 
 /* The content and the archive exist side by side, and encrypted data does not compress. */
 static bool check_room(const struct job *job, struct error **err)
 {
     enum { LEFT_FREE_MB = 100 }; /* for the store, which may be on the same disk */
-    struct statvfs disk;
-    if (statvfs(job->directory, &disk) != 0 || !disk.f_blocks)
-        return true;
     int64_t size_mb = ((store_size(job) + tree_size(CONFIG_DIR, job->config)) >> 20) + 1;
     int64_t needed_mb = 2 * size_mb + (job->kind == BACKUP_SCHEDULED ? LEFT_FREE_MB : 0);
-    int64_t free_mb = (int64_t)((uint64_t)disk.f_bavail * disk.f_frsize >> 20);
+    int64_t free_mb = free_space_bytes(job->directory) >> 20;
     if (free_mb < needed_mb)
         error_setf(err, "%s has %" PRId64 " MB free, but a backup needs %" PRId64 " MB",
                    job->directory, free_mb, needed_mb);
     return free_mb >= needed_mb;
 }
 
+/* A store whose disk is full may be unable to make a snapshot, but its log can still be read. */
 static bool save_store(const struct job *job, struct error **err)
 {
+    const struct machine *machine = job->machine;
     cleanup_free char *snapshot = mem_printf("%s/" BACKUP_SNAPSHOT, job->content);
-    if (job->url)
-        return store_save_snapshot(job->machine, job->url, snapshot, time_left(job), err);
-    cleanup_free char *data = store_data_path(job->machine, "");
-    return store_data_export(data, snapshot, time_left(job), err);
+    cleanup_free char *data = store_data_path(machine, "");
+    if (!job->url)
+        return store_data_export(data, snapshot, time_left(job), err);
+    cleanup_error struct error *failure = NULL;
+    if (store_save_snapshot(machine, job->url, snapshot, time_left(job), &failure))
+        return true;
+    if (!error_is(failure, STORE_REFUSED_SNAPSHOT) || !store_is_etcd_lite(machine)) {
+        error_setf(err, "%s", error_message(failure));
+        return false;
+    }
+    if (tree_remove(snapshot, NULL, err) && store_data_export(data, snapshot, time_left(job), err))
+        return true;
+    error_wrap(err, "%s. Reading its log failed too", error_message(failure));
+    return false;
 }
 
 /* With a copy, no file changes while tar reads it. */
@@ -156,7 +165,7 @@ static bool read_back(const struct job *job, struct error **err)
     cleanup_backup struct backup_content content = {0};
     if (!backup_unpack(job->archive, job->content, time_left(job), &content, err) ||
         !backup_check_complete(&content, err))
-        error_wrap(err, "the new backup cannot be restored");
+        error_wrap(err, "cannot read the new backup back");
     else if (json_int(content.store, "revision", 0) < job->revision)
         error_setf(err, "the store sent an outdated snapshot; try again");
     else
@@ -171,6 +180,14 @@ static bool build(struct job *job, struct error **err)
            make_directories(job->content, 0700, err) && list_config(job, err) &&
            check_room(job, err) && save_store_and_config(job, err) && pack(job, err) &&
            read_back(job, err);
+}
+
+static bool queue_for_command(const struct machine *machine, const char *path, struct error **err)
+{
+    if (backup_command_queue(machine, path, err))
+        return true;
+    error_wrap(err, "the backup was written to %s, but backup.command will not copy it", path);
+    return false;
 }
 
 bool backup_write(const struct machine *machine, enum backup_kind kind, const char *path,
@@ -192,8 +209,10 @@ bool backup_write(const struct machine *machine, enum backup_kind kind, const ch
                       .content = content,
                       .archive = archive,
                       .deadline_ms = time_monotonic_ms() + backup_timeout_ms(machine)};
+    struct stat former = backup_target_status(path);
     bool ok = store_guard_check_data(machine, err) && build(&job, err) &&
-              durable_rename(archive, path, err) && backup_command_queue(machine, path, err);
+              backup_target_replace(path, &former, archive, err) &&
+              queue_for_command(machine, path, err);
     tree_remove(work, NULL, NULL);
     free(job.url);
     cJSON_Delete(job.config);

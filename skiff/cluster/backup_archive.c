@@ -4,6 +4,8 @@
 #include "skiff/cluster/backup_archive.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
+#include <zlib.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/tls/x509.h"
@@ -13,6 +15,8 @@
 #include "skiff/base/tree.h"
 #include "skiff/cluster/store_data.h"
 #include "skiff/pki/certificates.h"
+
+enum { LIST_TIMEOUT_MS = 30 * 60 * 1000 };
 
 void backup_content_clear(struct backup_content *content)
 {
@@ -32,19 +36,85 @@ bool backup_is_archive(const char *path)
     return file && fgetc(file) == 0x1f && fgetc(file) == 0x8b; /* RFC 1952 */
 }
 
-static bool extract(const char *path, const char *directory, int64_t timeout_ms, struct error **err)
+/* Runs tar on an archive, without letting it interpret the file's name. */
+static bool run_tar(const char *path, const char *const *argv, int64_t timeout_ms,
+                    struct buf *output, struct error **err)
 {
     cleanup_close int archive = open(path, O_RDONLY | O_CLOEXEC);
-    if (archive < 0) {
+    if (archive < 0)
+        error_set_errno(err, errno, "open");
+    return archive >= 0 && process_run_within(timeout_ms, argv, archive, output, err);
+}
+
+/* The name of a tar archive's first member is at its very beginning. */
+static bool begins_with_snapshot(const char *path)
+{
+    char name[sizeof BACKUP_SNAPSHOT] = "";
+    gzFile file = backup_is_archive(path) ? gzopen(path, "rbe") : NULL;
+    if (!file)
+        return false;
+    gzread(file, name, sizeof name);
+    gzclose(file);
+    return memcmp(name, BACKUP_SNAPSHOT, sizeof name) == 0;
+}
+
+bool backup_is_ours(const char *path)
+{
+    cleanup_buf struct buf names = {0};
+    if (!begins_with_snapshot(path) ||
+        !run_tar(path, ARGV("tar", "-tzf", "-"), LIST_TIMEOUT_MS, &names, NULL))
+        return false;
+    char *rest = names.data;
+    strsep(&rest, "\n");
+    bool has_config = rest != NULL;
+    while (rest) {
+        const char *below = text_after(strsep(&rest, "\n"), BACKUP_CONFIG);
+        if (!below || (*below && *below != '/'))
+            return false;
+    }
+    return has_config;
+}
+
+int64_t backup_unpacked_size(const char *path)
+{
+    enum { PIECE_SIZE = 1 << 16 };
+    if (tree_is_directory(path, TREE_FOLLOW_LINKS)) {
+        cleanup_free char *member = mem_printf("%s/member", path);
+        cleanup_json cJSON *files = tree_list(member, TREE_KEEP_LINKS, NULL, NULL);
+        return tree_size(member, files);
+    }
+    /* A pipe can be read only once. */
+    struct stat status;
+    gzFile file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? gzopen(path, "rbe") : NULL;
+    if (!file)
+        return 0;
+    cleanup_free char *piece = mem_alloc(PIECE_SIZE);
+    int64_t size = 0;
+    for (int length; (length = gzread(file, piece, PIECE_SIZE)) > 0;)
+        size += length;
+    gzclose(file);
+    return size;
+}
+
+static bool extract(const char *path, const char *directory, int64_t timeout_ms, struct error **err)
+{
+    if (access(path, R_OK) != 0) {
         error_set_errno(err, errno, "open %s", path);
         return false;
     }
-    if (process_run_within(timeout_ms,
-                           ARGV("tar", "-xzmf", "-", "--no-same-owner", "--no-same-permissions",
-                                "-C", directory, BACKUP_SNAPSHOT, BACKUP_CONFIG),
-                           archive, NULL, err))
+    if (run_tar(path,
+                ARGV("tar", "-xzmf", "-", "--no-same-owner", "--no-same-permissions", "-C",
+                     directory, BACKUP_SNAPSHOT, BACKUP_CONFIG),
+                timeout_ms, NULL, err))
         return true;
-    error_wrap(err, "%s is damaged or was not written by `skiff backup`", path);
+    /* A listing reads the whole archive and writes nothing, so it shows which side has failed. */
+    struct stat status;
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode) ||
+        run_tar(path, ARGV("tar", "-tzf", "-", BACKUP_SNAPSHOT, BACKUP_CONFIG), timeout_ms, NULL,
+                NULL))
+        error_wrap(err, "cannot unpack the backup in %s", directory);
+    else
+        error_wrap(err, "%s is damaged or was not written by `skiff backup`", path);
     return false;
 }
 

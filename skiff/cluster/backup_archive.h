@@ -18,6 +18,10 @@ void backup_content_clear(struct backup_content *content);
 #define cleanup_backup __attribute__((cleanup(backup_content_clear)))
 
 bool backup_is_archive(const char *path);
+/* Whether a regular file is a whole archive that holds the parts of a backup and nothing else. */
+bool backup_is_ours(const char *path);
+/* The bytes in an archive or a data directory, as far as it can be read. */
+int64_t backup_unpacked_size(const char *path);
 /* Unpacks into `directory`, which is emptied first, and reads all parts. `path` may also be a data
  * directory of the store. Clear the content in any case. */
 bool backup_unpack(const char *path, const char *directory, int64_t timeout_ms,

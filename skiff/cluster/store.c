@@ -354,13 +354,22 @@ struct download {
     FILE *file;
     struct buf line, piece; /* piece: the last one, which is not hashed until another follows */
     gnutls_hash_hd_t hash;
+    struct error *refusal; /* what the store sent in place of a piece */
 };
+
+static void note_refusal(struct download *download, const cJSON *message)
+{
+    const char *text = json_str_or(message, "error.message", json_str(message, "message"));
+    if (text && !download->refusal)
+        error_setf(&download->refusal, "%s", text);
+}
 
 static bool take_message(struct download *download)
 {
     cleanup_json cJSON *message = json_parse(download->line.data, download->line.len, NULL);
     const char *blob = json_str(message, "result.blob");
     struct buf *piece = &download->piece;
+    note_refusal(download, message);
     buf_clear(&download->line);
     gnutls_hash(download->hash, buf_str(piece), piece->len);
     buf_clear(piece);
@@ -407,10 +416,17 @@ bool store_save_snapshot(const struct machine *machine, const char *url, const c
     gnutls_hash_deinit(download.hash, sum);
     bool whole = received && download.piece.len == HASH_SIZE &&
                  memcmp(download.piece.data, sum, HASH_SIZE) == 0;
+    /* An error status comes with one message, which need not end with a newline. */
+    cleanup_json cJSON *rest = json_parse(buf_str(&download.line), download.line.len, NULL);
+    note_refusal(&download, rest);
+    cleanup_error struct error *refusal = download.refusal;
     buf_free(&download.line);
     buf_free(&download.piece);
     if (fflush(file) != 0 || ferror(file))
         error_set_errno(err, errno, "write %s", path);
+    else if (refusal)
+        error_set(err, 0, STORE_REFUSED_SNAPSHOT, "the store cannot make a snapshot: %s",
+                  refusal->message);
     else if (!whole)
         error_setf(err, "the store did not send a whole snapshot: %s",
                    failure ? failure->message : "the checksum is wrong");

@@ -50,6 +50,8 @@ bool store_replace_value(const struct machine *machine, const char *url, const c
 /* Writes a key with an empty value. */
 bool store_put_key(const struct machine *machine, const char *url, const char *key,
                    struct error **err);
-/* Writes what `etcdctl snapshot save` would write. */
+/* Writes what `etcdctl snapshot save` would write. If the store answers that it cannot make a
+ * snapshot, the error has this reason. */
+#define STORE_REFUSED_SNAPSHOT "SnapshotRefused"
 bool store_save_snapshot(const struct machine *machine, const char *url, const char *path,
                          int64_t timeout_ms, struct error **err);

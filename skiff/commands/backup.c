@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include "common/base/mem.h"
 #include "skiff/cluster/backup_command.h"
+#include "skiff/cluster/backup_target.h"
 #include "skiff/commands/steps.h"
 
 /* Returns the absolute path of the file that the user named, or of a link's target. */
@@ -25,14 +26,31 @@ static char *resolve_destination(const char *given, struct error **err)
     return NULL;
 }
 
-static char *write_under_lock(const struct machine *machine, const char *path, struct error **err)
+/* A script may write to the same path again and again, so an earlier backup needs no question. */
+static bool confirm_replacement(const struct invocation *invocation, const char *path,
+                                struct error **err)
+{
+    if (backup_target_is_replaceable(path))
+        return true;
+    cleanup_free char *question =
+        mem_printf("%s exists, and is not a backup of Skiff's. This replaces it.", path);
+    if (invocation_has(invocation, "dry-run"))
+        puts(question);
+    return invocation_confirm(invocation, question, err);
+}
+
+static char *write_under_lock(const struct invocation *invocation, const struct machine *machine,
+                              const char *path, struct error **err)
 {
     cleanup_close int lock = machine_lock(err);
     if (lock < 0)
         return NULL;
     if (!path)
         return backup_create(machine, BACKUP_MANUAL, err);
-    return backup_write(machine, BACKUP_MANUAL, path, err) ? mem_strdup(path) : NULL;
+    return confirm_replacement(invocation, path, err) &&
+                   backup_write(machine, BACKUP_MANUAL, path, err)
+               ? mem_strdup(path)
+               : NULL;
 }
 
 static bool run(const struct invocation *invocation, struct error **err)
@@ -46,8 +64,8 @@ static bool run(const struct invocation *invocation, struct error **err)
     if (!path)
         return false;
     if (invocation_has(invocation, "dry-run"))
-        return printf("Would write %s\n", path) > 0;
-    cleanup_free char *written = write_under_lock(&machine, given ? path : NULL, err);
+        return confirm_replacement(invocation, path, err) && printf("Would write %s\n", path) > 0;
+    cleanup_free char *written = write_under_lock(invocation, &machine, given ? path : NULL, err);
     if (!written || puts(given ? given : written) < 0)
         return false;
     if (backup_command_run(&machine, err))
@@ -58,15 +76,18 @@ static bool run(const struct invocation *invocation, struct error **err)
 
 const struct command command_backup = {
     .name = "backup",
-    .usage = "[FILE]",
+    .usage = "[FILE] [OPTION...]",
     .summary = "Save the cluster's objects, keys and settings to a file",
     .description =
         "Works while the cluster runs, and prints the file's name. The file holds the cluster's\n"
-        "keys, so keep it secret. The data in volumes is not in it.\n\n"
+        "keys, so keep it secret. The data in volumes is not in it. An earlier backup at FILE is\n"
+        "replaced once the new one is complete; any other file is replaced only if you confirm.\n\n"
         "Each control plane also writes a backup to /var/lib/skiff/backups every 12 hours, and\n"
         "keeps the last six. The setting backup.command copies each one to another machine.",
     .examples = "sudo skiff backup\nsudo skiff backup /mnt/usb/cluster.tar.gz",
-    .options = (const struct command_option[]){OPTION_DRY_RUN, {0}},
+    .options =
+        (const struct command_option[]){
+            {"yes", NULL, "Replace FILE even if it is not a backup", NULL}, OPTION_DRY_RUN, {0}},
     .arguments_max = 1,
     .run = run,
 };

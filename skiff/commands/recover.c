@@ -9,6 +9,7 @@
 #include "skiff/cluster/store.h"
 #include "skiff/cluster/store_data.h"
 #include "skiff/cluster/store_guard.h"
+#include "skiff/cluster/workspace.h"
 #include "skiff/commands/replacement.h"
 #include "skiff/node/services.h"
 
@@ -52,16 +53,18 @@ static bool check_survivors(const struct machine *machine, struct error **err)
     return true;
 }
 
-static bool read_log(const struct machine *machine, struct backup_content *content,
-                     struct error **err)
+static bool read_log(const struct machine *machine, struct workspace *workspace,
+                     struct backup_content *content, struct error **err)
 {
     const char *kept = json_str(machine->state, "replacing.kept");
     cleanup_free char *data =
         kept && !store_data_exists(machine) ? mem_strdup(kept) : store_data_path(machine, "");
-    if (backup_unpack(data, UNPACKED_DIR, UNPACK_TIMEOUT_MS, content, err))
+    if (workspace_unpack(workspace, data, content, err))
         return true;
-    error_wrap(err, "cannot read this machine's log (use another control plane, or `skiff restore "
-                    "BACKUP`)");
+    if (workspace->has_room)
+        error_wrap(err,
+                   "cannot read this machine's log (use another control plane, or `skiff restore "
+                   "BACKUP`)");
     return false;
 }
 
@@ -70,10 +73,10 @@ static bool recover(const struct invocation *invocation, struct machine *machine
 {
     bool stops = !invocation_has(invocation, "dry-run");
     cleanup_backup struct backup_content content = {0};
+    cleanup_workspace struct workspace workspace = {0};
     bool ok = (!stops || services_stop(machine, "etcd-lite", err)) &&
-              read_log(machine, &content, err) &&
+              read_log(machine, &workspace, &content, err) &&
               replacement_run(invocation, machine, &content, err);
-    tree_remove(UNPACKED_DIR, NULL, NULL);
     /* If the data was not replaced, the member goes on waiting for the others. */
     if (!ok && stops && json_bool(machine->state, "complete", false))
         services_start(machine, "etcd-lite", NULL);

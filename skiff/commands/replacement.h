@@ -4,10 +4,6 @@
 #include "skiff/cluster/backup_archive.h"
 #include "skiff/commands/steps.h"
 
-/* Where a backup is unpacked. The machine's lock protects it. */
-#define UNPACKED_DIR "/var/lib/skiff-restore"
-enum { UNPACK_TIMEOUT_MS = 2 * 3600 * 1000 };
-
 /* If not, the machine keeps the settings that it runs with, and skiff.yaml stays as it is. */
 bool replacement_changes_settings(const struct invocation *invocation);
 /* The caller has made all checks. Parts that the content lacks stay as they are. */

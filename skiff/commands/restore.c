@@ -13,6 +13,7 @@
 #include "skiff/cluster/control_planes.h"
 #include "skiff/cluster/store.h"
 #include "skiff/cluster/store_data.h"
+#include "skiff/cluster/workspace.h"
 #include "skiff/commands/replacement.h"
 #include "skiff/commands/sandbox.h"
 #include "skiff/machine/identity.h"
@@ -150,10 +151,10 @@ static bool restore(const struct invocation *invocation, struct backup_content *
     return true;
 }
 
-static bool verify(const struct backup_content *content, struct error **err)
+static bool verify(const struct workspace *workspace, const struct backup_content *content,
+                   struct error **err)
 {
-    if (!backup_check_complete(content, err) ||
-        !store_data_try(content->snapshot, UNPACKED_DIR "/trial", err))
+    if (!backup_check_complete(content, err) || !workspace_try_restore(workspace, content, err))
         return false;
     const cJSON *prefix;
     cJSON_ArrayForEach (prefix, json_get(content->store, "prefixes"))
@@ -175,10 +176,9 @@ static bool run(const struct invocation *invocation, struct error **err)
     if (lock < 0)
         return false;
     cleanup_backup struct backup_content content = {0};
-    bool ok = backup_unpack(path, UNPACKED_DIR, UNPACK_TIMEOUT_MS, &content, err) &&
-              (only_verifies ? verify(&content, err) : restore(invocation, &content, err));
-    tree_remove(UNPACKED_DIR, NULL, NULL);
-    return ok;
+    cleanup_workspace struct workspace workspace = {0};
+    return workspace_unpack(&workspace, path, &content, err) &&
+           (only_verifies ? verify(&workspace, &content, err) : restore(invocation, &content, err));
 }
 
 const struct command command_restore = {

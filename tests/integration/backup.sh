@@ -29,6 +29,41 @@ check_fails "a backup that would lack a key fails" 'incomplete.*sa.key' typed on
 mv "$root/root/sa.key" "$root/srv/keys/"
 check "and leaves the earlier file" cmp "$root/root/cluster.tar.gz" "$MACHINES/spare/root/cluster.tar.gz"
 
+echo "-- the target is the user's"
+must "an earlier backup is replaced without a question" typed one "Back up"
+on one sh -ec 'cd /root; mkdir -p own/kubernetes; touch empty own/store.db own/notes; echo mine >notes; ln -s notes link
+    tar -czf own.tar.gz -C own store.db kubernetes notes; ln -s cluster.tar.gz latest; sha256sum empty notes own.tar.gz >sums'
+for name in empty notes link own.tar.gz; do
+    check_fails "$name is not replaced" 'not a backup.*replaces it' on one skiff backup /root/$name
+done
+answering() { on one script -qec "${*:2}" /dev/null <<<"$1"; }
+check_fails "nor when the answer is no" 'nothing was changed' answering n skiff backup /root/notes
+check_fails "a device is never replaced" 'not a regular file' on one skiff backup --yes /dev/null
+mv "$root/srv/keys/sa.key" "$root/root/"
+check_fails "a confirmed backup fails" 'incomplete.*sa.key' on one skiff backup --yes /root/notes
+mv "$root/root/sa.key" "$root/srv/keys/"
+check "all of them are unchanged" on one sh -c 'cd /root && sha256sum -c sums'
+# shellcheck disable=SC2016
+printf '#!/bin/sh\n[ $1 != -czf ] || echo mine >/root/late\nexec /bin/tar "$@"\n' | install /dev/stdin "$root/usr/local/bin/tar"
+check_fails "a file that appears meanwhile is not replaced" 'another program has written' on one skiff backup /root/late
+rm "$root/usr/local/bin/tar"
+check_equal "and keeps its content" mine "$(<"$root/root/late")"
+check "the answer yes replaces a file" answering y skiff backup /root/notes
+check "and so does --yes" on one skiff backup --yes /root/empty
+check "both are backups now" on one sh -c 'skiff backup /root/notes && skiff backup /root/empty'
+check "a link to an earlier backup is followed" on one sh -c 'skiff backup /root/latest && test -L /root/latest'
+
+echo "-- full disks"
+# with_full DIRECTORIES COMMAND: runs it with a nearly full disk on each of them.
+with_full() { on spare unshare --mount sh -ec "for path in $1; do mount -t tmpfs -o size=16k full \$path; done; $2"; }
+verify='skiff restore --verify /root/cluster.tar.gz'
+check_output "a backup is verified on another disk" '^The backup can be restored' with_full '/var/lib /var/tmp /tmp' "$verify"
+check_fails "without any room, the disks are blamed" 'disks are too full.*cannot unpack' \
+    with_full '/var/lib /var/tmp /tmp /dev/shm' "mount --bind -o ro /root /root; $verify"
+check_lacks "and not the backup" damaged echo "$LAST_OUTPUT"
+check_empty "no copy of the keys is left" find "$MACHINES/spare"/{root,tmp,var} -name '*skiff-restore*'
+check_fails "a backup to a full disk blames that" '/mnt has 0 MB free' on one unshare --mount sh -c 'mount -t tmpfs -o size=16k full /mnt; skiff backup /mnt/a'
+
 remember_settings
 # shellcheck disable=SC2016
 add_settings 'backup: {command: cp "$1" /srv/copies/}'
