@@ -62,7 +62,7 @@ check_fails "without any room, the disks are blamed" 'disks are too full.*cannot
     with_full '/var/lib /var/tmp /tmp /dev/shm' "mount --bind -o ro /root /root; $verify"
 check_lacks "and not the backup" damaged echo "$LAST_OUTPUT"
 check_empty "no copy of the keys is left" find "$MACHINES/spare"/{root,tmp,var} -name '*skiff-restore*'
-check_fails "a backup to a full disk blames that" '/mnt has 0 MB free' on one unshare --mount sh -c 'mount -t tmpfs -o size=16k full /mnt; skiff backup /mnt/a'
+check_fails "a backup to a full disk blames that" '/mnt has 0 MB free' on one unshare --mount sh -c 'mount -t tmpfs -o size=16k,X-mount.mkdir full /mnt; skiff backup /mnt/a'
 
 remember_settings
 # shellcheck disable=SC2016
