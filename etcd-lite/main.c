@@ -21,6 +21,7 @@
 #include "etcd-lite/member/cluster.h"
 #include "etcd-lite/config.h"
 #include "etcd-lite/base/damage.h"
+#include "etcd-lite/base/data_dir.h"
 #include "etcd-lite/gateway/gateway.h"
 #include "etcd-lite/member/offline.h"
 #include "etcd-lite/member/repair.h"
@@ -125,6 +126,16 @@ static void probe_raft_thread(void *server)
     sem_destroy(&done);
 }
 
+/* Only a hint for the operator, so a disk that refuses it changes nothing. NULL removes it. */
+static void record_damage(const struct config *c, const char *reason)
+{
+    cleanup_free char *path = mem_printf("%s/" DAMAGE_FILE, c->data_dir);
+    if (reason)
+        data_dir_write(path, reason, strlen(reason), NULL);
+    else if (access(path, F_OK) == 0)
+        data_dir_remove(path, NULL);
+}
+
 static bool open_or_repair(struct cluster *cluster, const struct config *c, const char *damage,
                            struct error **err)
 {
@@ -133,6 +144,8 @@ static bool open_or_repair(struct cluster *cluster, const struct config *c, cons
     cleanup_error struct error *e = NULL;
     if (cluster_open(cluster, &co, &e))
         return true;
+    if (cluster->damaged)
+        record_damage(c, error_message(e));
     if (cluster->damaged && c->auto_repair)
         return repair_member(cluster, &co, error_message(e), err);
     error_setf(err, "%s%s", error_message(e), cluster->damaged ? ": " LOST_DATA_ADVICE : "");
@@ -197,6 +210,7 @@ static bool run_member(const struct config *c, const char *damage, struct error 
                                                   start_gateways(server, c, true, gateways, err)));
     }
     if (ok) {
+        record_damage(c, NULL);
         service_watchdog_set_probe(probe_raft_thread, server);
         component_wait();
         log_info("Stopping");

@@ -1,3 +1,6 @@
+/* Writes one revision of the state into the buckets that etcd has: keys with their history, leases,
+ * and the compacted revision. The other buckets stay empty. The file has no name, so nothing is
+ * left of it after a crash. */
 #include "etcd-lite/disk/backup.h"
 #include <errno.h>
 #include <fcntl.h>

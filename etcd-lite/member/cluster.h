@@ -12,6 +12,8 @@
 #include "etcd-lite/network/join.h"
 #include "etcd-lite/server/server.h"
 
+/* Holds the reason from when damage is found until the member serves again. `skiff` reads it. */
+#define DAMAGE_FILE "member/damage"
 #define REPAIR_FILE "member/repairing" /* holds the reason while a repair is under way */
 
 struct cluster_options {

@@ -104,12 +104,12 @@ old=$(id_of 2)
 store_kill 1
 store_stop 2
 rm "$(last_of "$DIR"/m2/member/raft/0*)"
-before=$(cd "$DIR/m2" && find . -type f -exec cksum {} + | sort)
+before=$(cd "$DIR/m2" && find . -type f ! -name damage -exec cksum {} + | sort)
 store_start 2
 store_start 3
 check "without a healthy majority, a damaged member exits" eventually 20 ended 2
 check_output "and says what is damaged and how to recover" 'the log ends at entry.*no healthy majority.*etcd-lite restore' cat "$DIR/m2.log"
-check_equal "its data is untouched" "$before" "$(cd "$DIR/m2" && find . -type f -exec cksum {} + | sort)"
+check_equal "its data is untouched" "$before" "$(cd "$DIR/m2" && find . -type f ! -name damage -exec cksum {} + | sort)"
 check_lacks "it has helped nobody to lead" 'role="leader"' sed -n '/Serving clients/h;//!H;${x;p}' "$DIR/m3.log"
 store_start 1
 eventually 10 healthy 1 3
