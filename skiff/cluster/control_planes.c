@@ -76,6 +76,12 @@ bool control_planes_record(const struct machine *machine, struct error **err)
     return json_file_write(STORE_RECORD_FILE, record, err);
 }
 
+bool control_planes_has_others(void)
+{
+    cleanup_json cJSON *record = json_file_read(STORE_RECORD_FILE);
+    return cJSON_GetArraySize(json_get(record, "members")) > 0;
+}
+
 cJSON *control_planes_with_store(void)
 {
     cleanup_json cJSON *known = control_planes_known();

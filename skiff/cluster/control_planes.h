@@ -10,6 +10,8 @@ void control_planes_add_from(cJSON *hosts, const char *config_directory);
 cJSON *control_planes_known(void);
 /* Records the members of the local store, if it answers, for the time when it does not. */
 bool control_planes_record(const struct machine *machine, struct error **err);
+/* Whether that record names another member. */
+bool control_planes_has_others(void);
 /* Those of the known hosts on which a store accepts connections, as a new array. */
 cJSON *control_planes_with_store(void);
 /* The client URL of another member that has a quorum, or NULL. A cluster_id of 0 matches any. The

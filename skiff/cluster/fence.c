@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include "common/base/mem.h"
 #include "skiff/base/files.h"
+#include "skiff/base/problems.h"
 #include "skiff/cluster/store.h"
 #include "skiff/cluster/store_data.h"
 
@@ -64,11 +65,5 @@ bool fence_check(const struct machine *machine, struct error **err)
 {
     cleanup_free char *path = store_data_path(machine, MARK);
     cleanup_free char *successor = file_text(path);
-    if (successor)
-        error_setf(
-            err,
-            "this control plane is stopped, because the cluster continues without it at %s; "
-            "save its data with `skiff backup` if you need it, then run `skiff reset` and join again",
-            successor);
-    return !successor;
+    return !successor || problem_set(err, PROBLEM_MEMBER_REPLACED, ARGV(successor));
 }

@@ -11,6 +11,7 @@
 #include "common/base/mem.h"
 #include "skiff/base/console.h"
 #include "skiff/base/network.h"
+#include "skiff/base/problems.h"
 #include "skiff/base/process.h"
 #include "skiff/cluster/api.h"
 #include "skiff/cluster/reachability.h"
@@ -44,23 +45,20 @@ static bool services_are_programmed(void *argument, struct error **err)
                     -1, &rules, NULL) &&
         strstr(buf_str(&rules), "jump"))
         return true;
-    error_setf(err, "kube-proxy has not written the rules for Services; see its log");
-    return false;
+    return problem_set(err, PROBLEM_SERVICE_RULES_MISSING, NULL);
 }
 
 static bool api_answers(void *argument, struct error **err)
 {
     const struct test *test = argument;
     cleanup_free char *address = machine_service_address(test->machine, API_SERVICE_OFFSET);
-    cleanup_close int fd = probe_pod_connect(test->pod, SOCK_STREAM, address, HTTPS_PORT, err);
+    cleanup_free char *port = mem_printf("%d", API_PORT);
+    cleanup_error struct error *failure = NULL;
+    cleanup_close int fd = probe_pod_connect(test->pod, SOCK_STREAM, address, HTTPS_PORT, &failure);
     if (fd < 0)
-        error_wrap(
-            err,
-            "a pod cannot reach the API; the control planes' firewalls must allow TCP port %d from pods",
-            API_PORT);
-    else
-        note_reached(test, "the API");
-    return fd >= 0;
+        return problem_set(err, PROBLEM_POD_TO_API_BLOCKED, ARGV(port, error_message(failure)));
+    note_reached(test, "the API");
+    return true;
 }
 
 static bool look_up(int fd, const char *name, int type, struct error **err)
@@ -88,13 +86,11 @@ static bool dns_answers(void *argument, struct error **err)
     cleanup_free char *name =
         mem_printf("kubernetes.default.svc.%s",
                    settings_text(test->machine->settings, "networking.dnsDomain"));
-    cleanup_close int fd = probe_pod_connect(test->pod, SOCK_DGRAM, address, NS_DEFAULTPORT, err);
-    if (fd < 0 || !look_up(fd, name, strchr(address, ':') ? ns_t_aaaa : ns_t_a, err)) {
-        error_wrap(
-            err,
-            "a pod cannot reach the cluster's DNS; every node's firewall must forward the pods' packets");
-        return false;
-    }
+    cleanup_error struct error *failure = NULL;
+    cleanup_close int fd =
+        probe_pod_connect(test->pod, SOCK_DGRAM, address, NS_DEFAULTPORT, &failure);
+    if (fd < 0 || !look_up(fd, name, strchr(address, ':') ? ns_t_aaaa : ns_t_a, &failure))
+        return problem_set(err, PROBLEM_POD_TO_DNS_BLOCKED, ARGV(error_message(failure)));
     note_reached(test, "DNS");
     return true;
 }
@@ -157,22 +153,12 @@ static bool node_answers(void *argument, struct error **err)
     cleanup_free char *gateway = reachability_gateway(test->node, err);
     if (!gateway)
         return false;
+    cleanup_error struct error *failure = NULL;
     cleanup_close int fd = probe_pod_connect(test->pod, SOCK_STREAM, gateway,
-                                             reachability_kubelet_port(test->node), err);
-    if (fd < 0) {
-        error_wrap(
-            err,
-            "a pod cannot reach the node %s; the firewalls of both machines must allow the pods' packets",
-            name);
-        return false;
-    }
-    if (carries_full_segment(fd))
-        return true;
-    error_setf(
-        err,
-        "small packets from a pod reach the node %s, but full-sized ones are lost; lower the MTU of both machines' interfaces to what the network between them carries, and reboot them",
-        name);
-    return false;
+                                             reachability_kubelet_port(test->node), &failure);
+    if (fd < 0)
+        return problem_set(err, PROBLEM_POD_TO_NODE_BLOCKED, ARGV(name, error_message(failure)));
+    return carries_full_segment(fd) || problem_set(err, PROBLEM_LARGE_PACKETS_LOST, ARGV(name));
 }
 
 static bool check_nodes(struct test *test, struct error **err)

@@ -5,28 +5,29 @@
 #include "common/base/text.h"
 #include "skiff/base/console.h"
 #include "skiff/base/network.h"
+#include "skiff/base/problems.h"
 #include "skiff/cluster/api.h"
 
 enum { NODES_MAX = 20, CONNECT_TIMEOUT_MS = 1500 };
 
+static const char *name_of(const cJSON *node)
+{
+    return json_str_or(node, "metadata.name", "");
+}
+
 static void explain_pod_network(const cJSON *node, const char *gateway, struct error **err)
 {
-    const char *name = json_str(node, "metadata.name"), *address = node_address(node);
+    const char *name = name_of(node), *address = node_address(node);
     cleanup_free char *device = network_route_interface(gateway);
     int port = !device                              ? 0
                : strcmp(device, "skiff-vxlan") == 0 ? VXLAN_PORT
                : strcmp(device, "skiff-wg") == 0    ? WIREGUARD_PORT
                                                     : 0;
+    cleanup_free char *port_text = mem_printf("%d", port);
     if (port)
-        error_setf(err,
-                   "the pods of %s cannot be reached; allow UDP port %d in both directions "
-                   "between this machine and %s",
-                   name, port, address);
+        problem_set(err, PROBLEM_TUNNEL_BLOCKED, ARGV(name, port_text, address));
     else
-        error_setf(err,
-                   "the pods of %s cannot be reached at %s; if the network drops packets with pod "
-                   "addresses, set networking.backend to vxlan on all machines",
-                   name, gateway);
+        problem_set(err, PROBLEM_POD_PACKETS_DROPPED, ARGV(name, gateway));
 }
 
 int reachability_kubelet_port(const cJSON *node)
@@ -40,8 +41,7 @@ char *reachability_gateway(const cJSON *node, struct error **err)
     cleanup_free char *route = network_overlapping_route(range);
     if (route)
         return network_nth_address(range, 1);
-    error_setf(err, "there is no route to the pods of %s; see kube-proxy's log",
-               json_str(node, "metadata.name"));
+    problem_set(err, PROBLEM_ROUTE_MISSING, ARGV(name_of(node)));
     return NULL;
 }
 
@@ -66,8 +66,7 @@ cJSON *reachability_other_nodes(const struct machine *machine, struct kube_clien
     cJSON *others = nodes ? cJSON_CreateArray() : NULL;
     const cJSON *node;
     cJSON_ArrayForEach (node, json_get(nodes, "items"))
-        if (node_is_ready(node) &&
-            strcmp(json_str_or(node, "metadata.name", ""), machine_name(machine)) != 0)
+        if (node_is_ready(node) && strcmp(name_of(node), machine_name(machine)) != 0)
             cJSON_AddItemToArray(others, copy_for_test(machine, node));
     return others;
 }
@@ -78,9 +77,9 @@ static bool path_works(void *argument, struct error **err)
     const char *address = node_address(node);
     int port = reachability_kubelet_port(node);
     if (!network_can_connect(address, port, CONNECT_TIMEOUT_MS, NULL)) {
-        error_setf(err, "TCP port %d of %s (%s) is blocked, or that machine is down", port,
-                   json_str(node, "metadata.name"), address);
-        return false;
+        cleanup_free char *port_text = mem_printf("%d", port);
+        return problem_set(err, PROBLEM_KUBELET_PORT_BLOCKED,
+                           ARGV(port_text, name_of(node), address));
     }
     if (!json_str(node, "spec.podCIDR"))
         return true;
@@ -100,11 +99,9 @@ static bool path_works_across_nat(void *argument, struct error **err)
     if (!json_str(node, "spec.podCIDR"))
         return true;
     cleanup_free char *gateway = reachability_gateway(node, NULL);
-    if (gateway &&
-        network_can_connect(gateway, reachability_kubelet_port(node), CONNECT_TIMEOUT_MS, NULL))
-        return true;
-    error_setf(err, "the pods of %s cannot be reached across NAT", json_str(node, "metadata.name"));
-    return false;
+    return (gateway && network_can_connect(gateway, reachability_kubelet_port(node),
+                                           CONNECT_TIMEOUT_MS, NULL)) ||
+           problem_set(err, PROBLEM_NAT_NEEDS_WIREGUARD, ARGV(name_of(node)));
 }
 
 static bool check_node(const struct machine *machine, cJSON *node, int64_t patience_ms,
@@ -113,21 +110,12 @@ static bool check_node(const struct machine *machine, cJSON *node, int64_t patie
     if (!node_is_behind_nat(node) &&
         !settings_bool(machine->settings, "nodeRegistration.behindNAT"))
         return wait_until(patience_ms, path_works, node, err);
-    bool encrypts = same_text(settings_text(machine->settings, "networking.backend"), "wireguard");
-    cleanup_error struct error *failure = NULL;
+    if (!same_text(settings_text(machine->settings, "networking.backend"), "wireguard"))
+        return wait_until(patience_ms, path_works_across_nat, node, err);
     /* The first handshake may come before the peer knows the key, and is repeated after 5 s. */
-    if (wait_until(encrypts ? 3 * patience_ms : patience_ms, path_works_across_nat, node, &failure))
-        return true;
-    if (encrypts)
-        error_setf(err,
-                   "%s; allow UDP port %d to the nodes that are not behind NAT, and set "
-                   "localAPIEndpoint.publicAddress on those whose address is forwarded",
-                   error_message(failure), WIREGUARD_PORT);
-    else
-        error_setf(
-            err, "%s; set networking.backend to wireguard and run `skiff upgrade` on all machines",
-            error_message(failure));
-    return false;
+    cleanup_free char *port = mem_printf("%d", WIREGUARD_PORT);
+    return wait_until(3 * patience_ms, path_works_across_nat, node, NULL) ||
+           problem_set(err, PROBLEM_NAT_TUNNEL_BLOCKED, ARGV(name_of(node), port));
 }
 
 bool reachability_check(const struct machine *machine, int64_t patience_ms, struct error **err)

@@ -183,6 +183,15 @@ static bool set_peer_url(const struct machine *machine, const char *url, const c
     return answer != NULL;
 }
 
+bool store_delete_key(const struct machine *machine, const char *url, const char *key,
+                      struct error **err)
+{
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    set_bytes(request, "key", key);
+    cleanup_json cJSON *answer = call(machine, url, "/v3/kv/deleterange", request, err);
+    return answer != NULL;
+}
+
 /* Until its lease ends, the former address would get a share of the pods' requests to the API. If
  * another apiserver has that address now, it writes the key again. */
 static void forget_former_apiserver(const struct machine *machine, const char *url)
@@ -190,10 +199,8 @@ static void forget_former_apiserver(const struct machine *machine, const char *u
     const char *former = json_str(machine->state, "formerAddress");
     if (!former)
         return;
-    cleanup_free char *key = mem_printf("/registry/masterleases/%s", former);
-    cleanup_json cJSON *request = cJSON_CreateObject();
-    set_bytes(request, "key", key);
-    cJSON_Delete(call(machine, url, "/v3/kv/deleterange", request, NULL));
+    cleanup_free char *key = mem_printf(STORE_APISERVER_LEASES "%s", former);
+    store_delete_key(machine, url, key, NULL);
 }
 
 /* Two members cannot have one URL. The one that had ours gets its name in place of an address,
@@ -261,8 +268,20 @@ bool store_get_status(const struct machine *machine, const char *url, struct sto
         .cluster_id = strtoull(json_str_or(answer, "header.cluster_id", "0"), NULL, 10),
         .revision = number_at(answer, "header.revision"),
         .last_index = number_at(answer, "raftIndex"),
-        .size_bytes = number_at(answer, "dbSize")};
+        .size_bytes = number_at(answer, "dbSize"),
+        .has_leader = number_at(answer, "leader") != 0};
     return answer != NULL;
+}
+
+cJSON *store_alarms(const struct machine *machine, const char *url)
+{
+    cleanup_json cJSON *request = cJSON_CreateObject();
+    cleanup_json cJSON *answer = call(machine, url, "/v3/maintenance/alarm", request, NULL);
+    cJSON *names = cJSON_CreateArray();
+    const cJSON *alarm;
+    cJSON_ArrayForEach (alarm, json_get(answer, "alarms"))
+        json_append_str(names, json_str_or(alarm, "alarm", ""));
+    return names;
 }
 
 int64_t store_confirm_revision(const struct machine *machine, const char *url, struct error **err)

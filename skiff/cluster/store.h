@@ -2,6 +2,9 @@
 #pragma once
 #include "skiff/machine/machine.h"
 
+/* Below this prefix, each running apiserver has a key that is its address. */
+#define STORE_APISERVER_LEASES "/registry/masterleases/"
+
 /* The URL of the member on a host; with host NULL, that of this machine's store, local or external.
  * The caller frees it. */
 char *store_client_url(const struct machine *machine, const char *host);
@@ -28,9 +31,12 @@ bool store_is_healthy(const struct machine *machine, const char *url, struct err
 struct store_status {
     uint64_t cluster_id;
     int64_t revision, last_index, size_bytes;
+    bool has_leader;
 };
 bool store_get_status(const struct machine *machine, const char *url, struct store_status *status,
                       struct error **err);
+/* The raised alarms, such as "NOSPACE", as a new array. It is empty if the store does not say. */
+cJSON *store_alarms(const struct machine *machine, const char *url);
 /* Returns a revision that includes every write acknowledged so far, once the member has applied
  * it. That needs a quorum; the result is 0 on failure. */
 int64_t store_confirm_revision(const struct machine *machine, const char *url, struct error **err);
@@ -50,6 +56,9 @@ bool store_replace_value(const struct machine *machine, const char *url, const c
 /* Writes a key with an empty value. */
 bool store_put_key(const struct machine *machine, const char *url, const char *key,
                    struct error **err);
+/* A key that does not exist is no error. */
+bool store_delete_key(const struct machine *machine, const char *url, const char *key,
+                      struct error **err);
 /* Writes what `etcdctl snapshot save` would write. If the store answers that it cannot make a
  * snapshot, the error has this reason. */
 #define STORE_REFUSED_SNAPSHOT "SnapshotRefused"

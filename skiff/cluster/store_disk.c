@@ -12,6 +12,7 @@
 #include "common/linux/disks.h"
 #include "skiff/base/files.h"
 #include "skiff/base/json_file.h"
+#include "skiff/base/problems.h"
 #include "skiff/base/tree.h"
 #include "skiff/cluster/control_planes.h"
 #include "skiff/cluster/store_data.h"
@@ -28,20 +29,22 @@ static int64_t generation_of_data(const struct machine *machine)
 
 bool store_disk_check(const struct machine *machine, struct error **err)
 {
+    return store_disk_check_naming(machine, "BACKUP", err);
+}
+
+bool store_disk_check_naming(const struct machine *machine, const char *backup, struct error **err)
+{
     cleanup_json cJSON *record = json_file_read(STORE_RECORD_FILE);
     bool exists = store_data_exists(machine);
     if (exists && generation_of_data(machine) >= json_int(record, "generation", 0))
         return true;
     cleanup_free char *data = store_data_path(machine, "");
     const char *mount = json_str_or(record, "mountPoint", "/");
-    bool has_disk = strcmp(mount, "/") != 0;
-    error_setf(err, "the store's data in %s is %s; waiting for its disk%s%s. If it is lost, %s",
-               data, exists ? "an old copy" : "missing", has_disk ? " to be mounted on " : "",
-               has_disk ? mount : "",
-               cJSON_GetArraySize(json_get(record, "members")) > 0
-                   ? "an empty disk is filled from a majority of the control planes"
-                   : "run `skiff restore BACKUP`");
-    return false;
+    cleanup_free char *place =
+        same_text(mount, "/") ? mem_strdup("") : mem_printf(" to be mounted on %s", mount);
+    return problem_set(
+        err, control_planes_has_others() ? PROBLEM_MEMBER_DATA_MISSING : PROBLEM_STORE_DATA_MISSING,
+        ARGV(data, exists ? "an old copy" : "missing", place, backup));
 }
 
 static bool leads_through_dangling_link(const char *path)

@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/timefmt.h"
+#include "skiff/base/problems.h"
 #include "skiff/cluster/control_planes.h"
 #include "skiff/cluster/fence.h"
 #include "skiff/cluster/store_data.h"
@@ -9,13 +10,22 @@
 
 enum { WAIT_MS = 4000, POLL_MS = 250 };
 
-bool store_guard_check_data(const struct machine *machine, struct error **err)
+bool store_guard_check_replacement(const struct machine *machine, struct error **err)
 {
     const char *command = json_str(machine->state, "replacing.command");
-    if (command) {
-        error_setf(err, "`skiff %s` has not finished; run it again", command);
+    if (!command)
+        return true;
+    cleanup_free char *backup =
+        problem_quote(json_str_or(machine->state, "replacing.backup", "BACKUP"));
+    cleanup_free char *words =
+        same_text(command, "restore") ? mem_printf("restore %s", backup) : mem_strdup(command);
+    return problem_set(err, PROBLEM_REPLACEMENT_UNFINISHED, ARGV(command, words));
+}
+
+bool store_guard_check_data(const struct machine *machine, struct error **err)
+{
+    if (!store_guard_check_replacement(machine, err))
         return false;
-    }
     /* `init` and `join` begin without data. */
     bool had_data =
         json_bool(machine->state, "complete", false) || json_get(machine->state, "replacedStores");
@@ -37,7 +47,7 @@ static bool check_component(const struct machine *machine, const char *component
            fence_check(machine, err);
 }
 
-bool store_guard_holds(const struct machine *machine, const char *component)
+static bool is_held(const struct machine *machine, const char *component)
 {
     return !check_component(machine, component, NULL);
 }
@@ -67,8 +77,7 @@ static bool prepare_repair(const struct machine *machine)
 bool store_guard_wait(const struct machine *machine, const char *component, struct error **err)
 {
     bool is_store = strcmp(component, "etcd-lite") == 0;
-    for (int waited = 0; waited < WAIT_MS && store_guard_holds(machine, component);
-         waited += POLL_MS) {
+    for (int waited = 0; waited < WAIT_MS && is_held(machine, component); waited += POLL_MS) {
         if (is_store && prepare_repair(machine))
             return true;
         time_sleep_ms(POLL_MS);

@@ -7,8 +7,8 @@
 bool store_guard_check(const struct machine *machine, struct error **err);
 /* The same, but accepts the data of a former control plane, which the user may still want. */
 bool store_guard_check_data(const struct machine *machine, struct error **err);
-/* Whether such a problem is the reason why a component does not run. */
-bool store_guard_holds(const struct machine *machine, const char *component);
+/* Only the part of that which finds an interrupted restore or recovery. */
+bool store_guard_check_replacement(const struct machine *machine, struct error **err);
 /* Call this before a component is executed. It fails if the component may not start within a few
  * seconds. The service manager then tries again, with a new view of the mounts. */
 bool store_guard_wait(const struct machine *machine, const char *component, struct error **err);

@@ -15,6 +15,7 @@
 #include "skiff/cluster/pod_paths.h"
 #include "skiff/cluster/reachability.h"
 #include "skiff/cluster/store.h"
+#include "skiff/cluster/store_diagnosis.h"
 #include "skiff/cluster/worker_credentials.h"
 #include "skiff/commands/network_test.h"
 #include "skiff/commands/steps.h"
@@ -76,7 +77,7 @@ static bool check_earlier_join(const struct machine *machine, bool control_plane
         error_setf(err, "this machine is a %s of this cluster; run `skiff leave` first",
                    machine_is_worker(machine) ? "worker" : "control plane");
     else
-        return true;
+        return store_check_not_removed(machine, err);
     return false;
 }
 

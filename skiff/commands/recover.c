@@ -8,6 +8,7 @@
 #include "skiff/cluster/fence.h"
 #include "skiff/cluster/store.h"
 #include "skiff/cluster/store_data.h"
+#include "skiff/cluster/store_diagnosis.h"
 #include "skiff/cluster/store_guard.h"
 #include "skiff/cluster/workspace.h"
 #include "skiff/commands/replacement.h"
@@ -18,6 +19,14 @@ static bool was_interrupted(const struct machine *machine)
     return strcmp(json_str_or(machine->state, "replacing.command", ""), "recover") == 0;
 }
 
+static void refuse_beside_quorum(const struct machine *machine, const char *host,
+                                 struct error **err)
+{
+    if (store_check_not_removed(machine, err))
+        error_setf(err, "`skiff status` says what is wrong with this machine");
+    error_wrap(err, "the control plane at %s has a quorum, so the cluster needs no recovery", host);
+}
+
 static bool check_survivor(const struct machine *machine, const char *host, struct error **err)
 {
     cleanup_free char *own_url = store_client_url(machine, NULL);
@@ -26,10 +35,7 @@ static bool check_survivor(const struct machine *machine, const char *host, stru
     if (!store_get_status(machine, url, &other, NULL))
         return true;
     if (store_confirm_revision(machine, url, NULL))
-        error_setf(err,
-                   "the control plane at %s has a quorum, so the cluster needs no recovery; `skiff "
-                   "status` says what is wrong with this machine",
-                   host);
+        refuse_beside_quorum(machine, host, err);
     else if (!store_get_status(machine, own_url, &own, NULL))
         error_setf(err,
                    "the store runs at %s but not here; start it with `skiff upgrade`, or run "
@@ -103,7 +109,7 @@ static bool report_quorum(const struct machine *machine, const char *url, struct
 
 static const char *question_for(const struct machine *machine)
 {
-    return fence_check(machine, NULL)
+    return fence_check(machine, NULL) && store_check_not_removed(machine, NULL)
                ? "This machine becomes the only control plane. Go on only if the others are lost, "
                  "and not just unreachable."
                : "The cluster has continued without this control plane. This returns to its older "

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
+#include "skiff/base/network.h"
 #include "skiff/base/tree.h"
 #include "skiff/cluster/api.h"
 #include "skiff/cluster/backup_config.h"
@@ -18,6 +19,7 @@
 #include "skiff/machine/drop_ins.h"
 #include "skiff/node/services.h"
 
+#define LEASES "/registry/leases/kube-system/"
 enum { REVISION_GAP = 1000000000 };
 
 /* What the steps need besides the machine. */
@@ -84,6 +86,10 @@ static bool record_beginning(struct machine *machine, struct error **err)
     json_set(machine->state, "formerControlPlanes", former);
     fence_note_replaced(machine);
     json_set_str(machine->state, "replacing.command", replacement.invocation->argv[0]);
+    const char *given = invocation_argument(replacement.invocation, 0);
+    cleanup_free char *backup = given ? realpath(given, NULL) : NULL;
+    if (backup)
+        json_set_str(machine->state, "replacing.backup", backup);
     json_set_str(machine->state, "replacing.kept", replacement.kept);
     json_remove(machine->state, "server");
     json_remove(machine->state, "left");
@@ -107,6 +113,33 @@ static bool replace_data(struct machine *machine, struct error **err)
     return machine_save_state(machine, err);
 }
 static const struct step step_replace_data = {"Replace the store's data", replace_data, NULL};
+
+static bool delete_former_leases(void *argument, struct error **err)
+{
+    const struct machine *machine = argument;
+    cleanup_free char *url = store_client_url(machine, NULL);
+    cleanup_json cJSON *apiservers = store_list_keys(machine, url, STORE_APISERVER_LEASES, err);
+    const cJSON *address;
+    cJSON_ArrayForEach (address, apiservers) {
+        cleanup_free char *key = mem_printf(STORE_APISERVER_LEASES "%s", address->string);
+        if (!network_has_address(address->string) && !store_delete_key(machine, url, key, err))
+            return false;
+    }
+    return apiservers && store_delete_key(machine, url, LEASES "kube-controller-manager", err) &&
+           store_delete_key(machine, url, LEASES "kube-scheduler", err);
+}
+
+/* The data names apiservers and leaders that no longer run. Until their leases expired, the former
+ * would get a share of the pods' requests, and no controller would remove the lost nodes'
+ * endpoints. This only saves time, and the next step reports a store that fails. */
+static bool start_store(struct machine *machine, struct error **err)
+{
+    if (!services_start(machine, "etcd-lite", err))
+        return false;
+    wait_until(machine_timeout_ms(machine) / 8, delete_former_leases, machine, NULL);
+    return true;
+}
+static const struct step step_start_store = {"Start the store", start_store, NULL};
 
 /* The node controller would take a minute to notice. Until then, these nodes' pods would get a
  * share of the Services' traffic, and `skiff join` tests all ready nodes. */
@@ -146,7 +179,7 @@ static const struct step step_exclude_former_members = {"Exclude the former cont
 bool replacement_start(const struct invocation *invocation, struct machine *machine,
                        struct error **err)
 {
-    return steps_run(STEPS(&step_sign_certificates, &step_install_services,
+    return steps_run(STEPS(&step_sign_certificates, &step_install_services, &step_start_store,
                            &step_start_control_plane, &step_exclude_former_members,
                            &step_apply_bootstrap_objects, &step_apply_addons, &step_start_runtime,
                            &step_start_node, &step_wait_for_node, &step_finish),
