@@ -2,6 +2,7 @@
 #include "common/api/volumes.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "skiff/base/problems.h"
 
 /* An event outlives its cause by an hour. */
 static bool still_waits(struct kube_client *client, const cJSON *reference)
@@ -31,10 +32,10 @@ bool volume_waits_check(struct kube_client *client, struct error **err)
             still_waits(client, json_get(event, "involvedObject")))
             newest = event;
     if (newest)
-        error_setf(err, "the pod %s/%s on %s is %s",
-                   json_str_or(newest, "involvedObject.namespace", ""),
-                   json_str_or(newest, "involvedObject.name", ""),
-                   json_str_or(newest, "source.host", "its node"),
-                   strstr(json_str(newest, "message"), VOLUME_DATA_MISSING));
+        problem_set(err, PROBLEM_VOLUME_DATA_MISSING,
+                    ARGV(json_str_or(newest, "involvedObject.namespace", ""),
+                         json_str_or(newest, "involvedObject.name", ""),
+                         json_str_or(newest, "source.host", "its node"),
+                         strstr(json_str(newest, "message"), VOLUME_DATA_MISSING)));
     return events && !newest;
 }

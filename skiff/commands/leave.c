@@ -6,6 +6,7 @@
 #include "common/base/names.h"
 #include "skiff/cluster/drain.h"
 #include "skiff/cluster/store.h"
+#include "skiff/cluster/store_diagnosis.h"
 #include "skiff/commands/reset.h"
 #include "skiff/node/services.h"
 #include "skiff/cluster/revocation.h"
@@ -180,7 +181,8 @@ static bool run(const struct invocation *invocation, struct error **err)
     const char *name = invocation_argument(invocation, 0);
     if (name && strcmp(name, machine_name(&machine)) != 0)
         return remove_other(invocation, &machine, name, err);
-    if (!check_others_remain(&machine, err) ||
+    if ((has_not_left(&machine) && !store_check_not_removed(&machine, err)) ||
+        !check_others_remain(&machine, err) ||
         !invocation_confirm(invocation,
                             "This moves the pods to other nodes and removes Skiff's services and "
                             "files from this machine. Volumes and backups stay.",

@@ -45,6 +45,7 @@ echo "-- a second control plane"
 must "it joins" join_cluster two --control-plane
 recovers "and is removed" on one skiff leave two --yes
 recovers "recover there points to reset" fails_with 'was removed.*skiff reset' on two skiff recover --yes
+check_fails "so does leave" 'was removed.*skiff reset' on two skiff leave --yes
 check_fails "and so does join" 'was removed.*skiff reset' join_cluster two --control-plane
 cured two member-removed both follow two 'skiff reset' -- follow_join two
 recovers "both nodes serve DNS" serves_dns one two
