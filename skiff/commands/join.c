@@ -26,6 +26,8 @@
 #include "skiff/machine/identity.h"
 #include "skiff/node/validation.h"
 #include "skiff/cluster/key_record.h"
+#include "skiff/machine/supplied_files.h"
+#include "skiff/upgrade/transition.h"
 
 enum { CONNECT_TIMEOUT_MS = 3000 };
 
@@ -105,7 +107,7 @@ static bool write_credentials(struct machine *machine, struct error **err)
         .server = join.discovery.server, .user = "tls-bootstrap-token-user", .token = bearer};
     /* Running ones would not look at the new token or address. */
     return services_stop(machine, "kubelet", err) && services_stop(machine, "kube-proxy", err) &&
-           file_write(CA_FILE, join.discovery.ca, 0644, err) &&
+           supplied_replace(CA_FILE, join.discovery.ca, 0644, err) &&
            kubeconfig_write(machine, BOOTSTRAP_KUBECONFIG, &config, err) &&
            (!file_exists(KUBELET_KUBECONFIG) ||
             kubeconfig_set_server(KUBELET_KUBECONFIG, join.discovery.server, err)) &&
@@ -234,7 +236,7 @@ static bool prepare(const struct invocation *invocation, struct machine *machine
     json_set_str(machine->state, "server", join.discovery.server);
     machine_record_ranges(machine, join.discovery.settings);
     detect_nat(machine);
-    return settings_validate(settings, err) && machine_check_unchanged(machine, err) &&
+    return settings_validate(settings, err) && transition_check(machine, err) &&
            machine_identify(machine, join.discovery.host, err) &&
            discovery_check_name(&join.discovery, machine, err) && preflight_run(machine, err) &&
            validation_check_flags(machine, false, err);
@@ -248,10 +250,10 @@ static bool prepare_and_join(const struct invocation *invocation, struct error *
     const char *role = machine_is_worker(&machine) ? "worker" : "control plane";
     printf("Joining %s as the %s %s at %s.\n", join.discovery.server, role, machine_name(&machine),
            machine_address(&machine));
-    if (!steps_run(STEPS(&step_write_credentials, &step_sign_certificates, &step_install_services,
-                         &step_become_member, &step_start_control_plane, &step_start_runtime,
-                         &step_bootstrap_kubelet, &step_start_node, &step_wait_for_node,
-                         &step_finish, &step_test_paths),
+    if (!steps_run(STEPS(&step_write_credentials, &step_sign_certificates, &step_stop_pods,
+                         &step_install_services, &step_become_member, &step_start_control_plane,
+                         &step_start_runtime, &step_bootstrap_kubelet, &step_start_node,
+                         &step_wait_for_node, &step_finish, &step_test_paths),
                    &machine, invocation, err))
         return false;
     if (invocation_has(invocation, "dry-run"))

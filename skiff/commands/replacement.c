@@ -179,10 +179,11 @@ static const struct step step_exclude_former_members = {"Exclude the former cont
 bool replacement_start(const struct invocation *invocation, struct machine *machine,
                        struct error **err)
 {
-    return steps_run(STEPS(&step_sign_certificates, &step_install_services, &step_start_store,
-                           &step_start_control_plane, &step_exclude_former_members,
-                           &step_apply_bootstrap_objects, &step_apply_addons, &step_start_runtime,
-                           &step_start_node, &step_wait_for_node, &step_finish),
+    return steps_run(STEPS(&step_sign_certificates, &step_stop_pods, &step_install_services,
+                           &step_start_store, &step_start_control_plane,
+                           &step_exclude_former_members, &step_apply_bootstrap_objects,
+                           &step_apply_addons, &step_start_runtime, &step_start_node,
+                           &step_wait_for_node, &step_finish),
                      machine, invocation, err);
 }
 

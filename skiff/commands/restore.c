@@ -20,6 +20,7 @@
 #include "skiff/node/preflight.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/pki/encryption_file.h"
+#include "skiff/upgrade/transition.h"
 
 /* A backup without keys can be restored where the keys still are. */
 static bool check_keys(struct backup_content *content, struct error **err)
@@ -127,7 +128,9 @@ static bool prepare(const struct invocation *invocation, struct machine *machine
                         " with tar and restore it with `etcdctl snapshot restore`");
         return false;
     }
-    return machine_check_unchanged(machine, err) && machine_identify(machine, NULL, err) &&
+    return (!replacement_changes_settings(invocation) ||
+            transition_check_for_restore(machine, err)) &&
+           machine_identify(machine, NULL, err) &&
            check_no_other_control_plane(machine, content, err) && preflight_run(machine, err) &&
            (!store_data_exists(machine) ||
             invocation_confirm(

@@ -3,6 +3,7 @@
  * is down. */
 #include <string.h>
 #include <sys/statvfs.h>
+#include <sys/param.h>
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/tls/x509.h"
@@ -72,7 +73,10 @@ void status_check_certificates(struct report *report)
     }
     int64_t left = earliest - time_now_seconds();
     /* The kubelet rotates its own after 90 percent of their lifetime at the latest. */
-    if (left >= settings_duration_ms(machine->settings, "certificateValidityPeriod") / 1000 / 20)
+    int64_t margin =
+        settings_duration_ms(machine->settings, "certificateValidityPeriod") / 1000 / 20;
+    /* The CAs do not last longer with a longer period. */
+    if (left >= MIN(margin, 90 * DAY_SECONDS))
         report_ok("certificates", "valid for %lld more days", (long long)(left / DAY_SECONDS));
     else if (report->has_cause)
         report_skipped("certificates", NULL);

@@ -74,11 +74,12 @@ static bool is_so_already(const struct machine *from, const struct machine *to,
 }
 
 static bool check_fixed_settings(const struct machine *from, const struct machine *to,
-                                 struct error **err)
+                                 bool keeps_store, struct error **err)
 {
     for (const struct setting *setting = settings_table; setting->path; setting++) {
-        if (setting->changes->kind != CHANGE_NEVER || !is_changed(from, to, setting) ||
-            is_so_already(from, to, setting))
+        if (setting->changes->kind != CHANGE_NEVER ||
+            (!keeps_store && setting->changes->exception == IF_DATA_IS_THERE) ||
+            !is_changed(from, to, setting) || is_so_already(from, to, setting))
             continue;
         error_setf(err, "%s cannot be changed on a machine that is set up: %s", setting->path,
                    setting->changes->note);
@@ -138,7 +139,7 @@ static bool check_one_way_settings(const struct machine *from, const struct mach
     return false;
 }
 
-bool transition_check(const struct machine *wanted, struct error **err)
+static bool check(const struct machine *wanted, bool keeps_store, struct error **err)
 {
     const struct machine applied = {.settings = json_path(wanted->state, "applied.settings"),
                                     .state = wanted->state};
@@ -147,11 +148,21 @@ bool transition_check(const struct machine *wanted, struct error **err)
     if (!applied.settings || !json_bool(wanted->state, "complete", false))
         return true;
     /* Without rollback, services may run from the new settings already, and the store be down. */
-    bool may_read_store = settings_bool(applied.settings, "upgrade.rollback");
-    return check_fixed_settings(&applied, wanted, err) &&
+    bool may_read_store = keeps_store && settings_bool(applied.settings, "upgrade.rollback");
+    return check_fixed_settings(&applied, wanted, keeps_store, err) &&
            setting_checks_run(applied.settings, wanted, err) &&
            (!may_read_store || check_one_way_settings(&applied, wanted, err)) &&
-           addons_check_names(applied.settings, wanted, err);
+           (!keeps_store || addons_check_names(applied.settings, wanted, err));
+}
+
+bool transition_check(const struct machine *wanted, struct error **err)
+{
+    return check(wanted, true, err);
+}
+
+bool transition_check_for_restore(const struct machine *wanted, struct error **err)
+{
+    return check(wanted, false, err);
 }
 
 bool transition_can_return(const struct machine *machine, const cJSON *tried)
