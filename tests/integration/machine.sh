@@ -209,8 +209,8 @@ check_output "whose files are untouched" '^keep$' cat "$root/srv/precious/file"
 check_output "the volume's data is kept" "^$written\$" sh -c "cat $root/var/lib/skiff/volumes/*/index.html"
 check "of the cached CNI results, only that of another runtime is left" sh -ec "rm '$results/cni-loopback-other-lo'; rmdir '$results' '${results%/*}'"
 on Edge sh -c 'umount /var/lib/kubelet/mounted && rmdir /var/lib/kubelet/mounted /var/lib/kubelet; systemctl stop containerd'
-check "the user's manifest and certificate are kept, and no other file" on Edge sh -ec \
-    'cd /etc/kubernetes; rm addons/web.yaml pki/oidc-ca.crt; find . -type f; rmdir addons pki ../kubernetes'
+check "the user's settings, manifest and certificate are kept, and no other file" on Edge sh -ec \
+    'cd /etc/kubernetes; rm skiff.yaml addons/web.yaml pki/oidc-ca.crt; find . -type f; rmdir addons pki ../kubernetes'
 check_empty "no rule, link, mount, process or unit is left" traces Edge
 check "volumes are deleted on request" on Edge skiff reset --yes --delete-volumes
 check "the package is purged" on Edge dpkg --purge skiff

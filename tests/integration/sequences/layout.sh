@@ -52,5 +52,5 @@ lay_out() { # machine
 files_of_skiff() {
     on "$1" bash -c '
         for top in "$@" /var/log/containers /var/lib/cni /var/lib/skiff-restore; do [ ! -d "$top" ] || find "$top/" ! -xtype d; done |
-            grep -vxFf /root/foreign | grep -vE "/volumes/pvc-|\.tar\.gz|/skiff\.yaml\.rejected|\.[[:alnum:]]{6}$" | sort -u' - "${DIRECTORIES[@]}"
+            grep -vxFf /root/foreign | grep -vE "/volumes/pvc-|\.tar\.gz|/skiff\.yaml($|\.rejected)|\.[[:alnum:]]{6}$" | sort -u' - "${DIRECTORIES[@]}"
 }
