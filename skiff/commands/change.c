@@ -273,9 +273,7 @@ static bool keep_what_reads_the_store(struct change *change, const cJSON *tried,
                  setting->path);
     cleanup_json cJSON *settings = json_dup(json_path(machine->state, "applied.settings"));
     transition_keep_one_way(settings, tried);
-    cleanup_json cJSON *revision = revision_new(settings, NULL);
-    json_set(machine->state, "applied.settings", json_dup(settings));
-    json_set_str(machine->state, "applied.text", json_str(revision, "text"));
+    revision_amend_settings(machine->state, settings);
     return machine_save_state(machine, err) && reload(change, err);
 }
 

@@ -89,6 +89,14 @@ void revision_record_settings(cJSON *state, const cJSON *settings)
     revision_commit(state, revision, json_bool(state, "complete", false));
 }
 
+void revision_amend_settings(cJSON *state, const cJSON *settings)
+{
+    cJSON *trial = cJSON_DetachItemFromObjectCaseSensitive(state, "trial");
+    revision_record_settings(state, settings);
+    if (trial)
+        json_set(state, "trial", trial);
+}
+
 int revision_hold_trial(struct error **err)
 {
     int fd = open(TRIAL_LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);

@@ -24,6 +24,8 @@ void revision_commit(cJSON *state, const cJSON *revision, bool remember);
 const char *revision_previous_programs(const cJSON *state);
 /* Records settings that a command other than `upgrade` puts into effect, in memory. */
 void revision_record_settings(cJSON *state, const cJSON *settings);
+/* Gives the applied revision other settings, in memory. A trial goes on. */
+void revision_amend_settings(cJSON *state, const cJSON *settings);
 
 /* Puts the state's trial in force until the returned descriptor is closed; -1 on failure. */
 int revision_hold_trial(struct error **err);
