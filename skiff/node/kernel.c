@@ -1,5 +1,8 @@
 #include "skiff/node/kernel.h"
 #include <errno.h>
+#include <linux/rtnetlink.h>
+#include <pthread.h>
+#include <sched.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/utsname.h>
@@ -7,6 +10,7 @@
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/base/process.h"
+#include "common/linux/netlink.h"
 
 #define IPV6_SETTINGS "/proc/sys/net/ipv6/conf"
 
@@ -85,4 +89,32 @@ bool kernel_prepare(const struct machine *machine, struct error **err)
     return set_value("/proc/sys/net/ipv4/ip_forward", '1', err) &&
            (!strchr(settings_text(machine->settings, "networking.podSubnet"), ':') ||
             forward_ipv6(err));
+}
+
+static bool refuses_link_type(const char *type)
+{
+    cleanup_netlink struct netlink netlink = {0};
+    if (unshare(CLONE_NEWNET) != 0 || !netlink_open(&netlink, NETLINK_ROUTE, NULL))
+        return false;
+    struct netlink_request request;
+    netlink_request_begin(&request, RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE,
+                          sizeof(struct ifinfomsg));
+    struct nlattr *info = mnl_attr_nest_start(request.header, IFLA_LINKINFO);
+    mnl_attr_put_strz(request.header, IFLA_INFO_KIND, type);
+    mnl_attr_nest_end(request.header, info);
+    return !netlink_exchange(&netlink, request.header, NULL, NULL) && errno == EOPNOTSUPP;
+}
+
+/* The namespace belongs to this thread, and ends with it. */
+static void *try_link_type(void *type)
+{
+    return refuses_link_type(type) ? NULL : type;
+}
+
+bool kernel_has_link_type(const char *type)
+{
+    pthread_t thread;
+    void *result = NULL;
+    return pthread_create(&thread, NULL, try_link_type, (void *)type) != 0 ||
+           pthread_join(thread, &result) != 0 || result;
 }

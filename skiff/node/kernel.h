@@ -10,3 +10,6 @@ bool kernel_has_cgroup_controller(const char *name);
 bool kernel_lacks_ipv6_fib(void);
 /* Loads modules and turns forwarding on. Runs at each start, so nothing is left in /etc. */
 bool kernel_prepare(const struct machine *machine, struct error **err);
+/* Creates such a link in a network namespace of its own. False only if the kernel lacks the type.
+ */
+bool kernel_has_link_type(const char *type);
