@@ -4,6 +4,7 @@
  * Keep the patterns narrow: any of these directories may be a disk with other files, and
  * "admin.conf.backup" is the user's. */
 #include "skiff/node/inventory.h"
+#include <limits.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/linux/pod_bridge.h"
@@ -154,6 +155,17 @@ static void add_interrupted_backups(const struct machine *machine, struct deleti
     deletion_add(plan, settings_text(machine->settings, "backup.directory"), pattern);
 }
 
+/* As cluster/workspace.c names them. They hold keys too, and may be shared with other machines. */
+static void add_interrupted_restores(struct deletion *plan)
+{
+    static const char *const parents[] = {"/var/tmp", "/tmp", "/dev/shm"};
+    char host[HOST_NAME_MAX + 1] = "";
+    gethostname(host, sizeof host - 1);
+    cleanup_free char *pattern = mem_printf(".skiff-restore-%s.incomplete", host);
+    for (size_t i = 0; i < ARRAY_LEN(parents); i++)
+        deletion_add(plan, parents[i], pattern);
+}
+
 static void protect_supplied_files(struct deletion *plan)
 {
     supplied_protect(plan);
@@ -172,6 +184,7 @@ void inventory_add_files(const struct machine *machine, struct deletion *plan)
     protect_user_data(machine, plan);
     protect_supplied_files(plan);
     add_interrupted_backups(machine, plan);
+    add_interrupted_restores(plan);
     add_of_containerd(plan, root, images);
     add_of_containerd(plan, settings_text(NULL, "containerd.root"), images);
     deletion_add(plan, networks, "10-skiff.conflist");
