@@ -29,9 +29,18 @@ cured one change-pending follow one 'skiff upgrade'
 cat "$pki/etcd-ca.crt" >>"$root/etc/kubernetes/clients.crt"
 cured one service-outdated follow one 'skiff upgrade'
 
-change_settings one 'apiServer: {extraArgs: {bind-address: 192.0.2.99}}'
+change_settings one 'scheduler: {extraArgs: {secure-port: 6443}}'
 must "a change fails" fails_with 'was rolled back' on one skiff upgrade
 cured one change-pending follow one 'skiff rollback'
+
+change_settings one 'scheduler: {extraArgs: {v: 3}}'
+begin_upgrade one scheduler --v=3
+on one sh -c 'systemctl stop skiff-rollback && systemctl kill --signal=KILL upgrading'
+cured one change-pending,service-outdated follow one 'skiff rollback'
+
+must "a package's programs fail" has_line 'was rolled back' "$(install_variant one crashes_later scheduler 2>&1)"
+cured one change-pending follow one 'skiff rollback'
+must "the good package is installed again" install_package one "$PACKAGE"
 
 install_runtime() { printf '#!/bin/sh\nexec runc "$@"\n' | install /dev/stdin "$root/usr/local/bin/own-runc"; }
 lose_runtime() { rm "$root/usr/local/bin/own-runc" && on one systemctl restart skiff-containerd; }
