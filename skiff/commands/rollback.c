@@ -97,8 +97,8 @@ const struct command command_rollback = {
     .summary = "Return to the previous programs and settings",
     .description =
         "Undoes the last `skiff upgrade` on this machine; each further run goes back one more. Pods\n"
-        "keep running, and the cluster's objects stay as they are. The replaced settings file is\n"
-        "saved as skiff.yaml.rejected.\n\n"
+        "keep running unless a setting needs them stopped, and your objects stay as they are. The\n"
+        "replaced settings file is saved as skiff.yaml.rejected.\n\n"
         "If a change has failed or has not been applied yet, only that change is given up.",
     .examples = "sudo skiff rollback --dry-run\nsudo skiff rollback",
     .options =

@@ -131,6 +131,10 @@ static bool check_one_way_settings(const struct machine *from, const struct mach
                                    struct error **err)
 {
     const struct setting *setting = transition_find_one_way(to, from->settings);
+    /* A trial that has not been undone yet may have written to the store too. */
+    const cJSON *tried = json_path(to->state, "trial.settings");
+    if (!setting && tried)
+        setting = transition_find_one_way(to, tried);
     if (!setting)
         setting = find_edited_key_file(to);
     if (!setting || check_same_cluster(from, to, err))
