@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""tests/lint/settings_reference.py [--write]: compares docs/settings.md with `skiff settings json`, or writes it (`make docs`)."""
+"""tests/lint/settings_reference.py [--write|--help]: compares docs/settings.md with `skiff settings json`, or writes it (`make docs`)."""
 import json
 import subprocess
 import sys
