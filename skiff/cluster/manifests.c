@@ -6,7 +6,6 @@
 #include "common/base/mem.h"
 #include "common/base/names.h"
 #include "skiff/base/documents.h"
-#include "skiff/cluster/ownership.h"
 #include "common/base/text.h"
 
 #define FIELD_MANAGER "skiff"

@@ -2,6 +2,9 @@
 #pragma once
 #include "skiff/cluster/api.h"
 
+/* The record of ownership.h. It is dropped from the manifests that are parsed. */
+#define OWNED_ANNOTATION "skiff.dev/created"
+
 /* Returns the objects of a YAML or JSON text with any number of documents, as a new array. Lists
  * are flattened. */
 cJSON *manifests_parse(const char *text, struct error **err);

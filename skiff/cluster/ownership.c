@@ -1,8 +1,10 @@
+/* Reads and writes the record of which objects Skiff has created.
+ * An object's UID is known only after its creation, so creating one takes two writes. The first has
+ * a placeholder, with which an interrupted command still recognizes the object. */
 #include "skiff/cluster/ownership.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/base/console.h"
-#include "skiff/cluster/manifests.h"
 
 /* The annotation's value between an object's creation and the write that adds its UID. */
 #define UID_UNKNOWN "just now"
@@ -137,6 +139,12 @@ static bool write_record(struct kube_client *client, const struct live_object *l
     return patched != NULL;
 }
 
+/* An apply that sets no field, as of a ServiceAccount, records no manager. */
+static bool was_applied_by_skiff(const cJSON *object)
+{
+    return manifests_were_applied_to(object) || !json_path(object, "metadata.managedFields");
+}
+
 bool ownership_adopt(struct kube_client *client, const cJSON *objects, bool any_manager,
                      struct error **err)
 {
@@ -147,7 +155,7 @@ bool ownership_adopt(struct kube_client *client, const cJSON *objects, bool any_
         if (!ownership_look_up(&ownership, manifest, &live, err))
             return false;
         if (live.object && !live.is_ours && !is_defined_by_user(&ownership, manifest) &&
-            (any_manager || manifests_were_applied_to(live.object)) &&
+            (any_manager || was_applied_by_skiff(live.object)) &&
             !write_record(client, &live, json_str(live.object, "metadata.uid"), err))
             return false;
     }

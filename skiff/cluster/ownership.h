@@ -4,9 +4,7 @@
  * backup, but a copy that the user has exported and created again is the user's. So is an object
  * whose annotation the user has removed, or that a file in MANIFESTS_DIR defines. */
 #pragma once
-#include "skiff/cluster/api.h"
-
-#define OWNED_ANNOTATION "skiff.dev/created"
+#include "skiff/cluster/manifests.h"
 
 /* Start with {client}. */
 struct ownership {
