@@ -1,5 +1,6 @@
 /* Applies the user's manifests. All files are read first, so that an object that is defined twice
- * gets one definition instead of changing back and forth in every pass. */
+ * gets one definition instead of changing back and forth in every pass. What they define is the
+ * user's, even if an add-on has an object of the same name. */
 #include <strings.h>
 #include <sys/stat.h>
 #include "common/base/mem.h"

@@ -1,7 +1,6 @@
 /* A change is a trial: its revision is written to the state, the services are restarted from it and
  * watched, and one more write makes it the applied one. Undoing it restarts the services from the
- * applied revision. The store's data is never touched, so no write is lost either way.
- * Objects of add-ons are deleted only after that write, because a deletion cannot be undone.
+ * applied revision. No write is lost either way, and add-ons are deleted only after that decision.
  *
  * Each release knows its own flags, units and add-ons. Kept programs are therefore started by
  * their own skiff, to which the machine's lock is handed over. */

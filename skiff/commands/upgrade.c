@@ -1,5 +1,6 @@
 /* `skiff upgrade`: checks the installed programs and skiff.yaml, and then tries them (change.h).
- * What the checks refuse never reaches a running service. */
+ * What the checks refuse never reaches a running service. With upgrade.rollback off there is no
+ * trial, and the new revision is applied before the services restart. */
 #include <stdio.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"

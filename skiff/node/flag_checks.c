@@ -1,4 +1,6 @@
-/* Kubernetes' components name their flags alike, so a flag's name says what its value must be. */
+/* Kubernetes' components name their flags alike, so a flag's name says what its value must be.
+ * Each check returns what is wrong, or NULL. tests/chaos/machines/flags.sh finds the mistakes that
+ * neither these checks nor a component's --validate-only refuse. */
 #include "skiff/node/flag_checks.h"
 #include <fnmatch.h>
 #include <netdb.h>

@@ -1,3 +1,6 @@
+/* Compares the applied settings with the wanted ones, row by row of the table.
+ * Whether a change in one direction is possible is not derived from the values: the apiserver reads
+ * the store with them. The same test, the other way round, decides what an undo may take back. */
 #include "skiff/upgrade/transition.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"

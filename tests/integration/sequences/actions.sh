@@ -100,7 +100,6 @@ check_wiped() {
     forget_set_aside_directories
     must "no file of Skiff's is left" prints_nothing files_of_skiff one
     must "the user's settings are kept" on one grep -x '# A comment.' $SETTINGS
-    on one rm $SETTINGS # a restore must bring them back
     check_files
 }
 

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016,SC2154
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154
 # What the user has made on the machine `target` and in its cluster, and the conditions that must hold after every change.
 SETTINGS=/etc/kubernetes/skiff.yaml
 NAMESPACES=(default kube-system kube-public kube-node-lease ingress-nginx shop)
