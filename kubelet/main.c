@@ -560,6 +560,12 @@ static bool run_kubelet(struct error **err)
     static struct kubelet k; /* lives as long as the process: jobs may still point to it at the end */
     if (!check_flags(err))
         return false;
+    if (flags.provider_config && *flags.provider_config) {
+        k.credential_providers = credential_providers_load(
+            flags.provider_config, flags.provider_bin_dir ? flags.provider_bin_dir : "", err);
+        if (!k.credential_providers)
+            return false;
+    }
     if (validate_only)
         return check_reservations(err);
     if (!settle_node_ip())
@@ -648,12 +654,6 @@ static bool run_kubelet(struct error **err)
     if (!setup_node(&k, &node, &facts, err) || !resource_managers_start(&k, &flags.managers, &facts, err) ||
         !pod_resources_serve(&k, err))
         return false;
-    if (flags.provider_config && *flags.provider_config) {
-        k.credential_providers = credential_providers_load(
-            flags.provider_config, flags.provider_bin_dir ? flags.provider_bin_dir : "", err);
-        if (!k.credential_providers)
-            return false;
-    }
     uint64_t image_bytes;
     cri_image_fs(&k.cri, &image_bytes, &k.image_dir, NULL);
     volume_stats_start(&k, flags.volume_stats_ms);

@@ -5,6 +5,7 @@
 #include <fnmatch.h>
 #include <netdb.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include "common/api/node_labels.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
@@ -71,6 +72,12 @@ static const char *check_file(const struct given_flag *flag)
         else if (!file_exists(path->valuestring))
             return "there is no such file";
     return NULL;
+}
+
+static const char *check_not_file(const struct given_flag *flag)
+{
+    struct stat status;
+    return stat(flag->value, &status) == 0 && S_ISREG(status.st_mode) ? "is a regular file" : NULL;
 }
 
 static const char *check_certificate(const struct given_flag *flag)
@@ -179,7 +186,8 @@ static const struct {
      check_certificate},
     {"*key?(-)file|kubelet-client-key", check_key},
     {"*@(file|certificate|key)", check_pair},
-    {"*-crl-file|image-credential-provider-config", check_file},
+    {"*-crl-file", check_file},
+    {"*-dir|socket", check_not_file},
     {"kubeconfig", check_kubeconfig},
     {"node-labels", check_labels},
     {"max-pods", check_count},
