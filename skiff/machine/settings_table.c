@@ -53,6 +53,8 @@ static const struct change_rule store_files = {
     .kind = CHANGE_NEVER,
     .exception = IF_DATA_IS_THERE,
     .note = "the store would not find its data, unless you have moved or converted it first"};
+static const struct change_rule store_identity = {
+    .kind = CHANGE_NEVER, .note = "the store would take its data for another cluster's"};
 static const struct change_rule service_files = {
     .kind = CHANGE_NEVER,
     .exception = IF_NO_SERVICE_MOVES,
@@ -245,6 +247,7 @@ const struct setting settings_table[] = {
     {PROXY "cluster-cidr", FLAG, CLUSTER, &range_flag, "", NULL, NULL},
     {PROXY "hostname-override", FLAG, CLUSTER, &node_flag, "", NULL, NULL},
     {STORE "data-dir", FLAG, CLUSTER, &store_files, STORE_DATA_DIR, NULL, NULL},
+    {STORE "initial-cluster-token", FLAG, CLUSTER, &store_identity, "", NULL, NULL},
     {STORE "name", FLAG, CLUSTER, &node_flag, "", NULL, NULL},
     {0},
 };

@@ -86,6 +86,15 @@ static const char *check_certificate(const struct given_flag *flag)
     return !text ? check_file(flag) : x509_expiry(text) ? NULL : "holds no certificate in PEM";
 }
 
+static const char *check_revocation_list(const struct given_flag *flag)
+{
+    cleanup_free char *text = check_file(flag) ? NULL : file_text(flag->value);
+    /* 0x30 begins one in DER. */
+    return !text                                       ? check_file(flag)
+           : *text == 0x30 || strstr(text, "X509 CRL") ? NULL
+                                                       : "holds no revocation list";
+}
+
 static const char *check_key(const struct given_flag *flag)
 {
     if (check_file(flag) || strchr(flag->value, ','))
@@ -186,7 +195,7 @@ static const struct {
      check_certificate},
     {"*key?(-)file|kubelet-client-key", check_key},
     {"*@(file|certificate|key)", check_pair},
-    {"*-crl-file", check_file},
+    {"*-crl-file", check_revocation_list},
     {"*-dir|socket", check_not_file},
     {"kubeconfig", check_kubeconfig},
     {"node-labels", check_labels},
