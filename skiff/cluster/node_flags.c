@@ -11,9 +11,10 @@ static cJSON *split_flag(const struct machine *machine, const char *name)
     return json_split_commas(value);
 }
 
-static cJSON *get_node(const struct machine *machine, struct error **err)
+/* client is NULL if connecting has failed. */
+static cJSON *get_node(struct kube_client *client, const struct machine *machine,
+                       struct error **err)
 {
-    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
     return client ? api_request_retrying(client, "GET", NULL, err, "/api/v1/nodes/%s",
                                          machine_name(machine))
                   : NULL;
@@ -39,7 +40,8 @@ bool node_flags_agree(const struct machine *from, const struct machine *to,
                       const struct setting *flag)
 {
     cleanup_error struct error *failure = NULL;
-    cleanup_json cJSON *node = get_node(to, &failure);
+    cleanup_api struct kube_client *client = api_connect_as_machine(to, &failure);
+    cleanup_json cJSON *node = get_node(client, to, &failure);
     if (!node)
         return error_is(failure, "NotFound");
     const char *name = settings_flag_name(flag);
@@ -82,9 +84,9 @@ bool node_flags_drop_labels(const cJSON *former, const struct machine *machine, 
         cJSON_DeleteItemFromObjectCaseSensitive(old, label->string);
     if (!old->child || !machine_runs_pods(machine))
         return true;
-    cleanup_json cJSON *node = get_node(machine, err);
-    cleanup_api struct kube_client *client = node ? api_connect_as_machine(machine, err) : NULL;
-    if (!client)
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    cleanup_json cJSON *node = get_node(client, machine, err);
+    if (!node)
         return false;
     /* A label that has another value by now is the user's. */
     cleanup_json cJSON *patch = cJSON_CreateObject();

@@ -26,13 +26,9 @@ bool store_is_etcd_lite(const struct machine *machine)
 
 char *store_data_path(const struct machine *machine, const char *suffix)
 {
-    cleanup_json cJSON *command = component_command(component_named("etcd-lite"), machine);
-    const char *directory = STORE_DATA_DIR;
-    const cJSON *word;
-    cJSON_ArrayForEach (word, command)
-        if (text_after(word->valuestring, "--data-dir="))
-            directory = text_after(word->valuestring, "--data-dir=");
-    return mem_printf("%s%s", directory, suffix);
+    cleanup_free char *directory =
+        component_flag(component_named("etcd-lite"), machine, "data-dir");
+    return mem_printf("%s%s", directory ? directory : STORE_DATA_DIR, suffix);
 }
 
 bool store_data_exists(const struct machine *machine)

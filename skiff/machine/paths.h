@@ -47,6 +47,9 @@
 /* The store's peer URLs of the machines that last said they are control planes; not verified. */
 #define DISCOVERED_FILE RUN_DIR "/discovered-control-planes"
 
+/* The kubelet writes it into containerd.cniConfigDirectory. */
+#define CNI_CONFIG_NAME "10-skiff.conflist"
+
 #define PAUSE_IMAGE "skiff.local/pause:1"
 
 enum {

@@ -122,7 +122,7 @@ void cni_remove_former_config(const cJSON *former, const struct machine *machine
     const char *setting = "containerd.cniConfigDirectory";
     cleanup_free char *old = realpath(settings_text(former, setting), NULL);
     cleanup_free char *current = realpath(settings_text(machine->settings, setting), NULL);
-    cleanup_free char *path = old ? mem_printf("%s/10-skiff.conflist", old) : NULL;
+    cleanup_free char *path = old ? mem_printf("%s/" CNI_CONFIG_NAME, old) : NULL;
     if (old && current && !same_text(old, current))
         unlink(path);
 }

@@ -187,9 +187,9 @@ void inventory_add_files(const struct machine *machine, struct deletion *plan)
     add_interrupted_restores(plan);
     add_of_containerd(plan, root, images);
     add_of_containerd(plan, settings_text(NULL, "containerd.root"), images);
-    deletion_add(plan, networks, "10-skiff.conflist");
+    deletion_add(plan, networks, CNI_CONFIG_NAME);
     deletion_add(plan, settings_text(machine->settings, "containerd.cniConfigDirectory"),
-                 "10-skiff.conflist");
+                 CNI_CONFIG_NAME);
     for (size_t i = 0; i < ARRAY_LEN(own_files); i++)
         deletion_add(plan, own_files[i].directory, own_files[i].pattern);
     for (size_t i = 0; i < ARRAY_LEN(own_directories); i++)
