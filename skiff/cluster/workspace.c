@@ -5,37 +5,17 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
-#include <limits.h>
 #include <sys/stat.h>
 #include "common/base/mem.h"
 #include "skiff/base/files.h"
 #include "skiff/base/free_space.h"
 #include "skiff/cluster/store_data.h"
+#include "skiff/machine/restore_places.h"
 
-#define USUAL_DIRECTORY "/var/lib/skiff-restore"
 enum {
     UNPACK_TIMEOUT_MS = 2 * 3600 * 1000,
     LOG_BYTES = 32 << 20, /* the segments that a new log allocates ahead */
 };
-
-/* In the order of preference. */
-static cJSON *list_candidates(const char *backup)
-{
-    char host[HOST_NAME_MAX + 1] = "";
-    gethostname(host, sizeof host - 1);
-    cleanup_free char *real = realpath(backup, NULL);
-    const char *parents[] = {getenv("TMPDIR"), "/var/tmp", "/tmp", real ? dirname(real) : NULL,
-                             "/dev/shm"};
-    cJSON *paths = cJSON_CreateArray();
-    json_append_str(paths, USUAL_DIRECTORY);
-    for (size_t i = 0; i < ARRAY_LEN(parents); i++) {
-        if (!parents[i] || !*parents[i])
-            continue;
-        cleanup_free char *path = mem_printf("%s/.skiff-restore-%s.incomplete", parents[i], host);
-        json_append_str(paths, path);
-    }
-    return paths;
-}
 
 static void remove_leftover(const char *path)
 {
@@ -48,7 +28,8 @@ static void remove_leftover(const char *path)
  * the place with the most. */
 static bool create(struct workspace *workspace, const char *backup, struct error **err)
 {
-    cleanup_json cJSON *paths = list_candidates(backup);
+    cleanup_free char *real = realpath(backup, NULL);
+    cleanup_json cJSON *paths = restore_places_list(real ? dirname(real) : NULL);
     const cJSON *path;
     cJSON_ArrayForEach (path, paths)
         remove_leftover(path->valuestring);
@@ -71,7 +52,7 @@ static bool create(struct workspace *workspace, const char *backup, struct error
     }
     if (!workspace->directory)
         error_set_errno(err, first_failure,
-                        "set TMPDIR to a directory with room; cannot create " USUAL_DIRECTORY);
+                        "set TMPDIR to a directory with room; cannot create " USUAL_RESTORE_PLACE);
     return workspace->directory != NULL;
 }
 

@@ -4,11 +4,11 @@
  * Keep the patterns narrow: any of these directories may be a disk with other files, and
  * "admin.conf.backup" is the user's. */
 #include "skiff/node/inventory.h"
-#include <limits.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/linux/pod_bridge.h"
 #include "skiff/base/files.h"
+#include "skiff/machine/restore_places.h"
 #include "skiff/machine/supplied_files.h"
 #include "skiff/pki/encryption_file.h"
 
@@ -38,7 +38,6 @@ static const struct names own_files[] = {
     {"/var/log/pods", "*_*_" POD_UID},
     {"/var/log/containers", "*_*_*-" HEX8 "*" HEX8 ".log"},
     {"/run", "{skifftrial??????,skiff}"},
-    {"/var/lib", "skiff-restore"},
     {DATA_DIR, "reserved-space"},
     {PKI_DIR, "{ca,etcd-ca,front-proxy-ca,front-proxy-client,etcd,health,admin,flow}.{crt,key}"},
     {PKI_DIR, "{apiserver,apiserver-etcd-client,apiserver-kubelet-client}.{crt,key}"},
@@ -155,15 +154,17 @@ static void add_interrupted_backups(const struct machine *machine, struct deleti
     deletion_add(plan, settings_text(machine->settings, "backup.directory"), pattern);
 }
 
-/* As cluster/workspace.c names them. They hold keys too, and may be shared with other machines. */
-static void add_interrupted_restores(struct deletion *plan)
+static void add_interrupted_restores(const struct machine *machine, struct deletion *plan)
 {
-    static const char *const parents[] = {"/var/tmp", "/tmp", "/dev/shm"};
-    char host[HOST_NAME_MAX + 1] = "";
-    gethostname(host, sizeof host - 1);
-    cleanup_free char *pattern = mem_printf(".skiff-restore-%s.incomplete", host);
-    for (size_t i = 0; i < ARRAY_LEN(parents); i++)
-        deletion_add(plan, parents[i], pattern);
+    cleanup_json cJSON *places =
+        restore_places_list(settings_text(machine->settings, "backup.directory"));
+    const cJSON *place;
+    cJSON_ArrayForEach (place, places) {
+        const char *name = strrchr(place->valuestring, '/');
+        cleanup_free char *parent =
+            mem_strndup(place->valuestring, (size_t)(name - place->valuestring));
+        deletion_add(plan, parent, name + 1);
+    }
 }
 
 static void protect_supplied_files(struct deletion *plan)
@@ -184,7 +185,7 @@ void inventory_add_files(const struct machine *machine, struct deletion *plan)
     protect_user_data(machine, plan);
     protect_supplied_files(plan);
     add_interrupted_backups(machine, plan);
-    add_interrupted_restores(plan);
+    add_interrupted_restores(machine, plan);
     add_of_containerd(plan, root, images);
     add_of_containerd(plan, settings_text(NULL, "containerd.root"), images);
     deletion_add(plan, networks, CNI_CONFIG_NAME);

@@ -32,7 +32,10 @@ echo "-- the user's files"
 echo '# Edited.' >>"$(settings_file)"
 remember_settings
 check_lacks "a reset would not delete them" 'Would delete.*(skiff.yaml|/ca\.(crt|key))$' on one skiff reset --dry-run
-check_output "and says that they will be used again" 'next .skiff init. or .skiff join. uses your settings' on one skiff reset --yes
+on one mkdir -p /root/tmp/.skiff-restore-one.incomplete /var/lib/skiff/backups/.skiff-restore-one.incomplete
+check_equal "but it would delete what killed restores have left" 2 \
+    "$(on one env TMPDIR=/root/tmp skiff reset --dry-run | grep -c 'Would delete.*skiff-restore-one')"
+check_output "it says that the settings will be used again" 'next .skiff init. or .skiff join. uses your settings' on one skiff reset --yes
 check "the settings are as they were" has_remembered_settings
 check "and so is the CA" sh -ec "cmp $MACHINES/ca.crt $root$PKI/ca.crt; cmp $MACHINES/ca.key $root$PKI/ca.key"
 check_equal "Skiff's own keys are gone" 'ca.crt ca.key' "$(on one ls $PKI | xargs)"
