@@ -226,7 +226,7 @@ static bool restart(const struct machine *machine, const char *name, struct erro
     process_run(ARGV("journalctl", "--sync"), -1, NULL, NULL);
     process_run(ARGV("journalctl", "--no-pager", "--output=cat", "--lines=8", "--unit", unit), -1,
                 &log, NULL);
-    error_setf(err, "%s did not start. The end of `journalctl -u skiff-%s`:\n%s", name, name,
+    error_setf(err, "%s did not start; see `journalctl -u skiff-%s`\n%s", name, name,
                buf_str(&log));
     return false;
 }

@@ -51,7 +51,8 @@ bool pending_describe(const struct machine *machine, struct buf *out)
             "a change has not finished; unless it is being rolled back, run `skiff upgrade` or `skiff rollback`");
     else if (json_get(machine->state, "failedUndo"))
         buf_printf(out,
-                   "the last change has failed (%s), and so has its rollback; run `skiff rollback`",
+                   "the last change has failed (%s), and so has its rollback; fix what "
+                   "keeps the earlier settings from working, and run `skiff rollback`",
                    failure ? failure : "it was given up");
     else if (!file)
         buf_printf(out, "%s; the services use the last settings that worked",

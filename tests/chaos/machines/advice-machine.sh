@@ -33,6 +33,12 @@ change_settings one 'scheduler: {extraArgs: {secure-port: 6443}}'
 must "a change fails" fails_with 'was rolled back' on one skiff upgrade
 cured one change-pending follow one 'skiff rollback'
 
+mv "$root/etc/kubernetes/clients.crt" "$root/root/"
+change_settings one 'scheduler: {extraArgs: {secure-port: 6443}}'
+must "so does its rollback, because a file is gone" fails_with 'rollback has failed too' on one skiff upgrade
+return_named_file() { type_in one "$(advised '(?<=`)journalctl[^`]*')" | grep clients.crt && on one mv /root/clients.crt /etc/kubernetes/; }
+cured one change-pending,service-stopped both return_named_file -- follow one 'skiff rollback'
+
 change_settings one 'scheduler: {extraArgs: {v: 3}}'
 begin_upgrade one scheduler --v=3
 on one sh -c 'systemctl stop skiff-rollback && systemctl kill --signal=KILL upgrading'

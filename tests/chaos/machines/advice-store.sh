@@ -54,6 +54,14 @@ fill_store() { for name in {1..80}; do k create secret generic "large-$name" --f
 must "and is exceeded" fails_with 'failed to create secret' fill_store
 cured one store-over-quota both set_quota 45000000 -- follow one 'skiff upgrade'
 
+echo "-- a second copy of the cluster"
+must "a backup" both on one skiff backup /root/copy.tar.gz -- copy_file one two copy.tar.gz
+block two prerouting 'iif eth0'
+must "is restored where the original cannot be seen" on two skiff restore /root/copy.tar.gz
+unblock two
+reset_named_copy() { advised "a second copy of this cluster runs at ${ADDRESS[two]}" && follow two 'skiff reset'; }
+cured one agent-task-failed reset_named_copy
+
 echo "-- two control planes"
 must "a second one joins" join_cluster two --control-plane
 knows_one() { grep -F 192.0.2.10 "$MACHINES/two/etc/kubernetes/skiff-store.json"; }
