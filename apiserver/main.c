@@ -43,7 +43,7 @@ enum { INFLIGHT_MAX = 1000000000 }; /* seats times shares must fit 64 bits */
 struct options {
     char *etcd_servers, *etcd_ca, *etcd_cert, *etcd_key;
     char *encryption_config;
-    bool encryption_reload, disable_http2, validate_store;
+    bool encryption_reload, disable_http2, validate_store, print_encryption;
     char *bind_address, *tls_cert, *tls_key, *cert_dir;
     int64_t event_ttl_ms, not_ready_seconds, unreachable_seconds;
     int64_t compaction_ms, request_timeout_ms, max_requests, max_mutating, client_memory_mib;
@@ -218,6 +218,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"validate-store", FLAG_BOOL, &o->validate_store,
          "As --validate-only, but also read and decrypt every object in the store, and print the "
          "UID of the Namespace kube-system"},
+        {"print-encryption", FLAG_BOOL, &o->print_encryption,
+         "As --validate-only, but also print the metric skiff_encryption_provider"},
         FLAGS_MEANINGLESS_EVERYWHERE,
         {"enable-aggregator-routing,enable-garbage-collector,"
          "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
@@ -294,7 +296,7 @@ static void probe_storage(void *storage)
 
 static bool run_apiserver(struct options *o, struct error **err)
 {
-    validate_only |= o->validate_store;
+    validate_only |= o->validate_store || o->print_encryption;
     if (validate_only)
         o->audit.log_path = NULL; /* the running server has it open */
     if (!o->tls_cert &&
@@ -330,6 +332,11 @@ static bool run_apiserver(struct options *o, struct error **err)
     if (o->validate_store) {
         cleanup_free char *cluster = store_check(&storage, err);
         return cluster && puts(cluster) >= 0;
+    }
+    if (o->print_encryption) {
+        cleanup_buf struct buf metric = {0};
+        encryption_write_metrics(&metric);
+        return fputs(metric.data, stdout) >= 0;
     }
     if (validate_only)
         return true;

@@ -23,6 +23,7 @@
 #include "kubelet/certificate/serving.h"
 #include "kubelet/config.h"
 #include "kubelet/cri/rpc.h"
+#include "kubelet/cri/trial_pod.h"
 #include "kubelet/credential/credential.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/eviction/eviction.h"
@@ -73,6 +74,7 @@ static struct {
     int64_t reserved_cpu_milli, max_parallel_pulls, ids_per_pod;
     char *config_dir;
     bool serialize_pulls, node_logs, node_log_queries;
+    bool print_allocatable, try_pod;
 } flags;
 
 static const struct flag flag_table[] = {
@@ -230,6 +232,9 @@ static const struct flag flag_table[] = {
      "How often to ask CSI drivers for volume usage and health; 0 disables this"},
     FLAG_FLOW,
     FLAG_VALIDATE_ONLY,
+    {"print-allocatable", FLAG_BOOL, &flags.print_allocatable,
+     "As --validate-only, but also print the Node's allocatable resources as JSON"},
+    {"try-pod", FLAG_BOOL, &flags.try_pod, "Let the container runtime start and remove a pod without containers, and exit"},
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
@@ -549,10 +554,29 @@ static bool check_reservations(struct error **err)
     const struct node_config config = {.system_reserved = flags.system_reserved,
                                        .kube_reserved = flags.kube_reserved,
                                        .reserved_cpu_milli = flags.reserved_cpu_milli,
+                                       .runtime = "",
                                        .eviction = &flags.evict.thresholds};
     /* The kubelet's directory is created at its first start. */
     const char *disk = access(flags.root_dir, F_OK) == 0 ? flags.root_dir : "/";
-    return node_read_facts(&config, disk, flags.max_pods, &(struct node_facts){0}, err);
+    struct node_facts facts;
+    if (!node_read_facts(&config, disk, flags.max_pods, &facts, err))
+        return false;
+    cleanup_json cJSON *status = cJSON_CreateObject();
+    node_set_facts(status, &facts, &config);
+    cleanup_free char *allocatable = json_text(json_get(status, "allocatable"));
+    return !flags.print_allocatable || puts(allocatable) >= 0;
+}
+
+static bool try_pod(struct kubelet *k, struct error **err)
+{
+    cleanup_free char *version = NULL;
+    k->cri = cri_over_rpc(rpc_client_new(flags.runtime));
+    if (!cri_version(&k->cri, &k->runtime_name, &version, err))
+        return false;
+    k->cgroups = cgroups_new("/sys/fs/cgroup", flags.cgroup_root);
+    choose_cgroup_driver(k);
+    cleanup_free char *parent = cgroups_all_pods(k->cgroups);
+    return trial_pod_run(&k->cri, parent, err);
 }
 
 static bool run_kubelet(struct error **err)
@@ -566,8 +590,13 @@ static bool run_kubelet(struct error **err)
         if (!k.credential_providers)
             return false;
     }
-    if (validate_only)
+    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    if (flags.pods_per_core > 0 && cores > 0 && flags.pods_per_core * cores < flags.max_pods)
+        flags.max_pods = flags.pods_per_core * cores;
+    if (validate_only || flags.print_allocatable)
         return check_reservations(err);
+    if (flags.try_pod)
+        return try_pod(&k, err);
     if (!settle_node_ip())
         return true;
     static struct api_clients clients;
@@ -589,9 +618,6 @@ static bool run_kubelet(struct error **err)
     k.node_name = flags.hostname;
     k.node_ip = flags.node_ip;
     k.root_dir = flags.root_dir;
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    if (flags.pods_per_core > 0 && cores > 0 && flags.pods_per_core * cores < flags.max_pods)
-        flags.max_pods = flags.pods_per_core * cores;
     k.max_pods = flags.max_pods;
     k.allowed_sysctls = flags.allowed_sysctls;
     k.pod_max_pids = flags.pod_max_pids;
@@ -772,7 +798,10 @@ int main(int argc, char **argv)
         return 2;
     }
     if (!tls_policy_validate(&err) || !run_kubelet(&err)) {
-        log_error("Could not start", "err", error_message(err));
+        if (flags.try_pod)
+            fprintf(stderr, "%.*s\n", (int)strcspn(error_message(err), "\n"), error_message(err));
+        else
+            log_error("Could not start", "err", error_message(err));
         return 1;
     }
     fflush(NULL);

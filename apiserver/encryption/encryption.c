@@ -5,6 +5,7 @@
 #include <sodium/core.h>
 #include <string.h>
 #include "apiserver/encryption/config.h"
+#include "apiserver/encryption/providers_metric.h"
 #include "common/program/component.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
@@ -136,6 +137,12 @@ enum kms_health encryption_kms_health(void)
         used |= c->items[i].kms != NULL;
     }
     return used ? KMS_HEALTHY : KMS_UNUSED;
+}
+
+void encryption_write_metrics(struct buf *out)
+{
+    cleanup_encryption_config struct encryption_config *c = hold_config();
+    providers_metric_write(c, out);
 }
 
 /* `skiff rotate-key` waits for this. */

@@ -16,6 +16,9 @@ bool encryption_seal(const char *resource, const char *key, struct buf *value, s
 enum opened encryption_open(const char *resource, const char *key, struct buf *value, bool insist,
                             struct error **err);
 
+/* Appends the metric of common/api/encryption_metric.h. */
+void encryption_write_metrics(struct buf *out);
+
 enum kms_health { KMS_UNUSED, KMS_HEALTHY, KMS_FAILING };
 /* How the KMS plugins answered when they were last asked. A configuration that is reloaded may gain
  * a plugin at any time, so it is never KMS_UNUSED. Never waits. */

@@ -261,6 +261,7 @@ static void reply_metrics(struct server_request *q)
     struct buf b = {0};
     metrics_render(&b);
     aggregator_write_metrics(q->pub.storage, &b);
+    encryption_write_metrics(&b);
     size_t len = b.len;
     httpd_reply_take(api_answered(&q->pub, 200), 200, "text/plain; version=0.0.4; charset=utf-8",
                      buf_take(&b), len);

@@ -187,7 +187,7 @@ static const struct {
     const char *names; /* a pattern of fnmatch(3) */
     const char *(*check)(const struct given_flag *flag);
 } checks[] = {
-    {"validate-only|validate-store|check-config|cleanup|help|version", check_runs_on},
+    {"validate-*|print-*|try-pod|check-config|cleanup|help|version", check_runs_on},
     {"address|bind-address|healthz-bind-address|metrics-bind-address", check_listen_address},
     {"node-ip", check_node_addresses},
     {"port|*-port", check_port},

@@ -57,24 +57,50 @@ bool validation_check_flags(const struct machine *machine, bool with_files, stru
     return !machine_runs_pods(machine) || containerd_check_drop_in_files(machine, err);
 }
 
-char *validation_read_store(const struct machine *machine, struct error **err)
+/* Runs the component with one more flag, and returns its output. */
+static char *ask(const char *name, const struct machine *machine, const char *flag,
+                 int64_t timeout_ms, struct error **err)
 {
-    enum { LARGE_STORE_TIMEOUT_MS = 30 * 60 * 1000 };
-    cleanup_json cJSON *words = component_command(component_named("apiserver"), machine);
-    json_append_str(words, "--validate-store");
+    cleanup_json cJSON *words = component_command(component_named(name), machine);
+    json_append_str(words, flag);
     cleanup_free const char **argv = process_argv_of(words);
-    cleanup_buf struct buf cluster = {0}, messages = {0};
-    const struct child_command command = {.argv = argv,
-                                          .timeout_ms = LARGE_STORE_TIMEOUT_MS,
-                                          .out.buffer = &cluster,
-                                          .err.buffer = &messages};
+    cleanup_buf struct buf output = {0}, messages = {0};
+    const struct child_command command = {
+        .argv = argv, .timeout_ms = timeout_ms, .out.buffer = &output, .err.buffer = &messages};
     cleanup_error struct error *failure = NULL;
     if (child_run(&command, &failure) == 0)
-        return mem_strdup(buf_str(&cluster));
+        return mem_strdup(buf_str(&output));
     /* The reason is the last line, after the log. */
     const char *end = messages.len > 1 ? memrchr(messages.data, '\n', messages.len - 1) : NULL;
     const char *reason = end ? end + 1 : messages.len ? messages.data : error_message(failure);
-    error_setf(err, "the apiserver could not read the cluster's objects: %.*s",
-               (int)strcspn(reason, "\n"), reason);
+    error_setf(err, "%.*s", (int)strcspn(reason, "\n"), reason);
     return NULL;
+}
+
+char *validation_read_store(const struct machine *machine, struct error **err)
+{
+    enum { LARGE_STORE_TIMEOUT_MS = 30 * 60 * 1000 };
+    char *cluster = ask("apiserver", machine, "--validate-store", LARGE_STORE_TIMEOUT_MS, err);
+    if (!cluster)
+        error_wrap(err, "the apiserver could not read the cluster's objects");
+    return cluster;
+}
+
+char *validation_describe_encryption(const struct machine *machine, struct error **err)
+{
+    return ask("apiserver", machine, "--print-encryption", TIMEOUT_MS, err);
+}
+
+cJSON *validation_allocatable(const struct machine *machine)
+{
+    cleanup_free char *text = ask("kubelet", machine, "--print-allocatable", TIMEOUT_MS, NULL);
+    return text ? json_parse(text, strlen(text), NULL) : NULL;
+}
+
+bool validation_try_pod(const struct machine *machine, struct error **err)
+{
+    cleanup_free char *output = ask("kubelet", machine, "--try-pod", TIMEOUT_MS, err);
+    if (!output)
+        error_wrap(err, "containerd cannot start a pod");
+    return output != NULL;
 }

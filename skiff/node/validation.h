@@ -10,3 +10,10 @@ bool validation_check_flags(const struct machine *machine, bool with_files, stru
 /* Lets the apiserver read and decrypt every object with these settings. Returns what identifies the
  * cluster in that store, which the caller frees. */
 char *validation_read_store(const struct machine *machine, struct error **err);
+/* The metric of common/api/encryption_metric.h, as an apiserver with these settings would report
+ * it. The caller frees it. */
+char *validation_describe_encryption(const struct machine *machine, struct error **err);
+/* The Node's status.allocatable with these settings, or NULL if the kubelet refuses them. */
+cJSON *validation_allocatable(const struct machine *machine);
+/* Lets the running containerd start a pod without containers, and removes it again. */
+bool validation_try_pod(const struct machine *machine, struct error **err);
