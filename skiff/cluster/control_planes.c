@@ -4,6 +4,7 @@
 #include "skiff/base/files.h"
 #include "skiff/base/json_file.h"
 #include "skiff/base/network.h"
+#include "skiff/cluster/api.h"
 #include "skiff/cluster/store.h"
 
 enum { CONNECT_TIMEOUT_MS = 1000 };
@@ -107,4 +108,22 @@ char *control_planes_find_quorum(const struct machine *machine, uint64_t cluster
         free(url);
     }
     return NULL;
+}
+
+/* The store also knows the control planes whose apiservers are down. */
+cJSON *control_planes_list(const struct machine *machine, struct error **err)
+{
+    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
+    cleanup_json cJSON *hosts = client ? api_server_addresses(client, err) : NULL;
+    if (!hosts)
+        return NULL;
+    if (!json_has_str(hosts, machine_address(machine)))
+        json_append_str(hosts, "127.0.0.1");
+    cleanup_free char *url = store_client_url(machine, NULL);
+    cleanup_json cJSON *members =
+        machine_runs_store(machine) ? store_members(machine, url, err) : cJSON_CreateArray();
+    const cJSON *member;
+    cJSON_ArrayForEach (member, members)
+        control_planes_add(hosts, store_member_peer_url(member));
+    return members ? json_dup(hosts) : NULL;
 }

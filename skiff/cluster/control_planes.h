@@ -1,4 +1,5 @@
-/* The addresses at which other control planes may be, without asking the API. They are hints. */
+/* The addresses at which other control planes may be. Only control_planes_list() asks the API; the
+ * other functions give hints. */
 #pragma once
 #include "skiff/machine/machine.h"
 
@@ -17,3 +18,5 @@ cJSON *control_planes_with_store(void);
 /* The client URL of another member that has a quorum, or NULL. A cluster_id of 0 matches any. The
  * caller frees it. */
 char *control_planes_find_quorum(const struct machine *machine, uint64_t cluster_id);
+/* The addresses of all control planes, this one included, as a new array. */
+cJSON *control_planes_list(const struct machine *machine, struct error **err);

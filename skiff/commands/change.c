@@ -245,8 +245,8 @@ static bool prepare_undo(struct change *change, struct error **err)
 {
     struct machine *machine = &change->machine;
     if (!json_get(machine->state, "trial"))
-        return record_trial(change, json_get(machine->state, "applied"), health_measure(machine),
-                            err) &&
+        return record_trial(change, json_get(machine->state, "applied"),
+                            health_measure(machine, false), err) &&
                reload(change, err);
     const char *address = json_str(machine->state, "trial.addressBefore");
     if (address && network_has_address(address))
@@ -376,13 +376,18 @@ static void record_data_format(struct change *change, const cJSON *revision)
     revision_commit(machine->state, fallback, true);
 }
 
+static bool affects_runtime(const struct machine *machine, const cJSON *revision)
+{
+    const cJSON *applied = json_get(machine->state, "applied");
+    return !json_equal_at(applied, revision, "programs") ||
+           !json_equal_at(applied, revision, "dropIns") ||
+           !json_equal_at(applied, revision, "settings.containerd");
+}
+
 /* The kubelet takes some seconds to notice that containerd does not work. */
 static int64_t steady_time_ms(const struct machine *machine, const cJSON *revision)
 {
-    const cJSON *applied = json_get(machine->state, "applied");
-    if (!json_equal_at(applied, revision, "programs") ||
-        !json_equal_at(applied, revision, "dropIns") ||
-        !json_equal_at(applied, revision, "settings.containerd"))
+    if (affects_runtime(machine, revision))
         return STEADY_PROGRAMS_MS;
     for (const struct component *component = components; component->name; component++)
         if (component_runs_on(component, machine) && !services_is_current(machine, component->name))
@@ -414,7 +419,7 @@ static bool run_trial(struct change *change, const cJSON *revision, unsigned hea
 bool change_try(struct change *change, const cJSON *revision, struct error **err)
 {
     struct machine *machine = &change->machine;
-    unsigned health = health_measure(machine);
+    unsigned health = health_measure(machine, affects_runtime(machine, revision));
     bool differs = !revision_equal(json_get(machine->state, "applied"), revision);
     if (differs && !write_backup(change, health & HEALTH_API, err))
         return false;

@@ -29,28 +29,10 @@ static cJSON *wanted_config(void)
     return json_get(record.content, "config");
 }
 
-/* The store also knows the control planes whose apiservers are down. */
-static cJSON *list_control_planes(const struct machine *machine, struct error **err)
-{
-    cleanup_api struct kube_client *client = api_connect_as_machine(machine, err);
-    cleanup_json cJSON *hosts = client ? api_server_addresses(client, err) : NULL;
-    if (!hosts)
-        return NULL;
-    if (!json_has_str(hosts, machine_address(machine)))
-        json_append_str(hosts, "127.0.0.1");
-    cleanup_free char *url = store_client_url(machine, NULL);
-    cleanup_json cJSON *members =
-        machine_runs_store(machine) ? store_members(machine, url, err) : cJSON_CreateArray();
-    const cJSON *member;
-    cJSON_ArrayForEach (member, members)
-        control_planes_add(hosts, store_member_peer_url(member));
-    return members ? json_dup(hosts) : NULL;
-}
-
 /* An empty hash stands for any configuration. */
 static bool check_loaded(const struct machine *machine, const char *hash, struct error **err)
 {
-    cleanup_json cJSON *hosts = list_control_planes(machine, err);
+    cleanup_json cJSON *hosts = control_planes_list(machine, err);
     cleanup_free char *line = mem_printf(LOADED_METRIC "%s%s", hash, *hash ? "\"} 1" : "");
     const cJSON *host;
     cJSON_ArrayForEach (host, hosts)

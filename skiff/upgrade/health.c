@@ -1,5 +1,6 @@
 /* Probes the parts of a machine, and watches its services' process IDs for crashes. A part that
- * the machine does not have counts as working. */
+ * the machine does not have counts as working. The trial pod comes last, once the services are
+ * steady, because it needs both containerd and the pod network. */
 #include "skiff/upgrade/health.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -10,9 +11,10 @@
 #include "skiff/cluster/api.h"
 #include "skiff/node/cni_plugins.h"
 #include "skiff/node/services.h"
+#include "skiff/node/validation.h"
 #include "skiff/pki/kubeconfig.h"
 
-enum { PROBE_TIMEOUT_MS = 5000, EXITS_MAX = 3, PAUSE_MS = 250 };
+enum { PROBE_TIMEOUT_MS = 5000, EXITS_MAX = 3, PAUSE_MS = 250, POD_ATTEMPTS = 3 };
 
 static bool probe_api(const struct machine *machine, struct error **err)
 {
@@ -75,7 +77,19 @@ static bool probe(const struct machine *machine, unsigned parts, struct error **
            (!(parts & HEALTH_NODE) || probe_node(machine, err));
 }
 
-unsigned health_measure(const struct machine *machine)
+/* Another CNI plugin may refuse a pod that the API does not know. A failure is not waited out,
+ * because each attempt may leave something behind in containerd. */
+static bool probe_pods(const struct machine *machine, struct error **err)
+{
+    if (!machine_runs_pods(machine) || !machine_has_pod_network(machine))
+        return true;
+    for (int attempt = 1; attempt < POD_ATTEMPTS; attempt++, time_sleep_ms(1000))
+        if (validation_try_pod(machine, NULL))
+            return true;
+    return validation_try_pod(machine, err);
+}
+
+unsigned health_measure(const struct machine *machine, bool tries_pod)
 {
     /* Without the API, the other parts do not come back from a restart. */
     if (!probe(machine, HEALTH_API, NULL))
@@ -84,6 +98,8 @@ unsigned health_measure(const struct machine *machine)
     for (unsigned part = HEALTH_KUBELET; part <= HEALTH_NODE; part <<= 1)
         if (probe(machine, part, NULL))
             working |= part;
+    if (tries_pod && (working & HEALTH_NODE) && probe_pods(machine, NULL))
+        working |= HEALTH_PODS;
     return working;
 }
 
@@ -139,7 +155,7 @@ bool health_wait(const struct machine *machine, unsigned parts, int64_t steady_m
     if (!wait_until(machine_timeout_ms(machine) + steady_ms, is_decided, &seen, err))
         return false;
     if (seen.exits < EXITS_MAX)
-        return true;
+        return !(parts & HEALTH_PODS) || probe_pods(machine, err);
     cleanup_free char *log = services_log_hint(machine, seen.last_exited);
     error_setf(err, "%s does not keep running; see `%s`", seen.last_exited, log);
     return false;

@@ -13,6 +13,8 @@
 #include "skiff/node/services.h"
 #include "skiff/node/setting_checks.h"
 #include "skiff/node/validation.h"
+#include "skiff/upgrade/capacity_check.h"
+#include "skiff/upgrade/encryption_check.h"
 
 /* The component's flag as it is on the command line, or NULL. The caller frees it. */
 static char *flag_in_effect(const struct machine *machine, const struct setting *flag)
@@ -140,7 +142,7 @@ static bool check_one_way_settings(const struct machine *from, const struct mach
         setting = transition_find_one_way(to, tried);
     if (!setting)
         setting = find_edited_key_file(to);
-    if (!setting || check_same_cluster(from, to, err))
+    if (!setting || (check_same_cluster(from, to, err) && encryption_check(to, err)))
         return true;
     error_wrap(err, "%s", setting->path);
     return false;
@@ -158,6 +160,7 @@ static bool check(const struct machine *wanted, bool keeps_store, struct error *
     bool may_read_store = keeps_store && settings_bool(applied.settings, "upgrade.rollback");
     return check_fixed_settings(&applied, wanted, keeps_store, err) &&
            setting_checks_run(applied.settings, wanted, err) &&
+           (!keeps_store || capacity_check(&applied, wanted, err)) &&
            (!may_read_store || check_one_way_settings(&applied, wanted, err)) &&
            (!keeps_store || addons_check_names(applied.settings, wanted, err));
 }

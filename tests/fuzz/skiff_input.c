@@ -13,6 +13,7 @@
 #include "skiff/node/containerd_merge.h"
 #include "skiff/node/image_archive.h"
 #include "skiff/pki/kubeconfig.h"
+#include "skiff/upgrade/encryption_check.h"
 #include "tests/fuzz/json_mutator.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -33,6 +34,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         settings_set_text(settings, "apiServer.certSANs", "added.test");
         free(settings_file_update(text, settings));
     }
+    encryption_check_against("", text, text + strlen(text) / 2, NULL);
     free(image_full_name(text, NULL));
     cleanup_json cJSON *drop_ins = cJSON_CreateObject();
     json_map_set_str(drop_ins, "a.toml", text);

@@ -17,7 +17,29 @@ comes_to "which stops the pods too" '^(started preStop flushed ){3}started$' dia
 check_equal "so the pod still runs once" 1 "$(count_pods)"
 remember_settings
 
+echo "-- a runtime that starts no pod"
+change_containerd() { sed "s|^containerd: {|&$1, |" "$MACHINES/settings" >"$(settings_file)" && upgrade; }
+before=$(on one pgrep -f '^sleep infinity')
+for setting in runtime shim; do
+    check_fails "containerd.$setting: /bin/true is rolled back" 'containerd cannot start a pod' change_containerd "$setting: /bin/true"
+    check "and containerd does not use it" lacks /bin/true on one cat /etc/kubernetes/containerd.toml
+done
+check_equal "the pod has kept running" "$before" "$(on one pgrep -f '^sleep infinity')"
+check "and no trial pod is left" prints_nothing on one ctr --address /run/other/containerd/containerd.sock --namespace k8s.io \
+    containers list --quiet 'labels."io.kubernetes.pod.uid"~=trial'
+
 echo "-- the Node"
+kubelet_flag() { change "nodeRegistration: {kubeletExtraArgs: {$1}}" --dry-run; }
+check_fails "max-pods below the number of pods is refused" 'kubeletExtraArgs: .*allocatable pods would be 1, but its pods need' kubelet_flag 'max-pods: 1'
+check_fails "and a reservation that leaves them too little" 'allocatable cpu would be 10m' \
+    kubelet_flag "system-reserved: cpu=$(($(getconf _NPROCESSORS_ONLN) * 1000 - 10))m"
+check_output "a lower limit that they fit is accepted" 'kubelet will be restarted' kubelet_flag 'max-pods: 20'
+if ip link add trial type wireguard 2>/dev/null; then
+    check "a backend that the kernel has is accepted" change 'networking: {backend: wireguard}' --dry-run
+else
+    check_fails "a backend that the kernel lacks is refused" 'networking.backend: the kernel module wireguard is missing' \
+        change 'networking: {backend: wireguard}' --dry-run
+fi
 taint='nodeRegistration: {kubeletExtraArgs: {register-with-taints: "gpu=yes:PreferNoSchedule"}}'
 check_fails "a taint that would have no effect is refused" 'register-with-taints cannot be changed.*kubectl' change "$taint"
 k taint node one gpu=yes:PreferNoSchedule >/dev/null
