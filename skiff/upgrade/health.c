@@ -13,6 +13,7 @@
 #include "skiff/node/services.h"
 #include "skiff/node/validation.h"
 #include "skiff/pki/kubeconfig.h"
+#include "skiff/upgrade/component_access.h"
 
 enum { PROBE_TIMEOUT_MS = 5000, EXITS_MAX = 3, PAUSE_MS = 250, POD_ATTEMPTS = 3 };
 
@@ -98,6 +99,8 @@ unsigned health_measure(const struct machine *machine, bool tries_pod)
     for (unsigned part = HEALTH_KUBELET; part <= HEALTH_NODE; part <<= 1)
         if (probe(machine, part, NULL))
             working |= part;
+    if (machine_is_control_plane(machine) && component_access_check(machine, NULL))
+        working |= HEALTH_ACCESS;
     if (tries_pod && (working & HEALTH_NODE) && probe_pods(machine, NULL))
         working |= HEALTH_PODS;
     return working;
@@ -155,7 +158,8 @@ bool health_wait(const struct machine *machine, unsigned parts, int64_t steady_m
     if (!wait_until(machine_timeout_ms(machine) + steady_ms, is_decided, &seen, err))
         return false;
     if (seen.exits < EXITS_MAX)
-        return !(parts & HEALTH_PODS) || probe_pods(machine, err);
+        return (!(parts & HEALTH_ACCESS) || component_access_check(machine, err)) &&
+               (!(parts & HEALTH_PODS) || probe_pods(machine, err));
     cleanup_free char *log = services_log_hint(machine, seen.last_exited);
     error_setf(err, "%s does not keep running; see `%s`", seen.last_exited, log);
     return false;

@@ -9,6 +9,7 @@ enum health_part {
     HEALTH_PROXY = 4,   /* it has programmed the rules */
     HEALTH_NODE = 8,    /* the Node is ready */
     HEALTH_PODS = 16,   /* containerd can start a pod */
+    HEALTH_ACCESS = 32, /* the local apiserver authorizes the nodes and the components */
 };
 /* The parts that work now. HEALTH_PODS takes a pod to find out, so it is tested only on request. */
 unsigned health_measure(const struct machine *machine, bool tries_pod);
