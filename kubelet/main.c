@@ -27,6 +27,7 @@
 #include "kubelet/credential/credential.h"
 #include "kubelet/csi/csi.h"
 #include "kubelet/eviction/eviction.h"
+#include "kubelet/eviction/preview.h"
 #include "kubelet/files/atomic.h"
 #include "kubelet/files/node_resolver.h"
 #include "kubelet/garbage/garbage.h"
@@ -74,7 +75,8 @@ static struct {
     int64_t reserved_cpu_milli, max_parallel_pulls, ids_per_pod;
     char *config_dir;
     bool serialize_pulls, node_logs, node_log_queries;
-    bool print_allocatable, try_pod;
+    char *preview;
+    bool try_pod;
 } flags;
 
 static const struct flag flag_table[] = {
@@ -232,8 +234,8 @@ static const struct flag flag_table[] = {
      "How often to ask CSI drivers for volume usage and health; 0 disables this"},
     FLAG_FLOW,
     FLAG_VALIDATE_ONLY,
-    {"print-allocatable", FLAG_BOOL, &flags.print_allocatable,
-     "As --validate-only, but also print the Node's allocatable resources as JSON"},
+    {"preview", FLAG_STRING, &flags.preview,
+     "As --validate-only, but also print the allocatable resources and the eviction thresholds that are met, if the images are in this directory"},
     {"try-pod", FLAG_BOOL, &flags.try_pod, "Let the container runtime start and remove a pod without containers, and exit"},
     FLAGS_MEANINGLESS_EVERYWHERE,
     {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains",
@@ -549,7 +551,7 @@ static void probe_pods(void *kubelet)
     pthread_mutex_unlock(&k->lock);
 }
 
-static bool check_reservations(struct error **err)
+static bool check_reservations(struct kubelet *k, struct error **err)
 {
     const struct node_config config = {.system_reserved = flags.system_reserved,
                                        .kube_reserved = flags.kube_reserved,
@@ -557,14 +559,19 @@ static bool check_reservations(struct error **err)
                                        .runtime = "",
                                        .eviction = &flags.evict.thresholds};
     /* The kubelet's directory is created at its first start. */
-    const char *disk = access(flags.root_dir, F_OK) == 0 ? flags.root_dir : "/";
+    k->root_dir = access(flags.root_dir, F_OK) == 0 ? flags.root_dir : "/";
     struct node_facts facts;
-    if (!node_read_facts(&config, disk, flags.max_pods, &facts, err))
+    if (!node_read_facts(&config, k->root_dir, flags.max_pods, &facts, err))
         return false;
-    cleanup_json cJSON *status = cJSON_CreateObject();
-    node_set_facts(status, &facts, &config);
-    cleanup_free char *allocatable = json_text(json_get(status, "allocatable"));
-    return !flags.print_allocatable || puts(allocatable) >= 0;
+    if (!flags.preview || !*flags.preview)
+        return true;
+    k->image_dir = flags.preview;
+    k->cgroups = cgroups_new("/sys/fs/cgroup", flags.cgroup_root);
+    if (same_text(flags.cgroup_driver, "systemd"))
+        cgroups_use_systemd(k->cgroups);
+    cleanup_json cJSON *preview = preview_node(k, &config, &facts);
+    cleanup_free char *text = json_text(preview);
+    return puts(text) >= 0;
 }
 
 static bool try_pod(struct kubelet *k, struct error **err)
@@ -593,8 +600,8 @@ static bool run_kubelet(struct error **err)
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     if (flags.pods_per_core > 0 && cores > 0 && flags.pods_per_core * cores < flags.max_pods)
         flags.max_pods = flags.pods_per_core * cores;
-    if (validate_only || flags.print_allocatable)
-        return check_reservations(err);
+    if (validate_only || (flags.preview && *flags.preview))
+        return check_reservations(&k, err);
     if (flags.try_pod)
         return try_pod(&k, err);
     if (!settle_node_ip())

@@ -41,21 +41,22 @@ char *eviction_amount(enum eviction_signal s, int64_t value)
 
 /* With memory reserved for the system, the pods reach the limit of their cgroup before the machine
  * runs out. Kubernetes calls this signal allocatableMemory.available. */
-static void observe_pods_memory(struct kubelet *k, struct observation *memory)
+static void observe_pods_memory(struct kubelet *k, uint64_t limit, struct observation *memory)
 {
     if (!k->cgroups || !memory->known)
         return;
     cleanup_free char *all_pods = cgroups_all_pods(k->cgroups);
     struct cgroup_usage u;
     usage_of_cgroup(k->cgroups, all_pods, &u);
-    if (!u.has_memory || !u.memory_limit || u.memory_limit >= (uint64_t)memory->capacity)
+    limit = limit ? limit : u.memory_limit;
+    if (!u.has_memory || !limit || limit >= (uint64_t)memory->capacity)
         return;
-    int64_t available = (int64_t)u.memory_limit - (int64_t)u.working_set;
+    int64_t available = (int64_t)limit - (int64_t)u.working_set;
     if (available < memory->available)
         memory->available = available > 0 ? available : 0;
 }
 
-static void observe(struct kubelet *k, struct observation out[SIGNAL_COUNT])
+void eviction_observe(struct kubelet *k, uint64_t pods_limit, struct observation out[SIGNAL_COUNT])
 {
     memset(out, 0, SIGNAL_COUNT * sizeof(*out));
     struct cgroup_usage u;
@@ -63,7 +64,7 @@ static void observe(struct kubelet *k, struct observation out[SIGNAL_COUNT])
     if (u.has_memory)
         out[SIGNAL_MEMORY] = (struct observation){true, (int64_t)(u.memory_limit - u.working_set),
                                                   (int64_t)u.memory_limit};
-    observe_pods_memory(k, &out[SIGNAL_MEMORY]);
+    observe_pods_memory(k, pods_limit, &out[SIGNAL_MEMORY]);
     const char *paths[] = {k->root_dir, k->image_dir};
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         struct fs_usage fs;
@@ -216,14 +217,14 @@ static bool reclaim(struct kubelet *k, const struct threshold *t)
     garbage_remove_dead(k);
     garbage_remove_unused_images(k);
     struct observation now[SIGNAL_COUNT];
-    observe(k, now);
+    eviction_observe(k, 0, now);
     return now[t->signal].known &&
            now[t->signal].available >= threshold_value(t, now[t->signal].capacity);
 }
 
 static struct eviction_decision update_pressure(struct kubelet *k, struct observation now[SIGNAL_COUNT])
 {
-    observe(k, now);
+    eviction_observe(k, 0, now);
     struct eviction_decision d = eviction_decide(&eviction.state, &eviction.options.thresholds, now,
                                                  time_monotonic_ms(), eviction.options.transition_ms);
     if (atomic_exchange(&k->pressure, d.pressure) != d.pressure)

@@ -18,6 +18,10 @@ void eviction_prepare(struct kubelet *k, const struct eviction_options *o,
 /* Starts the passes that evict pods. */
 void eviction_start(struct kubelet *k);
 
+/* Measures every signal. pods_limit: the bytes of memory that all pods may use; 0 stands for the
+ * limit that their cgroup has now. */
+void eviction_observe(struct kubelet *k, uint64_t pods_limit, struct observation out[SIGNAL_COUNT]);
+
 /* Quantities as messages show them; caller frees. */
 char *eviction_amount(enum eviction_signal s, int64_t value);
 

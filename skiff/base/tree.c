@@ -173,3 +173,11 @@ char *tree_mount_point(const char *path)
         directory = dirname(directory);
     return directory ? mem_strdup(directory) : NULL;
 }
+
+char *tree_nearest_existing(const char *path)
+{
+    cleanup_free char *existing = mem_strdup(path);
+    for (char *slash; !tree_has_entry(existing) && (slash = strrchr(existing, '/'));)
+        *slash = '\0';
+    return mem_strdup(*existing ? existing : "/");
+}

@@ -23,3 +23,6 @@ bool tree_is_directory(const char *path, enum tree_links links);
  * not exist. The caller frees it. */
 char *tree_mount_point(const char *path);
 bool tree_is_mount_point(const char *path);
+/* An absolute path itself if it exists, or else its nearest parent that does. The caller frees it.
+ */
+char *tree_nearest_existing(const char *path);

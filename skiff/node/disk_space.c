@@ -38,12 +38,6 @@ static struct space measure(const struct machine *machine, enum disk_use use)
     return space;
 }
 
-struct free_room disk_space_measure(const struct machine *machine, enum disk_use use)
-{
-    struct space space = measure(machine, use);
-    return (struct free_room){space.available, space.size};
-}
-
 static char *threshold_text(const struct machine *machine, enum disk_use use)
 {
     if (measure(machine, use).threshold == MAX_THRESHOLD)

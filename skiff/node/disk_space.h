@@ -5,10 +5,6 @@
 
 enum disk_use { DISK_PODS, DISK_IMAGES };
 
-struct free_room {
-    int64_t available, size; /* in bytes; both 0 if they are unknown */
-};
-struct free_room disk_space_measure(const struct machine *machine, enum disk_use use);
 /* The free bytes below which pods are evicted from a disk of this size. */
 int64_t disk_space_threshold(enum disk_use use, int64_t capacity);
 /* The kubelet's --eviction-hard for this machine's disks. The caller frees it. */

@@ -22,9 +22,15 @@ struct given_flag {
     const char *name, *value;
 };
 
+static const char *refuse_exit(const struct given_flag *flag)
+{
+    (void)flag;
+    return "makes the program exit, so it is no setting";
+}
+
 static const char *check_runs_on(const struct given_flag *flag)
 {
-    return same_text(flag->value, "false") ? NULL : "makes the program exit, so it is no setting";
+    return same_text(flag->value, "false") ? NULL : refuse_exit(flag);
 }
 
 static const char *check_listen_address(const struct given_flag *flag)
@@ -187,7 +193,8 @@ static const struct {
     const char *names; /* a pattern of fnmatch(3) */
     const char *(*check)(const struct given_flag *flag);
 } checks[] = {
-    {"validate-*|print-*|try-pod|check-config|cleanup|help|version", check_runs_on},
+    {"validate-*|print-encryption|try-pod|check-config|cleanup|help|version", check_runs_on},
+    {"preview", refuse_exit},
     {"address|bind-address|healthz-bind-address|metrics-bind-address", check_listen_address},
     {"node-ip", check_node_addresses},
     {"port|*-port", check_port},

@@ -14,7 +14,6 @@
 #include "skiff/base/tree.h"
 #include "skiff/machine/drop_ins.h"
 #include "skiff/node/containerd.h"
-#include "skiff/node/eviction_check.h"
 #include "skiff/node/flag_checks.h"
 #include "skiff/node/inventory.h"
 #include "skiff/node/kernel.h"
@@ -119,13 +118,21 @@ static bool check_directory(const struct machine *machine, const char *path, str
     for (size_t i = 0; i < ARRAY_LEN(taken); i++)
         if (is_within(path, taken[i]))
             return REFUSE(err, "%s cannot be used for this", taken[i]);
-    cleanup_free char *existing = mem_strdup(path);
-    while (*existing && !tree_has_entry(existing))
-        *strrchr(existing, '/') = '\0';
-    if (*existing && !tree_is_directory(existing, TREE_FOLLOW_LINKS))
+    cleanup_free char *existing = tree_nearest_existing(path);
+    if (!tree_is_directory(existing, TREE_FOLLOW_LINKS))
         return REFUSE(err, "%s is not a directory", existing);
-    return access(*existing ? existing : "/", W_OK) == 0 ||
-           REFUSE(err, "%s is on a read-only file system", path);
+    return access(existing, W_OK) == 0 || REFUSE(err, "%s is on a read-only file system", path);
+}
+
+/* A backup leaves its own directory out. */
+static bool check_backup_directory(const struct machine *machine, const char *path,
+                                   struct error **err)
+{
+    if (is_within(PKI_DIR, path))
+        return REFUSE(err, "backups need a directory of their own, but " PKI_DIR " is in %s", path);
+    if (is_within(path, RUN_DIR))
+        return REFUSE(err, RUN_DIR " is emptied at every boot");
+    return check_directory(machine, path, err);
 }
 
 /* containerd takes other users' access to its two directories away. */
@@ -271,7 +278,7 @@ static const struct {
     {"etcd.external.caFile", machine_is_control_plane, check_file},
     {"etcd.external.certFile", machine_is_control_plane, check_file},
     {"etcd.external.keyFile", machine_is_control_plane, check_file},
-    {"backup.directory", machine_is_control_plane, check_directory},
+    {"backup.directory", machine_is_control_plane, check_backup_directory},
     {"backup.timeout", machine_is_control_plane, check_backup_timeout},
     {"registries", machine_runs_pods, check_registries},
     {"containerd.root", machine_runs_pods, check_root},
@@ -284,20 +291,6 @@ static const struct {
     {"containerd.shim", machine_runs_pods, check_shim},
     {"containerd.snapshotter", machine_runs_pods, check_snapshotter},
 };
-
-/* A node that is short of room already must still be able to change. */
-static bool check_no_new_eviction(const struct machine *before, const struct machine *machine,
-                                  struct error **err)
-{
-    const struct setting *root = settings_find("containerd.root");
-    const struct setting *flags = settings_find("nodeRegistration.kubeletExtraArgs");
-    bool has_moved = settings_differ(before->settings, machine->settings, root);
-    if ((!has_moved && !settings_differ(before->settings, machine->settings, flags)) ||
-        !eviction_check(before, NULL) || eviction_check(machine, err))
-        return true;
-    error_wrap(err, "%s", has_moved ? root->path : flags->path);
-    return false;
-}
 
 bool setting_checks_run(const cJSON *former, const struct machine *machine, struct error **err)
 {
@@ -319,5 +312,5 @@ bool setting_checks_run(const cJSON *former, const struct machine *machine, stru
             error_wrap(err, "%s", component->extra_args);
             return false;
         }
-    return check_no_new_eviction(&before, machine, err);
+    return true;
 }

@@ -2,6 +2,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/base/process.h"
+#include "skiff/base/tree.h"
 #include "skiff/node/components.h"
 #include "skiff/node/containerd.h"
 
@@ -91,9 +92,12 @@ char *validation_describe_encryption(const struct machine *machine, struct error
     return ask("apiserver", machine, "--print-encryption", TIMEOUT_MS, err);
 }
 
-cJSON *validation_allocatable(const struct machine *machine)
+cJSON *validation_preview_node(const struct machine *machine)
 {
-    cleanup_free char *text = ask("kubelet", machine, "--print-allocatable", TIMEOUT_MS, NULL);
+    cleanup_free char *images =
+        tree_nearest_existing(settings_text(machine->settings, "containerd.root"));
+    cleanup_free char *flag = mem_printf("--preview=%s", images);
+    cleanup_free char *text = ask("kubelet", machine, flag, TIMEOUT_MS, NULL);
     return text ? json_parse(text, strlen(text), NULL) : NULL;
 }
 

@@ -13,7 +13,7 @@ char *validation_read_store(const struct machine *machine, struct error **err);
 /* The metric of common/api/encryption_metric.h, as an apiserver with these settings would report
  * it. The caller frees it. */
 char *validation_describe_encryption(const struct machine *machine, struct error **err);
-/* The Node's status.allocatable with these settings, or NULL if the kubelet refuses them. */
-cJSON *validation_allocatable(const struct machine *machine);
+/* What kubelet/eviction/preview.h describes, or NULL if the kubelet refuses these settings. */
+cJSON *validation_preview_node(const struct machine *machine);
 /* Lets the running containerd start a pod without containers, and removes it again. */
 bool validation_try_pod(const struct machine *machine, struct error **err);

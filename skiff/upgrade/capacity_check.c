@@ -1,10 +1,16 @@
+/* The kubelet itself says what it would do with the new flags. A node that is short of something
+ * already must still be able to change, so only what gets worse is refused. What needs the API is
+ * not checked while the API is down. */
 #include "skiff/upgrade/capacity_check.h"
+#include "common/api/conditions.h"
 #include "common/api/quota.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/cluster/api.h"
 #include "skiff/node/services.h"
 #include "skiff/node/validation.h"
+
+#define KUBELET_FLAGS "nodeRegistration.kubeletExtraArgs"
 
 static const char *const resources[] = {"pods", "cpu", "memory"};
 
@@ -35,16 +41,10 @@ static cJSON *sum_requests(const struct machine *machine)
     return sum;
 }
 
-bool capacity_check(const struct machine *from, const struct machine *to, struct error **err)
+static bool check_requests(const struct machine *to, const cJSON *preview, const cJSON *node,
+                           struct error **err)
 {
-    /* A file that the flags name may have changed too. */
-    if (!machine_runs_pods(from) || !machine_runs_pods(to) || !services_pid(from, "kubelet") ||
-        services_is_current(to, "kubelet"))
-        return true;
-    cleanup_api struct kube_client *client = api_connect_as_machine(to, NULL);
-    cleanup_json cJSON *node =
-        client ? api_get(client, NULL, "/api/v1/nodes/%s", machine_name(to)) : NULL;
-    cleanup_json cJSON *wanted = node ? validation_allocatable(to) : NULL;
+    const cJSON *wanted = json_get(preview, "allocatable");
     cleanup_json cJSON *requested = NULL;
     for (size_t i = 0; i < ARRAY_LEN(resources); i++) {
         if (!is_less(wanted, json_path(node, "status.allocatable"), resources[i]))
@@ -53,10 +53,53 @@ bool capacity_check(const struct machine *from, const struct machine *to, struct
         if (!is_less(wanted, requested, resources[i]))
             continue;
         error_setf(err,
-                   "nodeRegistration.kubeletExtraArgs: the node's allocatable %s would be %s, but "
-                   "its pods need %s; move or delete some of them first",
+                   "the node's allocatable %s would be %s, but its pods need %s; move or delete "
+                   "some of them first",
                    resources[i], json_str(wanted, resources[i]), json_str(requested, resources[i]));
         return false;
     }
     return true;
+}
+
+/* If only a file that the flags name has changed, the earlier settings read the new file too. Then
+ * the Node shows whether the threshold is met already. */
+static bool is_met_already(const struct machine *from, const struct machine *to, const cJSON *node,
+                           const cJSON *met)
+{
+    cleanup_json cJSON *before = validation_preview_node(from);
+    return json_get(json_get(before, "metThresholds"), met->string) &&
+           (!settings_find_arg(to->settings, KUBELET_FLAGS, "config,config-dir") ||
+            !condition_is(node, json_str(met, "condition"), "False"));
+}
+
+static bool check_thresholds(const struct machine *from, const struct machine *to,
+                             const cJSON *preview, const cJSON *node, struct error **err)
+{
+    const cJSON *met;
+    cJSON_ArrayForEach (met, json_get(preview, "metThresholds"))
+        if (!is_met_already(from, to, node, met)) {
+            error_setf(err, "%s would be %s, below the threshold of %s, so pods would be evicted",
+                       met->string, json_str(met, "available"), json_str(met, "threshold"));
+            return false;
+        }
+    return true;
+}
+
+bool capacity_check(const struct machine *from, const struct machine *to, bool keeps_pods,
+                    struct error **err)
+{
+    const struct setting *root = settings_find("containerd.root");
+    bool moves_images = settings_differ(from->settings, to->settings, root);
+    if (!machine_runs_pods(from) || !machine_runs_pods(to) ||
+        (!moves_images && services_is_current(to, "kubelet")))
+        return true;
+    cleanup_json cJSON *preview = validation_preview_node(to);
+    cleanup_api struct kube_client *client = preview ? api_connect_as_machine(to, NULL) : NULL;
+    cleanup_json cJSON *node =
+        client ? api_get(client, NULL, "/api/v1/nodes/%s", machine_name(to)) : NULL;
+    if (check_thresholds(from, to, preview, node, err) &&
+        (!keeps_pods || check_requests(to, preview, node, err)))
+        return true;
+    error_wrap(err, "%s", moves_images ? root->path : KUBELET_FLAGS);
+    return false;
 }

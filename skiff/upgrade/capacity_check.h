@@ -1,8 +1,9 @@
-/* A kubelet with less room rejects the pods that no longer fit when they next start, which deletes
- * their emptyDir volumes. A lower limit on the pods' memory takes effect at once. */
+/* A kubelet evicts pods below a threshold, and rejects those that no longer fit when they next
+ * start. Both delete their emptyDir volumes, which a rollback does not bring back. */
 #pragma once
 #include "skiff/machine/machine.h"
 
-/* Fails if the change lowers the Node's pods, cpu or memory below what its pods have requested. It
- * passes if the API cannot be asked. */
-bool capacity_check(const struct machine *from, const struct machine *to, struct error **err);
+/* Fails if the change would put the node below an eviction threshold. If the pods stay, it also
+ * fails if the allocatable pods, cpu or memory would fall below what they have requested. */
+bool capacity_check(const struct machine *from, const struct machine *to, bool keeps_pods,
+                    struct error **err);

@@ -160,7 +160,7 @@ static bool check(const struct machine *wanted, bool keeps_store, struct error *
     bool may_read_store = keeps_store && settings_bool(applied.settings, "upgrade.rollback");
     return check_fixed_settings(&applied, wanted, keeps_store, err) &&
            setting_checks_run(applied.settings, wanted, err) &&
-           (!keeps_store || capacity_check(&applied, wanted, err)) &&
+           capacity_check(&applied, wanted, keeps_store, err) &&
            (!may_read_store || check_one_way_settings(&applied, wanted, err)) &&
            (!keeps_store || addons_check_names(applied.settings, wanted, err));
 }

@@ -33,6 +33,10 @@ kubelet_flag() { change "nodeRegistration: {kubeletExtraArgs: {$1}}" --dry-run; 
 check_fails "max-pods below the number of pods is refused" 'kubeletExtraArgs: .*allocatable pods would be 1, but its pods need' kubelet_flag 'max-pods: 1'
 check_fails "and a reservation that leaves them too little" 'allocatable cpu would be 10m' \
     kubelet_flag "system-reserved: cpu=$(($(getconf _NPROCESSORS_ONLN) * 1000 - 10))m"
+echo '{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, evictionHard: {memory.available: 1Mi}}' | put /etc/kubelet.yaml
+must "the kubelet gets a configuration file" change 'nodeRegistration: {kubeletExtraArgs: {config: /etc/kubelet.yaml}}'
+on one sed -i s/1Mi/100Ti/ /etc/kubelet.yaml
+check_fails "a threshold in it that would evict the pods is refused" 'memory.available would be .*, below the threshold of 100Ti' upgrade
 check_output "a lower limit that they fit is accepted" 'kubelet will be restarted' kubelet_flag 'max-pods: 20'
 if ip link add trial type wireguard 2>/dev/null; then
     check "a backend that the kernel has is accepted" change 'networking: {backend: wireguard}' --dry-run
@@ -40,6 +44,8 @@ else
     check_fails "a backend that the kernel lacks is refused" 'networking.backend: the kernel module wireguard is missing' \
         change 'networking: {backend: wireguard}' --dry-run
 fi
+check_fails "an apiserver that locks the kubelets out is rolled back" 'no longer authorizes system:node:one' \
+    change 'apiServer: {extraArgs: {authorization-mode: RBAC}}'
 taint='nodeRegistration: {kubeletExtraArgs: {register-with-taints: "gpu=yes:PreferNoSchedule"}}'
 check_fails "a taint that would have no effect is refused" 'register-with-taints cannot be changed.*kubectl' change "$taint"
 k taint node one gpu=yes:PreferNoSchedule >/dev/null
