@@ -37,6 +37,9 @@ action_backup() {
     remember_backup "$last_backup"
 }
 
+# Also after a restore: a backup from the time without a quorum has that Node, and status rightly reports it.
+delete_lost_node() { must "the lost Node is deleted" k delete node two --ignore-not-found; }
+
 action_restore() {
     local path before kept
     pick path "${backup_paths[@]}"
@@ -46,6 +49,7 @@ action_restore() {
     must "the replaced data is kept in $kept" test -n "$kept"
     remember_backup "$kept"
     in_store=${in_backup[$path]}
+    delete_lost_node
 }
 
 action_verify() { run_skiff restore --verify "$last_backup"; }
@@ -185,5 +189,5 @@ action_lose_quorum() {
     # A backup may fail now, but one that succeeds must be complete.
     if on one skiff backup "/root/$newest.tar.gz" >>"$MACHINES.log" 2>&1; then remember_backup "/root/$newest.tar.gz"; fi
     run_skiff recover --yes
-    must "the lost Node is deleted" k delete node two --ignore-not-found
+    delete_lost_node
 }
