@@ -17,8 +17,8 @@ static bool check_user(struct kube_client *client, const char *user, const char 
         client, "POST", review, err, "/apis/authorization.k8s.io/v1/subjectaccessreviews");
     bool is_allowed = json_bool(answer, "status.allowed", false);
     if (answer && !is_allowed)
-        error_setf(err, "the apiserver no longer authorizes %s; it needs the modes Node and RBAC",
-                   user);
+        error_set(err, 0, COMPONENT_LOCKED_OUT,
+                  "the apiserver no longer authorizes %s; it needs the modes Node and RBAC", user);
     return is_allowed;
 }
 

@@ -3,5 +3,7 @@
 #pragma once
 #include "skiff/machine/machine.h"
 
+#define COMPONENT_LOCKED_OUT "ComponentLockedOut" /* the error's reason if the answer is no */
+
 /* Asks this control plane's apiserver whether it authorizes the nodes and the other components. */
 bool component_access_check(const struct machine *machine, struct error **err);

@@ -149,17 +149,28 @@ static bool is_decided(void *argument, struct error **err)
     return false;
 }
 
+/* Other failures may be those of an apiserver that is restarting, which the observation reports. */
+static bool check_not_locked_out(const struct machine *machine, struct error **err)
+{
+    cleanup_error struct error *failure = NULL;
+    if (component_access_check(machine, &failure) || !error_is(failure, COMPONENT_LOCKED_OUT))
+        return true;
+    error_setf(err, "%s", error_message(failure));
+    return false;
+}
+
 bool health_wait(const struct machine *machine, unsigned parts, int64_t steady_ms,
                  struct error **err)
 {
+    if ((parts & HEALTH_ACCESS) && !check_not_locked_out(machine, err))
+        return false;
     cleanup_json cJSON *pids = cJSON_CreateObject();
     struct observation seen = {
         .machine = machine, .parts = parts, .pids = pids, .steady_ms = steady_ms};
     if (!wait_until(machine_timeout_ms(machine) + steady_ms, is_decided, &seen, err))
         return false;
     if (seen.exits < EXITS_MAX)
-        return (!(parts & HEALTH_ACCESS) || component_access_check(machine, err)) &&
-               (!(parts & HEALTH_PODS) || probe_pods(machine, err));
+        return !(parts & HEALTH_PODS) || probe_pods(machine, err);
     cleanup_free char *log = services_log_hint(machine, seen.last_exited);
     error_setf(err, "%s does not keep running; see `%s`", seen.last_exited, log);
     return false;
