@@ -1,13 +1,16 @@
 #include "kubelet/eviction/preview.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/json/json.h"
 #include "kubelet/eviction/eviction.h"
 
 static cJSON *describe(enum eviction_signal signal, int64_t threshold, int64_t available)
 {
     unsigned pressure = eviction_pressure(signal);
-    cleanup_free char *threshold_text = eviction_amount(signal, threshold);
-    cleanup_free char *available_text = eviction_amount(signal, available);
+    /* Whole mebibytes are printed with a unit. */
+    int64_t unit = one_of(eviction_resource(signal), "inodes,pids") ? 1 : 1 << 20;
+    cleanup_free char *threshold_text = eviction_amount(signal, threshold / unit * unit);
+    cleanup_free char *available_text = eviction_amount(signal, available / unit * unit);
     cJSON *item = cJSON_CreateObject();
     json_set_str(item, "condition",
                  pressure == PRESSURE_MEMORY ? "MemoryPressure"
