@@ -253,3 +253,10 @@ void eviction_rank(struct candidate *c, size_t count, bool by_request)
 {
     array_sort(c, count, sizeof(*c), by_request ? by_request_order : by_usage_order);
 }
+
+const char *pressure_condition(unsigned pressure)
+{
+    return pressure == PRESSURE_MEMORY ? "MemoryPressure"
+           : pressure == PRESSURE_DISK ? "DiskPressure"
+                                       : "PIDPressure";
+}

@@ -24,6 +24,8 @@ eviction_resource(enum eviction_signal s); /* "memory", "ephemeral-storage", "in
 /* What a node is under; bits. */
 enum { PRESSURE_MEMORY = 1, PRESSURE_DISK = 2, PRESSURE_PID = 4 };
 unsigned eviction_pressure(enum eviction_signal s);
+/* The type of the Node's condition for one of these bits: "MemoryPressure". */
+const char *pressure_condition(unsigned pressure);
 
 struct threshold {
     enum eviction_signal signal;

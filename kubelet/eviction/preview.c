@@ -6,16 +6,12 @@
 
 static cJSON *describe(enum eviction_signal signal, int64_t threshold, int64_t available)
 {
-    unsigned pressure = eviction_pressure(signal);
     /* Whole mebibytes are printed with a unit. */
     int64_t unit = one_of(eviction_resource(signal), "inodes,pids") ? 1 : 1 << 20;
     cleanup_free char *threshold_text = eviction_amount(signal, threshold / unit * unit);
     cleanup_free char *available_text = eviction_amount(signal, available / unit * unit);
     cJSON *item = cJSON_CreateObject();
-    json_set_str(item, "condition",
-                 pressure == PRESSURE_MEMORY ? "MemoryPressure"
-                 : pressure == PRESSURE_DISK ? "DiskPressure"
-                                             : "PIDPressure");
+    json_set_str(item, "condition", pressure_condition(eviction_pressure(signal)));
     json_set_str(item, "threshold", threshold_text);
     json_set_str(item, "available", available_text);
     return item;

@@ -255,7 +255,6 @@ char *admit_refuses(const struct kubelet *k, const cJSON *pod, const char **reas
 
 char *pod_refused_under_pressure(const cJSON *pod, unsigned pressure)
 {
-    static const char *const names[] = {"MemoryPressure", "DiskPressure", "PIDPressure"};
     if (!pressure || pod_is_critical(pod))
         return NULL;
     if (pressure == PRESSURE_MEMORY) { /* pods that requested memory may start */
@@ -271,8 +270,8 @@ char *pod_refused_under_pressure(const cJSON *pod, unsigned pressure)
         }
     }
     cleanup_buf struct buf list = {0};
-    for (size_t bit = 0; bit < ARRAY_LEN(names); bit++)
-        if (pressure & 1u << bit)
-            buf_printf(&list, "%s%s", list.len ? " " : "", names[bit]);
+    for (unsigned bit = PRESSURE_MEMORY; bit <= PRESSURE_PID; bit <<= 1)
+        if (pressure & bit)
+            buf_printf(&list, "%s%s", list.len ? " " : "", pressure_condition(bit));
     return mem_printf("The node had condition: [%s]. ", buf_str(&list));
 }

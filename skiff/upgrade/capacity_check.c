@@ -21,13 +21,10 @@ static bool is_less(const cJSON *amounts, const cJSON *others, const char *resou
            amount.nano < other.nano;
 }
 
-static cJSON *sum_requests(const struct machine *machine)
+static cJSON *sum_requests(struct kube_client *client, const char *node_name)
 {
-    cleanup_api struct kube_client *client = api_connect_as_machine(machine, NULL);
     cleanup_json cJSON *pods =
-        client ? api_get(client, NULL, "/api/v1/pods?fieldSelector=spec.nodeName%%3D%s",
-                         machine_name(machine))
-               : NULL;
+        api_get(client, NULL, "/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", node_name);
     cJSON *sum = cJSON_CreateObject();
     const cJSON *pod;
     cJSON_ArrayForEach (pod, json_get(pods, "items")) {
@@ -41,7 +38,8 @@ static cJSON *sum_requests(const struct machine *machine)
     return sum;
 }
 
-static bool check_requests(const struct machine *to, const cJSON *preview, const cJSON *node,
+/* Without a Node there is nothing to compare, and the client is not used. */
+static bool check_requests(struct kube_client *client, const cJSON *preview, const cJSON *node,
                            struct error **err)
 {
     const cJSON *wanted = json_get(preview, "allocatable");
@@ -49,7 +47,7 @@ static bool check_requests(const struct machine *to, const cJSON *preview, const
     for (size_t i = 0; i < ARRAY_LEN(resources); i++) {
         if (!is_less(wanted, json_path(node, "status.allocatable"), resources[i]))
             continue;
-        requested = requested ? requested : sum_requests(to);
+        requested = requested ? requested : sum_requests(client, json_str(node, "metadata.name"));
         if (!is_less(wanted, requested, resources[i]))
             continue;
         error_setf(err,
@@ -63,10 +61,9 @@ static bool check_requests(const struct machine *to, const cJSON *preview, const
 
 /* If only a file that the flags name has changed, the earlier settings read the new file too. Then
  * the Node shows whether the threshold is met already. */
-static bool is_met_already(const struct machine *from, const struct machine *to, const cJSON *node,
+static bool is_met_already(const cJSON *before, const struct machine *to, const cJSON *node,
                            const cJSON *met)
 {
-    cleanup_json cJSON *before = validation_preview_node(from);
     return json_get(json_get(before, "metThresholds"), met->string) &&
            (!settings_find_arg(to->settings, KUBELET_FLAGS, "config,config-dir") ||
             !condition_is(node, json_str(met, "condition"), "False"));
@@ -75,9 +72,10 @@ static bool is_met_already(const struct machine *from, const struct machine *to,
 static bool check_thresholds(const struct machine *from, const struct machine *to,
                              const cJSON *preview, const cJSON *node, struct error **err)
 {
-    const cJSON *met;
-    cJSON_ArrayForEach (met, json_get(preview, "metThresholds"))
-        if (!is_met_already(from, to, node, met)) {
+    const cJSON *all = json_get(preview, "metThresholds"), *met;
+    cleanup_json cJSON *before = cJSON_GetArraySize(all) ? validation_preview_node(from) : NULL;
+    cJSON_ArrayForEach (met, all)
+        if (!is_met_already(before, to, node, met)) {
             error_setf(err, "%s would be %s, below the threshold of %s, so pods would be evicted",
                        met->string, json_str(met, "available"), json_str(met, "threshold"));
             return false;
@@ -98,7 +96,7 @@ bool capacity_check(const struct machine *from, const struct machine *to, bool k
     cleanup_json cJSON *node =
         client ? api_get(client, NULL, "/api/v1/nodes/%s", machine_name(to)) : NULL;
     if (check_thresholds(from, to, preview, node, err) &&
-        (!keeps_pods || check_requests(to, preview, node, err)))
+        (!keeps_pods || check_requests(client, preview, node, err)))
         return true;
     error_wrap(err, "%s", moves_images ? root->path : KUBELET_FLAGS);
     return false;
