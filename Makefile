@@ -240,7 +240,7 @@ test-kind:
 test-upgrade:
 	@tests/upgrade/run $(FROM)
 test-vm:
-	@tests/vm/worker.sh && tests/vm/resources.sh && tests/vm/machines.sh && tests/vm/install.sh && tests/vm/used-machine.sh && tests/vm/nfs.sh && tests/vm/nat.sh && tests/vm/arm64.sh
+	@tests/vm/worker.sh && tests/vm/resources.sh && tests/vm/machines.sh && tests/vm/install.sh && tests/vm/used-machine.sh && tests/vm/nfs.sh && tests/vm/nat.sh && tests/vm/advice-nat.sh && tests/vm/arm64.sh
 bench:
 	@tests/bench/run
 conformance:

@@ -3,7 +3,6 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/advice.sh
-. tests/tools/nat.sh
 . tests/tools/recovery.sh
 start_machines one=192.0.2.10 two=192.0.2.20
 PODS=10.244.0.0/16
@@ -64,17 +63,4 @@ ip link set to-two mtu 1400
 eval "usual_$(declare -f add_network_card)"
 add_network_card() { usual_add_network_card "$1" && ip link set "to-$1" mtu 1400 && ip -n "$1" link set eth0 mtu 1400; }
 cured two large-packets-lost both reboot_machine one -- reboot_machine two
-
-echo "-- NAT"
-must "the worker leaves" both on two skiff leave --yes -- on one skiff leave two --yes
-unattended_machine home 192.168.1.50 >>"$MACHINES.log" 2>&1 && add_nat_router home-router lan198 198.51.100.2 192.168.1.1 to-home
-must "a worker joins from behind NAT" on home sh -c "$(on one skiff token create) --no-wait"
-if ip link add trial type wireguard 2>/dev/null; then
-    cured home nat-needs-wireguard set_named_backend one home
-    block one prerouting 'udp dport 51820'
-    cured home nat-tunnel-blocked allow_named_port one udp
-else
-    recovers "status there asks for WireGuard" reports home nat-needs-wireguard
-    echo "  (that advice is not followed: the kernel has no WireGuard)"
-fi
 finish
