@@ -22,8 +22,7 @@ static void go_to_parent(char *path)
     *(slash ? slash : path) = '\0';
 }
 
-/* Resolves the links in the part of the path that exists. */
-static char *resolve(const char *path)
+char *disks_resolve_path(const char *path)
 {
     cleanup_free char *existing = mem_strdup(path);
     for (; *existing; go_to_parent(existing)) {
@@ -79,7 +78,7 @@ static bool append_line(const char *record, const char *directory, struct error 
 
 void disks_remember(const char *record, const char *path)
 {
-    cleanup_free char *directory = resolve(path);
+    cleanup_free char *directory = disks_resolve_path(path);
     while (*directory && !is_mount_point(directory))
         go_to_parent(directory);
     if (!*directory || strchr(directory, '\n'))
@@ -93,7 +92,7 @@ void disks_remember(const char *record, const char *path)
 
 bool disks_check(const char *record, const char *path, struct error **err)
 {
-    cleanup_free char *directory = resolve(path);
+    cleanup_free char *directory = disks_resolve_path(path);
     for (; *directory && !is_mount_point(directory); go_to_parent(directory)) {
         bool in_fstab = is_in_fstab(directory);
         if (in_fstab || is_recorded(record, directory)) {

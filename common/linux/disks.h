@@ -9,3 +9,5 @@ void disks_remember(const char *record, const char *path);
 /* Fails if `path`, which need not exist, is at or below a mount point that is in the record or in
  * /etc/fstab, and nothing is mounted there. */
 bool disks_check(const char *record, const char *path, struct error **err);
+/* Resolves the links in the part of the path that exists; "/" becomes "". The caller frees it. */
+char *disks_resolve_path(const char *path);

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/linux/disks.h"
 
 enum { ENTRIES_MAX = 100000 };
 
@@ -27,11 +28,8 @@ static bool is_same(const struct stat *status, const char *path)
            other.st_ino == status->st_ino;
 }
 
-static bool is_excluded(const char *path, const struct stat *status, const char *const *excluded)
+static bool is_above(const struct stat *status, const char *path)
 {
-    for (; excluded && *excluded; excluded++)
-        if (is_same(status, *excluded))
-            return true;
     cleanup_free char *copy = mem_strdup(path);
     for (char *above = copy; !one_of(above, "/,.");) {
         above = dirname(above);
@@ -39,6 +37,14 @@ static bool is_excluded(const char *path, const struct stat *status, const char 
             return true;
     }
     return false;
+}
+
+static bool is_excluded(const char *path, const struct stat *status, const char *const *excluded)
+{
+    for (; excluded && *excluded; excluded++)
+        if (is_same(status, *excluded))
+            return true;
+    return is_above(status, path);
 }
 
 struct walk {
@@ -172,6 +178,14 @@ char *tree_mount_point(const char *path)
     while (directory && strcmp(directory, "/") != 0 && !tree_is_mount_point(directory))
         directory = dirname(directory);
     return directory ? mem_strdup(directory) : NULL;
+}
+
+bool tree_leads_to(const char *directory, const char *path)
+{
+    cleanup_free char *real = disks_resolve_path(path);
+    struct stat status;
+    return stat(directory, &status) == 0 &&
+           (is_same(&status, path) || is_above(&status, path) || is_above(&status, real));
 }
 
 char *tree_nearest_existing(const char *path)

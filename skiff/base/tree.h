@@ -23,6 +23,9 @@ bool tree_is_directory(const char *path, enum tree_links links);
  * not exist. The caller frees it. */
 char *tree_mount_point(const char *path);
 bool tree_is_mount_point(const char *path);
+/* Whether `directory` is on the way to `path`, or is `path` itself, under whatever name. `path` is
+ * absolute and need not exist. */
+bool tree_leads_to(const char *directory, const char *path);
 /* An absolute path itself if it exists, or else its nearest parent that does. The caller frees it.
  */
 char *tree_nearest_existing(const char *path);

@@ -1,5 +1,7 @@
 #include "skiff/commands/aftermath.h"
+#include "common/base/mem.h"
 #include "skiff/base/console.h"
+#include "skiff/base/tree.h"
 #include "skiff/cluster/node_flags.h"
 #include "skiff/commands/steps.h"
 #include "skiff/node/cni_plugins.h"
@@ -11,6 +13,25 @@ static void warn_of(const char *task, struct error **failure)
         console_warn("could not %s: %s", task, error_message(*failure));
     error_free(*failure);
     *failure = NULL;
+}
+
+/* The reader may go on to delete the directory, so nothing in it may be in use. */
+static void mention_former_images(const cJSON *former, const struct machine *machine)
+{
+    const char *root = settings_text(former, "containerd.root");
+    const char *const in_use[] = {settings_text(machine->settings, "containerd.root"),
+                                  settings_text(machine->settings, "containerd.state"),
+                                  settings_text(machine->settings, "containerd.cniConfigDirectory"),
+                                  settings_text(machine->settings, "backup.directory"),
+                                  VOLUMES_DIR,
+                                  KUBELET_DIR,
+                                  STORE_DATA_DIR,
+                                  PKI_DIR};
+    for (size_t i = 0; i < ARRAY_LEN(in_use); i++)
+        if (tree_leads_to(root, in_use[i]))
+            return;
+    if (tree_is_directory(root, TREE_FOLLOW_LINKS))
+        console_say("containerd no longer uses %s, which still has a copy of the images.", root);
 }
 
 void aftermath_run(const cJSON *former, const struct machine *machine)
@@ -31,7 +52,5 @@ void aftermath_run(const cJSON *former, const struct machine *machine)
             "The Node and its volumes stay. To remove it and its pods from the cluster, run "
             "`kubectl delete node %s`.",
             machine_name(machine));
-    if (settings_differ(former, machine->settings, settings_find("containerd.root")))
-        console_say("%s is no longer used, and still has a copy of the images.",
-                    settings_text(former, "containerd.root"));
+    mention_former_images(former, machine);
 }

@@ -3,7 +3,6 @@
  * refused for a setting that the machine has been running with. */
 #include "skiff/node/setting_checks.h"
 #include <sys/stat.h>
-#include <sys/un.h>
 #include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -11,21 +10,12 @@
 #include "skiff/base/network.h"
 #include "skiff/base/process.h"
 #include "skiff/base/toml_tree.h"
-#include "skiff/base/tree.h"
 #include "skiff/machine/drop_ins.h"
-#include "skiff/node/containerd.h"
+#include "skiff/node/directory_checks.h"
 #include "skiff/node/flag_checks.h"
 #include "skiff/node/inventory.h"
 #include "skiff/node/kernel.h"
 #include "skiff/node/trial.h"
-
-#define REFUSE(err, ...) (error_setf(err, __VA_ARGS__), false)
-
-static bool is_within(const char *path, const char *directory)
-{
-    const char *rest = text_after(path, directory);
-    return rest && (!*rest || *rest == '/');
-}
 
 static bool check_timeout(const struct machine *machine, const char *value, struct error **err)
 {
@@ -107,65 +97,6 @@ static bool check_registries(const struct machine *machine, const char *value, s
         if (!check_file(machine, json_str_or(registry, "caFile", ""), err))
             return false;
     return true;
-}
-
-/* It need not exist yet. */
-static bool check_directory(const struct machine *machine, const char *path, struct error **err)
-{
-    (void)machine;
-    static const char *const taken[] = {"/proc",        "/sys",      "/dev",
-                                        STORE_DATA_DIR, VOLUMES_DIR, KUBELET_DIR "/pods"};
-    for (size_t i = 0; i < ARRAY_LEN(taken); i++)
-        if (is_within(path, taken[i]))
-            return REFUSE(err, "%s cannot be used for this", taken[i]);
-    cleanup_free char *existing = tree_nearest_existing(path);
-    if (!tree_is_directory(existing, TREE_FOLLOW_LINKS))
-        return REFUSE(err, "%s is not a directory", existing);
-    return access(existing, W_OK) == 0 || REFUSE(err, "%s is on a read-only file system", path);
-}
-
-/* A backup leaves its own directory out. */
-static bool check_backup_directory(const struct machine *machine, const char *path,
-                                   struct error **err)
-{
-    if (is_within(PKI_DIR, path))
-        return REFUSE(err, "backups need a directory of their own, but " PKI_DIR " is in %s", path);
-    if (is_within(path, RUN_DIR))
-        return REFUSE(err, RUN_DIR " is emptied at every boot");
-    return check_directory(machine, path, err);
-}
-
-/* containerd takes other users' access to its two directories away. */
-static bool check_containerd_directory(const struct machine *machine, const char *path,
-                                       struct error **err)
-{
-    const char *const needed[] = {CONFIG_DIR, STORE_DIR, KUBELET_DIR, paths_programs()};
-    for (size_t i = 0; i < ARRAY_LEN(needed); i++)
-        if (is_within(needed[i], path))
-            return REFUSE(err, "containerd needs a directory of its own, but %s is in %s",
-                          needed[i], path);
-    if (same_text(settings_text(machine->settings, "containerd.root"),
-                  settings_text(machine->settings, "containerd.state")))
-        return REFUSE(err, "containerd.root and containerd.state must differ");
-    return check_directory(machine, path, err);
-}
-
-static bool check_root(const struct machine *machine, const char *path, struct error **err)
-{
-    if (inventory_is_foreign_containerd(path))
-        return REFUSE(err, "%s belongs to another containerd", path);
-    return check_containerd_directory(machine, path, err);
-}
-
-static bool check_state(const struct machine *machine, const char *path, struct error **err)
-{
-    cleanup_free char *socket = containerd_socket(machine);
-    cleanup_free char *own = inventory_containerd_state();
-    if (strlen(socket) + strlen(".ttrpc") >= sizeof((struct sockaddr_un){0}).sun_path - 4)
-        return REFUSE(err, "%s is too long for the name of a socket", socket);
-    if (!same_text(path, own) && file_exists(socket))
-        return REFUSE(err, "%s belongs to another containerd", socket);
-    return check_containerd_directory(machine, path, err);
 }
 
 static bool check_config_file(const struct machine *machine, const char *value, struct error **err)
@@ -278,14 +209,14 @@ static const struct {
     {"etcd.external.caFile", machine_is_control_plane, check_file},
     {"etcd.external.certFile", machine_is_control_plane, check_file},
     {"etcd.external.keyFile", machine_is_control_plane, check_file},
-    {"backup.directory", machine_is_control_plane, check_backup_directory},
+    {"backup.directory", machine_is_control_plane, directory_check_backups},
     {"backup.timeout", machine_is_control_plane, check_backup_timeout},
     {"registries", machine_runs_pods, check_registries},
-    {"containerd.root", machine_runs_pods, check_root},
+    {"containerd.root", machine_runs_pods, directory_check_containerd_root},
     {"containerd.root", machine_runs_pods, check_config_file},
-    {"containerd.state", machine_runs_pods, check_state},
+    {"containerd.state", machine_runs_pods, directory_check_containerd_state},
     {"containerd.state", machine_runs_pods, check_config_file},
-    {"containerd.cniConfigDirectory", machine_runs_pods, check_directory},
+    {"containerd.cniConfigDirectory", machine_runs_pods, directory_check},
     {"containerd.configFile", machine_runs_pods, check_config_file},
     {"containerd.runtime", machine_runs_pods, check_runtime},
     {"containerd.shim", machine_runs_pods, check_shim},

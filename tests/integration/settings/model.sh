@@ -2,7 +2,7 @@
 # What the user has made on the machine `target` and in its cluster, and the conditions that must hold after every change.
 SETTINGS=/etc/kubernetes/skiff.yaml
 NAMESPACES=(default kube-system kube-public kube-node-lease ingress-nginx shop)
-USER_FILES=(/etc/mine /srv/shared/notes.txt /srv/shared/upgrade-notes.tar.gz /srv/docker /etc/kubernetes/pki/ca.{crt,key})
+USER_FILES=(/etc/mine /srv/{shared,private}/notes.txt /srv/shared/upgrade-notes.tar.gz /srv/docker /etc/kubernetes/pki/ca.{crt,key})
 newest=0
 
 k() { on one skiff kubectl --request-timeout=$((10 * PATIENCE))s "$@"; }
@@ -26,9 +26,14 @@ write_user_files() {
     for path in /srv/shared/{notes.txt,upgrade-notes.tar.gz} /srv/docker/{containerd.sock,io.containerd.metadata.v1.bolt/meta.db}; do
         echo "$path" | put "$target" "$path"
     done
+    echo notes | put "$target" /srv/private/notes.txt
+    on "$target" sh -c 'chmod 700 /srv/private && mkdir /srv/links && ln -s /etc/kubernetes/cni /etc/kubernetes/pki /var/lib /var/lib/skiff/containerd /srv/links/'
     describe_user_files >"$MACHINES/user-files"
 }
-describe_user_files() { on "$target" sh -c 'find "$@" -type f ! -name containerd.toml -exec md5sum {} + 2>/dev/null | sort' - "${USER_FILES[@]}"; }
+describe_user_files() {
+    on "$target" sh -c 'find "$@" -type f ! -name containerd.toml -exec md5sum {} + 2>/dev/null | sort' - "${USER_FILES[@]}"
+    on "$target" stat -c '%A %U %n' /etc/mine /srv /srv/shared /var/lib /var/log
+}
 
 deploy_application() {
     k apply -f - <<YAML

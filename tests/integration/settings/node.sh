@@ -7,6 +7,7 @@ add_settings 'containerd: {root: /srv/large/containerd}'
 check_output "a dry run says that the pods will be stopped" 'Because containerd.root changes, all pods .* will be stopped' upgrade --dry-run
 check_fails "a terminal is asked" 'nothing was changed' on one sh -c 'echo n | script -qec "skiff upgrade" /dev/null'
 must "the change is applied" upgrade
+check "the former directory is named" has_line 'containerd no longer uses /var/lib/skiff/containerd,' "$LAST_OUTPUT"
 comes_to "the pod has had its hook and its grace period, and runs again from the imported image" '^started preStop flushed started$' diary one slow
 check_equal "once" 1 "$(count_pods)"
 must "the change is rolled back" on one skiff rollback
