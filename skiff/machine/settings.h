@@ -23,6 +23,9 @@ int64_t settings_int(const cJSON *settings, const char *path);
 int64_t settings_duration_ms(const cJSON *settings, const char *path);
 /* The parts of a comma-separated setting, as a new array. */
 cJSON *settings_split(const cJSON *settings, const char *path);
+/* The name at the start of "max_pods" or "max_pods=9", with the dashes that components read
+ * underscores as. The caller frees it. */
+char *settings_usual_flag_name(const char *typed);
 /* The first flag in an extraArgs setting that has one of these comma-separated names, or NULL.
  * It is a member of a map, or an item with `name` and `value` of a list. */
 const cJSON *settings_find_arg(const cJSON *settings, const char *path, const char *names);

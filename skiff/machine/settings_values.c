@@ -36,9 +36,19 @@ cJSON *settings_split(const cJSON *settings, const char *path)
     return json_split_commas(settings_text(settings, path));
 }
 
+char *settings_usual_flag_name(const char *typed)
+{
+    char *name = mem_strndup(typed, strcspn(typed, "="));
+    for (char *underscore = name; (underscore = strchr(underscore, '_'));)
+        *underscore = '-';
+    return name;
+}
+
 static bool is_named(const cJSON *flag, const char *names)
 {
-    return one_of(flag->string ? flag->string : json_str_or(flag, "name", ""), names);
+    cleanup_free char *name =
+        settings_usual_flag_name(flag->string ? flag->string : json_str_or(flag, "name", ""));
+    return one_of(name, names);
 }
 
 const cJSON *settings_find_arg(const cJSON *settings, const char *path, const char *names)

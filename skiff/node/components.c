@@ -171,12 +171,15 @@ char *component_flag(const struct component *component, const struct machine *ma
                      const char *name)
 {
     cleanup_json cJSON *command = component_command(component, machine);
-    cleanup_free char *prefix = mem_printf("--%s=", name);
+    cleanup_free char *wanted = mem_printf("--%s", name);
     const char *value = NULL;
     const cJSON *word;
-    cJSON_ArrayForEach (word, command)
-        if (text_after(word->valuestring, prefix))
-            value = text_after(word->valuestring, prefix);
+    cJSON_ArrayForEach (word, command) {
+        cleanup_free char *flag = settings_usual_flag_name(word->valuestring);
+        const char *equals = strchr(word->valuestring, '=');
+        if (equals && same_text(flag, wanted))
+            value = equals + 1;
+    }
     return mem_strdup(value);
 }
 

@@ -233,7 +233,8 @@ bool flag_checks_run(const struct component *component, const struct machine *fo
 {
     const cJSON *item;
     cJSON_ArrayForEach (item, json_path(machine->settings, component->extra_args)) {
-        const char *name = item->string ? item->string : json_str(item, "name");
+        cleanup_free char *name =
+            settings_usual_flag_name(item->string ? item->string : json_str(item, "name"));
         cleanup_free char *value = component_flag(component, machine, name);
         cleanup_free char *old =
             component_runs_on(component, former) ? component_flag(component, former, name) : NULL;

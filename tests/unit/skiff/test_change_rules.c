@@ -48,6 +48,7 @@ static const struct {
      false},
     {"etcd.external.endpoints", "etcd: {external: {endpoints: []}}", false},
     {"apiServer.extraArgs.secure-port", "apiServer: {extraArgs: {secure-port: 6443}}", false},
+    {"apiServer.extraArgs.secure-port", "apiServer: {extraArgs: {secure_port: 1}}", true},
     {"apiServer.extraArgs.secure-port",
      "apiServer: {extraArgs: [{name: secure-port, value: 6443}, {name: secure-port, value: 1}]}",
      true},
@@ -93,6 +94,7 @@ static const char *const mistaken[][2] = {
     {"containerd: {root: /var/lib}", "containerd.root: "},
     {"containerd: {shim: io.containerd.none.v9}", "containerd-shim-none-v9 is not installed"},
     {"scheduler: {extraArgs: {bind-address: 192.0.2.99}}", "scheduler.extraArgs: bind-address: "},
+    {"scheduler: {extraArgs: {bind_address: 192.0.2.99}}", "scheduler.extraArgs: bind-address: "},
     {"scheduler: {extraArgs: {tls-cert-file: /etc/passwd}}", "holds no certificate"},
     {"proxy: {extraArgs: {cleanup: true}}", "makes the program exit"},
 };
