@@ -5,6 +5,7 @@
 #include "skiff/cluster/node_flags.h"
 #include "skiff/commands/steps.h"
 #include "skiff/node/cni_plugins.h"
+#include "skiff/node/inventory.h"
 #include "skiff/pki/certificates.h"
 
 static void warn_of(const char *task, struct error **failure)
@@ -30,7 +31,7 @@ static void mention_former_images(const cJSON *former, const struct machine *mac
     for (size_t i = 0; i < ARRAY_LEN(in_use); i++)
         if (tree_leads_to(root, in_use[i]))
             return;
-    if (tree_is_directory(root, TREE_FOLLOW_LINKS))
+    if (inventory_has_containerd_data(root))
         console_say("containerd no longer uses %s, which still has a copy of the images.", root);
 }
 

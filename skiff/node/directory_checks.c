@@ -80,10 +80,9 @@ static bool check_containerd_directory(const struct machine *machine, const char
  * that it has used before has nothing more to lose. */
 static bool check_nobody_is_locked_out(const char *root, struct error **err)
 {
-    cleanup_free char *database = mem_printf("%s/io.containerd.metadata.v1.bolt", root);
     struct stat status;
     if (stat(root, &status) != 0 || !(status.st_mode & (S_IXGRP | S_IXOTH)) ||
-        file_exists(database))
+        inventory_has_containerd_data(root))
         return true;
     cleanup_names char **names = directory_names(root);
     for (char **name = names; *name; name++)

@@ -7,6 +7,7 @@
 #include "skiff/base/process.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/image_archive.h"
+#include "skiff/node/inventory.h"
 #include "skiff/node/runtime.h"
 #include "skiff/node/services.h"
 
@@ -63,6 +64,9 @@ bool image_transfer_save(const struct machine *from, const struct machine *to, s
 {
     cleanup_free char *partial = archive_path(to->settings, ".new");
     cleanup_free char *archive = archive_path(to->settings, "");
+    /* The user may have moved the directory already. */
+    if (!inventory_has_containerd_data(root_of(from->settings)))
+        return true;
     if (!services_pid(from, "containerd")) {
         console_warn("containerd is not running, so the images stay in %s",
                      root_of(from->settings));

@@ -81,13 +81,18 @@ char *inventory_containerd_state(void)
     return directory_in_use("state", "containerd.state");
 }
 
+bool inventory_has_containerd_data(const char *root)
+{
+    cleanup_free char *database = mem_printf("%s/io.containerd.metadata.v1.bolt", root);
+    return file_exists(database);
+}
+
 bool inventory_is_foreign_containerd(const char *root)
 {
     cleanup_free char *own = directory_in_use("root", "containerd.root");
-    cleanup_free char *database = mem_printf("%s/io.containerd.metadata.v1.bolt", root);
     cleanup_free char *record = mem_printf("%s/skiff-synced-layers", root);
-    return strcmp(root, own) != 0 && !text_after(root, DATA_DIR "/") && file_exists(database) &&
-           !file_exists(record);
+    return strcmp(root, own) != 0 && !text_after(root, DATA_DIR "/") &&
+           inventory_has_containerd_data(root) && !file_exists(record);
 }
 
 /* Earlier releases accepted the directory of the distribution's containerd, or of Docker's. */

@@ -17,5 +17,7 @@ void inventory_add_files(const struct machine *machine, struct deletion *plan);
 
 /* The state directory that containerd last ran with. The caller frees it. */
 char *inventory_containerd_state(void);
+/* Whether any containerd has used this directory as its root. */
+bool inventory_has_containerd_data(const char *root);
 /* Whether this directory holds the data of a containerd that Skiff did not start. */
 bool inventory_is_foreign_containerd(const char *root);
