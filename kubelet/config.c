@@ -116,12 +116,19 @@ static const char *const always[] = {
     NULL,
 };
 
+#define FOR_NEW_NODE "A change of this field does not reach a Node that exists; use kubectl"
+#define FOR_NEW_PODS "A change of this field does not reach running pods; drain the node first"
+static const char *const caveats[] = {"registerWithTaints", FOR_NEW_NODE, "providerID",
+                                      FOR_NEW_NODE,         "cgroupRoot", FOR_NEW_PODS,
+                                      "cpuManagerPolicy",   FOR_NEW_PODS, NULL};
+
 static const struct config_format format = {.program = "kubelet",
                                             .api_version = "kubelet.config.k8s.io/v1beta1",
                                             .kind = "KubeletConfiguration",
                                             .fields = fields,
                                             .unused = unused,
-                                            .always = always};
+                                            .always = always,
+                                            .caveats = caveats};
 
 bool config_apply(const char *text, size_t len, const struct flag *flags, int argc, char **argv,
                   struct buf *strict, struct buf *others, struct error **err)

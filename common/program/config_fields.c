@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/json/yaml.h"
+#include "common/program/validate_only.h"
 
 static const char *const go_types[] = {"string",
                                        "int32",
@@ -139,6 +140,23 @@ static bool means_default(const struct config_field *f, const char *text)
 
 /* --- the document --- */
 
+static void warn_of_limited_effect(const struct config_format *format, const struct config_field *f,
+                                   const char *value, int argc, char **argv)
+{
+    cleanup_free char *same_flag = mem_printf("--%s=%s", f->flag, value);
+    for (int i = 1; i < argc; i++)
+        if (strcmp(argv[i], same_flag) == 0)
+            return;
+    if (component_flag_given(argc, argv, f->flag)) {
+        log_warn("Ignoring a field of the configuration that a flag overrides", "field", f->path,
+                 "flag", f->flag);
+        return;
+    }
+    for (const char *const *pair = format->caveats; pair && *pair; pair += 2)
+        if (strcmp(pair[0], f->path) == 0)
+            log_warn(pair[1], "field", f->path);
+}
+
 static bool set_flag_from_field(const struct config_format *format, const cJSON *v,
                                 const struct config_field *f, const struct flag *flags, int argc,
                                 char **argv, struct error **err)
@@ -146,7 +164,11 @@ static bool set_flag_from_field(const struct config_format *format, const cJSON 
     cleanup_buf struct buf text = {0};
     if (!to_text(format, v, f, &text, err))
         return false;
-    if (means_default(f, buf_str(&text)) || component_flag_given(argc, argv, f->flag))
+    if (means_default(f, buf_str(&text)))
+        return true;
+    if (validate_only)
+        warn_of_limited_effect(format, f, buf_str(&text), argc, argv);
+    if (component_flag_given(argc, argv, f->flag))
         return true;
     while (flags->name && strcmp(flags->name, f->flag) != 0)
         flags++;

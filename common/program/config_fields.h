@@ -30,6 +30,8 @@ struct config_format {
     const char *unused;
     /* Pairs of a path and a value as JSON, ended by NULL: what the program does in any case. */
     const char *const *always;
+    /* Pairs of a path and what --validate-only says if it is set, ended by NULL. May be NULL. */
+    const char *const *caveats;
 };
 
 /* Sets the flags that the file has fields for, except those that the command line gives, and logs

@@ -1,6 +1,7 @@
 #include "skiff/node/validation.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "skiff/base/console.h"
 #include "skiff/base/process.h"
 #include "skiff/base/tree.h"
 #include "skiff/node/components.h"
@@ -34,6 +35,17 @@ bool validation_check_programs(const struct machine *machine, struct error **err
            (check_program("containerd-shim", err) && check_program("cni", err));
 }
 
+/* The component warns of flags and fields that will have no effect, but nobody reads its log after
+ * a change that succeeded. A line of the log is "W1231 23:59:59.000000 FILE:LINE] MESSAGE". */
+static void repeat_warnings(const struct component *component, char *log)
+{
+    for (const char *line; (line = strsep(&log, "\n"));) {
+        const char *header_end = *line == 'W' ? strstr(line, "] ") : NULL;
+        if (header_end)
+            console_warn("%s: %s", component->extra_args, header_end + strlen("] "));
+    }
+}
+
 static bool check_command(const struct component *component, const struct machine *machine,
                           bool with_files, struct error **err)
 {
@@ -43,7 +55,12 @@ static bool check_command(const struct component *component, const struct machin
                         component_is_confined(component, machine); /* etcd itself cannot */
     json_append_str(command, with_files && can_validate ? "--validate-only" : "--version");
     cleanup_free const char **argv = process_argv_of(command);
-    return process_run_within(TIMEOUT_MS, argv, -1, NULL, err);
+    cleanup_buf struct buf log = {0};
+    if (!process_run_within(TIMEOUT_MS, argv, -1, &log, err))
+        return false;
+    if (cJSON_GetArraySize(json_path(machine->settings, component->extra_args)))
+        repeat_warnings(component, log.data);
+    return true;
 }
 
 bool validation_check_flags(const struct machine *machine, bool with_files, struct error **err)

@@ -12,9 +12,12 @@ comes_to "the pod has had its hook and its grace period, and runs again from the
 check_equal "once" 1 "$(count_pods)"
 must "the change is rolled back" on one skiff rollback
 comes_to "in the same way" '^(started preStop flushed ){2}started$' diary one slow
-add_settings $'containerd: {state: /run/other/containerd}\n---'
+on one mv /var/lib/skiff/containerd /srv/moved
+must "the setting can follow a directory that the user has moved" change 'containerd: {root: /srv/moved}'
+comes_to "and the pod finds its image there" '^(started preStop flushed ){3}started$' diary one slow
+add_settings $'containerd: {root: /srv/moved, state: /run/other/containerd}\n---'
 must "init is run again with another containerd.state" on one skiff init
-comes_to "which stops the pods too" '^(started preStop flushed ){3}started$' diary one slow
+comes_to "which stops the pods too" '^(started preStop flushed ){4}started$' diary one slow
 check_equal "so the pod still runs once" 1 "$(count_pods)"
 remember_settings
 
@@ -38,6 +41,16 @@ echo '{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, ev
 must "the kubelet gets a configuration file" change 'nodeRegistration: {kubeletExtraArgs: {config: /etc/kubelet.yaml}}'
 on one sed -i s/1Mi/100Ti/ /etc/kubelet.yaml
 check_fails "a threshold in it that would evict the pods is refused" 'memory.available would be .*, below the threshold of 100Ti' upgrade
+echo '{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, podLogsDir: /srv/logs, clusterDomain: other, cgroupDriver: systemd,
+    registerWithTaints: [{key: gpu, effect: NoSchedule}]}' | put /etc/kubelet.yaml
+for field in podLogsDir clusterDomain registerWithTaints; do
+    check_output "$field there would have no effect, which is reported" "kubeletExtraArgs: .*\"$field\"" upgrade --dry-run
+done
+check_lacks "unlike a field that agrees with Skiff's flag" cgroupDriver upgrade --dry-run
+check_output "an ignored flag is reported too" 'apiServer.extraArgs: .*--runtime-config' change 'apiServer: {extraArgs: {runtime-config: apps/v1=false}}' --dry-run
+check_lacks "but none of Skiff's own" 'xtraArgs: ' change "$(printf '%s\n' {apiServer,controllerManager,scheduler,proxy}': {extraArgs: {v: 1}}' \
+    'nodeRegistration: {kubeletExtraArgs: {v: 1}}' 'etcd: {local: {extraArgs: {v: 1}}}')" --dry-run
+check_fails "a flag's rule also holds if it is spelled with underscores" 'root-dir cannot be changed' kubelet_flag 'root_dir: /srv/kubelet'
 check_output "a lower limit that they fit is accepted" 'kubelet will be restarted' kubelet_flag 'max-pods: 20'
 if ip link add trial type wireguard 2>/dev/null; then
     check "a backend that the kernel has is accepted" change 'networking: {backend: wireguard}' --dry-run
