@@ -3,6 +3,7 @@
  * settings file is the only place with settings, and a restart is enough to apply one. */
 #include "skiff/node/components.h"
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,6 +12,7 @@
 #include "common/confine/confine.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
+#include "skiff/base/tree.h"
 #include "skiff/machine/revision.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/flags.h"
@@ -194,6 +196,17 @@ static uint64_t hash_file_identity(uint64_t hash, const char *path)
     return text_hash(hash, identity);
 }
 
+static uint64_t hash_directory(uint64_t hash, const char *directory)
+{
+    cleanup_json cJSON *names = tree_list(directory, TREE_FOLLOW_LINKS, NULL, NULL);
+    const cJSON *name;
+    cJSON_ArrayForEach (name, names) {
+        cleanup_free char *path = mem_printf("%s/%s", directory, name->valuestring);
+        hash = hash_file_identity(hash, path);
+    }
+    return hash;
+}
+
 /* Covers the files that the user's flags name, such as an audit policy. Certificates and logs
  * change without a need for a restart. */
 static uint64_t hash_named_files(uint64_t hash, const struct component *component,
@@ -204,9 +217,14 @@ static uint64_t hash_named_files(uint64_t hash, const struct component *componen
     add_extra_flags(component, machine, own, words);
     const cJSON *word;
     cJSON_ArrayForEach (word, words) {
-        const char *path = strstr(word->valuestring, "/etc/");
+        cleanup_free char *flag = settings_usual_flag_name(word->valuestring);
+        const char *value = strstr(word->valuestring, "=/");
+        bool is_config = value && fnmatch("*-@(config|config-file|config-dir|policy-file)", flag,
+                                          FNM_EXTMATCH) == 0;
+        const char *path = is_config ? value + 1 : strstr(word->valuestring, "/etc/");
         if (path && !text_after(path, PKI_DIR "/"))
-            hash = hash_file_identity(hash, path);
+            hash = same_text(flag, "--config-dir") ? hash_directory(hash, path)
+                                                   : hash_file_identity(hash, path);
     }
     return hash;
 }
@@ -218,6 +236,7 @@ char *component_fingerprint(const struct component *component, const struct mach
     if (is(component, "containerd")) {
         cleanup_free char *config = containerd_config(machine);
         json_append_str(inputs, config);
+        hash = hash_file_identity(hash, settings_text(machine->settings, "containerd.configFile"));
         cJSON_AddItemToArray(inputs, json_dup(json_get(machine->settings, "registries")));
         cJSON_AddItemToArray(inputs, json_dup(revision_drop_ins(machine->state)));
         /* `skiff join` drops an empty section, which is no change. */

@@ -11,6 +11,7 @@
 #include "skiff/base/process.h"
 #include "skiff/base/toml_tree.h"
 #include "skiff/machine/drop_ins.h"
+#include "skiff/node/containerd.h"
 #include "skiff/node/directory_checks.h"
 #include "skiff/node/flag_checks.h"
 #include "skiff/node/inventory.h"
@@ -102,8 +103,9 @@ static bool check_registries(const struct machine *machine, const char *value, s
 static bool check_config_file(const struct machine *machine, const char *value, struct error **err)
 {
     (void)value;
-    static const char *const keys[][2] = {{"root", "containerd.root"},
-                                          {"state", "containerd.state"}};
+    /* The key, its setting, and containerd's default. */
+    static const char *const keys[][3] = {{"root", "containerd.root", "/var/lib/containerd"},
+                                          {"state", "containerd.state", "/run/containerd"}};
     const char *path = settings_text(machine->settings, "containerd.configFile");
     if (!*path)
         return true;
@@ -114,10 +116,19 @@ static bool check_config_file(const struct machine *machine, const char *value, 
     for (size_t i = 0; config && i < ARRAY_LEN(keys); i++) {
         cleanup_free char *directory = toml_tree_string(config, keys[i][0]);
         const char *wanted = settings_text(machine->settings, keys[i][1]);
-        if (!same_text(directory, wanted))
+        if (!same_text(*directory ? directory : keys[i][2], wanted))
             return REFUSE(err, "%s must have %s = \"%s\"", path, keys[i][0], wanted);
     }
     return config != NULL;
+}
+
+/* containerd creates its socket when it starts. */
+static bool is_config_file_edited(const struct machine *machine)
+{
+    cleanup_free char *socket = containerd_socket(machine);
+    struct stat file, start;
+    return stat(settings_text(machine->settings, "containerd.configFile"), &file) == 0 &&
+           stat(socket, &start) == 0 && file.st_ctime > start.st_mtime;
 }
 
 static bool has_own_containerd_config(const struct machine *machine)
@@ -236,6 +247,10 @@ bool setting_checks_run(const cJSON *former, const struct machine *machine, stru
             error_wrap(err, "%s", checks[i].path);
             return false;
         }
+    }
+    if (is_config_file_edited(machine) && !check_config_file(machine, NULL, err)) {
+        error_wrap(err, "containerd.configFile");
+        return false;
     }
     for (const struct component *component = components; component->name; component++)
         if (component->extra_args && component_runs_on(component, machine) &&

@@ -32,17 +32,30 @@ check_equal "the pod has kept running" "$before" "$(on one pgrep -f '^sleep infi
 check "and no trial pod is left" prints_nothing on one ctr --address /run/other/containerd/containerd.sock --namespace k8s.io \
     containers list --quiet 'labels."io.kubernetes.pod.uid"~=trial'
 
+echo "-- files that are edited under the same name"
+on one cp /etc/kubernetes/containerd.toml /srv/containerd.toml
+must "containerd gets a configuration of the user's" change_containerd 'configFile: /srv/containerd.toml'
+echo '# An edit.' >>"$root/srv/containerd.toml"
+check_output "an edit of it is noticed" 'containerd will be restarted' upgrade --dry-run
+on one sed -i 's|^root = .*|root = "/srv/other"|' /srv/containerd.toml
+check_fails "and refused if containerd would lose sight of its pods" 'nothing was changed: containerd.configFile: .* must have root' upgrade
+kubelet_config() { echo "{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, $2}" | put "$1"; } # path, fields
+kubelet_config /srv/kubelet.d/a.conf 'maxPods: 50'
+must "the kubelet gets a directory of configurations" change 'nodeRegistration: {kubeletExtraArgs: {config-dir: /srv/kubelet.d}}'
+kubelet_config /srv/kubelet.d/a.conf 'maxPods: 1'
+check_fails "an edit there is checked" 'allocatable pods would be 1' upgrade
+
 echo "-- the Node"
 kubelet_flag() { change "nodeRegistration: {kubeletExtraArgs: {$1}}" --dry-run; }
 check_fails "max-pods below the number of pods is refused" 'kubeletExtraArgs: .*allocatable pods would be 1, but its pods need' kubelet_flag 'max-pods: 1'
 check_fails "and a reservation that leaves them too little" 'allocatable cpu would be 10m' \
     kubelet_flag "system-reserved: cpu=$(($(getconf _NPROCESSORS_ONLN) * 1000 - 10))m"
-echo '{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, evictionHard: {memory.available: 1Mi}}' | put /etc/kubelet.yaml
-must "the kubelet gets a configuration file" change 'nodeRegistration: {kubeletExtraArgs: {config: /etc/kubelet.yaml}}'
-on one sed -i s/1Mi/100Ti/ /etc/kubelet.yaml
+kubelet_config /srv/kubelet.yaml 'evictionHard: {memory.available: 1Mi}'
+must "the kubelet gets a configuration file" change 'nodeRegistration: {kubeletExtraArgs: {config: /srv/kubelet.yaml}}'
+on one sed -i s/1Mi/100Ti/ /srv/kubelet.yaml
 check_fails "a threshold in it that would evict the pods is refused" 'memory.available would be .*, below the threshold of 100Ti' upgrade
-echo '{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, podLogsDir: /srv/logs, clusterDomain: other, cgroupDriver: systemd,
-    registerWithTaints: [{key: gpu, effect: NoSchedule}]}' | put /etc/kubelet.yaml
+kubelet_config /srv/kubelet.yaml 'podLogsDir: /srv/logs, clusterDomain: other, cgroupDriver: systemd,
+    registerWithTaints: [{key: gpu, effect: NoSchedule}]'
 for field in podLogsDir clusterDomain registerWithTaints; do
     check_output "$field there would have no effect, which is reported" "kubeletExtraArgs: .*\"$field\"" upgrade --dry-run
 done
