@@ -221,7 +221,7 @@ static const struct {
     {"etcd.external.certFile", machine_is_control_plane, check_file},
     {"etcd.external.keyFile", machine_is_control_plane, check_file},
     {"backup.directory", machine_is_control_plane, directory_check_backups},
-    {"backup.timeout", machine_is_control_plane, check_backup_timeout},
+    {"backup.timeout", NULL, check_backup_timeout},
     {"registries", machine_runs_pods, check_registries},
     {"containerd.root", machine_runs_pods, directory_check_containerd_root},
     {"containerd.root", machine_runs_pods, check_config_file},
