@@ -4,8 +4,10 @@
  * Whether a step only keeps counts and copies up to date.
  * @param {Step} step
  */
-export function isBookkeeping({ type, subresource, object, component, controller, failed, by }) {
+export function isBookkeeping({ type, subresource, object, component, controller, failed, by, outcome }) {
   if (object?.kind === 'Endpoints' || controller === 'endpoints' || component === 'dns') return true;
+  // For the pods of a lost node, no step of a kubelet says that they are not ready.
+  if (by === 'controller-manager' && outcome === 'not ready') return false;
   return type === 'write' && subresource === 'status' && Boolean(by) && object?.kind !== 'Node' && !failed;
 }
 

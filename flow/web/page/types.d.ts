@@ -76,6 +76,7 @@ interface Step {
   user?: string;
   client?: string;
   by?: string;
+  outcome?: string;
   node?: string;
   changes?: { path: string; old?: unknown; new?: unknown }[];
   wokenBy?: number[];

@@ -340,11 +340,11 @@ def a_user_of_one_namespace_sees_only_that(page):
         page.wait_for_text("#diagnosis", "forbidden")
         assert not page.texts(".row")
     page.wait_for_text("#notices", "server has stopped")
-    page.driver.get(f"{os.environ['PAGE']}#object={NS}/Deployment/my-nest-app")
 
 
 @check
 def a_phone_needs_no_sideways_scrolling(page):
+    page.driver.get(f"{os.environ['PAGE']}#object={NS}/Deployment/my-nest-app")
     page.emulate(360, 740, "dark")
     for tab, content in ("path", ".hop"), ("logs", ".line"), ("timeline", ".row"):
         page.click(f"#{tab}-tab")
@@ -357,6 +357,7 @@ def a_phone_needs_no_sideways_scrolling(page):
 def the_lost_node_becomes_not_ready_and_comes_back(page):
     page.wait_for_text("#notices", "worker-2 is NotReady", 60)
     page.wait_for_text("#diagnosis .finding", "worker-2")
+    page.wait_for_text(".row", "Pod .* not ready")
     keep_picture(page, "lost-node")
     run("deploy/host-start", "worker-2")
     page.wait_for_text('.host[data-status="up"] header', "^worker-2Ready$")
