@@ -23,7 +23,7 @@ struct api {
     int timeout_ms;
     int ca_fd, pair_fd; /* memory files, so that keys never reach a disk */
     struct tls_client *tls;
-    struct http_client *http;
+    struct http_client *http, *sticky_http;
     struct buf headers; /* those of every request */
     _Atomic int64_t clock_offset;
     pthread_mutex_t lock;
@@ -81,8 +81,10 @@ static bool refresh_credential(struct api *api, struct error **err)
         return api->credential != NULL;
     cleanup_free char *pair =
         mem_printf("%s\n%s", certificate, json_str_or(api->credential, "clientKeyData", ""));
-    if (api->http)
+    if (api->http) {
         http_client_drop_connections(api->http);
+        http_client_drop_connections(api->sticky_http);
+    }
     return keep_in_memory(&api->pair_fd, pair, err);
 }
 
@@ -111,6 +113,7 @@ static bool start_tls(struct api *api, struct error **err)
     api->tls = *name ? tls_client_new_named(name, ca.data, certificate, key, insecure)
                      : tls_client_new(ca_file, certificate, key, insecure);
     api->http = http_client_new(api->tls, IDLE_CONNECTIONS, IDLE_MS);
+    api->sticky_http = http_client_new(api->tls, IDLE_CONNECTIONS, IDLE_MS);
     return true;
 }
 
@@ -172,6 +175,7 @@ void api_free(struct api *api)
     if (!api)
         return;
     http_client_free(api->http);
+    http_client_free(api->sticky_http);
     if (api->tls)
         tls_client_free(api->tls);
     mem_cleanup_close(&api->ca_fd);
@@ -272,7 +276,8 @@ static bool send_once(const struct api_call *call, struct transfer transfer, str
                                    .userdata = &transfer};
     cleanup_http_response struct http_response response = {0};
     struct error *failure = NULL;
-    bool ok = http_exchange(api->http, &request, &response, &failure) || transfer.ended_by_reader;
+    struct http_client *http = call->sticky ? api->sticky_http : api->http;
+    bool ok = http_exchange(http, &request, &response, &failure) || transfer.ended_by_reader;
     if (ok) {
         error_free(failure);
     } else {

@@ -22,6 +22,9 @@ struct api_call {
     const char *text;   /* a body that is already printed, instead of `body` */
     int timeout_ms;     /* 0: the connection's; -1: none */
     int wake_fd;        /* the call is given up when this becomes readable; 0: none */
+    /* Such calls share no connection with others. Made one after another, they reach the same
+     * apiserver behind a load balancer for as long as their connection lasts. */
+    bool sticky;
 };
 /* A status of 400 or more is an error with the code, reason and message of the Status. A failed
  * connection has the code 0. The caller frees the result. */

@@ -40,11 +40,9 @@ static bool answer_with(const struct question *q, cJSON *result)
     return owned != NULL;
 }
 
-static bool ask_collector(const struct question *q, const char *path, int wait_seconds,
-                          struct error **err)
+static bool ask_collector(const struct question *q, const char *path, struct error **err)
 {
-    const struct api_call call = {.path = path,
-                                  .timeout_ms = 1000 * wait_seconds + COLLECTOR_TIMEOUT_MS};
+    const struct api_call call = {.path = path, .timeout_ms = COLLECTOR_TIMEOUT_MS};
     return answer_with(q, api_request(q->backend->api, &call, err));
 }
 
@@ -69,7 +67,7 @@ static bool answer_objects(const struct question *q, struct error **err)
 
 static bool answer_components(const struct question *q, struct error **err)
 {
-    return ask_collector(q, "/flow/v1/components", 0, err);
+    return ask_collector(q, "/flow/v1/components", err);
 }
 
 static bool answer_steps(const struct question *q, struct error **err)
@@ -80,7 +78,11 @@ static bool answer_steps(const struct question *q, struct error **err)
     add_to_query(&path, "after", parameter(q, "after", NULL));
     add_to_query(&path, "namespace",
                  q->backend->namespace ? q->backend->namespace : parameter(q, "namespace", NULL));
-    return ask_collector(q, path.data, STEPS_WAIT_SECONDS, err);
+    /* Each collector has the steps in its own order, so changing to another can skip some. */
+    const struct api_call call = {.path = path.data,
+                                  .timeout_ms = 1000 * STEPS_WAIT_SECONDS + COLLECTOR_TIMEOUT_MS,
+                                  .sticky = true};
+    return answer_with(q, api_request(q->backend->api, &call, err));
 }
 
 static bool answer_tree(const struct question *q, struct error **err)
@@ -90,7 +92,7 @@ static bool answer_tree(const struct question *q, struct error **err)
         return false;
     cleanup_free char *path =
         kind_history_path(kind, namespace_parameter(q), parameter(q, "name", NULL));
-    return ask_collector(q, path, 0, err);
+    return ask_collector(q, path, err);
 }
 
 static bool answer_diagnosis(const struct question *q, struct error **err)

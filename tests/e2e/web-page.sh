@@ -33,6 +33,13 @@ check_equal "it is read-only" "405 " "$(status -X DELETE "${page}api/objects")"
 check_equal "and no proxy for the API" "404 404 " "$(status "${page}api/v1/secrets")$(status "${page}../../etc/passwd")"
 check_output "the browser may load nothing from elsewhere" "^Content-Security-Policy: default-src 'none'; script-src 'self';" curl -sI "$page"
 check_fails "a port that is in use is reported" 'in use' build/bin/flow --web --no-browser --port "${origin##*:}"
+polled_collectors() { # a cursor begins with its collector's instance
+    for _ in {1..20}; do
+        curl -s --parallel --parallel-immediate --no-progress-meter "${page}api/components?n=[1-4]" >/dev/null
+        curl -s "${page}api/steps" | jq -r '.cursor | split("-")[0]'
+    done | sort -u | wc -l
+}
+check_equal "the polls for steps stay with one collector, between other requests" 1 "$(polled_collectors)"
 
 PAGE=$page add_checks_of /usr/bin/python3 -B tests/e2e/web-page/scenario.py
 finish
