@@ -1,6 +1,7 @@
 /* NamespaceLifecycle: nothing is made in a namespace that does not exist or is about to end. */
 #include <string.h>
 #include "apiserver/admission/builtin.h"
+#include "apiserver/admission/plugins.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -65,5 +66,10 @@ bool namespace_lifecycle_mutate(struct admission_request *a, struct error **err)
 
 bool namespace_lifecycle_recheck(struct admission_request *a, struct error **err)
 {
+    if (!admission_runs(NAMESPACE_LIFECYCLE)) { /* another step has read the namespace */
+        stored_unref(a->home);
+        a->home = NULL;
+        return true;
+    }
     return !*a->ns || check_namespace_active(a, true, err);
 }

@@ -55,11 +55,6 @@ static bool switch_plugins(const char *list, bool on, struct error **err)
         size_t i = 0;
         while (i < PLUGINS_COUNT && strcmp(names[i], name) != 0)
             i++;
-        if (i == NAMESPACE_LIFECYCLE && !on) {
-            error_setf(err, "--disable-admission-plugins: NamespaceLifecycle cannot be disabled: "
-                            "objects created in a terminating namespace would never be deleted");
-            return false;
-        }
         if (i < PLUGINS_COUNT) {
             off[i] = !on;
         } else if (one_of(name, idle)) {

@@ -284,8 +284,9 @@ bool pod_security_validate(struct admission_request *a, struct error **err)
     if (old && (pod ? containers_equal(spec, json_get(old, "spec"))
                     : json_equal(template, json_path(old, path))))
         return true;
-    struct cache *cache = storage_cache(a->storage, resource_find("", "v1", "namespaces"));
-    cleanup_stored struct stored *ns = cache ? cache_get(cache, "", a->ns) : NULL;
+    const struct stored *ns = admission_home(a);
+    if (!ns && !pod)
+        return true;
     if (!ns) {
         api_error_not_found(err, resource_find("", "v1", "namespaces"), a->ns);
         return false;
