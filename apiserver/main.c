@@ -26,6 +26,7 @@
 #include "apiserver/server/cert_dir.h"
 #include "apiserver/server/envtest_gc.h"
 #include "apiserver/server/flow_route.h"
+#include "apiserver/storage/prefix.h"
 #include "apiserver/storage/store_check.h"
 #include "apiserver/tracing/writes.h"
 #include "apiserver/validation/common.h"
@@ -41,7 +42,7 @@
 enum { INFLIGHT_MAX = 1000000000 }; /* seats times shares must fit 64 bits */
 
 struct options {
-    char *etcd_servers, *etcd_ca, *etcd_cert, *etcd_key;
+    char *etcd_servers, *etcd_prefix, *etcd_ca, *etcd_cert, *etcd_key;
     char *encryption_config;
     bool encryption_reload, disable_http2, validate_store, print_encryption;
     char *bind_address, *tls_cert, *tls_key, *cert_dir;
@@ -93,6 +94,7 @@ static void drop_empty_paths(struct options *o)
 static bool parse_options(int argc, char **argv, struct options *o, struct error **err)
 {
     *o = (struct options){
+        .etcd_prefix = mem_strdup("/registry"),
         .bind_address = mem_strdup("0.0.0.0"),
         .event_ttl_ms = 3600000,
         .not_ready_seconds = 300,
@@ -118,6 +120,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
     const struct flag flags[] = {
         {"etcd-servers", FLAG_STRINGS, &o->etcd_servers,
          "Comma-separated URLs of the store (etcd-lite or etcd)"},
+        {"etcd-prefix", FLAG_STRING, &o->etcd_prefix, "Prefix of all keys in the store"},
         {"etcd-cafile", FLAG_STRING, &o->etcd_ca,
          "CA file for verifying the store's certificate"},
         {"etcd-certfile", FLAG_STRING, &o->etcd_cert,
@@ -318,6 +321,7 @@ static bool run_apiserver(struct options *o, struct error **err)
         validation_forbid_privileged();
     static struct api_server server; /* threads use it until the process ends */
     server.config = o->config;
+    storage_set_prefix(o->etcd_prefix);
     struct storage_options storage = {.servers = o->etcd_servers,
                                       .ca_file = o->etcd_ca,
                                       .cert_file = o->etcd_cert,

@@ -1,6 +1,7 @@
 #include "apiserver/backend/clean_path.h"
 #include <ctype.h>
 #include "common/base/buf.h"
+#include "common/base/path.h"
 #include "common/base/text.h"
 
 /* Leaves exactly those bytes escaped that Go's net/url escapes in a path. */
@@ -22,19 +23,6 @@ static void normalize_escapes(const char *path, struct buf *out)
 char *clean_url_path(const char *path)
 {
     cleanup_buf struct buf escaped = {0};
-    struct buf out = {0};
     normalize_escapes(path, &escaped);
-    for (char *rest = escaped.data, *segment; (segment = strsep(&rest, "/"));) {
-        if (same_text(segment, "..")) {
-            while (out.len && out.data[--out.len] != '/')
-                continue;
-            if (out.data)
-                out.data[out.len] = '\0';
-        } else if (*segment && !same_text(segment, ".")) {
-            buf_printf(&out, "/%s", segment);
-        }
-    }
-    if (!out.len)
-        buf_addc(&out, '/');
-    return buf_take(&out);
+    return path_clean_absolute(buf_str(&escaped));
 }

@@ -242,7 +242,7 @@ static bool load_objects(struct storage *s, struct cache *c, struct error **err)
 
 struct cache *storage_add_cache(struct storage *s, const struct resource *r, struct error **err)
 {
-    cleanup_free char *prefix = mem_printf(REGISTRY "%s/", r->storage_prefix);
+    cleanup_free char *prefix = mem_printf("%s%s/", storage_prefix(), r->storage_prefix);
     struct cache *c = hold_custom(s, prefix);
     if (c)
         return c;

@@ -167,7 +167,7 @@ struct cache *cache_new(struct storage *s, const struct resource *r)
     c->storage = s;
     c->resource = r;
     c->name = *r->group ? mem_printf("%s.%s", r->plural, r->group) : mem_strdup(r->plural);
-    c->prefix = mem_printf(REGISTRY "%s/", r->storage_prefix);
+    c->prefix = mem_printf("%s%s/", storage_prefix(), r->storage_prefix);
     c->prefix_len = strlen(c->prefix);
     pthread_mutex_init(&c->watchers_mutex, NULL);
     pthread_mutex_init(&c->tree_mutex, NULL);

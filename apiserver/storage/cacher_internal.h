@@ -8,9 +8,8 @@
 #include "apiserver/object/resource.h"
 #include "apiserver/storage/cache_index.h"
 #include "apiserver/storage/etcd_client.h"
+#include "apiserver/storage/prefix.h"
 #include "common/base/strmap.h"
-
-#define REGISTRY "/registry/"
 
 /* --- storage.c --- */
 /* The object of a kv in the store's answer. False when it cannot be decrypted or decoded; but a

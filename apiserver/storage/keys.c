@@ -21,7 +21,7 @@ static bool read_keys(struct storage *storage, const char *name, bool is_prefix,
                       struct storage_key_list *out, struct error **err)
 {
     cleanup_buf struct buf key = {0}, body = {0};
-    buf_printf(&key, REGISTRY "%s", name);
+    buf_printf(&key, "%s%s", storage_prefix(), name);
     buf_addc(&body, '{');
     etcd_add_bytes(&body, "key", key.data, key.len);
     if (is_prefix) {
@@ -35,11 +35,11 @@ static bool read_keys(struct storage *storage, const char *name, bool is_prefix,
     size_t capacity = out->count;
     cJSON_ArrayForEach (kv, json_get(answer, "kvs")) {
         buf_clear(&key);
-        if (!etcd_bytes(kv, "key", &key) || key.len < strlen(REGISTRY))
+        if (!etcd_bytes(kv, "key", &key) || key.len < strlen(storage_prefix()))
             continue;
         ARRAY_RESERVE(out->items, out->count, capacity);
         struct storage_key *item = &out->items[out->count++];
-        *item = (struct storage_key){.name = mem_strdup(key.data + strlen(REGISTRY)),
+        *item = (struct storage_key){.name = mem_strdup(key.data + strlen(storage_prefix())),
                                      .revision = etcd_uint(kv, "mod_revision")};
         etcd_bytes(kv, "value", &item->value);
     }
@@ -71,7 +71,7 @@ void storage_key_list_clear(struct storage_key_list *list)
 bool storage_key_replace(struct storage *storage, const struct storage_key *key,
                          const struct buf *value, struct error **err)
 {
-    cleanup_free char *name = mem_printf(REGISTRY "%s", key->name);
+    cleanup_free char *name = mem_printf("%s%s", storage_prefix(), key->name);
     cleanup_buf struct buf body = {0};
     buf_adds(&body, "{\"compare\":[{\"target\":\"MOD\",\"result\":\"EQUAL\",");
     etcd_add_bytes(&body, "key", name, strlen(name));

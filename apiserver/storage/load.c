@@ -9,7 +9,6 @@
 #include "common/json/json_arena.h"
 #include "common/base/mem.h"
 
-#define REGISTRY_END "/registry0"
 enum { PAGE = 500, SMALL_PAGE = 100, KEYS_PAGE = 20000, THREADS_MAX = 4, TIMEOUT_MS = 60000 };
 
 struct loader {
@@ -87,8 +86,8 @@ static void add_bound(struct loader *l, char *key_taken)
 static bool find_bounds(struct loader *l, struct error **err)
 {
     for (bool more = true; more;) {
-        cleanup_json cJSON *answer =
-            fetch_range(l, l->bounds[l->bound_count - 1], REGISTRY_END, KEYS_PAGE, true, err);
+        cleanup_json cJSON *answer = fetch_range(l, l->bounds[l->bound_count - 1],
+                                                 storage_prefix_end(), KEYS_PAGE, true, err);
         if (!answer)
             return false;
         const cJSON *kv;
@@ -98,7 +97,7 @@ static bool find_bounds(struct loader *l, struct error **err)
                 add_bound(l, key_of(kv));
         more = json_bool(answer, "more", false) && l->bound_count > bounds_before;
     }
-    add_bound(l, mem_strdup(REGISTRY_END));
+    add_bound(l, mem_strdup(storage_prefix_end()));
     return true;
 }
 
@@ -151,7 +150,8 @@ static bool load_in_parallel(struct loader *l, struct error **err)
 bool load_all_objects(struct storage *storage, struct load *load, struct error **err)
 {
     struct loader l = {.storage = storage, .load = load, .lock = PTHREAD_MUTEX_INITIALIZER};
-    cleanup_json cJSON *first = fetch_range(&l, REGISTRY, REGISTRY_END, PAGE, false, err);
+    cleanup_json cJSON *first =
+        fetch_range(&l, storage_prefix(), storage_prefix_end(), PAGE, false, err);
     if (!first)
         return false;
     load->revision = etcd_header_revision(first);

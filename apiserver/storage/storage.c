@@ -293,7 +293,7 @@ struct change {
 
 static void add_key(struct buf *b, const char *key, bool claim)
 {
-    cleanup_free char *full = claim ? mem_printf(REGISTRY "%s", key) : NULL;
+    cleanup_free char *full = claim ? mem_printf("%s%s", storage_prefix(), key) : NULL;
     key = claim ? full : key;
     etcd_add_bytes(b, "key", key, strlen(key));
 }
@@ -311,7 +311,7 @@ static void add_compare(struct buf *b, const char *key, bool claim, uint64_t rev
 static bool add_claim_value(struct storage *s, const struct storage_claim *claim, const char *owner,
                             struct buf *b, struct error **err)
 {
-    cleanup_free char *key = mem_printf(REGISTRY "%s", claim->key);
+    cleanup_free char *key = mem_printf("%s%s", storage_prefix(), claim->key);
     cleanup_cache struct cache *cache = claim->object ? storage_find_cache(s, key) : NULL;
     cleanup_buf struct buf value = {0};
     if (claim->object)

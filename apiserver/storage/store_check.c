@@ -6,8 +6,7 @@
 #include "common/base/text.h"
 #include "common/json/json.h"
 
-#define REGISTRY_END "/registry0"
-#define CLUSTER_KEY  REGISTRY "namespaces/kube-system"
+#define CLUSTER_KEY "namespaces/kube-system"
 /* The first page has one key, so that a store that does not answer is reported soon. */
 enum { FIRST_TIMEOUT_MS = 3000, PAGE_KEYS = 500, PAGE_TIMEOUT_MS = 60000 };
 
@@ -16,9 +15,10 @@ static const struct resource *builtin_resource_of(const char *key)
     const struct resource_list *all = resource_builtin();
     for (size_t i = 0; i < all->count; i++) {
         const struct resource *resource = all->items[i];
-        const char *rest = resource->storage_prefix && !resource->stored_as
-                               ? text_after(key + strlen(REGISTRY), resource->storage_prefix)
-                               : NULL;
+        const char *rest =
+            resource->storage_prefix && !resource->stored_as
+                ? text_after(key + strlen(storage_prefix()), resource->storage_prefix)
+                : NULL;
         if (rest && *rest == '/')
             return resource;
     }
@@ -32,7 +32,7 @@ static char *resource_name_of(const char *key)
     const struct resource *builtin = builtin_resource_of(key);
     if (builtin)
         return mem_printf("%s%s%s", builtin->plural, *builtin->group ? "." : "", builtin->group);
-    const char *group = key + strlen(REGISTRY);
+    const char *group = key + strlen(storage_prefix());
     size_t length = strcspn(group, "/");
     if (!group[length] || !memchr(group, '.', length))
         return NULL;
@@ -53,7 +53,7 @@ static bool check_object(const cJSON *item, struct buf *key, char **cluster, str
 {
     cleanup_buf struct buf value = {0};
     buf_clear(key);
-    if (!etcd_bytes(item, "key", key) || !text_after(buf_str(key), REGISTRY)) {
+    if (!etcd_bytes(item, "key", key) || !text_after(buf_str(key), storage_prefix())) {
         error_setf(err, "the store sent a key that was not asked for");
         return false;
     }
@@ -61,7 +61,7 @@ static bool check_object(const cJSON *item, struct buf *key, char **cluster, str
     cleanup_free char *resource = resource_name_of(key->data);
     if (resource && !encryption_open(resource, key->data, &value, true, err))
         return false;
-    if (*cluster || !same_text(key->data, CLUSTER_KEY))
+    if (*cluster || !same_text(key->data + strlen(storage_prefix()), CLUSTER_KEY))
         return true;
     *cluster = uid_of(key->data, &value, err);
     return *cluster != NULL;
@@ -70,11 +70,11 @@ static bool check_object(const cJSON *item, struct buf *key, char **cluster, str
 static cJSON *read_page(struct etcd_client *etcd, const struct buf *from, struct error **err)
 {
     cleanup_buf struct buf body = {0};
-    bool is_first = same_text(from->data, REGISTRY);
+    bool is_first = same_text(from->data, storage_prefix());
     buf_printf(&body, "{\"serializable\":true,\"limit\":%d,", is_first ? 1 : PAGE_KEYS);
     etcd_add_bytes(&body, "key", from->data, from->len);
     buf_addc(&body, ',');
-    etcd_add_bytes(&body, "range_end", REGISTRY_END, strlen(REGISTRY_END));
+    etcd_add_bytes(&body, "range_end", storage_prefix_end(), strlen(storage_prefix_end()));
     buf_addc(&body, '}');
     cJSON *page = NULL;
     if (etcd_call(etcd, "/v3/kv/range", body.data, true,
@@ -87,7 +87,7 @@ static cJSON *read_page(struct etcd_client *etcd, const struct buf *from, struct
 static bool check_all(struct etcd_client *etcd, char **cluster, struct error **err)
 {
     cleanup_buf struct buf key = {0};
-    for (buf_adds(&key, REGISTRY);; buf_addc(&key, '\0')) {
+    for (buf_adds(&key, storage_prefix());; buf_addc(&key, '\0')) {
         cleanup_json cJSON *page = read_page(etcd, &key, err);
         const cJSON *item;
         cJSON_ArrayForEach (item, json_get(page, "kvs"))

@@ -7,9 +7,9 @@
 void unserved_count(struct strmap *counts, const char *key)
 {
     static const char *const not_objects[] = {"masterleases", "peerserverleases", "ranges"};
-    if (strncmp(key, REGISTRY, strlen(REGISTRY)) != 0)
+    if (strncmp(key, storage_prefix(), strlen(storage_prefix())) != 0)
         return;
-    key += strlen(REGISTRY);
+    key += strlen(storage_prefix());
     cleanup_free char *resource = mem_strndup(key, strcspn(key, "/"));
     if (strchr(resource, '.')) /* the group of a custom resource, which is loaded later */
         return;

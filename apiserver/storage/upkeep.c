@@ -173,7 +173,7 @@ bool storage_put_ttl(struct storage *s, const char *key, const char *value, int6
     uint64_t lease = grant(s, ttl_seconds, err);
     if (!lease)
         return false;
-    cleanup_free char *full = mem_printf(REGISTRY "%s", key);
+    cleanup_free char *full = mem_printf("%s%s", storage_prefix(), key);
     cleanup_buf struct buf body = {0};
     buf_addc(&body, '{');
     etcd_add_bytes(&body, "key", full, strlen(full));
@@ -187,7 +187,8 @@ bool storage_put_ttl(struct storage *s, const char *key, const char *value, int6
 
 char **storage_keys(struct storage *s, const char *prefix, struct error **err)
 {
-    cleanup_free char *from = mem_printf(REGISTRY "%s", prefix), *end = mem_strdup(from);
+    cleanup_free char *from = mem_printf("%s%s", storage_prefix(), prefix);
+    cleanup_free char *end = mem_strdup(from);
     size_t len = strlen(from);
     end[len - 1]++; /* '/' becomes '0': the first key behind the prefix */
     cleanup_buf struct buf body = {0};

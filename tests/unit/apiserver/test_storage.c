@@ -534,7 +534,7 @@ static void *make_things(void *unused)
 {
     (void)unused;
     for (int i = 0; i < THINGS; i++) {
-        cleanup_free char *key = mem_printf(REGISTRY "e.org/things/%03d", i), *value = mem_printf("{\"metadata\":{\"name\":\"%03d\"}}", i);
+        cleanup_free char *key = mem_printf("/registry/e.org/things/%03d", i), *value = mem_printf("{\"metadata\":{\"name\":\"%03d\"}}", i);
         cleanup_buf struct buf body = {0};
         buf_addc(&body, '{');
         etcd_add_bytes(&body, "key", key, strlen(key));
