@@ -11,7 +11,7 @@ static bool add_param(const struct resource *r, const struct stored *s, cJSON *f
 {
     cleanup_buf struct buf unpacked = {0};
     cJSON *object = json_parse(stored_text(s, &unpacked), s->len, err);
-    if (object && r->from_stored) {
+    if (object && resource_converts(r)) {
         cleanup_json cJSON *as_stored = object;
         object = resource_from_stored(r, as_stored, err);
     }

@@ -260,6 +260,11 @@ bool conversion_convert(const struct resource *to, cJSON **objects, size_t count
                         struct error **err)
 {
     cleanup_free char *version = mem_printf("%s/%s", to->group, to->version);
+    if (!to->conversion) {
+        for (size_t i = 0; i < count; i++)
+            json_map_set_str(objects[i], "apiVersion", version);
+        return true;
+    }
     cleanup_free size_t *which = mem_alloc(sizeof *which * (BATCH + 1));
     size_t n = 0;
     for (size_t i = 0; i < count; i++) {
@@ -324,13 +329,15 @@ bool conversion_show(const struct resource *to, struct stored **items, size_t co
             stored_unref(items[i]);
             items[i] = before;
         } else if ((objects[n] = json_parse(items[i]->json, items[i]->len, err))) {
+            resource_read_custom(to, objects[n]);
             which[n++] = i;
         }
     }
     bool ok = conversion_convert(to, objects, n, err);
     for (size_t k = 0; k < n; k++) {
-        cleanup_json cJSON *object = objects[k], *shown = ok ? custom_as(to->type, object) : NULL;
-        struct stored *s = shown ? stored_with(items[which[k]], shown) : NULL;
+        cleanup_json cJSON *object = objects[k];
+        custom_prune(to->type, object);
+        struct stored *s = ok ? stored_with(items[which[k]], object) : NULL;
         if (!s)
             continue;
         cache_converted(c, to, s);

@@ -18,8 +18,9 @@ void conversion_start(struct storage *storage);
 struct conversion *conversion_new(const cJSON *definition);
 void conversion_free(struct conversion *c); /* may be NULL */
 
-/* Turns each object, in whatever version it is, into the version of `to` (in place). False with the
- * error for the client; then not all of them are. */
+/* Turns each object, in whatever version it is, into the version of `to` (in place). Without a
+ * webhook, only its apiVersion changes. False with the error for the client; then not all of them
+ * are. */
 bool conversion_convert(const struct resource *to, cJSON **objects, size_t count,
                         struct error **err);
 /* Puts in the place of each stored object (held; the old one is released) what `to` shows of it. */

@@ -119,12 +119,7 @@ static void warn_finalizers(const cJSON *object, const cJSON *old,
     }
 }
 
-static cJSON *show_as(const struct resource *r, const cJSON *object)
-{
-    return custom_as(r->type, object);
-}
-
-static struct resource *describe_version(struct custom *owner, const cJSON *version, bool deleting)
+static struct resource *describe_version(struct custom *owner, const cJSON *version)
 {
     struct resource *r = arena_alloc(&owner->arena, sizeof *r);
     const cJSON *spec = json_get(owner->definition, "spec"), *names = json_get(spec, "names");
@@ -142,7 +137,7 @@ static struct resource *describe_version(struct custom *owner, const cJSON *vers
         .short_names = copy_string_list(owner, json_get(names, "shortNames")),
         .categories = copy_string_list(owner, json_get(names, "categories")),
         .namespaced = !strcmp(json_str_or(spec, "scope", ""), "Namespaced"),
-        .verbs = deleting ? VERBS_ALL & ~(unsigned)VERB_CREATE : VERBS_ALL,
+        .verbs = owner->origin.terminating ? VERBS_ALL & ~(unsigned)VERB_CREATE : VERBS_ALL,
         .subresources = subresources(owner, version),
         .storage_prefix = arena_printf(&owner->arena, "%s/%s", group, json_str(names, "plural")),
         .type = &t->type,
@@ -169,12 +164,13 @@ static struct resource *describe_version(struct custom *owner, const cJSON *vers
 
 struct custom *custom_build(const cJSON *crd, bool deleting)
 {
+    static atomic_uint builds;
     cJSON *definition = json_dup(crd);
     const cJSON *versions = json_path(definition, "spec.versions"), *v;
     size_t n = (size_t)cJSON_GetArraySize(versions);
     struct custom *out = mem_alloc(sizeof *out + n * sizeof *out->served);
     *out = (struct custom){
-        .origin = {.free = custom_free},
+        .origin = {.free = custom_free, .serial = ++builds, .terminating = deleting},
         .definition = definition,
         .conversion = conversion_new(definition),
         .rules = mem_alloc(sizeof *out->rules * (n + 1))};
@@ -185,17 +181,14 @@ struct custom *custom_build(const cJSON *crd, bool deleting)
     cJSON_ArrayForEach(v, versions)
     {
         bool is_stored = json_bool(v, "storage", false), served = json_bool(v, "served", false);
-        struct resource *r = all[count++] = describe_version(out, v, deleting);
+        struct resource *r = all[count++] = describe_version(out, v);
         out->origin.versions[out->origin.version_count++] = r;
         if (is_stored)
             out->stored = r;
         if (served)
             out->served[out->count++] = r;
     }
-    /* Objects may lie there as another version or an earlier schema left them. */
-    bool varied = n > 1 || json_int(definition, "metadata.generation", 1) > 1;
-    for (size_t i = 0; i < count && varied; i++) {
-        all[i]->from_stored = all[i]->to_stored = show_as;
+    for (size_t i = 0; i < count; i++) {
         all[i]->conversion = out->conversion;
         all[i]->convert = conversion_convert;
         if (all[i] != out->stored)

@@ -28,6 +28,8 @@ struct resource_origin {
     struct cache *cache;  /* of the objects; held. NULL: none are stored */
     const struct resource **versions; /* all that the definition has, served or not */
     size_t version_count;
+    uint32_t serial;  /* not 0, and another one for each state of each definition */
+    bool terminating; /* no objects may be created */
     void (*free)(struct resource_origin *o);
 };
 
@@ -108,8 +110,8 @@ struct resource {
     cJSON *(*from_stored)(const struct resource *shown, const cJSON *stored);
     cJSON *(*to_stored)(const struct resource *stored, const cJSON *object);
     bool validate_as_stored; /* what is wrong is told of the stored form */
-    /* Objects lie in the store as versions that only a webhook can turn into this one
-     * (crd/conversion.h); before the hooks above. */
+    /* Custom resources have `convert` instead of the hooks above, and `conversion` if it calls a
+     * webhook (crd/conversion.h). */
     struct conversion *conversion;
     bool (*convert)(const struct resource *to, cJSON **objects, size_t count, struct error **err);
 
@@ -224,6 +226,13 @@ const cJSON *resource_shown(const struct resource *r, const cJSON *stored, cJSON
 /* An object of one resource as another one shows it that is stored as the same. */
 cJSON *resource_convert(const struct resource *from, const struct resource *to, const cJSON *object,
                         struct error **err);
+/* The first step of resource_from_stored() for a custom resource, in place. It never blocks. */
+void resource_read_custom(const struct resource *r, cJSON *stored);
+/* Can what clients see differ from what is stored? */
+static inline bool resource_converts(const struct resource *r)
+{
+    return r->from_stored || r->convert;
+}
 /* The resource whose form is stored: r itself, or r->stored_as. */
 static inline const struct resource *resource_stored(const struct resource *r)
 {

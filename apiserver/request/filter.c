@@ -3,6 +3,7 @@
 
 #include "apiserver/object/status.h"
 #include "apiserver/request/filter.h"
+#include "apiserver/storage/shown.h"
 #include "common/json/json.h"
 #include "common/json/json_skim.h"
 #include "common/base/mem.h"
@@ -59,7 +60,7 @@ static bool find_field(const struct resource *r, const char *name, int *at)
 bool filter_parse(const struct resource *r, const char *ns, const char *labels, const char *fields,
                   struct object_filter *out, struct error **err)
 {
-    *out = (struct object_filter){.ns = ns};
+    *out = (struct object_filter){.resource = r, .ns = ns};
     if (labels && *labels) {
         out->labels = label_selector_parse(labels, err);
         if (!out->labels)
@@ -92,18 +93,29 @@ bool filter_parse(const struct resource *r, const char *ns, const char *labels, 
     return true;
 }
 
+/* Selectors see defaults, as clients do. */
+static struct stored *as_shown(const struct resource *r, const struct stored *s)
+{
+    cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
+    cleanup_json cJSON *shown = resource_from_stored(r, object, NULL);
+    return stored_with(s, shown);
+}
+
 bool filter_matches(const struct object_filter *f, const struct stored *s)
 {
     if (*f->ns && strcmp(f->ns, s->ns) != 0)
         return false;
     if (!f->selects)
         return true;
+    cleanup_stored struct stored *shown = NULL;
     for (int i = 0; i < f->fields.count; i++) {
         int at = f->field_at[i];
         if (at == FILTER_PATH && f->later)
             continue;
         if (at == FILTER_PATH) {
-            if (field_is(s, f->fields.terms[i].field, f->fields.terms[i].value) != f->fields.terms[i].equals)
+            if (!shown && stored_needs_conversion(f->resource, s))
+                shown = as_shown(f->resource, s);
+            if (field_is(shown ? shown : s, f->fields.terms[i].field, f->fields.terms[i].value) != f->fields.terms[i].equals)
                 return false;
             continue;
         }

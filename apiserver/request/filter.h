@@ -5,6 +5,7 @@
 #include "common/api/selector.h"
 
 struct object_filter {
+    const struct resource *resource;
     const char *ns; /* "" for all; borrowed */
     struct label_selector *labels;
     struct field_selector fields;

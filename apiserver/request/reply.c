@@ -9,6 +9,7 @@
 #include "apiserver/request/request.h"
 #include "apiserver/request/spool.h"
 #include "apiserver/schema/protobuf.h"
+#include "apiserver/storage/shown.h"
 #include "common/json/yaml.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -262,12 +263,13 @@ static void release_stored(void *s)
 void api_reply_stored(struct api_request *req, int status, struct stored *s)
 {
     const struct resource *r = req->resource;
-    if (req->accept.form == FORM_OBJECT && !r->from_stored) {
+    bool converts = stored_needs_conversion(r, s);
+    if (req->accept.form == FORM_OBJECT && !converts) {
         reply_bytes(req, status, s->json, s->len, release_stored, stored_ref(s));
         return;
     }
     cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
-    cleanup_json cJSON *converted = r->from_stored ? r->from_stored(r, object) : NULL;
+    cleanup_json cJSON *converted = converts ? resource_from_stored(r, object, NULL) : NULL;
     api_reply_json(req, status, converted ? converted : object);
 }
 

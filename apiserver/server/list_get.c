@@ -12,6 +12,7 @@
 #include "apiserver/schema/schema.h"
 #include "apiserver/server/server.h"
 #include "apiserver/storage/packed.h"
+#include "apiserver/storage/shown.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/json/json_arena.h"
@@ -252,9 +253,9 @@ static const char *item_rest(struct list *l, size_t i, size_t *len)
 static cJSON *parse_item(const struct resource *r, struct list *l, size_t i)
 {
     cJSON *object = json_parse(item_text(l, i), l->items[i]->len, NULL);
-    if (!r->from_stored || !object)
+    if (!object || !stored_needs_conversion(r, l->items[i]))
         return object;
-    cJSON *converted = r->from_stored(r, object);
+    cJSON *converted = resource_from_stored(r, object, NULL);
     cJSON_Delete(object);
     return converted;
 }
@@ -277,7 +278,7 @@ static void print_objects(const struct server_request *q, struct list *l, struct
     for (size_t i = 0; i < l->count; i++) {
         if (i)
             buf_addc(b, ',');
-        if (!r->from_stored) {
+        if (!stored_needs_conversion(r, l->items[i])) {
             size_t len;
             const char *rest = item_rest(l, i, &len);
             buf_addc(b, '{');
@@ -358,9 +359,12 @@ static bool reply_long_list(struct server_request *q)
     size_t size = 0; /* of the items, each with a comma and the brace that item_rest is without */
     for (size_t i = 0; i < l->count; i++)
         size += l->items[i]->len - item_start(l, l->items[i]) + 2;
-    if (q->pub.accept.form != FORM_OBJECT || q->pub.resource->from_stored || size < LONG_LIST ||
+    if (q->pub.accept.form != FORM_OBJECT || size < LONG_LIST ||
         !reply_is_plain(&q->pub, size))
         return false;
+    for (size_t i = 0; i < l->count; i++)
+        if (stored_needs_conversion(q->pub.resource, l->items[i]))
+            return false;
     struct long_list *x = mem_alloc(sizeof *x);
     x->list = l;
     q->state = NULL;
@@ -396,7 +400,8 @@ static void print_table(const struct server_request *q, struct list *l, struct b
     for (size_t i = 0; i < l->count; i++) {
         cleanup_json cJSON *object = parse_item(r, l, i);
         table_row(b, r, q->pub.accept.meta_version, object,
-                  r->from_stored ? NULL : item_text(l, i), l->items[i]->len, l->include, i == 0);
+                  stored_needs_conversion(r, l->items[i]) ? NULL : item_text(l, i),
+                  l->items[i]->len, l->include, i == 0);
         end_item(q, l);
     }
     table_close(b);

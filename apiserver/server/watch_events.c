@@ -5,6 +5,7 @@
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/server/watch_internal.h"
 #include "apiserver/storage/packed.h"
+#include "apiserver/storage/shown.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -39,8 +40,8 @@ static void write_line(struct watch *w, const char *type, const struct buf *obje
 /* An event in any form but the stored one. object: the stored form, parsed; taken. */
 void watch_write(struct watch *w, const char *type, cJSON *object)
 {
-    if (w->resource->from_stored && object) {
-        cJSON *converted = w->resource->from_stored(w->resource, object);
+    if (resource_converts(w->resource) && !w->resource->conversion && object) {
+        cJSON *converted = resource_from_stored(w->resource, object, NULL);
         cJSON_Delete(object);
         object = converted;
     }
@@ -65,9 +66,9 @@ void watch_write(struct watch *w, const char *type, cJSON *object)
     write_line(w, type, &b);
 }
 
-bool watch_shares_bytes(const struct watch *w)
+static bool watch_shares_bytes(const struct watch *w, const struct stored *s)
 {
-    return w->accept.form == FORM_OBJECT && !w->resource->from_stored;
+    return w->accept.form == FORM_OBJECT && !stored_needs_conversion(w->resource, s);
 }
 
 /* Under the watchers' lock. */
@@ -78,7 +79,7 @@ void watch_send(struct watch *w, struct cache_event *e)
     if (!was && !is)
         return;
     enum event_type as = is ? (was ? EVENT_MODIFIED : EVENT_ADDED) : EVENT_DELETED;
-    if (!watch_shares_bytes(w)) {
+    if (!watch_shares_bytes(w, is ? e->object : e->old)) {
         watch_write(w, event_type_text[as], parse_line(cache_event_line(e, as)));
         return;
     }
@@ -130,7 +131,7 @@ static void release_stored(void *s)
 void watch_send_initial(struct watch *w, struct stored *cached)
 {
     cleanup_stored struct stored *s = stored_unpack(cached);
-    if (!watch_shares_bytes(w) || w->accept.protobuf) {
+    if (!watch_shares_bytes(w, s) || w->accept.protobuf) {
         watch_write(w, "ADDED", json_parse(s->json, s->len, NULL));
         return;
     }

@@ -115,9 +115,10 @@ void watch_from_now(struct server_request *q)
     if (!o->has_initial_events || o->initial_events)
         select_items(snapshot);
     snapshot->paced = snapshot->bytes > QUEUE_BYTES;
+    bool may_grow = w->accept.form != FORM_OBJECT || resource_converts(w->resource);
     /* A client that takes long over the snapshot may also be that much behind afterwards. */
     watch_start_stream(q, w,
-                       QUEUE_BYTES + snapshot->bytes * (watch_shares_bytes(w) ? 1 : 3) +
+                       QUEUE_BYTES + snapshot->bytes * (may_grow ? 3 : 1) +
                            snapshot->count * EVENT_OVERHEAD);
     (snapshot->paced ? start_paced : send_snapshot)(snapshot);
 }

@@ -48,8 +48,6 @@ struct watches {
 };
 
 /* --- watch_events.c: under the watchers' lock, or by who alone writes --- */
-/* Does this watch get the bytes that all others get? */
-bool watch_shares_bytes(const struct watch *w);
 void watch_send(struct watch *w, struct cache_event *e);
 /* An object that was there before the watch. */
 void watch_send_initial(struct watch *w, struct stored *s);

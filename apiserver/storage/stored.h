@@ -20,6 +20,7 @@ struct stored {
     struct dictionary *dictionary;    /* of a packed object, with the two below */
     const char *packed;
     uint32_t packed_len;
+    uint32_t comparison; /* atomic; what shown.c remembers, the only thing here that changes */
 };
 struct stored *stored_ref(struct stored *s);
 void stored_unref(struct stored *s);

@@ -12,7 +12,9 @@ struct custom_type {
     const cJSON *scale;            /* subresources.scale, or NULL */
     const char *const *selectable; /* "spec.color", ..., NULL; or NULL for none */
     bool has_status;
-    struct rules *rules;     /* NULL: there are none */
+    bool has_embedded;   /* x-kubernetes-embedded-resource is somewhere in the schema */
+    bool unpruned;       /* spec.preserveUnknownFields, which only definitions from v1beta1 have */
+    struct rules *rules; /* NULL: there are none */
     struct schema_type list; /* of its objects */
 };
 
@@ -36,6 +38,8 @@ void custom_drop_nulls(const struct schema_type *t, cJSON *object);
 void custom_default(const struct schema_type *t, cJSON *object);
 void custom_validate(const struct schema_type *t, const cJSON *object, const cJSON *old,
                      bool status_only, struct field_errors *errors);
-/* The object as t's version shows it (conversion None): with its apiVersion, without what the
- * definition does not know (any more), with the defaults that it has (by now). A new object. */
-cJSON *custom_as(const struct schema_type *t, const cJSON *object);
+/* For an object that was stored in t's version, maybe under an earlier schema: drops unknown fields
+ * and malformed metadata, and adds defaults. */
+void custom_read_stored(const struct schema_type *t, cJSON *object);
+/* For an object that was converted to t's version: drops unknown fields, and adds no defaults. */
+void custom_prune(const struct schema_type *t, cJSON *object);

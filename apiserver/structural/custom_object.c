@@ -10,7 +10,7 @@ static void prune(const struct custom_type *c, cJSON *object, struct strict_erro
 {
     const cJSON *properties = json_get(c->schema, "properties");
     cleanup_json_index struct json_index index = {0};
-    for (cJSON *v = object->child, *next; v; v = next) {
+    for (cJSON *v = c->unpruned ? NULL : object->child, *next; v; v = next) {
         next = v->next;
         if (is_kinds_own(v->string))
             continue;
@@ -45,12 +45,13 @@ bool custom_decode(const struct schema_type *t, cJSON *object, struct strict_err
     if (!schema_decode(&meta_only, object, strict, err))
         return false;
     prune(c, object, strict);
-    return structural_decode_embedded(c->schema, object, err);
+    return !c->has_embedded || structural_decode_embedded(c->schema, object, strict, err);
 }
 
 void custom_drop_nulls(const struct schema_type *t, cJSON *object)
 {
-    structural_drop_nulls(custom_of(t)->schema, object);
+    if (!custom_of(t)->unpruned)
+        structural_drop_nulls(custom_of(t)->schema, object);
 }
 
 void custom_default(const struct schema_type *t, cJSON *object)
@@ -72,6 +73,18 @@ static void check_replicas(const struct custom_type *c, const cJSON *object, con
         field_invalid(e, PATH_ROOT(path), v, "should be less than or equal to %d", INT32_MAX);
 }
 
+/* Mistakes that were stored earlier count too, but must not keep finalizers from being removed. */
+static void check_embedded(const struct custom_type *c, const cJSON *object, const cJSON *old,
+                           struct field_errors *errors)
+{
+    structural_check_embedded(c->schema, object, NULL, errors);
+    if (!json_path(old, "metadata.deletionTimestamp"))
+        return;
+    cleanup_field_errors struct field_errors known = {0};
+    structural_check_embedded(c->schema, old, NULL, &known);
+    field_errors_subtract(errors, &known);
+}
+
 /* Errors with which rules (x-kubernetes-validations) cannot be evaluated. */
 static bool hides_rules(enum field_error_type type)
 {
@@ -87,6 +100,8 @@ void custom_validate(const struct schema_type *t, const cJSON *object, const cJS
     if (!status_only) {
         structural_validate(c->schema, object, old, NULL, errors);
         check_replicas(c, object, "specReplicasPath", errors);
+        if (c->has_embedded)
+            check_embedded(c, object, old, errors);
     } else if (json_get(object, "status")) {
         structural_validate(json_path(c->schema, "properties.status"), json_get(object, "status"),
                             json_get(old, "status"), PATH_ROOT("status"), errors);
@@ -106,13 +121,19 @@ void custom_validate(const struct schema_type *t, const cJSON *object, const cJS
         rules_validate(c->rules, object, old, errors);
 }
 
-cJSON *custom_as(const struct schema_type *t, const cJSON *object)
+void custom_prune(const struct schema_type *t, cJSON *object)
 {
-    cJSON *o = json_dup(object);
-    cleanup_free char *version = mem_printf("%s/%s", t->group, t->version);
-    json_map_set_str(o, "apiVersion", version);
-    prune(custom_of(t), o, NULL);
-    structural_drop_nulls(custom_of(t)->schema, o);
-    structural_default(custom_of(t)->schema, o);
-    return o;
+    prune(custom_of(t), object, NULL);
+    custom_drop_nulls(t, object);
+    if (custom_of(t)->has_embedded)
+        structural_repair_embedded(custom_of(t)->schema, object);
+}
+
+void custom_read_stored(const struct schema_type *t, cJSON *object)
+{
+    structural_repair_metadata(json_get(object, "metadata"));
+    if (!json_path(object, "metadata.generation"))
+        json_set_int(object, "metadata.generation", 1);
+    custom_default(t, object);
+    custom_prune(t, object);
 }

@@ -248,19 +248,21 @@ struct custom_type *custom_type_new(struct arena *owner, const cJSON *definition
     c->schema = json_path(version, "schema.openAPIV3Schema");
     c->columns = json_get(version, "additionalPrinterColumns");
     c->has_status = json_path(version, "subresources.status") != NULL;
+    c->has_embedded = structural_uses(c->schema, EMBEDDED);
+    c->unpruned = json_bool(definition, "spec.preserveUnknownFields", false);
     c->scale = json_path(version, "subresources.scale");
     c->rules = rules_compile(c->schema);
     c->selectable = selectable_fields(owner, json_get(version, "selectableFields"));
-    c->type =
-        (struct schema_type){.group = group,
-                             .version = at.version,
-                             .package = at.package,
-                             .name = json_str(definition, "spec.names.kind"),
-                             .description = json_map_str(c->schema, "description"),
-                             .decode = custom_decode,
-                             .flags = SCHEMA_IS_KIND | SCHEMA_PRESERVE_UNKNOWN | SCHEMA_IS_CUSTOM |
-                                      (keeps_unknown(c->schema) ? SCHEMA_UNKNOWN_DEDUCED : 0)};
-    add_fields(&c->type, &at, c->schema, true);
+    c->type = (struct schema_type){
+        .group = group,
+        .version = at.version,
+        .package = at.package,
+        .name = json_str(definition, "spec.names.kind"),
+        .description = json_map_str(c->schema, "description"),
+        .decode = custom_decode,
+        .flags = SCHEMA_IS_KIND | SCHEMA_PRESERVE_UNKNOWN | SCHEMA_IS_CUSTOM |
+                 (c->unpruned || keeps_unknown(c->schema) ? SCHEMA_UNKNOWN_DEDUCED : 0)};
+    add_fields(&c->type, &at, c->unpruned ? NULL : c->schema, true);
     set_list_type(owner, c, json_str(definition, "spec.names.listKind"));
     return c;
 }

@@ -13,16 +13,21 @@ static const cJSON *additional(const cJSON *schema)
     return cJSON_IsObject(a) ? a : NULL;
 }
 
-bool structural_has_rules(const cJSON *schema)
+bool structural_uses(const cJSON *schema, const char *keyword)
 {
-    const cJSON *p;
-    if (cJSON_GetArraySize(json_get(schema, "x-kubernetes-validations")))
+    const cJSON *value = json_get(schema, keyword);
+    if (value && (cJSON_IsTrue(value) || value->child))
         return true;
-    cJSON_ArrayForEach (p, json_get(schema, "properties"))
-        if (structural_has_rules(p))
+    EACH (property, json_get(schema, "properties"))
+        if (structural_uses(property, keyword))
             return true;
     const cJSON *items = json_get(schema, "items"), *more = additional(schema);
-    return (items && structural_has_rules(items)) || (more && structural_has_rules(more));
+    return (items && structural_uses(items, keyword)) || (more && structural_uses(more, keyword));
+}
+
+bool structural_has_rules(const cJSON *schema)
+{
+    return structural_uses(schema, "x-kubernetes-validations");
 }
 
 /* --- pruning --- */
@@ -39,17 +44,6 @@ static void drop_unknown(struct pruner *pruner, cJSON *object, cJSON *member,
         strict_note(pruner->strict, "unknown", path);
     }
     cJSON_Delete(cJSON_DetachItemViaPointer(object, member));
-}
-
-/* The metadata of an embedded object is Kubernetes' own. */
-static void prune_metadata(struct pruner *pruner, cJSON *metadata, const struct field_path *p)
-{
-    const struct schema_type *t = schema_find_type("meta.k8s.io", "v1", "ObjectMeta");
-    for (cJSON *v = cJSON_IsObject(metadata) ? metadata->child : NULL, *next; v; v = next) {
-        next = v->next;
-        if (!schema_field(t, v->string))
-            drop_unknown(pruner, metadata, v, p);
-    }
 }
 
 /* keep: what the schema does not know may stay. Below an array that keeps such things its items do
@@ -73,11 +67,10 @@ static void prune(struct pruner *pruner, const cJSON *schema, bool keep, cJSON *
     for (cJSON *v = value->child, *next; v; v = next) {
         next = v->next;
         const cJSON *own = json_index_get(&pruner->schemas, properties, v->string);
-        if (embedded && is_kinds_own(v->string)) {
-            if (!strcmp(v->string, "metadata"))
-                prune_metadata(pruner, v, PATH_CHILD(p, v->string));
-        } else if (own || more) { /* additionalProperties: true lets names in, but says nothing of
-                                     what is below */
+        if (embedded && is_kinds_own(v->string))
+            continue;
+        if (own || more) { /* additionalProperties: true lets names in, but says nothing of
+                                             what is below */
             prune(pruner, own ? own : additional(schema), false, v, PATH_CHILD(p, v->string));
         } else if (!keep) {
             drop_unknown(pruner, value, v, p);

@@ -64,6 +64,8 @@ bool format_matches(const char *format, const char *text);
 /* The first value; NULL when there is none. */
 const cJSON *jsonpath_find(const cJSON *object, const char *path);
 
+/* Is the keyword true, or a list with items, anywhere in the schema? */
+bool structural_uses(const cJSON *schema, const char *keyword);
 /* Are there rules in CEL (x-kubernetes-validations) in it? */
 bool structural_has_rules(const cJSON *schema);
 
@@ -83,8 +85,14 @@ void list_index_clear(struct list_index *x);
 #define cleanup_list_index __attribute__((cleanup(list_index_clear)))
 
 /* --- structural_embedded.c: objects within objects, with Kubernetes' own metadata --- */
-/* Brings their metadata into its form; false with an error where it has none. */
-bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct error **err);
+/* Decodes their metadata, noting unknown fields in strict (may be NULL). False if it is malformed.
+ */
+bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct strict_errors *strict,
+                                struct error **err);
+/* The same, but what is malformed is dropped. */
+void structural_repair_embedded(const cJSON *schema, cJSON *value);
+/* Drops the unknown and the malformed fields of one object's metadata. */
+void structural_repair_metadata(cJSON *metadata);
 void structural_check_embedded(const cJSON *schema, const cJSON *value, const struct field_path *p,
                                struct field_errors *e);
 /* The reason of structural_decode_embedded()'s error when only an apiVersion or a kind is wrong,

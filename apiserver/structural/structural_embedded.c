@@ -33,26 +33,23 @@ static void check_kind(const cJSON *v, const struct field_path *p, struct field_
     }
 }
 
-/* Kubernetes' own members of one embedded object. */
-static void decode_own(cJSON *object, const struct field_path *p, struct field_errors *e)
+static const char *const type_members[] = {"apiVersion", "kind"};
+
+static const struct schema_type *metadata_type(void)
 {
-    static const char *const texts[] = {"apiVersion", "kind"};
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-        const cJSON *v = json_get(object, texts[i]);
-        if (v && !cJSON_IsString(v))
-            field_invalid(e, PATH_CHILD(p, texts[i]), v, "must be a string");
-    }
-    cJSON *metadata = json_get(object, "metadata");
-    cleanup_error struct error *err = NULL;
-    if (cJSON_IsNull(metadata))
-        json_map_set(object, "metadata", cJSON_CreateObject());
-    else if (metadata && !schema_decode(schema_find_type("meta.k8s.io", "v1", "ObjectMeta"),
-                                        metadata, NULL, &err))
-        field_invalid(e, PATH_CHILD(p, "metadata"), metadata, "%s", error_message(err));
+    return schema_find_type("meta.k8s.io", "v1", "ObjectMeta");
 }
 
-static void decode_embedded(struct json_index *schemas, const cJSON *schema, cJSON *value,
-                            const struct field_path *p, struct field_errors *e)
+struct walk {
+    void (*visit)(struct walk *walk, cJSON *object, const struct field_path *p);
+    struct field_errors *errors;
+    struct strict_errors *strict;
+    bool malformed_metadata;
+    struct json_index schemas;
+};
+
+static void walk_value(struct walk *walk, const cJSON *schema, cJSON *value,
+                       const struct field_path *p)
 {
     const cJSON *properties = json_get(schema, "properties"),
                 *more = json_get(schema, "additionalProperties"),
@@ -60,55 +57,98 @@ static void decode_embedded(struct json_index *schemas, const cJSON *schema, cJS
     bool list = cJSON_IsArray(value);
     int i = 0;
     if (cJSON_IsObject(value) && structural_flag(schema, EMBEDDED))
-        decode_own(value, p, e);
-    for (cJSON *m = list || cJSON_IsObject(value) ? value->child : NULL; m; m = m->next) {
-        const cJSON *own = list ? items : json_index_get(schemas, properties, m->string);
+        walk->visit(walk, value, p);
+    EACH (m, value) {
+        const cJSON *own = list ? items : json_index_get(&walk->schemas, properties, m->string);
         const struct field_path at = {p, !list && own ? m->string : NULL,
                                       !list && !own ? m->string : NULL, i++};
-        own = own ? own : more;
+        own = own || list ? own : more;
         if (cJSON_IsObject(own) && (cJSON_IsObject(m) || cJSON_IsArray(m)))
-            decode_embedded(schemas, own, m, &at, e);
+            walk_value(walk, own, m, &at);
     }
 }
 
-bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct error **err)
+static void visit_embedded(struct walk *walk, const cJSON *schema, cJSON *value,
+                           const struct field_path *p)
+{
+    walk_value(walk, schema, value, p);
+    json_index_clear(&walk->schemas);
+}
+
+static void decode_object(struct walk *walk, cJSON *object, const struct field_path *p)
+{
+    for (size_t i = 0; i < ARRAY_LEN(type_members); i++) {
+        const cJSON *v = json_get(object, type_members[i]);
+        if (v && !cJSON_IsString(v))
+            field_invalid(walk->errors, PATH_CHILD(p, type_members[i]), v, "must be a string");
+    }
+    cJSON *metadata = json_get(object, "metadata");
+    if (!metadata)
+        return;
+    if (cJSON_IsNull(metadata))
+        json_set_type(metadata, cJSON_Object);
+    const struct field_path at = {p, "metadata", NULL, 0};
+    EACH (member, cJSON_IsObject(metadata) ? metadata : NULL) {
+        if (!strict_wants_more(walk->strict) || schema_field(metadata_type(), member->string))
+            continue;
+        cleanup_free char *path = field_path_text(PATH_CHILD(&at, member->string));
+        strict_note(walk->strict, "unknown", path);
+    }
+    cleanup_error struct error *err = NULL;
+    if (schema_decode(metadata_type(), metadata, NULL, &err))
+        return;
+    field_invalid(walk->errors, &at, metadata, "%s", error_message(err));
+    walk->malformed_metadata = true;
+}
+
+bool structural_decode_embedded(const cJSON *schema, cJSON *value, struct strict_errors *strict,
+                                struct error **err)
 {
     cleanup_field_errors struct field_errors errors = {0};
-    cleanup_json_index struct json_index schemas = {0};
-    decode_embedded(&schemas, schema, value, NULL, &errors);
-    const char *reason = EMBEDDED_KIND_MISTAKE;
-    for (size_t i = 0; i < errors.count; i++)
-        if (strstr(errors.items[i].field, ".metadata"))
-            reason = "";
+    struct walk walk = {.visit = decode_object, .errors = &errors, .strict = strict};
+    visit_embedded(&walk, schema, value, NULL);
     if (errors.count)
-        error_set(err, 0, reason, "%s: %s", errors.items[0].field, errors.items[0].body);
+        error_set(err, 0, walk.malformed_metadata ? "" : EMBEDDED_KIND_MISTAKE, "%s: %s",
+                  errors.items[0].field, errors.items[0].body);
     return !errors.count;
 }
 
-static void check_embedded(struct json_index *schemas, const cJSON *schema, const cJSON *value,
-                           const struct field_path *p, struct field_errors *e)
+void structural_repair_metadata(cJSON *metadata)
 {
-    const cJSON *properties = json_get(schema, "properties"),
-                *more = json_get(schema, "additionalProperties"),
-                *items = json_get(schema, "items"), *m;
-    int i = 0;
-    if (cJSON_IsObject(value) && structural_flag(schema, EMBEDDED)) {
-        check_api_version(json_get(value, "apiVersion"), PATH_CHILD(p, "apiVersion"), e);
-        check_kind(json_get(value, "kind"), PATH_CHILD(p, "kind"), e);
+    if (!cJSON_IsObject(metadata) || schema_decode(metadata_type(), metadata, NULL, NULL))
+        return;
+    for (int left = cJSON_GetArraySize(metadata); left > 0; left--) {
+        cleanup_json cJSON *alone = cJSON_CreateObject();
+        cJSON_AddItemToArray(alone, cJSON_DetachItemViaPointer(metadata, metadata->child));
+        if (schema_decode(metadata_type(), alone, NULL, NULL) && alone->child)
+            cJSON_AddItemToArray(metadata, cJSON_DetachItemViaPointer(alone, alone->child));
     }
-    cJSON_ArrayForEach (m, (cJSON_IsArray(value) && cJSON_IsObject(items) ? value : NULL))
-        check_embedded(schemas, items, m, PATH_INDEX(p, i++), e);
-    cJSON_ArrayForEach (m, (cJSON_IsObject(value) ? value : NULL)) {
-        const cJSON *own = json_index_get(schemas, properties, m->string);
-        const struct field_path at = {p, own ? m->string : NULL, own ? NULL : m->string, 0};
-        if ((own || cJSON_IsObject(more)) && (cJSON_IsObject(m) || cJSON_IsArray(m)))
-            check_embedded(schemas, own ? own : more, m, &at, e);
-    }
+}
+
+static void repair_object(struct walk *walk, cJSON *object, const struct field_path *p)
+{
+    (void)walk;
+    (void)p;
+    for (size_t i = 0; i < ARRAY_LEN(type_members); i++)
+        if (!json_map_str(object, type_members[i]))
+            json_remove(object, type_members[i]);
+    structural_repair_metadata(json_get(object, "metadata"));
+}
+
+void structural_repair_embedded(const cJSON *schema, cJSON *value)
+{
+    visit_embedded(&(struct walk){.visit = repair_object}, schema, value, NULL);
+}
+
+static void check_object(struct walk *walk, cJSON *object, const struct field_path *p)
+{
+    check_api_version(json_get(object, "apiVersion"), PATH_CHILD(p, "apiVersion"), walk->errors);
+    check_kind(json_get(object, "kind"), PATH_CHILD(p, "kind"), walk->errors);
+    check_embedded_metadata(json_get(object, "metadata"), PATH_CHILD(p, "metadata"), walk->errors);
 }
 
 void structural_check_embedded(const cJSON *schema, const cJSON *value, const struct field_path *p,
                                struct field_errors *e)
 {
-    cleanup_json_index struct json_index schemas = {0};
-    check_embedded(&schemas, schema, value, p, e);
+    visit_embedded(&(struct walk){.visit = check_object, .errors = e}, schema, (cJSON *)value, p);
 }

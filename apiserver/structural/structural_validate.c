@@ -467,7 +467,6 @@ void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *o
     if (p)
         prefix_paths(&found, p);
     field_errors_move(&found, e);
-    structural_check_embedded(schema, value, p, e);
     /* Lists that had equal items before may keep them. */
     cleanup_field_errors struct field_errors before = {0};
     if (old)

@@ -23,6 +23,8 @@ void validate_by_schema(const struct schema_type *kind, const cJSON *object, con
                         struct field_errors *e);
 
 void check_labels(const cJSON *labels, const struct field_path *p, struct field_errors *e);
+/* Of an object within a custom resource, which needs neither name nor namespace. */
+void check_embedded_metadata(const cJSON *meta, const struct field_path *p, struct field_errors *e);
 void check_annotations(const cJSON *annotations, const struct field_path *p,
                        struct field_errors *e);
 void check_label_requirements(const cJSON *list, bool any_operator, const struct field_path *p,

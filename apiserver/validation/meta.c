@@ -218,22 +218,17 @@ static void check_meta_update(const cJSON *now, const cJSON *old, const struct f
             buf_str(&added));
 }
 
-void validate_object_meta(const struct schema_type *t, const cJSON *object, const cJSON *old,
-                          bool namespaced, struct field_errors *e)
+static void check_metadata(const cJSON *meta, const char *(*check)(const char *), bool named,
+                           bool namespaced, const struct field_path *p, struct field_errors *e)
 {
-    const struct field_path *p = PATH_ROOT("metadata");
-    const cJSON *meta = json_get(object, "metadata");
     const char *name = text_of(meta, "name"), *prefix = text_of(meta, "generateName"),
                *ns = text_of(meta, "namespace");
-    const char *(*check)(const char *) = schema_rules_of(t->rules)->format;
-    if (!check)
-        check = schema_is_custom(t) ? name_dns_subdomain : name_path_segment;
     const char *why = *prefix ? name_prefix(check, prefix) : NULL;
     if (why)
         field_invalid_str(e, PATH_CHILD(p, "generateName"), prefix, "%s", why);
-    if (!*name)
+    if (!*name && named)
         field_required(e, PATH_CHILD(p, "name"), "name or generateName is required");
-    else if ((why = check(name)))
+    else if (*name && (why = check(name)))
         field_invalid_str(e, PATH_CHILD(p, "name"), name, "%s", why);
     if (namespaced)
         check_name(ns, name_dns_label, PATH_CHILD(p, "namespace"), e);
@@ -244,6 +239,22 @@ void validate_object_meta(const struct schema_type *t, const cJSON *object, cons
     check_annotations(json_get(meta, "annotations"), PATH_CHILD(p, "annotations"), e);
     check_owners(json_get(meta, "ownerReferences"), PATH_CHILD(p, "ownerReferences"), e);
     check_finalizers(json_get(meta, "finalizers"), PATH_CHILD(p, "finalizers"), e);
+}
+
+void check_embedded_metadata(const cJSON *meta, const struct field_path *p, struct field_errors *e)
+{
+    check_metadata(meta, name_path_segment, false, *text_of(meta, "namespace"), p, e);
+}
+
+void validate_object_meta(const struct schema_type *t, const cJSON *object, const cJSON *old,
+                          bool namespaced, struct field_errors *e)
+{
+    const struct field_path *p = PATH_ROOT("metadata");
+    const cJSON *meta = json_get(object, "metadata");
+    const char *(*check)(const char *) = schema_rules_of(t->rules)->format;
+    if (!check)
+        check = schema_is_custom(t) ? name_dns_subdomain : name_path_segment;
+    check_metadata(meta, check, true, namespaced, p, e);
     if (old)
         check_meta_update(meta, json_get(old, "metadata"), p, e);
 }

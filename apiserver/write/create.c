@@ -4,7 +4,6 @@
  * when the namespace has changed since admission saw it. */
 #include <string.h>
 #include "apiserver/admission/admission.h"
-#include "apiserver/apply/empty_fields.h"
 #include "apiserver/apply/managed.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/object/defaults.h"
@@ -27,8 +26,9 @@ static void generate_name(cJSON *object, const char *base)
 static struct stored *store_new_object(struct write *w, const cJSON *object,
                                        const struct stored *home, struct error **err)
 {
-    cleanup_json cJSON *converted = w->r->to_stored ? resource_to_stored(w->r, object, err) : NULL;
-    if (w->r->to_stored && !converted)
+    cleanup_json cJSON *converted =
+        resource_converts(w->r) ? resource_to_stored(w->r, object, err) : NULL;
+    if (resource_converts(w->r) && !converted)
         return NULL;
     return storage_create(w->req->storage, w->stored, converted ? converted : object, home, NULL, 0,
                           err);
@@ -80,8 +80,11 @@ static void reply_dry_run(struct write *w, cJSON *object)
             return;
         }
     }
-    empty_fields_add_stored(w->r->type, object, NULL);
-    api_reply_json(w->req, 201, object);
+    cleanup_json cJSON *view = write_dry_run_view(w, object, NULL, &err);
+    if (view)
+        api_reply_json(w->req, 201, view);
+    else
+        api_reply_error(w->req, err);
 }
 
 /* The client owns what it said, not what admission and the server add to it. */
@@ -123,7 +126,8 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
         generate_name(object, generate);
     if (!meta_before_create(w, object, err) || !add_server_fields(w, object, err))
         return false;
-    default_whole_object(w->r, object);
+    if (!schema_is_custom(w->r->type)) /* whose dropped status gets its default when it is read */
+        default_whole_object(w->r, object);
     if ((a->changed && !json_check_limits(object, NULL, err)) ||
         !write_validate(w->req, w->r, object, NULL, "", err) ||
         !rbac_check_escalation(w->req, object, NULL, err))

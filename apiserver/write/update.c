@@ -112,13 +112,17 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
     return admission_validate(&a, err);
 }
 
-/* An unchanged object is still written if it is stored in an older version: this migrates custom
- * resources. */
-static bool is_in_storage_version(const struct write *w, const cJSON *current)
+/* An unchanged custom resource is still written if it is stored in an older version, without
+ * defaults or with unknown fields: this migrates it. NULL if that is not needed, or with an error.
+ */
+static cJSON *migrated(const struct resource *r, const cJSON *shown, const cJSON *current,
+                       struct error **err)
 {
-    const char *version = json_str_or(current, "apiVersion", ""), *slash = strrchr(version, '/');
-    return !schema_is_custom(w->r->type) ||
-           !strcmp(slash ? slash + 1 : version, w->stored->version);
+    cJSON *object = r->convert ? resource_to_stored(r, shown, err) : NULL;
+    if (!json_equal(object, current))
+        return object;
+    cJSON_Delete(object);
+    return NULL;
 }
 
 /* The new object, or NULL: with an error, or without one when nothing changes. */
@@ -165,16 +169,16 @@ static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored
     u->u.claim_count = run->claims.count;
     bool unchanged = !u->u.delete_instead && managed_equal_but_for_times(object, old);
     json_cleanup(&u->result);
-    u->result = w->dry_run && !unchanged ? json_dup(object) : NULL;
-    empty_fields_add_stored(r->type, u->result, old);
+    if (w->dry_run && !unchanged && !(u->result = write_dry_run_view(w, object, old, err)))
+        return NULL;
     if (u->u.delete_instead) {
         json_cleanup(&u->last);
         u->last = json_dup(object);
         empty_fields_add(r->type, u->last);
-    } else if (unchanged && is_in_storage_version(w, current)) {
-        return NULL;
+    } else if (unchanged) {
+        return migrated(r, old, current, err);
     }
-    cJSON *out = r->to_stored ? resource_to_stored(r, object, err) : object;
+    cJSON *out = resource_converts(r) ? resource_to_stored(r, object, err) : object;
     if (out == object)
         object = NULL;
     return out;

@@ -3,6 +3,7 @@
  * a JSON or YAML body, validating, and answering in the version that the client asked for. */
 #include <string.h>
 #include <strings.h>
+#include "apiserver/apply/empty_fields.h"
 #include "apiserver/crd/custom.h"
 #include "apiserver/object/validate.h"
 #include "apiserver/write/write.h"
@@ -112,10 +113,22 @@ bool write_validate(struct api_request *req, const struct resource *r, const cJS
 cJSON *write_view(const struct write *w, const struct stored *s, struct error **err)
 {
     cJSON *json = json_parse(s->json, s->len, err);
-    if (!json || !w->r->from_stored)
+    if (!json || !resource_converts(w->r))
         return json;
     cJSON *view = resource_from_stored(w->r, json, err);
     cJSON_Delete(json);
+    return view;
+}
+
+cJSON *write_dry_run_view(const struct write *w, const cJSON *object, const cJSON *old,
+                          struct error **err)
+{
+    if (w->r->convert) {
+        cleanup_json cJSON *stored = resource_to_stored(w->r, object, err);
+        return stored ? resource_from_stored(w->r, stored, err) : NULL;
+    }
+    cJSON *view = json_dup(object);
+    empty_fields_add_stored(w->r->type, view, old);
     return view;
 }
 
@@ -133,7 +146,7 @@ void write_reply_created(struct write *w)
 
 void write_reply_stored(struct write *w, int status, struct stored *s)
 {
-    if (!w->r->from_stored) {
+    if (!w->r->conversion) {
         api_reply_stored(w->req, status, s);
         return;
     }

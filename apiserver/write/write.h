@@ -47,6 +47,9 @@ bool write_validate(struct api_request *req, const struct resource *r, const cJS
                     const cJSON *old, const char *sub, struct error **err);
 /* The stored object as the client sees it (parsed; a new document). NULL with an error. */
 cJSON *write_view(const struct write *w, const struct stored *s, struct error **err);
+/* What a client would read if the object were stored in place of `old`, which may be NULL. */
+cJSON *write_dry_run_view(const struct write *w, const cJSON *object, const cJSON *old,
+                          struct error **err);
 /* Answers with a stored object in the client's form. */
 void write_reply_stored(struct write *w, int status, struct stored *s);
 /* Status "Success" with 201. */

@@ -240,6 +240,7 @@ static void check_defaults(const cJSON *s, bool kind, bool own, const struct fie
         if (declared)
             cJSON_DeleteItemFromObjectCaseSensitive(declared, INT_OR_STRING);
         structural_validate(declared ? declared : s, value, NULL, &at, e);
+        structural_check_embedded(s, value, &at, e);
     }
     if (cJSON_IsObject(json_get(s, "items")))
         check_defaults(json_get(s, "items"), false, own, PATH_CHILD(p, "items"), e);

@@ -362,7 +362,7 @@ START_TEST(test_build)
     ck_assert_uint_eq(strict.count, 3);
     custom_default(c->stored->type, object);
     ck_assert_int_eq(json_int(object, "spec.n", 0), 1);
-    cleanup_json cJSON *shown = custom_as(c->stored->type, object);
+    cleanup_json cJSON *shown = resource_from_stored(c->stored, object, NULL);
     ck_assert_str_eq(json_str_or(shown, "apiVersion", ""), "e.org/v1");
     cleanup_buf struct buf row = {0};
     table_row(&row, c->stored, "v1", object, NULL, 0, TABLE_INCLUDE_NONE, true);

@@ -1,0 +1,21 @@
+/* Nearly all custom resources are stored as their schema wants them. Each is compared once with
+ * each state of its definition, and remembers the result. */
+#include "apiserver/storage/shown.h"
+#include "common/json/json.h"
+
+bool stored_needs_conversion(const struct resource *r, const struct stored *s)
+{
+    if (!resource_converts(r) || r->conversion)
+        return false;
+    if (r->stored_as)
+        return true;
+    uint32_t *remembered = (uint32_t *)&s->comparison; /* the serial, and one bit for the result */
+    uint32_t comparison = __atomic_load_n(remembered, __ATOMIC_RELAXED);
+    if (comparison >> 1 == r->origin->serial)
+        return comparison & 1;
+    cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
+    cleanup_json cJSON *shown = resource_from_stored(r, object, NULL);
+    bool differs = !json_equal(object, shown);
+    __atomic_store_n(remembered, r->origin->serial << 1 | differs, __ATOMIC_RELAXED);
+    return differs;
+}
