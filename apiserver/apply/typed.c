@@ -577,7 +577,7 @@ cJSON *typed_merge(const struct schema_type *type, const cJSON *live, const cJSO
 
 /* --- taking away --- */
 
-static void take_away(struct view v, cJSON *value, const struct fieldset *set, bool emptied_to_null)
+static void take_away(struct view v, cJSON *value, const struct fieldset *set)
 {
     v = fit(v, value);
     if (v.form == LEAF)
@@ -591,8 +591,8 @@ static void take_away(struct view v, cJSON *value, const struct fieldset *set, b
         if (child->member) {
             cJSON_Delete(cJSON_DetachItemViaPointer(value, part));
         } else if (part->child) {
-            take_away(view_of_part(&v, part), part, child, emptied_to_null);
-            if (!part->child && emptied_to_null)
+            take_away(view_of_part(&v, part), part, child);
+            if (!part->child)
                 json_set_type(part, cJSON_NULL);
         }
     }
@@ -600,5 +600,5 @@ static void take_away(struct view v, cJSON *value, const struct fieldset *set, b
 
 void typed_remove(const struct schema_type *type, cJSON *object, const struct fieldset *set)
 {
-    take_away(view_of_type(type), object, set, !schema_is_custom(type));
+    take_away(view_of_type(type), object, set);
 }

@@ -37,6 +37,6 @@ void typed_compare(const struct schema_type *type, const cJSON *before, const cJ
 void comparison_clear(struct comparison *c);
 /* What is said in `applied` over what is in `live`; a new document. */
 cJSON *typed_merge(const struct schema_type *type, const cJSON *live, const cJSON *applied);
-/* Takes the members of the set out of the object. In a built-in kind, a struct, map or list that
- * this empties becomes null; in a custom resource it stays empty. */
+/* Takes the members of the set out of the object. A struct, map or list that this empties
+ * becomes null. */
 void typed_remove(const struct schema_type *type, cJSON *object, const struct fieldset *set);

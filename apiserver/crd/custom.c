@@ -137,7 +137,7 @@ static struct resource *describe_version(struct custom *owner, const cJSON *vers
         .short_names = copy_string_list(owner, json_get(names, "shortNames")),
         .categories = copy_string_list(owner, json_get(names, "categories")),
         .namespaced = !strcmp(json_str_or(spec, "scope", ""), "Namespaced"),
-        .verbs = owner->origin.terminating ? VERBS_ALL & ~(unsigned)VERB_CREATE : VERBS_ALL,
+        .verbs = VERBS_ALL,
         .subresources = subresources(owner, version),
         .storage_prefix = arena_printf(&owner->arena, "%s/%s", group, json_str(names, "plural")),
         .type = &t->type,

@@ -95,6 +95,12 @@ static void add_storage_hash(cJSON *o, const struct resource *r)
     cJSON_AddStringToObject(o, "storageVersionHash", buf_str(&b));
 }
 
+static cJSON *listed_verbs(const struct resource *r)
+{
+    unsigned hidden = r->origin && r->origin->terminating ? VERB_CREATE | VERB_UPDATE | VERB_PATCH : 0;
+    return verbs_json(r->verbs & ~hidden);
+}
+
 static cJSON *resource_json(const struct resource *r)
 {
     cJSON *o = cJSON_CreateObject();
@@ -102,7 +108,7 @@ static cJSON *resource_json(const struct resource *r)
     cJSON_AddStringToObject(o, "singularName", r->singular);
     cJSON_AddBoolToObject(o, "namespaced", r->namespaced);
     cJSON_AddStringToObject(o, "kind", r->kind);
-    cJSON_AddItemToObject(o, "verbs", verbs_json(r->verbs));
+    cJSON_AddItemToObject(o, "verbs", listed_verbs(r));
     if (r->short_names)
         cJSON_AddItemToObject(o, "shortNames", string_array(r->short_names));
     if (r->categories)
@@ -169,7 +175,7 @@ static cJSON *resource_aggregated(const struct resource *r)
     cJSON_AddItemToObject(o, "responseKind", kind_json(r->group, r->version, r->kind));
     cJSON_AddStringToObject(o, "scope", r->namespaced ? "Namespaced" : "Cluster");
     cJSON_AddStringToObject(o, "singularResource", r->singular);
-    cJSON_AddItemToObject(o, "verbs", verbs_json(r->verbs));
+    cJSON_AddItemToObject(o, "verbs", listed_verbs(r));
     if (r->short_names)
         cJSON_AddItemToObject(o, "shortNames", string_array(r->short_names));
     if (r->categories)

@@ -114,11 +114,10 @@ static cJSON *read_applied(struct write *w, const struct schema_type *type, stru
         json_keep_only(copy, (const char *const[]){"apiVersion", "kind", "metadata", NULL});
     if (!schema_decode_object(type, copy, w->field_validation, api_warn_fn, w->req, err))
         return NULL;
-    if (!json_str(copy, "metadata.name"))
-        json_set_str(copy, "metadata.name", w->name);
-    if (!meta_check_namespace(w, copy, err) || !meta_check_name(w, copy, err))
+    /* Without a name, it can change an object but not create one. */
+    if (!meta_check_namespace(w, copy, err) ||
+        (json_str(copy, "metadata.name") && !meta_check_name(w, copy, err)))
         return NULL;
-    json_set_str(applied, "metadata.name", w->name);
     if (!*json_str_or(applied, "metadata.resourceVersion", "")) /* it is no precondition */
         json_remove(applied, "metadata.resourceVersion");
     cJSON *out = applied;
@@ -132,7 +131,7 @@ static void create_applied(struct write *w, const struct application *a)
     cJSON *object = NULL;
     if (*json_str_or(a->applied, "metadata.uid", ""))
         api_error_not_found(&err, w->r, w->name);
-    else if (write_may_create(w, &err))
+    else if (meta_check_name(w, a->applied, &err) && write_may_create(w, &err))
         object = merge_applied(w, NULL, a->applied, a->who, a->force, &err);
     if (object) {
         w->applied = true;

@@ -115,6 +115,11 @@ static bool admit_and_validate(struct write *w, struct admission_request *a, con
     cJSON *object = a->object;
     if (!meta_check_namespace(w, object, err))
         return false;
+    if (w->r->origin && w->r->origin->terminating) {
+        api_error_forbidden(err, w->r, json_str_or(object, "metadata.name", ""),
+                            "create not allowed while custom resource definition is terminating");
+        return false;
+    }
     default_whole_object(w->r, object);
     if (!json_check_limits(object, NULL, err) || !note_manager(w, object, err))
         return false;

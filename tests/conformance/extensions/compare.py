@@ -191,25 +191,6 @@ def shown(status, answer):
     return {"status": status, "object": answer}
 
 
-def nulled(ours, theirs):
-    """Has theirs null, or nothing, where ours has an empty list or object?"""
-    if isinstance(ours, dict) and isinstance(theirs, dict):
-        return any(nulled(ours[k], theirs.get(k)) for k in ours if k != "managedFields")
-    if isinstance(ours, list) and isinstance(theirs, list):
-        return any(map(nulled, ours, theirs))
-    return theirs is None and ours in ({}, [])
-
-
-def emptied_to_null(ours, theirs):
-    """In 1.34 what an apply empties becomes null, which most schemas then refuse. In 1.36.0, and here, it stays empty."""
-    own = lambda x, y: [e for e in x["errors"] if e not in list(y.get("errors", []))] if isinstance(x.get("errors"), list) else []
-    if any(re.search(r'must be of type (object|array): "null"', message) for _, message in own(theirs, ours)):
-        return True
-    nulls = {str(k) for holder, k in places(theirs.get("object")) if holder[k] is None}
-    refused_as_empty = [nulls & set(re.findall(r"\w+", field + " " + message)) for field, message in own(ours, theirs)]
-    return nulled(ours, theirs) or (refused_as_empty and all(refused_as_empty))
-
-
 def lost_its_managers(ours, theirs):
     """Both accept a list for a string that has a format. Kubernetes then drops the object's managedFields, and fails each later apply."""
     if "object" not in ours or "object" not in theirs or "managedFields" in theirs["object"]["metadata"]:
@@ -237,7 +218,7 @@ class Comparison:
         if older and isinstance(ours.get("errors"), list):  # 1.34 does not check the format of integers
             ours["errors"] = [e for e in ours["errors"] if "Checked value must be" not in e[1]]
         by_format = ours.get("errors") == [] or re.search("must be of type int(32|64)", str(ours.get("errors")))
-        if older and ours != theirs and (by_format or what == "apply" and emptied_to_null(ours, theirs)):
+        if older and ours != theirs and by_format:
             self.set_aside += 1
             return 0
         if ours != theirs and (lost_its_managers(ours, theirs) or name_one_embedded_resource(ours, theirs)):
