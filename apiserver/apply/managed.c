@@ -40,6 +40,15 @@ static const struct schema_type *type_in(const struct ownership *o, const char *
     return v->find ? v->find(v->context, api_version) : NULL;
 }
 
+/* For a write to the scale subresource. */
+static const char *replicas_in(const struct ownership *o, const char *api_version)
+{
+    const struct kind_versions *v = &o->who->versions;
+    if (!strcmp(api_version, o->who->api_version))
+        return o->who->replicas;
+    return v->replicas ? v->replicas(v->context, api_version) : NULL;
+}
+
 /* Returns the object itself where it needs no conversion, or else a document that replaces *made.
  * NULL with an error. */
 static const cJSON *object_in(const struct ownership *o, const cJSON *object,
@@ -129,6 +138,12 @@ static bool find_change(const struct ownership *o, const cJSON *before, const cJ
                         const char *api_version, struct change *out, struct error **err)
 {
     cleanup_json cJSON *made_before = NULL, *made_after = NULL;
+    if (o->who->replicas && strcmp(api_version, o->who->api_version) != 0) {
+        const char *path = replicas_in(o, api_version);
+        bool written = path && !json_equal_at(before, after, o->who->replicas);
+        *out = (struct change){written ? fieldset_of_path(path) : fieldset_new(), fieldset_new()};
+        return true;
+    }
     if (strcmp(api_version, o->who->api_version) != 0) {
         if (before && !(before = object_in(o, before, api_version, &made_before, err)))
             return false;
@@ -140,7 +155,7 @@ static bool find_change(const struct ownership *o, const cJSON *before, const cJ
     fieldset_add(diff.added, diff.modified);
     fieldset_free(diff.modified);
     *out = (struct change){diff.added, diff.removed};
-    if (o->who->replicas && !strcmp(api_version, o->who->api_version)) {
+    if (o->who->replicas) {
         cleanup_fieldset struct fieldset *all = out->written,
                                          *replicas = fieldset_of_path(o->who->replicas);
         out->written = fieldset_intersection(all, replicas);
@@ -201,9 +216,11 @@ static bool take_changes(struct ownership *o, const cJSON *before, const cJSON *
 
 static bool replicas_are_owned(const struct ownership *o)
 {
-    for (size_t i = 0; i < o->entries.count; i++)
-        if (fieldset_at(o->entries.items[i].set, o->who->replicas))
+    for (size_t i = 0; i < o->entries.count; i++) {
+        const char *path = replicas_in(o, o->entries.items[i].api_version);
+        if (path && fieldset_at(o->entries.items[i].set, path))
             return true;
+    }
     return false;
 }
 
@@ -211,6 +228,13 @@ static bool replicas_are_owned(const struct ownership *o)
 static bool has_replicas(const struct ownership *o, const cJSON *object)
 {
     return json_int(object, o->who->replicas, 0) != 0;
+}
+
+/* Kubernetes records no time for a Scale, which decides the order of the entries. */
+static void record_time(struct entry *own, const struct field_manager *who)
+{
+    char now[TIME_TEXT_MAX];
+    entry_set_time(own, who->replicas ? "" : time_format(time_now_seconds(), now));
 }
 
 /* --- writes that are no apply --- */
@@ -235,8 +259,7 @@ static bool record_update(struct ownership *o, const char *manager, const cJSON 
     fieldset_free(own->set);
     own->set = c.written;
     c.written = NULL;
-    char now[TIME_TEXT_MAX];
-    entry_set_time(own, time_format(time_now_seconds(), now));
+    record_time(own, o->who);
     return true;
 }
 
@@ -519,8 +542,7 @@ cJSON *managed_apply(const struct schema_type *type, const cJSON *live, const cJ
     drop_identity_fields(said);
     fieldset_add(own->set, said);
     /* The write path keeps the stored time if nothing else changes. */
-    char now[TIME_TEXT_MAX];
-    entry_set_time(own, time_format(time_now_seconds(), now));
+    record_time(own, who);
     keep_last_applied(merged, applied, who);
     entries_write(&o.entries, merged);
     cJSON *result = merged;

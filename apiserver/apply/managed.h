@@ -15,6 +15,8 @@ struct kind_versions {
      * means that the versions differ in apiVersion alone. */
     cJSON *(*convert)(const void *context, const cJSON *object, const char *api_version,
                       struct error **err);
+    /* The path that the scale subresource writes in a version; NULL if it has none. */
+    const char *(*replicas)(const void *context, const char *api_version);
 };
 
 /* Who writes. */

@@ -74,10 +74,10 @@ static const struct resource_column *columns(struct custom *owner, const cJSON *
 static const struct subresource *subresources(struct custom *owner, const cJSON *version)
 {
     struct subresource *out = arena_alloc(&owner->arena, 3 * sizeof *out), *s = out;
-    if (json_path(version, "subresources.scale"))
-        *s++ = (struct subresource)SUB_SCALE;
     if (json_path(version, "subresources.status"))
         *s++ = (struct subresource)SUB_STATUS;
+    if (json_path(version, "subresources.scale"))
+        *s++ = (struct subresource)SUB_SCALE;
     *s = (struct subresource){0};
     return out;
 }

@@ -1,5 +1,6 @@
 /* Decoding, defaults and validation of whole custom objects. */
 #include <math.h>
+#include "apiserver/patch/go_value.h"
 #include "apiserver/structural/custom.h"
 #include "apiserver/structural/rules.h"
 #include "apiserver/structural/structural.h"
@@ -59,14 +60,37 @@ void custom_default(const struct schema_type *t, cJSON *object)
     structural_default(custom_of(t)->schema, object);
 }
 
-/* What the scale subresource shows is a number of replicas. */
-static void check_replicas(const struct custom_type *c, const cJSON *object, const char *member,
-                           struct field_errors *e)
+static const char *go_type_of(const cJSON *v)
+{
+    if (cJSON_IsNumber(v))
+        return v->valuedouble == floor(v->valuedouble) ? "int64" : "float64";
+    return cJSON_IsString(v)   ? "string"
+           : cJSON_IsBool(v)   ? "bool"
+           : cJSON_IsArray(v)  ? "[]interface {}"
+           : cJSON_IsObject(v) ? "map[string]interface {}"
+                               : "<nil>";
+}
+
+/* One of the three values that the scale subresource shows. Earlier releases stored values of any
+ * type there, which may stay. */
+static void check_scale_value(const struct custom_type *c, const cJSON *object, const cJSON *old,
+                              const char *member, struct field_errors *e)
 {
     const char *path = json_map_str(c->scale, member);
     const cJSON *v = path && *path == '.' ? json_path(object, path + 1) : NULL;
-    if (!cJSON_IsNumber(v) || v->valuedouble != floor(v->valuedouble))
+    if (!v)
         return;
+    bool selector = !strcmp(member, "labelSelectorPath");
+    const char *expected = selector ? "string" : "int64";
+    if (strcmp(go_type_of(v), expected) != 0) {
+        cleanup_buf struct buf why = {0};
+        buf_printf(&why, "%s accessor error: ", path);
+        go_print_value(v, &why);
+        buf_printf(&why, " is of the type %s, expected %s", go_type_of(v), expected);
+        if (!json_equal_at(object, old, path + 1))
+            field_invalid_bare(e, PATH_ROOT(path), selector ? "\"\"" : "0", buf_str(&why));
+        return;
+    }
     if (v->valuedouble < 0)
         field_invalid(e, PATH_ROOT(path), v, "should be a non-negative integer");
     else if (v->valuedouble > INT32_MAX)
@@ -99,14 +123,15 @@ void custom_validate(const struct schema_type *t, const cJSON *object, const cJS
     size_t before = errors->count;
     if (!status_only) {
         structural_validate(c->schema, object, old, NULL, errors);
-        check_replicas(c, object, "specReplicasPath", errors);
+        check_scale_value(c, object, old, "specReplicasPath", errors);
         if (c->has_embedded)
             check_embedded(c, object, old, errors);
     } else if (json_get(object, "status")) {
         structural_validate(json_path(c->schema, "properties.status"), json_get(object, "status"),
                             json_get(old, "status"), PATH_ROOT("status"), errors);
     }
-    check_replicas(c, object, "statusReplicasPath", errors);
+    check_scale_value(c, object, old, "statusReplicasPath", errors);
+    check_scale_value(c, object, old, "labelSelectorPath", errors);
     if (field_errors_full(errors))
         return;
     for (size_t i = before; c->rules && i < errors->count; i++)

@@ -50,10 +50,17 @@ static cJSON *scale_of(const struct resource *r, const cJSON *object)
     return scale;
 }
 
+static bool lacks_replicas(const struct resource *r, const cJSON *object)
+{
+    return r->scale_spec && !json_path(object, r->scale_spec);
+}
+
 static cJSON *make_scaled(struct update *u, const cJSON *current, struct error **err)
 {
     const cJSON *put = u->userdata; /* NULL for a PATCH */
     cleanup_json cJSON *view = scale_of(u->w->r, current);
+    if (lacks_replicas(u->w->r, current)) /* to see whether a patch sets them */
+        json_set_int(view, "spec.replicas", INT32_MIN);
     cleanup_json cJSON *scale =
         put ? json_dup(put) : update_patched(u->w, write_body_type(u->w), view, err);
     if (!scale)
@@ -66,7 +73,11 @@ static cJSON *make_scaled(struct update *u, const cJSON *current, struct error *
         return NULL;
     }
     int64_t replicas = json_int(scale, "spec.replicas", 0);
-    if (replicas < 0) {
+    if (replicas == INT32_MIN && u->w->r->scale_spec) {
+        api_error_bad_request(err, "the spec replicas field \".%s\" cannot be empty", u->w->r->scale_spec);
+        return NULL;
+    }
+    if (replicas < 0 && !u->w->r->scale_spec) { /* a custom resource's validation refuses it */
         cleanup_field_errors struct field_errors errors = {0};
         field_invalid_int(&errors, PATH_CHILD(PATH_ROOT("spec"), "replicas"), replicas,
                           "must be greater than or equal to 0");
@@ -78,7 +89,8 @@ static cJSON *make_scaled(struct update *u, const cJSON *current, struct error *
                *version = json_str(scale, "metadata.resourceVersion");
     if (uid && *uid)
         json_set_str(object, "metadata.uid", uid);
-    json_set_str(object, "metadata.resourceVersion", version && *version ? version : NULL);
+    if (version && *version)
+        json_set_str(object, "metadata.resourceVersion", version);
     const char *path = u->w->r->scale_spec;
     json_set_int(object, path ? path : "spec.replicas", replicas);
     return object;
@@ -106,10 +118,29 @@ static void take_scale(const struct resource *r, cJSON *object, const cJSON *sca
     json_set_int(object, path ? path : "spec.replicas", json_int(scale, "spec.replicas", 0));
 }
 
+static void get_scale(struct write *w)
+{
+    cleanup_error struct error *err = NULL;
+    cleanup_stored struct stored *s = storage_get(w->req->storage, w->stored, w->ns, w->name, &err);
+    cleanup_json cJSON *object = s ? write_view(w, s, &err) : NULL;
+    if (object && lacks_replicas(w->r, object))
+        error_setf(&err, "the spec replicas field \".%s\" does not exist", w->r->scale_spec);
+    if (err) {
+        api_reply_error(w->req, err);
+        return;
+    }
+    cleanup_json cJSON *scale = scale_of(w->r, object);
+    api_reply_json(w->req, 200, scale);
+}
+
 void scale_handle(struct write *w)
 {
     static const struct object_view as_scale = {scale_of, take_scale, scale_applied};
     enum resource_verb verb = request_verb(w->req->info.verb);
+    if (verb == VERB_GET) {
+        get_scale(w);
+        return;
+    }
     if (verb == VERB_PATCH && write_is_apply(w)) {
         write_apply(w, &as_scale);
         return;
@@ -118,11 +149,7 @@ void scale_handle(struct write *w)
     cleanup_json cJSON *put =
         verb == VERB_UPDATE ? write_decode(w, write_body_type(w), &err) : NULL;
     struct update u = {.w = w, .make = make_scaled, .userdata = put, .sub = "", .view = &as_scale};
-    cleanup_stored struct stored *s = NULL;
-    if (verb == VERB_GET)
-        s = storage_get(w->req->storage, w->stored, w->ns, w->name, &err);
-    else if (!err)
-        s = update_run(&u, &err);
+    cleanup_stored struct stored *s = err ? NULL : update_run(&u, &err);
     update_reply(&u, s, err);
     update_clear(&u);
 }

@@ -62,6 +62,12 @@ static const struct schema_type *find_type(const void *resource, const char *api
     return r ? r->type : NULL;
 }
 
+static const char *find_replicas(const void *resource, const char *api_version)
+{
+    const struct resource *r = find_version(resource, api_version);
+    return r ? r->scale_spec : NULL;
+}
+
 /* Custom resources are neither pruned nor defaulted here: that would look like a change. */
 static cJSON *convert_object(const void *resource, const cJSON *object, const char *api_version,
                              struct error **err)
@@ -114,10 +120,11 @@ bool write_manager(struct write *w, struct field_manager *out, char buffer[MANAG
     snprintf(api_version, MANAGER_BUFFER - MANAGER_MAX - 1, "%s%s%s", w->r->group,
              *w->r->group ? "/" : "", w->r->version);
     bool converts = !w->r->origin || w->r->conversion;
-    *out = (struct field_manager){.name = name,
-                                  .api_version = api_version,
-                                  .subresource = w->sub,
-                                  .versions = {w->r, find_type, converts ? convert_object : NULL}};
+    *out = (struct field_manager){
+        .name = name,
+        .api_version = api_version,
+        .subresource = w->sub,
+        .versions = {w->r, find_type, converts ? convert_object : NULL, find_replicas}};
     set_unowned(w, out);
     if (!strcmp(w->sub, "scale"))
         out->replicas = w->r->scale_spec ? w->r->scale_spec : "spec.replicas";

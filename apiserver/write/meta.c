@@ -125,6 +125,8 @@ void meta_bump_generation(const struct resource *r, cJSON *object, const cJSON *
     if (!r->generation)
         return;
     bool same = same_spec(object, old);
+    if (same && r->origin && !r->has_status)
+        same = json_equal_at(object, old, "status");
     if (same && r->generation_counts_annotations)
         same = json_equal_at(object, old, "metadata.annotations");
     if (!same)

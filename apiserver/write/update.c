@@ -366,7 +366,7 @@ cJSON *update_patched(struct write *w, const struct schema_type *type, const cJS
     enum patch_kind kind;
     if (!patch_kind_parse(content_type ? content_type : "", &kind, err))
         return NULL;
-    if (kind == PATCH_STRATEGIC && (type->flags & SCHEMA_IS_CUSTOM)) {
+    if (kind == PATCH_STRATEGIC && schema_is_custom(w->r->type)) {
         error_set(
             err, 415, "UnsupportedMediaType",
             "the body of the request was in an unknown format - accepted media types include: "
