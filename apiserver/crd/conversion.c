@@ -8,6 +8,7 @@
 #include "apiserver/backend/client_config.h"
 #include "apiserver/object/metadata.h"
 #include "apiserver/structural/custom.h"
+#include "apiserver/validation/common.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -202,7 +203,15 @@ static bool restore_metadata(const cJSON *in, cJSON *out, struct error **err)
             json_remove(meta, own[i]);
     }
     json_map_set(out, "metadata", meta);
-    return true;
+    cleanup_field_errors struct field_errors errors = {0};
+    if (!json_equal_at(in, out, "metadata.labels"))
+        check_labels(json_get(meta, "labels"), PATH_ROOT("metadata.labels"), &errors);
+    if (!json_equal_at(in, out, "metadata.annotations"))
+        check_annotations(json_get(meta, "annotations"), PATH_ROOT("metadata.annotations"),
+                          &errors);
+    if (errors.count)
+        error_setf(err, "%s: %s", errors.items[0].field, errors.items[0].body);
+    return !errors.count;
 }
 
 /* --- many objects --- */

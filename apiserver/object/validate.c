@@ -36,6 +36,8 @@ void validate_object(const struct resource *r, const cJSON *object, const cJSON 
                      const char *sub, struct field_errors *errors)
 {
     const struct subresource *entry = resource_subresource(r, sub);
+    if (schema_is_custom(r->type) && !custom_validate_type(r->type, object, errors))
+        return;
     validate_fields(r, object, old, errors);
     validate_as_kind(r, object, old, entry, errors);
     if (!errors->count || !old || schema_is_custom(r->type))

@@ -92,7 +92,15 @@ static bool check_kind(const struct schema_type *t, cJSON *o, const char *body, 
     bool meta = !strcmp(t->group, "meta.k8s.io");
     cleanup_free char *want = mem_printf("%s%s%s", t->group, *t->group ? "/" : "", t->version);
     const char *kind = json_str_or(o, "kind", ""), *version = json_str_or(o, "apiVersion", "");
-    if (*kind && strcmp(kind, t->name)) {
+    bool custom = schema_is_custom(t); /* it must name both, and validation refuses another kind */
+    if (custom && (!*kind || !*version)) {
+        cleanup_free char *text = len ? mem_strndup(body, len) : json_text(o);
+        cleanup_free char *why =
+            mem_printf("Object '%s' is missing in '%.1000s'", *kind ? "apiVersion" : "Kind", text);
+        bad_request(err, t->name, t, why);
+        return false;
+    }
+    if (!custom && *kind && strcmp(kind, t->name)) {
         const struct schema_type *other = *version ? schema_find_api_version(version, kind) : NULL;
         cleanup_free char *why =
             other ? mem_printf("converting (%s.%s) to (%s.%s): unknown conversion", other->version,

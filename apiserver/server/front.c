@@ -232,7 +232,7 @@ static bool check_route(struct api_request *req, enum resource_verb verb, struct
         verbs = req->subresource->verbs;
     }
     bool missing_namespace = r->namespaced && !*i->ns && (verb != VERB_LIST && verb != VERB_WATCH);
-    if (missing_namespace && !collection_of_all && r->storage_prefix) {
+    if (missing_namespace && (r->origin || !collection_of_all) && r->storage_prefix) {
         api_error_unknown_path(err);
         return false;
     }

@@ -36,6 +36,9 @@ bool custom_decode(const struct schema_type *t, cJSON *object, struct strict_err
  * not in what is applied. */
 void custom_drop_nulls(const struct schema_type *t, cJSON *object);
 void custom_default(const struct schema_type *t, cJSON *object);
+/* False if kind or apiVersion are not those of t. */
+bool custom_validate_type(const struct schema_type *t, const cJSON *object,
+                          struct field_errors *errors);
 void custom_validate(const struct schema_type *t, const cJSON *object, const cJSON *old,
                      bool status_only, struct field_errors *errors);
 /* For an object that was stored in t's version, maybe under an earlier schema: drops unknown fields

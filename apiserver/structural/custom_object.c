@@ -116,6 +116,20 @@ static bool hides_rules(enum field_error_type type)
            type == FIELD_TOO_MANY || type == FIELD_TYPE_INVALID;
 }
 
+bool custom_validate_type(const struct schema_type *t, const cJSON *object,
+                          struct field_errors *errors)
+{
+    cleanup_free char *expected = mem_printf("%s/%s", t->group, t->version);
+    const char *kind = json_str_or(object, "kind", ""),
+               *version = json_str_or(object, "apiVersion", "");
+    size_t before = errors->count;
+    if (strcmp(kind, t->name) != 0)
+        field_invalid_str(errors, PATH_ROOT("kind"), kind, "must be %s", t->name);
+    if (strcmp(version, expected) != 0)
+        field_invalid_str(errors, PATH_ROOT("apiVersion"), version, "must be %s", expected);
+    return errors->count == before;
+}
+
 void custom_validate(const struct schema_type *t, const cJSON *object, const cJSON *old,
                      bool status_only, struct field_errors *errors)
 {

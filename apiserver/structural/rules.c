@@ -184,18 +184,21 @@ struct place {
         *old; /* old: NULL for what is new, or in a list whose items can't be told apart */
     struct field_path path;
     bool compared, unchanged; /* is_unchanged() remembers its answer */
+    const cJSON *schema;
 };
 
 /* Is all as it was, here or in what this is a part of? */
-static bool is_unchanged(struct place *p)
+static bool is_unchanged(struct judge *j, struct place *p)
 {
     while (p && !p->old)
         p = p->parent;
     if (!p || (p->parent && !p->parent->parent && p->path.name &&
                (!strcmp(p->path.name, "apiVersion") || !strcmp(p->path.name, "kind"))))
         return false;
+    int64_t steps_left = VALIDATION_STEPS_MAX;
     if (!p->compared)
-        p->unchanged = json_equal(p->value, p->old);
+        p->unchanged = structural_unchanged(p->schema, p->value, p->old, &j->members, &steps_left);
+    field_errors_charge(j->errors, PATH_ROOT("<nil>"), (size_t)(VALIDATION_STEPS_MAX - steps_left));
     p->compared = true;
     return p->unchanged;
 }
@@ -277,7 +280,7 @@ static void report_failed_rule(struct judge *j, const struct node *n, size_t i, 
                                : otherwise ? otherwise
                                            : rule);
     }
-    if (!r->uses_old && is_unchanged(p))
+    if (!r->uses_old && is_unchanged(j, p))
         field_errors_warn(&found, j->errors);
     else
         field_errors_move(&found, j->errors);
@@ -346,7 +349,7 @@ static void judge_value(struct judge *j, const struct node *n, struct place *p);
 static void judge_member(struct judge *j, const struct node *n, struct place *in,
                          const cJSON *value, const cJSON *old, struct field_path path)
 {
-    struct place p = {in, value, cJSON_IsNull(old) ? NULL : old, path, false, false};
+    struct place p = {in, value, cJSON_IsNull(old) ? NULL : old, path, false, false, NULL};
     judge_value(j, n, &p);
 }
 
@@ -356,6 +359,7 @@ static void judge_value(struct judge *j, const struct node *n, struct place *p)
     int i = 0;
     if (cJSON_IsNull(p->value) || field_errors_full(j->errors))
         return;
+    p->schema = n->schema;
     judge_rules(j, n, p);
     if (cJSON_IsArray(p->value) && n->items) {
         cleanup_list_index struct list_index before = list_index_of(n->schema, p->old);
@@ -391,7 +395,7 @@ static void judge_defaults(struct judge *j, const struct node *n, const struct f
 {
     struct place schema = {0};
     const cJSON *value = json_get(n->schema, "default");
-    struct place at = {&schema, value, NULL, {p, "default", NULL, 0}, false, false};
+    struct place at = {&schema, value, NULL, {p, "default", NULL, 0}, false, false, NULL};
     size_t before = j->errors->count;
     if (value)
         judge_value(j, n, &at);

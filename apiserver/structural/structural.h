@@ -42,6 +42,12 @@ void structural_default(const cJSON *schema, cJSON *value);
 void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *old,
                          const struct field_path *p, struct field_errors *errors);
 
+/* --- ratcheting.c --- */
+/* As in Kubernetes, a field that has no schema always counts as changed. old may be NULL. It
+ * subtracts its steps from *budget, and is false once that is negative. */
+bool structural_unchanged(const cJSON *schema, const cJSON *value, const cJSON *old,
+                          struct json_index *members, int64_t *budget);
+
 /* --- patterns.c, formats.c --- */
 /* Adds an error if the pattern is invalid. Patterns are RE2's, in Go's variant. */
 void pattern_check(const char *pattern, const struct field_path *p, struct field_errors *e);

@@ -278,9 +278,15 @@ static unsigned check_object(struct validator *validator, const cJSON *schema, c
         const cJSON *own = json_index_get(&validator->members, properties, m->string);
         validator->budget -= REQUIRED_STEPS + (int64_t)strlen(m->string) / 8;
         const struct field_path at = {p, m->string, NULL, 0};
-        if (own || cJSON_IsObject(more))
-            made += validate_value(validator, own ? own : more, m,
-                                   json_index_get(&validator->members, old, m->string), &at, e);
+        /* The old object was converted to the kind and apiVersion that it has. */
+        bool is_type = !p && (!strcmp(m->string, "kind") || !strcmp(m->string, "apiVersion"));
+        const cJSON *before = is_type ? NULL : json_index_get(&validator->members, old, m->string);
+        if (own || cJSON_IsObject(more)) {
+            made += validate_value(validator, own ? own : more, m, before, &at, e);
+        } else if (cJSON_IsFalse(more) && !before && !field_errors_full(e)) {
+            cleanup_free char *path = field_path_text(&at);
+            field_invalid_str(e, p, m->string, "%s in body is a forbidden property", path);
+        }
     }
     cJSON_ArrayForEach (r, json_get(schema, "required")) {
         const char *name = cJSON_GetStringValue(r);
@@ -414,7 +420,7 @@ static unsigned validate_value(struct validator *validator, const cJSON *schema,
     validator->budget -= VALUE_STEPS + (v->valuestring ? (int64_t)strlen(v->valuestring) / 2 : 0);
     if (validator->budget < 0 || field_errors_full(e))
         return 0;
-    if (old && json_equal(v, old))
+    if (structural_unchanged(schema, v, old, &validator->members, &validator->budget))
         return 0; /* what was there before a schema became stricter may stay */
     unsigned made = check_type(schema, v, p, e);
     if (cJSON_IsNull(v)) {
@@ -454,8 +460,6 @@ static void prefix_paths(struct field_errors *found, const struct field_path *p)
 void structural_validate(const cJSON *schema, const cJSON *value, const cJSON *old,
                          const struct field_path *p, struct field_errors *e)
 {
-    if (old && json_equal(value, old))
-        return;
     const int64_t budget = VALIDATION_STEPS_MAX - (int64_t)e->steps;
     struct validator validator = {.budget = budget};
     cleanup_field_errors struct field_errors found = {0};

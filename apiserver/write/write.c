@@ -106,7 +106,8 @@ bool write_validate(struct api_request *req, const struct resource *r, const cJS
     validate_object(stored ? r->stored_as : r, object, old, sub, &errors);
     for (size_t i = 0; i < errors.warning_count; i++)
         api_warn(req, errors.warnings[i]);
-    return field_errors_check(&errors, r->group, r->kind, json_str_or(object, "metadata.name", ""),
+    const char *kind = r->origin ? json_str_or(object, "kind", r->kind) : r->kind;
+    return field_errors_check(&errors, r->group, kind, json_str_or(object, "metadata.name", ""),
                               err);
 }
 
