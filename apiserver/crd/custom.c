@@ -9,6 +9,7 @@
 #include "apiserver/kinds/kind.h"
 #include "apiserver/kinds/strategy.h"
 #include "apiserver/object/cells.h"
+#include "apiserver/object/group_names.h"
 #include "apiserver/storage/storage.h"
 #include "apiserver/structural/rules.h"
 #include "apiserver/structural/structural.h"
@@ -58,15 +59,18 @@ static const struct resource_column *columns(struct custom *owner, const cJSON *
     const cJSON *c;
     cJSON_ArrayForEach(c, list)
     {
-        const char *type = json_str_or(c, "type", "string");
+        const char *description = json_str(c, "description");
+        if (!description)
+            description = arena_printf(&owner->arena,
+                                       "Custom resource definition column (in JSONPath format): %s",
+                                       json_str_or(c, "jsonPath", ""));
         out[i++] = (struct resource_column){
-            json_str_or(c, "name", ""), !strcmp(type, "date") ? "string" : type,
-            json_str_or(c, "format", ""), json_str_or(c, "description", ""),
-            (int)json_int(c, "priority", 0)};
+            json_str_or(c, "name", ""), json_str_or(c, "type", "string"),
+            json_str_or(c, "format", ""), description, (int)json_int(c, "priority", 0)};
     }
     if (!n)
         out[i++] =
-            (struct resource_column){"Age", "string", "", "Time since the object was created.", 0};
+            (struct resource_column){"Age", "date", "", "Time since the object was created.", 0};
     out[i] = (struct resource_column){0};
     return out;
 }
@@ -119,6 +123,27 @@ static void warn_finalizers(const cJSON *object, const cJSON *old,
     }
 }
 
+static const char *default_deprecation(struct custom *owner, const struct resource *r)
+{
+    const char *text =
+        arena_printf(&owner->arena, "%s/%s %s is deprecated", r->group, r->version, r->kind);
+    if (!owner->newest || api_versions_compare(owner->newest, r->version) >= 0)
+        return text;
+    return arena_printf(&owner->arena, "%s; use %s/%s %s", text, r->group, owner->newest, r->kind);
+}
+
+static const char *newest_supported(const cJSON *versions)
+{
+    const char *newest = NULL;
+    EACH (v, versions) {
+        const char *name = json_str_or(v, "name", "");
+        if (json_bool(v, "served", false) && !json_bool(v, "deprecated", false) &&
+            (!newest || api_versions_compare(name, newest) < 0))
+            newest = name;
+    }
+    return newest;
+}
+
 static struct resource *describe_version(struct custom *owner, const cJSON *version)
 {
     struct resource *r = arena_alloc(&owner->arena, sizeof *r);
@@ -155,9 +180,7 @@ static struct resource *describe_version(struct custom *owner, const cJSON *vers
     };
     if (json_bool(version, "deprecated", false)) {
         const char *why = json_str(version, "deprecationWarning");
-        r->deprecation =
-            why ? why
-                : arena_printf(&owner->arena, "%s/%s %s is deprecated", group, r->version, r->kind);
+        r->deprecation = why ? why : default_deprecation(owner, r);
     }
     return r;
 }
@@ -172,6 +195,7 @@ struct custom *custom_build(const cJSON *crd, bool deleting)
     *out = (struct custom){
         .origin = {.free = custom_free, .serial = ++builds, .terminating = deleting},
         .definition = definition,
+        .newest = newest_supported(versions),
         .conversion = conversion_new(definition),
         .rules = mem_alloc(sizeof *out->rules * (n + 1))};
     atomic_init(&out->origin.holders, 1);

@@ -16,6 +16,7 @@ struct custom {
     struct arena arena;            /* all else that they are made of */
     struct rules **rules;          /* each version's, or NULL */
     size_t rules_count;
+    const char *newest; /* of the versions that are served and not deprecated, or NULL */
     size_t count;
     const struct resource *stored;   /* whose form is stored; NULL: the definition has none */
     const struct resource *served[]; /* of all served versions */

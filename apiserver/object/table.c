@@ -6,6 +6,7 @@
 #include <string.h>
 #include "apiserver/structural/custom.h"
 #include "apiserver/structural/structural.h"
+#include "common/base/timefmt.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -86,19 +87,40 @@ void table_partial_metadata(struct buf *b, const char *meta_version, const cJSON
     buf_addc(b, '}');
 }
 
+static void add_text_cell(cJSON *cells, const cJSON *v)
+{
+    cleanup_buf struct buf text = {0};
+    if (cJSON_IsString(v))
+        buf_adds(&text, v->valuestring);
+    else if (cJSON_IsNull(v))
+        buf_adds(&text, "<no value>");
+    else
+        json_print_sorted(v, &text);
+    cell_str(cells, buf_str(&text));
+}
+
+static void add_date_cell(cJSON *cells, const char *text)
+{
+    int64_t micros;
+    if (*text && !time_parse(text, &micros))
+        cell_str(cells, "<invalid>");
+    else
+        cell_age(cells, text);
+}
+
 /* A value that is not of the column's type has an empty cell. */
 static void add_cell(cJSON *cells, const cJSON *object, const cJSON *column)
 {
     const char *type = json_str_or(column, "type", "string");
     const cJSON *v = jsonpath_find(object, json_str_or(column, "jsonPath", ""));
-    if (!v || cJSON_IsNull(v)) {
-        cJSON_AddItemToArray(cells, cJSON_CreateNull());
-    } else if (!strcmp(type, "string")) {
-        cleanup_free char *text = cJSON_IsString(v) ? mem_strdup(v->valuestring) : json_text(v);
-        cell_str(cells, text);
-    } else if (!strcmp(type, "date")) {
-        cell_age(cells, cJSON_GetStringValue(v));
-    } else if (!strcmp(type, "boolean") ? cJSON_IsBool(v) : cJSON_IsNumber(v)) {
+    if (v && !strcmp(type, "string")) {
+        add_text_cell(cells, v);
+    } else if (v && cJSON_IsString(v) && !strcmp(type, "date")) {
+        add_date_cell(cells, v->valuestring);
+    } else if (cJSON_IsNumber(v) && !strcmp(type, "integer")) {
+        cJSON_AddItemToArray(cells, json_create_number(json_number_int(v)));
+    } else if ((cJSON_IsBool(v) && !strcmp(type, "boolean")) ||
+               (cJSON_IsNumber(v) && !strcmp(type, "number"))) {
         cJSON_AddItemToArray(cells, json_dup(v));
     } else {
         cJSON_AddItemToArray(cells, cJSON_CreateNull());

@@ -2,6 +2,7 @@
  * Documents are made for each request from the resource descriptors; those of extension servers
  * come from what the aggregator has fetched.
  * https://kubernetes.io/docs/concepts/overview/kubernetes-api/#discovery-api */
+#include <gnutls/crypto.h>
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/openapi/groups.h"
@@ -86,12 +87,10 @@ static void add_storage_hash(cJSON *o, const struct resource *r)
 {
     const struct resource *s = resource_stored(r);
     cleanup_free char *text = mem_printf("%s/%s/%s", s->group, s->version, s->kind);
-    cleanup_free char *hash = document_hash(text, strlen(text));
-    unsigned char raw[8];
-    for (int i = 0; i < 8; i++)
-        raw[i] = (unsigned char)(strchr("0123456789ABCDEF", hash[2 * i]) - "0123456789ABCDEF");
+    unsigned char digest[32] = {0};
+    gnutls_hash_fast(GNUTLS_DIG_SHA256, text, strlen(text), digest);
     cleanup_buf struct buf b = {0};
-    buf_add_base64(&b, raw, sizeof raw);
+    buf_add_base64(&b, digest, 8);
     cJSON_AddStringToObject(o, "storageVersionHash", buf_str(&b));
 }
 
@@ -317,6 +316,13 @@ bool discovery_serve(struct api_request *req)
     }
     if (!o)
         return false;
+    struct api_accept accept = {0};
+    if (!aggregated && accept_parse(httpd_header(req->http, "Accept"), NULL, false, &accept, NULL) &&
+        accept.yaml) {
+        req->accept = accept;
+        api_reply_json(req, 200, o);
+        return true;
+    }
     struct buf b = {0};
     json_print(o, &b);
     buf_addc(&b, '\n');

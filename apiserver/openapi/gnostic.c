@@ -7,6 +7,7 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/json/yaml.h"
 
 typedef void encoder(const cJSON *o, struct buf *out);
 
@@ -71,12 +72,11 @@ static void add_all_named(struct buf *b, int number, const cJSON *object, encode
             add_named(b, number, v, encode);
 }
 
-/* Any: the value as YAML, of which JSON is a part. */
+/* Any: the value as YAML. */
 static void encode_any(const cJSON *o, struct buf *out)
 {
     cleanup_buf struct buf text = {0};
-    json_print(o, &text);
-    buf_addc(&text, '\n');
+    yaml_print(o, &text);
     add_bytes(out, 2, buf_str(&text), text.len);
 }
 

@@ -235,7 +235,7 @@ void api_reply_json(struct api_request *req, int status, const cJSON *object)
         if (!table_parse_include(httpd_query(req->http, "includeObject"), &include))
             include = TABLE_INCLUDE_METADATA;
         const cJSON *items = json_get(object, "items"), *e;
-        if (cJSON_IsArray(items)) { /* a list of what is not stored */
+        if (cJSON_IsArray(items) && !json_path(object, "metadata.name")) { /* a list of what is not stored */
             const char *version = req->accept.meta_version;
             table_open(&b, req->resource, version, NULL, NULL, -1, true);
             cJSON_ArrayForEach(e, items)

@@ -65,8 +65,7 @@ bool format_is_known(const char *format);
 /* True also when the format is unknown. */
 bool format_matches(const char *format, const char *text);
 
-/* --- jsonpath.c: the simple paths of printer columns and of scale: .a.b, ['a'], [0], [*],
- * [?(@.a=="b")] --- */
+/* --- jsonpath.c: the paths of printer columns --- */
 /* The first value; NULL when there is none. */
 const cJSON *jsonpath_find(const cJSON *object, const char *path);
 

@@ -276,7 +276,8 @@ START_TEST(test_jsonpath)
         {".a.l[", NULL},
         {".a.l[?(@.t", NULL},
         {".", NULL},
-        {".a.l[-1]", NULL},
+        {".a.l[-1].v", "2"},
+        {".a.l[-3]", NULL},
         {".a.l['", NULL},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
