@@ -9,8 +9,10 @@
 #include "apiserver/crd/conversion.h"
 #include "apiserver/crd/custom.h"
 #include "apiserver/crd/names.h"
+#include "apiserver/crd/status.h"
 #include "apiserver/object/group_names.h"
 #include "apiserver/storage/follower.h"
+#include "apiserver/storage/keys.h"
 #include "common/api/conditions.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
@@ -19,7 +21,6 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
-#define FINALIZER "customresourcecleanup.apiextensions.k8s.io"
 /* "Established" tells clients to come: by then the other apiservers have heard of it too. */
 #define ESTABLISH_MS 300
 #define RETRY_MS     250
@@ -67,6 +68,7 @@ static struct custom *build_custom_resources(const struct served *s, const cJSON
 {
     struct custom *custom = custom_build(crd, deleting);
     cleanup_error struct error *err = NULL;
+    custom->origin.unlisted = definition_awaits_ca_bundle(crd);
     if (!custom->stored ||
         (custom->origin.cache = storage_add_cache(self.storage, custom->stored, &err)))
         return custom;
@@ -126,7 +128,9 @@ static int in_order(const void *a, const void *b)
 {
     const struct resource *x = *(const struct resource *const *)a,
                           *y = *(const struct resource *const *)b;
-    int order = strcmp(x->group, y->group);
+    int order = x->origin->unlisted - y->origin->unlisted;
+    if (!order)
+        order = strcmp(x->group, y->group);
     if (!order)
         order = api_versions_compare(x->version, y->version);
     return order ? order : strcmp(x->plural, y->plural);
@@ -150,72 +154,13 @@ static void publish_served_resources(void)
 }
 
 /* --- conditions --- */
-struct verdict {
-    struct names_verdict names;
-    bool ripe, deleting;
-};
-
-static bool set_condition(cJSON *crd, const char *type, bool on, const char *reason,
-                          const char *message)
-{
-    return condition_set(conditions_ensure(crd), type, on ? "True" : "False", reason, message);
-}
-
-static bool has_finalizer(const cJSON *crd)
-{
-    return json_has_str(json_path(crd, "metadata.finalizers"), FINALIZER);
-}
-
-/* Groups of Kubernetes' own say where they were agreed upon. */
-static bool set_approval_condition(cJSON *crd)
-{
-    const char *group = json_str_or(crd, "spec.group", ""),
-               *approval = json_map_str(json_path(crd, "metadata.annotations"),
-                                        "api-approved.kubernetes.io");
-    if (!api_group_is_protected(group) || !approval)
-        return false;
-    bool unapproved = !strncmp(approval, "unapproved", 10);
-    cleanup_free char *message =
-        mem_printf(unapproved ? "not approved: \"%s\"" : "approved in %s", approval);
-    return set_condition(crd, "KubernetesAPIApprovalPolicyConformant", !unapproved,
-                         unapproved ? "UnapprovedAnnotation" : "ApprovedAnnotation", message);
-}
-
-static bool set_crd_status(cJSON *crd, const struct verdict *v)
-{
-    const struct names_verdict *names = &v->names;
-    bool changed = set_condition(crd, "NamesAccepted", !names->reason,
-                                 names->reason ? names->reason : "NoConflicts",
-                                 names->reason ? names->message : "no conflicts found");
-    changed |= set_approval_condition(crd);
-    if (!condition_is(crd, "Established", "True")) {
-        if (names->reason)
-            changed |= set_condition(crd, "Established", false, "NotAccepted",
-                                     "not all names are accepted");
-        else if (!v->ripe)
-            changed |= set_condition(crd, "Established", false, "Installing",
-                                     "the initial names have been accepted");
-        else
-            changed |= set_condition(crd, "Established", true, "InitialNamesAccepted",
-                                     "the initial names have been accepted");
-    }
-    if (v->deleting && has_finalizer(crd))
-        changed |= set_condition(crd, "Terminating", true, "InstanceDeletionInProgress",
-                                 "CustomResource deletion is in progress");
-    if (!json_equal(names->accepted, json_path(crd, "status.acceptedNames"))) {
-        json_set(crd, "status.acceptedNames", json_dup(names->accepted));
-        changed = true;
-    }
-    return changed;
-}
-
 static cJSON *change_conditions(void *userdata, cJSON *current, const struct stored *stored,
                                 struct error **err)
 {
     (void)stored;
     (void)err;
     cJSON *crd = json_dup(current);
-    if (set_crd_status(crd, userdata))
+    if (definition_set_status(crd, userdata))
         return crd;
     cJSON_Delete(crd);
     return NULL;
@@ -278,13 +223,14 @@ static cJSON *drop_finalizer(void *userdata, cJSON *current, const struct stored
     (void)stored;
     (void)err;
     cJSON *o = json_dup(current), *list = json_path(o, "metadata.finalizers"), *f;
-    cJSON_ArrayForEach(f, list) if (cJSON_IsString(f) && !strcmp(f->valuestring, FINALIZER)) break;
+    cJSON_ArrayForEach(f, list) if (cJSON_IsString(f) && !strcmp(f->valuestring, CLEANUP_FINALIZER)) break;
     if (!f) {
         cJSON_Delete(o);
         return NULL;
     }
     cJSON_Delete(cJSON_DetachItemViaPointer(list, f));
-    set_condition(o, "Terminating", false, "InstanceDeletionCompleted", "removed all instances");
+    condition_set(conditions_ensure(o), "Terminating", "False", "InstanceDeletionCompleted",
+                  "removed all instances");
     u->delete_instead = !list->child;
     if (!list->child)
         json_remove(o, "metadata.finalizers");
@@ -292,19 +238,32 @@ static cJSON *drop_finalizer(void *userdata, cJSON *current, const struct stored
 }
 
 /* --- the loop --- */
+/* A single apiserver waits for nobody: a late write of the status would conflict with the update
+ * of a client that has already found the resource in discovery. */
+static bool is_served_everywhere(const struct served *s, const cJSON *crd)
+{
+    cleanup_storage_key_list struct storage_key_list apiservers = {0};
+    return s->custom && (condition_is(crd, "Established", "True") ||
+                         time_monotonic_ms() - s->since_ms >= ESTABLISH_MS ||
+                         (storage_key_list_read(self.storage, "masterleases/", &apiservers, NULL) &&
+                          apiservers.count <= 1));
+}
+
 /* Writes what is to be written. True when it must be looked at again soon. Takes names. */
 static bool follow_up(struct served *s, const cJSON *crd, const struct names_verdict *names)
 {
-    struct verdict v = {.names = *names,
-                        .ripe = s->custom && time_monotonic_ms() - s->since_ms >= ESTABLISH_MS,
-                        .deleting = s->deleting};
+    struct definition_state v = {
+        .names = *names, .served = is_served_everywhere(s, crd), .deleting = s->deleting};
     cleanup_json cJSON *tried = json_dup(crd);
-    if (set_crd_status(tried, &v)) {
+    if (definition_set_status(tried, &v)) {
         struct storage_update u = {.change = change_conditions, .userdata = &v};
-        stored_unref(storage_update(self.storage, self.resource, NULL, s->name, &u, NULL));
+        cleanup_stored struct stored *written =
+            storage_update(self.storage, self.resource, NULL, s->name, &u, NULL);
+        if (!written)
+            return true;
     }
-    if (!s->deleting || !has_finalizer(crd))
-        return !names->reason && !v.ripe;
+    if (!s->deleting || !definition_has_finalizer(crd))
+        return !names->reason && !v.served;
     if (!clear_instances(s))
         return true;
     struct storage_update u = {.change = drop_finalizer};

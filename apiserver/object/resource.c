@@ -24,7 +24,7 @@ void resource_register(struct resource *const *list)
             mem_realloc(builtin, sizeof *builtin + (count + 1) * sizeof(struct resource *));
         builtin->items[count++] = r;
         builtin->builtin = builtin->count = count;
-        builtin->generation = 0;
+        builtin->generation = builtin->unlisted = 0;
         atomic_init(&builtin->holders, 2); /* this file, for ever, and `current` */
     }
 }
@@ -69,7 +69,7 @@ void resource_list_release(const struct resource_list *list)
     struct resource_list *l = (struct resource_list *)list;
     if (!l || atomic_fetch_sub(&l->holders, 1) != 1)
         return;
-    for (size_t i = l->builtin; i < l->count; i++)
+    for (size_t i = l->builtin; i < l->count + l->unlisted; i++)
         resource_release(l->items[i]);
     free(l);
 }
@@ -83,7 +83,7 @@ void resource_set_custom(const struct resource *const *list, size_t count)
 {
     cleanup_resource_list const struct resource_list *before = resource_all();
     size_t n = before->builtin;
-    bool same = before->count == n + count;
+    bool same = before->count + before->unlisted == n + count;
     for (size_t i = 0; same && i < count; i++)
         same = before->items[n + i] == list[i];
     if (same)
@@ -92,7 +92,9 @@ void resource_set_custom(const struct resource *const *list, size_t count)
     atomic_init(&l->holders, 1);
     l->generation = before->generation + 1;
     l->builtin = n;
-    l->count = n + count;
+    for (size_t i = 0; i < count; i++)
+        l->unlisted += list[i]->origin && list[i]->origin->unlisted;
+    l->count = n + count - l->unlisted;
     memcpy(l->items, before->items, n * sizeof *l->items);
     for (size_t i = 0; i < count; i++)
         l->items[n + i] = resource_hold(list[i]);
@@ -109,7 +111,7 @@ static const struct resource *find_by_plural(const struct resource_list *l, size
                                              const char *group, const char *version,
                                              const char *plural)
 {
-    for (size_t i = from; i < l->count; i++) {
+    for (size_t i = from; i < l->count + l->unlisted; i++) {
         const struct resource *r = l->items[i];
         if (same_text(r->plural, plural) && same_text(r->group, group) &&
             same_text(r->version, version))

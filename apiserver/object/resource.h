@@ -29,6 +29,7 @@ struct resource_origin {
     const struct resource **versions; /* all that the definition has, served or not */
     size_t version_count;
     uint32_t serial;  /* not 0, and another one for each state of each definition */
+    bool unlisted;    /* served, but not in discovery */
     bool terminating; /* no objects may be created */
     void (*free)(struct resource_origin *o);
 };
@@ -173,6 +174,7 @@ struct resource_list {
     atomic_int holders;
     unsigned long generation; /* another one with every change */
     size_t count, builtin;    /* the built-in ones come first */
+    size_t unlisted; /* more items, behind `count`, that only resource_find_served() sees */
     const struct resource *items[];
 };
 /* Held, with all that is in it, until the caller releases it. */
@@ -184,7 +186,8 @@ void resource_list_cleanup(const struct resource_list **l);
 void resource_register(struct resource *const *list);
 /* The built-in resources alone; for ever. */
 const struct resource_list *resource_builtin(void);
-/* Replaces all custom resources; holds what is in the list, which is copied. */
+/* Replaces all custom resources; holds what is in the list, which is copied. Unlisted ones must
+ * come last. */
 void resource_set_custom(const struct resource *const *list, size_t count);
 
 /* Built-in resources. NULL when there is none. */

@@ -346,15 +346,24 @@ static bool printed_before(const struct field_errors *e, size_t i)
     return false;
 }
 
+char *field_errors_text(const struct field_errors *e)
+{
+    cleanup_buf struct buf list = {0};
+    size_t shown = 0;
+    for (size_t i = 0; i < e->count; i++)
+        if (!printed_before(e, i))
+            buf_printf(&list, "%s%s: %s", shown++ ? ", " : "", e->items[i].field, e->items[i].body);
+    return mem_printf(shown > 1 ? "[%s]" : "%s", buf_str(&list));
+}
+
 bool field_errors_check(const struct field_errors *e, const char *group, const char *kind, const char *name,
                         struct error **err)
 {
     if (!e->count)
         return true;
-    cleanup_buf struct buf list = {0};
+    cleanup_free char *list = field_errors_text(e);
     cleanup_json cJSON *details = cJSON_CreateObject();
     cJSON *causes = cJSON_CreateArray();
-    size_t shown = 0;
     for (size_t i = 0; i < e->count; i++) {
         const struct field_error *f = &e->items[i];
         cJSON *cause = cJSON_CreateObject();
@@ -362,9 +371,6 @@ bool field_errors_check(const struct field_errors *e, const char *group, const c
         cJSON_AddStringToObject(cause, "message", f->body);
         cJSON_AddStringToObject(cause, "field", f->field);
         cJSON_AddItemToArray(causes, cause);
-        if (printed_before(e, i))
-            continue;
-        buf_printf(&list, "%s%s: %s", shown++ ? ", " : "", f->field, f->body);
     }
     if (*name)
         cJSON_AddStringToObject(details, "name", name);
@@ -373,8 +379,8 @@ bool field_errors_check(const struct field_errors *e, const char *group, const c
     if (*kind)
         cJSON_AddStringToObject(details, "kind", kind);
     cJSON_AddItemToObject(details, "causes", causes);
-    error_set(err, 422, "Invalid", "%s%s%s \"%s\" is invalid: %s%s%s", kind, *group ? "." : "", group, name,
-              shown > 1 ? "[" : "", buf_str(&list), shown > 1 ? "]" : "");
+    error_set(err, 422, "Invalid", "%s%s%s \"%s\" is invalid: %s", kind, *group ? "." : "", group, name,
+              list);
     if (err && *err) {
         free((*err)->details);
         (*err)->details = json_text(details);

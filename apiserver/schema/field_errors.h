@@ -98,6 +98,8 @@ void field_error_for_reason(struct field_errors *e, const struct field_path *p, 
                             const cJSON *bad, const char *detail);
 void field_not_found(struct field_errors *e, const struct field_path *p, const char *bad);
 
+/* All errors in one line, for the caller to free. */
+char *field_errors_text(const struct field_errors *e);
 /* 422 Invalid: 'Deployment.apps "web" is invalid: <errors>', with details.causes. False (err alone
  * is untouched: true) when there are none: returns true if e is empty. kind and group may be ""
  * (patches): then the text starts with ' "" is invalid'. */

@@ -77,7 +77,9 @@ static void convert_definition(cJSON *definition)
     move_member(conversion, "conversionReviewVersions", conversion,
                 "webhook.conversionReviewVersions");
     json_remove(definition, "spec.version");
-    if (!json_bool(spec, "preserveUnknownFields", false))
+    if (json_bool(spec, "preserveUnknownFields", true))
+        json_set_bool(definition, "spec.preserveUnknownFields", true);
+    else
         json_remove(definition, "spec.preserveUnknownFields");
 }
 

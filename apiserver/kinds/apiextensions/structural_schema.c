@@ -46,6 +46,13 @@ static bool is_int_or_string(const cJSON *any)
 static void check_nested(const cJSON *s, bool typed, const struct field_path *p,
                          struct field_errors *e);
 
+static void check_pattern(const cJSON *s, const struct field_path *p, struct field_errors *e)
+{
+    const char *pattern = json_map_str(s, "pattern");
+    if (pattern)
+        pattern_check(pattern, PATH_CHILD(p, "pattern"), e);
+}
+
 /* typed: the alternatives of anyOf may be int-or-string's types; first_typed: those of the first of
  * allOf. */
 static void check_logic(const cJSON *s, bool typed, bool first_typed, const struct field_path *p,
@@ -89,6 +96,7 @@ static void check_nested(const cJSON *s, bool typed, const struct field_path *p,
     };
     const struct field_path properties = {p, "properties", NULL, 0};
     check_logic(s, typed, false, p, e);
+    check_pattern(s, p, e);
     if (cJSON_IsObject(json_get(s, "items")))
         check_nested(json_get(s, "items"), false, PATH_CHILD(p, "items"), e);
     EACH (property, json_get(s, "properties"))
@@ -213,6 +221,7 @@ static void check_structural(const cJSON *s, enum level level, const struct fiel
     check_logic(s, is_int_or_string(json_get(s, "anyOf")),
                 is_int_or_string(json_get(first, "anyOf")), p, e);
     check_type(s, level, p, e);
+    check_pattern(s, p, e);
     if (embedded && more)
         field_forbidden(e, PATH_CHILD(p, "additionalProperties"),
                         "must not be used if " EMBEDDED " is set");
@@ -220,6 +229,13 @@ static void check_structural(const cJSON *s, enum level level, const struct fiel
     if (embedded && !structural_flag(s, PRESERVE) && !nonempty_member(s, "properties"))
         field_required(e, PATH_CHILD(p, "properties"),
                        "must not be empty if " EMBEDDED " is true without " PRESERVE);
+}
+
+void check_schema_structure(const cJSON *schema, const struct field_path *p, struct field_errors *e)
+{
+    check_structural(schema, AT_ROOT, p, e);
+    cleanup_json_index struct json_index index = {0};
+    check_declared(&index, schema, schema, p, p, e);
 }
 
 /* --- defaults --- */
@@ -370,13 +386,6 @@ static void check_topology(const cJSON *s, const struct field_path *p, struct fi
                         "cannot be nullable when x-kubernetes-list-type is %s", list);
 }
 
-static void check_values(const cJSON *s, const struct field_path *p, struct field_errors *e)
-{
-    const char *pattern = json_map_str(s, "pattern");
-    if (pattern)
-        pattern_check(pattern, PATH_CHILD(p, "pattern"), e);
-}
-
 /* Each schema, wherever it stands. */
 static void check_each(const cJSON *s, bool root, const struct field_path *p,
                        struct field_errors *e)
@@ -385,7 +394,6 @@ static void check_each(const cJSON *s, bool root, const struct field_path *p,
     check_unsupported(s, p, e);
     check_topology(s, p, e);
     rules_check_form(s, p, e);
-    check_values(s, p, e);
     EACH (property, json_get(s, "properties")) {
         const struct field_path at = {&properties, NULL, property->string, 0};
         if (root && one_of(property->string, "metadata,kind,apiVersion") &&
@@ -441,9 +449,7 @@ void validate_structural_schema(const cJSON *schema, bool status, bool unchanged
         check_root(schema, p, e);
     if (structural_flag(schema, "nullable"))
         field_forbidden(e, PATH_CHILD(p, "nullable"), "nullable cannot be true at the root");
-    check_structural(schema, AT_ROOT, p, e);
-    cleanup_json_index struct json_index index = {0};
-    check_declared(&index, schema, schema, p, p, e);
+    check_schema_structure(schema, p, e);
     check_each(schema, true, p, e);
     if (e->count == before) /* only what is sound can judge a value */
         check_defaults(schema, true, false, p, e);

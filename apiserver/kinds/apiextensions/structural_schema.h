@@ -8,3 +8,6 @@
  * schema stands. */
 void validate_structural_schema(const cJSON *schema, bool status, bool unchanged,
                                 const struct field_path *p, struct field_errors *e);
+/* The part of that which decides whether the schema is structural. */
+void check_schema_structure(const cJSON *schema, const struct field_path *p,
+                            struct field_errors *e);
