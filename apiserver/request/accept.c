@@ -91,6 +91,8 @@ bool accept_parse(const char *header, const struct resource *r, bool watch, stru
             found = true;
         }
     }
+    if (!found && watch) /* the error itself can be YAML */
+        accept_parse(header, r, false, out, NULL);
     if (!found)
         error_set(err, 406, "NotAcceptable",
                   "only the following media types are accepted: application/json, "

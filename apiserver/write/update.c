@@ -85,7 +85,8 @@ static bool admit_and_validate(struct update *u, cJSON **at, const cJSON *old, s
     cJSON *object = *at;
     if (!check_meta(w, object, old, err))
         return false;
-    default_whole_object(r, object);
+    if (!schema_is_custom(r->type))
+        default_whole_object(r, object);
     zeros_keep_stored(r->type, object, old);
     if (!json_check_limits(object, old, err) || !set_managers(u, object, old, err))
         return false;
@@ -149,6 +150,9 @@ static cJSON *attempt_update(void *userdata, cJSON *current, const struct stored
     cleanup_json cJSON *object = u->make(u, old, err);
     if (!object)
         return NULL;
+    /* What a custom resource keeps of the old object gets no defaults of the requested version. */
+    if (schema_is_custom(r->type) && !u->view)
+        default_whole_object(r, object);
     object = confine_update(u, object, old);
     if (!admit_and_validate(u, &object, old, err))
         return NULL;
