@@ -449,7 +449,8 @@ static bool decode_map(struct decoder *d, const struct schema_type *owner, const
 /* Would Go leave this field out (omitempty)? */
 static bool is_omitted(const struct schema_field *f, const cJSON *v)
 {
-    if (f->flags & (SCHEMA_REQUIRED | SCHEMA_KEEP_ZERO))
+    bool plain_text = f->shape == SCHEMA_ONE && f->value == SCHEMA_STRING && !(f->flags & SCHEMA_ALWAYS);
+    if (f->flags & SCHEMA_KEEP_ZERO || (f->flags & SCHEMA_REQUIRED && !plain_text))
         return false;
     if (f->shape != SCHEMA_ONE)
         return !v->child;

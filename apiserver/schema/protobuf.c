@@ -275,6 +275,13 @@ static cJSON *decode_value(const struct schema_field *f, struct record *r, int d
     }
 }
 
+/* On the wire these are messages, so a zero in one is a value. */
+static bool is_boxed(const struct schema_field *f)
+{
+    return f->value == SCHEMA_INT_OR_STRING || f->value == SCHEMA_ANY || f->value == SCHEMA_RAW ||
+           f->value == SCHEMA_FIELDS_V1 || f->value == SCHEMA_PROPS_OR_BOOL;
+}
+
 static bool is_zero(const cJSON *v)
 {
     return cJSON_IsFalse(v) || (cJSON_IsNumber(v) && v->valuedouble == 0) ||
@@ -296,8 +303,8 @@ static void decode_list_item(cJSON *object, const struct schema_field *f, struct
         append_item(list, decode_number(f, read_varint(&r->bytes)), &r->bytes);
     *bad |= r->bytes.bad;
     cJSON *item = packed ? NULL : decode_value(f, r, depth, bad);
-    if (item)
-        append_item(list, item, &r->bytes);
+    if (!packed) /* an empty message stands for null */
+        append_item(list, item ? item : cJSON_CreateNull(), &r->bytes);
 }
 
 /* map<string, T>: a message {key 1, value 2}; a list as value is a message {items 1}. */
@@ -354,8 +361,8 @@ static void decode_field(cJSON *object, const struct schema_field *f, struct rec
     }
     cJSON *v = decode_value(f, r, depth, bad);
     /* Go's messages write zeros where its JSON leaves them out; a required number stays there. */
-    bool stays = f->flags & SCHEMA_KEEP_ZERO || f->value == SCHEMA_INT_OR_STRING ||
-                 (f->flags & SCHEMA_REQUIRED && !cJSON_IsString(v));
+    bool stays = f->flags & SCHEMA_KEEP_ZERO || is_boxed(f) ||
+                 (f->flags & SCHEMA_REQUIRED && f->value != SCHEMA_STRING);
     if (v && is_zero(v) && !stays) {
         cJSON_Delete(v);
         v = NULL;
