@@ -249,3 +249,24 @@ bool flag_checks_run(const struct component *component, const struct machine *fo
     }
     return true;
 }
+
+bool flag_checks_refuse_unsupported(const struct machine *machine, struct error **err)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_path(machine->settings, "apiServer.extraArgs")) {
+        cleanup_free char *name =
+            settings_usual_flag_name(item->string ? item->string : json_str(item, "name"));
+        const char *value = cJSON_GetStringValue(item->string ? item : json_get(item, "value"));
+        const char *problem = NULL;
+        if (same_text(name, "etcd-prefix") && !(value && same_text(value, "/registry")))
+            problem = "must be /registry, where skiff looks for the cluster's objects";
+        else if (same_text(name, "admission-control"))
+            problem = "would turn off every plugin that it does not name; use "
+                      "enable-admission-plugins and disable-admission-plugins";
+        if (problem) {
+            error_setf(err, "apiServer.extraArgs: %s: %s", name, problem);
+            return false;
+        }
+    }
+    return true;
+}

@@ -7,3 +7,5 @@
  * error begins with the flag's name. */
 bool flag_checks_run(const struct component *component, const struct machine *former,
                      const struct machine *machine, struct error **err);
+/* Refuses the apiserver's flags that are meant for test suites, also on a new machine. */
+bool flag_checks_refuse_unsupported(const struct machine *machine, struct error **err);

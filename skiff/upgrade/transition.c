@@ -10,6 +10,7 @@
 #include "skiff/cluster/store_data.h"
 #include "skiff/machine/identity.h"
 #include "skiff/node/components.h"
+#include "skiff/node/flag_checks.h"
 #include "skiff/node/services.h"
 #include "skiff/node/setting_checks.h"
 #include "skiff/node/validation.h"
@@ -152,7 +153,7 @@ static bool check(const struct machine *wanted, bool keeps_store, struct error *
 {
     const struct machine applied = {.settings = json_path(wanted->state, "applied.settings"),
                                     .state = wanted->state};
-    if (!machine_check_unchanged(wanted, err))
+    if (!flag_checks_refuse_unsupported(wanted, err) || !machine_check_unchanged(wanted, err))
         return false;
     if (!applied.settings || !json_bool(wanted->state, "complete", false))
         return true;

@@ -109,6 +109,21 @@ START_TEST(a_mistaken_value_is_refused_only_when_it_is_new)
 }
 END_TEST
 
+static const char *const unsupported[][2] = {
+    {"apiServer: {extraArgs: {etcd-prefix: /other}}", "must be /registry"},
+    {"apiServer: {extraArgs: [{name: etcd_prefix, value: ''}]}", "must be /registry"},
+    {"apiServer: {extraArgs: {etcd-prefix: /registry, admission-control: ''}}", "every plugin"},
+};
+
+START_TEST(flags_for_test_suites_are_refused_even_on_a_new_machine)
+{
+    cleanup_machine struct machine machine = control_plane_with(unsupported[_i][0]);
+    cleanup_error struct error *err = NULL;
+    ck_assert(!transition_check(&machine, &err));
+    ck_assert_msg(strstr(err->message, unsupported[_i][1]), "%s", err->message);
+}
+END_TEST
+
 START_TEST(tokens_of_an_earlier_domain_stay_valid)
 {
     cleanup_machine struct machine machine = control_plane_with("networking: {dnsDomain: new}");
@@ -132,6 +147,8 @@ int main(void)
                         ARRAY_LEN(undone));
     tcase_add_loop_test(all, a_mistaken_value_is_refused_only_when_it_is_new, 0,
                         ARRAY_LEN(mistaken));
+    tcase_add_loop_test(all, flags_for_test_suites_are_refused_even_on_a_new_machine, 0,
+                        ARRAY_LEN(unsupported));
     tcase_add_test(all, tokens_of_an_earlier_domain_stay_valid);
     suite_add_tcase(suite, all);
     return suite_run(suite);
