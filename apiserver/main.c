@@ -52,7 +52,7 @@ struct options {
     struct authorization_options authorization;
     struct audit_options audit;
     char *tracing_config, *flow_socket;
-    char *enable_plugins, *disable_plugins, *admission_config;
+    struct admission_flags admission;
     bool allow_privileged, flow_control, metrics_api;
     struct api_config config;
 };
@@ -201,13 +201,14 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "Unix socket of the flow collector, which then serves the paths under /flow/"},
         {"tracing-config-file", FLAG_STRING, &o->tracing_config,
          "TracingConfiguration file: where to send request traces"},
-        {"enable-admission-plugins", FLAG_STRINGS, &o->enable_plugins,
-         "Admission plugins to run in addition to the default ones: AlwaysPullImages, "
-         "DenyServiceExternalIPs, EventRateLimit"},
-        {"disable-admission-plugins", FLAG_STRINGS, &o->disable_plugins,
+        {"enable-admission-plugins", FLAG_STRINGS, &o->admission.enable,
+         "Admission plugins to run in addition to the default ones"},
+        {"disable-admission-plugins", FLAG_STRINGS, &o->admission.disable,
          "Default admission plugins to turn off"},
-        {"admission-control-config-file", FLAG_STRING, &o->admission_config,
-         "AdmissionConfiguration file for EventRateLimit and PodSecurity"},
+        {"admission-control", FLAG_STRINGS, &o->admission.only,
+         "Admission plugins to run instead of the default ones; deprecated in Kubernetes"},
+        {"admission-control-config-file", FLAG_STRING, &o->admission.config_file,
+         "AdmissionConfiguration file with the settings of admission plugins"},
         {"event-ttl", FLAG_DURATION_MS, &o->event_ttl_ms, "How long Events are kept"},
         {"default-not-ready-toleration-seconds", FLAG_INT, &o->not_ready_seconds,
          "How long a pod without a toleration of its own stays on a node that is not ready"},
@@ -309,7 +310,7 @@ static bool run_apiserver(struct options *o, struct error **err)
         !authentication_configure(&o->authentication, o->config.service_account_issuer, err) ||
         !authorization_configure(&o->authorization, err) || !audit_start(&o->audit, err) ||
         (o->tracing_config && !tracing_start(o->tracing_config, err)) ||
-        !admission_configure(o->enable_plugins, o->disable_plugins, o->admission_config, err))
+        !admission_configure(&o->admission, err))
         return false;
     if (o->event_ttl_ms < 1000 || o->not_ready_seconds < 0 || o->unreachable_seconds < 0) {
         error_setf(err, "--event-ttl must be at least 1s, and --default-*-toleration-seconds must "

@@ -66,6 +66,9 @@ bool admission_concerns(const struct admission_request *a, const char *resources
 /* The namespace of what is written; borrowed. NULL: it belongs to none, or there is no such
  * namespace. */
 const struct stored *admission_home(struct admission_request *a);
+/* The same for a namespaced object; NULL comes with an error, such as 404. */
+const struct stored *admission_require_home(struct admission_request *a, struct error **err);
+cJSON *admission_parse_home(struct admission_request *a, struct error **err); /* a new tree */
 /* CreateOptions, UpdateOptions or DeleteOptions as they were given; borrowed. NULL on connect. */
 const cJSON *admission_options(struct admission_request *a);
 /* The object's name, or what its name will begin with. */
@@ -82,5 +85,7 @@ bool admission_each(struct storage *storage, const char *group, const char *plur
 /* NamespaceLifecycle once more, as the store has the namespace now: it changed since
  * admission_mutate(). */
 bool namespace_lifecycle_recheck(struct admission_request *a, struct error **err);
+/* Returns a new, active Namespace that is ready to be stored. */
+cJSON *namespace_new(const char *name);
 /* Makes the classes that every cluster has. */
 bool priority_bootstrap(struct storage *storage, struct error **err);

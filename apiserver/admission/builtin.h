@@ -21,6 +21,13 @@ bool node_restriction_admit_token(struct admission_request *a, const char *node,
 bool node_restriction_admit_pod_certificate(struct admission_request *a, const char *node,
                                             struct error **err);
 admission_step taint_new_nodes_mutate, default_tolerations_mutate;
+/* Returns a new toleration of every value of the key. */
+cJSON *toleration_new(const char *key, const char *effect);
+admission_step toleration_restriction_mutate, toleration_restriction_validate;
+admission_step node_selector_mutate, node_selector_validate;
+admission_step extended_resources_mutate, anti_affinity_topology_validate, topology_labels_mutate;
+admission_step namespace_provision_mutate, namespace_exists_validate;
+admission_step owner_references_validate, image_policy_validate, always_deny;
 admission_step always_pull_images_mutate, deny_external_ips_validate;
 /* Pods, what makes pods (warnings only), and the labels of namespaces. */
 admission_step pod_security_validate;

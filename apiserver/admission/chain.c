@@ -20,7 +20,11 @@ static const struct link {
     admission_step *mutate, *validate; /* each may be NULL */
     const char *resources;             /* for admission_concerns(); NULL: all */
 } chain[] = {
+    {NAMESPACE_AUTO_PROVISION, CREATE, namespace_provision_mutate, NULL, NULL},
     {NAMESPACE_LIFECYCLE, CREATE | DELETE, namespace_lifecycle_mutate, NULL, NULL},
+    {NAMESPACE_EXISTS, CREATE | UPDATE | DELETE, NULL, namespace_exists_validate, NULL},
+    {LIMIT_POD_HARD_ANTI_AFFINITY_TOPOLOGY, CREATE | UPDATE, NULL, anti_affinity_topology_validate,
+     "pods"},
     {LIMIT_RANGER, CREATE, limit_ranger_mutate, limit_ranger_validate, "pods"},
     {LIMIT_RANGER, CREATE | UPDATE, NULL, limit_ranger_validate,
      "persistentvolumeclaims,pods/resize"},
@@ -29,16 +33,24 @@ static const struct link {
     {TAINT_NODES_BY_CONDITION, CREATE, taint_new_nodes_mutate, NULL, "nodes"},
     {ALWAYS_PULL_IMAGES, CREATE | UPDATE, always_pull_images_mutate, NULL,
      "pods,pods/ephemeralcontainers,pods/resize"},
+    {IMAGE_POLICY_WEBHOOK, CREATE | UPDATE, NULL, image_policy_validate,
+     "pods,pods/ephemeralcontainers"},
     {POD_SECURITY, CREATE | UPDATE, NULL, pod_security_validate,
      "*,pods/ephemeralcontainers,pods/resize"},
+    {POD_NODE_SELECTOR, CREATE, node_selector_mutate, node_selector_validate, "pods"},
     {PRIORITY, CREATE | UPDATE, priority_mutate, NULL, "pods"},
     {PRIORITY, CREATE | UPDATE, NULL, priority_validate, "priorityclasses.scheduling.k8s.io"},
     {DEFAULT_TOLERATION_SECONDS, CREATE | UPDATE, default_tolerations_mutate, NULL, "pods"},
+    {POD_TOLERATION_RESTRICTION, CREATE | UPDATE, toleration_restriction_mutate,
+     toleration_restriction_validate, "pods"},
     {EVENT_RATE_LIMIT, CREATE | UPDATE, NULL, event_rate_limit_validate,
      "events,events.events.k8s.io"},
+    {EXTENDED_RESOURCE_TOLERATION, CREATE | UPDATE, extended_resources_mutate, NULL, "pods"},
     {DEFAULT_STORAGE_CLASS, CREATE, default_storage_class_mutate, NULL, "persistentvolumeclaims"},
     {STORAGE_OBJECT_IN_USE_PROTECTION, CREATE, storage_object_protection_mutate, NULL,
      "persistentvolumeclaims,persistentvolumes"},
+    {OWNER_REFERENCES_PERMISSION_ENFORCEMENT, CREATE | UPDATE, NULL, owner_references_validate,
+     NULL},
     {PERSISTENT_VOLUME_CLAIM_RESIZE, UPDATE, NULL, claim_resize_validate, "persistentvolumeclaims"},
     {RUNTIME_CLASS, CREATE, runtime_class_mutate, NULL, "pods"},
     {CERTIFICATE_APPROVAL, UPDATE, NULL, certificate_approval_validate,
@@ -52,6 +64,7 @@ static const struct link {
     {DEFAULT_INGRESS_CLASS, CREATE, default_ingress_class_mutate, NULL,
      "ingresses.networking.k8s.io"},
     {DENY_SERVICE_EXTERNAL_IPS, CREATE | UPDATE, NULL, deny_external_ips_validate, "services"},
+    {POD_TOPOLOGY_LABELS, CREATE, topology_labels_mutate, NULL, "pods,pods/binding"},
     /* Policies and webhooks see what all others have made of the object. */
     {MUTATING_ADMISSION_POLICY, ALL, mutating_policies_mutate, NULL, NULL},
     {MUTATING_ADMISSION_WEBHOOK, ALL, mutating_webhooks_mutate, NULL, NULL},
@@ -60,6 +73,7 @@ static const struct link {
     {RESOURCE_QUOTA, CREATE, NULL, resource_quota_validate, "*"},
     {RESOURCE_QUOTA, UPDATE, NULL, resource_quota_validate,
      "services,persistentvolumeclaims,pods/resize"},
+    {ALWAYS_DENY, ALL, always_deny, NULL, NULL},
 };
 
 static bool plugin_applies(const struct link *l, const struct admission_request *a)
@@ -141,11 +155,22 @@ void admission_clear(struct admission_request *a)
     json_cleanup(&a->options);
 }
 
+const struct stored *admission_require_home(struct admission_request *a, struct error **err)
+{
+    if (!a->home)
+        a->home = storage_seen(a->storage, resource_find("", "v1", "namespaces"), "", a->ns, err);
+    return a->home;
+}
+
 const struct stored *admission_home(struct admission_request *a)
 {
-    if (!a->home && *a->ns)
-        a->home = storage_seen(a->storage, resource_find("", "v1", "namespaces"), "", a->ns, NULL);
-    return a->home;
+    return *a->ns ? admission_require_home(a, NULL) : NULL;
+}
+
+cJSON *admission_parse_home(struct admission_request *a, struct error **err)
+{
+    const struct stored *ns = admission_require_home(a, err);
+    return ns ? json_parse(ns->json, ns->len, err) : NULL;
 }
 
 const cJSON *admission_options(struct admission_request *a)

@@ -33,11 +33,6 @@ static struct {
     size_t count;
 } rates = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
-bool event_rate_limit_is_configured(void)
-{
-    return rates.count > 0;
-}
-
 static bool parse_limit(const cJSON *from, size_t i, struct limit *out, struct error **err)
 {
     static const char *const types[] = {"Server", "Namespace", "User", "SourceAndObject"};

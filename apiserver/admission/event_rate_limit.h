@@ -8,7 +8,6 @@
 
 /* From a Configuration of eventratelimit.admission.k8s.io. Once. */
 bool event_rate_limit_configure(const cJSON *configuration, struct error **err);
-bool event_rate_limit_is_configured(void);
 /* Takes one from each limit that the event (core/v1 or events.k8s.io/v1) counts against. */
 bool event_rate_limit_take(const cJSON *event, const char *ns, const char *user, int64_t now_ms,
                            struct error **err);

@@ -1,4 +1,5 @@
-/* Small plug-ins that run only when they are enabled: AlwaysPullImages, DenyServiceExternalIPs. */
+/* Small plug-ins that run only when they are enabled: AlwaysPullImages, DenyServiceExternalIPs,
+ * LimitPodHardAntiAffinityTopology, NamespaceExists and AlwaysDeny. */
 #include <string.h>
 #include "apiserver/admission/builtin.h"
 #include "common/json/json.h"
@@ -52,4 +53,31 @@ bool deny_external_ips_validate(struct admission_request *a, struct error **err)
         return admission_refuse(a, "Use of external IPs is denied by admission control.", err);
     }
     return true;
+}
+
+/* With a wider topology, one pod could keep other users' pods out of a whole zone. */
+bool anti_affinity_topology_validate(struct admission_request *a, struct error **err)
+{
+    const cJSON *term, *rules = json_path(a->object, "spec.affinity.podAntiAffinity");
+    cJSON_ArrayForEach (term, json_get(rules, "requiredDuringSchedulingIgnoredDuringExecution")) {
+        const char *key = json_str_or(term, "topologyKey", "");
+        if (same_text(key, "kubernetes.io/hostname"))
+            continue;
+        cleanup_free char *why =
+            mem_printf("affinity.PodAntiAffinity.RequiredDuringScheduling has TopologyKey %s but "
+                       "only key kubernetes.io/hostname is allowed",
+                       key);
+        return admission_refuse(a, why, err);
+    }
+    return true;
+}
+
+bool namespace_exists_validate(struct admission_request *a, struct error **err)
+{
+    return !*a->ns || admission_require_home(a, err);
+}
+
+bool always_deny(struct admission_request *a, struct error **err)
+{
+    return admission_refuse(a, "admission control is denying all modifications", err);
 }

@@ -1,5 +1,6 @@
 #include "apiserver/admission/plugins.h"
 #include <string.h>
+#include "apiserver/admission/configured.h"
 #include "apiserver/admission/event_rate_limit.h"
 #include "apiserver/admission/pod_security.h"
 #include "common/json/json.h"
@@ -23,6 +24,7 @@ static const char *const names[PLUGINS_COUNT] = {
     [NODE_RESTRICTION] = "NodeRestriction",
     [PERSISTENT_VOLUME_CLAIM_RESIZE] = "PersistentVolumeClaimResize",
     [POD_SECURITY] = "PodSecurity",
+    [POD_TOPOLOGY_LABELS] = "PodTopologyLabels",
     [PRIORITY] = "Priority",
     [RESOURCE_QUOTA] = "ResourceQuota",
     [RUNTIME_CLASS] = "RuntimeClass",
@@ -31,23 +33,34 @@ static const char *const names[PLUGINS_COUNT] = {
     [TAINT_NODES_BY_CONDITION] = "TaintNodesByCondition",
     [VALIDATING_ADMISSION_POLICY] = "ValidatingAdmissionPolicy",
     [VALIDATING_ADMISSION_WEBHOOK] = "ValidatingAdmissionWebhook",
+    [ALWAYS_ADMIT] = "AlwaysAdmit",
+    [ALWAYS_DENY] = "AlwaysDeny",
     [ALWAYS_PULL_IMAGES] = "AlwaysPullImages",
     [DENY_SERVICE_EXTERNAL_IPS] = "DenyServiceExternalIPs",
     [EVENT_RATE_LIMIT] = "EventRateLimit",
+    [EXTENDED_RESOURCE_TOLERATION] = "ExtendedResourceToleration",
+    [IMAGE_POLICY_WEBHOOK] = "ImagePolicyWebhook",
+    [LIMIT_POD_HARD_ANTI_AFFINITY_TOPOLOGY] = "LimitPodHardAntiAffinityTopology",
+    [NAMESPACE_AUTO_PROVISION] = "NamespaceAutoProvision",
+    [NAMESPACE_EXISTS] = "NamespaceExists",
+    [OWNER_REFERENCES_PERMISSION_ENFORCEMENT] = "OwnerReferencesPermissionEnforcement",
+    [POD_NODE_SELECTOR] = "PodNodeSelector",
+    [POD_TOLERATION_RESTRICTION] = "PodTolerationRestriction",
 };
-/* On by default in Kubernetes, so that many name them; here they have nothing to do. */
-static const char idle[] = "AlwaysAdmit,PodTopologyLabels";
+/* On by default in Kubernetes 1.36, so a complete list of plugins names them. */
+static const char idle[] = "JobValidation,NodeDeclaredFeatureValidator,PodGroupProtection,"
+                           "PodGroupWorkloadExists,PodResizeValidator";
 
 /* Constant after admission_configure(). */
-static bool off[PLUGINS_COUNT] = {
-    [ALWAYS_PULL_IMAGES] = true, [DENY_SERVICE_EXTERNAL_IPS] = true, [EVENT_RATE_LIMIT] = true};
+static enum { AS_BY_DEFAULT, ENABLED, DISABLED } state[PLUGINS_COUNT];
 
 bool admission_runs(enum admission_plugin plugin)
 {
-    return !off[plugin];
+    return state[plugin] == AS_BY_DEFAULT ? plugin < FIRST_OPTIONAL_PLUGIN
+                                          : state[plugin] == ENABLED;
 }
 
-static bool switch_plugins(const char *list, bool on, struct error **err)
+static bool switch_plugins(const char *flag, const char *list, bool on, struct error **err)
 {
     cleanup_free char *copy = mem_strdup(list ? list : "");
     char *save = NULL;
@@ -56,16 +69,30 @@ static bool switch_plugins(const char *list, bool on, struct error **err)
         while (i < PLUGINS_COUNT && strcmp(names[i], name) != 0)
             i++;
         if (i < PLUGINS_COUNT) {
-            off[i] = !on;
+            state[i] = on ? ENABLED : DISABLED;
         } else if (one_of(name, idle)) {
             log_warn("Ignoring an admission plugin that is not implemented", "plugin", name);
         } else {
-            error_setf(err, "--%s-admission-plugins: plugin \"%s\" is unknown",
-                       on ? "enable" : "disable", name);
+            error_setf(err, "--%s: plugin \"%s\" is unknown", flag, name);
             return false;
         }
     }
     return true;
+}
+
+static bool choose_plugins(const struct admission_flags *flags, struct error **err)
+{
+    if (!flags->only)
+        return switch_plugins("enable-admission-plugins", flags->enable, true, err) &&
+               switch_plugins("disable-admission-plugins", flags->disable, false, err);
+    if (flags->enable || flags->disable) {
+        error_setf(err, "admission-control and enable-admission-plugins/disable-admission-plugins "
+                        "flags are mutually exclusive");
+        return false;
+    }
+    for (size_t i = 0; i < PLUGINS_COUNT; i++)
+        state[i] = DISABLED;
+    return switch_plugins("admission-control", flags->only, true, err);
 }
 
 /* --- the file --- */
@@ -85,6 +112,8 @@ static cJSON *configuration_of(const cJSON *plugin, const char *config_file, str
 {
     const cJSON *here = json_get(plugin, "configuration");
     const char *path = json_str_or(plugin, "path", ""), *slash = strrchr(config_file, '/');
+    if (cJSON_IsNull(here) && *path)
+        here = NULL;
     if (here || !*path)
         return here ? json_dup(here) : cJSON_CreateObject();
     cleanup_free char *whole =
@@ -94,43 +123,72 @@ static cJSON *configuration_of(const cJSON *plugin, const char *config_file, str
     return load_yaml(whole, err);
 }
 
-static bool configure_from_file(const char *path, struct error **err)
+static const struct configurable {
+    enum admission_plugin plugin;
+    bool (*configure)(const cJSON *configuration, struct error **err);
+    bool needs_configuration;
+    const char *legacy_key; /* with this member, the whole file is the plugin's configuration */
+} configurable[] = {
+    {EVENT_RATE_LIMIT, event_rate_limit_configure, true, NULL},
+    {IMAGE_POLICY_WEBHOOK, image_policy_configure, true, "imagePolicy"},
+    {POD_NODE_SELECTOR, node_selector_configure, false, "podNodeSelectorPluginConfig"},
+    {POD_SECURITY, pod_security_configure, false, NULL},
+    {POD_TOLERATION_RESTRICTION, toleration_restriction_configure, false, NULL},
+};
+
+/* Adds each plugin's configuration to `parts`, under the plugin's name. */
+static bool read_config_file(const char *path, cJSON *parts, struct error **err)
 {
     cleanup_json cJSON *document = load_yaml(path, err);
     const cJSON *plugin;
     if (!document)
         return false;
     if (strcmp(json_str_or(document, "kind", ""), "AdmissionConfiguration") != 0) {
-        error_setf(err, "%s is not an AdmissionConfiguration", path);
-        return false;
+        for (size_t i = 0; i < ARRAY_LEN(configurable); i++)
+            if (configurable[i].legacy_key && json_get(document, configurable[i].legacy_key))
+                json_map_set(parts, names[configurable[i].plugin], json_dup(document));
+        if (!parts->child)
+            error_setf(err, "%s is not an AdmissionConfiguration", path);
+        return parts->child != NULL;
     }
     cJSON_ArrayForEach (plugin, json_get(document, "plugins")) {
         const char *name = json_str_or(plugin, "name", "");
-        cleanup_json cJSON *configuration = configuration_of(plugin, path, err);
-        bool ok = configuration != NULL;
-        if (ok && !strcmp(name, names[EVENT_RATE_LIMIT]))
-            ok = event_rate_limit_configure(configuration, err);
-        else if (ok && !strcmp(name, names[POD_SECURITY]))
-            ok = pod_security_configure(configuration, err);
-        else if (ok)
-            log_warn("Ignoring the configuration of an admission plugin", "plugin", name);
-        if (!ok) {
+        cJSON *configuration = configuration_of(plugin, path, err);
+        if (!configuration) {
             error_wrap(err, "%s: plugin \"%s\"", path, name);
             return false;
         }
+        json_map_set(parts, name, configuration);
     }
     return true;
 }
 
-bool admission_configure(const char *enable, const char *disable, const char *config_file,
-                         struct error **err)
+/* Removes the plugin's part from `parts`. */
+static bool configure_plugin(const struct configurable *c, cJSON *parts, struct error **err)
 {
-    if (!switch_plugins(enable, true, err) || !switch_plugins(disable, false, err) ||
-        (config_file && *config_file && !configure_from_file(config_file, err)))
+    const char *name = names[c->plugin];
+    cleanup_json cJSON *part = cJSON_DetachItemFromObjectCaseSensitive(parts, name);
+    if (part ? c->configure(part, err) : !c->needs_configuration)
+        return true;
+    if (!part)
+        error_setf(err, "no config specified");
+    error_wrap(err, "--admission-control-config-file: plugin \"%s\"", name);
+    return false;
+}
+
+bool admission_configure(const struct admission_flags *flags, struct error **err)
+{
+    const char *path = flags->config_file;
+    cleanup_json cJSON *parts = cJSON_CreateObject();
+    if (!choose_plugins(flags, err) || (path && *path && !read_config_file(path, parts, err)))
         return false;
-    if (admission_runs(EVENT_RATE_LIMIT) && !event_rate_limit_is_configured()) {
-        error_setf(err, "EventRateLimit needs its limits in --admission-control-config-file");
-        return false;
-    }
+    for (size_t i = 0; i < ARRAY_LEN(configurable); i++)
+        if (admission_runs(configurable[i].plugin) &&
+            !configure_plugin(&configurable[i], parts, err))
+            return false;
+    for (const cJSON *part = parts->child; part; part = part->next)
+        log_warn("Ignoring the configuration of an admission plugin", "plugin", part->string);
+    if (!admission_runs(NAMESPACE_LIFECYCLE))
+        log_warn("NamespaceLifecycle is disabled, so objects can outlive their namespace");
     return true;
 }

@@ -22,6 +22,7 @@ enum admission_plugin {
     NODE_RESTRICTION,
     PERSISTENT_VOLUME_CLAIM_RESIZE,
     POD_SECURITY,
+    POD_TOPOLOGY_LABELS,
     PRIORITY,
     RESOURCE_QUOTA,
     RUNTIME_CLASS,
@@ -31,14 +32,29 @@ enum admission_plugin {
     VALIDATING_ADMISSION_POLICY,
     VALIDATING_ADMISSION_WEBHOOK,
     /* off unless enabled */
+    ALWAYS_ADMIT,
+    ALWAYS_DENY,
     ALWAYS_PULL_IMAGES,
     DENY_SERVICE_EXTERNAL_IPS,
     EVENT_RATE_LIMIT,
+    EXTENDED_RESOURCE_TOLERATION,
+    IMAGE_POLICY_WEBHOOK,
+    LIMIT_POD_HARD_ANTI_AFFINITY_TOPOLOGY,
+    NAMESPACE_AUTO_PROVISION,
+    NAMESPACE_EXISTS,
+    OWNER_REFERENCES_PERMISSION_ENFORCEMENT,
+    POD_NODE_SELECTOR,
+    POD_TOLERATION_RESTRICTION,
     PLUGINS_COUNT,
+    FIRST_OPTIONAL_PLUGIN = ALWAYS_ADMIT,
 };
 
-/* Once, before requests are served. Each may be NULL: names joined by commas, and the file's path.
- */
-bool admission_configure(const char *enable, const char *disable, const char *config_file,
-                         struct error **err);
+/* Each may be NULL. Names are joined by commas. */
+struct admission_flags {
+    char *enable, *disable;
+    char *only; /* --admission-control: replaces the default set */
+    char *config_file;
+};
+/* Once, before requests are served. */
+bool admission_configure(const struct admission_flags *flags, struct error **err);
 bool admission_runs(enum admission_plugin plugin);

@@ -288,7 +288,7 @@ bool pod_security_validate(struct admission_request *a, struct error **err)
     if (!ns && !pod)
         return true;
     if (!ns) {
-        api_error_not_found(err, resource_find("", "v1", "namespaces"), a->ns);
+        error_setf(err, "failed to lookup namespace \"%s\"", a->ns);
         return false;
     }
     if (is_exempt(a, json_str(spec, "runtimeClassName")) ||

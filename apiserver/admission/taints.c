@@ -38,6 +38,15 @@ static bool tolerates(const cJSON *tolerations, const char *taint)
     return false;
 }
 
+cJSON *toleration_new(const char *key, const char *effect)
+{
+    cJSON *t = cJSON_CreateObject();
+    json_map_set_str(t, "key", key);
+    json_map_set_str(t, "operator", "Exists");
+    json_map_set_str(t, "effect", effect);
+    return t;
+}
+
 static int64_t toleration_seconds[] = {300, 300}; /* not ready, unreachable */
 
 void default_tolerations_configure(int64_t not_ready_seconds, int64_t unreachable_seconds)
@@ -53,10 +62,7 @@ bool default_tolerations_mutate(struct admission_request *a, struct error **err)
     for (size_t i = 0; i < ARRAY_LEN(taints); i++) {
         if (tolerates(json_path(a->object, "spec.tolerations"), taints[i]))
             continue;
-        cJSON *t = cJSON_CreateObject();
-        json_map_set_str(t, "key", taints[i]);
-        json_map_set_str(t, "operator", "Exists");
-        json_map_set_str(t, "effect", "NoExecute");
+        cJSON *t = toleration_new(taints[i], "NoExecute");
         json_set_int(t, "tolerationSeconds", toleration_seconds[i]);
         cJSON_AddItemToArray(json_ensure_array(a->object, "spec.tolerations"), t);
     }

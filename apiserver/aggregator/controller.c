@@ -1,6 +1,7 @@
 /* Follows APIServices: those that name a Service become the remotes to which requests are passed,
  * the others are kept in line with what this server serves. */
 #include <string.h>
+#include "apiserver/admission/owner_references.h"
 #include "apiserver/aggregator/aggregator.h"
 #include "apiserver/aggregator/availability.h"
 #include "apiserver/aggregator/local.h"
@@ -135,10 +136,18 @@ void aggregator_write_metrics(struct storage *storage, struct buf *out)
     }
 }
 
+static char *discover_resources(const char *api_version)
+{
+    cleanup_free char *path = mem_printf("/apis/%s", api_version);
+    cleanup_remote struct remote_api *remote = remote_find(path);
+    return remote ? remote_document(remote, REMOTE_RESOURCES) : NULL;
+}
+
 bool aggregator_start(const struct api_config *config, struct storage *storage, struct error **err)
 {
     self.config = config;
     self.storage = storage;
+    owner_references_set_discovery(discover_resources);
     sem_init(&self.wake, 0, 0);
     cache_follow(&self.follower, storage_cache(storage, apiservice_resource()), &self.wake);
     sync_apiservices(); /* before the first request: no remote group is ever answered with 404 */

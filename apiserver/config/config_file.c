@@ -44,6 +44,13 @@ static void check_shape(struct field_errors *e, const struct field_path *p, cJSO
     }
 }
 
+void config_check_shape(struct field_errors *e, const struct field_path *p, cJSON *value,
+                        const char *shape)
+{
+    cleanup_json cJSON *parsed = yaml_to_json(shape, strlen(shape), NULL);
+    check_shape(e, p, value, parsed);
+}
+
 cJSON *config_parse(const struct config_format *format, const char *text, struct error **err)
 {
     cleanup_buf struct buf repeated = {0};

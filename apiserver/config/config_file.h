@@ -17,6 +17,9 @@ struct config_format {
 };
 /* A new document without nulls. Unknown, repeated and mistyped fields are errors. */
 cJSON *config_parse(const struct config_format *format, const char *text, struct error **err);
+/* Checks a value without apiVersion and kind against such a shape, and removes its nulls. */
+void config_check_shape(struct field_errors *e, const struct field_path *p, cJSON *value,
+                        const char *shape);
 /* The file's text; the caller frees it. */
 char *config_read_text(const char *path, struct error **err);
 /* Milliseconds of a member of the type duration; `otherwise` when it is absent or zero. */

@@ -2,6 +2,7 @@
 #include <string.h>
 #include <time.h>
 #include "apiserver/outbound/outbound.h"
+#include "apiserver/schema/schema.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -66,7 +67,8 @@ bool remote_post(const struct remote *r, const struct buf *body, int64_t timeout
 static bool post_with_retries(const struct remote *r, const struct buf *body, struct buf *answer,
                               struct error **err)
 {
-    int64_t deadline = time_monotonic_ms() + r->timeout_ms, pause = FIRST_PAUSE_MS;
+    int64_t deadline = time_monotonic_ms() + r->timeout_ms;
+    int64_t pause = r->first_pause_ms ? r->first_pause_ms : FIRST_PAUSE_MS;
     for (int attempt = 1;; attempt++, pause += pause / 2) {
         cleanup_error struct error *why = NULL;
         if (remote_post(r, body, deadline - time_monotonic_ms(), answer, &why))
@@ -100,7 +102,8 @@ cJSON *remote_review(const struct remote *r, const char *api_version, const char
         return NULL;
     }
     cleanup_free char *group = mem_strndup(api_version, strcspn(api_version, "/"));
-    if (!outbound_decode(review, group, kind, err))
+    /* An ImageReview has no schema, because the API does not serve it. */
+    if (schema_find(group, "v1", kind) && !outbound_decode(review, group, kind, err))
         return NULL;
     const cJSON *status = json_get(review, "status");
     return status ? json_dup(status) : cJSON_CreateObject();

@@ -1,10 +1,11 @@
-/* A webhook that a kubeconfig describes: of authentication, authorization or audit. */
+/* A webhook that a kubeconfig describes: of authentication, authorization, audit or images. */
 #pragma once
 #include "common/client/kube_client.h"
 
 struct remote {
     struct kube_client_config config; /* server is the whole URL */
     int64_t timeout_ms;               /* of all attempts together; set by the owner */
+    int64_t first_pause_ms;           /* before the second attempt; 0: half a second */
 };
 /* Clear with kube_client_config_clear(&r->config), also after a failure. */
 bool remote_load(struct remote *r, const char *kubeconfig, struct error **err);
@@ -12,7 +13,7 @@ bool remote_load(struct remote *r, const char *kubeconfig, struct error **err);
  * status, 0 without an answer. `answer` may be NULL. */
 bool remote_post(const struct remote *r, const struct buf *body, int64_t timeout_ms,
                  struct buf *answer, struct error **err);
-/* Posts a TokenReview or SubjectAccessReview with this spec; the status of the answer, a new
+/* Posts a review, such as a TokenReview, with this spec; the status of the answer, a new
  * object. After a connection reset, a 429 or a 5xx other than 503 it is posted again, up to five
  * times in all. */
 cJSON *remote_review(const struct remote *r, const char *api_version, const char *kind,

@@ -75,12 +75,7 @@ static bool ensure_namespaces(struct error **err)
     for (size_t i = 0; i < ARRAY_LEN(system_namespaces); i++) {
         if (exists(r, "", system_namespaces[i]))
             continue;
-        cleanup_json cJSON *ns = meta_new_object("v1", "Namespace", NULL, system_namespaces[i]);
-        json_map_set_str(json_ensure_object(ns, "metadata.labels"), "kubernetes.io/metadata.name",
-                         system_namespaces[i]);
-        cJSON_AddItemToArray(json_ensure_array(ns, "spec.finalizers"),
-                             cJSON_CreateString("kubernetes"));
-        json_set_str(ns, "status.phase", "Active");
+        cleanup_json cJSON *ns = namespace_new(system_namespaces[i]);
         if (!create_if_missing(r, ns, NULL, err))
             return false;
     }

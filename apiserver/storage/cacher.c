@@ -291,14 +291,20 @@ void cache_apply(struct cache *c, const char *key, struct stored *object, uint64
 
 /* --- reading --- */
 
-struct stored *cache_get(struct cache *c, const char *ns, const char *name)
+struct stored *cache_get_packed(struct cache *c, const char *ns, const char *name)
 {
     cleanup_buf struct buf key = {0};
     cache_prefix(c, ns, &key);
     buf_adds(&key, name);
     pthread_mutex_lock(&c->tree_mutex);
-    cleanup_stored struct stored *s = stored_ref(tree_find(c->tree.root, key.data));
+    struct stored *s = stored_ref(tree_find(c->tree.root, key.data));
     pthread_mutex_unlock(&c->tree_mutex);
+    return s;
+}
+
+struct stored *cache_get(struct cache *c, const char *ns, const char *name)
+{
+    cleanup_stored struct stored *s = cache_get_packed(c, ns, name);
     return stored_unpack(s);
 }
 

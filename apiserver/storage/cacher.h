@@ -74,6 +74,8 @@ uint64_t storage_revision(struct storage *s);
 bool cache_readable(const struct cache *c, const char *ns, const char *name, struct error **err);
 /* A reference, or NULL. */
 struct stored *cache_get(struct cache *c, const char *ns, const char *name);
+/* The same, but the object may lack its text (packed.h). */
+struct stored *cache_get_packed(struct cache *c, const char *ns, const char *name);
 /* All objects as of *revision. Those of a snapshot may be packed: see packed.h. */
 struct tree_root *cache_snapshot(struct cache *c, uint64_t *revision);
 /* The same, but possibly without objects outside the selection. */

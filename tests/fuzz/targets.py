@@ -27,6 +27,7 @@ PARSERS = EXPOSED | {
     "apiserver_apply": "apiserver/apply/*.c",
     "apiserver_custom": "apiserver/structural/*.c",
     "apiserver_encryption": "apiserver/encryption/config.c apiserver/encryption/ciphers.c",
+    "apiserver_admission": "apiserver/admission/node_selector.c apiserver/admission/toleration_restriction.c apiserver/admission/image_policy.c",
     "apiserver_entry": "apiserver/auth/auth*_config.c apiserver/auth/oidc_claims.c apiserver/audit/policy.c",
     "apiserver_patch": "apiserver/patch/*.c",
     "apiserver_policy": "apiserver/admission/policy_patch.c",

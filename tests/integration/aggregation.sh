@@ -10,7 +10,8 @@ trap 'control_plane_stop; rm -rf "$WORK"' EXIT
 self_signed "$WORK/front-proxy" front-proxy-client
 self_signed "$WORK/fish" fish.default.svc
 CP_APISERVER_FLAGS=(--proxy-client-cert-file="$WORK/front-proxy.crt" --proxy-client-key-file="$WORK/front-proxy.key"
-    --requestheader-client-ca-file="$WORK/front-proxy.crt" --requestheader-allowed-names=front-proxy-client)
+    --requestheader-client-ca-file="$WORK/front-proxy.crt" --requestheader-allowed-names=front-proxy-client
+    --enable-admission-plugins=OwnerReferencesPermissionEnforcement)
 control_plane_start "$WORK/cp" 24700 || { fail "the control plane starts"; finish; exit; }
 SERVICES=/apis/apiregistration.k8s.io/v1/apiservices FISH=/apis/fish.example/v1
 AGGREGATED='Accept: application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
@@ -64,6 +65,10 @@ comes_to "OpenAPI v3 leads to its document" '^fish$' title
 comes_to "kubectl explains it by v2" 'A flat fish' k explain flounders --output=plaintext-openapiv2
 check_equal "where it changes nothing of ours" '["pretty",null,null,"object"]' "$(api_get /openapi/v2 '[.paths["/apis/fish.example/v1/flounders"].parameters[0].name,
     .paths["/api/v1/pods"]["x-taken"], .definitions.Unused, .definitions["io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"].type]')"
+
+check_output "an owner's kind is looked up there" "you can't set finalizers on" api_get /api/v1/namespaces/default/events .message \
+    -H 'Impersonate-User: system:kube-scheduler' --json '{"involvedObject": {"namespace": "default"}, "metadata": {"name": "owned",
+    "ownerReferences": [{"apiVersion": "fish.example/v1", "kind": "Flounder", "name": "flo", "uid": "1", "blockOwnerDeletion": true}]}}'
 
 echo "-- requests"
 check_equal "arrive as they were sent, from the front proxy" "$FISH/flounders?a=%2F hello front-proxy-client" "$(api_get "$FISH/flounders?a=%2F" '"\(.path) \(.body) \(.client)"' -d hello)"

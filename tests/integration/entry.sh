@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# entry.sh [SCENARIO...]: what a request passes before it is served: fairness, authentication, authorization, audit, tracing.
+# entry.sh [SCENARIO...]: what a request passes before it is served: fairness, authentication, authorization, audit, tracing, admission.
 # The scenarios are in entry/; tests/conformance/entry/run gives the same ones to kube-apiserver.
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh

@@ -7,7 +7,7 @@ import traceback
 
 import harness
 
-for name in sys.argv[4:] or ["fairness", "authentication", "authorization", "audit", "tracing", "outbound", "access", "prefix"]:
+for name in sys.argv[4:] or ["fairness", "authentication", "authorization", "audit", "tracing", "outbound", "access", "prefix", "admission"]:
     for scenario in importlib.import_module(name).SCENARIOS:
         try:
             scenario()

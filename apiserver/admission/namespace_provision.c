@@ -1,0 +1,74 @@
+/* NamespaceAutoProvision: the first object in a namespace creates that namespace. */
+#include "apiserver/admission/builtin.h"
+#include "apiserver/object/validate.h"
+#include "common/json/json.h"
+
+cJSON *namespace_new(const char *name)
+{
+    cJSON *ns = meta_new_object("v1", "Namespace", NULL, name);
+    json_map_set_str(json_ensure_object(ns, "metadata.labels"), "kubernetes.io/metadata.name",
+                     name);
+    json_append_str(json_ensure_array(ns, "spec.finalizers"), "kubernetes");
+    json_set_str(ns, "status.phase", "Active");
+    return ns;
+}
+
+/* A mutating step may change only labels and annotations. */
+static bool admit_namespace(struct admission_request *creation, struct error **err)
+{
+    cJSON *ns = creation->object;
+    cleanup_json cJSON *mutated = json_dup(ns);
+    creation->object = mutated;
+    bool admitted = admission_mutate(creation, err);
+    creation->object = ns;
+    if (!admitted)
+        return false;
+    cJSON *labels = json_ensure_object(mutated, "metadata.labels");
+    json_map_set_str(labels, "kubernetes.io/metadata.name", creation->name);
+    json_set(ns, "metadata.labels", json_dup(labels));
+    const cJSON *annotations = json_path(mutated, "metadata.annotations");
+    if (annotations)
+        json_set(ns, "metadata.annotations", json_dup(annotations));
+    cleanup_field_errors struct field_errors errors = {0};
+    validate_object(creation->r, ns, NULL, "", &errors);
+    return field_errors_check(&errors, "", "Namespace", creation->name, err) &&
+           admission_validate(creation, err);
+}
+
+/* Policies and webhooks see it as a request of the apiserver itself. */
+static void create_namespace(const struct admission_request *a, struct error **err)
+{
+    static char *groups[] = {"system:masters", "system:authenticated", NULL};
+    static const struct api_user apiserver = {
+        .name = "system:apiserver", .uid = "", .groups = groups};
+    const struct resource *r = resource_find("", "v1", "namespaces");
+    cleanup_json cJSON *ns = namespace_new(a->ns);
+    cleanup_admission struct admission_request creation = {
+        .operation = ADMISSION_CREATE,
+        .r = r,
+        .ns = "",
+        .name = a->ns,
+        .sub = "",
+        .type = r->type,
+        .object = ns,
+        .user = &apiserver,
+        .storage = a->storage,
+        .make_options = a->make_options,
+        .warn = a->warn,
+        .annotate = a->annotate,
+        .deadline_ms = a->deadline_ms,
+        .ctx = a->ctx,
+    };
+    if (admit_namespace(&creation, err))
+        stored_unref(storage_create(a->storage, r, ns, NULL, NULL, 0, err));
+}
+
+bool namespace_provision_mutate(struct admission_request *a, struct error **err)
+{
+    if (a->dry_run || !*a->ns || admission_home(a))
+        return true;
+    cleanup_error struct error *failure = NULL;
+    create_namespace(a, &failure);
+    return !failure || error_is(failure, "AlreadyExists") ||
+           admission_refuse(a, failure->message, err);
+}
