@@ -10,9 +10,11 @@
 #include "common/base/text.h"
 #include "common/json/json.h"
 #include "common/program/validate_only.h"
+#include "etcd-lite/kv/state.h"
 #include "etcd-lite/wire/url.h"
 
 #define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
+enum { DEBUG_VERBOSITY = 4 };
 
 static void describe_tls(struct config *c)
 {
@@ -60,6 +62,20 @@ static bool apply_feature_gates(struct config *c, struct error **err)
             return false;
         }
     }
+    return true;
+}
+
+/* Errors are logged at every level, because they include the reason for an exit. */
+static bool configure_logging(const struct config *c, struct error **err)
+{
+    if (!one_of(c->log_level, "debug,info,warn,error,dpanic,panic,fatal")) {
+        error_setf(err, "--log-level must be debug, info, warn, error, panic or fatal");
+        return false;
+    }
+    if (same_text(c->log_level, "debug") && log_verbosity < DEBUG_VERBOSITY)
+        log_verbosity = DEBUG_VERBOSITY;
+    if (!one_of(c->log_level, "debug,info"))
+        log_threshold = same_text(c->log_level, "warn") ? 'W' : 'E';
     return true;
 }
 
@@ -115,6 +131,8 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                          .heartbeat_ms = 100,
                          .election_ms = 500,
                          .max_request_bytes = 1536 * 1024,
+                         .max_txn_ops = TXN_DEFAULT_MAX_OPS,
+                         .log_level = mem_strdup("info"),
                          .compress_from_bytes = 64 << 20,
                          .compact_check = true,
                          .auto_repair = true,
@@ -173,6 +191,10 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "Milliseconds without a heartbeat before a member starts an election"},
         {"max-request-bytes", FLAG_INT, &c->max_request_bytes,
          "Maximum size of a request in bytes"},
+        {"max-txn-ops", FLAG_INT, &c->max_txn_ops,
+         "Maximum number of comparisons, and of operations in each branch, of a transaction"},
+        {"log-level", FLAG_STRING, &c->log_level,
+         "Least severity that is logged: debug, info, warn or error; panic and fatal mean error"},
         {"quota-backend-bytes", FLAG_INT, &c->quota_bytes,
          "Bytes of memory that the store may use before it refuses to grow; 0 means 2 GB, a "
          "negative value no limit"},
@@ -221,6 +243,23 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "For restore with --bump-revision: mark all earlier revisions as compacted, so that "
          "watchers list again"},
         FLAG_VALIDATE_ONLY,
+        {"debug,enable-log-rotation,enable-pprof,enable-v2,initial-election-tick-advance,pre-vote,"
+         "socket-reuse-address,socket-reuse-port,experimental-enable-lease-checkpoint,"
+         "experimental-enable-lease-checkpoint-persist,experimental-stop-grpc-service-on-defrag,"
+         "experimental-txn-mode-write-with-shared-buffer",
+         FLAG_MEANINGLESS_BOOL, NULL, NULL},
+        {"logger,log-format,log-outputs,log-package-levels,log-rotation-config-json,metrics,"
+         "max-snapshots,max-wals,backend-batch-interval,backend-batch-limit,v2-deprecation,"
+         "grpc-keepalive-interval,grpc-keepalive-min-time,grpc-keepalive-timeout,"
+         "backend-bbolt-freelist-type,experimental-backend-bbolt-freelist-type,"
+         "bootstrap-defrag-threshold-megabytes,experimental-bootstrap-defrag-threshold-megabytes,"
+         "compaction-batch-limit,experimental-compaction-batch-limit,"
+         "compaction-sleep-interval,experimental-compaction-sleep-interval,"
+         "downgrade-check-time,experimental-downgrade-check-time,"
+         "snapshot-catchup-entries,experimental-snapshot-catchup-entries,"
+         "warning-apply-duration,experimental-warning-apply-duration,"
+         "warning-unary-request-duration,experimental-warning-unary-request-duration",
+         FLAG_MEANINGLESS, NULL, NULL},
         {0}};
     if (!component_parse_flags(
             argc, argv, flags,
@@ -237,7 +276,7 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
             "sets --data-dir.",
             err) ||
         !component_read_environment(argc, argv, flags, "ETCD_", err) ||
-        !apply_feature_gates(c, err) || !parse_retention(c, err))
+        !configure_logging(c, err) || !apply_feature_gates(c, err) || !parse_retention(c, err))
         return false;
     if (!c->data_dir)
         c->data_dir = mem_printf("%s.etcd", c->name);
@@ -269,6 +308,10 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
                         "fit into a segment)");
         return false;
     }
+    if (c->max_txn_ops < 1) {
+        error_setf(err, "--max-txn-ops must be positive");
+        return false;
+    }
     if (c->corrupt_check_ms < 0 || c->compact_check_ms <= 0) {
         error_setf(err,
                    "--experimental-corrupt-check-time and --experimental-compact-hash-check-time "
@@ -298,6 +341,7 @@ void config_clear(struct config *c)
                     &c->advertise_client_urls,
                     &c->listen_metrics_urls,
                     &c->feature_gates,
+                    &c->log_level,
                     &c->compaction_mode,
                     &c->compaction_retention,
                     &c->listen_peer_urls,

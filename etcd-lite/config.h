@@ -22,7 +22,8 @@ struct config {
     bool mark_compacted, skip_hash_check, initial_check, compact_check, auto_repair, no_fsync;
     int64_t bump_revision, heartbeat_ms, election_ms, max_request_bytes, quota_bytes,
         snapshot_count, corrupt_check_ms, compact_check_ms, progress_interval_ms,
-        compress_from_bytes;
+        compress_from_bytes, max_txn_ops;
+    char *log_level;
 };
 /* False with *err NULL: help, the version or only a check was asked for. To be cleared in either
  * case. */

@@ -73,6 +73,7 @@ static bool start_gateways(struct server *s, const struct config *c, bool metric
         }
         struct gateway_options o = {.address = address,
                                     .tls = tls ? &c->client : NULL,
+                                    .max_txn_ops = (size_t)c->max_txn_ops,
                                     .max_request = (size_t)c->max_request_bytes,
                                     .monitors_only = metrics};
         gateways[n] = gateway_start(s, &o, err);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 int log_verbosity = 0; /* main's, read-only once threads run */
+char log_threshold = 'I';
 
 static void add_quoted(struct buf *b, const char *s)
 {
@@ -30,6 +31,8 @@ static void add_quoted(struct buf *b, const char *s)
 
 void log_write(char severity, const char *file, int line, const char *msg, ...)
 {
+    if ((severity == 'I' && log_threshold != 'I') || (severity == 'W' && log_threshold == 'E'))
+        return;
     int saved_errno = errno;
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);

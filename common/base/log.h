@@ -5,6 +5,8 @@
 
 /* Lines of log_debug(n, ...) are written when n <= verbosity (the --v flag). */
 extern int log_verbosity; /* set once in main before threads start */
+/* Lines of a lower severity than this one ('I', 'W' or 'E') are dropped. */
+extern char log_threshold; /* set once in main before threads start */
 
 /* Key/value pairs of strings, ended by NULL. A NULL value ends the list too, so guard values. */
 void log_write(char severity, const char *file, int line, const char *msg, ...)

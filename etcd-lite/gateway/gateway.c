@@ -279,6 +279,7 @@ struct gateway *gateway_start(struct server *s, const struct gateway_options *o,
 {
     struct gateway *g = mem_alloc(sizeof(*g));
     g->server = s;
+    g->max_txn_ops = o->max_txn_ops;
     g->max_request = o->max_request;
     g->monitors_only = o->monitors_only;
     pthread_mutex_init(&g->lock, NULL);

@@ -16,7 +16,7 @@ struct client_tls {
 struct gateway_options {
     const char *address;          /* "0.0.0.0:2379" */
     const struct client_tls *tls; /* NULL without TLS; outlives the gateway */
-    size_t max_request;
+    size_t max_request, max_txn_ops;
     bool monitors_only; /* serves health and metrics, but not the API */
 };
 /* Several may share a server (one a listen URL). */

@@ -14,7 +14,7 @@ struct gateway {
     struct front *front;
     struct tls_end tls; /* of gRPC connections */
     struct httpd *httpd;
-    size_t max_request;
+    size_t max_request, max_txn_ops;
     bool monitors_only;
     pthread_mutex_t lock; /* of streams */
     struct watch_stream *streams;

@@ -176,7 +176,7 @@ void handle_txn(struct call *c)
     if (!call_parse(c, &txn_request_type))
         return;
     const struct txn_request *t = c->request;
-    enum kv_status status = check_txn(t);
+    enum kv_status status = check_txn(t, c->g->max_txn_ops);
     if (!status && too_large(c, &txn_request_type))
         status = KV_REQUEST_TOO_LARGE;
     if (!status && txn_puts(t))

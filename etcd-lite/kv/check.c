@@ -32,9 +32,9 @@ enum kv_status check_delete_range(const struct delete_range_request *r)
     return r->key.n == 0 ? KV_EMPTY_KEY : KV_OK;
 }
 
-static enum kv_status check_ops(const struct msg_list *ops, int depth);
+static enum kv_status check_ops(const struct msg_list *ops, int depth, size_t max_ops);
 
-static enum kv_status check_txn_at(const struct txn_request *r, int depth)
+static enum kv_status check_txn_at(const struct txn_request *r, int depth, size_t max_ops)
 {
     if (depth > MSG_MAX_DEPTH)
         return KV_TOO_MANY_OPS;
@@ -43,17 +43,17 @@ static enum kv_status check_txn_at(const struct txn_request *r, int depth)
         n = r->success.n;
     if (r->failure.n > n)
         n = r->failure.n;
-    if (n > TXN_MAX_OPS)
+    if (n > max_ops)
         return KV_TOO_MANY_OPS;
     const struct compare *c = r->compare.items;
     for (size_t i = 0; i < r->compare.n; i++)
         if (c[i].key.n == 0)
             return KV_EMPTY_KEY;
-    enum kv_status s = check_ops(&r->success, depth);
-    return s ? s : check_ops(&r->failure, depth);
+    enum kv_status s = check_ops(&r->success, depth, max_ops);
+    return s ? s : check_ops(&r->failure, depth, max_ops);
 }
 
-static enum kv_status check_ops(const struct msg_list *ops, int depth)
+static enum kv_status check_ops(const struct msg_list *ops, int depth, size_t max_ops)
 {
     const struct request_op *op = ops->items;
     enum kv_status s = KV_OK;
@@ -65,7 +65,7 @@ static enum kv_status check_ops(const struct msg_list *ops, int depth)
         else if (op[i].delete_range)
             s = check_delete_range(op[i].delete_range);
         else if (op[i].txn)
-            s = check_txn_at(op[i].txn, depth + 1);
+            s = check_txn_at(op[i].txn, depth + 1, max_ops);
         else
             s = KV_KEY_NOT_FOUND; /* etcd's answer to an operation that is none */
     }
@@ -167,9 +167,9 @@ static bool branch_is_valid(const struct msg_list *ops, struct key_set *out)
     return ok;
 }
 
-enum kv_status check_txn(const struct txn_request *r)
+enum kv_status check_txn(const struct txn_request *r, size_t max_ops)
 {
-    enum kv_status s = check_txn_at(r, 0);
+    enum kv_status s = check_txn_at(r, 0, max_ops);
     if (s)
         return s;
     struct key_set yes = {0}, no = {0};

@@ -71,8 +71,8 @@ enum kv_status state_range(const struct state *s, const struct range_request *r,
 void key_value_fill(struct key_value *out, const struct kv_version *v, struct arena *a);
 
 /* Checks that need no state; etcd makes them before a request enters the log. */
-#define TXN_MAX_OPS 128
+#define TXN_DEFAULT_MAX_OPS 128
 enum kv_status check_range(const struct range_request *r);
 enum kv_status check_put(const struct put_request *r);
 enum kv_status check_delete_range(const struct delete_range_request *r);
-enum kv_status check_txn(const struct txn_request *r);
+enum kv_status check_txn(const struct txn_request *r, size_t max_ops);

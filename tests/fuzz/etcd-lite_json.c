@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     void *msg = arena_alloc(&a, t->size);
     if (msg_parse_json(t, (const char *)data + 1, size - 1, NULL, msg, &a, &e)) {
         if (t == &txn_request_type)
-            check_txn(msg);
+            check_txn(msg, TXN_DEFAULT_MAX_OPS);
         /* Printed and read again, it is the same: also through the wire format. */
         struct buf text = {0}, again = {0}, wire = {0};
         msg_print_json(t, msg, &text);

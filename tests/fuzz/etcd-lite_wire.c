@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         else if (t == &delete_range_request_type)
             check_delete_range(msg);
         else if (t == &txn_request_type)
-            check_txn(msg);
+            check_txn(msg, TXN_DEFAULT_MAX_OPS);
         /* What is written is read as the same. */
         struct buf wire = {0}, again = {0}, text = {0};
         msg_encode(t, msg, &wire);

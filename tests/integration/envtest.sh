@@ -29,10 +29,17 @@ has_exited() { [[ ! -e /proc/$1/exe ]]; }
 
 ln -s "$assets/etcd" "$root/link"
 "${bare[@]}" /link --data-dir=/tmp/store --listen-client-urls="$store" --advertise-client-urls="$store" \
-    --listen-peer-urls=http://127.0.0.1:0 --unsafe-no-fsync=true 2>>"$work/log" &
+    --listen-peer-urls=http://127.0.0.1:0 --unsafe-no-fsync=true --log-level=warn --logger=zap --max-txn-ops=1000 2>>"$work/log" &
 CP_PIDS+=($!)
 eventually 10 curl -sSfo /dev/null "$store/health" || { tail "$work/log" && exit 1; }
 check_output "the store serves gRPC" '^OK$' etcdctl --endpoints="$store" --command-timeout=60s put a b
+put_keys() { # how many, in one transaction
+    jq -n --argjson n "$1" '{success: [range($n) | {request_put: {key: "key-\(.)" | @base64}}]}' | curl -sS -d @- "$store/v3/kv/txn"
+}
+check_output "--max-txn-ops allows that many operations" '"succeeded":true' put_keys 1000
+check_output "and no more" 'too many operations' put_keys 1001
+check_output "--log-level=warn logs warnings" '^W.*--logger' cat "$work/log"
+check_lacks "and nothing less severe" '^I' cat "$work/log"
 check_lacks "the help does not make envtest pass --insecure-port" '^ *--insecure-port' "${bare[@]}" "$assets/kube-apiserver" --help
 
 start_apiserver /tmp/new apiserver.crt

@@ -86,14 +86,14 @@ store_stop 1
 unset 'STORE_FLAGS[1]'
 lite=${BUILD:-build}/bin/etcd-lite
 (cd "$DIR" && exec env ETCD_NAME=env ETCD_DATA_DIR="$DIR/by-environment" ETCD_LISTEN_CLIENT_URLS="http://127.0.0.1:$((STORE_PORT + 2))" ETCD_LISTEN_PEER_URLS=http://127.0.0.1:1 \
-    ETCD_ADVERTISE_CLIENT_URLS="http://127.0.0.1:$((STORE_PORT + 2))" ETCD_LOG_LEVEL=info "$OLDPWD/$lite" --listen-peer-urls="http://127.0.0.1:$((STORE_PORT + 22))" >"$DIR/env.log" 2>&1) &
+    ETCD_ADVERTISE_CLIENT_URLS="http://127.0.0.1:$((STORE_PORT + 2))" ETCD_COLOUR=red "$OLDPWD/$lite" --listen-peer-urls="http://127.0.0.1:$((STORE_PORT + 22))" >"$DIR/env.log" 2>&1) &
 others+=($!)
 served() { curl -sf -m 2 "http://127.0.0.1:$((STORE_PORT + 2))/health"; }
 check "variables are flags" eventually 10 served
 check "the data is where they say" test -e "$DIR/by-environment/member/identity.json"
 check "and nowhere else" test ! -e "$DIR/default.etcd"
 check_output "a flag wins, and says so" "that a flag overrides.*ETCD_LISTEN_PEER_URLS" cat "$DIR/env.log"
-check_output "what is not known is told" "unknown environment variable.*ETCD_LOG_LEVEL" cat "$DIR/env.log"
+check_output "what is not known is told" "unknown environment variable.*ETCD_COLOUR" cat "$DIR/env.log"
 check_output "a bad value names the variable" "ETCD_HEARTBEAT_INTERVAL.*must be an integer" env ETCD_HEARTBEAT_INTERVAL=soon "$lite" --data-dir "$DIR/none"
 
 # --- etcd's own data directory ---

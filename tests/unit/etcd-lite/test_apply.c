@@ -28,7 +28,7 @@ static struct txn_response *txn(const char *json)
     struct txn_request *t = arena_alloc(&a, sizeof(*t));
     if (!msg_parse_json(&txn_request_type, json, strlen(json), NULL, t, &a, &e))
         ck_abort_msg("%s", error_message(e));
-    r = (struct apply_result){.status = check_txn(t)};
+    r = (struct apply_result){.status = check_txn(t, TXN_DEFAULT_MAX_OPS)};
     if (!r.status)
         state_apply(&s, &(struct command){.txn = t}, &a, &r);
     return r.response;
@@ -158,7 +158,7 @@ START_TEST(refused_before_the_log)
     ck_assert_int_eq(r.status, KV_KEY_NOT_FOUND);
     struct buf b = {0};
     buf_adds(&b, "{\"success\":[");
-    for (int i = 0; i <= TXN_MAX_OPS; i++)
+    for (int i = 0; i <= TXN_DEFAULT_MAX_OPS; i++)
         buf_printf(&b, "%s{\"request_range\":{\"key\":\"YQ==\"}}", i ? "," : "");
     buf_adds(&b, "]}");
     txn(b.data);
