@@ -231,6 +231,9 @@ static bool check_route(struct api_request *req, enum resource_verb verb, struct
         }
         verbs = req->subresource->verbs;
     }
+    /* A proxy passes OPTIONS on. As in Kubernetes, it was authorized with an empty verb. */
+    if (api_is_opaque(req) && !strcmp(httpd_method(req->http), "OPTIONS"))
+        verb = VERB_GET;
     bool missing_namespace = r->namespaced && !*i->ns && (verb != VERB_LIST && verb != VERB_WATCH);
     if (missing_namespace && (r->origin || !collection_of_all) && r->storage_prefix) {
         api_error_unknown_path(err);
