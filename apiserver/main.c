@@ -24,6 +24,7 @@
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/object/validate.h"
 #include "apiserver/server/cert_dir.h"
+#include "apiserver/server/endpoint_address.h"
 #include "apiserver/server/envtest_gc.h"
 #include "apiserver/server/flow_route.h"
 #include "apiserver/storage/prefix.h"
@@ -33,6 +34,7 @@
 #include "common/program/component.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/linux/service_notify.h"
 #include "common/program/validate_only.h"
 #include "common/tls/tls_policy.h"
@@ -45,7 +47,7 @@ struct options {
     char *etcd_servers, *etcd_prefix, *etcd_ca, *etcd_cert, *etcd_key;
     char *encryption_config;
     bool encryption_reload, disable_http2, validate_store, print_encryption;
-    char *bind_address, *tls_cert, *tls_key, *cert_dir;
+    char *bind_address, *tls_cert, *tls_key, *cert_dir, *endpoint_reconciler;
     int64_t event_ttl_ms, not_ready_seconds, unreachable_seconds;
     int64_t compaction_ms, request_timeout_ms, max_requests, max_mutating, client_memory_mib;
     struct authentication_options authentication;
@@ -75,6 +77,25 @@ static char *own_address(void)
     return mem_strdup(text);
 }
 
+static bool choose_addresses(struct options *o, struct error **err)
+{
+    struct api_config *c = &o->config;
+    if (*o->endpoint_reconciler && !one_of(o->endpoint_reconciler, "lease,master-count,none")) {
+        error_setf(err, "--endpoint-reconciler-type must be lease, master-count or none");
+        return false;
+    }
+    bool is_explicit = c->advertise_address && *c->advertise_address;
+    if (!is_explicit) {
+        free(c->advertise_address);
+        c->advertise_address =
+            one_of(o->bind_address, "0.0.0.0,::") ? own_address() : mem_strdup(o->bind_address);
+    }
+    if (!same_text(o->endpoint_reconciler, "none"))
+        c->endpoint_address =
+            endpoint_address_choose(c->advertise_address, o->bind_address, is_explicit);
+    return true;
+}
+
 /* As in Kubernetes, an empty path turns its feature off. */
 static void drop_empty_paths(struct options *o)
 {
@@ -96,6 +117,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
     *o = (struct options){
         .etcd_prefix = mem_strdup("/registry"),
         .bind_address = mem_strdup("0.0.0.0"),
+        .endpoint_reconciler = mem_strdup("lease"),
         .event_ttl_ms = 3600000,
         .not_ready_seconds = 300,
         .unreachable_seconds = 300,
@@ -136,6 +158,9 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"bind-address", FLAG_STRING, &o->bind_address, "IP address to listen on"},
         {"advertise-address", FLAG_STRING, &c->advertise_address,
          "IP address at which the rest of the cluster reaches this server; detected if empty"},
+        {"endpoint-reconciler-type", FLAG_STRING, &o->endpoint_reconciler,
+         "With \"none\", leave the endpoints of the Service kubernetes alone; \"master-count\" "
+         "works like \"lease\""},
         {"tls-cert-file", FLAG_STRING, &o->tls_cert, "Serving certificate file"},
         {"tls-private-key-file", FLAG_STRING, &o->tls_key,
          "Private key file for --tls-cert-file"},
@@ -231,7 +256,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "watch-cache,aggregator-reject-forwarding-redirect",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},
         {"apiserver-count,default-watch-cache-size,delete-collection-workers,"
-         "endpoint-reconciler-type,etcd-count-metric-poll-period,etcd-db-metric-poll-interval,"
+         "etcd-count-metric-poll-period,etcd-db-metric-poll-interval,"
          "etcd-healthcheck-timeout,etcd-readycheck-timeout,external-hostname,goaway-chance,"
          "http2-max-streams-per-connection,kubelet-preferred-address-types,kubelet-timeout,"
          "coordinated-leadership-lease-duration,coordinated-leadership-renew-deadline,"
@@ -269,11 +294,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
     }
     o->max_requests = MIN(o->max_requests, INFLIGHT_MAX);
     o->max_mutating = MIN(o->max_mutating, INFLIGHT_MAX);
-    if (!c->advertise_address)
-        c->advertise_address = strcmp(o->bind_address, "0.0.0.0") && strcmp(o->bind_address, "::")
-                                   ? mem_strdup(o->bind_address)
-                                   : own_address();
-    return true;
+    return choose_addresses(o, err);
 }
 
 static unsigned io_threads(void)

@@ -57,6 +57,7 @@ struct front_proxy {
 /* The flags that more than one room needs. Constant after start. */
 struct api_config {
     char *advertise_address; /* of this apiserver, as other hosts reach it */
+    char *endpoint_address;  /* in the endpoints of the Service "kubernetes"; NULL: none */
     int64_t secure_port;
     char *service_cluster_ip_range; /* "10.96.0.0/16" */
     char *service_node_port_range;  /* "30000-32767" */

@@ -34,7 +34,6 @@ enum { RENEW_MS = 5000, RETRY_MS = 500, LEASE_SECONDS = 15 };
 static struct {
     const struct api_config *config;
     struct storage *storage;
-    bool reachable; /* at an address that other hosts know */
 } self;
 
 static const char *const system_namespaces[] = {"kube-system", "kube-public", "kube-node-lease",
@@ -140,7 +139,7 @@ static bool ensure_service(struct error **err)
 /* Sorted addresses, freed by the caller; NULL with an error. */
 static char **living_addresses(size_t *n, struct error **err)
 {
-    cleanup_free char *key = mem_printf(LEASES "%s", self.config->advertise_address);
+    cleanup_free char *key = mem_printf(LEASES "%s", self.config->endpoint_address);
     if (!storage_put_ttl(self.storage, key, "{}", LEASE_SECONDS, err))
         return NULL;
     char **list = storage_keys(self.storage, LEASES, err);
@@ -235,11 +234,9 @@ static bool ensure_objects(struct error **err)
     return ensure_namespaces(err) && ensure_service_cidr(err) && ensure_service(err);
 }
 
-static bool sync_bootstrap_objects(struct error **err)
+static bool publish_endpoints(struct error **err)
 {
-    if (!ensure_objects(err) || !token_keep_usage(self.storage, err))
-        return false;
-    if (!self.reachable)
+    if (!self.config->endpoint_address)
         return true;
     size_t n = 0;
     char **addresses = living_addresses(&n, err);
@@ -248,6 +245,11 @@ static bool sync_bootstrap_objects(struct error **err)
         free(addresses[i]);
     free(addresses);
     return ok;
+}
+
+static bool sync_bootstrap_objects(struct error **err)
+{
+    return ensure_objects(err) && token_keep_usage(self.storage, err) && publish_endpoints(err);
 }
 
 static bool add_file(cJSON *data, const char *key, const char *path)
@@ -319,14 +321,12 @@ bool bootstrap_start(const struct api_config *config, struct storage *storage, s
 {
     self.config = config;
     self.storage = storage;
-    const char *address = config->advertise_address;
-    self.reachable = address && is_ip(address, 0) && strcmp(address, "0.0.0.0") &&
-                     strcmp(address, "::") && strncmp(address, "127.", 4);
     /* Whoever finds this apiserver ready finds the namespaces too. */
     if (!ensure_objects(NULL) || !ensure_roles(NULL)) {
         service_notify_ready("Waiting for the store");
         if (!retry_until_done(ensure_objects) || !retry_until_done(ensure_roles))
             return true;
     }
+    publish_endpoints(NULL); /* a test may read them at once; the thread retries */
     return thread_start_detached(keep_bootstrap_objects, NULL, err);
 }

@@ -51,6 +51,10 @@ check_fails "a wrong SKIFF_ENVTEST_GC is refused" 'must be true or false' env SK
 
 start_apiserver "$pki" ca.crt
 check_equal "no controllers run by default" 0 "$(pgrep -cP "$server")"
+endpoint=$(api_get /api/v1/namespaces/default/endpoints/kubernetes '.subsets[0] | "\(.addresses[0].ip):\(.ports[0].port)"')
+check_output "the Service kubernetes has an endpoint from the start" "^[0-9.]+:${API##*:}$" echo "$endpoint"
+check_equal "also in its EndpointSlice" "$endpoint" \
+    "$(api_get /apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes '"\(.endpoints[0].addresses[0]):\(.ports[0].port)"')"
 # Nothing listens at the webhook's port, and the error names the URL.
 for pair in //check=/check /a//b/=/a/b /a/./b/../c=/a/c /a%2Fb%20=/a/b%20 /../..=/ =/; do
     api_apply /apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/path "{apiVersion: admissionregistration.k8s.io/v1,
