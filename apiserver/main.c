@@ -196,6 +196,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "Accepted issuers of ServiceAccount tokens; new tokens name the first"},
         {"service-account-jwks-uri", FLAG_STRING, &c->service_account_jwks_uri,
          "URI of the public keys, as published in the OpenID discovery document"},
+        {"service-account-max-token-expiration", FLAG_DURATION_MS, &c->max_token_ms,
+         "Longest validity of a requested ServiceAccount token; 0 means no limit"},
         {"api-audiences", FLAG_STRINGS, &c->api_audiences,
          "Audiences that a token must name to be valid for this API (default: the issuer)"},
         {"service-cluster-ip-range", FLAG_STRING, &c->service_cluster_ip_range,
@@ -290,6 +292,10 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
     }
     if (o->client_memory_mib < 32 || o->client_memory_mib > 1048576) {
         error_setf(err, "--client-memory-budget must be between 32 and 1048576 (MiB)");
+        return false;
+    }
+    if (c->max_token_ms && (c->max_token_ms < 3600000 || c->max_token_ms / 1000 > 1LL << 32)) {
+        error_setf(err, "--service-account-max-token-expiration must be between 1 hour and 2^32 seconds");
         return false;
     }
     o->max_requests = MIN(o->max_requests, INFLIGHT_MAX);

@@ -359,6 +359,18 @@ static bool bind_object(struct api_request *req, const cJSON *request, const cha
     return true;
 }
 
+static int64_t limit_validity(struct api_request *req, int64_t seconds)
+{
+    int64_t most = req->config->max_token_ms / 1000;
+    if (!most || seconds <= most)
+        return seconds;
+    cleanup_free char *warning =
+        mem_printf("requested expiration of %lld seconds shortened to %lld seconds",
+                   (long long)seconds, (long long)most);
+    api_warn(req, warning);
+    return most;
+}
+
 bool token_request(struct api_request *req, cJSON *request, struct error **err)
 {
     const char *ns = req->info.ns, *name = req->info.name;
@@ -381,6 +393,7 @@ bool token_request(struct api_request *req, cJSON *request, struct error **err)
             now = time_now_seconds();
     if (bad_duration(seconds, name, err))
         return false;
+    seconds = limit_validity(req, seconds);
     if (cJSON_GetArraySize(json_path(request, "spec.audiences")) == 0)
         json_set(request, "spec.audiences", json_dup(tokens.audiences));
     json_set_int(request, "spec.expirationSeconds", seconds);

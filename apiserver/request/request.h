@@ -67,6 +67,7 @@ struct api_config {
     struct front_proxy front_proxy;
     char *service_account_key_file, *service_account_signing_key_file; /* NULL when not given */
     char *service_account_issuer, *service_account_jwks_uri, *api_audiences; /* likewise */
+    int64_t max_token_ms; /* the longest validity of a ServiceAccount token; 0: no limit */
 };
 
 struct api_request {

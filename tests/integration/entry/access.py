@@ -156,4 +156,13 @@ def kms_health():
         plugin.wait()
 
 
-SCENARIOS = [tokens_and_suites, old_versions, kms_health]
+def token_validity():
+    accounts = "/api/v1/namespaces/default/serviceaccounts"
+    with apiserver("--service-account-max-token-expiration=2h"):
+        ask(accounts, {"metadata": {"name": "limited"}})
+        answers = [ask(accounts + "/limited/token", {"spec": {"expirationSeconds": seconds}}) for seconds in (600, 9000)]
+        check("a token's validity is limited", [(a.body["spec"]["expirationSeconds"], a.headers["Warning"]) for a in answers],
+              [(600, None), (7200, '299 - "requested expiration of 9000 seconds shortened to 7200 seconds"')])
+
+
+SCENARIOS = [token_validity, tokens_and_suites, old_versions, kms_health]
