@@ -87,6 +87,16 @@ comes_to "a metrics server takes the place of the built-in metrics" front-proxy-
 api_status $SERVICES/v1beta1.metrics.k8s.io -X DELETE >/dev/null
 comes_to "until it is removed" NodeMetricsList api_get /apis/metrics.k8s.io/v1beta1/nodes .kind
 
+echo "-- changes"
+patch_service() { api_get "$SERVICES/v1.fish.example$1" "$4" -X PATCH -H "Content-Type: application/$2-patch+json" -d "$3"; } # subresource, type, patch, filter
+with_condition() { api_get $SERVICES/v1.fish.example/status ".status.conditions += [{type: \"$1\", status: \"True\", lastTransitionTime: null}] | $2"; }
+replace_status() { with_condition Replaced . | "${CURL[@]}" -f -X PUT --json @- "$API$SERVICES/v1.fish.example/status"; }
+check_equal "its priority is patched" 400 "$(patch_service '' merge '{"spec": {"versionPriority": 400}}' .spec.versionPriority)"
+check_equal "which does not interrupt requests" 200 "$(api_status $FISH/flounders)"
+check_equal "a strategic patch works" fish "$(patch_service '' strategic-merge '{"metadata": {"labels": {"is": "fish"}}}' .metadata.labels.is)"
+check "its status is replaced" eventually 10 replace_status
+check_equal "and patched" 3 "$(patch_service /status merge "$(with_condition Patched '{status}')" '.status.conditions | length')"
+
 echo "-- deaths"
 control_plane_kill "${CP_APISERVER[0]}"
 control_plane_apiserver 0
@@ -96,6 +106,7 @@ control_plane_kill "$SERVER"
 check_equal "a dead server is 503" 503 "$(api_status $FISH/flounders)"
 comes_to "and not available" '^False FailedDiscoveryCheck' available v1.fish.example
 check "kubectl goes on with the rest" k get namespaces
-api_status $SERVICES/v1.fish.example -X DELETE >/dev/null
+check_equal "the other conditions stay" '["Available","Replaced","Patched"]' "$(api_get $SERVICES/v1.fish.example '[.status.conditions[].type]')"
+api_status "$SERVICES?labelSelector=is=fish" -X DELETE >/dev/null
 comes_to "without its APIService the group is gone" '^404' api_status /apis/fish.example
 finish
