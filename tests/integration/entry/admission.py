@@ -1,8 +1,9 @@
 """The optional admission plugins, their configuration, and the flags that choose plugins."""
+import base64
 import itertools
 import json
 
-from harness import CONFIG, MAPS, OURS, apiserver, ask, calls, check, check_refused, observe, review_webhook, wait_for, write
+from harness import CONFIG, MAPS, MOCK, OURS, PKI, apiserver, ask, calls, check, check_refused, observe, review_webhook, routes, wait_for, write
 
 NAMESPACES, RBAC = "/api/v1/namespaces", "/apis/rbac.authorization.k8s.io/v1"
 PODS = NAMESPACES + "/default/pods"
@@ -151,11 +152,27 @@ def optional_plugins():
         check_images()
 
 
+def label_namespaces_by_webhook():
+    def answer(review):
+        request = review.pop("request")
+        patch = json.dumps([{"op": "add", "path": "/metadata/labels/by", "value": request["userInfo"]["username"].removeprefix("system:")}])
+        return {**review, "response": {"uid": request["uid"], "allowed": True, "patchType": "JSONPatch", "patch": base64.b64encode(patch.encode()).decode()}}
+
+    routes["/label"] = answer
+    ask("/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations", {"metadata": {"name": "label"}, "webhooks": [{
+        "name": "label.skiff.test", "sideEffects": "None", "admissionReviewVersions": ["v1"], "timeoutSeconds": 30,
+        "clientConfig": {"url": MOCK + "/label", "caBundle": base64.b64encode((PKI / "ca.crt").read_bytes()).decode()},
+        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["namespaces"]}]}]})
+    wait_for(lambda: ask(NAMESPACES + "?dryRun=All", {"metadata": {"name": "x"}}) and calls["/label"])
+
+
 def provisioning_and_legacy_file():
     with server("--enable-admission-plugins=NamespaceAutoProvision,ImagePolicyWebhook", "--disable-admission-plugins=ServiceAccount",
                 "--admission-control-config-file=" + write("legacy", image_policy(defaultAllow=True))):
         check("a dry run creates no namespace", ask(NAMESPACES + "/new/secrets?dryRun=All", {"metadata": {"name": "x"}}).status, 404)
         check("a pod does", (pod("new").status, ask(NAMESPACES + "/new").body["status"]), (201, {"phase": "Active"}))
+        label_namespaces_by_webhook()
+        check("webhooks see the apiserver create it", (pod("hooked").status, ask(NAMESPACES + "/hooked").body["metadata"]["labels"].get("by")), (201, "apiserver"))
         refused("its name must be valid", pod("a.b"), 'Namespace "a.b" is invalid')
         answer = pod(image="broken")
         observe("annotations after a failed review", answer.body["metadata"].get("annotations"))
