@@ -1,3 +1,6 @@
+/* The names of the admission plugins, and which of them run. The flags are applied first. Then the
+ * configuration file is split into one part for each plugin, and the plugins that run read theirs.
+ * A part that none has read causes a warning. */
 #include "apiserver/admission/plugins.h"
 #include <string.h>
 #include "apiserver/admission/configured.h"

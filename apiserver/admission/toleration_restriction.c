@@ -1,5 +1,6 @@
 /* PodTolerationRestriction: a new pod gets default tolerations, and a whitelist limits what a pod
- * may tolerate. A namespace's annotation, even an empty one, replaces the configuration's list. */
+ * may tolerate. A namespace's annotation, even an empty one, replaces the configuration's list.
+ * A pod that is not BestEffort also gets a toleration of memory pressure. */
 #include "apiserver/admission/builtin.h"
 #include "apiserver/admission/configured.h"
 #include "apiserver/config/config_file.h"

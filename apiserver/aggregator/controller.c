@@ -1,5 +1,6 @@
 /* Follows APIServices: those that name a Service become the remotes to which requests are passed,
- * the others are kept in line with what this server serves. */
+ * the others are kept in line with what this server serves. Admission looks up the kinds of
+ * aggregated APIs in the remotes' discovery. */
 #include <string.h>
 #include "apiserver/admission/owner_references.h"
 #include "apiserver/aggregator/aggregator.h"
