@@ -38,7 +38,7 @@ static bool visit_struct(struct walk walk, const struct schema_type *type, cJSON
     EACH (member, object) {
         const struct schema_field *field =
             member->type & (cJSON_Object | cJSON_Array) ? schema_field(type, member->string) : NULL;
-        if (!field || field->value != SCHEMA_MESSAGE)
+        if (!field || !field->type)
             continue;
         if (field->shape == SCHEMA_ONE) {
             if (visit_struct(walk, field->type, member))
