@@ -246,7 +246,7 @@ static bool is_served_everywhere(const struct served *s, const cJSON *crd)
     return s->custom && (condition_is(crd, "Established", "True") ||
                          time_monotonic_ms() - s->since_ms >= ESTABLISH_MS ||
                          (storage_key_list_read(self.storage, "masterleases/", &apiservers, NULL) &&
-                          apiservers.count <= 1));
+                          apiservers.count == 1));
 }
 
 /* Writes what is to be written. True when it must be looked at again soon. Takes names. */
