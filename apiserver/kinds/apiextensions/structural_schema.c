@@ -3,6 +3,7 @@
  * stage runs only if those before it found nothing.
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/1693-crd-schemas */
 #include "apiserver/structural/rules.h"
+#include "apiserver/kinds/apiextensions/metadata_defaults.h"
 #include "apiserver/structural/structural.h"
 #include "apiserver/kinds/apiextensions/structural_schema.h"
 #include <string.h>
@@ -240,7 +241,7 @@ void check_schema_structure(const cJSON *schema, const struct field_path *p, str
 
 /* --- defaults --- */
 
-/* own: within Kubernetes' own metadata, which defaults don't reach. */
+/* own: within Kubernetes' own metadata, whose defaults metadata_defaults.c checks. */
 static void check_defaults(const cJSON *s, bool kind, bool own, const struct field_path *p,
                            struct field_errors *e)
 {
@@ -394,14 +395,10 @@ static void check_each(const cJSON *s, bool root, const struct field_path *p,
     check_unsupported(s, p, e);
     check_topology(s, p, e);
     rules_check_form(s, p, e);
-    EACH (property, json_get(s, "properties")) {
-        const struct field_path at = {&properties, NULL, property->string, 0};
-        if (root && one_of(property->string, "metadata,kind,apiVersion") &&
-            nonempty_member(property, "default"))
-            field_forbidden(e, PATH_CHILD(&at, "default"), "must not be set in top-level %s",
-                            property->string);
-        check_each(property, false, &at, e);
-    }
+    if (root || structural_flag(s, EMBEDDED))
+        check_metadata_defaults(s, root, p, e);
+    EACH (property, json_get(s, "properties"))
+        check_each(property, false, PATH_KEY(&properties, property->string), e);
     if (cJSON_IsObject(json_get(s, "additionalProperties")))
         check_each(json_get(s, "additionalProperties"), false,
                    PATH_CHILD(p, "additionalProperties"), e);
