@@ -17,8 +17,10 @@ class Api:
         self.http = http.client.HTTPSConnection(url.split("//")[1], context=tls, timeout=120)
         self.used = time.monotonic()
 
-    def ask(self, method, path, body=None, user=None, media_type=None):
+    def ask(self, method, path, body=None, user=None, media_type=None, accept=None):
         headers = {"Content-Type": media_type or (MERGE if method == "PATCH" else "application/json"), "User-Agent": "test"}
+        if accept:
+            headers["Accept"] = accept
         if user:
             headers["Impersonate-User"] = user
         if time.monotonic() - self.used > 10:  # the server may have closed it

@@ -241,4 +241,5 @@ check_output "it can come again" 'created' apply "$CRD" k
 check "and is established again" k wait crd/shelves.stable.example.com --for=condition=established --timeout=10s
 served stable.example.com/v1/shelves
 check_output "without the objects of before" 'No resources found' k -n t get shelves
+add_checks_of python3 -B tests/integration/custom-resources/main.py "$API" "https://127.0.0.1:$CP_PORT" "$CP_DIR/pki" /registry
 finish
