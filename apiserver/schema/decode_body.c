@@ -93,11 +93,14 @@ static bool check_kind(const struct schema_type *t, cJSON *o, const char *body, 
     cleanup_free char *want = mem_printf("%s%s%s", t->group, *t->group ? "/" : "", t->version);
     const char *kind = json_str_or(o, "kind", ""), *version = json_str_or(o, "apiVersion", "");
     bool custom = schema_is_custom(t); /* it must name both, and validation refuses another kind */
-    if (custom && (!*kind || !*version)) {
+    if (custom && !*kind) {
         cleanup_free char *text = len ? mem_strndup(body, len) : json_text(o);
-        cleanup_free char *why =
-            mem_printf("Object '%s' is missing in '%.1000s'", *kind ? "apiVersion" : "Kind", text);
-        bad_request(err, t->name, t, why);
+        cleanup_buf struct buf summary = {0};
+        add_summary(&summary, text, strlen(text));
+        error_set(err, 400, "BadRequest",
+                  "the object provided is unrecognized (must be of type %s): Object 'Kind' is missing in "
+                  "'%.1000s' (%s)",
+                  t->name, text, buf_str(&summary));
         return false;
     }
     if (!custom && *kind && strcmp(kind, t->name)) {
@@ -112,7 +115,7 @@ static bool check_kind(const struct schema_type *t, cJSON *o, const char *body, 
         return false;
     }
     /* DeleteOptions and its like come under every group's version. */
-    if (*version && strcmp(version, want) && !meta) {
+    if ((*version || custom) && strcmp(version, want) && !meta) {
         error_set(err, 400, "BadRequest",
                   "the API version in the data (%.200s) does not match the expected API version (%s)",
                   version, want);

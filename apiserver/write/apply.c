@@ -65,6 +65,11 @@ static bool check_version(const cJSON *applied, const struct schema_type *type, 
     cleanup_free char *expected =
         mem_printf("%s%s%s", type->group, *type->group ? "/" : "", type->version);
     const char *version = json_str_or(applied, "apiVersion", "");
+    const char *kind = json_str_or(applied, "kind", "");
+    if (schema_is_custom(type) && strcmp(kind, type->name) != 0) {
+        api_error_bad_request(err, "invalid object type: %s, Kind=%s", version, kind);
+        return false;
+    }
     if (!strcmp(version, expected))
         return true;
     api_error_bad_request(err,

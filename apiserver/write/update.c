@@ -347,13 +347,34 @@ void write_update(struct write *w)
 
 /* --- PATCH --- */
 
+/* A built-in object with another kind or apiVersion could not be read again. Restores those that
+ * the patch has removed; as in Kubernetes, those of a strategic merge patch are ignored. What is
+ * wrong, for the caller to free; or NULL. */
+static char *check_patched_type(const struct schema_type *type, cJSON *object, enum patch_kind kind)
+{
+    cleanup_free char *version =
+        mem_printf("%s%s%s", type->group, *type->group ? "/" : "", type->version);
+    const char *const expected[][2] = {{"kind", type->name}, {"apiVersion", version}};
+    for (size_t i = 0; i < ARRAY_LEN(expected); i++) {
+        const char *value = json_map_str(object, expected[i][0]);
+        if (!value || kind == PATCH_STRATEGIC)
+            json_map_set_str(object, expected[i][0], expected[i][1]);
+        else if (strcmp(value, expected[i][1]) != 0)
+            return mem_printf("%s must be %s", expected[i][0], expected[i][1]);
+    }
+    return NULL;
+}
+
 /* Decodes a patched document in place. What is wrong with it, for the caller to free; or NULL. */
 static char *decode_patched(struct write *w, const struct schema_type *type, cJSON *object,
-                            struct strict_errors *strict)
+                            enum patch_kind kind, struct strict_errors *strict)
 {
     cleanup_error struct error *why = NULL;
     if (!schema_decode(type, object, strict, &why))
         return mem_strdup(error_message(why));
+    char *wrong = schema_is_custom(type) ? NULL : check_patched_type(type, object, kind);
+    if (wrong)
+        return wrong;
     if (schema_is_custom(type))
         custom_drop_nulls(type, object);
     for (size_t i = 0; w->field_validation == FIELD_VALIDATION_WARN && i < strict->count; i++)
@@ -385,7 +406,7 @@ cJSON *update_patched(struct write *w, const struct schema_type *type, const cJS
     const char *body = httpd_body(w->req->http, &len);
     cleanup_strict_errors struct strict_errors strict = {0};
     cJSON *patched = patch_apply_text(kind, type, target, body, len, &strict, err);
-    cleanup_free char *wrong = patched ? decode_patched(w, type, patched, &strict) : NULL;
+    cleanup_free char *wrong = patched ? decode_patched(w, type, patched, kind, &strict) : NULL;
     if (!wrong)
         return patched;
     cJSON_Delete(patched);

@@ -11,6 +11,11 @@ def identity():
     boats.create("a")
     check_equal("  but not to update", 200, boats.apply("a", metadata={}).status)
     check_equal("a patch cannot change the kind", [422, "kind"], refused(boats.patch("a", kind="Raft")))
+    check_equal("  nor can an apply", 400, boats.apply("a", kind="Raft").status)
+    for patch in {"kind": "Secret"}, {"apiVersion": "example.com/v1"}:
+        check_equal(f"  nor does a built-in object take {patch}", 422, api.ask("PATCH", "/api/v1/namespaces/default", patch).status)
+        kept = api.ask("PATCH", "/api/v1/namespaces/default", patch, media_type="application/strategic-merge-patch+json").body
+        check_equal("    which a strategic merge patch ignores", ["v1", "Namespace"], [kept["apiVersion"], kept["kind"]])
     check_equal("without the subresource, a status is a new generation", 2, boats.patch("a", status={"a": 1}).body["metadata"]["generation"])
     check_equal("a namespaced one is not created without a namespace", 404,
                 Boats("scope").define(version("v1", ANYTHING), scope="Namespaced").create("a").status)
