@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/base/sort.h"
 #include "common/base/text.h"
+#include "common/json/json_index.h"
 
 /* Scalars with a definition of their own. Meanings of "format" as Kubernetes publishes them. */
 static const struct {
@@ -281,7 +282,7 @@ static void add_root_properties(struct document *d)
 /* OpenAPI v2 can not say these; Kubernetes leaves them out there. */
 static bool is_v3_only(const char *member)
 {
-    static const char *const members[] = {"nullable", "allOf", "anyOf", "oneOf", "not"};
+    static const char *const members[] = {"default", "nullable", "allOf", "anyOf", "oneOf", "not"};
     for (size_t i = 0; i < ARRAY_LEN(members); i++)
         if (!strcmp(members[i], member))
             return true;
@@ -290,15 +291,51 @@ static bool is_v3_only(const char *member)
 
 static void add_raw(struct document *d, const cJSON *schema);
 
+/* In v2 a nullable field is not required: kubectl takes null for missing. */
+static void add_required(struct document *d, const cJSON *schema, bool embedded)
+{
+    cleanup_json cJSON *names = cJSON_CreateArray();
+    cleanup_json_index struct json_index index = {0};
+    EACH (name, json_get(schema, "required")) {
+        const char *text = cJSON_IsString(name) ? name->valuestring : "";
+        const cJSON *own = json_index_get(&index, json_get(schema, "properties"), text);
+        if (!d->v2 || !json_bool(own ? own : json_get(schema, "additionalProperties"), "nullable", false))
+            json_append_str(names, text);
+    }
+    if (embedded && !json_has_str(names, "kind"))
+        json_append_str(names, "kind");
+    if (embedded && !json_has_str(names, "apiVersion"))
+        json_append_str(names, "apiVersion");
+    if (!names->child)
+        return;
+    cleanup_free char *text = json_text(names);
+    json_key(&d->w, "required");
+    json_bare(&d->w, text);
+}
+
 static void add_raw_members(struct document *d, const cJSON *schema, const struct schema_type *root)
 {
     struct json_writer *w = &d->w;
     bool any = d->v2 && (cJSON_IsTrue(json_get(schema, "nullable")) ||
                          cJSON_IsTrue(json_get(schema, "x-kubernetes-preserve-unknown-fields")));
+    bool embedded = !any && !root && json_bool(schema, "x-kubernetes-embedded-resource", false);
+    bool is_resource = root || embedded;
+    add_required(d, schema, embedded);
+    if (is_resource && !json_get(schema, "properties")) {
+        json_key(w, "properties");
+        json_begin(w, '{');
+        add_root_properties(d);
+        json_end(w, '}');
+    }
+    if (!d->v2 && json_bool(schema, "x-kubernetes-int-or-string", false) && !json_get(schema, "anyOf") &&
+        !json_get(schema, "allOf")) {
+        json_key(w, "anyOf");
+        json_bare(w, "[{\"type\":\"integer\"},{\"type\":\"string\"}]");
+    }
     const cJSON *m, *p;
     cJSON_ArrayForEach(m, schema)
     {
-        if (d->v2 && is_v3_only(m->string))
+        if ((d->v2 && is_v3_only(m->string)) || !strcmp(m->string, "required"))
             continue;
         /* What may be anything has no type there. */
         if (any && !root && (!strcmp(m->string, "type") || !strcmp(m->string, "properties") || !strcmp(m->string, "items")))
@@ -306,11 +343,11 @@ static void add_raw_members(struct document *d, const cJSON *schema, const struc
         if (!strcmp(m->string, "properties")) {
             json_key(w, "properties");
             json_begin(w, '{');
-            if (root)
+            if (is_resource)
                 add_root_properties(d);
             cJSON_ArrayForEach(p, m)
             {
-                if (root && (!strcmp(p->string, "apiVersion") || !strcmp(p->string, "kind") || !strcmp(p->string, "metadata")))
+                if (is_resource && (!strcmp(p->string, "apiVersion") || !strcmp(p->string, "kind") || !strcmp(p->string, "metadata")))
                     continue;
                 json_key(w, p->string);
                 add_raw(d, p);
@@ -338,19 +375,13 @@ static void add_custom(struct document *d, const struct schema_type *t)
 {
     struct json_writer *w = &d->w;
     const cJSON *schema = custom_of(t)->schema;
-    bool open = cJSON_IsTrue(json_get(schema, "x-kubernetes-preserve-unknown-fields"));
+    bool open = custom_of(t)->unpruned || cJSON_IsTrue(json_get(schema, "x-kubernetes-preserve-unknown-fields"));
     json_begin(w, '{');
     /* In v2 an object that may be anything has no properties at all: kubectl would know no others. */
     if (d->v2 && open)
         json_member(w, "type", "object");
     else
         add_raw_members(d, schema, t);
-    if (!(d->v2 && open) && !json_get(schema, "properties")) {
-        json_key(w, "properties");
-        json_begin(w, '{');
-        add_root_properties(d);
-        json_end(w, '}');
-    }
     const char *const *selectable = custom_of(t)->selectable;
     if (selectable) {
         json_key(w, "x-kubernetes-selectable-fields");

@@ -117,6 +117,18 @@ static bool have_one_schema(const cJSON *versions)
     return true;
 }
 
+static void check_printable(const char *text, const struct field_path *p, struct field_errors *e)
+{
+    size_t at = 0;
+    while ((unsigned char)text[at] >= ' ' && text[at] != 0x7f)
+        at++;
+    if (text[at])
+        field_invalid_str(
+            e, p, text,
+            "must only contain printable UTF-8 characters; non-printable character found at index %zu",
+            at);
+}
+
 /* old: the version of this name before, or NULL. */
 static void check_version(const cJSON *v, const cJSON *old, bool one_schema,
                           const struct field_path *p, struct field_errors *e)
@@ -144,6 +156,7 @@ static void check_version(const cJSON *v, const cJSON *old, bool one_schema,
     if (json_get(v, "deprecationWarning") && !*text_of(v, "deprecationWarning"))
         field_invalid_str(e, PATH_CHILD(p, "deprecationWarning"), "",
                           "must not be an empty string");
+    check_printable(text_of(v, "deprecationWarning"), PATH_CHILD(p, "deprecationWarning"), e);
     if (!scale)
         return;
     const struct field_path at = {&sub, "scale", NULL, 0};

@@ -1,6 +1,6 @@
 """The conditions of a definition, and what discovery says of it."""
 import json
-from api_checks import check_becomes, check_equal
+from api_checks import check_becomes, check_equal, eventually
 from boats import ANYTHING, DEFINITIONS, PREFIX, TEXT, Boats, api, content, refused, store, struct, version
 
 
@@ -10,11 +10,26 @@ def discovery():
                                       version("v4", ANYTHING, deprecated=True), version("v5", ANYTHING, served=False))
     for at, advice in ("v1", f"; use {boats.group}/v3 Boat"), ("v4", ""):
         check_equal(f"the warning for the deprecated {at}", [f'299 - "{boats.group}/{at} Boat is deprecated{advice}"'], api.ask("GET", boats.url("", at)).warnings)
+    broken = Boats("refused").manifest(version("v1", ANYTHING, deprecated=True, deprecationWarning="a\nb"))
+    check_equal("a warning is one line", [422, "spec.versions[0].deprecationWarning"], refused(api.ask("POST", DEFINITIONS, broken)))
     url = f"/apis/{boats.group}/v1"
     check_becomes("the order of subresources", ["boats", "boats/status", "boats/scale"], lambda: [r["name"] for r in api.ask("GET", url).body.get("resources", [])])
     for path, kind in (url, "APIResourceList"), (boats.url("?watch=true"), "Status"):
         check_equal(f"{kind} in YAML", True, f"\nkind: {kind}\n" in api.ask("GET", path, accept="application/yaml").body.get("message", ""))
     check_equal("the storageVersionHash of pods", ["xPOwRZ+Yhw8="], [r["storageVersionHash"] for r in api.must("GET", "/api/v1")["resources"] if r["name"] == "pods"])
+
+
+def openapi():
+    cargo = {**struct(tons=TEXT), "x-kubernetes-embedded-resource": True}
+    schema = struct(cargo=cargo, sail={**TEXT, "nullable": True, "default": "red"}, size={"x-kubernetes-int-or-string": True})
+    boats = Boats("openapi").define(version("v1", {**schema, "required": ["sail"]}))
+    name = "com.example.openapi.v1.Boat"
+    v2 = eventually(lambda: api.must("GET", "/openapi/v2")["definitions"].get(name))
+    v3 = eventually(lambda: api.ask("GET", f"/openapi/v3/apis/{boats.group}/v1").body.get("components"))["schemas"][name]
+    check_equal("OpenAPI v2 requires no nullable field, and has no defaults", [None, {}], [v2.get("required"), v2["properties"]["sail"]])
+    check_equal("OpenAPI v3 spells out int-or-string", [{"type": "integer"}, TEXT], v3["properties"]["size"].get("anyOf"))
+    check_equal("both complete an embedded resource", [(["apiVersion", "kind", "metadata", "tons"], ["kind", "apiVersion"])] * 2,
+                [(sorted(s["properties"]["cargo"]["properties"]), s["properties"]["cargo"].get("required")) for s in (v2, v3)])
 
 
 def termination():
@@ -72,4 +87,4 @@ def metadata_defaults():
                     refused(api.ask("POST", DEFINITIONS + "?dryRun=All", Boats("refused").manifest(version("v1", schema)))))
 
 
-SCENARIOS = discovery, termination, ca_bundle, from_v1beta1, metadata_defaults
+SCENARIOS = discovery, openapi, termination, ca_bundle, from_v1beta1, metadata_defaults

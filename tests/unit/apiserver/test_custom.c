@@ -340,11 +340,11 @@ START_TEST(test_build)
     ck_assert_str_eq(beta->version, "v1beta1");
     ck_assert_ptr_eq(resource_stored(beta), c->stored);
     ck_assert(c->stored->has_status && !beta->has_status);
-    ck_assert_str_eq(c->stored->subresources[0].name, "scale");
+    ck_assert_str_eq(c->stored->subresources[0].name, "status");
     ck_assert_str_eq(c->stored->scale_spec, "spec.n");
     ck_assert_str_eq(beta->short_names[0], "ex");
     struct custom *deleted = custom_build(crd, true);
-    ck_assert_int_eq(deleted->stored->verbs & VERB_CREATE, 0);
+    ck_assert(deleted->stored->origin->terminating);
     custom_release(deleted);
 
     const struct schema_field *spec = schema_field(c->stored->type, "spec");
