@@ -1,4 +1,6 @@
-/* Which objects a list or a watch is about. */
+/* Which objects a list or a watch is about. The cache keeps labels and the selectable fields of
+ * built-in kinds beside each object. The fields of a custom resource are looked up in its text, as
+ * the requested version shows it. */
 #include <string.h>
 
 #include "apiserver/object/status.h"

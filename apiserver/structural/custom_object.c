@@ -1,4 +1,6 @@
-/* Decoding, defaults and validation of whole custom objects. */
+/* Decoding, defaults and validation of whole custom objects. apiVersion, kind and metadata follow
+ * Kubernetes' own rules, and all else the schema. A request with malformed metadata is refused, but
+ * a stored object is repaired, so that it can always be read. */
 #include <math.h>
 #include "apiserver/patch/go_value.h"
 #include "apiserver/structural/custom.h"

@@ -1,5 +1,6 @@
 /* Objects within objects (x-kubernetes-embedded-resource): they say what they are, and their
- * metadata is Kubernetes' own. */
+ * metadata is Kubernetes' own. One walk finds them, to decode those of a request, to repair stored
+ * and defaulted ones, or to validate them. */
 #include <string.h>
 #include "apiserver/schema/decode.h"
 #include "apiserver/structural/structural.h"

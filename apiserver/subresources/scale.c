@@ -1,4 +1,6 @@
-/* The subresource scale: autoscaling/v1's view of Deployments and ReplicaSets. */
+/* The subresource scale: autoscaling/v1's view of workloads and custom resources. A write of a
+ * Scale is an update of the whole object that changes only its replicas. A custom resource's
+ * definition says where those are, and they may be missing. */
 #include <string.h>
 #include "apiserver/patch/patch.h"
 #include "apiserver/schema/schema.h"
