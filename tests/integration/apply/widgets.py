@@ -19,7 +19,7 @@ class Webhook(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         request = review.pop("request")
-        objects = [converted(o, request["desiredAPIVersion"]) for o in request["objects"]]
+        objects = [self.server.convert(o, request["desiredAPIVersion"]) for o in request["objects"]]
         body = json.dumps({**review, "response": {"uid": request["uid"], "result": {"status": "Success"}, "convertedObjects": objects}}).encode()
         self.send_response(200)
         self.send_header("Content-Type", "application/json")
@@ -31,9 +31,10 @@ class Webhook(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def start_webhook(pki):
+def start_webhook(pki, convert=converted):
     """Its clientConfig."""
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Webhook)
+    server.convert = convert
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(f"{pki}/server.crt", f"{pki}/server.key")
     server.socket = tls.wrap_socket(server.socket, server_side=True)

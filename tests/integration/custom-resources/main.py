@@ -1,7 +1,7 @@
 """main.py API STORE PKI PREFIX: answers about custom resources. tests/conformance/extensions/answers asks kube-apiserver for the same."""
 import pathlib, sys
 
-sys.path += [str(pathlib.Path(__file__).parent / directory) for directory in ("..", "../foreign-values")]
+sys.path += [str(pathlib.Path(__file__).parent / directory) for directory in ("..", "../apply", "../foreign-values")]
 import definitions, reads, writes
 from api_checks import finish
 

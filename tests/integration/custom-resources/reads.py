@@ -1,7 +1,8 @@
 """What a client reads of a stored custom resource."""
-import json
+import json, sys
 from api_checks import check_becomes, check_equal
 from boats import ANYTHING, NUMBER, TEXT, Boats, api, content, struct, version
+from widgets import start_webhook
 
 
 def first_event(url):
@@ -41,6 +42,21 @@ def defaults():
     check_equal("  and stores only the defaults of its own version", {"sail": "red"}, content(boats.stored("b")))
 
 
+def conversion():
+    def convert(boat, at):
+        metadata = {**boat["metadata"], "labels": {"flag": boat.get("flag", "")}}
+        return {**boat, "apiVersion": at, "metadata": metadata, "seen": ",".join(sorted(content(boat)))}
+
+    webhook = {"conversionReviewVersions": ["v1"], "clientConfig": start_webhook(sys.argv[3], convert)}
+    boats = Boats("conversion").define(version("v1", struct(oars={**NUMBER, "default": 2})),
+                                       version("v2", struct(seen=TEXT, flag=TEXT, sail={**TEXT, "default": "red"})),
+                                       conversion={"strategy": "Webhook", "webhook": webhook})
+    boats.plant("a", motor="diesel")
+    check_reads("a webhook gets a pruned and defaulted object, and its answer is only pruned", {"seen": "oars"}, boats, "v2")
+    answer = boats.create("b", "v2", flag="a b")
+    check_equal("it may not return invalid labels", [500, True], [answer.status, "metadata.labels: Invalid value" in answer.body.get("message", "")])
+
+
 def pruning():
     boats = Boats("pruning").define(version("v1", struct(sail=TEXT)))
     boats.plant("a", {"annotations": {"n": 1}, "labels": {"a": "b"}, "colour": "red"}, sail="red", motor="diesel")
@@ -72,4 +88,4 @@ def tables():
         check_equal(f"the {kind} column {path}", [kind, True, wanted], [column["type"], column["description"].endswith(path), cell])
 
 
-SCENARIOS = defaults, pruning, tables
+SCENARIOS = defaults, conversion, pruning, tables
