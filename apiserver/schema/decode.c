@@ -30,6 +30,7 @@ struct decoder {
     struct strict_errors *strict;
     struct error **err;
     size_t structs;
+    bool unstructured; /* see schema_decode_unstructured() */
 };
 
 void strict_errors_clear(struct strict_errors *s)
@@ -122,6 +123,49 @@ static void add_go_value_type(const struct schema_field *f, struct buf *b)
         buf_adds(b, plain[f->value]);
 }
 
+static bool is_integer(const cJSON *v, double min, double max)
+{
+    return cJSON_IsNumber(v) && v->valuedouble >= min && v->valuedouble <= max &&
+           v->valuedouble == floor(v->valuedouble);
+}
+
+/* A double does not tell the largest int64 from what is one more. */
+static bool is_int64(const cJSON *v)
+{
+    if (!is_integer(v, -0x1p63, 0x1p63))
+        return false;
+    errno = 0;
+    return !v->valuestring ? v->valuedouble < 0x1p63 : (strtoll(v->valuestring, NULL, 10), !errno);
+}
+
+static const char *go_kind(const cJSON *v)
+{
+    if (cJSON_IsNumber(v))
+        return is_int64(v) ? "int64" : "float64";
+    return cJSON_IsArray(v) ? "slice" : cJSON_IsObject(v) ? "map" : json_kind(v);
+}
+
+/* A mismatch in the words of Kubernetes' converter of unstructured objects. False if it has none: it
+ * truncates an integer that is too large, and leaves unions to encoding/json. */
+static bool report_unconvertible(struct decoder *d, const struct schema_field *f, bool whole, const cJSON *v,
+                                 const char *go_type)
+{
+    bool integer = f->value == SCHEMA_INT32 || f->value == SCHEMA_INT64;
+    if (whole ? f->shape == SCHEMA_LIST || cJSON_IsObject(v) : f->value == SCHEMA_BYTES)
+        error_setf(d->err, "cannot restore slice from %s", go_kind(v));
+    else if (whole)
+        error_setf(d->err, "cannot restore map from %s", go_kind(v));
+    else if (f->value == SCHEMA_MESSAGE)
+        error_setf(d->err, "cannot restore struct from: %s", go_kind(v));
+    else if (f->type || (integer && is_int64(v)))
+        return false;
+    else if (integer ? cJSON_IsNumber(v) : f->value == SCHEMA_STRING && is_int64(v))
+        error_setf(d->err, "cannot convert %s to %s", go_kind(v), go_type);
+    else
+        error_setf(d->err, "unrecognized type: %s", f->value == SCHEMA_STRING ? "string" : go_type);
+    return true;
+}
+
 /* whole: the field's own type, else that of one element. */
 static bool mismatch(struct decoder *d, const struct schema_type *owner, const struct schema_field *f,
                      bool whole, const cJSON *v, const struct step *at)
@@ -139,6 +183,8 @@ static bool mismatch(struct decoder *d, const struct schema_type *owner, const s
             buf_adds(&type, "map[string][]");
         add_go_value_type(f, &type);
     }
+    if (d->unstructured && report_unconvertible(d, f, whole, v, buf_str(&type)))
+        return false;
     buf_adds(&value, json_kind(v));
     if (cJSON_IsNumber(v) && (whole ? f->shape == SCHEMA_ONE : true) &&
         (f->value == SCHEMA_INT32 || f->value == SCHEMA_INT64)) {
@@ -161,21 +207,6 @@ static bool mismatch_value(struct decoder *d, const cJSON *v, const char *go_typ
     }
     error_setf(d->err, "json: cannot unmarshal %s into Go value of type %s", buf_str(&value), go_type);
     return false;
-}
-
-static bool is_integer(const cJSON *v, double min, double max)
-{
-    return cJSON_IsNumber(v) && v->valuedouble >= min && v->valuedouble <= max &&
-           v->valuedouble == floor(v->valuedouble);
-}
-
-/* A double does not tell the largest int64 from what is one more. */
-static bool is_int64(const cJSON *v)
-{
-    if (!is_integer(v, -0x1p63, 0x1p63))
-        return false;
-    errno = 0;
-    return !v->valuestring ? v->valuedouble < 0x1p63 : (strtoll(v->valuestring, NULL, 10), !errno);
 }
 
 static void set_string(cJSON *v, const char *text)
@@ -548,11 +579,20 @@ bool schema_decode(const struct schema_type *t, cJSON *object, struct strict_err
 {
     if (t->decode && cJSON_IsObject(object))
         return t->decode(t, object, strict, err);
-    struct decoder d = {strict, err, 0};
+    struct decoder d = {.strict = strict, .err = err};
     if (!cJSON_IsObject(object)) {
         error_setf(err, "json: cannot unmarshal %s into Go value of type %s.%s",
                    cJSON_IsNull(object) ? "null" : json_kind(object), t->version, t->name);
         return false;
     }
+    return decode_message(&d, t, object, NULL);
+}
+
+bool schema_decode_unstructured(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
+                                struct error **err)
+{
+    if (t->decode || !cJSON_IsObject(object))
+        return schema_decode(t, object, strict, err);
+    struct decoder d = {.strict = strict, .err = err, .unstructured = true};
     return decode_message(&d, t, object, NULL);
 }

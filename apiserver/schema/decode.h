@@ -35,6 +35,9 @@ void strict_drop_duplicates(cJSON *value, struct strict_errors *strict);
  * (code 0); the object is then half decoded. */
 bool schema_decode(const struct schema_type *t, cJSON *object, struct strict_errors *strict,
                    struct error **err);
+/* The same with the texts that follow a strategic merge patch: "cannot restore map from string". */
+bool schema_decode_unstructured(const struct schema_type *t, cJSON *object,
+                                struct strict_errors *strict, struct error **err);
 
 /* The whole way of a request's body: parses, checks apiVersion and kind against t (kind may be
  * absent in the body: then it is set), decodes, and judges strict errors by fv: Strict fails, Warn

@@ -370,7 +370,9 @@ static char *decode_patched(struct write *w, const struct schema_type *type, cJS
                             enum patch_kind kind, struct strict_errors *strict)
 {
     cleanup_error struct error *why = NULL;
-    if (!schema_decode(type, object, strict, &why))
+    bool decoded = kind == PATCH_STRATEGIC ? schema_decode_unstructured(type, object, strict, &why)
+                                           : schema_decode(type, object, strict, &why);
+    if (!decoded)
         return mem_strdup(error_message(why));
     char *wrong = schema_is_custom(type) ? NULL : check_patched_type(type, object, kind);
     if (wrong)

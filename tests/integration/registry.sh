@@ -65,6 +65,9 @@ check_output "the status stays when the spec changes" '"status":\{"replicas":5\}
 check_output "a selector is immutable" 'spec.selector: Invalid value: .*field is immutable.* 422' call PATCH $DEPLOYMENTS/d '{"spec":{"selector":{"matchLabels":{"a":"c"}},"template":{"metadata":{"labels":{"a":"c"}}}}}' $MERGE
 check_output "a patch with an old resourceVersion: Conflict" ' 409$' call PATCH $CM/a '{"metadata":{"resourceVersion":"1"}}' $MERGE
 check_output "a patch to a wrong type: Invalid" 'cannot unmarshal number into Go struct field.* 422' call PATCH $CM/a '{"data":{"b":2}}' $MERGE
+check_output "a strategic patch with text for a map" 'cannot restore map from string.* 422' call PATCH $CM/a '{"binaryData":"b"}' $STRATEGIC
+check_output "a strategic patch with a number for text" 'cannot convert int64 to string.* 422' call PATCH $CM/a '{"data":{"b":2}}' $STRATEGIC
+check_output "a strategic patch with a boolean for text" 'unrecognized type: string.* 422' call PATCH $CM/a '{"data":{"b":true}}' $STRATEGIC
 check_output "scale: get" '"kind":"Scale","apiVersion":"autoscaling/v1".*"spec":\{"replicas":3\},"status":\{"replicas":5,"selector":"a=b"\}' call GET $DEPLOYMENTS/d/scale
 check_output "scale: not below zero" 'spec.replicas: Invalid value: -1: must be greater than or equal to 0.* 422' call PATCH $DEPLOYMENTS/d/scale '{"spec":{"replicas":-1}}' $MERGE
 check_output "scale: put" '"spec":\{"replicas":1\}' call PUT $DEPLOYMENTS/d/scale '{"kind":"Scale","apiVersion":"autoscaling/v1","metadata":{"name":"d"},"spec":{"replicas":1}}'
