@@ -150,7 +150,7 @@ static bool check_key(const char *key, struct error **err)
     const char *slash = strchr(key, '/');
     const char *name = slash ? slash + 1 : key;
     if (slash && strchr(name, '/')) {
-        buf_adds(&why, "a qualified name " QUALIFIED_NAME
+        buf_adds(&why, "a valid label key " QUALIFIED_NAME
                        " with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')");
     } else {
         if (slash) {
@@ -158,7 +158,7 @@ static bool check_key(const char *key, struct error **err)
             if (!n)
                 buf_adds(&why, "prefix part must be non-empty");
             else if (n > 253)
-                buf_adds(&why, "prefix part must be no more than 253 characters");
+                buf_adds(&why, "prefix part must be no more than 253 bytes");
             else if (!is_subdomain(key, n))
                 buf_adds(
                     &why,
@@ -172,7 +172,7 @@ static bool check_key(const char *key, struct error **err)
         if (!n)
             buf_printf(&why, "%sname part must be non-empty", separator);
         else if (n > 63)
-            buf_printf(&why, "%sname part must be no more than 63 characters", separator);
+            buf_printf(&why, "%sname part must be no more than 63 bytes", separator);
         separator = why.len ? "; " : "";
         if (!is_name(name, n))
             buf_printf(&why, "%sname part " QUALIFIED_NAME, separator);
@@ -188,7 +188,7 @@ static bool check_value(const char *key, size_t index, const char *value, struct
     size_t n = strlen(value);
     cleanup_buf struct buf why = {0};
     if (n > 63)
-        buf_adds(&why, "must be no more than 63 characters");
+        buf_adds(&why, "must be no more than 63 bytes");
     if (n && !is_name(value, n))
         buf_printf(
             &why,

@@ -59,7 +59,7 @@ const char *name_dns_label(const char *s)
 {
     size_t n = strlen(s);
     if (n > 63)
-        return "must be no more than 63 bytes";
+        return "must be no more than 63 characters";
     if (is_label(s, n))
         return NULL;
     return name_dns_subdomain(s) ? LABEL_WRONG : "must not contain dots";
@@ -96,7 +96,7 @@ const char *name_dns1035_label(const char *s)
 {
     size_t n = strlen(s);
     if (n > 63)
-        return "must be no more than 63 bytes";
+        return "must be no more than 63 characters";
     return is_label(s, n) && s[0] >= 'a' ? NULL : DNS1035_WRONG;
 }
 
@@ -117,7 +117,7 @@ static const char *subdomain(const char *s, size_t n, const char *too_long, cons
 
 const char *name_dns_subdomain(const char *s)
 {
-    return subdomain(s, strlen(s), "must be no more than 253 bytes", SUBDOMAIN_WRONG);
+    return subdomain(s, strlen(s), "must be no more than 253 characters", SUBDOMAIN_WRONG);
 }
 
 const char *name_path_segment(const char *s)
@@ -170,7 +170,7 @@ const char *name_qualified(const char *s)
     if (slash) {
         name = slash + 1;
         if (strchr(name, '/'))
-            return "a qualified name " QUALIFIED_WRONG
+            return "a valid label key " QUALIFIED_WRONG
                    " with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')";
         if (slash == s)
             return "prefix part must be non-empty";
@@ -203,7 +203,7 @@ const char *name_label_value(const char *s)
 const char *name_config_key(const char *s)
 {
     if (strlen(s) > 253)
-        return "must be no more than 253 bytes";
+        return "must be no more than 253 characters";
     size_t n = 0;
     while (s[n] && (alnum(s[n]) || strchr("-_.", s[n])))
         n++;
@@ -223,7 +223,7 @@ const char *name_port(const char *s)
     size_t n = strlen(s);
     bool letter = false;
     if (n > 15)
-        return "must be no more than 15 bytes";
+        return "must be no more than 15 characters";
     for (size_t i = 0; i < n; i++) {
         if (!lower_or_digit(s[i]) && s[i] != '-')
             return "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)";

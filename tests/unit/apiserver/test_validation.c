@@ -477,7 +477,15 @@ START_TEST(names)
     ck_assert_ptr_null(name_qualified("example.com/My_Name.x"));
     ck_assert_str_eq(name_qualified("/x"), "prefix part must be non-empty");
     ck_assert_str_eq(name_qualified("a/"), "name part must be non-empty");
-    ck_assert_ptr_nonnull(name_qualified("a/b/c"));
+    ck_assert_ptr_nonnull(strstr(name_qualified("a/b/c"), "a valid label key must"));
+    char lengthy[255] = {0};
+    memset(lengthy, 'a', sizeof lengthy - 1);
+    ck_assert_str_eq(name_dns_label(lengthy), "must be no more than 63 characters");
+    ck_assert_str_eq(name_dns1035_label(lengthy), "must be no more than 63 characters");
+    ck_assert_str_eq(name_dns_subdomain(lengthy), "must be no more than 253 characters");
+    ck_assert_str_eq(name_config_key(lengthy), "must be no more than 253 characters");
+    ck_assert_str_eq(name_port(lengthy), "must be no more than 15 characters");
+    ck_assert_str_eq(name_label_value(lengthy), "must be no more than 63 bytes");
     ck_assert_ptr_null(name_label_value(""));
     ck_assert_ptr_nonnull(name_label_value("a-"));
     ck_assert_ptr_null(name_config_key(".a_b-C"));
