@@ -16,8 +16,6 @@
 
 #define API_VERSION "apps/v1"
 #define RESOURCE    "controllerrevisions"
-#define LAST_APPLIED                                                                               \
-    "kubectl.kubernetes.io/last-applied-configuration" /* of the owner, not of its revision */
 
 enum { LONGEST_PREFIX = 223 }; /* of a revision's name, whose last part is a hash */
 
@@ -104,11 +102,8 @@ static cJSON *new_revision(const struct history *h, const cJSON *owner, const cJ
     json_set_str(revision, "metadata.namespace", meta_ns(owner));
     json_set(revision, "metadata.labels", labels ? json_dup(labels) : cJSON_CreateObject());
     json_map_set_str(json_path(revision, "metadata.labels"), h->hash_label, hash);
-    if (annotations) {
-        cJSON *copy = json_dup(annotations);
-        map_remove(copy, LAST_APPLIED);
-        json_set(revision, "metadata.annotations", copy);
-    }
+    if (annotations)
+        json_set(revision, "metadata.annotations", json_dup(annotations));
     cJSON_AddItemToArray(json_ensure_array(revision, "metadata.ownerReferences"),
                          controller_ref_new(API_VERSION, h->kind, owner));
     json_map_set(revision, "data", json_dup(patch));

@@ -22,6 +22,7 @@
     "\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{\"accessModes\":[\"ReadWriteOnce\"]," \
     "\"resources\":{\"requests\":{\"storage\":\"1Gi\"}}}}],"
 #define IMAGE(image) "{\"spec\":{\"template\":" POD_TEMPLATE(image) "}}"
+#define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 
 static void change(struct cluster *c, const char *patch)
 {
@@ -221,6 +222,7 @@ START_TEST(old_revisions_go)
     cluster_add(c, SETS, STATEFULSET(1, "a:1", ROLLING));
     reaches(c, settled(c, "1"));
     cleanup_free char *first = fake_field(c->api, SETS, "x", "web", "status.currentRevision");
+    change(c, "{\"metadata\":{\"annotations\":{\"" LAST_APPLIED "\":\"{}\"}}}");
     for (size_t i = 0; i < ARRAY_LEN(images); i++) {
         change(c, images[i]);
         reaches(c, settled(c, "1") && status_is(c, "updatedReplicas", "1"));
@@ -228,6 +230,8 @@ START_TEST(old_revisions_go)
     /* The present one and revisionHistoryLimit others. */
     fake_eventually(cluster_count(c, "apps/v1/controllerrevisions", "x") == 3);
     ck_assert(field_is(c, "apps/v1/controllerrevisions", first, "revision", ""));
+    cleanup_json cJSON *kept = cluster_find(c, "apps/v1/controllerrevisions", NULL, NULL);
+    ck_assert_pstr_eq(meta_annotation(kept, LAST_APPLIED), "{}");
     cluster_free(c);
 }
 END_TEST
