@@ -60,6 +60,8 @@ check_equal "HEAD is answered as GET" 200 "$(status_of -I "$API/apis")"
 
 # --- OpenAPI ---
 check_equal "OpenAPI v2 as JSON" 2.0 "$("${CURL[@]}" "$API/openapi/v2" | jq -r .swagger)"
+check_equal "a signing request's required fields" request,signerName "$("${CURL[@]}" "$API/openapi/v2" | jq -r '.definitions["io.k8s.api.certificates.v1.CertificateSigningRequestSpec"].required | join(",")')"
+check_equal "every kind of object has a description" "[]" "$("${CURL[@]}" "$API/openapi/v2" | jq -c '.definitions | map_values(select(.["x-kubernetes-group-version-kind"] and (.properties.metadata["$ref"] // "" | endswith("ObjectMeta")) and (.description | not))) | keys')"
 PB2='application/com.github.proto-openapi.spec.v2@v1.0+protobuf'
 check_equal "OpenAPI v2 in gnostic's protobuf" "200 ${PB2/@/.}" "$("${CURL[@]}" -o /dev/null -w '%{http_code} %{content_type}' -H "Accept: $PB2" "$API/openapi/v2")"
 for accept in application/json "$PB2"; do
