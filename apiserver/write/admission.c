@@ -1,4 +1,6 @@
-/* A write as admission sees it. */
+/* A write as admission sees it: builds the request for plugins, policies and webhooks, and passes
+ * their warnings and audit annotations on. Also sends the warnings about the object itself, which
+ * do not depend on any plugin. */
 #include <string.h>
 #include "apiserver/request/query.h"
 #include "apiserver/schema/schema.h"
@@ -7,6 +9,7 @@
 #include "apiserver/write/write.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/base/names.h"
 #include "common/base/timefmt.h"
 
 enum { WRITE_MAX_MS = 34000 };
@@ -118,6 +121,18 @@ bool write_admit(struct write *w, enum admission_operation operation,
 
 /* --- warnings --- */
 
+static void warn_of_hostname(const struct write *w, const cJSON *pod)
+{
+    const char *why = name_dns_label_if_any(json_str_or(pod, "metadata.name", ""));
+    if (!why)
+        return;
+    cleanup_free char *text =
+        mem_printf("metadata.name: this is used in the Pod's hostname, which can result in "
+                   "surprising behavior; a DNS label is recommended: [%s]",
+                   why);
+    api_warn(w->req, text);
+}
+
 /* Of a pod when it is made, of a template whenever it changes. */
 static void warn_of_pod(const struct write *w, const cJSON *object, const cJSON *old)
 {
@@ -125,6 +140,8 @@ static void warn_of_pod(const struct write *w, const cJSON *object, const cJSON 
     bool pod = path && !*path;
     if (!path || (pod && old))
         return;
+    if (pod)
+        warn_of_hostname(w, object);
     const cJSON *template = pod ? object : json_path(object, path);
     if (!old || !json_equal(template, json_path(old, path)))
         pod_warnings(template, path, api_warn_fn, w->req);

@@ -218,6 +218,9 @@ check_output "a pod's names that are out of date" 'Warning: spec.nodeSelector\[b
 check_output "... what is there twice" 'Warning: spec.containers\[0\].env\[1\]: hides previous definition of "A", which may be dropped when using apply' printf '%s' "$warned"
 check_output "... also ports" 'Warning: spec.containers\[0\].ports\[1\]: duplicate port definition with spec.containers\[0\].ports\[0\]' printf '%s' "$warned"
 check_output "... parts of bytes" 'Warning: spec.containers\[0\].resources.requests\[memory\]: fractional byte value "100m" is invalid, must be an integer' printf '%s' "$warned"
+check_output "... a name that is no hostname" 'Warning: metadata.name: .* a DNS label is recommended: \[must not contain dots\]' apply "${odd/odd/odd.one}"
+check_output "a volume that asks to be recycled" 'Warning: spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated' apply \
+    '{"apiVersion":"v1","kind":"PersistentVolume","metadata":{"name":"recycled"},"spec":{"capacity":{"storage":"1Gi"},"accessModes":["ReadWriteOnce"],"hostPath":{"path":"/v"},"persistentVolumeReclaimPolicy":"Recycle"}}'
 check_output "sysctls have names" 'spec.securityContext.sysctls\[0\].name: Invalid value: "a..b": must have at most 253 characters' apply '{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","namespace":"team"},"spec":{"securityContext":{"sysctls":[{"name":"a..b","value":"1"}]},"containers":[{"name":"c","image":"i"}]}}'
 
 # --- NodeRestriction: labels ---------------------------------------------------------------------------------

@@ -183,6 +183,16 @@ static bool volume_prepare(cJSON *volume, const cJSON *old, const struct subreso
     return true;
 }
 
+static void volume_warnings(const cJSON *volume, const cJSON *old,
+                            void (*warn)(void *context, const char *text), void *context)
+{
+    (void)old;
+    if (!strcmp(json_str_or(volume, "spec.persistentVolumeReclaimPolicy", ""), "Recycle"))
+        warn(context,
+             "spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
+             "Instead, the recommended approach is to use dynamic provisioning.");
+}
+
 static struct resource resource_persistentvolumes = {
     .group = "",
     .version = "v1",
@@ -200,6 +210,7 @@ static struct resource resource_persistentvolumes = {
     .set_defaults = default_persistentvolume,
     .defaults_stored = true,
     .validate = validate_persistentvolume,
+    .warnings = volume_warnings,
     .returns_deleted = true,
 };
 
