@@ -68,7 +68,7 @@ START_TEST(test_stored)
     const struct field_manager who = {.name = "m",
                                       .api_version = cases[_i].api_version,
                                       .subresource = "",
-                                      .versions = {cases[_i].kind, find_version, NULL}};
+                                      .versions = {cases[_i].kind, find_version, NULL, NULL}};
     cleanup_error struct error *err = NULL;
     cleanup_json cJSON *result = managed_apply(find_version(cases[_i].kind, who.api_version),
                                                stored, applied, &who, false, &err);
