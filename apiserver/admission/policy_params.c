@@ -2,19 +2,14 @@
 #include <string.h>
 #include "apiserver/admission/policy.h"
 #include "apiserver/admission/view.h"
-#include "apiserver/storage/packed.h"
+#include "apiserver/storage/shown.h"
 #include "common/json/json.h"
 #include "common/base/text.h"
 
 static bool add_param(const struct resource *r, const struct stored *s, cJSON *found,
                       struct error **err)
 {
-    cleanup_buf struct buf unpacked = {0};
-    cJSON *object = json_parse(stored_text(s, &unpacked), s->len, err);
-    if (object && resource_converts(r)) {
-        cleanup_json cJSON *as_stored = object;
-        object = resource_from_stored(r, as_stored, err);
-    }
+    cJSON *object = stored_view(r, s, err);
     return object && cJSON_AddItemToArray(found, object);
 }
 

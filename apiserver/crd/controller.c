@@ -245,7 +245,7 @@ static bool is_served_everywhere(const struct served *s, const cJSON *crd)
     cleanup_storage_key_list struct storage_key_list apiservers = {0};
     return s->custom && (condition_is(crd, "Established", "True") ||
                          time_monotonic_ms() - s->since_ms >= ESTABLISH_MS ||
-                         (storage_key_list_read(self.storage, "masterleases/", &apiservers, NULL) &&
+                         (storage_key_list_read(self.storage, APISERVER_LEASES, &apiservers, NULL) &&
                           apiservers.count == 1));
 }
 

@@ -28,11 +28,6 @@ bool group_version_served(const struct resource_list *all, const char *group, co
     return false;
 }
 
-char *group_version_text(const char *group, const char *version)
-{
-    return mem_printf("%s%s%s", group, *group ? "/" : "", version);
-}
-
 static int by_plural(const void *a, const void *b)
 {
     const struct resource *const *x = a, *const *y = b;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "apiserver/crd/custom.h"
 #include "apiserver/openapi/document.h"
+#include "apiserver/structural/structural.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/sort.h"
@@ -313,6 +314,21 @@ static void add_required(struct document *d, const cJSON *schema, bool embedded)
     json_bare(&d->w, text);
 }
 
+static void add_raw_properties(struct document *d, const cJSON *properties, bool is_resource)
+{
+    json_key(&d->w, "properties");
+    json_begin(&d->w, '{');
+    if (is_resource)
+        add_root_properties(d);
+    EACH (p, properties) {
+        if (is_resource && is_kinds_own(p->string))
+            continue;
+        json_key(&d->w, p->string);
+        add_raw(d, p);
+    }
+    json_end(&d->w, '}');
+}
+
 static void add_raw_members(struct document *d, const cJSON *schema, const struct schema_type *root)
 {
     struct json_writer *w = &d->w;
@@ -321,18 +337,14 @@ static void add_raw_members(struct document *d, const cJSON *schema, const struc
     bool embedded = !any && !root && json_bool(schema, "x-kubernetes-embedded-resource", false);
     bool is_resource = root || embedded;
     add_required(d, schema, embedded);
-    if (is_resource && !json_get(schema, "properties")) {
-        json_key(w, "properties");
-        json_begin(w, '{');
-        add_root_properties(d);
-        json_end(w, '}');
-    }
+    if (is_resource && !json_get(schema, "properties"))
+        add_raw_properties(d, NULL, true);
     if (!d->v2 && json_bool(schema, "x-kubernetes-int-or-string", false) && !json_get(schema, "anyOf") &&
         !json_get(schema, "allOf")) {
         json_key(w, "anyOf");
         json_bare(w, "[{\"type\":\"integer\"},{\"type\":\"string\"}]");
     }
-    const cJSON *m, *p;
+    const cJSON *m;
     cJSON_ArrayForEach(m, schema)
     {
         if ((d->v2 && is_v3_only(m->string)) || !strcmp(m->string, "required"))
@@ -341,18 +353,7 @@ static void add_raw_members(struct document *d, const cJSON *schema, const struc
         if (any && !root && (!strcmp(m->string, "type") || !strcmp(m->string, "properties") || !strcmp(m->string, "items")))
             continue;
         if (!strcmp(m->string, "properties")) {
-            json_key(w, "properties");
-            json_begin(w, '{');
-            if (is_resource)
-                add_root_properties(d);
-            cJSON_ArrayForEach(p, m)
-            {
-                if (is_resource && (!strcmp(p->string, "apiVersion") || !strcmp(p->string, "kind") || !strcmp(p->string, "metadata")))
-                    continue;
-                json_key(w, p->string);
-                add_raw(d, p);
-            }
-            json_end(w, '}');
+            add_raw_properties(d, m, is_resource);
         } else if ((!strcmp(m->string, "items") || !strcmp(m->string, "additionalProperties")) && cJSON_IsObject(m)) {
             json_key(w, m->string);
             add_raw(d, m);

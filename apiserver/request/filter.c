@@ -98,8 +98,7 @@ bool filter_parse(const struct resource *r, const char *ns, const char *labels, 
 /* Selectors see defaults, as clients do. */
 static struct stored *as_shown(const struct resource *r, const struct stored *s)
 {
-    cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
-    cleanup_json cJSON *shown = resource_from_stored(r, object, NULL);
+    cleanup_json cJSON *shown = stored_view(r, s, NULL);
     return stored_with(s, shown);
 }
 

@@ -268,9 +268,9 @@ void api_reply_stored(struct api_request *req, int status, struct stored *s)
         reply_bytes(req, status, s->json, s->len, release_stored, stored_ref(s));
         return;
     }
-    cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
-    cleanup_json cJSON *converted = converts ? resource_from_stored(r, object, NULL) : NULL;
-    api_reply_json(req, status, converted ? converted : object);
+    cleanup_json cJSON *object =
+        converts ? stored_view(r, s, NULL) : json_parse(s->json, s->len, NULL);
+    api_reply_json(req, status, object);
 }
 
 /* Clients come again by themselves after that time; without the header they tell their users. */

@@ -90,7 +90,7 @@ static bool check_kind(const struct schema_type *t, cJSON *o, const char *body, 
         return false;
     }
     bool meta = !strcmp(t->group, "meta.k8s.io");
-    cleanup_free char *want = mem_printf("%s%s%s", t->group, *t->group ? "/" : "", t->version);
+    cleanup_free char *want = group_version_text(t->group, t->version);
     const char *kind = json_str_or(o, "kind", ""), *version = json_str_or(o, "apiVersion", "");
     bool custom = schema_is_custom(t); /* it must name both, and validation refuses another kind */
     if (custom && !*kind) {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/schema/schema_internal.h"
+#include "common/base/mem.h"
 #include "common/base/sort.h"
 
 size_t schema_type_count(void)
@@ -72,4 +73,9 @@ const struct schema_field *schema_field(const struct schema_type *t, const char 
     if (!t || !json_name || !t->field_count)
         return NULL;
     return array_search(json_name, t->fields, t->field_count, sizeof *t->fields, compare_field);
+}
+
+char *group_version_text(const char *group, const char *version)
+{
+    return mem_printf("%s%s%s", group, *group ? "/" : "", version);
 }

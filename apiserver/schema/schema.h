@@ -152,6 +152,8 @@ static inline bool schema_is_custom(const struct schema_type *t)
     return t && (t->flags & SCHEMA_IS_CUSTOM);
 }
 
+/* "v1" or "apps/v1", for the caller to free. */
+char *group_version_text(const char *group, const char *version);
 /* The type of a kind: schema_find("apps", "v1", "Deployment"). NULL when there is none. Kinds that
  * every group has (DeleteOptions, Status, ...) are found under any group. */
 const struct schema_type *schema_find(const char *group, const char *version, const char *kind);

@@ -14,6 +14,7 @@
 #include "apiserver/kinds/core/cidr.h"
 #include "apiserver/kinds/core/services.h"
 #include "apiserver/server/server.h"
+#include "apiserver/storage/keys.h"
 #include "apiserver/write/write.h"
 #include "common/program/component.h"
 #include "common/api/conditions.h"
@@ -27,7 +28,6 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 
-#define LEASES "masterleases/"
 enum { RENEW_MS = 5000, RETRY_MS = 500, LEASE_SECONDS = 15 };
 
 /* The bootstrap thread's own. */
@@ -139,10 +139,10 @@ static bool ensure_service(struct error **err)
 /* Sorted addresses, freed by the caller; NULL with an error. */
 static char **living_addresses(size_t *n, struct error **err)
 {
-    cleanup_free char *key = mem_printf(LEASES "%s", self.config->endpoint_address);
+    cleanup_free char *key = mem_printf(APISERVER_LEASES "%s", self.config->endpoint_address);
     if (!storage_put_ttl(self.storage, key, "{}", LEASE_SECONDS, err))
         return NULL;
-    char **list = storage_keys(self.storage, LEASES, err);
+    char **list = storage_keys(self.storage, APISERVER_LEASES, err);
     *n = 0;
     for (char **a = list; a && *a; a++) {
         if (is_ip(*a, 0))

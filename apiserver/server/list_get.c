@@ -214,7 +214,7 @@ static void print_list_meta(const struct list *l, const char *kind, const char *
 static void print_head(const struct resource *r, const struct list *l, struct buf *b)
 {
     cleanup_free char *list_kind = resource_list_kind(r),
-                      *version = mem_printf("%s%s%s", r->group, *r->group ? "/" : "", r->version);
+                      *version = group_version_text(r->group, r->version);
     print_list_meta(l, list_kind, version, b);
 }
 

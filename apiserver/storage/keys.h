@@ -3,6 +3,9 @@
 #pragma once
 #include "apiserver/storage/storage.h"
 
+/* Each apiserver that publishes an endpoint keeps one key below this. */
+#define APISERVER_LEASES "masterleases/"
+
 struct storage_key {
     char *name;
     uint64_t revision; /* of its last change */

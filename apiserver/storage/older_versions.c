@@ -101,8 +101,7 @@ cJSON *older_version_convert(const struct resource *resource, const cJSON *objec
         return NULL;
     }
     cJSON *converted = json_dup(object);
-    cleanup_free char *own =
-        mem_printf("%s%s%s", resource->group, *resource->group ? "/" : "", resource->version);
+    cleanup_free char *own = group_version_text(resource->group, resource->version);
     json_map_set_str(converted, "apiVersion", own);
     if (is_definition)
         convert_definition(converted);

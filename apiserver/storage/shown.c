@@ -1,6 +1,7 @@
 /* Nearly all custom resources are stored as their schema wants them. Each is compared once with
  * each state of its definition, and remembers the result. */
 #include "apiserver/storage/shown.h"
+#include "apiserver/storage/packed.h"
 #include "common/json/json.h"
 
 bool stored_needs_conversion(const struct resource *r, const struct stored *s)
@@ -18,4 +19,15 @@ bool stored_needs_conversion(const struct resource *r, const struct stored *s)
     bool differs = !json_equal(object, shown);
     __atomic_store_n(remembered, r->origin->serial << 1 | differs, __ATOMIC_RELAXED);
     return differs;
+}
+
+cJSON *stored_view(const struct resource *r, const struct stored *s, struct error **err)
+{
+    cleanup_buf struct buf unpacked = {0};
+    cJSON *object = json_parse(stored_text(s, &unpacked), s->len, err);
+    if (!object || !resource_converts(r))
+        return object;
+    cJSON *view = resource_from_stored(r, object, err);
+    cJSON_Delete(object);
+    return view;
 }

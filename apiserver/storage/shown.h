@@ -1,4 +1,4 @@
-/* Whether the bytes of a stored object can be sent to a client as they are. */
+/* How clients see a stored object, and whether its bytes can be sent as they are. */
 #pragma once
 #include "apiserver/object/resource.h"
 #include "apiserver/storage/stored.h"
@@ -6,3 +6,6 @@
 /* False if resource_from_stored() would change nothing. It never blocks. With a conversion webhook
  * it is always false, because readers pass such objects through conversion_show() first. */
 bool stored_needs_conversion(const struct resource *r, const struct stored *s);
+/* The object as clients of r see it: a new tree, or NULL with an error. It blocks if r has a
+ * conversion webhook. */
+cJSON *stored_view(const struct resource *r, const struct stored *s, struct error **err);

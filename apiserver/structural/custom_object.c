@@ -121,7 +121,7 @@ static bool hides_rules(enum field_error_type type)
 bool custom_validate_type(const struct schema_type *t, const cJSON *object,
                           struct field_errors *errors)
 {
-    cleanup_free char *expected = mem_printf("%s/%s", t->group, t->version);
+    cleanup_free char *expected = group_version_text(t->group, t->version);
     const char *kind = json_str_or(object, "kind", ""),
                *version = json_str_or(object, "apiVersion", "");
     size_t before = errors->count;

@@ -101,8 +101,7 @@ static cJSON *make_scaled(struct update *u, const cJSON *current, struct error *
 static cJSON *scale_applied(const struct write *w, const cJSON *scale)
 {
     cJSON *object = cJSON_CreateObject();
-    cleanup_free char *version =
-        mem_printf("%s%s%s", w->r->group, *w->r->group ? "/" : "", w->r->version);
+    cleanup_free char *version = group_version_text(w->r->group, w->r->version);
     json_map_set_str(object, "apiVersion", version);
     json_map_set_str(object, "kind", w->r->kind);
     json_set_str(object, "metadata.name", w->name);

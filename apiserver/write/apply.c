@@ -62,8 +62,7 @@ static cJSON *make_applied(struct update *u, const cJSON *current, struct error 
 
 static bool check_version(const cJSON *applied, const struct schema_type *type, struct error **err)
 {
-    cleanup_free char *expected =
-        mem_printf("%s%s%s", type->group, *type->group ? "/" : "", type->version);
+    cleanup_free char *expected = group_version_text(type->group, type->version);
     const char *version = json_str_or(applied, "apiVersion", "");
     const char *kind = json_str_or(applied, "kind", "");
     if (schema_is_custom(type) && strcmp(kind, type->name) != 0) {

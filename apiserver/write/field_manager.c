@@ -74,18 +74,17 @@ static cJSON *convert_object(const void *resource, const cJSON *object, const ch
 {
     const struct resource *to = find_version(resource, api_version),
                           *from = find_version(resource, json_str_or(object, "apiVersion", ""));
-    cJSON *copy = json_dup(object), *converted = NULL;
     if (!from)
         from = resource;
-    if (to->conversion && to->convert(to, &copy, 1, err))
-        return copy;
-    if (!to->conversion && schema_decode(from->type, copy, NULL, err))
-        converted = resource_convert(from, to, copy, err);
+    if (to->conversion)
+        return resource_convert(from, to, object, err);
+    cleanup_json cJSON *copy = json_dup(object);
+    cJSON *converted =
+        schema_decode(from->type, copy, NULL, err) ? resource_convert(from, to, copy, err) : NULL;
     if (converted && !schema_decode(to->type, converted, NULL, err)) {
         cJSON_Delete(converted);
         converted = NULL;
     }
-    cJSON_Delete(copy);
     return converted;
 }
 

@@ -352,8 +352,7 @@ void write_update(struct write *w)
  * wrong, for the caller to free; or NULL. */
 static char *check_patched_type(const struct schema_type *type, cJSON *object, enum patch_kind kind)
 {
-    cleanup_free char *version =
-        mem_printf("%s%s%s", type->group, *type->group ? "/" : "", type->version);
+    cleanup_free char *version = group_version_text(type->group, type->version);
     const char *const expected[][2] = {{"kind", type->name}, {"apiVersion", version}};
     for (size_t i = 0; i < ARRAY_LEN(expected); i++) {
         const char *value = json_map_str(object, expected[i][0]);

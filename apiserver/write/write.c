@@ -6,6 +6,7 @@
 #include "apiserver/apply/empty_fields.h"
 #include "apiserver/crd/custom.h"
 #include "apiserver/object/validate.h"
+#include "apiserver/storage/shown.h"
 #include "apiserver/write/write.h"
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/schema/schema.h"
@@ -113,12 +114,7 @@ bool write_validate(struct api_request *req, const struct resource *r, const cJS
 
 cJSON *write_view(const struct write *w, const struct stored *s, struct error **err)
 {
-    cJSON *json = json_parse(s->json, s->len, err);
-    if (!json || !resource_converts(w->r))
-        return json;
-    cJSON *view = resource_from_stored(w->r, json, err);
-    cJSON_Delete(json);
-    return view;
+    return stored_view(w->r, s, err);
 }
 
 cJSON *write_dry_run_view(const struct write *w, const cJSON *object, const cJSON *old,

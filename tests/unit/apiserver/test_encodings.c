@@ -113,8 +113,7 @@ START_TEST(test_zeros)
         if ((type->flags & (SCHEMA_IS_KIND | SCHEMA_IS_LIST)) != SCHEMA_IS_KIND)
             continue;
         cleanup_json cJSON *object = zero_struct(&g, type);
-        cleanup_free char *version =
-            mem_printf("%s%s%s", type->group, *type->group ? "/" : "", type->version);
+        cleanup_free char *version = group_version_text(type->group, type->version);
         json_map_set_str(object, "apiVersion", version);
         json_map_set_str(object, "kind", type->name);
         cleanup_buf struct buf yaml = {0}, wire = {0};
