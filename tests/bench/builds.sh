@@ -24,7 +24,7 @@ start() { # build, port
     CP_SINGLE=1 CP_STORE_PROGRAM=$1/etcd-lite control_plane_member 0
     CP_SINGLE=1 CP_APISERVER_PROGRAM=$1/apiserver control_plane_apiserver 0
     url[$1]=$API pids[$1]="${CP_MEMBER[0]} ${CP_APISERVER[0]}"
-    eventually 60 api_apply /api/v1/namespaces/default/serviceaccounts/default '{apiVersion: v1, kind: ServiceAccount}'
+    eventually 60 api_apply /api/v1/namespaces/default/serviceaccounts/default '{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}'
 }
 
 cpu_us() { # build

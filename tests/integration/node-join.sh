@@ -134,14 +134,15 @@ start_apiserver 2
 eventually 20 "${CURL[@]}" -f "$API/readyz" || exit 1
 bind() { # group, role
     api_apply "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/test-${2##*:}" "{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRoleBinding,
-        subjects: [{kind: Group, name: '$1'}], roleRef: {kind: ClusterRole, name: '$2'}}"
+        metadata: {name: 'test-${2##*:}'}, subjects: [{kind: Group, name: '$1'}], roleRef: {kind: ClusterRole, name: '$2'}}"
 }
 bind system:bootstrappers system:node-bootstrapper
 bind system:bootstrappers system:certificates.k8s.io:certificatesigningrequests:nodeclient
 bind system:nodes system:certificates.k8s.io:certificatesigningrequests:selfnodeclient
 api_apply /api/v1/namespaces/kube-system/secrets/bootstrap-token-abcdef "{apiVersion: v1, kind: Secret, type: bootstrap.kubernetes.io/token,
+    metadata: {name: bootstrap-token-abcdef},
     stringData: {token-id: abcdef, token-secret: '${TOKEN#*.}', usage-bootstrap-authentication: 'true', usage-bootstrap-signing: 'true'}}"
-api_apply /api/v1/namespaces/kube-public/configmaps/cluster-info "{apiVersion: v1, kind: ConfigMap, data: {kubeconfig: text}}"
+api_apply /api/v1/namespaces/kube-public/configmaps/cluster-info "{apiVersion: v1, kind: ConfigMap, metadata: {name: cluster-info}, data: {kubeconfig: text}}"
 base64url() { basenc --base64url -w0 | tr -d =; }
 header=$(printf '{"alg":"HS256","kid":"abcdef"}' | base64url)
 signature=$(printf '%s.%s' "$header" "$(printf text | base64url)" | openssl dgst -sha256 -hmac "${TOKEN#*.}" -binary | base64url)
@@ -265,10 +266,10 @@ check "the certificate is replaced by a long-lived one" eventually 20 openssl x5
 echo "failover"
 servers() { xargs <"$dir/api-servers"; }
 check_output "kube-proxy lists the API servers" '^https://192.0.2.1:6443 https://192.0.2.2:6443$' servers
-api_apply /api/v1/namespaces/default/serviceaccounts/test '{apiVersion: v1, kind: ServiceAccount}'
+api_apply /api/v1/namespaces/default/serviceaccounts/test '{apiVersion: v1, kind: ServiceAccount, metadata: {name: test}}'
 kill -STOP "${CP_APISERVER[1]}"
 API=https://192.0.2.2:6443
-api_apply /api/v1/namespaces/default/pods/misfit '{apiVersion: v1, kind: Pod,
+api_apply /api/v1/namespaces/default/pods/misfit '{apiVersion: v1, kind: Pod, metadata: {name: misfit},
     spec: {nodeName: worker, nodeSelector: {absent: label}, automountServiceAccountToken: false, serviceAccountName: test, containers: [{name: c, image: listed}]}}'
 check "the kubelet renews its lease while its API server hangs" renews_lease
 comes_to "and its watch moves too" '^NodeAffinity$' api_get /api/v1/namespaces/default/pods/misfit .status.reason

@@ -8,6 +8,8 @@ def identity():
     check_equal("an object needs a kind", 400, api.ask("POST", boats.url(), named("a")).status)
     check_equal("another kind is invalid", [422, "kind"], refused(boats.create("a", kind="Raft")))
     check_equal("an apply needs a name to create", 400, boats.apply("a", metadata={}).status)
+    check_equal("  also a built-in object", 400, api.ask("PATCH", "/api/v1/namespaces/default/configmaps/nameless?fieldManager=applier",
+                                                         {"apiVersion": "v1", "kind": "ConfigMap"}, media_type="application/apply-patch+yaml").status)
     boats.create("a")
     check_equal("  but not to update", 200, boats.apply("a", metadata={}).status)
     check_equal("a patch cannot change the kind", [422, "kind"], refused(boats.patch("a", kind="Raft")))
