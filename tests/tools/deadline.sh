@@ -18,7 +18,9 @@ end_session() {
 
 # watch_suite PID LOG SECONDS: ends the suite when it has printed nothing for that long, or at its deadline, and says why in LOG.late.
 watch_suite() {
-    local began=$SECONDS changed=$SECONDS size last_size=0 reason='' deadline=${TEST_DEADLINE:-$((675 * PATIENCE))}
+    local began=$SECONDS changed=$SECONDS size last_size=0 reason=''
+    # A suite that yields the processors to the others lasts almost as long as the whole run.
+    local deadline=${TEST_DEADLINE:-$(($3 > 675 * PATIENCE ? $3 : 675 * PATIENCE))}
     while [ -z "$reason" ]; do
         sleep 3
         kill -0 "$1" 2>/dev/null || return 0
