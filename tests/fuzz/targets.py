@@ -26,6 +26,7 @@ EXPOSED = {
 PARSERS = EXPOSED | {
     "apiserver_apply": "apiserver/apply/*.c",
     "apiserver_custom": "apiserver/structural/*.c",
+    "apiserver_jsonpath": "apiserver/structural/jsonpath.c",
     "apiserver_encryption": "apiserver/encryption/config.c apiserver/encryption/ciphers.c",
     "apiserver_admission": "apiserver/admission/node_selector.c apiserver/admission/toleration_restriction.c apiserver/admission/image_policy.c",
     "apiserver_entry": "apiserver/auth/auth*_config.c apiserver/auth/oidc_claims.c apiserver/audit/policy.c",
