@@ -74,7 +74,7 @@ for name in read table write clear watch discover openapi; do
     check_empty "$name: every request was answered well" awk '!/^20[01]$/; END {exit NR == 0}' "$work/$name.codes"
 done
 echo "  $(cat "$work"/*.codes | wc -l) requests meanwhile; memory $before MB, then $after MB; a definition has $(($(stat -c %s "$work/definition") / 1024)) KB"
-[[ -n ${CP_APISERVER_PROGRAM:-} ]] || check "memory stays as it is" test $((after - before)) -lt 24
+[[ -n ${CP_APISERVER_PROGRAM:-}${SAN:-} ]] || check "memory stays as it is" test $((after - before)) -lt 24
 
 # Definitions that come and go leave nothing either.
 many=$(definition many@ Many@ 1)
