@@ -9,6 +9,7 @@
 #include "apiserver/object/metadata.h"
 #include "apiserver/structural/custom.h"
 #include "apiserver/validation/common.h"
+#include "apiserver/schema/schema.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 
@@ -268,7 +269,7 @@ static bool convert_batch(const struct resource *to, const char *version, cJSON 
 bool conversion_convert(const struct resource *to, cJSON **objects, size_t count,
                         struct error **err)
 {
-    cleanup_free char *version = mem_printf("%s/%s", to->group, to->version);
+    cleanup_free char *version = group_version_text(to->group, to->version);
     if (!to->conversion) {
         for (size_t i = 0; i < count; i++)
             json_map_set_str(objects[i], "apiVersion", version);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "apiserver/patch/patch.h"
 #include "apiserver/schema/schema.h"
+#include "apiserver/storage/shown.h"
 #include "apiserver/write/write.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -123,7 +124,7 @@ static void get_scale(struct write *w)
 {
     cleanup_error struct error *err = NULL;
     cleanup_stored struct stored *s = storage_get(w->req->storage, w->stored, w->ns, w->name, &err);
-    cleanup_json cJSON *object = s ? write_view(w, s, &err) : NULL;
+    cleanup_json cJSON *object = s ? stored_view(w->r, s, &err) : NULL;
     if (object && lacks_replicas(w->r, object))
         error_setf(&err, "the spec replicas field \".%s\" does not exist", w->r->scale_spec);
     if (err) {

@@ -493,8 +493,7 @@ void write_delete_collection(struct write *w)
     }
     cleanup_json cJSON *list = cJSON_CreateObject();
     cleanup_free char *kind = resource_list_kind(w->r);
-    cleanup_free char *api_version =
-        *w->r->group ? mem_printf("%s/%s", w->r->group, w->r->version) : mem_strdup(w->r->version);
+    cleanup_free char *api_version = group_version_text(w->r->group, w->r->version);
     json_map_set_str(list, "kind", kind);
     json_map_set_str(list, "apiVersion", api_version);
     cJSON_AddItemToObject(list, "metadata", cJSON_CreateObject());

@@ -12,6 +12,7 @@
 #include "apiserver/object/defaults.h"
 #include "apiserver/patch/patch.h"
 #include "apiserver/schema/schema.h"
+#include "apiserver/storage/shown.h"
 #include "apiserver/structural/custom.h"
 #include "apiserver/write/inactive_fields.h"
 #include "apiserver/write/write.h"
@@ -206,7 +207,7 @@ static bool run_dry(struct run *run, struct error **err)
         return false;
     }
     if (!run->u->result)
-        run->u->result = write_view(w, s, err);
+        run->u->result = stored_view(w->r, s, err);
     return run->u->result != NULL;
 }
 
@@ -284,7 +285,7 @@ static cJSON *make_put(struct update *u, const cJSON *current, struct error **er
 static void reply_view(struct update *u, const struct stored *s)
 {
     cleanup_error struct error *err = NULL;
-    cleanup_json cJSON *object = s ? write_view(u->w, s, &err) : NULL;
+    cleanup_json cJSON *object = s ? stored_view(u->w->r, s, &err) : NULL;
     cleanup_json cJSON *view = err ? NULL : u->view->show(u->w->r, object ? object : u->result);
     if (view)
         api_reply_json(u->w->req, 200, view);

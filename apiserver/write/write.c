@@ -112,11 +112,6 @@ bool write_validate(struct api_request *req, const struct resource *r, const cJS
                               err);
 }
 
-cJSON *write_view(const struct write *w, const struct stored *s, struct error **err)
-{
-    return stored_view(w->r, s, err);
-}
-
 cJSON *write_dry_run_view(const struct write *w, const cJSON *object, const cJSON *old,
                           struct error **err)
 {
@@ -148,7 +143,7 @@ void write_reply_stored(struct write *w, int status, struct stored *s)
         return;
     }
     cleanup_error struct error *err = NULL;
-    cleanup_json cJSON *view = write_view(w, s, &err);
+    cleanup_json cJSON *view = stored_view(w->r, s, &err);
     if (view)
         api_reply_json(w->req, status, view);
     else

@@ -45,8 +45,6 @@ bool write_check_options(const struct write *w, const struct field_errors *error
 /* 422 with all that is wrong with it. The client of req is warned of what may stay wrong. */
 bool write_validate(struct api_request *req, const struct resource *r, const cJSON *object,
                     const cJSON *old, const char *sub, struct error **err);
-/* The stored object as the client sees it (parsed; a new document). NULL with an error. */
-cJSON *write_view(const struct write *w, const struct stored *s, struct error **err);
 /* What a client would read if the object were stored in place of `old`, which may be NULL. */
 cJSON *write_dry_run_view(const struct write *w, const cJSON *object, const cJSON *old,
                           struct error **err);
