@@ -815,6 +815,8 @@ START_TEST(a_silent_node_is_tainted_and_emptied)
     ck_assert_int_ge(deleted_at(c, "patient") - tainted_at, 2000000);
     ck_assert(field_is(c, "v1/pods", "x", "stoic", "metadata.deletionTimestamp", ""));
     ck_assert(!any_node(c, "node.kubernetes.io/not-ready"));
+    /* Once the node is back, a cancellation with the same reason could hide this event. */
+    fake_repeat(renew_n2(c), has_event(c, "TaintManagerEviction", "Marking for deletion Pod x/"));
     /* It comes back: no taint stays. */
     fake_change(c->api, "v1/nodes", "", "n1",
                 "{\"status\":{\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\","
@@ -822,7 +824,6 @@ START_TEST(a_silent_node_is_tainted_and_emptied)
     fake_eventually(!any_node(c, "node.kubernetes.io/unreachable"));
     fake_eventually(has_event(c, "NodeNotReady", "n"));
     fake_eventually(has_event(c, "RegisteredNode", "Registered Node n"));
-    fake_eventually(has_event(c, "TaintManagerEviction", "Marking for deletion Pod x/"));
     cluster_free(c);
 }
 END_TEST
