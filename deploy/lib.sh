@@ -34,13 +34,13 @@ UNPACKED=$ROOT/build/packages  # packages that conflict with installed ones (dep
 BUSYBOX_PROGRAM=$IMAGES/busybox # statically linked, for images
 [[ :$PATH: == *:/usr/sbin:* ]] || PATH+=:/usr/sbin:/sbin # `su` leaves these out
 [[ ! -d $UNPACKED || $PATH == *"$UNPACKED"* ]] || PATH+=:$UNPACKED/usr/sbin:$UNPACKED/usr/bin:$UNPACKED/sbin:$UNPACKED/bin
-NPM_PACKAGE=$ROOT/build/tools/npm.package # on a machine without npm (deploy/unpack-npm)
+NPM_PACKAGE=$ROOT/build/tools/npm.package # on a machine without npm (deploy/dependencies/unpack-npm)
 [[ -n $INSTALLED || $PATH == *"$NPM_PACKAGE"* ]] || PATH+=:$NPM_PACKAGE/usr/bin
 umask 022 # the users in containers must be able to read what goes into images
-# shellcheck source=user.sh
-. "$DEPLOY/user.sh"
-# shellcheck source=supervisor.sh
-. "$DEPLOY/supervisor.sh"
+# shellcheck source=lib/user.sh
+. "$DEPLOY/lib/user.sh"
+# shellcheck source=sandbox/supervisor.sh
+. "$DEPLOY/sandbox/supervisor.sh"
 PKI=$CLUSTER/pki
 HOSTS_DIR=$CLUSTER/hosts
 USER_IMAGES=$CLUSTER/images    # one archive for each image that the user has added, for workers that start later
@@ -83,7 +83,7 @@ SERVICE_CIDR6=fd00:10:96::/112
 SERVICE_LB_CIDR6=fd00:89:1::/112
 PAUSE_IMAGE=skiff.local/pause:1
 HOST_IMAGE=skiff.local/host:1  # of hosts that are containers
-ROUTER=skiff-uplink            # the network namespace of the way out (deploy/uplink)
+ROUTER=skiff-uplink            # the network namespace of the way out (deploy/sandbox/uplink)
 ROUTER_IP=10.89.0.2
 ROUTER_IP6=fd00:89::2
 UPLINK_NET=10.89.2             # between the router and slirp4netns

@@ -3,7 +3,7 @@
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
-    deploy/tools --own-kubectl && deploy/images/build pause busybox dns ingress_controller && exec tests/tools/apart bash "$0" apart
+    deploy/dependencies/tools --own-kubectl && deploy/images/build pause busybox dns ingress_controller && exec tests/tools/apart bash "$0" apart
     exit 1
 fi
 . tests/lib.sh

@@ -97,5 +97,5 @@ if [[ -x $KUBERNETES/kubelet ]]; then
 else
     echo "(Kubernetes is not measured: \`tests/conformance/build servers\` installs it)"
 fi
-deploy/tools && deploy/images/build && tests/tools/apart bash "$0" sandbox || failed=1
+deploy/dependencies/tools && deploy/images/build && tests/tools/apart bash "$0" sandbox || failed=1
 exit $failed

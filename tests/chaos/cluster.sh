@@ -13,7 +13,7 @@ python=(/usr/bin/python3 -B)
 echo "seed $seed, faults for $seconds s: repeat with $0 $seconds $seed"
 
 prepare() { # what needs the network or the compiler
-    deploy/install tests/packages.txt && make -s all build/lib/chaos-clock.so && deploy/tools && deploy/images/build &&
+    deploy/install tests/packages.txt && make -s all build/lib/chaos-clock.so && deploy/dependencies/tools && deploy/images/build &&
         IMAGES_ONLY=1 deploy/example postgresql
 }
 run() { tests/tools/apart "${python[@]}" tests/chaos/cluster/main.py "$seconds" "$seed" "$logs" 2>&1 | tee "$logs/run.log"; }

@@ -48,7 +48,7 @@ as_newcomer() {
 
 # What the README expects of those who use kind and Docker.
 provide_docker_and_kind() {
-    as_root $CLONE/deploy/install deploy/packages-docker.txt && as_root usermod --append --groups docker newcomer || return
+    as_root $CLONE/deploy/install deploy/dependencies/packages-docker.txt && as_root usermod --append --groups docker newcomer || return
     install build/kind/trixie/usr/bin/kind "$root/usr/local/bin/"
     ln -s $CLONE/tests/kind/docker "$root/usr/local/bin/"
     # shellcheck disable=SC2016

@@ -36,7 +36,7 @@ check "two pods on two nodes" kn wait pod/one pod/two --for=condition=Ready --ti
 at() {
     local where=$1
     shift
-    if [ "$where" = outside ]; then deploy/network outside "$@"; else on "$where" "$@"; fi
+    if [ "$where" = outside ]; then deploy/sandbox/network outside "$@"; else on "$where" "$@"; fi
 }
 get() { at "$1" curl -s --connect-timeout "${3:-1}" --max-time $((3 * PATIENCE)) "http://$2/"; } # where, address, seconds to connect
 pods_at() { for _ in $(seq 1 "$3"); do get "$1" "$2"; done | cut -d' ' -f1 | sort -u | xargs; }

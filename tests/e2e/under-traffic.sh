@@ -123,7 +123,7 @@ check "none was refused for longer than a readiness period" short new
 
 # A node, as by pulling its plug.
 there=$(kn get pods -l app=lines --field-selector spec.nodeName=worker-2 -o jsonpath='{range .items[*]}{.metadata.name}|{end}')
-mac_addresses() { { on worker-2 ip -j link show eth0 && deploy/network outside ip -j link show br0; } | jq -r '.[].address'; }
+mac_addresses() { { on worker-2 ip -j link show eth0 && deploy/sandbox/network outside ip -j link show br0; } | jq -r '.[].address'; }
 macs=$(mac_addresses)
 start kept kept "$LINES_IP" 80 16 50
 check "worker-2 is killed" deploy/host-stop --power-off worker-2

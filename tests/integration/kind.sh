@@ -6,7 +6,7 @@
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
-    { deploy/install tests/packages.txt deploy/packages-docker.txt && tests/kind/fetch trixie "${KIND:-trixie}" && tests/tools/helm &&
+    { deploy/install tests/packages.txt deploy/dependencies/packages-docker.txt && tests/kind/fetch trixie "${KIND:-trixie}" && tests/tools/helm &&
         NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox demo; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart "$@"
 fi

@@ -3,7 +3,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 . tests/lib.sh
 [ "${1:-}" = apart ] || exec tests/tools/apart bash "$0" apart
-. deploy/mount-points.sh
+. deploy/sandbox/mount-points.sh
 work=$PWD/build/cluster/checkouts
 mkdir -p "$work"/{a,b}/build/cluster "$work/mnt"
 mount -t tmpfs tmpfs /run || exit 1 # hides the lock of this machine's sandboxes

@@ -30,7 +30,7 @@ machine_with_packages() {
     fi
     mapfile -t names < <(for deb in "${debs[@]}"; do dpkg-deb --field "$deb" Depends; done | sed 's/([^)]*)//g; s/|[^,]*//g; s/ //g' | tr , '\n' | grep -vE '^(skiff|$)')
     deploy/install "${names[@]}" || return
-    deploy/host-rootfs "$work/root" "${names[@]}" && touch "$work"/root/etc/{hostname,hosts,resolv.conf} && cp "${debs[@]}" "$work/root/tmp" &&
+    deploy/hosts/host-rootfs "$work/root" "${names[@]}" && touch "$work"/root/etc/{hostname,hosts,resolv.conf} && cp "${debs[@]}" "$work/root/tmp" &&
         chroot "$work/root" sh -c 'dpkg --install /tmp/*.deb'
 }
 check "they install with Debian's own packages alone" machine_with_packages "${1:-}" || { finish; exit; }

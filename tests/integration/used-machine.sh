@@ -33,7 +33,7 @@ copy_checkout() {
 
 make_laptop() {
     local base=$MACHINES/base packages file
-    mapfile -t packages < <(deploy/packages-for "$(. /etc/os-release && echo "$VERSION_CODENAME")" deploy/packages{,-build,-docker}.txt)
+    mapfile -t packages < <(deploy/dependencies/packages-for "$(. /etc/os-release && echo "$VERSION_CODENAME")" deploy/dependencies/packages{,-build,-docker}.txt)
     prepare_machines "${packages[@]}" apt libpam-modules || return
     for file in "$DOWNLOADS"/{sudo,*systemd*}_*.deb; do
         dpkg-deb --fsys-tarfile "$file" | tar -C "$base" --keep-directory-symlink -xf -

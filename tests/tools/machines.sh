@@ -39,7 +39,7 @@ prepare_machines() {
     local root=$MACHINES/base names
     PACKAGE=$(build_package 1.0) || return
     read -ra names < <(dpkg-deb --field "$PACKAGE" Depends | sed 's/([^)]*)//g; s/|[^,]*//g; s/,/ /g')
-    deploy/host-rootfs "$root" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps "$@" || return
+    deploy/hosts/host-rootfs "$root" "${names[@]}" systemd dbus busybox-static curl iproute2 iptables nftables procps "$@" || return
     systemd-sysusers --root="$root" >/dev/null 2>&1
     mask_units_of_hardware "$root"
     install -D build/tools/kubectl "$root/usr/local/bin/kubectl"

@@ -35,7 +35,7 @@ step_packages() {
     check_fails "make names a missing library" 'Missing libraries: ldns\.' as_user 'make dns'
     check_fails "an unknown package is named" 'does not offer the package no-such-package' as_user 'sudo deploy/install no-such-package'
     check "and nothing was installed" is_unchanged packages
-    check "sudo deploy/install" as_user 'sudo deploy/install deploy/packages-docker.txt' || return
+    check "sudo deploy/install" as_user 'sudo deploy/install deploy/dependencies/packages-docker.txt' || return
     check_equal "it adds the one package that fits, and removes none" '> ii slirp4netns' \
         "$(inventory packages | diff "$WORK/packages" - | awk '/^[<>]/ {print $1, $2, $3}')"
     check_equal "those that conflict are unpacked" 'haproxy libldns-dev' "$(as_user 'xargs <build/packages/list')"

@@ -8,7 +8,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 image=$PWD/build/debian-13-arm64
 if [ "${1:-}" != apart ]; then
-    deploy/install deploy/packages-vm.txt mmdebstrap qemu-system-arm qemu-user-static >&2 || exit 1
+    deploy/install deploy/dependencies/packages-vm.txt mmdebstrap qemu-system-arm qemu-user-static >&2 || exit 1
     if [ -z "${PACKAGE:-}" ]; then
         export PACKAGE=$image/skiff_1.0.0_arm64.deb
         ARCH=arm64 COMPRESSION=1 OUT=$image VERSION=1.0.0 deploy/package/build skiff >&2 || exit 1

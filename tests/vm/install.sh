@@ -10,7 +10,7 @@ image=$PWD/build/debian-13-amd64
 OLDER=1.0.0 NEWER=1.0.1
 package_of() { echo "$image/skiff_$1_amd64.deb"; }
 if [ "${1:-}" != apart ]; then
-    { deploy/install deploy/packages-vm.txt mmdebstrap && deploy/package/prepare skiff && deploy/images/build busybox; } >&2 || exit 1
+    { deploy/install deploy/dependencies/packages-vm.txt mmdebstrap && deploy/package/prepare skiff && deploy/images/build busybox; } >&2 || exit 1
     for version in $OLDER $NEWER; do
         NO_BUILD=1 COMPRESSION=1 OUT=$image VERSION=$version deploy/package/build skiff >&2 || exit 1
     done

@@ -5,7 +5,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 image=$PWD/build/images/vm
 if [ "${1:-}" != apart ]; then
-    [ -e "$image/initrd" ] || { deploy/install deploy/packages-vm.txt && deploy/vm/image; } >&2 || exit 1
+    [ -e "$image/initrd" ] || { deploy/install deploy/dependencies/packages-vm.txt && deploy/vm/image; } >&2 || exit 1
     exec tests/tools/apart bash tests/vm/nat.sh apart
 fi
 share=$(mktemp -d)

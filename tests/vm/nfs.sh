@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.." || exit 1
 image=$PWD/build/debian-13-nfs
 PACKAGE=$image/skiff_1.0.0_amd64.deb
 if [ "${1:-}" != apart ]; then
-    { deploy/install deploy/packages-vm.txt tests/packages.txt && deploy/package/prepare skiff skiff-sandbox &&
+    { deploy/install deploy/dependencies/packages-vm.txt tests/packages.txt && deploy/package/prepare skiff skiff-sandbox &&
         NO_BUILD=1 COMPRESSION=1 OUT=$image VERSION=1.0.0 deploy/package/build skiff &&
         tests/vm/debian-image "$image" "$PACKAGE" nfs-kernel-server; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart "$@"

@@ -5,7 +5,7 @@
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
-    { deploy/install deploy/packages-vm.txt && make -s all && deploy/tools && deploy/images/build && deploy/vm/image; } >&2 || exit 1
+    { deploy/install deploy/dependencies/packages-vm.txt && make -s all && deploy/dependencies/tools && deploy/images/build && deploy/vm/image; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart
 fi
 . tests/tools/cluster.sh

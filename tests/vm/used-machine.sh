@@ -8,10 +8,10 @@ cd "$(dirname "$0")/../.." || exit 1
 image=$PWD/build/debian-13-used
 PACKAGE=$image/skiff_1.0.0_amd64.deb
 if [ "${1:-}" != apart ]; then
-    { deploy/install deploy/packages-vm.txt tests/packages.txt && deploy/package/prepare skiff skiff-sandbox &&
+    { deploy/install deploy/dependencies/packages-vm.txt tests/packages.txt && deploy/package/prepare skiff skiff-sandbox &&
         tests/kind/fetch trixie && NO_BUILD=1 NO_LOAD=1 deploy/node-image/build &&
         NO_BUILD=1 COMPRESSION=1 OUT=$image VERSION=1.0.0 deploy/package/build skiff; } >&2 || exit 1
-    mapfile -t packages < <(deploy/packages-for trixie deploy/packages{,-build,-docker}.txt | sed 's/libcurl4-gnutls-dev/libcurl4-openssl-dev/')
+    mapfile -t packages < <(deploy/dependencies/packages-for trixie deploy/dependencies/packages{,-build,-docker}.txt | sed 's/libcurl4-gnutls-dev/libcurl4-openssl-dev/')
     tests/vm/debian-image "$image" "$PACKAGE" "${packages[@]}" apparmor network-manager >&2 || exit 1
     exec tests/tools/apart bash "$0" apart "$@"
 fi

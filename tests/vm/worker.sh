@@ -6,7 +6,7 @@
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
     # What may have to be fetched: where the cluster stands there is no way out.
-    { deploy/install deploy/packages-vm.txt && make -s all && deploy/tools && deploy/images/build && deploy/vm/image; } >&2 || exit 1
+    { deploy/install deploy/dependencies/packages-vm.txt && make -s all && deploy/dependencies/tools && deploy/images/build && deploy/vm/image; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart
 fi
 . tests/tools/cluster.sh

@@ -133,7 +133,7 @@ class Host:
         self.disk.image.unlink()
         self.disk.create(self.disk.path)
         (self.disk.path / "log").symlink_to(self.logs)
-        run("deploy/host-config", self.name)
+        run("deploy/hosts/host-config", self.name)
         run("umount", self.disk.path)
         self.disk.mounted = self.was_cut = False
 

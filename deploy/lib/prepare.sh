@@ -22,7 +22,7 @@ download() {
     "$DEPLOY/install" "$@"
     [[ -z ${SUDO_UID:-} ]] || local -x npm_config_cache=$IMAGES/npm-cache # not in a home directory
     "${download_more:-true}"
-    "$DEPLOY/tools"
+    "$DEPLOY/dependencies/tools"
     "$DEPLOY/images/build" pause busybox demo
 }
 
@@ -31,7 +31,7 @@ compile_and_download() { { download "$@" >&3 3>&- | compile 3>&-; } 3>&1; }
 install_compiler_and_unpack() { { "$DEPLOY/install" --compiler >&3 3>&- | unpack_early 3>&-; } 3>&1; }
 
 # dpkg keeps only one processor busy. What fails here is tried again, and reported, when it is needed.
-unpack_early() { { "$DEPLOY/unpack-npm" && "$DEPLOY/images/build" --fetch; } &>/dev/null || true; }
+unpack_early() { { "$DEPLOY/dependencies/unpack-npm" && "$DEPLOY/images/build" --fetch; } &>/dev/null || true; }
 
 describe_installation() {
     local total unpacked
@@ -65,7 +65,7 @@ describe_build() {
 
 # prepare_checkout [LIST|PACKAGE...]: with these further Debian packages. Only the compiler and the libraries are installed before compiling.
 prepare_checkout() {
-    . "$DEPLOY/apt.sh" # not in the package
+    . "$DEPLOY/dependencies/apt.sh" # not in the package
     is_first_build=
     [[ -x $RELAY || -n ${NO_BUILD:-} ]] || is_first_build=1
     if [[ -n $is_first_build ]]; then

@@ -1,0 +1,1 @@
+../package/remove-tree.sh
