@@ -167,7 +167,7 @@ unit: unit-tests
 	@tests/unit/run $(UNIT_BINS)
 
 # Programs of other tests.
--include $(wildcard tests/bench/build.mk tests/chaos/*/build.mk tests/integration/*/build.mk)
+-include $(wildcard tests/bench/build.mk tests/chaos/*/build.mk tests/integration/*/*/build.mk)
 
 # --- fuzzing: tests/fuzz/<component>_<thing>.c is one libFuzzer target ----------------------------
 FUZZ_SECONDS ?= 30
@@ -236,7 +236,7 @@ test-all:
 test-debian:
 	@deploy/install tests/packages.txt && tests/debian/run
 test-kind:
-	@tests/integration/kind.sh tutorial settings docker compose cni restart && KIND=sid tests/integration/kind.sh tutorial settings cni && tests/kind/dockerfile
+	@tests/integration/install/kind.sh tutorial settings docker compose cni restart && KIND=sid tests/integration/install/kind.sh tutorial settings cni && tests/kind/dockerfile
 test-upgrade:
 	@tests/upgrade/run $(FROM)
 test-vm:

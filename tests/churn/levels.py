@@ -9,7 +9,7 @@ import os
 import pathlib
 import sys
 
-sys.path.insert(0, "tests/integration")
+sys.path.insert(0, "tests/tools")
 from api_checks import check, finish
 
 MIN_ROUNDS = 16

@@ -23,7 +23,7 @@ top=$PWD
 trap cleanup EXIT
 mkdir -p "$documents_folder"
 
-# What is run by others: here it is only looked at. `make` targets must exist; tests/integration/package.sh installs the package.
+# What is run by others: here it is only looked at. `make` targets must exist; tests/integration/install/package.sh installs the package.
 make() {
     local word
     for word; do
@@ -65,10 +65,10 @@ pages=(README.md docs/{installing,how-it-works,troubleshooting,flow,networking,i
     docs/{extending,api-server,tracing,store,migrating,scheduling,unattended,architecture,compatibility,performance}.md
     docs/{README,monitoring,testing}.md)
 other_pages=(docs/first-application.md docs/sandbox.md
-    docs/{backup,certificates}.md # tests/e2e/operating.sh and tests/integration/machine.sh
+    docs/{backup,certificates}.md # tests/e2e/operating.sh and tests/integration/machines/machine.sh
     docs/{machines,upgrading}.md  # need real machines
-    docs/remote-sites.md          # tests/integration/nat.sh and offline-restart.sh
-    docs/kind.md                  # tests/integration/kind.sh
+    docs/remote-sites.md          # tests/integration/network/nat.sh and offline-restart.sh
+    docs/kind.md                  # tests/integration/install/kind.sh
     docs/sizing.md                # has settings for real machines
     docs/{flags,settings}.md)     # generated; have no commands
 unlisted_pages() { printf '%s\n' docs/*.md | sort | comm -23 - <(printf '%s\n' "${pages[@]}" "${other_pages[@]}" | sort); }

@@ -13,7 +13,7 @@ from pathlib import Path
 
 LIST = Path("tests/lint/fields.txt")
 NOT_ACTING = re.compile(r"tests/|flow/|skiff/|etcd-lite/|cel/|apiserver/(validation|schema|openapi|write/inactive)")
-NOT_PROVING = re.compile(r"tests/(lint|conformance/(validation|apply)|integration/apply|unit/apiserver/(refused|test_(schema|valid|rules|protobuf|apply)))")
+NOT_PROVING = re.compile(r"tests/(lint|conformance/(validation|apply)|integration/api/apply|unit/apiserver/(refused|test_(schema|valid|rules|protobuf|apply)))")
 NOT_STORED = re.compile(r".*(List|Options|Review|Discovery|Metrics|\.Event|\.RangeAllocation|\.ComponentStatus|\.SerializedReference)$|meta\.")
 Field = tuple[str, str, bool]  # name, type, inline
 

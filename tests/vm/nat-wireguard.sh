@@ -2,8 +2,8 @@
 # Pod traffic across NAT, with the real kube-proxy and the kernel's WireGuard. The script publishes what the kubelets would.
 # one and two are control planes in a cloud, and only one has a public address at first. home and desk share a router. shop has another,
 # and the same address as home.
-# shellcheck source=../integration/pod-network/machines.sh
-. "$(dirname "$0")/../integration/pod-network/machines.sh"
+# shellcheck source=../integration/network/pod-network/machines.sh
+. "$(dirname "$0")/../integration/network/pod-network/machines.sh"
 . tests/lib.sh
 . tests/tools/nat.sh
 patch_node() { "${CURL[@]}" -f -o /dev/null -X PATCH -H 'Content-Type: application/merge-patch+json' "$API/api/v1/nodes/$1" -d "$2"; }

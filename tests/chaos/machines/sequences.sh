@@ -3,8 +3,8 @@
 cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 first=${SEED:-$RANDOM}
-steps=$(grep -c '^action_' tests/integration/sequences/actions.sh)
+steps=$(grep -c '^action_' tests/integration/machines/sequences/actions.sh)
 for ((round = 0; round < ${ROUNDS:-4}; round++)); do
-    add_checks_of tests/integration/sequences.sh $((first + round)) "$steps"
+    add_checks_of tests/integration/machines/sequences.sh $((first + round)) "$steps"
 done
 finish

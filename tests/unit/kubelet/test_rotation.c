@@ -1,4 +1,4 @@
-/* When certificates are renewed. tests/integration/node-join.sh tests the rotation itself. */
+/* When certificates are renewed. tests/integration/access/node-join.sh tests the rotation itself. */
 #include <stdlib.h>
 #include <string.h>
 #include "kubelet/certificate/rotation.h"

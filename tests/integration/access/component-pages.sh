@@ -1,0 +1,56 @@
+#!/usr/bin/env bash
+# Health and metrics pages over TLS, as the scheduler and the controller-manager have them: who may read what, certificates, and the TLS flags.
+cd "$(dirname "$0")/../../.." || exit 1
+. tests/lib.sh
+. tests/tools/control-plane.sh
+CP_DIR=$(mktemp -d) CP_PORT=${PORT:-26100} CP_STORE=lite CP_SINGLE=1
+API=https://127.0.0.1:$((CP_PORT + 10)) pages=https://127.0.0.1:$((CP_PORT + 20)) pki=$CP_DIR/pki other=$CP_DIR/other
+trap 'control_plane_stop; rm -rf "$CP_DIR"' EXIT
+control_plane_pki "$pki"
+control_plane_pki "$other"
+printf '%s\n' reader,prometheus,1,system:monitoring plain,jane,2 >"$CP_DIR/tokens"
+CP_APISERVER_FLAGS=(--token-auth-file="$CP_DIR/tokens")
+control_plane_member 0
+control_plane_apiserver 0
+status() { curl -sS --max-time 120 --cacert "$pki/ca.crt" -o /dev/null -w '%{http_code}' "$@"; }
+eventually 30 status -f "$API/readyz"
+cp "$pki"/server.{crt,key} "$CP_DIR"
+"${SCHEDULER_PROGRAM:-build/bin/scheduler}" --kubeconfig="$pki/admin.kubeconfig" --leader-elect=false --bind-address=127.0.0.1 --secure-port=$((CP_PORT + 20)) \
+    --tls-cert-file="$CP_DIR/server.crt" --tls-private-key-file="$CP_DIR/server.key" --client-ca-file="$pki/ca.crt" 2>"$CP_DIR/scheduler.log" &
+CP_PIDS+=($!)
+
+check "health is for anybody" eventually 30 status -f "$pages/readyz"
+check_equal "a connection is kept" 10 "$(status -w '%{num_connects}' -o /dev/null "$pages/livez" "$pages/healthz")"
+check_equal "a body is passed over" 405 "$(status -d text "$pages/healthz")"
+check_equal "metrics are not for anybody" 403 "$(status "$pages/metrics")"
+check_equal "... but for the cluster's certificates" 200 "$(status --cert "$pki/nobody.crt" --key "$pki/nobody.key" "$pages/metrics")"
+check_equal "... not for others" 403 "$(status --cert "$other/admin.crt" --key "$other/admin.key" "$pages/metrics")"
+for pair in reader:200 plain:403 unknown:401; do
+    check_equal "the token '${pair%:*}'" "${pair#*:}" "$(status -H "Authorization: Bearer ${pair%:*}" "$pages/metrics")"
+done
+mv "$other"/server.{crt,key} "$CP_DIR"
+check_equal "a renewed certificate is served" 200 "$(status --cacert "$other/ca.crt" "$pages/healthz")"
+
+echo "-- without --tls-cert-file"
+speaks() { curl -sSk --max-time 120 -o /dev/null -w '%{http_code}' "$@" "$pages/healthz"; }
+port=$((CP_PORT + 20))
+for program in "${SCHEDULER_PROGRAM:-build/bin/scheduler}" "${MANAGER_PROGRAM:-build/bin/controller-manager}"; do
+    name=${program##*/} pages=https://127.0.0.1:$((++port))
+    command=("$program" --kubeconfig="$pki/admin.kubeconfig" --leader-elect=false --bind-address=127.0.0.1 --secure-port="$port")
+    check_fails "$name: an unknown TLS version is refused" 'tls-min-version: unknown tls version' timeout 120 "${command[@]}" --tls-min-version=1.3
+    case $name in
+    *scheduler) flags=(--tls-min-version=VersionTLS13) ;;
+    *) flags=(--tls-cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 --client-ca-file="$pki/ca.crt" --controllers=ttl) ;;
+    esac
+    "${command[@]}" "${flags[@]}" 2>"$CP_DIR/$name.log" &
+    CP_PIDS+=($!)
+    check "$name serves HTTPS" eventually 30 speaks -f
+    check_fails "... and no plain HTTP" '000$' status "${pages/https/http}/metrics"
+    check_equal "... metrics need credentials" 403 "$(status -k "$pages/metrics")"
+    check_equal "... such as a token" 200 "$(status -k -H "Authorization: Bearer reader" "$pages/metrics")"
+    check_equal "... TLS 1.3 works" 200 "$(speaks --tlsv1.3)"
+    check_fails "... what the flags exclude does not" '000$' speaks --tls-max 1.2 --ciphers ECDHE-ECDSA-AES128-GCM-SHA256
+done
+check_equal "a configured cipher suite works" 200 "$(speaks --tls-max 1.2 --ciphers ECDHE-ECDSA-AES256-GCM-SHA384)"
+check_equal "a client certificate works beside the generated one" 200 "$(status -k --cert "$pki/admin.crt" --key "$pki/admin.key" "$pages/metrics")"
+finish

@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# The scheduler allocates ResourceClaims and the controller frees them, on nodes without kubelets (devices.py).
+cd "$(dirname "$0")/../../.." || exit 1
+. tests/lib.sh
+. tests/tools/control-plane.sh
+trap 'control_plane_stop; rm -rf "$CP_DIR"' EXIT
+CP_APISERVER_FLAGS=("--disable-admission-plugins=ServiceAccount,TaintNodesByCondition")
+CP_SINGLE=1 control_plane_start "$(mktemp -d)" "${SKIFF_TEST_PORT:-25720}" || exit 1
+"${BIN:-build/bin}/scheduler" --kubeconfig="$CP_DIR/pki/scheduler.kubeconfig" --leader-elect=false --secure-port=0 2>"$CP_DIR/scheduler.log" &
+CP_PIDS+=($!)
+"${BIN:-build/bin}/controller-manager" --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0 --controllers=resourceclaim-controller,device-taint-eviction-controller \
+    2>"$CP_DIR/controllers.log" &
+CP_PIDS+=($!)
+PYTHONPATH=tests/tools python3 -B tests/integration/controllers/devices.py "$API" "$CP_DIR/pki" || { tail -n 30 "$CP_DIR/scheduler.log"; exit 1; }

@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# The checks of tests/lib.sh fail when they should, and the lint check finds the forms that do not.
+cd "$(dirname "$0")/../../.." || exit 1
+. tests/lib.sh
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+program() { # status, standard output, standard error
+    printf '%s' "${2:-}"
+    printf '%s' "${3:-}" >&2
+    return "$1"
+}
+failing_pipeline() { program 1 | cat; }
+verdict() { # wanted, command...: the command runs in a subshell, so it is not counted
+    local got=false
+    ! ("${@:2}") >/dev/null 2>&1 || got=true
+    check_equal "$1: ${*:2}" "$1" $got
+}
+verdict true fails_with 'is forbidden' program 1 '' 'it is forbidden'
+verdict false fails_with 'is forbidden' program 1 '' 'connection refused'
+verdict false fails_with 'is forbidden' program 0 'it is forbidden'
+verdict false fails_with '' program 1
+verdict false fails_with false
+verdict true not_found program 1 '' 'Error from server (NotFound): pods "a" not found'
+verdict false not_found program 1 '' 'Error from server (NotFound): the server could not find the requested resource'
+verdict false not_found program 127 '' 'kubectl: command not found'
+verdict true prints_nothing program 0 '' 'No resources found'
+verdict false prints_nothing program 0 pod/a
+verdict false prints_nothing program 1
+verdict false prints_nothing failing_pipeline
+verdict true lacks b program 0 a
+verdict false lacks b printf 'a\nb'
+verdict false lacks b program 1 a
+verdict false lacks '(' program 0 a
+
+# The forms are in a data file, where the lint check does not look by itself.
+while read -r kind form; do
+    printf '%b\n' "$form" >"$work/form"
+    case $kind in
+    weak) check_fails "weak: $form" 'form:1: ' tests/lint/assertions.py shell "$work/form" ;;
+    sound) check_empty "sound: $form" tests/lint/assertions.py shell "$work/form" ;;
+    esac
+done <tests/lint/shell-forms.txt
+printf 'static void helper(void)\n{\n    ck_assert(1);\n}\nSTART_TEST(one)\n{\n    helper();\n}\nEND_TEST\nSTART_TEST(two)\n{\n    run();\n}\nEND_TEST\n' >"$work/test.c"
+check_fails "a unit test without an assertion is found" ':10: two asserts nothing' tests/lint/assertions.py unit "$work/test.c"
+check_lacks "one that asserts through a helper is not" ' one ' echo "$LAST_OUTPUT"
+finish

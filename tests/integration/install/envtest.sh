@@ -1,0 +1,94 @@
+#!/usr/bin/env bash
+# The directory of `make envtest`, started with envtest's flags by an ordinary user, in a root that has nothing else.
+cd "$(dirname "$0")/../../.." || exit 1
+. tests/lib.sh
+. tests/tools/kubectl.sh
+. tests/tools/control-plane.sh
+work=$(mktemp -d)
+trap 'control_plane_stop; rm -rf --one-file-system "$work"' EXIT
+root=$work/root assets='/any path:1/envtest'
+mkdir -p "$root"/{proc,tmp,"${assets%/*}"}
+OUT=$root${assets%/*} NO_BUILD=1 NO_ARCHIVE=1 deploy/package/envtest >/dev/null || exit 1
+control_plane_prepare "$root/tmp/cp" "${SKIFF_TEST_PORT:-25820}"
+cp "$CP_DIR"/pki/{server,apiserver}.crt && cp "$CP_DIR"/pki/{server,apiserver}.key
+chown -R 65534 "$root/tmp"
+store=http://127.0.0.1:$CP_PORT pki=/tmp/cp/pki
+bare=(unshare --mount --root="$root" --mount-proc --setuid=65534 --setgid=65534)
+apiserver=("${bare[@]}" "$assets/kube-apiserver" --allow-privileged=true --authorization-mode=RBAC --bind-address=127.0.0.1
+    --client-ca-file="$pki/ca.crt" --disable-admission-plugins=ServiceAccount --etcd-servers="$store" --secure-port="${API##*:}"
+    --service-account-issuer="$API/" --service-account-key-file="$pki/sa.pub" --service-account-signing-key-file="$pki/sa.key"
+    --service-cluster-ip-range=10.0.0.0/24)
+
+start_apiserver() { # --cert-dir, the file in it to trust
+    "${apiserver[@]}" --cert-dir="$1" 2>>"$work/log" &
+    server=$!
+    CP_PIDS+=("$server")
+    eventually 10 curl -sSfo /dev/null --cacert "$root$1/$2" "$API/healthz" || { tail "$work/log" && exit 1; }
+}
+has_exited() { [[ ! -e /proc/$1/exe ]]; }
+
+ln -s "$assets/etcd" "$root/link"
+"${bare[@]}" /link --data-dir=/tmp/store --listen-client-urls="$store" --advertise-client-urls="$store" \
+    --listen-peer-urls=http://127.0.0.1:0 --unsafe-no-fsync=true --log-level=warn --logger=zap --max-txn-ops=1000 2>>"$work/log" &
+CP_PIDS+=($!)
+eventually 10 curl -sSfo /dev/null "$store/health" || { tail "$work/log" && exit 1; }
+check_output "the store serves gRPC" '^OK$' etcdctl --endpoints="$store" --command-timeout=60s put a b
+put_keys() { # how many, in one transaction
+    jq -n --argjson n "$1" '{success: [range($n) | {request_put: {key: "key-\(.)" | @base64}}]}' | curl -sS -d @- "$store/v3/kv/txn"
+}
+check_output "--max-txn-ops allows that many operations" '"succeeded":true' put_keys 1000
+check_output "and no more" 'too many operations' put_keys 1001
+check_output "--log-level=warn logs warnings" '^W.*--logger' cat "$work/log"
+check_lacks "and nothing less severe" '^I' cat "$work/log"
+check_lacks "the help does not make envtest pass --insecure-port" '^ *--insecure-port' "${bare[@]}" "$assets/kube-apiserver" --help
+
+start_apiserver /tmp/new apiserver.crt
+check_equal "a pair is generated in --cert-dir, with a private key" 600 "$(stat -c %a "$root/tmp/new/apiserver.key")"
+control_plane_kill "$server"
+rm "$root/tmp/new/apiserver.crt"
+check_fails "half a pair is not overwritten" 'apiserver.crt is missing' "${apiserver[@]}" --cert-dir=/tmp/new
+check_fails "a wrong SKIFF_ENVTEST_GC is refused" 'must be true or false' env SKIFF_ENVTEST_GC=maybe "${apiserver[@]}" --cert-dir="$pki"
+
+start_apiserver "$pki" ca.crt
+check_equal "no controllers run by default" 0 "$(pgrep -cP "$server")"
+endpoint=$(api_get /api/v1/namespaces/default/endpoints/kubernetes '.subsets[0] | "\(.addresses[0].ip):\(.ports[0].port)"')
+check_output "the Service kubernetes has an endpoint from the start" "^[0-9.]+:${API##*:}$" echo "$endpoint"
+check_equal "also in its EndpointSlice" "$endpoint" \
+    "$(api_get /apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes '"\(.endpoints[0].addresses[0]):\(.ports[0].port)"')"
+# Nothing listens at the webhook's port, and the error names the URL.
+for pair in //check=/check /a//b/=/a/b /a/./b/../c=/a/c /a%2Fb%20=/a/b%20 /../..=/ =/; do
+    api_apply /apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/path "{apiVersion: admissionregistration.k8s.io/v1,
+        kind: ValidatingWebhookConfiguration, metadata: {name: path}, webhooks: [{name: path.skiff.test, sideEffects: None,
+        admissionReviewVersions: [v1], clientConfig: {url: 'https://127.0.0.1:$((CP_PORT + 5))${pair%=*}'},
+        rules: [{apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [secrets]}]}]}"
+    check "the webhook path '${pair%=*}' is called as ${pair#*=}" \
+        eventually 10 fails_with ":$((CP_PORT + 5))${pair#*=}\?timeout.*refused" k create secret generic x --dry-run=server
+done
+control_plane_kill "$server"
+
+SKIFF_ENVTEST_GC=true start_apiserver "$pki" ca.crt
+k create namespace gc >/dev/null
+k -n gc create deployment web --image=web >/dev/null
+k -n gc create -f - >/dev/null <<'END'
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1}}}}
+---
+{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: toys.skiff.test}, spec: {group: skiff.test,
+  scope: Namespaced, names: {kind: Toy, plural: toys}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}
+END
+toys=/apis/skiff.test/v1/namespaces/gc/toys
+eventually 10 api_apply $toys/owner '{apiVersion: skiff.test/v1, kind: Toy, metadata: {name: owner}}'
+check "an object has an owner" api_apply $toys/owned "{apiVersion: skiff.test/v1, kind: Toy, metadata: {name: owned,
+    ownerReferences: [{apiVersion: skiff.test/v1, kind: Toy, name: owner, uid: $(api_get $toys/owner .metadata.uid)}]}}"
+api_status $toys/owner -X DELETE >/dev/null
+comes_to "with SKIFF_ENVTEST_GC it is deleted with its owner" 404 api_status $toys/owned
+check_empty "workload controllers stay off" k -n gc get replicasets,serviceaccounts -o name
+check "a namespace with a claim is deleted" k delete namespace gc --timeout=120s
+controllers=$(pgrep -P "$server") || exit 1
+control_plane_kill "$server"
+check "the controllers exit when the apiserver is killed" eventually 10 has_exited "$controllers"
+
+check_output "skiff test and kubectl work there too" '^node/node-0$' "${bare[@]}" "$assets/skiff" test --nodes=1 -- "$assets/kubectl" get nodes -o name
+mkdir "$work/envtest"
+check_fails "somebody's directory is not replaced" 'not built by Skiff' env OUT="$work" NO_BUILD=1 deploy/package/envtest
+finish

@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# tests/integration/install/kind.sh [STEP...]: the node image under unmodified kind and Docker. `make test-kind` runs all steps, with two releases of kind.
+#   STEP       of: tutorial settings docker cni compose restart; by default the first
+#   KIND=sid   the kind of Debian unstable instead of Debian 13's
+#   DEBUG=1    keeps a cluster that fails, and opens a shell at the end
+[ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
+cd "$(dirname "$0")/../../.." || exit 1
+if [ "${1:-}" != apart ]; then
+    { deploy/install tests/packages.txt deploy/dependencies/packages-docker.txt && tests/kind/fetch trixie "${KIND:-trixie}" && tests/tools/helm &&
+        NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox demo; } >&2 || exit 1
+    exec tests/tools/apart bash "$0" apart "$@"
+fi
+shift
+. tests/lib.sh
+. tests/kind/lib.sh
+. tests/kind/steps.sh
+check "a Docker engine loads the node image" prepare_engine || { finish; exit; }
+for step in "${@:-tutorial}"; do
+    echo "-- $step, with $(kind --version) (after $SECONDS s)"
+    "step_$step" || break
+done
+[ -z "${DEBUG:-}" ] || bash
+finish

@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# Large disks run pods until 5 GiB are left, small ones until Kubernetes' percentages are, and a shortage is named.
+cd "$(dirname "$0")/../../.." || exit 1
+. tests/lib.sh
+. tests/tools/machines.sh
+k() { on one skiff kubectl "$@"; }
+status_lines() { on one skiff status || true; }
+resize() { on one mount -o "remount,size=$2" "$1"; }
+
+{ prepare_machines && new_machine one 192.0.2.10; } >"$MACHINES.log" 2>&1 ||
+    { fail "a machine installs the package" "$(tail -n 20 "$MACHINES.log")"; finish; exit; }
+cat >"$MACHINES/one/root/skiff.yaml" <<'YAML'
+containerd: {root: /images/not/there/yet}
+nodeRegistration:
+  kubeletExtraArgs: {housekeeping-interval: 1s, eviction-pressure-transition-period: 1s}
+YAML
+init() { on one skiff init --config /root/skiff.yaml --disable ingress --timeout $((40 * PATIENCE))s "$@"; }
+for directory in /images /var/lib/kubelet; do on one mount -t tmpfs -o size=40M,X-mount.mkdir none $directory; done
+on one fallocate -l 36M /images/films
+
+check_output "small disks get Kubernetes' thresholds" 'nodefs.available<10%.*imagefs.available<15%' init --dry-run
+check_output "init warns about one that is below" '\[Disk\] /images/not/there/yet has 4 MB free, and pods are evicted below' init --dry-run
+resize /images 1000G
+check_output "each disk has its own threshold" 'nodefs.available<10%.*imagefs.available<5Gi' init --dry-run
+resize /var/lib/kubelet 1000G
+check "init succeeds" init || { finish; exit; }
+check_output "pods may use all but 5 GiB of a large disk" "^(995Gi|$((995 << 20))Ki|$((995 << 30)))\$" \
+    k get node one -o 'jsonpath={.status.allocatable.ephemeral-storage}'
+
+resize /var/lib/kubelet 40M
+on one fallocate -l 37M /var/lib/kubelet/films
+check "status names the node under pressure" eventually_output 20 '^PROBLEM +nodes +DiskPressure on one,' status_lines
+check_output "and the disk" '^PROBLEM +disk +/var/lib/kubelet has [0-3] MB free' status_lines
+resize /var/lib/kubelet 1000G
+check "with room again, it finds nothing wrong" eventually 30 on one skiff status
+finish
