@@ -117,16 +117,16 @@ all: $(addprefix $(BUILD)/bin/,$(COMPONENTS))
 
 # --- how a component is built -------------------------------------------------------------
 # All .c files of its folder (three levels), archived without main.c so that unit tests link them.
-sources = $(wildcard $(1)/*.c $(1)/*/*.c $(1)/*/*/*.c)
+sources = $(sort $(wildcard $(1)/*.c $(1)/*/*.c $(1)/*/*/*.c))
 objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out %/main.c $(wildcard $(1)/tools/*.c),$(call sources,$(1)))) $(GENOBJ_$(1))
 
 # Generated code: a component's own rules stand in <component>/build.mk; it may add to GENOBJ_<component>
 # (objects) and GENHDR_<component> (headers that must exist before its sources are compiled).
 -include $(wildcard $(addsuffix /build.mk,common $(COMPONENTS)))
-include common/system_headers.mk
+include common/system_headers.mk common/version.mk
 
 define component_rules
-$(BUILD)/obj/$(1)/%.o: $(1)/%.c Makefile $$(GENHDR_$(1)) $(PRECOMPILED)
+$(BUILD)/obj/$(1)/%.o: $(1)/%.c Makefile $$(GENHDR_$(1)) $(PRECOMPILED) | $(VERSION_HEADER)
 	$$(MAKE_FOLDER)
 	$$(Q)$$(CC) $$(CFLAGS_all) $$(CFLAGS_$(1)) $(USE_PRECOMPILED) -pipe -MMD -MP -MT $$@ -MF $$(@:.o=.d) -c $$< -o $$@.$$$$$$$$ && mv -f $$@.$$$$$$$$ $$@
 $(BUILD)/lib/$(1).a: $(call objects,$(1))

@@ -7,6 +7,7 @@
 #include "cni/network.h"
 #include "cni/result.h"
 #include "common/base/mem.h"
+#include "skiff_version.h"
 
 enum { INPUT_MAX = 1 << 20 };
 
@@ -82,6 +83,8 @@ static bool run_cni_command(const char *command, char **version, struct error **
 int main(int argc, char **argv)
 {
     const char *command = getenv("CNI_COMMAND");
+    if (argc == 2 && strcmp(argv[1], "--version") == 0)
+        return puts("cni " SKIFF_VERSION) < 0;
     bool help = argc == 2 && strcmp(argv[1], "--help") == 0;
     if (!command || help) {
         fputs(

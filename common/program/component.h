@@ -4,6 +4,7 @@
 #include <stdint.h>
 #include "common/base/buf.h"
 #include "common/base/error.h"
+#include "skiff_version.h" /* generated from the file VERSION */
 
 /* --- flags: --name=value, --name value, --bool, --bool=false; "_" and "-" alike --- */
 enum flag_type {
@@ -100,7 +101,4 @@ void metrics_add_build_info(void);
 /* The page /metrics/slis of a component whose only checks are `ping` and its readiness. */
 void metrics_render_health(struct buf *out, bool ready);
 
-#define KUBERNETES_MINOR   "36"
-#define SKIFF_VERSION      "v1.36.0-skiff.5"
-#define KUBERNETES_VERSION "v1.36.0"
 const char *component_user_agent(const char *component, struct buf *b);

@@ -26,7 +26,7 @@ choose_target() {
     SYSROOT=$ROOT/$BUILD/sysroot BIN=$ROOT/$BUILD/bin TOOLS=$ROOT/$BUILD/tools IMAGES=$ROOT/$BUILD/images
 }
 
-package_version() { echo "${VERSION:-$(sed -n 's/^#define SKIFF_VERSION *"v\(.*\)"/\1/p' "$ROOT/common/program/component.h")}"; }
+package_version() { echo "${VERSION:-$(<"$ROOT/VERSION")}"; }
 
 # find_library SONAME: its path on a machine of the target architecture.
 find_library() {
