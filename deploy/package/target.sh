@@ -6,6 +6,7 @@ ENVTEST_PROGRAMS=(etcd-lite apiserver scheduler controller-manager hollow-nodes 
 NODE_IMAGES=(pause dns ingress_controller)
 SANDBOX_IMAGES=(busybox demo)
 NATIVE_BIN=$BIN
+export LC_ALL=C # the order of files must not depend on the language of whoever builds
 
 # choose_target [ARCHITECTURE]: sets ARCH and TRIPLET. For another architecture than this machine's, CROSS is the prefix of the compiler and
 # binutils, SYSROOT holds Debian's files for it, and BUILD, BIN, TOOLS and IMAGES move to build/ARCH. Otherwise CROSS and SYSROOT are empty.
