@@ -23,6 +23,14 @@ offered_packages() {
 # A repository that does not answer must not stop us: the packages may come from another.
 update_package_lists() { apt-get update -qq || echo "Some package lists could not be updated. Continuing with the others." >&2; }
 
+# record_package DEB ROOT: notes that the package was unpacked there, in the place where image scanners look if there is no dpkg.
+PACKAGE_RECORDS=var/lib/dpkg/status.d
+record_package() {
+    local file=${1##*/}
+    mkdir -p "$2/$PACKAGE_RECORDS"
+    dpkg-deb --field "$1" >"$2/$PACKAGE_RECORDS/${file%%_*}"
+}
+
 # unpack_package PACKAGE DIRECTORY
 unpack_package() (
     work=$(mktemp -d)
@@ -31,5 +39,5 @@ unpack_package() (
     download=(apt-get download -qq -o APT::Sandbox::User=root "$1")
     "${download[@]}" 2>/dev/null || { update_package_lists && "${download[@]}"; } || exit
     mkdir -p "$2"
-    dpkg-deb --extract ./*.deb "$2"
+    dpkg-deb --extract ./*.deb "$2" && record_package ./*.deb "$2"
 )

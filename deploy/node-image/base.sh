@@ -13,7 +13,9 @@ unpack_base() ( # directory, packages
     ln -s usr/{bin,sbin,lib,lib64} "$1"
     for deb in "$1".apt/archives/*.deb; do
         package=${deb##*/}
-        [[ ${package%%_*} =~ $UNNEEDED ]] || dpkg-deb --fsys-tarfile "$deb" | tar -C "$1" --no-same-owner --keep-directory-symlink -xf -
+        [[ ! ${package%%_*} =~ $UNNEEDED ]] || continue
+        record_package "$deb" "$1"
+        dpkg-deb --fsys-tarfile "$deb" | tar -C "$1" --no-same-owner --keep-directory-symlink -xf -
     done
     rm -rf "$1.apt"
 )

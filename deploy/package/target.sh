@@ -60,7 +60,7 @@ libraries_for() {
 }
 
 # bundle_libraries DIRECTORY LICENSES PROGRAM...: copies the loader, the programs' libraries and those in the array LOADED_LATER to
-# DIRECTORY, and their copyright files to LICENSES. It needs ../images/licenses.sh.
+# DIRECTORY, and their copyright files and inventory to LICENSES. It needs ../images/licenses.sh.
 bundle_libraries() {
     local name later=() paths libraries packages
     for name in "${LOADED_LATER[@]}"; do
@@ -70,7 +70,7 @@ bundle_libraries() {
     mapfile -t libraries < <(printf '%s\n' "$paths" "${later[@]}" | sort -u)
     install -D -m 755 -t "$1" "${libraries[@]/#/$SYSROOT}"
     mapfile -t packages < <(packages_of_libraries "${libraries[@]##*/}")
-    copy_copyrights "$2" "${packages[@]}"
+    credit_packages "$2" "${packages[@]}"
 }
 
 # use_own_apt DIRECTORY [RELEASE]: from now on, apt in this shell sees an empty machine of the target architecture, with this machine's
