@@ -3,12 +3,13 @@
 #   make package        three Debian packages in build/ (ARCH=arm64 cross-compiles); make archive: a tar archive for other distributions
 #   make node-image     the image skiff/node for kind and Docker (ARCH=arm64 cross-compiles); make test-kind tests it at length
 #   make envtest        build/envtest for controller-runtime's KUBEBUILDER_ASSETS, and an archive of it
+#   make release        all of these for amd64 and arm64 in build/release, with checksums and an SBOM; make test-release builds it twice
 #   make install        the packages' files without a package manager (DESTDIR=... PREFIX=/usr)
 #   make test           unit tests, linters and the main suites (SUITE='unit e2e-flow' chooses any); make test-all: all suites
 #   make bench          figures beside the peers
 #   make test-vm        virtual machines: as hosts of the sandbox, with the package on Debian 13, and on arm64 (long without KVM)
 #   make test-debian    the README's commands on a bare Debian 12 and 13; unit tests on the other release, and a store of members of both
-#   make test-upgrade   upgrades a sandbox of the previous release, built from the git history (FROM=COMMIT chooses another)
+#   make test-upgrade   upgrades a sandbox of the previous release, built from the git history (FROM=VERSION chooses another)
 #   make conformance    Kubernetes' own conformance tests (FOCUS='sig-cli' chooses; takes long)
 #   make chaos          half an hour of faults for the store and for a whole cluster
 #   make WERROR=1       compiler warnings are errors, as in make test
@@ -208,7 +209,7 @@ CHAOS_SECONDS ?= 1800
 chaos:
 	@tests/chaos/run $(CHAOS_SECONDS) $(SEED)
 
-.PHONY: up down package archive node-image envtest install uninstall test test-all test-kind test-vm test-debian test-upgrade bench conformance clean format
+.PHONY: up down package archive node-image envtest release install uninstall test test-all test-release test-kind test-vm test-debian test-upgrade bench conformance clean format
 up:
 	@deploy/up
 down:
@@ -223,6 +224,8 @@ node-image:
 	@deploy/node-image/build
 envtest:
 	@deploy/package/envtest
+release:
+	@deploy/release/build
 install:
 	@deploy/package/prepare skiff skiff-kubectl skiff-sandbox
 	@deploy/package/files "$(DESTDIR)" "$(PREFIX)"
@@ -237,6 +240,8 @@ test-debian:
 	@deploy/install tests/packages.txt && tests/debian/run
 test-kind:
 	@tests/integration/install/kind.sh tutorial settings docker compose cni restart && KIND=sid tests/integration/install/kind.sh tutorial settings cni && tests/kind/dockerfile
+test-release:
+	@tests/release/run
 test-upgrade:
 	@tests/upgrade/run $(FROM)
 test-vm:

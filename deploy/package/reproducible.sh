@@ -19,11 +19,15 @@ normalize_tree() {
     find "$1" -exec touch --no-dereference --date="@$(((SOURCE_DATE_EPOCH > day ? SOURCE_DATE_EPOCH : day) - ${checksum% *} % day))" {} +
 }
 
+compress() {
+    local level=${COMPRESSION:-6}
+    gzip --no-name "-$((level > 9 ? 9 : level))" "$@"
+}
+
 # pack_tree DIRECTORY: writes a compressed tar archive of it to standard output.
 pack_tree() {
-    local level=${COMPRESSION:-6}
     normalize_tree "$1"
-    tar -C "${1%/*}" --format=gnu --sort=name --owner=0 --group=0 --numeric-owner -cf - "${1##*/}" | gzip --no-name "-$((level > 9 ? 9 : level))"
+    tar -C "${1%/*}" --format=gnu --sort=name --owner=0 --group=0 --numeric-owner -cf - "${1##*/}" | compress
 }
 
 # installed_kibibytes DIRECTORY: as dpkg-gencontrol counts. The result of du depends on the file system.

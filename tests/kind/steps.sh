@@ -114,6 +114,7 @@ run_node() { docker run --detach --name skiff --privileged --publish 127.0.0.1:6
 save_kubeconfig() { docker exec "$1" kubeconfig >"$KUBECONFIG" || { docker logs "$1" && return 1; }; }
 
 step_docker() {
+    check_output "the image reports its version" "Skiff v$(<VERSION)" docker run --rm skiff/node version
     check_fails "without --privileged, the container says what it needs" 'docker run --privileged' docker run --rm skiff/node init
     check "one docker run gives a cluster and its kubeconfig" run_node || return
     check_output "with one node" '^skiff +Ready' kubectl get nodes

@@ -21,6 +21,14 @@ installed_bytes() { dpkg-deb --fsys-tarfile "$1" | wc -c; }
 check_lacks "and none of the sandbox's tools" 'skiff-|busybox|haproxy|runit|jq|openssl|containernetworking| curl' dpkg-deb --field "$node_deb" Depends Recommends
 check_lacks "nor its scripts, its images or kubectl" 'lib/skiff/(deploy|tools|images/(demo|busybox))' dpkg-deb --contents "$node_deb"
 
+. tests/release/lib.sh
+rebuild() (umask 077 && NO_BUILD=1 COMPRESSION=1 OUT=$work/again deploy/package/build skiff && cmp "$node_deb" "$work"/again/*.deb)
+check "a later build has the same bytes" rebuild
+write_sbom() { deploy/release/sbom "${debs[@]}" >"$work/sbom" && deploy/release/validate-sbom "$work/sbom"; }
+check "the packages' SBOM is valid" write_sbom
+check_fails "unlike one with a nameless component" "required property 'name'" deploy/release/validate-sbom <(jq 'del(.components[0].name)' "$work/sbom")
+for deb in "${debs[@]}"; do check_contents "$work/sbom" "$deb" "$work/unpacked"; done
+
 machine_with_packages() {
     local names
     if [ -n "$1" ]; then
