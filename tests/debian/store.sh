@@ -86,7 +86,7 @@ for releases in "HERE THERE" "THERE HERE"; do
     start "$first" 8
     check_joins "a restored one of ${first,,}" 1350 "$second" 9
 
-    # As restore wrote it up to commit cbccf81, with the snapshot at the log's first entry.
+    # As restore wrote it in early builds of 1.36.0-skiff.1, with the snapshot at the log's first entry.
     mkdir "$DIR/m8"
     tar xzf tests/debian/restored-at-index-1.tar.gz -C "$DIR/m8"
     STORE_PROGRAM=${!first} store_start 8 --initial-cluster "$(cluster 8)" --initial-cluster-token restored
