@@ -21,7 +21,7 @@ normalize_tree() {
 
 compress() {
     local level=${COMPRESSION:-6}
-    gzip --no-name "-$((level > 9 ? 9 : level))" "$@"
+    gzip --no-name "-$((level > 9 ? 9 : level))"
 }
 
 # pack_tree DIRECTORY: writes a compressed tar archive of it to standard output.
