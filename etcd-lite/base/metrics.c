@@ -54,14 +54,12 @@ static const struct definition {
 static struct metric *metrics[STORE_METRIC_COUNT];
 
 /* Writes the values of CALL_LABELS, and returns their end. */
-static char *call_labels(const char *path, char out[CALL_LABELS_MAX])
+static char *call_labels(const char *path, enum call_type type, char out[CALL_LABELS_MAX])
 {
-    const char *type = "unary\x1f";
-    if (strcmp(path, STREAM_WATCH) == 0 || strcmp(path, STREAM_LEASE) == 0)
-        type = "bidi_stream\x1f";
-    else if (strcmp(path, "/etcdserverpb.Maintenance/Snapshot") == 0)
-        type = "server_stream\x1f";
-    char *end = stpcpy(stpcpy(out, type), path + 1);
+    static const char *const types[] = {[CALL_UNARY] = "unary\x1f",
+                                        [CALL_SERVER_STREAM] = "server_stream\x1f",
+                                        [CALL_BIDI_STREAM] = "bidi_stream\x1f"};
+    char *end = stpcpy(stpcpy(out, types[type]), path + 1);
     *strchr(out, '/') = '\x1f';
     return end;
 }
@@ -77,7 +75,7 @@ static void register_metrics(void)
     static const char *const streams[] = {STREAM_WATCH, STREAM_LEASE};
     for (size_t i = 0; i < ARRAY_LEN(streams); i++) {
         char labels[CALL_LABELS_MAX];
-        char *end = call_labels(streams[i], labels);
+        char *end = call_labels(streams[i], CALL_BIDI_STREAM, labels);
         metric_add(metrics[STORE_CALLS_STARTED], labels, 0);
         stpcpy(end, "\x1fOK");
         metric_add(metrics[STORE_CALLS_HANDLED], labels, 0);
@@ -121,14 +119,14 @@ void store_metric_record_since(enum store_metric metric, int64_t began_us)
     record(metric, "", seconds_since(began_us));
 }
 
-struct call_metric call_metric_begin(const char *path)
+struct call_metric call_metric_begin(const char *path, enum call_type type)
 {
     if (!path)
         return (struct call_metric){0};
     char labels[CALL_LABELS_MAX];
-    call_labels(path, labels);
+    call_labels(path, type, labels);
     record(STORE_CALLS_STARTED, labels, 1);
-    return (struct call_metric){path, time_monotonic_us()};
+    return (struct call_metric){path, type, time_monotonic_us()};
 }
 
 void call_metric_end(struct call_metric *call, int grpc_code)
@@ -141,7 +139,7 @@ void call_metric_end(struct call_metric *call, int grpc_code)
     if (!call->path)
         return;
     char labels[CALL_LABELS_MAX];
-    char *end = call_labels(call->path, labels);
+    char *end = call_labels(call->path, call->type, labels);
     record(STORE_CALL_SECONDS, labels, seconds_since(call->began_us));
     *end = '\x1f';
     stpcpy(end + 1, (size_t)grpc_code < ARRAY_LEN(codes) ? codes[grpc_code] : "Unknown");

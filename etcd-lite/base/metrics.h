@@ -29,12 +29,14 @@ void store_metric_record_peer(enum store_metric metric, uint64_t member, double 
 /* Observes the time since time_monotonic_us() returned began_us. */
 void store_metric_record_since(enum store_metric metric, int64_t began_us);
 
+enum call_type { CALL_UNARY, CALL_SERVER_STREAM, CALL_BIDI_STREAM };
 /* One client call. Calls through the JSON gateway count under their gRPC method, as in etcd. */
 struct call_metric {
     const char *path; /* static, such as "/etcdserverpb.KV/Range"; NULL if it is not counted */
+    enum call_type type;
     int64_t began_us;
 };
 enum { CALL_CANCELED = 1 }; /* the gRPC code of a call whose client has left */
-struct call_metric call_metric_begin(const char *path);
+struct call_metric call_metric_begin(const char *path, enum call_type type);
 /* Does nothing if the call has already ended. */
 void call_metric_end(struct call_metric *call, int grpc_code);

@@ -1,6 +1,6 @@
-/* The client API of one listen URL: its HTTP routes, and the call (struct call) that lets one
+/* The client API of one listen URL: its HTTP server, and the call (struct call) that lets one
  * handler serve both JSON and gRPC. Answering a call, failing it, or failing to parse it frees it.
- * The handlers stand in gateway_*.c, gRPC's methods in gateway_rpc.c. */
+ * The handlers are defined in gateway_*.c and listed in routes.h. */
 #include "etcd-lite/gateway/gateway.h"
 #include <stdlib.h>
 #include <string.h>
@@ -11,55 +11,6 @@
 #define HTTP_THREADS 2
 
 enum { GRPC_INTERNAL = 13 };
-
-static const struct route {
-    const char *path;
-    gateway_handler *handler; /* POST */
-} routes[] = {
-    {"/v3/kv/range", handle_range},
-    {"/v3/kv/put", handle_put},
-    {"/v3/kv/deleterange", handle_delete_range},
-    {"/v3/kv/txn", handle_txn},
-    {"/v3/kv/compaction", handle_compaction},
-    {"/v3/watch", handle_watch},
-    {"/v3/lease/grant", handle_lease_grant},
-    {"/v3/lease/revoke", handle_lease_revoke},
-    {"/v3/kv/lease/revoke", handle_lease_revoke},
-    {"/v3/lease/keepalive", handle_lease_keep_alive},
-    {"/v3/lease/timetolive", handle_lease_time_to_live},
-    {"/v3/kv/lease/timetolive", handle_lease_time_to_live},
-    {"/v3/lease/leases", handle_lease_leases},
-    {"/v3/kv/lease/leases", handle_lease_leases},
-    {"/v3/maintenance/status", handle_status},
-    {"/v3/maintenance/alarm", handle_alarm},
-    {"/v3/maintenance/defragment", handle_defragment},
-    {"/v3/maintenance/hash", handle_hash_kv},
-    {"/v3/maintenance/hashkv", handle_hash_kv},
-    {"/v3/maintenance/transfer-leadership", handle_move_leader},
-    {"/v3/cluster/member/list", handle_member_list},
-    {"/v3/cluster/member/add", handle_member_add},
-    {"/v3/cluster/member/remove", handle_member_remove},
-    {"/v3/cluster/member/update", handle_member_update},
-    {"/v3/cluster/member/promote", handle_member_promote},
-    {"/v3/maintenance/snapshot", handle_snapshot},
-    {"/v3/auth/status", handle_auth_status},
-    {"/v3/auth/enable", handle_auth_enable},
-    {"/v3/auth/disable", handle_auth_nothing},
-    {"/v3/auth/authenticate", handle_authenticate},
-    {"/v3/auth/user/list", handle_auth_nothing},
-    {"/v3/auth/user/add", handle_auth_add},
-    {"/v3/auth/user/get", handle_auth_user},
-    {"/v3/auth/user/delete", handle_auth_user},
-    {"/v3/auth/user/changepw", handle_auth_user},
-    {"/v3/auth/user/grant", handle_auth_user},
-    {"/v3/auth/user/revoke", handle_auth_user},
-    {"/v3/auth/role/list", handle_auth_nothing},
-    {"/v3/auth/role/add", handle_auth_add},
-    {"/v3/auth/role/get", handle_auth_role},
-    {"/v3/auth/role/delete", handle_auth_role},
-    {"/v3/auth/role/grant", handle_auth_role},
-    {"/v3/auth/role/revoke", handle_auth_role},
-};
 
 void reply_error(struct httpd_request *req, int http_status, int grpc_code, const char *message)
 {
@@ -198,13 +149,11 @@ void call_on_proposed(struct server *s, struct op *op, enum kv_status status)
         call_answer(c, op->result->type, op->result->response);
 }
 
-bool call_refused_by_learner(struct call *c, gateway_handler *handler)
+bool call_refused_by_learner(struct call *c, const struct route *route)
 {
     struct server_status st;
     server_get_status(c->g->server, &st);
-    /* Whether a range may be read here is seen when it is parsed. */
-    if (!st.is_learner || handler == handle_range || handler == handle_status ||
-        handler == handle_snapshot)
+    if (!st.is_learner || route->on_learners)
         return false;
     call_fail(c, KV_NOT_FOR_LEARNER);
     return true;
@@ -232,26 +181,24 @@ bool call_refused_without_leader(struct call *c)
 static void route_request(struct httpd_request *req, void *userdata)
 {
     struct gateway *g = userdata;
-    const char *path = httpd_path(req);
-    for (size_t i = 0; i < ARRAY_LEN(routes) && !g->monitors_only; i++) {
-        if (strcmp(routes[i].path, path) != 0)
-            continue;
-        if (strcmp(httpd_method(req), "POST") != 0) {
-            reply_wrong_method(req);
-            return;
-        }
-        struct call *c = mem_alloc(sizeof(*c));
-        c->g = g;
-        c->req = req;
-        c->metric = call_metric_begin(gateway_rpc_path(routes[i].handler));
-        size_t len;
-        httpd_body(req, &len);
-        store_metric_record(STORE_CLIENT_RECEIVED_BYTES, (double)len);
-        if (!call_refused_without_leader(c) && !call_refused_by_learner(c, routes[i].handler))
-            routes[i].handler(c);
+    const struct route *route = g->monitors_only ? NULL : route_find_json(httpd_path(req));
+    if (!route) {
+        handle_monitor(g->server, req);
         return;
     }
-    handle_monitor(g->server, req);
+    if (strcmp(httpd_method(req), "POST") != 0) {
+        reply_wrong_method(req);
+        return;
+    }
+    struct call *c = mem_alloc(sizeof(*c));
+    c->g = g;
+    c->req = req;
+    c->metric = call_metric_begin(route_json_metric_path(route), route->type);
+    size_t len;
+    httpd_body(req, &len);
+    store_metric_record(STORE_CLIENT_RECEIVED_BYTES, (double)len);
+    if (!call_refused_without_leader(c) && !call_refused_by_learner(c, route))
+        route->handler(c);
 }
 
 static void too_large(struct httpd_request *req, void *userdata)
@@ -272,6 +219,7 @@ static void gateway_free(struct gateway *g)
     pthread_mutex_destroy(&g->lock);
     pthread_mutex_destroy(&g->rpc_lock);
     tls_files_free(g->tls.files);
+    free(g->rpc_methods);
     free(g);
 }
 

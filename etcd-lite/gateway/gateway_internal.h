@@ -5,6 +5,7 @@
 #include "etcd-lite/gateway/front.h"
 #include "etcd-lite/gateway/gateway.h"
 #include "etcd-lite/base/metrics.h"
+#include "etcd-lite/gateway/routes.h"
 #include "etcd-lite/gateway/rpc.h"
 #include "etcd-lite/network/tls_pump.h"
 
@@ -20,6 +21,7 @@ struct gateway {
     struct watch_stream *streams;
     pthread_mutex_t rpc_lock;
     struct rpc_server *rpc; /* NULL until the first gRPC client comes */
+    struct rpc_method *rpc_methods;
     bool rpc_failed;
     atomic_bool stopping;
 };
@@ -61,27 +63,16 @@ void reply_error(struct httpd_request *req, int http_status, int grpc_code, cons
 void reply_not_found(struct httpd_request *req);
 void reply_wrong_method(struct httpd_request *req);
 
-typedef void gateway_handler(struct call *c);
 /* A learner answers what concerns itself, and reads of what it has; etcd's clients go elsewhere
  * with all else. Answers and frees the call when it is refused. */
-bool call_refused_by_learner(struct call *c, gateway_handler *handler);
+bool call_refused_by_learner(struct call *c, const struct route *route);
 /* Whether the client has sent the metadata "hasleader: true". */
 bool call_requires_leader(const struct call *c);
 /* Answers and frees the call if it requires a leader and there is none. */
 bool call_refused_without_leader(struct call *c);
-gateway_handler handle_range, handle_put, handle_delete_range, handle_txn, handle_compaction,
-    handle_watch, handle_lease_grant, handle_lease_revoke, handle_lease_keep_alive,
-    handle_lease_time_to_live, handle_lease_leases, handle_status, handle_alarm, handle_defragment,
-    handle_hash, handle_hash_kv, handle_member_list, handle_member_add, handle_member_remove,
-    handle_member_update, handle_member_promote, handle_move_leader, handle_snapshot,
-    handle_auth_status, handle_auth_nothing, handle_auth_enable, handle_authenticate,
-    handle_auth_user, handle_auth_role, handle_auth_add;
 /* Answers every path outside the API. */
 void handle_monitor(struct server *s, struct httpd_request *req);
 void gateway_end_streams(struct gateway *g);
-void watch_on_gone(struct rpc *r);
 
 /* gateway_rpc.c: takes a plain connection whose client speaks HTTP/2. */
 void gateway_add_rpc(void *gateway, int fd);
-/* The gRPC method that a handler serves; NULL if it serves several. */
-const char *gateway_rpc_path(gateway_handler *handler);

@@ -359,7 +359,7 @@ static void on_call(struct rpc_server *s, struct waiting *w)
     for (size_t i = 0; i < s->o.n_methods && !r->method; i++)
         if (strlen(s->o.methods[i].path) == len && memcmp(s->o.methods[i].path, path, len) == 0)
             r->method = &s->o.methods[i];
-    r->metric = call_metric_begin(r->method ? r->method->path : NULL);
+    r->metric = r->method ? call_metric_begin(r->method->path, r->method->type) : (struct call_metric){0};
     grpc_op close = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER};
     close.data.recv_close_on_server.cancelled = &r->cancelled;
     start_batch(r, &close, 1, &r->closed_tag);

@@ -7,12 +7,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include "common/base/error.h"
+#include "etcd-lite/base/metrics.h"
 
 struct rpc_server;
 struct rpc;
 
 struct rpc_method {
-    const char *path; /* "/etcdserverpb.KV/Range" */
+    const char *path;    /* "/etcdserverpb.KV/Range" */
+    enum call_type type; /* for the metrics */
     /* A message has come (malloc'd, taken). The first is read without being asked for, each further
      * one by rpc_read(). NULL: the client sends no more, or is gone. */
     void (*on_message)(void *userdata, struct rpc *r, char *message, size_t len);
