@@ -9,10 +9,12 @@
 #include "kubelet/pod/pod.h"
 #include "kubelet/stats/stats.h"
 #include "kubelet/metrics.h"
+#include "kubelet/volume/type.h"
 
 static const char *size_limit(const cJSON *volume)
 {
-    const char *limit = json_str(volume, "emptyDir.sizeLimit");
+    const char *field = volume_type_of(volume)->size_limit_field;
+    const char *limit = field ? json_str(volume, field) : NULL;
     return limit && quantity_text_value(limit) > 0 ? limit : NULL;
 }
 
@@ -46,8 +48,8 @@ static char *volume_over(const struct pod_stats *p)
         for (size_t i = 0; limit && i < p->volume_count; i++)
             if (strcmp(p->volumes[i].name, name) == 0 &&
                 p->volumes[i].used > (uint64_t)quantity_text_value(limit))
-                return mem_printf("Usage of EmptyDir volume \"%s\" exceeds the limit \"%s\". ",
-                                  name, limit);
+                return mem_printf("Usage of %s volume \"%s\" exceeds the limit \"%s\". ",
+                                  volume_type_of(v)->eviction_name, name, limit);
     }
     return NULL;
 }

@@ -105,3 +105,17 @@ bool is_mount_point(const char *dir)
     struct stat a, b;
     return stat(dir, &a) == 0 && stat(parent, &b) == 0 && a.st_dev != b.st_dev;
 }
+
+bool mount_tmpfs(const char *dir, int64_t size, struct error **err)
+{
+    if (is_mount_point(dir))
+        return true;
+    char options[64] = "";
+    if (size > 0)
+        snprintf(options, sizeof(options), "size=%lld", (long long)size);
+    if (mount("tmpfs", dir, "tmpfs", 0, options) != 0) {
+        error_set_errno(err, errno, "mount tmpfs on %s", dir);
+        return false;
+    }
+    return true;
+}

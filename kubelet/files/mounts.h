@@ -9,6 +9,8 @@
 char *mount_point_name(const char *dir);
 bool is_mount_point(const char *dir); /* of another file system than its parent's */
 bool mounted_at(const char *dir);
+/* Does nothing if dir is a mount point already. size: in bytes, or 0 for the kernel's default. */
+bool mount_tmpfs(const char *dir, int64_t size, struct error **err);
 /* Gives a bind mount a PersistentVolume's mountOptions. As with mount(8), those that belong to the
  * whole file system have no effect. */
 bool apply_mount_options(const char *dir, const cJSON *options, struct error **err);

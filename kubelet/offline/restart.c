@@ -106,9 +106,8 @@ static void describe_pod(struct pod *p, cJSON *state, cJSON *ingress_uids)
 /* The volume belongs to the pod, so nothing in it is opened for reading. */
 static void copy_to_ingress(struct kubelet *k, const char *uid, const char *text, bool has_changed)
 {
-    cleanup_free char *directory = volumes_pod_dir(&k->volumes, uid);
-    cleanup_free char *path = mem_printf(
-        "%s/volumes/kubernetes.io~empty-dir/" OFFLINE_INGRESS_VOLUME "/pods.json", directory);
+    cleanup_free char *directory = empty_dir_volumes_path(&k->volumes, uid);
+    cleanup_free char *path = mem_printf("%s/" OFFLINE_INGRESS_VOLUME "/pods.json", directory);
     cleanup_error struct error *failure = NULL;
     if ((has_changed || lstat(path, &(struct stat){0}) != 0) &&
         !buf_write_file_atomic(path, text, strlen(text), 0644, &failure))

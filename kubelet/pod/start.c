@@ -390,8 +390,7 @@ bool pod_start_container(struct pod *p, const struct kube_object *o, struct pod_
     if (unstarted)
         cri_remove_container(&k->cri, unstarted, NULL);
 
-    cleanup_free char *pod_dir = volumes_pod_dir(&k->volumes, p->uid);
-    cleanup_free char *empty_dirs = mem_printf("%s/volumes/kubernetes.io~empty-dir", pod_dir);
+    cleanup_free char *empty_dirs = empty_dir_volumes_path(&k->volumes, p->uid);
     downward.empty_dirs = empty_dirs;
     cleanup_env struct env_list services = {0}, env = {0};
     cleanup_mounts struct translate_mounts mounts = {0};

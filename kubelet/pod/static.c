@@ -12,6 +12,7 @@
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "common/json/yaml.h"
+#include "kubelet/volume/type.h"
 #include <dirent.h>
 #include <errno.h>
 #include <gnutls/crypto.h>
@@ -48,26 +49,15 @@ bool is_static_pod(const cJSON *pod)
 /* A static pod must be able to run without the API: nothing of it may come from there. */
 static bool refers_to_api(const cJSON *pod, struct error **err)
 {
-    static const char *const sources[][2] = {
-        {"configMap", "configmaps"},
-        {"secret", "secrets"},
-        {"persistentVolumeClaim", "persistentvolumeclaims"},
-        {"ephemeral", "ephemeral volumes"},
-    };
     const char *what = NULL;
     if (*json_str_or(pod, "spec.serviceAccountName", ""))
         what = "serviceaccounts";
     const cJSON *v, *e;
     cJSON_ArrayForEach(v, json_path(pod, "spec.volumes"))
     {
-        for (size_t i = 0; i < ARRAY_LEN(sources); i++)
-            if (json_get(v, sources[i][0]))
-                what = sources[i][1];
-        cJSON_ArrayForEach(e, json_path(v, "projected.sources"))
-        {
-            if (!json_get(e, "downwardAPI"))
-                what = "configmaps, secrets or tokens";
-        }
+        const char *references = volume_api_references(v);
+        if (references)
+            what = references;
     }
     cleanup_pod_containers struct pod_container_list all = {0};
     pod_containers(pod, &all);

@@ -2,16 +2,14 @@
  * and NFS volumes only their drivers and servers know: a periodic job asks them and keeps the
  * answers, so that no request for statistics waits for one of them. */
 #include "common/json/json.h"
-#include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/strmap.h"
 #include "common/api/volumes.h"
-#include "kubelet/csi/csi.h"
 #include "kubelet/files/mounts.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/stats/stats.h"
-#include "kubelet/volume/nfs.h"
+#include "kubelet/volume/type.h"
 #include <string.h>
 #include <sys/stat.h>
 
@@ -39,41 +37,21 @@ static void free_said_list(struct said *list)
     }
 }
 
-static void ask_driver(struct kubelet *k, const cJSON *pod, const char *volume, const char *dir,
-                       struct said **list)
+static void poll_volume(struct kubelet *k, const struct pod_volume *v,
+                        struct strmap *silent_servers, struct said **list)
 {
-    struct fs_usage usage;
-    cleanup_free char *abnormal = NULL;
-    cleanup_error struct error *failure = NULL;
-    if (!csi_usage(k->volumes.csi, dir, &usage, &abnormal, &failure)) {
-        if (failure)
-            log_debug(1, "No statistics of a volume", "dir", dir, "err", error_message(failure));
+    struct volume_usage usage = {0};
+    bool has_answer = volume_type_of(v->resolved)->poll_usage(v, silent_servers, &usage);
+    cleanup_free char *condition = usage.condition;
+    if (!has_answer)
         return;
-    }
     struct said *s = mem_alloc(sizeof(*s));
-    *s = (struct said){*list, mem_strdup(dir), usage, abnormal != NULL, abnormal && *abnormal};
+    *s = (struct said){*list, mem_strdup(v->dir), usage.fs, condition != NULL,
+                       condition && *condition};
     *list = s;
     if (s->abnormal)
-        kubelet_event(k, pod, NULL, "Warning", "VolumeConditionAbnormal", "Volume %s: %s", volume,
-                      abnormal);
-}
-
-/* silent_servers: those that have timed out in this round, and must not delay it again. */
-static void ask_nfs_server(const cJSON *volume, const char *dir, struct strmap *silent_servers,
-                           struct said **list)
-{
-    const char *server = json_str_or(volume, "nfs.server", "");
-    struct said answer = {.next = *list};
-    cleanup_error struct error *failure = NULL;
-    if (strmap_has(silent_servers, server))
-        return;
-    if (nfs_volume_usage(dir, volume, &answer.usage, &failure)) {
-        answer.dir = mem_strdup(dir);
-        *list = mem_dup(&answer, sizeof answer);
-    } else if (error_is(failure, NFS_TIMEOUT)) {
-        log_warn("No statistics of a volume", "dir", dir, "err", error_message(failure));
-        strmap_add(silent_servers, server);
-    }
+        kubelet_event(k, v->pod, NULL, "Warning", "VolumeConditionAbnormal", "Volume %s: %s",
+                      json_str_or(v->declared, "name", ""), condition);
 }
 
 /* --- the volumes of a pod --- */
@@ -81,11 +59,12 @@ static void ask_nfs_server(const cJSON *volume, const char *dir, struct strmap *
 /* One that is there, with its directory; NULL: it has none of its own. */
 static char *directory_of(struct kubelet *k, const cJSON *pod, const cJSON *volume)
 {
-    if (!volume || json_get(volume, "hostPath") || volume_is_image(volume))
+    const struct volume_type *type = volume_type_of(volume);
+    if (!volume || type->has_no_usage)
         return NULL;
     char *dir = volume_directory(&k->volumes, pod, volume);
     struct stat st;
-    if (dir && (volume_is_nfs(volume) || stat(dir, &st) == 0))
+    if (dir && (type->may_block || stat(dir, &st) == 0))
         return dir;
     free(dir);
     return NULL;
@@ -93,7 +72,7 @@ static char *directory_of(struct kubelet *k, const cJSON *pod, const cJSON *volu
 
 static bool is_polled(const cJSON *volume)
 {
-    return json_get(volume, "csi") || volume_is_nfs(volume);
+    return volume_type_of(volume)->poll_usage != NULL;
 }
 
 static void ask_drivers(struct kubelet *k, const cJSON *pod, struct strmap *silent_servers,
@@ -101,14 +80,14 @@ static void ask_drivers(struct kubelet *k, const cJSON *pod, struct strmap *sile
 {
     const cJSON *v;
     cJSON_ArrayForEach (v, json_path(pod, "spec.volumes")) {
-        if (!volume_is_claim(v) && !is_polled(v))
+        if (!volume_type_of(v)->is_claim && !is_polled(v))
             continue;
         cleanup_json cJSON *volume = volume_resolve(&k->volumes, pod, v, false, NULL);
         cleanup_free char *dir = is_polled(volume) ? directory_of(k, pod, volume) : NULL;
-        if (dir && volume_is_nfs(volume))
-            ask_nfs_server(volume, dir, silent_servers, list);
-        else if (dir)
-            ask_driver(k, pod, json_str_or(v, "name", ""), dir, list);
+        const struct pod_volume subject = {
+            .node = &k->volumes, .pod = pod, .declared = v, .resolved = volume, .dir = dir};
+        if (dir)
+            poll_volume(k, &subject, silent_servers, list);
     }
 }
 
@@ -183,7 +162,7 @@ void volume_stats_collect(struct kubelet *k, unsigned what, struct pod_stats *p)
 {
     const cJSON *pod = p->object->json, *v;
     cJSON_ArrayForEach (v, json_path(pod, "spec.volumes")) {
-        bool own = !volume_is_claim(v) && !is_polled(v);
+        bool own = !volume_type_of(v)->is_claim && !is_polled(v);
         if (!(what & (own ? STATS_DISK : STATS_CLAIMS)))
             continue;
         cleanup_json cJSON *volume = volume_resolve(&k->volumes, pod, v, false, NULL);

@@ -2,15 +2,11 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/volumes.h"
+#include "kubelet/volume/type.h"
 #include "kubelet/volume/volume.h"
 #include <string.h>
 
 #define STEADY_MS 600000 /* what a bound claim is bound to does not change */
-
-bool volume_is_claim(const cJSON *volume)
-{
-    return json_get(volume, "persistentVolumeClaim") || json_get(volume, "ephemeral");
-}
 
 static struct kube_object *bound_claim(const struct volume_node *n, const cJSON *pod, const cJSON *volume, int64_t max_age_ms,
                                        struct error **err)
@@ -37,7 +33,7 @@ static struct kube_object *bound_claim(const struct volume_node *n, const cJSON 
 
 cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON *volume, bool fresh, struct error **err)
 {
-    if (!volume_is_claim(volume))
+    if (!volume_type_of(volume)->is_claim)
         return json_dup(volume);
     int64_t age = fresh ? 1000 : STEADY_MS;
     cleanup_object struct kube_object *claim = bound_claim(n, pod, volume, age, err);
@@ -55,7 +51,6 @@ cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON
         error_setf(err, "error processing PVC %s: PV %s is bound to another claim", claim->key, name);
         return NULL;
     }
-    static const char *const sources[] = {"hostPath", "local", "csi", "nfs"};
     cJSON *out = cJSON_CreateObject();
     json_set_str(out, "name", json_str_or(volume, "name", ""));
     json_set_str(out, VOLUME_PV, pv->name);
@@ -67,10 +62,36 @@ cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON
     json_set(out, VOLUME_ACCESS_MODES, json_dup(json_path(pv->json, "spec.accessModes")));
     if (json_path(pv->json, "spec.mountOptions"))
         json_set(out, VOLUME_MOUNT_OPTIONS, json_dup(json_path(pv->json, "spec.mountOptions")));
-    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
-        const cJSON *source = json_get(json_get(pv->json, "spec"), sources[i]);
-        if (source)
-            json_set(out, sources[i], json_dup(source));
+    for (size_t i = 0; volume_types[i]; i++) {
+        const cJSON *source = json_get(json_get(pv->json, "spec"), volume_types[i]->field);
+        if (source && volume_types[i]->can_be_persistent)
+            json_set(out, volume_types[i]->field, json_dup(source));
     }
     return out;
 }
+
+static const char *claim_references(const cJSON *volume)
+{
+    (void)volume;
+    return "persistentvolumeclaims";
+}
+
+const struct volume_type claim_volume_type = {
+    .field = "persistentVolumeClaim",
+    .is_claim = true,
+    .api_references = claim_references,
+    .needs_refresh = true,
+};
+
+static const char *ephemeral_references(const cJSON *volume)
+{
+    (void)volume;
+    return "ephemeral volumes";
+}
+
+const struct volume_type ephemeral_volume_type = {
+    .field = "ephemeral",
+    .is_claim = true,
+    .api_references = ephemeral_references,
+    .needs_refresh = true,
+};

@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "kubelet/cri/cri.h"
 #include "kubelet/files/mounts.h"
+#include "kubelet/volume/type.h"
 #include "kubelet/volume/volume.h"
 #include <dirent.h>
 #include <errno.h>
@@ -107,11 +108,11 @@ bool image_volume_mounted(const struct volume_node *n, const cJSON *pod, const c
     return n->runtime_mounts_images ? recorded != NULL : is_complete(dir);
 }
 
-bool image_volume_mount(const struct volume_node *n, const cJSON *pod, const char *volume,
-                        const char *subpath, const char *path, struct translate_mounts *out,
-                        struct error **err)
+static bool mount_by_runtime(const struct pod_volume *v, const char *subpath, const char *path,
+                             struct translate_mounts *out, struct error **err)
 {
-    char *image = image_of(n, pod, volume);
+    const char *volume = json_str_or(v->resolved, "name", "");
+    char *image = image_of(v->node, v->pod, volume);
     if (!image) {
         error_setf(err, "the image of volume \"%s\" is not there yet", volume);
         return false;
@@ -155,7 +156,7 @@ bool image_volume_setup(const struct volume_node *n, const cJSON *pod, const cJS
 
 /* --- down --- */
 
-bool image_volumes_teardown(const struct volume_node *n, const char *uid, struct error **err)
+static bool remove_snapshots(const struct volume_node *n, const char *uid, struct error **err)
 {
     cleanup_free char *pod_dir = volumes_pod_dir(n, uid);
     cleanup_free char *records = mem_printf("%s/" RECORDS, pod_dir);
@@ -186,3 +187,14 @@ char **image_volumes_in_use(const struct volume_node *n)
     globfree(&found);
     return images;
 }
+
+/* There is no `setup`: pod/image.c pulls the image and then calls image_volume_setup(). */
+const struct volume_type image_volume_type = {
+    .field = "image",
+    .plugin = "kubernetes.io~image",
+    .always_read_only = true,
+    .keeps_ids = true, /* an overlay cannot be ID-mapped */
+    .mount_by_runtime = mount_by_runtime,
+    .has_no_usage = true,
+    .after_unmount = remove_snapshots,
+};

@@ -12,6 +12,7 @@
 #include "common/linux/remove_tree.h"
 #include "kubelet/files/mounts.h"
 #include "common/linux/disks.h"
+#include "kubelet/volume/type.h"
 #include "kubelet/volume/volume.h"
 #include <dirent.h>
 #include <errno.h>
@@ -57,7 +58,8 @@ static bool make_ours(const char *path, struct error **err)
     return true;
 }
 
-bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSON *volume, bool *mounted, struct error **err)
+/* Binds a local volume's directory to dir. *mounted: it was not before. */
+static bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSON *volume, bool *mounted, struct error **err)
 {
     const char *path = json_str_or(volume, "local.path", "");
     *mounted = false;
@@ -102,6 +104,40 @@ bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSO
     *mounted = true;
     return true;
 }
+
+static bool check_device(const char *path, struct error **err)
+{
+    struct stat st;
+    if (stat(path, &st) == 0 && S_ISBLK(st.st_mode))
+        return true;
+    error_setf(err, "%s is not a block device", path);
+    return false;
+}
+
+static bool setup_local(const struct pod_volume *v, struct error **err)
+{
+    if (json_bool(v->resolved, VOLUME_BLOCK, false))
+        return check_device(json_str_or(v->resolved, "local.path", ""), err);
+    bool mounted;
+    if (!local_volume_setup(v->node, v->dir, v->resolved, &mounted, err))
+        return false;
+    int64_t gid = json_int(v->pod, "spec.securityContext.fsGroup", -1);
+    return !mounted || gid < 0 || json_bool(v->resolved, VOLUME_READONLY, false) ||
+           volume_give_to_group(v->dir, v->pod, gid, err);
+}
+
+static char *device_path(const struct pod_volume *v)
+{
+    return mem_strdup(json_str_or(v->resolved, "local.path", ""));
+}
+
+const struct volume_type local_volume_type = {
+    .field = "local",
+    .plugin = "kubernetes.io~local-volume",
+    .can_be_persistent = true,
+    .setup = setup_local,
+    .device_path = device_path,
+};
 
 /* --- those that we make --- */
 
@@ -148,7 +184,7 @@ static bool is_mounted(const struct volume_node *n, const char *name)
     DIR *d = opendir(pods);
     bool found = false;
     for (struct dirent *e; d && !found && (e = readdir(d));) {
-        cleanup_free char *dir = mem_printf("%s/%s/volumes/kubernetes.io~local-volume/%s", pods, e->d_name, name);
+        cleanup_free char *dir = mem_printf("%s/%s/volumes/%s/%s", pods, e->d_name, local_volume_type.plugin, name);
         found = e->d_name[0] != '.' && access(dir, F_OK) == 0;
     }
     if (d)

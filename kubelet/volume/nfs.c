@@ -1,24 +1,27 @@
-/* Mounts and measures NFS shares. Whether one is mounted is always read from the mount table. */
-#include "kubelet/volume/nfs.h"
+/* NFS volumes. Any system call on a share may block for as long as its server is down, so such
+ * calls are left to child processes with a deadline. Whether a share is mounted is always read from
+ * the mount table. https://kubernetes.io/docs/concepts/storage/volumes/#nfs */
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <stdatomic.h>
+#include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/strmap.h"
 #include "common/base/text.h"
+#include "common/json/json.h"
 #include "common/linux/child.h"
 #include "kubelet/files/mounts.h"
 #include "kubelet/spec/spec.h"
+#include "kubelet/volume/type.h"
+
+/* The reason of the error when the server does not answer in time. */
+#define NFS_TIMEOUT "Timeout"
 
 enum {
     MOUNT_TIMEOUT_MS = 60000,
     USAGE_TIMEOUT_MS = 10000,
     WAITING_MAX = 128, /* half of the threads that sync pods */
 };
-
-bool volume_is_nfs(const cJSON *volume)
-{
-    return json_get(volume, "nfs") != NULL;
-}
 
 /* Returns what child_run() does. */
 static int run_for_share(const cJSON *volume, const char *const *argv, int64_t timeout_ms,
@@ -81,8 +84,10 @@ static bool require_mount(const char *dir, const cJSON *volume, struct error **e
     return false;
 }
 
-bool nfs_volume_setup(const char *dir, const cJSON *volume, struct error **err)
+static bool setup_nfs(const struct pod_volume *v, struct error **err)
 {
+    const char *dir = v->dir;
+    const cJSON *volume = v->resolved;
     if (mounted_at(dir))
         return true;
     cleanup_free char *source = format_source(volume, err), *options = format_options(volume);
@@ -98,8 +103,9 @@ bool nfs_volume_setup(const char *dir, const cJSON *volume, struct error **err)
     return code == 0 && require_mount(dir, volume, err);
 }
 
-bool nfs_volume_usage(const char *dir, const cJSON *volume, struct fs_usage *usage,
-                      struct error **err)
+/* Asks the server how full the share is. Fails if it is not mounted. */
+static bool read_usage(const char *dir, const cJSON *volume, struct fs_usage *usage,
+                       struct error **err)
 {
     cleanup_buf struct buf output = {0};
     if (!require_mount(dir, volume, err) ||
@@ -120,14 +126,49 @@ bool nfs_volume_usage(const char *dir, const cJSON *volume, struct fs_usage *usa
 }
 
 /* A refusal is an answer too: the share may be closed to root and open to the container's user. */
-bool nfs_volume_check(const char *dir, const cJSON *volume, struct error **err)
+static bool check_share(const char *dir, const cJSON *volume, struct error **err)
 {
     struct fs_usage usage;
     cleanup_error struct error *failure = NULL;
-    if (nfs_volume_usage(dir, volume, &usage, &failure))
+    if (read_usage(dir, volume, &usage, &failure))
         return true;
     if (!error_is(failure, NFS_TIMEOUT))
         return require_mount(dir, volume, err);
     error_setf(err, "%s", error_message(failure));
     return false;
 }
+
+/* Fails if a container would hang on the share, or write to the node's disk instead. */
+static char *mount_source(const struct pod_volume *v, struct error **err)
+{
+    return check_share(v->dir, v->resolved, err) ? mem_strdup(v->dir) : NULL;
+}
+
+static bool poll_usage(const struct pod_volume *v, struct strmap *silent_servers,
+                       struct volume_usage *out)
+{
+    const char *server = json_str_or(v->resolved, "nfs.server", "");
+    cleanup_error struct error *failure = NULL;
+    if (strmap_has(silent_servers, server))
+        return false;
+    if (read_usage(v->dir, v->resolved, &out->fs, &failure))
+        return true;
+    if (error_is(failure, NFS_TIMEOUT)) {
+        log_warn("No statistics of a volume", "dir", v->dir, "err", error_message(failure));
+        strmap_add(silent_servers, server);
+    }
+    return false;
+}
+
+const struct volume_type nfs_volume_type = {
+    .field = "nfs",
+    .plugin = "kubernetes.io~nfs",
+    /* One of the pod's PersistentVolumes may have the same name, and be another share. */
+    .inline_directory = "kubernetes.io~nfs-inline",
+    .can_be_persistent = true,
+    .read_only_field = "nfs.readOnly",
+    .setup = setup_nfs,
+    .may_block = true,
+    .mount_source = mount_source,
+    .poll_usage = poll_usage,
+};

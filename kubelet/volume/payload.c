@@ -1,6 +1,7 @@
 /* Collects the files of configMap, secret, downwardAPI and projected volumes in memory. Objects come
  * from the kubelet's cache, and tokens and pod certificates from credential/. Writing the files is
  * left to files/atomic.c. */
+#include "kubelet/volume/payload.h"
 #include "common/base/buf.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -174,19 +175,31 @@ static bool add_projected(const struct volume_node *n, const struct downward_sou
     return true;
 }
 
-bool volume_payload(const struct volume_node *n, const struct downward_source *downward, const cJSON *volume,
-                    int64_t max_age_ms, struct payload *out, struct error **err)
+static unsigned default_mode_of(const cJSON *source)
 {
-    const cJSON *source;
-    if ((source = json_get(volume, "configMap")))
-        return add_object(n, downward->pod, source, false, "name",
-                          (unsigned)json_int(source, "defaultMode", DEFAULT_MODE), max_age_ms, out, err);
-    if ((source = json_get(volume, "secret")))
-        return add_object(n, downward->pod, source, true, "secretName",
-                          (unsigned)json_int(source, "defaultMode", DEFAULT_MODE), max_age_ms, out, err);
-    if ((source = json_get(volume, "downwardAPI")))
-        return add_downward(downward, source, (unsigned)json_int(source, "defaultMode", DEFAULT_MODE), out, err);
-    source = json_get(volume, "projected");
-    return add_projected(n, downward, volume, (unsigned)json_int(source, "defaultMode", DEFAULT_MODE), max_age_ms, out,
-                         err);
+    return (unsigned)json_int(source, "defaultMode", DEFAULT_MODE);
+}
+
+bool payload_of_config_map(const struct pod_volume *v, struct payload *out, struct error **err)
+{
+    const cJSON *source = json_get(v->resolved, "configMap");
+    return add_object(v->node, v->pod, source, false, "name", default_mode_of(source), v->max_age_ms, out, err);
+}
+
+bool payload_of_secret(const struct pod_volume *v, struct payload *out, struct error **err)
+{
+    const cJSON *source = json_get(v->resolved, "secret");
+    return add_object(v->node, v->pod, source, true, "secretName", default_mode_of(source), v->max_age_ms, out, err);
+}
+
+bool payload_of_downward_api(const struct pod_volume *v, struct payload *out, struct error **err)
+{
+    const cJSON *source = json_get(v->resolved, "downwardAPI");
+    return add_downward(v->downward, source, default_mode_of(source), out, err);
+}
+
+bool payload_of_projected(const struct pod_volume *v, struct payload *out, struct error **err)
+{
+    const cJSON *source = json_get(v->resolved, "projected");
+    return add_projected(v->node, v->downward, v->resolved, default_mode_of(source), v->max_age_ms, out, err);
 }

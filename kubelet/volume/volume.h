@@ -43,16 +43,14 @@ const cJSON *volume_find(const cJSON *pod,
 bool image_volume_mounted(const struct volume_node *n, const cJSON *pod, const cJSON *volume);
 bool image_volume_setup(const struct volume_node *n, const cJSON *pod, const cJSON *volume,
                         const char *image, struct error **err);
-/* Has the runtime mount the image, where it does that. subpath: in the image, or NULL. */
-bool image_volume_mount(const struct volume_node *n, const cJSON *pod, const char *volume,
-                        const char *subpath, const char *path, struct translate_mounts *out,
-                        struct error **err);
 /* The ids of images that pods' volumes show, NULL-terminated; the caller frees all. */
 char **image_volumes_in_use(const struct volume_node *n);
 /* Unmounts everything of the pod and removes its directory. */
 bool volumes_teardown(const struct volume_node *n, const char *uid, struct error **err);
 /* "/var/lib/kubelet/pods/<uid>", caller frees. */
 char *volumes_pod_dir(const struct volume_node *n, const char *uid);
+/* The directory that holds the pod's emptyDir volumes. The caller frees it. */
+char *empty_dir_volumes_path(const struct volume_node *n, const char *uid);
 
 /* status.volumesInUse of the node: the directories that the provisioner skiff.dev/local-path has
  * here. */
@@ -63,20 +61,14 @@ void local_volumes_collect(const struct volume_node *n);
 /* --- used by its own parts --- */
 /* Where a resolved volume is on this node, the caller's; NULL: its kind is not known. */
 char *volume_directory(const struct volume_node *n, const cJSON *pod, const cJSON *volume);
-bool volume_is_claim(const cJSON *volume);
 /* A pod's volume as it is mounted: a copy; claims become what their PersistentVolume says, with the
  * members VOLUME_* more. fresh: the API is asked. NULL: not to be had (yet). */
 cJSON *volume_resolve(const struct volume_node *n, const cJSON *pod, const cJSON *volume,
                       bool fresh, struct error **err);
-/* Binds a local volume's directory to dir. *mounted: it was not before. */
-bool local_volume_setup(const struct volume_node *n, const char *dir, const cJSON *volume,
-                        bool *mounted, struct error **err);
 /* disks_check() and disks_remember() with the kubelet's record. */
 bool volume_check_disk(const struct volume_node *n, const char *path, struct error **err);
 void volume_remember_disk(const struct volume_node *n, const char *path);
 bool bind_mounted(const char *from, const char *to);
-/* Lets go of what the pod's images were mounted from. */
-bool image_volumes_teardown(const struct volume_node *n, const char *uid, struct error **err);
 /* The mount option of an emptyDir whose medium is huge pages, caller frees; NULL: the pod does not
  * ask for such pages. */
 char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err);
@@ -86,8 +78,3 @@ char *subpath_bind(const char *volume_dir, const char *subpath, const char *targ
                    bool volume_is_file, struct error **err);
 /* Makes the directories and files at which mounts lie inside those that are of_api. */
 bool nested_mount_points_make(const struct translate_mounts *mounts, struct error **err);
-/* The files of a configMap, secret, downwardAPI or projected volume. */
-struct payload;
-bool volume_payload(const struct volume_node *n, const struct downward_source *downward,
-                    const cJSON *volume, int64_t max_age_ms, struct payload *out,
-                    struct error **err);

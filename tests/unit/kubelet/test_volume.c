@@ -17,6 +17,7 @@
 #include "kubelet/files/atomic.h"
 #include "kubelet/files/mounts.h"
 #include "common/linux/remove_tree.h"
+#include "kubelet/volume/payload.h"
 #include "kubelet/volume/volume.h"
 #include "tests/unit/suite.h"
 
@@ -190,10 +191,11 @@ START_TEST(trust_bundles_of_older_servers)
     struct downward_source d = {.pod = pod};
     cleanup_payload struct payload files = {0};
     cleanup_error struct error *err = NULL;
-    ck_assert(volume_payload(&n, &d, volume, 0, &files, NULL));
+    const struct pod_volume v = {.node = &n, .pod = pod, .resolved = volume, .downward = &d};
+    ck_assert(payload_of_projected(&v, &files, NULL));
     ck_assert_str_eq(files.items[0].data, "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
     color = 'b';
-    ck_assert(!volume_payload(&n, &d, volume, 0, &files, &err));
+    ck_assert(!payload_of_projected(&v, &files, &err));
     ck_assert_str_eq(err->message, "the API server does not serve ClusterTrustBundles");
     object_cache_free(n.objects);
 }

@@ -1,0 +1,59 @@
+/* CSI volumes, inline or persistent. The calls to their drivers are in kubelet/csi/. */
+#include "common/base/log.h"
+#include "common/base/mem.h"
+#include "kubelet/csi/csi.h"
+#include "kubelet/volume/type.h"
+#include "kubelet/volume/volume.h"
+
+static bool setup_csi(const struct pod_volume *v, struct error **err)
+{
+    struct csi *csi = v->node->csi;
+    if (!csi) {
+        error_setf(err, "the volume's source is not supported by this node");
+        return false;
+    }
+    return csi_setup(csi, v->dir, v->pod, v->resolved, err) &&
+           csi_expand(csi, v->dir, v->pod, v->declared, v->resolved, err);
+}
+
+static char *mount_source(const struct pod_volume *v, struct error **err)
+{
+    (void)err;
+    return mem_printf("%s/mount", v->dir);
+}
+
+static char *device_path(const struct pod_volume *v)
+{
+    return csi_device_path(v->dir);
+}
+
+static bool poll_usage(const struct pod_volume *v, struct strmap *silent_servers,
+                       struct volume_usage *out)
+{
+    (void)silent_servers;
+    cleanup_error struct error *failure = NULL;
+    if (csi_usage(v->node->csi, v->dir, &out->fs, &out->condition, &failure))
+        return true;
+    if (failure)
+        log_debug(1, "No statistics of a volume", "dir", v->dir, "err", error_message(failure));
+    return false;
+}
+
+static bool unpublish_volumes(const struct volume_node *n, const char *pod_uid, struct error **err)
+{
+    cleanup_free char *pod_dir = volumes_pod_dir(n, pod_uid);
+    return !n->csi || csi_teardown(n->csi, pod_dir, err);
+}
+
+const struct volume_type csi_volume_type = {
+    .field = "csi",
+    .plugin = "kubernetes.io~csi",
+    .can_be_persistent = true,
+    .driver_field = "csi.driver",
+    .setup = setup_csi,
+    .needs_refresh = true,
+    .mount_source = mount_source,
+    .device_path = device_path,
+    .poll_usage = poll_usage,
+    .before_unmount = unpublish_volumes,
+};

@@ -1,0 +1,118 @@
+/* emptyDir volumes: on the node's disk, in memory or in huge pages.
+ * https://kubernetes.io/docs/concepts/storage/volumes/#emptydir */
+#include <errno.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/api/quantity.h"
+#include "common/base/mem.h"
+#include "common/json/json.h"
+#include "kubelet/files/mounts.h"
+#include "kubelet/volume/type.h"
+#include "kubelet/volume/volume.h"
+
+#define PLUGIN "kubernetes.io~empty-dir"
+
+char *empty_dir_volumes_path(const struct volume_node *n, const char *uid)
+{
+    cleanup_free char *pod_dir = volumes_pod_dir(n, uid);
+    return mem_printf("%s/volumes/" PLUGIN, pod_dir);
+}
+
+/* The medium "HugePages-2Mi" names its page size. "HugePages" means the only size that the pod
+ * requests. */
+char *volume_huge_page_option(const cJSON *pod, const char *medium, struct error **err)
+{
+    const char *named = strncmp(medium, "HugePages-", 10) == 0 ? medium + 10 : NULL;
+    const char *found = NULL;
+    cleanup_pod_containers struct pod_container_list all = {0};
+    pod_containers(pod, &all);
+    for (size_t i = 0; i < all.count; i++) {
+        const cJSON *r;
+        cJSON_ArrayForEach (r, json_path(all.items[i].spec, "resources.requests")) {
+            if (strncmp(r->string, "hugepages-", 10) != 0)
+                continue;
+            const char *size = r->string + 10;
+            if (named && quantity_text_value(size) != quantity_text_value(named))
+                continue;
+            if (found && quantity_text_value(size) != quantity_text_value(found)) {
+                error_setf(
+                    err, "medium: %s can't be used if container requests multiple huge page sizes",
+                    medium);
+                return NULL;
+            }
+            found = size;
+        }
+    }
+    if (!found) {
+        error_setf(
+            err,
+            "medium %s: hugePages storage requested, but there is no resource request for huge pages.",
+            medium);
+        return NULL;
+    }
+    return mem_printf("pagesize=%lld", (long long)quantity_text_value(found));
+}
+
+static bool mount_huge_pages(const char *dir, const cJSON *pod, const char *medium,
+                             struct error **err)
+{
+    cleanup_free char *option = volume_huge_page_option(pod, medium, err);
+    if (!option)
+        return false;
+    if (!is_mount_point(dir) && mount("nodev", dir, "hugetlbfs", 0, option) != 0) {
+        error_set_errno(err, errno, "mount hugetlbfs on %s", dir);
+        return false;
+    }
+    return true;
+}
+
+/* A tmpfs counts as the pod's memory, so the pod's limit and the node's allocatable memory bound
+ * its size too. Returns bytes, or 0 if no bound is known. */
+static int64_t size_in_memory(const struct downward_source *downward, const cJSON *empty_dir)
+{
+    struct pod_resources r;
+    pod_effective_resources(downward->pod, &r);
+    const int64_t bounds[] = {downward->allocatable_memory, r.memory_limit,
+                              quantity_text_value(json_str(empty_dir, "sizeLimit"))};
+    int64_t size = 0;
+    for (size_t i = 0; i < ARRAY_LEN(bounds); i++)
+        if (bounds[i] > 0 && (!size || bounds[i] < size))
+            size = bounds[i];
+    return size;
+}
+
+static bool setup_empty_dir(const struct pod_volume *v, struct error **err)
+{
+    const char *dir = v->dir;
+    const cJSON *pod = v->pod, *source = json_get(v->resolved, "emptyDir");
+    bool fresh = access(dir, F_OK) != 0;
+    if (!make_directories(dir, 0777, err))
+        return false;
+    if (strcmp(json_str_or(source, "medium", ""), "Memory") == 0) {
+        fresh = fresh || !is_mount_point(dir);
+        if (!mount_tmpfs(dir, size_in_memory(v->downward, source), err))
+            return false;
+    } else if (strncmp(json_str_or(source, "medium", ""), "HugePages", 9) == 0) {
+        fresh = fresh || !is_mount_point(dir);
+        if (!mount_huge_pages(dir, pod, json_str(source, "medium"), err))
+            return false;
+    }
+    if (!fresh)
+        return true;
+    if (chmod(dir, 0777) != 0) {
+        error_set_errno(err, errno, "chmod %s", dir);
+        return false;
+    }
+    int64_t gid = json_int(pod, "spec.securityContext.fsGroup", -1);
+    return gid < 0 || apply_fs_group(dir, gid, err);
+}
+
+const struct volume_type empty_dir_volume_type = {
+    .field = "emptyDir",
+    .plugin = PLUGIN,
+    .size_limit_field = "emptyDir.sizeLimit",
+    .eviction_name = "EmptyDir",
+    .setup = setup_empty_dir,
+};
