@@ -193,7 +193,7 @@ static void route_request(struct httpd_request *req, void *userdata)
     struct call *c = mem_alloc(sizeof(*c));
     c->g = g;
     c->req = req;
-    c->metric = call_metric_begin(route_json_metric_path(route), route->type);
+    c->metric = call_metric_begin(route->grpc_path, route->type);
     size_t len;
     httpd_body(req, &len);
     store_metric_record(STORE_CLIENT_RECEIVED_BYTES, (double)len);

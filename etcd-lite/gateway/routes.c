@@ -14,11 +14,3 @@ const struct route *route_find_json(const char *path)
             return &routes[i];
     return NULL;
 }
-
-const char *route_json_metric_path(const struct route *route)
-{
-    for (size_t i = 0; i < route_count; i++)
-        if (&routes[i] != route && routes[i].handler == route->handler)
-            return NULL;
-    return route->grpc_path;
-}

@@ -76,6 +76,3 @@ extern const size_t route_count;
 
 /* Returns NULL if no call has this HTTP path. */
 const struct route *route_find_json(const char *path);
-/* The gRPC method under which the metrics count a JSON call. Returns NULL for routes that share a
- * handler, as most of the Auth service does; their JSON calls are not counted. */
-const char *route_json_metric_path(const struct route *route);
