@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Compares builds of Skiff: the CPU time of the apiserver and the store for each request. The builds take turns, and each figure is a median.
+# Compares builds of Skiff: the CPU time of the apiserver and the store for each request. The builds take turns.
+# Each figure is the median and the range of the rounds. Ranges that overlap show no difference.
 #   BUILDS='DIRECTORY...'   the programs to compare with build/bin; default: a build without the hardening flags
 #   ROUNDS=5
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
@@ -47,10 +48,10 @@ for round in $(seq "${ROUNDS:-5}"); do
         for build in "${builds[@]}"; do measure "$build" "$case" "$round"; done
     done
 done
-printf '%18s' "${CASES[@]}"
-echo "   microseconds of CPU time per request"
+printf '%26s' "${CASES[@]}"
+echo "   microseconds of CPU time per request: median (range)"
 for build in "${builds[@]}"; do
     # shellcheck disable=SC2086
-    for case in "${CASES[@]}"; do printf '%18s' "$(median ${costs[$build $case]})"; done
+    for case in "${CASES[@]}"; do printf '%26s' "$(median_and_range ${costs[$build $case]})"; done
     echo "   $build"
 done

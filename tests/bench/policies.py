@@ -1,4 +1,4 @@
-"""policies.py PKI OURS OUR_PID THEIRS THEIR_PID: rounds of creates without and with the policies take turns; prints their medians."""
+"""policies.py PKI OURS OUR_PID THEIRS THEIR_PID: rounds of creates without and with the policies take turns; prints medians and ranges."""
 import ctypes, statistics, sys, time
 from api_checks import Api, eventually, named
 
@@ -38,6 +38,10 @@ def time_creates(api, pid, judged):
     return (time.clock_gettime(clock.value) - began) / CREATES * 1e6
 
 
+def median_and_range(values):
+    return f"{statistics.median(values):.0f} ({min(values):.0f}..{max(values):.0f})"
+
+
 def measure(name, url, pid):
     api, without, judged = Api(url, sys.argv[1]), [], []
     rule = {"apiGroups": ["apps"], "apiVersions": ["v1"], "resources": ["deployments"], "operations": ["CREATE"]}
@@ -51,11 +55,12 @@ def measure(name, url, pid):
             api.must("POST", f"{GROUP}/validatingadmissionpolicybindings", named(f"p{i}", spec={"policyName": f"p{i}", "validationActions": ["Deny"]}))
         judged.append(time_creates(api, pid, True))
         api.must("DELETE", f"{GROUP}/validatingadmissionpolicybindings")
-    added = statistics.median(x - y for x, y in zip(judged, without))
-    print(f"{name:12} {statistics.median(without):10.0f} {statistics.median(judged):13.0f} {added:7.0f}")
+    added = [x - y for x, y in zip(judged, without)]
+    print(f"{name:12}", *(f"{median_and_range(values):>22}" for values in (without, judged, added)))
     return added
 
 
-print(f"Creating a Deployment, microseconds of the apiserver's processor time\n{'':12} {'no policy':>10} {'ten policies':>13} {'added':>7}")
-share = measure("Skiff", *sys.argv[2:4]) / measure("Kubernetes", *sys.argv[4:6])
-print(f"The policies cost {share:.1%} of what they cost Kubernetes (goal: under 10%)")
+print("Creating a Deployment, microseconds of the apiserver's processor time: median (range)")
+print(f"{'':12} {'no policy':>22} {'ten policies':>22} {'added':>22}")
+ours, theirs = measure("Skiff", *sys.argv[2:4]), statistics.median(measure("Kubernetes", *sys.argv[4:6]))
+print(f"The policies cost {min(ours) / theirs:.1%} to {max(ours) / theirs:.1%} of what they cost Kubernetes (goal: under 10%)")

@@ -2,26 +2,31 @@
 # What it costs that the components report their steps to the flow collector.
 #   spans.sh api     two control planes on loopback, with and without it, take turns under wrk
 #   spans.sh pods    two sandboxes of its own take turns at starting pods
-# Without an argument, both.
+# Without an argument, both. Ranges that overlap show no difference.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 . tests/bench/lib.sh
 ROUNDS=${ROUNDS:-10}
+LOAD_SECONDS=2
 
 # Nanoseconds of processor time that the threads for spans and the collectors have used.
 reporting_time() {
     grep -lsxE 'spans|flow' /proc/[0-9]*/comm /proc/[0-9]*/task/*/comm | sed -E 's|^(/proc/[0-9]+)/comm|\1/task/*/comm|; s|comm$|schedstat|' |
         while read -r pattern; do compgen -G "$pattern"; done | sort -u | xargs -r cat 2>/dev/null | awk '{sum += $1} END {printf "%.0f", sum}'
 }
-row() { printf '%-34s %9s %9s %9s %9s %11s %10s\n' "$@"; }
-# report NAME FILE: its lines are "off|on FIGURE OPERATIONS NANOSECONDS NANOSECONDS-REPORTING".
+row() { printf '  %-12s %30s %30s\n' "$@"; }
+# summarize FILE MODE EXPRESSION: the median and range of an awk expression over the rounds of one mode.
+summarize() {
+    local values
+    mapfile -t values < <(awk -v mode="$2" '$1 == mode {printf "%.1f\n", '"$3"'}' "$1")
+    median_and_range "${values[@]}"
+}
+# report NAME UNIT FILE: its lines are "off|on FIGURE OPERATIONS NANOSECONDS NANOSECONDS-REPORTING".
 report() {
-    local figures
-    read -ra figures < <(awk '{count[$1] += $3; used[$1] += $4; reporting[$1] += $5}
-        END {off = used["off"] / count["off"]; on = used["on"] / count["on"]
-             printf "%.1f %.1f %+.1f%% %.1f%%\n", off / 1000, on / 1000, (on / off - 1) * 100, reporting["on"] / used["on"] * 100}' "$2")
-    # shellcheck disable=SC2046 # one argument for each round
-    row "$1" "$(median $(awk '$1 == "off" {print $2}' "$2"))" "$(median $(awk '$1 == "on" {print $2}' "$2"))" "${figures[@]}"
+    echo "$1"
+    row "$2" "$(summarize "$3" off '$2')" "$(summarize "$3" on '$2')"
+    row "CPU us" "$(summarize "$3" off '$4 / $3 / 1000')" "$(summarize "$3" on '$4 / $3 / 1000')"
+    row "reporting %" "" "$(summarize "$3" on '$5 / $4 * 100')"
 }
 
 api() {
@@ -44,7 +49,7 @@ function request()
   return kind == "create" and wrk.format("POST", base, headers, body) or wrk.format("PUT", base .. "/" .. name, headers, body)
 end
 LUA
-    load() { KIND=$2 ROUND=$3 wrk -t1 -c16 -d2s -s "$work/load.lua" "${url[$1]}" | awk '/requests in/ {n = $1} /Non-2xx/ {n -= $NF} END {print n}'; }
+    load() { KIND=$2 ROUND=$3 wrk -t1 -c16 -d${LOAD_SECONDS}s -s "$work/load.lua" "${url[$1]}" | awk '/requests in/ {n = $1} /Non-2xx/ {n -= $NF} END {print n}'; }
     used() { for pid in ${pids[$1]}; do cat /proc/"$pid"/task/*/schedstat; done | awk '{sum += $1} END {printf "%.0f", sum}'; }
     for mode in off on; do
         CP_DIR=$work/$mode CP_PORT=$((CP_PORT + 20)) API=https://127.0.0.1:$((CP_PORT + 10))
@@ -62,17 +67,17 @@ LUA
         load $mode create 0 >/dev/null
     done
     echo "API with spans off and on: requests/s, and microseconds of processor time per request in API server, store and collector"
-    row "" off/s on/s "off us" "on us" difference reporting
+    row "" "off: median (range)" "on: median (range)"
     for kind in create update get slow; do
         for ((round = 1; round <= ROUNDS; round++)); do
             for mode in $( ((round % 2)) && echo off on || echo on off); do
                 before=$(used "$mode") reporting=$(reporting_time)
                 count=$(load "$mode" $kind "$round")
                 sleep 0.6 # the last batch
-                echo "$mode $count $count $(($(used "$mode") - before)) $(($(reporting_time) - reporting))"
+                echo "$mode $((count / LOAD_SECONDS)) $count $(($(used "$mode") - before)) $(($(reporting_time) - reporting))"
             done
         done >"$work/rounds"
-        report "${kind/slow/update, slowly: nothing is shed}" "$work/rounds"
+        report "${kind/slow/update, slowly: nothing is shed}" requests/s "$work/rounds"
     done
     control_plane_stop 2>/dev/null
     rm -rf "$work"
@@ -123,8 +128,8 @@ pods() {
         done
     done >"$work/rounds"
     echo "Pod start with spans off and on: ms until 30 pods are ready, and microseconds of processor time per pod in the whole sandbox"
-    row "" "off ms" "on ms" "off us" "on us" difference reporting
-    report "30 pods" "$work/rounds"
+    row "" "off: median (range)" "on: median (range)"
+    report "30 pods" ms "$work/rounds"
     for fd in "${ask[@]}"; do exec {fd}>&-; done
     wait
     rm -rf "$work"
