@@ -148,7 +148,7 @@ static bool log_url(struct write *w, const struct log_options *o, struct buf *ur
     cleanup_free char *base = backend_kubelet_url(w->req->storage, node, err);
     if (!base)
         return false;
-    if (query_bool(w->req->http, "skiffSockets")) { /* for `kubectl flow`; see docs/flow.md */
+    if (query_bool(w->req->http, "skiffSockets")) { /* see docs/flow-reference.md */
         buf_printf(url, "%s/podSockets/%s/%s", base, w->ns, w->name);
         return true;
     }

@@ -3,9 +3,9 @@
 #include "flow/client/kinds.h"
 #include "flow/path/query.h"
 
-/* Returns a new diagnosis, in the form that docs/flow.md describes. An object that does not exist
- * has the state "gone". It fails only if the object itself cannot be read; what else is missing is
- * said in the notes. may_fetch allows a GET request to a pod for the path of each route.
+/* Returns a new diagnosis, in the form that docs/flow-reference.md describes. An object that does
+ * not exist has the state "gone". It fails only if the object itself cannot be read; what else is
+ * missing is said in the notes. may_fetch allows a GET request to a pod for the path of each route.
  * Thread-safe. */
 cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *kind,
                 const char *namespace, const char *name, bool may_fetch, struct error **err);
