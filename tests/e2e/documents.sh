@@ -68,6 +68,7 @@ other_pages=(docs/first-application.md docs/sandbox.md
     docs/{backup,certificates}.md # tests/e2e/operating.sh and tests/integration/machines/machine.sh
     docs/{machines,upgrading}.md  # need real machines
     docs/remote-sites.md          # tests/integration/network/nat.sh and offline-restart.sh
+    docs/maintenance.md           # tests/chaos/machines/maintenance.sh
     docs/kind.md                  # tests/integration/install/kind.sh
     docs/sizing.md                # has settings for real machines
     docs/{labels,releases}.md     # tests/lint/labels.py and tests/release/run

@@ -5,8 +5,8 @@
 commands_under() {
     awk -v heading="$1" '
         /^#+ / && !code { on = substr($0, index($0, " ") + 1) == heading; counted = 0 }
-        /^```/ { code = !code; shell = $0 == "```sh"; next }
-        on && code && shell { print; if (!counted++) sections++ }
+        /^ *```/ { code = !code; shell = $1 == "```sh"; margin = index($0, "`"); next }
+        on && code && shell { print substr($0, margin); if (!counted++) sections++ }
         END {
             if (sections == 1) exit
             printf "%d sections of the manual have commands under \"%s\"; expected one\n", sections, heading >"/dev/stderr"
