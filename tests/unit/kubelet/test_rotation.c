@@ -1,4 +1,5 @@
-/* When certificates are renewed. tests/integration/access/node-join.sh tests the rotation itself. */
+/* When certificates are renewed. tests/integration/access/node-join.sh tests the rotation itself.
+ */
 #include <stdlib.h>
 #include <string.h>
 #include "kubelet/certificate/rotation.h"
