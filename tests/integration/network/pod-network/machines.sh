@@ -3,7 +3,7 @@
 # is the router between the links, and runs the apiserver. It knows no route to pods, and every machine checks reverse paths strictly.
 # Link L is 10.L.0.0/24 and fd00:L::/64. Machine number N has the pod ranges 10.244.N.0/24 and fd00:244:N::/64.
 [ -n "${OWN_NETWORK:-}" ] || OWN_NETWORK=1 exec unshare --net --mount --pid --fork --mount-proc --kill-child "$BASH" "$0" "$@"
-cd "$(dirname "$0")/../../.." || exit 1
+cd "$(dirname "${BASH_SOURCE[0]}")/../../../.." || exit 1
 . tests/tools/control-plane.sh
 WORK=$(mktemp -d)
 trap 'control_plane_stop; rm -rf "$WORK"' EXIT
