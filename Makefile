@@ -52,12 +52,14 @@ Q = @echo "  $(if $(filter %.o %.gch,$@),CC,LD)  $@";
 endif
 MAKE_FOLDER = $(if $(wildcard $(@D)),,@mkdir -p $(@D))
 # Libraries besides common, and who uses them.
-LIBRARIES      := cel
+LIBRARIES      := cel cri-client
 USES_apiserver := cel
 USES_scheduler := cel
+USES_kubelet   := cri-client
 
 PKGS_common             := libcjson gnutls yaml-0.1 zlib libnghttp2 libseccomp
 PKGS_cel                := libpcre2-8
+PKGS_cri-client         := grpc_unsecure libprotobuf-c
 PKGS_etcd-lite          := libuv
 PKGS_apiserver          := libpcre2-8 libprotobuf-c libsodium
 PKGS_scheduler          := libpcre2-8
@@ -123,7 +125,7 @@ objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out %/main.c $(wildcard $(1)/
 
 # Generated code: a component's own rules stand in <component>/build.mk; it may add to GENOBJ_<component>
 # (objects) and GENHDR_<component> (headers that must exist before its sources are compiled).
--include $(wildcard $(addsuffix /build.mk,common $(COMPONENTS)))
+-include $(wildcard $(addsuffix /build.mk,common $(LIBRARIES) $(COMPONENTS)))
 include common/system_headers.mk common/version.mk
 
 define component_rules

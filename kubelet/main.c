@@ -22,7 +22,7 @@
 #include "kubelet/certificate/client.h"
 #include "kubelet/certificate/serving.h"
 #include "kubelet/config.h"
-#include "kubelet/cri/rpc.h"
+#include "cri-client/rpc.h"
 #include "kubelet/cri/trial_pod.h"
 #include "kubelet/credential/credential.h"
 #include "kubelet/csi/csi.h"

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include "common/base/buf.h"
 #include "common/base/error.h"
-#include "kubelet/cri/runtime.pb-c.h"
+#include "cri-client/runtime.pb-c.h"
 
 typedef Runtime__V1__PodSandboxConfig cri_sandbox_config;
 typedef Runtime__V1__ContainerConfig cri_container_config;

@@ -5,7 +5,7 @@
 #include <cjson/cJSON.h>
 #include "kubelet/api.h"
 #include "kubelet/cgroup/usage.h"
-#include "kubelet/cri/rpc.h"
+#include "cri-client/rpc.h"
 #include <protobuf-c/protobuf-c.h>
 
 struct csi;

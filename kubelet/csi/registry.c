@@ -11,7 +11,7 @@
 #include "kubelet/csi/csi.pb-c.h"
 #include "kubelet/csi/registration.pb-c.h"
 #include "kubelet/files/atomic.h"
-#include "kubelet/cri/rpc_message.h"
+#include "cri-client/rpc_message.h"
 #include "kubelet/dra/drivers.h"
 #include <dirent.h>
 #include <errno.h>

@@ -15,7 +15,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
-#include "kubelet/cri/rpc_message.h"
+#include "cri-client/rpc_message.h"
 #include "kubelet/dra/dra.pb-c.h"
 
 enum { CALL_TIMEOUT_MS = 45000, WIPE_DELAY_MS = 30000 };

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
-#include "kubelet/cri/rpc_message.h"
+#include "cri-client/rpc_message.h"
 #include "kubelet/cri/rpc_server.h"
 #include "kubelet/devices/allocations.h"
 #include "kubelet/devices/devices.pb-c.h"

@@ -8,7 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
-#include "kubelet/files/logs.h"
+#include "cri-client/logs.h"
 #include "kubelet/pod/pod.h"
 #include "kubelet/server/auth.h"
 #include "kubelet/server/sockets.h"

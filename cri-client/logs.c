@@ -1,7 +1,7 @@
 /* Reads container logs for `kubectl logs`: parses CRI lines, joins partial ones and applies the
  * tail, since and byte limits. A follower blocks its thread on inotify; when the log is rotated
- * (garbage/logs.c) it drains the old file before it turns to the new one. */
-#include "kubelet/files/logs.h"
+ * (kubelet/garbage/logs.c) it drains the old file before it turns to the new one. */
+#include "cri-client/logs.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "kubelet/cri/rpc_message.h"
+#include "cri-client/rpc_message.h"
 #include "common/base/mem.h"
 
 void rpc_pack(const ProtobufCMessage *message, struct buf *out)
@@ -20,7 +20,7 @@ void *rpc_message_call(struct rpc_client *client, const char *method,
     ProtobufCMessage *answer =
         protobuf_c_message_unpack(answer_type, NULL, reply.len, (const uint8_t *)buf_str(&reply));
     if (!answer)
-        error_setf(err, "the driver's answer to %s is malformed", method);
+        error_setf(err, "the server's answer to %s is malformed", method);
     return answer;
 }
 

@@ -2,7 +2,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include "common/base/buf.h"
-#include "kubelet/files/logs.h"
+#include "cri-client/logs.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

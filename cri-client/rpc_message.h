@@ -1,7 +1,7 @@
 /* A gRPC call to a plug-in, with messages of protobuf-c. */
 #pragma once
 #include <protobuf-c/protobuf-c.h>
-#include "kubelet/cri/rpc.h"
+#include "cri-client/rpc.h"
 
 /* Appends the message in its wire format. */
 void rpc_pack(const ProtobufCMessage *message, struct buf *out);

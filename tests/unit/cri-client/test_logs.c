@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include "common/base/buf.h"
 #include "common/base/mem.h"
-#include "kubelet/files/logs.h"
+#include "cri-client/logs.h"
 #include "tests/unit/suite.h"
 
 static bool parse(const char *text, struct log_line *l)
@@ -246,7 +246,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *s = suite_create("kubelet logs");
+    Suite *s = suite_create("container logs");
     TCase *t = tcase_create("all");
     tcase_set_timeout(t, 30);
     tcase_add_test(t, lines);

@@ -1,7 +1,7 @@
 /* The gRPC client for the runtime, for plug-ins and for gRPC probes. Every call blocks its own
  * thread, and waits until its deadline for a server that is not up yet. A client keeps track of one
  * server stream only: the one that rpc_client_stop() cancels. */
-#include "kubelet/cri/rpc.h"
+#include "cri-client/rpc.h"
 #include "common/base/mem.h"
 #include <assert.h>
 #include <grpc/byte_buffer.h>
