@@ -21,7 +21,7 @@
 #   make docs           regenerates docs/flags.md from the programs' own tables
 #   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
 SHELL := /bin/bash
-COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim dns ingress-controller flow skiff sandbox-relay hollow-nodes
+COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim crictl dns ingress-controller flow skiff sandbox-relay hollow-nodes
 
 ifeq ($(SAN),1)
 BUILD := build/san
@@ -56,6 +56,7 @@ LIBRARIES      := cel cri-client
 USES_apiserver := cel
 USES_scheduler := cel
 USES_kubelet   := cri-client
+USES_crictl    := cri-client
 
 PKGS_common             := libcjson gnutls yaml-0.1 zlib libnghttp2 libseccomp
 PKGS_cel                := libpcre2-8
@@ -65,6 +66,7 @@ PKGS_apiserver          := libpcre2-8 libprotobuf-c libsodium
 PKGS_scheduler          := libpcre2-8
 PKGS_controller-manager :=
 PKGS_kubelet            := grpc_unsecure libprotobuf-c libmnl
+PKGS_crictl             := grpc_unsecure libprotobuf-c libpcre2-8
 PKGS_kube-proxy         := libnftables libmnl libnetfilter_conntrack
 PKGS_cni                := libmnl
 PKGS_skiff              := libmnl

@@ -75,6 +75,9 @@ size_t log_filter_feed(struct log_filter *f, const char *data, size_t len, struc
         if ((f->options.since_us && l.time_us < f->options.since_us) ||
             (f->options.stream && (f->options.stream == 2) != l.is_stderr))
             continue;
+        if (f->options.write_stderr && out->len && l.is_stderr != f->is_stderr)
+            return (size_t)(line - data);
+        f->is_stderr = l.is_stderr;
         if (f->options.timestamps && !f->open_line) {
             emit(f, l.timestamp, l.timestamp_len, out);
             if (!f->done)
@@ -230,14 +233,18 @@ static bool pump(struct log_reader *r, int fd, struct log_filter *f, struct buf 
             return n == 0 || errno == EINTR;
         rest->len += (size_t)n;
         rest->data[rest->len] = '\0';
-        cleanup_buf struct buf out = {0};
-        size_t used = log_filter_feed(f, rest->data, rest->len, &out);
+        size_t used = 0, step;
+        do {
+            cleanup_buf struct buf out = {0};
+            used += step = log_filter_feed(f, rest->data + used, rest->len - used, &out);
+            bool apart = f->is_stderr && f->options.write_stderr;
+            if (out.len && !(apart ? f->options.write_stderr : write_out)(userdata, out.data, out.len))
+                return false;
+        } while (step);
         memmove(rest->data, rest->data + used, rest->len - used);
         rest->len -= used;
         if (rest->len > MAX_LINE)
             rest->len = 0;
-        if (out.len && !write_out(userdata, out.data, out.len))
-            return false;
         if (f->done)
             return false;
     }

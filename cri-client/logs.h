@@ -24,6 +24,8 @@ struct log_options {
     int64_t since_us;    /* only lines after this instant; 0: all */
     int64_t limit_bytes; /* -1: no limit */
     int stream;          /* 0: both, 1: stdout, 2: stderr */
+    /* Optional. Takes the container's stderr in place of logs_read()'s write(). */
+    bool (*write_stderr)(void *userdata, const void *p, size_t n);
 };
 /* Turns what a file holds into what a reader gets, piece by piece. Zero-initialized, with options
  * set. */
@@ -32,9 +34,10 @@ struct log_filter {
     int64_t written;
     bool open_line; /* a partial line was written: what follows belongs to it */
     bool done;      /* limit_bytes is reached */
+    bool is_stderr; /* the stream of the last line that was written */
 };
 /* Takes whole lines from data and appends to out; returns the bytes that were used (an incomplete
- * last line waits). */
+ * last line waits). With write_stderr, it stops where out would get lines of both streams. */
 size_t log_filter_feed(struct log_filter *f, const char *data, size_t len, struct buf *out);
 /* Where in the file the last `lines` lines begin. */
 int64_t log_tail_offset(int fd, int64_t lines);

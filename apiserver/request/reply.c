@@ -10,6 +10,7 @@
 #include "apiserver/request/spool.h"
 #include "apiserver/schema/protobuf.h"
 #include "apiserver/storage/shown.h"
+#include "common/json/json_indent.h"
 #include "common/json/yaml.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -83,64 +84,6 @@ void api_annotate(struct api_request *req, const char *key, const char *value)
     if (!req->annotations)
         req->annotations = cJSON_CreateObject();
     json_map_set_str(req->annotations, key, value);
-}
-
-/* Deeper values are printed on one line: their indentation would grow with depth times size. */
-static void begin_line(struct buf *out, size_t depth)
-{
-    enum { DEPTH_MAX = 64 };
-    if (depth > DEPTH_MAX)
-        return;
-    buf_addc(out, '\n');
-    for (size_t d = 0; d < depth; d++)
-        buf_adds(out, "  ");
-}
-
-void json_indent(const char *text, size_t len, struct buf *out)
-{
-    size_t depth = 0;
-    bool in_string = false;
-    for (size_t i = 0; i < len; i++) {
-        char c = text[i];
-        if (in_string) {
-            buf_addc(out, c);
-            if (c == '\\' && i + 1 < len)
-                buf_addc(out, text[++i]);
-            else if (c == '"')
-                in_string = false;
-            continue;
-        }
-        bool empty =
-            i + 1 < len && ((c == '{' && text[i + 1] == '}') || (c == '[' && text[i + 1] == ']'));
-        switch (c) {
-        case '"':
-            in_string = true;
-            buf_addc(out, c);
-            break;
-        case '{':
-        case '[':
-        case ',':
-            buf_addc(out, c);
-            if (empty) {
-                buf_addc(out, text[++i]);
-                break;
-            }
-            depth += c != ',';
-            begin_line(out, depth);
-            break;
-        case '}':
-        case ']':
-            depth -= depth > 0;
-            begin_line(out, depth);
-            buf_addc(out, c);
-            break;
-        case ':':
-            buf_adds(out, ": ");
-            break;
-        default:
-            buf_addc(out, c);
-        }
-    }
 }
 
 /* JSON in the media type that the client asked for; false when it cannot be shown in that one. */

@@ -146,8 +146,6 @@ bool reply_is_plain(const struct api_request *req, size_t len);
 /* Shared bytes, compact JSON. */
 void reply_bytes(struct api_request *req, int status, const char *text, size_t len,
                  void (*release)(void *), void *owner);
-/* Adds Go's MarshalIndent form of compact JSON. */
-void json_indent(const char *text, size_t len, struct buf *out);
 
 /* --- request_info.c --- */
 /* verb for GET of a collection depends on ?watch=; field_selector may name one object. Free with

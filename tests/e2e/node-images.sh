@@ -71,6 +71,14 @@ waiting_is() { [ "$(waiting "$1")" = "$2" ]; }
 pull_failed() { [[ $(waiting "$1") =~ ^(ErrImagePull|ImagePullBackOff)$ ]]; }
 ready() { kn wait "pod/$1" --for=condition=Ready --timeout="${2:-30}s"; }
 
+# --- crictl
+crictl() { on $HOST "$PWD/build/bin/crictl" "$@"; }
+check_fails "crictl pull without credentials" 'level=fatal msg="pulling image: rpc error: .*(401|authorization|no basic auth)' crictl pull $REGISTRY/team/app:1
+check_output "with --creds" '^Image is up to date for sha256:[0-9a-f]{64}$' crictl pull --creds puller:open-sesame $REGISTRY/team/app:1
+check "with --auth" crictl pull --auth "$(printf puller:open-sesame | base64)" $REGISTRY/team/app:2
+check_output "the image has a digest" "^$REGISTRY/team/app +2 +[0-9a-f]{13} +[0-9a-f]{13} " crictl images --digests $REGISTRY/team/app:2
+remove_images
+
 # --- without credentials
 pod anonymous $REGISTRY/team/app:1 IfNotPresent
 # ErrImagePull lasts for a second after each try: it takes a watch to see it.

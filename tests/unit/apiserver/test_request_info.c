@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "tests/unit/apiserver/kinds.h"
+#include "common/json/json_indent.h"
 #include "tests/unit/suite.h"
 
 static const struct {

@@ -244,6 +244,27 @@ START_TEST(mutations)
 }
 END_TEST
 
+static bool refuse_write(void *userdata, const void *p, size_t n)
+{
+    (void)userdata, (void)p, (void)n;
+    return false;
+}
+
+START_TEST(streams_apart)
+{
+    const char *text = "2026-01-01T00:00:01Z stdout F one\n2026-01-01T00:00:02Z stdout F two\n"
+                       "2026-01-01T00:00:03Z stderr F three\n";
+    struct log_filter f = {.options = {.tail_lines = -1, .limit_bytes = -1, .write_stderr = refuse_write}};
+    cleanup_buf struct buf out = {0}, errors = {0};
+    text += log_filter_feed(&f, text, strlen(text), &out);
+    ck_assert_str_eq(buf_str(&out), "one\ntwo\n");
+    ck_assert(!f.is_stderr);
+    ck_assert_uint_eq(log_filter_feed(&f, text, strlen(text), &errors), strlen(text));
+    ck_assert_str_eq(buf_str(&errors), "three\n");
+    ck_assert(f.is_stderr);
+}
+END_TEST
+
 int main(void)
 {
     Suite *s = suite_create("container logs");
@@ -251,6 +272,7 @@ int main(void)
     tcase_set_timeout(t, 30);
     tcase_add_test(t, lines);
     tcase_add_test(t, options);
+    tcase_add_test(t, streams_apart);
     tcase_add_test(t, tail);
     tcase_add_test(t, following);
     tcase_add_test(t, mutations);

@@ -1,0 +1,1 @@
+GENHDR_crictl := $(GENHDR_cri-client)
