@@ -33,6 +33,8 @@ struct kubelet {
     struct device_plugins *device_plugins; /* these two may be NULL */
     struct allocations *allocations;
     struct pool *pulls; /* limits how many images are pulled at once; NULL: no limit */
+    struct bundled_images *bundled_images; /* NULL: none */
+    const char *sandbox_image;             /* NULL: not known */
     int64_t allocatable_cpu_milli, allocatable_memory, allocatable_ephemeral;
     int64_t max_pods, pod_max_pids; /* pids: -1 for no limit */
     uint32_t ids_per_pod;           /* in a pod's user namespace */

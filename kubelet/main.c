@@ -23,6 +23,7 @@
 #include "kubelet/certificate/serving.h"
 #include "kubelet/config.h"
 #include "cri-client/rpc.h"
+#include "kubelet/cri/bundled_images.h"
 #include "kubelet/cri/trial_pod.h"
 #include "kubelet/credential/credential.h"
 #include "kubelet/csi/csi.h"
@@ -58,7 +59,7 @@ static struct {
     char *kubeconfig, *hostname, *node_ip, *runtime, *root_dir, *cert_file, *key_file, *client_ca, *cgroup_root,
         *cgroup_driver, *pause_image, *labels, *system_reserved, *kube_reserved, *cluster_dns, *cluster_domain,
         *cni_conf_dir, *cni_bin_dir, *wait_for_policy, *address, *resolv_conf, *resolver_dir, *manifests, *config, *cert_dir, *healthz_address, *taints,
-        *provider_id, *api_servers_file, *bootstrap_kubeconfig, *pinned_images;
+        *provider_id, *api_servers_file, *bootstrap_kubeconfig, *pinned_images, *bundled_images;
     char *public_address;
     bool behind_nat, offline_restart;
     bool rotate_certificates, rotate_server_certificates;
@@ -211,6 +212,8 @@ static const struct flag flag_table[] = {
     {"keep-imported-images", FLAG_BOOL, &flags.garbage.keep_imported,
      "Never garbage collect images that were imported from an archive and cannot be pulled again"},
     {"pinned-images", FLAG_STRINGS, &flags.pinned_images, "Images that are never garbage collected: name,..."},
+    {"bundled-images", FLAG_STRINGS, &flags.bundled_images,
+     "Images that are never pulled; when one is missing, the skiff command beside the kubelet imports it: name:tag,..."},
     {"image-credential-provider-config", FLAG_STRING, &flags.provider_config,
      "CredentialProviderConfig file: which plugins provide credentials for which images"},
     {"image-credential-provider-bin-dir", FLAG_STRING, &flags.provider_bin_dir,
@@ -638,6 +641,8 @@ static bool run_kubelet(struct error **err)
     k.pool = pool_new(256);
     if (flags.serialize_pulls || flags.max_parallel_pulls)
         k.pulls = pool_new(flags.serialize_pulls ? 1 : (unsigned)flags.max_parallel_pulls);
+    k.bundled_images = bundled_images_new(flags.bundled_images, NULL);
+    k.sandbox_image = flags.pause_image;
     k.objects = object_cache_new(&k.api);
     if (strcmp(flags.wait_for_policy, "false") != 0)
         k.policy_gate = policy_gate_new(&k.api, k.pool, pods_need_kube_proxy);

@@ -7,6 +7,7 @@
 #include "common/trace/span_step.h"
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
+#include "kubelet/cri/bundled_images.h"
 #include "kubelet/files/node_resolver.h"
 #include "kubelet/files/resolv.h"
 #include "kubelet/metrics.h"
@@ -79,11 +80,20 @@ bool pod_user_namespace(struct pod *p, const cJSON *pod, struct id_range *users,
     return json_bool(pod, "spec.hostUsers", true) || user_namespace_ensure(&options, p->uid, users, err);
 }
 
+/* The runtime would try to pull it. */
+static bool ensure_sandbox_image(struct kubelet *k, struct error **err)
+{
+    if (!bundled_images_include(k->bundled_images, k->sandbox_image))
+        return true;
+    cleanup_free char *id = bundled_images_ensure(k->bundled_images, &k->cri, k->sandbox_image, err);
+    return id != NULL;
+}
+
 static bool run_sandbox(struct pod *p, const cJSON *pod, struct arena *a, cri_sandbox_config *config, struct error **err)
 {
     cleanup_free char *handler = runtime_handler_choose(p->kubelet, pod, err), *id = NULL;
     struct id_range users;
-    if (!handler || !pod_user_namespace(p, pod, &users, err))
+    if (!handler || !pod_user_namespace(p, pod, &users, err) || !ensure_sandbox_image(p->kubelet, err))
         return false;
     translate_sandbox_users(a, users, config);
     return cri_run_sandbox(&p->kubelet->cri, config, handler, &id, err);

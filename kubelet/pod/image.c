@@ -7,6 +7,7 @@
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
 #include "kubelet/credential/credential.h"
+#include "kubelet/cri/bundled_images.h"
 #include "kubelet/pod/pod.h"
 #include <ctype.h>
 #include <string.h>
@@ -122,6 +123,7 @@ static void set_found(struct image_state *s, const char *ref)
 struct pull {
     struct pod *pod;
     char *container, *volume, *image, *shown; /* shown: as the pod names it */
+    bool bundled;                             /* imported instead of pulled */
 };
 
 static void record_pull_event(struct pull *j, const char *type, const char *reason,
@@ -147,6 +149,28 @@ static char *explain_failure(const char *error)
     return mem_strdup(error);
 }
 
+/* Returns the image's ID, which the caller frees. */
+static char *pull_from_registry(struct pod *p, const cJSON *pod, const char *image, struct error **err)
+{
+    cleanup_arena struct arena a = {0};
+    struct credentials credentials = {0};
+    find_credentials(p, pod, image, &a, &credentials);
+    cri_sandbox_config *sandbox = translate_sandbox(&a, &p->kubelet->translate, pod, 0, "");
+    struct error *failure = NULL;
+    char *ref = NULL;
+    bool ok = false;
+    size_t tries = 0;
+    do { /* without credentials once, with each of them otherwise */
+        error_free(failure);
+        failure = NULL;
+        cri_auth *auth = credentials.count ? credentials.items[tries] : NULL;
+        ok = cri_pull_image(&p->kubelet->cri, image, auth, sandbox, &ref, &failure);
+    } while (!ok && ++tries < credentials.count);
+    if (!ok)
+        error_move(err, failure);
+    return ref;
+}
+
 static void pull_image(void *arg)
 {
     struct pull *j = arg;
@@ -156,23 +180,13 @@ static void pull_image(void *arg)
     pthread_mutex_unlock(&p->lock);
     struct step *step = pod_step_begin(p);
     int64_t pull_began_us = time_monotonic_us();
-    cleanup_free char *pulling = mem_printf("Pulling image \"%s\"", j->shown);
+    cleanup_free char *pulling = mem_printf("Pulling image \"%s\"%s", j->shown, j->bundled ? " from Skiff's own files" : "");
     record_pull_event(j, "Normal", "Pulling", pulling);
-    cleanup_arena struct arena a = {0};
-    struct credentials credentials = {0};
-    find_credentials(p, o->json, j->image, &a, &credentials);
-    cri_sandbox_config *sandbox = translate_sandbox(&a, &p->kubelet->translate, o->json, 0, "");
     int64_t started = time_monotonic_ms();
     cleanup_error struct error *failure = NULL;
-    cleanup_free char *ref = NULL;
-    bool ok = false;
-    size_t tries = 0;
-    do { /* without credentials once, with each of them otherwise */
-        error_free(failure);
-        failure = NULL;
-        cri_auth *auth = credentials.count ? credentials.items[tries] : NULL;
-        ok = cri_pull_image(&p->kubelet->cri, j->image, auth, sandbox, &ref, &failure);
-    } while (!ok && ++tries < credentials.count);
+    cleanup_free char *ref = j->bundled ? bundled_images_ensure(p->kubelet->bundled_images, &p->kubelet->cri, j->image, &failure)
+                                        : pull_from_registry(p, o->json, j->image, &failure);
+    bool ok = !failure;
     double seconds = (double)(time_monotonic_ms() - started) / 1000;
     cleanup_free char *why = ok ? NULL : explain_failure(error_message(failure));
     cleanup_free char *told =
@@ -263,7 +277,8 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
         return false;
     }
     cleanup_free char *image = with_tag(shown);
-    if (strcmp(policy, "Always") != 0 || (offline_is_active() && pod_has_run(o->json))) {
+    bool bundled = bundled_images_include(p->kubelet->bundled_images, image);
+    if (bundled || strcmp(policy, "Always") != 0 || (offline_is_active() && pod_has_run(o->json))) {
         cleanup_free char *ref = NULL;
         cleanup_error struct error *failure = NULL;
         if (!cri_image_status(&p->kubelet->cri, image, &ref, &failure)) {
@@ -282,7 +297,7 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
                           "Container image \"%s\" already present on machine", shown);
             return true;
         }
-        if (strcmp(policy, "Never") == 0) {
+        if (!bundled && strcmp(policy, "Never") == 0) {
             cleanup_free char *message =
                 mem_printf("Container image \"%s\" is not present with pull policy of Never", shown);
             image_fails(p, o, s, path, "ErrImageNeverPull", message);
@@ -298,10 +313,11 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     j->volume = mem_strdup(u->volume);
     j->image = mem_strdup(image);
     j->shown = mem_strdup(shown);
+    j->bundled = bundled;
     pthread_mutex_lock(&p->lock);
     s->pulling = true;
     pthread_mutex_unlock(&p->lock);
-    pool_run(p->kubelet->pulls ? p->kubelet->pulls : p->kubelet->pool, pull_image, j);
+    pool_run(p->kubelet->pulls && !bundled ? p->kubelet->pulls : p->kubelet->pool, pull_image, j);
     return false;
 }
 

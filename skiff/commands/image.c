@@ -1,3 +1,6 @@
+/* `skiff image`: imports an archive on this node, or hands a directory to the sandbox's script,
+ * which builds an image from it. With --bundled it imports one of Skiff's own images again.
+ * It does not take the machine's lock, because it changes nothing but containerd's images. */
 #include "skiff/commands/image.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -8,7 +11,9 @@
 #include "skiff/base/process.h"
 #include "skiff/commands/help.h"
 #include "skiff/commands/sandbox.h"
+#include "skiff/machine/revision.h"
 #include "skiff/node/image_archive.h"
+#include "skiff/node/images.h"
 
 /* An archive may be read twice, which a pipe does not allow. Returns an unnamed copy, or -1. */
 static int spool(const struct machine *machine, int input, struct error **err)
@@ -85,8 +90,30 @@ static bool build(const struct invocation *invocation, struct error **err)
     return false;
 }
 
+/* The kubelet runs this, also while `skiff init` holds the machine's lock and waits for pods. */
+static bool import_bundled(char **argv, struct error **err)
+{
+    if (!argv[2] || argv[3]) {
+        error_setf(err, "usage: skiff image --bundled NAME:TAG");
+        return false;
+    }
+    cleanup_machine struct machine machine = {0};
+    if (!machine_load(&machine, err))
+        return false;
+    /* A new package's images are not used before `skiff upgrade`. */
+    cleanup_free char *root = revision_other_programs(machine.state);
+    if (!root)
+        return images_import_one(&machine, argv[2], err);
+    cleanup_free char *skiff = mem_printf("%s/bin/skiff", root);
+    execl(skiff, skiff, "image", "--bundled", argv[2], (char *)NULL);
+    error_set_errno(err, errno, "run %s", skiff);
+    return false;
+}
+
 static bool run(const struct invocation *invocation, struct error **err)
 {
+    if (invocation->argv[1] && same_text(invocation->argv[1], "--bundled"))
+        return import_bundled(invocation->argv, err);
     cleanup_free char *script = paths_find_shipped("deploy/image");
     if (script && (sandbox_exists() || !machine_is_set_up()))
         return sandbox_run(invocation, err);
@@ -117,7 +144,8 @@ const struct command command_image = {
     .description =
         "Imports an archive of `docker save` or `podman save`, compressed or not, on this node.\n"
         "\"-\" reads it from standard input. A second argument gives the image another name.\n"
-        "Archives in " IMAGES_DIR " are imported without this command.\n\n"
+        "Archives in " IMAGES_DIR " are imported without this command.\n"
+        "--bundled NAME:TAG imports one of Skiff's own images again, as the kubelet does by itself.\n\n"
         "Building an image from a directory needs the package skiff-sandbox. If this machine has a\n"
         "sandbox, the image goes to the sandbox's nodes instead.",
     .examples = "sudo skiff image shop.tar.gz\n"

@@ -106,3 +106,17 @@ bool images_import(const struct machine *machine, struct error **err)
     buf_free(&present.text);
     return ok;
 }
+
+bool images_import_one(const struct machine *machine, const char *name, struct error **err)
+{
+    for (size_t i = 0; i < ARRAY_LEN(images); i++) {
+        if (strcmp(images[i].name, name) != 0)
+            continue;
+        cleanup_free char *socket = containerd_socket(machine);
+        cleanup_free char *stamp = images_stamp(images[i].file);
+        cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
+        return import_image(machine, socket, &images[i], label, err);
+    }
+    error_setf(err, "%s does not come with Skiff; these images do: " BUNDLED_IMAGES, name);
+    return false;
+}

@@ -8,3 +8,5 @@
 char *images_stamp(const char *file);
 /* Waits for containerd, and imports and pins the images that it lacks or has in another version. */
 bool images_import(const struct machine *machine, struct error **err);
+/* Imports and pins the image of this name, whether or not its add-on is on. */
+bool images_import_one(const struct machine *machine, const char *name, struct error **err);

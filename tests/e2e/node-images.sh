@@ -92,6 +92,14 @@ check_output "says so" 'Container image "cp-1:5000/team/app:1" is not present wi
 pod invalid 'team/UPPER' IfNotPresent
 check "a name that is none" eventually 10 waiting_is invalid InvalidImageName
 
+# --- Skiff's own images come back
+check_output "the pause image is removed" '^Deleted: skiff.local/pause:1$' crictl rmi skiff.local/pause:1
+check "and the name of the DNS server's" ctr images rm skiff.local/dns:1
+kn run bundled --image=skiff.local/dns:1 --image-pull-policy=Always --restart=Never --overrides="{\"spec\": {\"nodeName\": \"$HOST\"}}" -- --version >/dev/null
+check "a pod that needs both runs" kn wait pod/bundled --for=jsonpath='{.status.phase}'=Succeeded --timeout=20s
+check_lacks "at its first try" Warning kn events --for pod/bundled
+check_output "the image is pinned again" '^skiff.local/pause +1 .* true$' crictl images --pinned
+
 # --- pull secrets
 kn create secret docker-registry wrong --docker-server=$REGISTRY --docker-username=puller --docker-password=nonsense >/dev/null
 kn create secret docker-registry right --docker-server=$REGISTRY --docker-username=puller --docker-password=open-sesame >/dev/null

@@ -29,3 +29,8 @@ comes_to "status names a damaged one" "PROBLEM.*$IMAGE_DIR/bad.tar" status_lines
 on one rm $IMAGE_DIR/bad.tar
 docker_archive dropped:2 | put "$IMAGE_DIR/good.tar"
 comes_to "a changed archive is imported again" 'library/dropped:2' ctr_images list --quiet
+
+ctr_images rm skiff.local/pause:1 >/dev/null
+check "the kubelet imports a removed pause image again" starts after-removal shop:1
+check "an image of an add-on that is off can be imported too" on one skiff image --bundled skiff.local/ingress-controller:1
+check_fails "but not any other" 'shop:1 does not come with Skiff' on one skiff image --bundled shop:1
