@@ -60,7 +60,8 @@ static struct {
         *cgroup_driver, *pause_image, *labels, *system_reserved, *kube_reserved, *cluster_dns, *cluster_domain,
         *cni_conf_dir, *cni_bin_dir, *wait_for_policy, *address, *resolv_conf, *resolver_dir, *manifests, *config, *cert_dir, *healthz_address, *taints,
         *provider_id, *api_servers_file, *bootstrap_kubeconfig, *pinned_images, *bundled_images;
-    char *public_address;
+    char *public_address, *cloud_provider;
+    struct cloud_provider cloud;
     bool behind_nat, offline_restart;
     bool rotate_certificates, rotate_server_certificates;
     bool anonymous_auth, register_node, seccomp_default;
@@ -142,6 +143,8 @@ static const struct flag flag_table[] = {
     {"register-with-taints", FLAG_STRINGS, &flags.taints,
      "Taints to register the node with: key=value:effect,..."},
     {"provider-id", FLAG_STRING, &flags.provider_id, "Value for the Node's spec.providerID"},
+    {"cloud-provider", FLAG_STRING, &flags.cloud_provider,
+     "external, if a cloud controller manager initializes the Node and sets its addresses; otherwise empty"},
     {"node-status-max-images", FLAG_INT, &flags.images_max,
      "Maximum number of images in the Node's status; -1 lists all"},
     {"system-reserved", FLAG_STRINGS, &flags.system_reserved,
@@ -360,6 +363,9 @@ static bool check_flags(struct error **err)
         error_setf(err, "--public-address must be an IP address");
         return false;
     }
+    if (!cloud_provider_parse(flags.cloud_provider, &flags.cloud.is_external, err))
+        return false;
+    flags.cloud.given_node_ip = mem_strdup(flags.node_ip);
     if (flags.behind_nat && (!flags.register_node || is_ip(flags.hostname, 0))) {
         error_setf(err, "--behind-nat needs --register-node, and a node name that is not an IP address");
         return false;
@@ -668,6 +674,7 @@ static bool run_kubelet(struct error **err)
         .taints = flags.taints,
         .provider_id = flags.provider_id,
         .public_address = flags.public_address,
+        .cloud = flags.cloud,
         .behind_nat = flags.behind_nat,
         .offline_restart = flags.offline_restart,
         .register_node = flags.register_node,

@@ -192,9 +192,12 @@ static bool ask_runtime(struct node_agent *a)
 
 /* --- registration --- */
 
-static void set_addresses(struct node_agent *a, cJSON *status)
+static void set_addresses(struct node_agent *a, const cJSON *old, cJSON *status)
 {
-    cleanup_free char *ips = mem_strdup(a->k->node_ip);
+    enum reported_addresses reported = cloud_provider_addresses(&a->config.cloud, old);
+    if (reported == ADDRESSES_NONE)
+        return;
+    cleanup_free char *ips = mem_strdup(reported == ADDRESSES_ALL ? a->k->node_ip : "");
     char *save = NULL;
     cJSON *list = json_ensure_array(status, "addresses");
     for (char *ip = strtok_r(ips, ",", &save); ip; ip = strtok_r(NULL, ",", &save)) {
@@ -230,7 +233,7 @@ static cJSON *status_now(struct node_agent *a, const cJSON *old)
     node_set_facts(status, &a->facts, &a->config);
     if (k->device_plugins)
         device_plugins_report(k->device_plugins, status);
-    set_addresses(a, status);
+    set_addresses(a, old, status);
     json_set_int(status, "daemonEndpoints.kubeletEndpoint.Port", a->config.port);
     json_set_bool(status, "features.supplementalGroupsPolicy", atomic_load(&k->strict_groups));
     /* From 1.36, Kubernetes' scheduler and apiserver use these features only on nodes that declare them. */
@@ -348,7 +351,11 @@ static void add_own_taints(struct node_agent *a, cJSON *node)
 static bool find_node(struct node_agent *a, struct error **err)
 {
     cleanup_free char *path = kube_path_new("v1", "nodes", NULL, a->k->node_name, NULL);
-    cJSON *answer = a->k->api.request(a->k->api.userdata, "GET", path, NULL, NULL, err);
+    cleanup_json cJSON *patch = cJSON_CreateObject();
+    cloud_provider_annotate(&a->config.cloud, patch, true);
+    cJSON *answer = a->config.cloud.is_external
+                        ? a->k->api.request(a->k->api.userdata, "PATCH", path, "application/merge-patch+json", patch, err)
+                        : a->k->api.request(a->k->api.userdata, "GET", path, NULL, NULL, err);
     if (answer)
         take_node(a, answer);
     return answer != NULL;
@@ -365,11 +372,14 @@ static bool register_node(struct node_agent *a, struct error **err)
     json_set_str(node, "metadata.name", k->node_name);
     set_labels(a, node);
     set_nat_annotations(&a->config, node, false);
+    cloud_provider_annotate(&a->config.cloud, node, false);
     json_map_set_str(json_ensure_object(node, "metadata.annotations"),
                      "volumes.kubernetes.io/controller-managed-attach-detach", "true");
     /* Nothing is scheduled here before the node life cycle controller has seen it ready. */
     add_taint(node, "node.kubernetes.io/not-ready", "", "NoSchedule");
     add_own_taints(a, node);
+    if (a->config.cloud.is_external)
+        add_taint(node, CLOUD_UNINITIALIZED_TAINT, "true", "NoSchedule");
     if (a->config.provider_id && *a->config.provider_id)
         json_set_str(node, "spec.providerID", a->config.provider_id);
     cleanup_json cJSON *status = status_now(a, NULL);
@@ -395,6 +405,7 @@ static bool register_node(struct node_agent *a, struct error **err)
     json_map_set(json_ensure_object(patch, "metadata.labels"), OFFLINE_RESTART_KEY, cJSON_CreateNull());
     set_labels(a, patch);
     set_nat_annotations(&a->config, patch, true);
+    cloud_provider_annotate(&a->config.cloud, patch, true);
     answer = k->api.request(k->api.userdata, "PATCH", path, "application/merge-patch+json", patch, err);
     if (!answer)
         return false;

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include "common/client/informer.h"
 #include "kubelet/kubelet.h"
+#include "kubelet/node/cloud_provider.h"
 #include "kubelet/thresholds.h"
 
 struct node_config {
@@ -13,6 +14,7 @@ struct node_config {
     const char *taints;         /* "a=b:NoSchedule,c:NoExecute"; NULL: none */
     const char *provider_id;    /* NULL or "": none */
     const char *public_address; /* NULL or "": none */
+    struct cloud_provider cloud;
     bool behind_nat, offline_restart;
     bool register_node;                          /* else somebody makes the Node */
     int images_max;                              /* that the status lists; -1: all */

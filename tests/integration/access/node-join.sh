@@ -187,6 +187,26 @@ check_fails "--tls-min-version overrides tlsMinVersion" '^curl: \(35\)' kubelet_
 check_output "the pinned images are still there" '^labelled listed$' images
 check_output "a restart needs no new client certificate" '^1$' requests_by system:bootstrap:abcdef client-kubelet
 
+echo "an external cloud provider"
+NODE=/api/v1/nodes/worker
+cloud_marks() { api_get $NODE '[(.spec.taints[]? | select(.key | test("cloud")) | "\(.key)=\(.value):\(.effect)"),
+    .metadata.annotations["alpha.kubernetes.io/provided-node-ip"] // empty, .status.addresses[]?.address] | join(" ")'; }
+register_anew() { stop $kubelet; "${CURL[@]}" -o /dev/null -X DELETE "$API$NODE"; start_kubelet "$@"; }
+UNINITIALIZED=node.cloudprovider.kubernetes.io/uninitialized=true:NoSchedule
+check_fails "a built-in one is refused" 'cloud provider .*aws.* was specified' build/bin/kubelet --kubeconfig=none --cloud-provider=aws --validate-only
+register_anew --cloud-provider=external
+comes_to "the Node is tainted, and has only its host name" "^$UNINITIALIZED worker\$" cloud_marks
+register_anew --cloud-provider=external --node-ip=192.0.2.11 --node-status-update-frequency=100ms --node-status-report-frequency=100ms
+comes_to "--node-ip is its address and an annotation" "^$UNINITIALIZED 192.0.2.11 192.0.2.11 worker\$" cloud_marks
+cloud_patch() { "${CURL[@]}" -f -X PATCH -H 'Content-Type: application/merge-patch+json' "$API$NODE$1" -d "$2"; }
+check "the cloud controller initializes it" cloud_patch '' '{"spec": {"taints": null, "providerID": "cloud://worker"}}'
+check "and sets its addresses" cloud_patch /status '{"status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.10"}], "nodeInfo": {"osImage": ""}}}'
+comes_to "the kubelet reports again" '^cloud://worker .' api_get $NODE '"\(.spec.providerID) \(.status.nodeInfo.osImage)"'
+check_output "and leaves them alone" '^192.0.2.11 192.0.2.10$' cloud_marks
+stop $kubelet
+start_kubelet --cloud-provider= --node-ip=192.0.2.11
+comes_to "without the provider, they are the kubelet's again" '^192.0.2.11 worker$' cloud_marks
+
 echo "approval"
 as_node() { curl -sS --noproxy '*' --cacert "$pki/ca.crt" --cert "$pki/$1.crt" --key "$pki/$1.key" -H 'Content-Type: application/json' -o /dev/null -f "${@:2}"; }
 add_node() { # name, addresses
