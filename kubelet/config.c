@@ -24,6 +24,7 @@ static const struct config_field fields[] = {
     {"containerLogMonitorInterval", "container-log-monitor-interval", CONFIG_DURATION, true},
     {"containerRuntimeEndpoint", "container-runtime-endpoint", CONFIG_TEXT, false},
     {"cpuManagerPolicy", "cpu-manager-policy", CONFIG_TEXT, false},
+    {"enableDebuggingHandlers", "enable-debugging-handlers", CONFIG_BOOL, true},
     {"enableSystemLogHandler", "enable-system-log-handler", CONFIG_BOOL, true},
     {"enableSystemLogQuery", "enable-system-log-query", CONFIG_BOOL, true},
     {"evictionHard", "eviction-hard", CONFIG_THRESHOLDS, false},
@@ -51,6 +52,7 @@ static const struct config_field fields[] = {
     {"podsPerCore", "pods-per-core", CONFIG_INT32, false},
     {"port", "port", CONFIG_INT32, false},
     {"providerID", "provider-id", CONFIG_TEXT, false},
+    {"readOnlyPort", "read-only-port", CONFIG_INT32, false},
     {"registerNode", "register-node", CONFIG_BOOL, true},
     {"registerWithTaints", "register-with-taints", CONFIG_TAINTS, false},
     {"reservedSystemCPUs", "reserved-cpus", CONFIG_TEXT, false},
@@ -82,7 +84,7 @@ static const char unused[] =
     " containerLogMaxWorkers contentType cpuCFSQuota cpuCFSQuotaPeriod"
     " cpuManagerPolicyOptions cpuManagerReconcilePeriod crashLoopBackOff cgroupsPerQOS"
     " draManagerReconcilePeriod enableContentionProfiling enableControllerAttachDetach"
-    " enableDebugFlagsHandler enableDebuggingHandlers enableProfilingHandler enableServer"
+    " enableDebugFlagsHandler enableProfilingHandler enableServer"
     " enforceNodeAllocatable eventBurst eventRecordQPS"
     " failCgroupV1 failSwapOn featureGates fileCheckFrequency hairpinMode"
     " httpCheckFrequency imagePullCredentialsVerificationPolicy imageServiceEndpoint"
@@ -92,7 +94,7 @@ static const char unused[] =
     " memoryReservationPolicy memoryThrottlingFactor mergeDefaultEvictionSettings"
     " oomScoreAdj podCIDR podLogsDir"
     " preloadedImagesVerificationAllowlist protectKernelDefaults qosReserved"
-    " readOnlyPort registryBurst registryPullQPS reservedMemory"
+    " registryBurst registryPullQPS reservedMemory"
     " runOnce runtimeRequestTimeout"
     " showHiddenMetricsForVersion singleProcessOOMKill"
     " staticPodURL staticPodURLHeader streamingConnectionIdleTimeout syncFrequency systemCgroups"

@@ -67,7 +67,7 @@ static struct {
     bool anonymous_auth, register_node, seccomp_default;
     int64_t images_max, pods_per_core;
     int64_t volume_stats_ms;
-    int64_t port, healthz_port, max_pods, pod_max_pids, status_update_ms, status_report_ms, lease_seconds;
+    int64_t port, read_only_port, healthz_port, max_pods, pod_max_pids, status_update_ms, status_report_ms, lease_seconds;
     struct eviction_flags eviction;
     struct eviction_options evict;
     struct garbage_options garbage;
@@ -76,7 +76,7 @@ static struct {
     struct resource_manager_flags managers;
     int64_t reserved_cpu_milli, max_parallel_pulls, ids_per_pod;
     char *config_dir;
-    bool serialize_pulls, node_logs, node_log_queries;
+    bool serialize_pulls, node_logs, node_log_queries, debugging_handlers;
     char *preview;
     bool try_pod;
 } flags;
@@ -111,6 +111,9 @@ static const struct flag flag_table[] = {
     {"root-dir", FLAG_STRING, &flags.root_dir, "Directory for volumes and other files of pods"},
     {"address", FLAG_STRING, &flags.address, "IP address for the kubelet's API"},
     {"port", FLAG_INT, &flags.port, "Port for the kubelet's API"},
+    {"read-only-port", FLAG_INT, &flags.read_only_port,
+     "Port on which anybody can read pods, statistics and metrics over HTTP; 0 disables it"},
+    {"enable-debugging-handlers", FLAG_BOOL, &flags.debugging_handlers, "Serve logs, exec, attach and port-forward"},
     {"healthz-port", FLAG_INT, &flags.healthz_port, "Port for /healthz; 0 disables it"},
     {"healthz-bind-address", FLAG_STRING, &flags.healthz_address, "IP address for /healthz"},
     {"tls-cert-file", FLAG_STRING, &flags.cert_file,
@@ -363,6 +366,10 @@ static bool check_flags(struct error **err)
         error_setf(err, "--public-address must be an IP address");
         return false;
     }
+    if (flags.read_only_port < 0 || flags.read_only_port > UINT16_MAX) {
+        error_setf(err, "--read-only-port must be between 0 and 65535");
+        return false;
+    }
     if (!cloud_provider_parse(flags.cloud_provider, &flags.cloud.is_external, err))
         return false;
     flags.cloud.given_node_ip = mem_strdup(flags.node_ip);
@@ -517,7 +524,8 @@ static bool start_server(struct kubelet *k, struct kube_client *client, struct e
 {
     struct server_options o = {flags.address,  (int)flags.port,  flags.cert_file,
                                flags.key_file, flags.client_ca, flags.anonymous_auth,
-                               flags.node_logs, flags.node_log_queries};
+                               flags.node_logs, flags.node_log_queries,
+                               !flags.debugging_handlers, (int)flags.read_only_port};
     cleanup_free char *cert = NULL, *key = NULL;
     if (!o.cert_file || !*o.cert_file) {
         if (!certificate_ensure(flags.cert_dir, k->node_name, k->node_ip, time_now_seconds(), &cert, &key, err))
@@ -782,6 +790,7 @@ int main(int argc, char **argv)
     flags.healthz_address = mem_strdup("127.0.0.1");
     flags.register_node = true;
     flags.node_logs = true;
+    flags.debugging_handlers = true;
     flags.images_max = 50;
     flags.port = 10250;
     flags.healthz_port = 10248;

@@ -7,6 +7,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "cri-client/logs.h"
 #include "kubelet/pod/pod.h"
@@ -22,7 +23,7 @@
 /* What waits for clients, or for the API on their behalf, never holds a thread that pods need. */
 static struct pool *answering, *reading_logs;
 static struct pool *reading_node_logs; /* NULL: they are not served */
-static bool node_log_queries;
+static bool node_log_queries, debugging_handlers;
 enum { ANSWERING_MAX = 64, LOGS_MAX = 1024 };
 static atomic_int logs_read_now;
 
@@ -338,21 +339,43 @@ static void serve_sockets(void *arg)
     sockets_serve(j->k, j->request, httpd_path(j->request) + strlen("/podSockets/"));
 }
 
-static void dispatch(struct kubelet *k, struct httpd_request *r)
+static bool is_get(const struct httpd_request *r)
+{
+    return strcmp(httpd_method(r), "GET") == 0 || strcmp(httpd_method(r), "HEAD") == 0;
+}
+
+/* What reaches into containers or reads logs. False if the request is for something else. */
+static bool dispatch_debugging(struct kubelet *k, struct httpd_request *r)
 {
     const char *path = httpd_path(r);
     if (stream_serve(k, r))
-        return;
-    if (strcmp(httpd_method(r), "GET") != 0 && strcmp(httpd_method(r), "HEAD") != 0) {
-        reply_text(r, 405, "405: Method Not Allowed");
-    } else if (strncmp(path, "/containerLogs/", 15) == 0) {
+        return true;
+    if (!is_get(r))
+        return false;
+    if (strncmp(path, "/containerLogs/", 15) == 0)
         container_logs(k, r, path + 15);
-    } else if (strncmp(path, "/podSockets/", 12) == 0) {
+    else if (strncmp(path, "/podSockets/", 12) == 0)
         pool_run(answering, serve_sockets, mem_dup(&(struct asked){k, r}, sizeof(struct asked)));
+    else if (reading_node_logs && (strcmp(path, "/logs") == 0 || strncmp(path, "/logs/", 6) == 0))
+        pool_run(reading_node_logs, serve_node_logs, r);
+    else
+        return false;
+    return true;
+}
+
+static void dispatch(struct kubelet *k, struct httpd_request *r, bool with_debugging)
+{
+    const char *path = httpd_path(r);
+    if (with_debugging && dispatch_debugging(k, r))
+        return;
+    const char *relative = path + (*path == '/');
+    cleanup_free char *first = mem_strndup(relative, strcspn(relative, "/"));
+    if (!with_debugging && one_of(first, "exec,attach,portForward,containerLogs,podSockets,logs")) {
+        reply_text(r, 405, "Debug endpoints are disabled.\n");
+    } else if (!is_get(r)) {
+        reply_text(r, 405, "405: Method Not Allowed");
     } else if (strcmp(path, "/pods") == 0 || strcmp(path, "/pods/") == 0) {
         list_pods(k, r);
-    } else if (reading_node_logs && (strcmp(path, "/logs") == 0 || strncmp(path, "/logs/", 6) == 0)) {
-        pool_run(reading_node_logs, serve_node_logs, r);
     } else if (stats_path(k, r, path)) {
         return;
     } else if (strcmp(path, "/healthz") == 0 || strcmp(path, "/livez") == 0 || strcmp(path, "/readyz") == 0) {
@@ -370,7 +393,7 @@ static void dispatch_or_refuse(struct kubelet *k, struct httpd_request *r,
                                enum server_verdict verdict, const char *who)
 {
     if (verdict == SERVER_ALLOWED) {
-        dispatch(k, r);
+        dispatch(k, r, debugging_handlers);
     } else if (verdict == SERVER_UNKNOWN_USER) {
         reply_text(r, 401, "Unauthorized");
     } else {
@@ -409,11 +432,11 @@ static void route_request(struct httpd_request *r, void *userdata)
 }
 
 /* "0.0.0.0" means every address of both IP families, as in Kubernetes. */
-static struct httpd *listen_on(struct httpd_options *options, const struct server_options *o, struct error **err)
+static struct httpd *listen_on(struct httpd_options *options, const char *host, int port, struct error **err)
 {
-    cleanup_free char *address = mem_printf(strchr(o->address, ':') ? "[%s]:%d" : "%s:%d", o->address, o->port);
-    if (strcmp(o->address, "0.0.0.0") == 0) {
-        cleanup_free char *both = mem_printf("[::]:%d", o->port);
+    cleanup_free char *address = mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+    if (strcmp(host, "0.0.0.0") == 0) {
+        cleanup_free char *both = mem_printf("[::]:%d", port);
         options->address = both;
         struct httpd *h = httpd_start(options, NULL);
         if (h) /* else this machine has no IPv6 */
@@ -434,6 +457,30 @@ static bool wants_body(struct httpd_request *r, void *userdata)
     return verdict == SERVER_ALLOWED || verdict == SERVER_MUST_ASK;
 }
 
+static void route_read_only(struct httpd_request *r, void *kubelet)
+{
+    dispatch(kubelet, r, false);
+}
+
+static bool wants_no_body(struct httpd_request *r, void *userdata)
+{
+    (void)r, (void)userdata;
+    return false;
+}
+
+static bool serve_read_only(struct kubelet *k, const struct server_options *o, struct error **err)
+{
+    struct httpd_options options = {
+        .threads = 1,
+        .max_body = 64 * 1024,
+        .idle_timeout_seconds = 60,
+        .wants_body = wants_no_body,
+        .handler = route_read_only,
+        .userdata = k,
+    };
+    return listen_on(&options, o->address, o->read_only_port, err) != NULL;
+}
+
 struct httpd *server_start(struct kubelet *k, const struct server_options *o, struct error **err)
 {
     auth = server_auth_new(k, o->anonymous);
@@ -441,6 +488,9 @@ struct httpd *server_start(struct kubelet *k, const struct server_options *o, st
     reading_logs = pool_new(LOGS_MAX);
     reading_node_logs = o->node_logs ? pool_new(4) : NULL;
     node_log_queries = o->node_log_queries;
+    debugging_handlers = !o->no_debugging;
+    if (o->read_only_port && !serve_read_only(k, o, err))
+        return NULL;
     struct httpd_options options = {
         .cert_file = o->cert_file,
         .key_file = o->key_file,
@@ -452,5 +502,5 @@ struct httpd *server_start(struct kubelet *k, const struct server_options *o, st
         .handler = route_request,
         .userdata = k,
     };
-    return listen_on(&options, o, err);
+    return listen_on(&options, o->address, o->port, err);
 }

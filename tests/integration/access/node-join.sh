@@ -159,6 +159,7 @@ comes_to "the kubelet serves with a certificate from the cluster's CA" '^ok$' ku
 kubelet_tls12() { "${CURL[@]}" --tls-max 1.2 --ciphers "ECDHE-ECDSA-$1:ECDHE-RSA-$1" "https://$2:10250/healthz"; }
 check_output "with a suite of tlsCipherSuites" '^ok$' kubelet_tls12 AES256-GCM-SHA384 192.0.2.10
 check_fails "and with no other" '^curl: \(35\)' kubelet_tls12 AES128-GCM-SHA256 192.0.2.10
+check_fails "there is no read-only port by default" '^curl: \(7\)' "${CURL[@]}" http://192.0.2.10:10255/healthz
 
 requests_by() { api_get $CSRS "[.items[].spec | select(.username == \"$1\" and (.signerName | endswith(\"$2\")))] | length"; }
 renew_time() { api_get /apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/worker .spec.renewTime; }
@@ -204,8 +205,18 @@ check "and sets its addresses" cloud_patch /status '{"status": {"addresses": [{"
 comes_to "the kubelet reports again" '^cloud://worker .' api_get $NODE '"\(.spec.providerID) \(.status.nodeInfo.osImage)"'
 check_output "and leaves them alone" '^192.0.2.11 192.0.2.10$' cloud_marks
 stop $kubelet
-start_kubelet --cloud-provider= --node-ip=192.0.2.11
+read_only() { curl -sS --noproxy '*' --max-time 30 "${@:2}" "http://192.0.2.11:10255$1"; }
+start_kubelet --cloud-provider= --node-ip=192.0.2.11 --read-only-port=10255 --enable-debugging-handlers=false
 comes_to "without the provider, they are the kubelet's again" '^192.0.2.11 worker$' cloud_marks
+
+echo "the read-only port"
+check_output "serves pods without credentials" '"kind":"PodList"' read_only /pods
+check_output "and statistics" '"nodeName": ?"worker"' read_only /stats/summary
+check_output "and metrics" '^node_cpu_usage_seconds_total ' read_only /metrics/resource
+for path in /logs/ /containerLogs/a/b/c /exec/a/b/c /portForward/a/b; do
+    check_output "but not $path" '^Debug endpoints are disabled' read_only $path
+done
+check_output "nor does the secure port, without debugging handlers" '^Debug endpoints are disabled' "${CURL[@]}" -k https://192.0.2.11:10250/logs/
 
 echo "approval"
 as_node() { curl -sS --noproxy '*' --cacert "$pki/ca.crt" --cert "$pki/$1.crt" --key "$pki/$1.key" -H 'Content-Type: application/json' -o /dev/null -f "${@:2}"; }
