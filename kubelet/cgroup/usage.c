@@ -157,7 +157,7 @@ static uint64_t meminfo_bytes(const char *text, const char *name)
     return p ? strtoull(p + strlen(name), NULL, 10) * 1024 : 0;
 }
 
-void usage_of_node(struct cgroup_usage *out)
+void usage_of_machine(struct cgroup_usage *out)
 {
     *out = (struct cgroup_usage){.time_us = time_now_micros()};
     cleanup_buf struct buf stat = {0}, memory = {0}, vm = {0};
@@ -184,6 +184,38 @@ void usage_of_node(struct cgroup_usage *out)
     usage_of_pids(&running, &max);
     out->has_pids = running > 0;
     out->pids = (uint64_t)running;
+}
+
+/* Only the kernel's own root has release_agent in version 1, and only it lacks cgroup.type in
+ * version 2. */
+bool usage_root_is_nested(const struct cgroups *g, const char *controller)
+{
+    cleanup_free char *dir = cgroups_dir(g, controller, "");
+    if (!dir)
+        return false;
+    cleanup_free char *mark = mem_printf("%s/%s", dir, cgroups_v2(g) ? "cgroup.type" : "release_agent");
+    return (access(mark, F_OK) == 0) == cgroups_v2(g);
+}
+
+void usage_of_node(const struct cgroups *g, struct cgroup_usage *out)
+{
+    usage_of_machine(out);
+    bool own_cpu = usage_root_is_nested(g, "cpuacct"), own_memory = usage_root_is_nested(g, "memory");
+    struct cgroup_usage root = {0};
+    if (own_cpu || own_memory)
+        usage_of_cgroup(g, "", &root);
+    if (own_cpu && root.has_cpu) {
+        out->time_us = root.time_us;
+        out->cpu_ns = root.cpu_ns;
+    }
+    if (own_memory && root.has_memory) {
+        out->memory = root.memory;
+        out->working_set = root.working_set;
+        out->rss = root.rss;
+        out->page_faults = root.page_faults;
+        out->major_page_faults = root.major_page_faults;
+        out->swap = root.swap;
+    }
 }
 
 void usage_of_pids(int64_t *running, int64_t *max)

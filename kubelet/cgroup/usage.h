@@ -21,7 +21,12 @@ void usage_of_cpu(const struct cgroups *g, const char *path,
                   struct cgroup_usage *out); /* nothing else */
 void usage_of_cgroup(const struct cgroups *g, const char *path, struct cgroup_usage *out);
 /* The whole machine, from /proc: memory_limit is what it has. */
-void usage_of_node(struct cgroup_usage *out);
+void usage_of_machine(struct cgroup_usage *out);
+/* Is the root cgroup that we see of this controller a container's, and not the kernel's own? */
+bool usage_root_is_nested(const struct cgroups *g, const char *controller);
+/* The same as usage_of_machine(), except that a node in a container has its root cgroup's CPU and
+ * memory in use. memory_limit stays the machine's, as the Node's capacity does. */
+void usage_of_node(const struct cgroups *g, struct cgroup_usage *out);
 /* "name value" lines: the value of one name, 0 if absent. */
 uint64_t usage_stat_value(const char *text, const char *name);
 /* A process of the group, or of one below it; 0 if there is none. */

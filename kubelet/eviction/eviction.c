@@ -60,7 +60,7 @@ void eviction_observe(struct kubelet *k, uint64_t pods_limit, struct observation
 {
     memset(out, 0, SIGNAL_COUNT * sizeof(*out));
     struct cgroup_usage u;
-    usage_of_node(&u);
+    usage_of_machine(&u); /* a node in a container runs out of memory when the machine does */
     if (u.has_memory)
         out[SIGNAL_MEMORY] = (struct observation){true, (int64_t)(u.memory_limit - u.working_set),
                                                   (int64_t)u.memory_limit};

@@ -153,10 +153,10 @@ static void device_of(const char *path, char out[40])
 static void measure_node(struct kubelet *k, unsigned what, struct node_stats *out)
 {
     out->boot_us = boot_time() / 1000000 * 1000000;
-    usage_of_node(&out->node.usage);
+    usage_of_node(k->cgroups, &out->node.usage);
     if (what & STATS_DETAILS) {
         out->node.details = mem_alloc(sizeof(*out->node.details));
-        details_of_node(out->node.details);
+        details_of_node(k->cgroups, out->node.details);
     }
     update_cpu_rate(k, "node", &out->node);
     measure_self(k, &out->kubelet);

@@ -207,8 +207,13 @@ void details_of_cgroup(const struct cgroups *g, const char *path, struct group_d
     }
 }
 
-void details_of_node(struct group_details *out)
+void details_of_node(const struct cgroups *g, struct group_details *out)
 {
     *out = (struct group_details){.cpu_quota_us = -1};
-    read_pressure("", "/proc/pressure", out->pressure);
+    if (cgroups_v2(g) && usage_root_is_nested(g, "")) {
+        cleanup_free char *root = cgroups_dir(g, "", "");
+        read_pressure(".pressure", root, out->pressure);
+    } else {
+        read_pressure("", "/proc/pressure", out->pressure);
+    }
 }

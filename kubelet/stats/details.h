@@ -35,7 +35,7 @@ struct group_details {
     size_t io_count;
 };
 void details_of_cgroup(const struct cgroups *g, const char *path, struct group_details *out);
-void details_of_node(struct group_details *out); /* pressure alone */
+void details_of_node(const struct cgroups *g, struct group_details *out); /* pressure alone */
 
 /* --- parsers of the kernel's files --- */
 void details_parse_pressure(const char *text, struct pressure *out);

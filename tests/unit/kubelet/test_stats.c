@@ -91,6 +91,49 @@ START_TEST(test_cgroup_v2)
 }
 END_TEST
 
+/* No machine that runs this test has used so little. */
+static void check_node(bool own_cpu, bool own_memory)
+{
+    struct cgroups *g = cgroups_new(root, "/");
+    struct cgroup_usage node, machine;
+    usage_of_node(g, &node);
+    usage_of_machine(&machine);
+    ck_assert(node.has_cpu && node.has_memory);
+    ck_assert_int_eq(node.cpu_ns == 2000, own_cpu);
+    ck_assert_int_eq(node.working_set == 4000, own_memory);
+    ck_assert_uint_eq(node.memory_limit, machine.memory_limit);
+    cgroups_free(g);
+}
+
+START_TEST(test_node_v1)
+{
+    put("cpu,cpuacct/cgroup.procs", "");
+    put("cpu,cpuacct/cpuacct.usage", "2000\n");
+    put("memory/cgroup.procs", "");
+    put("memory/memory.usage_in_bytes", "5000\n");
+    put("memory/memory.stat", "total_inactive_file 1000\n");
+    check_node(true, true);
+    put("cpu,cpuacct/release_agent", "");
+    check_node(false, true);
+    put("memory/release_agent", "");
+    check_node(false, false);
+}
+END_TEST
+
+START_TEST(test_node_v2)
+{
+    put("cgroup.controllers", "cpu\n");
+    put("cpu.stat", "usage_usec 2\n");
+    put("memory.stat", "inactive_file 1000\n");
+    check_node(false, false);
+    put("cgroup.type", "domain\n");
+    check_node(true, false); /* a container without the memory controller */
+    put("memory.current", "5000\n");
+    put("memory.max", "8000\n");
+    check_node(true, true);
+}
+END_TEST
+
 /* Waiting for processors, memory and disks, as a line of the kernel's each. */
 #define PRESSURE "some avg10=1.50 avg60=0.25 avg300=0.00 total=1234567\nfull avg10=0.50 avg60=0.00 avg300=0.00 total=89\n"
 
@@ -275,6 +318,8 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, test_cgroup_v1);
     tcase_add_test(t, test_cgroup_v2);
+    tcase_add_test(t, test_node_v1);
+    tcase_add_test(t, test_node_v2);
     tcase_add_test(t, test_details_v1);
     tcase_add_test(t, test_details_v2);
     tcase_add_test(t, test_resolv_conf);
