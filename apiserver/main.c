@@ -267,7 +267,9 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "shutdown-watch-termination-grace-period,storage-initialization-timeout,"
          "livez-grace-period,min-request-timeout,"
          "runtime-config,shutdown-delay-duration,storage-backend,storage-media-type,"
-         "watch-cache-sizes",
+         "authorization-policy-file,cors-allowed-origins,egress-selector-config-file,"
+         "etcd-servers-overrides,kubernetes-service-node-port,service-account-signing-endpoint,"
+         "strict-transport-security-directives,tls-sni-cert-key,watch-cache-sizes",
          FLAG_MEANINGLESS, NULL, NULL},
         {0},
     };

@@ -237,7 +237,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         FLAGS_MEANINGLESS_EVERYWHERE,
         FLAGS_MEANINGLESS_FOR_CLIENTS,
         {"configure-cloud-routes,enable-garbage-collector,enable-leader-migration,"
-         "disable-http2-serving,disable-attach-detach-reconcile-sync,"
+         "disable-attach-detach-reconcile-sync,"
          "disable-force-detach-on-timeout,"
          "enable-dynamic-provisioning,enable-hostpath-provisioner",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},

@@ -246,7 +246,10 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
         {"debug,enable-log-rotation,enable-pprof,enable-v2,initial-election-tick-advance,pre-vote,"
          "socket-reuse-address,socket-reuse-port,experimental-enable-lease-checkpoint,"
          "experimental-enable-lease-checkpoint-persist,experimental-stop-grpc-service-on-defrag,"
-         "experimental-txn-mode-write-with-shared-buffer",
+         "experimental-txn-mode-write-with-shared-buffer,auto-tls,peer-auto-tls,enable-grpc-gateway,"
+         "force-new-cluster,strict-reconfig-check,memory-mlock,experimental-memory-mlock,"
+         "enable-distributed-tracing,experimental-enable-distributed-tracing,"
+         "peer-skip-client-san-verification,experimental-peer-skip-client-san-verification",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},
         {"logger,log-format,log-outputs,log-package-levels,log-rotation-config-json,metrics,"
          "max-snapshots,max-wals,backend-batch-interval,backend-batch-limit,v2-deprecation,"
@@ -258,7 +261,17 @@ bool config_parse(int argc, char **argv, struct config *c, struct error **err)
          "downgrade-check-time,experimental-downgrade-check-time,"
          "snapshot-catchup-entries,experimental-snapshot-catchup-entries,"
          "warning-apply-duration,experimental-warning-apply-duration,"
-         "warning-unary-request-duration,experimental-warning-unary-request-duration",
+         "warning-unary-request-duration,experimental-warning-unary-request-duration,"
+         "auth-token,auth-token-ttl,bcrypt-cost,cipher-suites,tls-min-version,tls-max-version,"
+         "client-cert-file,client-key-file,peer-client-cert-file,peer-client-key-file,"
+         "self-signed-cert-validity,cors,host-whitelist,listen-client-http-urls,wal-dir,"
+         "max-concurrent-streams,raft-read-timeout,raft-write-timeout,experimental-enable-v2v3,"
+         "discovery,discovery-fallback,discovery-proxy,discovery-srv,discovery-srv-name,"
+         "proxy,proxy-dial-timeout,proxy-failure-wait,proxy-read-timeout,proxy-refresh-interval,"
+         "proxy-write-timeout,distributed-tracing-address,experimental-distributed-tracing-address,"
+         "distributed-tracing-instance-id,experimental-distributed-tracing-instance-id,"
+         "distributed-tracing-sampling-rate,experimental-distributed-tracing-sampling-rate,"
+         "distributed-tracing-service-name,experimental-distributed-tracing-service-name",
          FLAG_MEANINGLESS, NULL, NULL},
         {0}};
     if (!component_parse_flags(

@@ -247,13 +247,25 @@ static const struct flag flag_table[] = {
      "As --validate-only, but also print the allocatable resources and the eviction thresholds that are met, if the images are in this directory"},
     {"try-pod", FLAG_BOOL, &flags.try_pod, "Let the container runtime start and remove a pod without containers, and exit"},
     FLAGS_MEANINGLESS_EVERYWHERE,
-    {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains",
+    {"authentication-token-webhook,enable-controller-attach-detach,make-iptables-util-chains,"
+     "cgroups-per-qos,cpu-cfs-quota,enable-load-reader,enable-server,exit-on-lock-contention,"
+     "experimental-allocatable-ignore-eviction,fail-cgroupv1,fail-swap-on,kernel-memcg-notification,"
+     "local-storage-capacity-isolation,log-cadvisor-usage,protect-kernel-defaults,runonce,storage-driver-secure",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
     {"authentication-token-webhook-cache-ttl,authorization-mode,"
      "authorization-webhook-cache-authorized-ttl,authorization-webhook-cache-unauthorized-ttl,"
      "container-runtime,event-burst,event-qps,file-check-frequency,kube-api-burst,"
      "kube-api-content-type,kube-api-qps,kubelet-cgroups,max-open-files,oom-score-adj,registry-burst,"
-     "registry-qps,runtime-cgroups,runtime-request-timeout,sync-frequency,system-cgroups",
+     "registry-qps,runtime-cgroups,runtime-request-timeout,sync-frequency,system-cgroups,"
+     "application-metrics-count-limit,boot-id-file,container-hints,containerd,containerd-namespace,"
+     "cpu-cfs-quota-period,cpu-manager-policy-options,cpu-manager-reconcile-period,enforce-node-allocatable,"
+     "event-storage-age-limit,event-storage-event-limit,experimental-mounter-path,global-housekeeping-interval,"
+     "hairpin-mode,http-check-frequency,image-service-endpoint,kube-reserved-cgroup,lock-file,machine-id-file,"
+     "manifest-url,manifest-url-header,maximum-dead-containers,maximum-dead-containers-per-container,"
+     "memory-manager-policy,minimum-container-ttl-duration,pod-cidr,qos-reserved,reserved-memory,"
+     "storage-driver-buffer-duration,storage-driver-db,storage-driver-host,storage-driver-password,"
+     "storage-driver-table,storage-driver-user,streaming-connection-idle-timeout,system-reserved-cgroup,"
+     "topology-manager-policy,topology-manager-policy-options,topology-manager-scope,volume-plugin-dir",
      FLAG_MEANINGLESS, NULL, NULL},
     {"image-gc-period", FLAG_DURATION_MS, &flags.garbage.image_interval_ms,
      "How often to run image garbage collection"},

@@ -67,6 +67,7 @@ static const struct flag flags[] = {
     TLS_POLICY_FLAGS,
     FLAGS_MEANINGLESS_EVERYWHERE,
     FLAGS_MEANINGLESS_FOR_CLIENTS,
+    {"write-config-to", FLAG_MEANINGLESS, NULL, NULL},
     {NULL, 0, NULL, NULL},
 };
 

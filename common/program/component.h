@@ -44,7 +44,8 @@ bool component_parse_flags(int argc, char **argv, const struct flag *flags, cons
     }
 /* The same for those that are clients of the API and serve /metrics. */
 #define FLAGS_MEANINGLESS_FOR_CLIENTS                                                                                              \
-    {"permit-port-sharing,permit-address-sharing,authentication-skip-lookup,authentication-tolerate-lookup-failure",               \
+    {"permit-port-sharing,permit-address-sharing,authentication-skip-lookup,authentication-tolerate-lookup-failure,"               \
+     "disable-http2-serving",                                                                                                      \
      FLAG_MEANINGLESS_BOOL, NULL, NULL},                                                                                           \
     {                                                                                                                              \
         "master,kube-api-qps,kube-api-burst,kube-api-content-type,cert-dir,tls-sni-cert-key,"                                      \

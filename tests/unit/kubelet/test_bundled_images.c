@@ -69,7 +69,8 @@ START_TEST(a_failure_is_explained_and_tried_again_later)
     set_up("echo 'skiff: the archive is missing' >&2; exit 1");
     for (int i = 0; i < 2; i++) {
         cleanup_free char *message = ensure_pause(NULL);
-        ck_assert_str_eq(message, "import the missing image pause:1: skiff: the archive is missing");
+        ck_assert_str_eq(message,
+                         "import the missing image pause:1: skiff: the archive is missing");
     }
     tear_down("image --bundled pause:1\nimage --bundled pause:1\n");
 }
