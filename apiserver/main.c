@@ -10,6 +10,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "apiserver/backend/client_config.h"
 #include "apiserver/admission/plugins.h"
 #include "apiserver/admission/policy.h"
 #include "apiserver/admission/webhook.h"
@@ -55,7 +56,7 @@ struct options {
     struct audit_options audit;
     char *tracing_config, *flow_socket;
     struct admission_flags admission;
-    bool allow_privileged, flow_control, metrics_api;
+    bool allow_privileged, flow_control, metrics_api, aggregator_routing;
     struct api_config config;
 };
 
@@ -243,6 +244,8 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
          "How long a pod without a toleration of its own stays on a node that is unreachable"},
         {"allow-privileged", FLAG_BOOL, &o->allow_privileged, "Allow privileged containers"},
         {"disable-http2-serving", FLAG_BOOL, &o->disable_http2, "Serve HTTP/1.1 only"},
+        {"enable-aggregator-routing", FLAG_BOOL, &o->aggregator_routing,
+         "Reach webhooks and aggregated API servers at their Service's endpoints, not its cluster IP"},
         {"enable-metrics-api", FLAG_BOOL, &o->metrics_api,
          "Serve metrics.k8s.io, which kubectl top and autoscalers read"},
         FLAG_VALIDATE_ONLY,
@@ -252,7 +255,7 @@ static bool parse_options(int argc, char **argv, struct options *o, struct error
         {"print-encryption", FLAG_BOOL, &o->print_encryption,
          "As --validate-only, but also print the metric skiff_encryption_provider"},
         FLAGS_MEANINGLESS_EVERYWHERE,
-        {"enable-aggregator-routing,enable-garbage-collector,"
+        {"enable-garbage-collector,"
          "enable-logs-handler,permit-port-sharing,permit-address-sharing,"
          "service-account-lookup,service-account-extend-token-expiration,shutdown-send-retry-after,"
          "watch-cache,aggregator-reject-forwarding-redirect",
@@ -349,6 +352,8 @@ static bool run_apiserver(struct options *o, struct error **err)
     default_tolerations_configure(o->not_ready_seconds, o->unreachable_seconds);
     if (!o->allow_privileged)
         validation_forbid_privileged();
+    if (o->aggregator_routing)
+        service_address_use_endpoints();
     static struct api_server server; /* threads use it until the process ends */
     server.config = o->config;
     storage_set_prefix(o->etcd_prefix);

@@ -1,6 +1,7 @@
 #include "apiserver/backend/clean_path.h"
 #include "apiserver/object/resource.h"
 #include "apiserver/backend/client_config.h"
+#include "apiserver/backend/service_endpoint.h"
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json.h"
@@ -8,14 +9,21 @@
 
 enum { HTTPS_PORT = 443 };
 
-static bool has_port(const cJSON *service, int64_t port)
+static bool routes_to_endpoints; /* constant after the start */
+
+void service_address_use_endpoints(void)
+{
+    routes_to_endpoints = true;
+}
+
+static const cJSON *find_port(const cJSON *service, int64_t port)
 {
     const cJSON *p;
     cJSON_ArrayForEach (p, json_path(service, "spec.ports")) {
         if (json_int(p, "port", 0) == port)
-            return true;
+            return p;
     }
-    return false;
+    return NULL;
 }
 
 static char *join(const char *host, int64_t port)
@@ -41,9 +49,15 @@ char *service_address_find(struct storage *storage, const char *ns, const char *
     const char *ip = json_str_or(service, "spec.clusterIP", "");
     if (!strcmp(json_str_or(service, "spec.type", ""), "ExternalName"))
         return join(json_str_or(service, "spec.externalName", ""), port);
-    if (!*ip || !strcmp(ip, "None"))
+    const cJSON *service_port = find_port(service, port);
+    if (routes_to_endpoints && service_port) {
+        cleanup_free char *endpoint = service_endpoint_choose(
+            storage, service, json_str_or(service_port, "name", ""), &port, err);
+        return endpoint ? join(endpoint, port) : NULL;
+    }
+    if (!routes_to_endpoints && (!*ip || !strcmp(ip, "None")))
         error_setf(err, "cannot route to service with ClusterIP \"%s\"", ip);
-    else if (!has_port(service, port))
+    else if (!service_port)
         error_setf(err, "no service port %lld found for service \"%s\"", (long long)port, name);
     else
         return join(ip, port);

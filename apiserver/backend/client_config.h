@@ -13,6 +13,8 @@ bool client_config_find(const cJSON *config, struct storage *storage, int64_t ti
 /* The PEM text of caBundle (base64); NULL when there is none. Caller frees. */
 char *client_config_authority(const cJSON *config);
 
+/* Makes service_address_find() return one of the Service's endpoints. Call before any request. */
+void service_address_use_endpoints(void);
 /* "10.96.0.7:443": how a Service's port is reached from here, through kube-proxy. Caller frees. */
 char *service_address_find(struct storage *storage, const char *ns, const char *name, int64_t port,
                            struct error **err);

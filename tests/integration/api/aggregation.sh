@@ -99,9 +99,20 @@ check_equal "and patched" 3 "$(patch_service /status merge "$(with_condition Pat
 
 echo "-- deaths"
 control_plane_kill "${CP_APISERVER[0]}"
+CP_APISERVER_FLAGS+=(--enable-aggregator-routing)
 control_plane_apiserver 0
 eventually 20 "${CURL[@]}" -f "$API/readyz"
 check_equal "an apiserver that starts anew passes its first request on" 200 "$(api_status $FISH/flounders)"
+# No kube-proxy runs here, so only an endpoint can be reached. The API refuses one on the loopback network.
+ip address replace 192.0.2.7/32 dev lo
+api_status /api/v1/namespaces/default/services/fish -X DELETE >/dev/null
+service "{ports: [{name: https, port: $PORT}]}"
+comes_to "with --enable-aggregator-routing, a Service without endpoints is 503" '^503' api_status $FISH/flounders
+api_apply /apis/discovery.k8s.io/v1/namespaces/default/endpointslices/fish "{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice,
+    metadata: {name: fish, labels: {kubernetes.io/service-name: fish}}, addressType: IPv4, ports: [{name: other, port: 1}, {name: https, port: $PORT}],
+    endpoints: [{addresses: [192.0.2.8], conditions: {ready: false}}, {addresses: [192.0.2.7]}]}"
+comes_to "and one with a ready endpoint is available" '^True Passed' available v1.fish.example
+check_equal "every request goes to that one" 200200200200 "$(for _ in 1 2 3 4; do api_status $FISH/flounders; done | tr -d '\n')"
 control_plane_kill "$SERVER"
 check_equal "a dead server is 503" 503 "$(api_status $FISH/flounders)"
 comes_to "and not available" '^False FailedDiscoveryCheck' available v1.fish.example

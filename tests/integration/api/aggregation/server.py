@@ -60,6 +60,6 @@ pki, port = sys.argv[1], int(sys.argv[2])
 context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=f"{pki}/front-proxy.crt")
 context.verify_mode = ssl.CERT_REQUIRED
 context.load_cert_chain(f"{pki}/fish.crt", f"{pki}/fish.key")
-server = ThreadingHTTPServer(("127.0.0.1", port), Handler)
+server = ThreadingHTTPServer(("0.0.0.0", port), Handler)
 server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
 server.serve_forever()
