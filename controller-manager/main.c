@@ -28,7 +28,7 @@ enum { STOP_LIMIT_S = 6 };
 
 struct flags {
     char *kubeconfig, *bind_address, *tls_cert_file, *tls_private_key_file, *client_ca_file,
-        *controllers;
+        *controllers, *open_paths;
     char *cluster_cidr, *service_cidr, *root_ca_file, *elect_namespace, *elect_name;
     int64_t secure_port, node_cidr_mask_size, node_cidr_mask_size_ipv6, terminated_pod_gc_threshold;
     char *load_balancer_ranges, *load_balancer_reserved_ports;
@@ -143,6 +143,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "Private key file for --tls-cert-file"},
         {"client-ca-file", FLAG_STRING, &f->client_ca_file,
          "CA file for verifying clients that read /metrics"},
+        FLAG_OPEN_PATHS(&f->open_paths),
         {"controllers", FLAG_STRINGS, &f->controllers,
          "Controllers to run: '*' (all but bootstrap-signer-controller and token-cleaner-controller), 'name', '-name'"},
         {"allocate-node-cidrs", FLAG_BOOL, &f->allocate_node_cidrs, "Assign pod CIDRs to nodes"},
@@ -392,6 +393,7 @@ int main(int argc, char **argv)
                                                     .cert_file = f.tls_cert_file,
                                                     .key_file = f.tls_private_key_file,
                                                     .client_ca_file = f.client_ca_file,
+                                                    .open_paths = f.open_paths,
                                                     .client = p.client};
     if (!p.client || (f.secure_port && !component_serve(&server, &e))) {
         log_error("Cannot start", "err", error_message(e));

@@ -20,7 +20,7 @@
 
 /* The flags, with their defaults. */
 static struct {
-    char *config, *kubeconfig, *bind_address, *cert, *key, *client_ca;
+    char *config, *kubeconfig, *bind_address, *cert, *key, *client_ca, *open_paths;
     char *lease_name, *lease_ns, *lock;
     bool elect, only_check;
     int64_t port, lease_ms, renew_ms, retry_ms, unschedulable_ms;
@@ -60,6 +60,7 @@ static const struct flag flags[] = {
     {"tls-private-key-file", FLAG_STRING, &options.key, "Private key file for --tls-cert-file"},
     {"client-ca-file", FLAG_STRING, &options.client_ca,
      "CA file for verifying clients that read /metrics"},
+    FLAG_OPEN_PATHS(&options.open_paths),
     {"pod-max-in-unschedulable-pods-duration", FLAG_DURATION_MS, &options.unschedulable_ms,
      "How long an unschedulable pod waits before it is retried even though nothing changed"},
     FLAG_FLOW,
@@ -198,6 +199,7 @@ static struct kube_client *start(const struct config *config, struct error **err
         .key_file = options.key,
         .client_ca_file = options.client_ca,
         .client = client,
+        .open_paths = options.open_paths,
         .ready = is_ready,
     };
     return component_serve(&serve, err) ? client : NULL;

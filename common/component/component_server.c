@@ -30,6 +30,7 @@ struct component_server {
     bool (*ready)(void *userdata, struct error **why);
     void *userdata;
     bool has_client_ca;
+    bool metrics_are_open, slis_are_open;
 };
 
 struct page_request {
@@ -84,12 +85,11 @@ static enum MHD_Result reply_metrics(const struct page_request *r, int status, c
     if (status != 403)
         return reply_text(r, (unsigned)status,
                           status == 401 ? "Unauthorized\n" : "too many requests\n");
-    buf_printf(
-        &body,
-        "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{},\"status\":\"Failure\","
-        "\"message\":\"forbidden: %scannot get path \\\"%s\\\"\",\"reason\":\"Forbidden\","
-        "\"details\":{},\"code\":403}",
-        who, r->path);
+    buf_printf(&body,
+               "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{},\"status\":\"Failure\","
+               "\"message\":\"forbidden: %scannot get path \\\"%s\\\"\",\"reason\":\"Forbidden\","
+               "\"details\":{},\"code\":403}",
+               who, r->path);
     return reply_as(r, 403, "application/json", body.data);
 }
 
@@ -119,7 +119,9 @@ static enum MHD_Result serve_metrics(struct page_request *r)
     struct component_server *s = r->server;
     if (r->token)
         return reply_metrics(r, atomic_load(&r->status), "");
-    if (!s->tls || (s->has_client_ca && tls_client_is_allowed(session_of(r->connection), NULL)))
+    bool is_open = strcmp(r->path, "/metrics") == 0 ? s->metrics_are_open : s->slis_are_open;
+    if (is_open || !s->tls ||
+        (s->has_client_ca && tls_client_is_allowed(session_of(r->connection), NULL)))
         return reply_metrics(r, 200, "");
     const char *authorization =
         MHD_lookup_connection_value(r->connection, MHD_HEADER_KIND, "Authorization");
@@ -256,6 +258,20 @@ static bool start_daemon(struct component_server *s, const struct component_serv
     return s->listener != NULL;
 }
 
+/* As in Kubernetes, a pattern's first slash is optional. */
+static bool lists_path(const char *patterns, const char *path)
+{
+    for (const char *at = patterns ? patterns : ""; *at; at += *at == ',') {
+        at += *at == '/';
+        size_t len = strcspn(at, ",");
+        bool is_prefix = len && at[len - 1] == '*';
+        if (strncmp(at, path + 1, len - is_prefix) == 0 && (is_prefix || !path[len + 1]))
+            return true;
+        at += len;
+    }
+    return false;
+}
+
 struct component_server *component_serve(const struct component_server_options *o,
                                          struct error **err)
 {
@@ -265,6 +281,8 @@ struct component_server *component_serve(const struct component_server_options *
     s->client = o->client;
     s->userdata = o->userdata;
     s->has_client_ca = o->client_ca_file != NULL;
+    s->metrics_are_open = lists_path(o->open_paths, "/metrics");
+    s->slis_are_open = lists_path(o->open_paths, "/metrics/slis");
     if (o->port == 0)
         return s;
     const char *host = o->bind_address && *o->bind_address ? o->bind_address : "0.0.0.0";

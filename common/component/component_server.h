@@ -13,8 +13,17 @@ struct component_server_options {
     const char *cert_file, *key_file, *client_ca_file;
     /* Reviews the tokens of those who read /metrics; NULL: only client certificates count. */
     struct kube_client *client;
+    /* Paths that need no credentials, joined by commas; one that ends with "*" is a prefix. Health
+     * checks never need any. May be NULL. */
+    const char *open_paths;
     bool (*ready)(void *userdata, struct error **why); /* /readyz; NULL: ready once started */
     void *userdata;
 };
+/* clang-format off */
+#define FLAG_OPEN_PATHS(variable)                                                                  \
+    {"authorization-always-allow-paths", FLAG_STRINGS, variable,                                   \
+     "Paths that anybody may read besides the health checks, such as /metrics; a final * matches the rest"}
+/* clang-format on */
+
 struct component_server *component_serve(const struct component_server_options *o,
                                          struct error **err);

@@ -53,4 +53,15 @@ for program in "${SCHEDULER_PROGRAM:-build/bin/scheduler}" "${MANAGER_PROGRAM:-b
 done
 check_equal "a configured cipher suite works" 200 "$(speaks --tls-max 1.2 --ciphers ECDHE-ECDSA-AES256-GCM-SHA384)"
 check_equal "a client certificate works beside the generated one" 200 "$(status -k --cert "$pki/admin.crt" --key "$pki/admin.key" "$pages/metrics")"
+
+echo "-- as kind's users configure them"
+for pair in scheduler:/healthz,/readyz,/livez,/metrics:403 'controller-manager:/metrics/,metric*:200'; do
+    IFS=: read -r name paths slis <<<"$pair"
+    pages=https://127.0.0.2:$((++port))
+    "build/bin/$name" --kubeconfig="$pki/admin.kubeconfig" --leader-elect=false --bind-address=0.0.0.0 --secure-port="$port" \
+        --authorization-always-allow-paths="$paths" 2>"$CP_DIR/$name-open.log" &
+    CP_PIDS+=($!)
+    comes_to "$name serves metrics to anybody with the paths $paths" '^200$' status -k --noproxy '*' "$pages/metrics"
+    check_equal "... and /metrics/slis only if they match it" "$slis" "$(status -k --noproxy '*' "$pages/metrics/slis")"
+done
 finish
