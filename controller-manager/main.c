@@ -28,9 +28,10 @@ enum { STOP_LIMIT_S = 6 };
 
 struct flags {
     char *kubeconfig, *bind_address, *tls_cert_file, *tls_private_key_file, *client_ca_file,
-        *controllers, *open_paths;
+        *controllers, *open_paths, *cloud_provider;
     char *cluster_cidr, *service_cidr, *root_ca_file, *elect_namespace, *elect_name;
     int64_t secure_port, node_cidr_mask_size, node_cidr_mask_size_ipv6, terminated_pod_gc_threshold;
+    int64_t single_stack_mask_size; /* 0: not given */
     char *load_balancer_ranges, *load_balancer_reserved_ports;
     bool load_balancer_node_addresses;
     int64_t node_monitor_period_ms, node_monitor_grace_period_ms, node_startup_grace_period_ms;
@@ -116,6 +117,27 @@ static bool is_amount(const char *text)
     return n >= 0 && isfinite(n) && end != text && !*end;
 }
 
+static void apply_single_stack_mask(struct flags *f)
+{
+    bool only_ipv6 = f->cluster_cidr && strchr(f->cluster_cidr, ':') && !strchr(f->cluster_cidr, ',');
+    if (f->single_stack_mask_size)
+        *(only_ipv6 ? &f->node_cidr_mask_size_ipv6 : &f->node_cidr_mask_size) =
+            f->single_stack_mask_size;
+}
+
+/* The first mention of a controller counts, so the user's own list wins. */
+static void apply_cloud_provider(struct flags *f)
+{
+    if (!f->cloud_provider || !*f->cloud_provider)
+        return;
+    if (strcmp(f->cloud_provider, "external") != 0) {
+        log_warn("Ignoring a built-in cloud provider", "provider", f->cloud_provider);
+        return;
+    }
+    cleanup_free char *given = f->controllers;
+    f->controllers = mem_printf("%s,-service-lb-controller", given && *given ? given : "*");
+}
+
 static bool parse_flags(int argc, char **argv, struct flags *f, struct error **err)
 {
     const struct flag table[] = {
@@ -146,13 +168,17 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         FLAG_OPEN_PATHS(&f->open_paths),
         {"controllers", FLAG_STRINGS, &f->controllers,
          "Controllers to run: '*' (all but bootstrap-signer-controller and token-cleaner-controller), 'name', '-name'"},
+        {"cloud-provider", FLAG_STRING, &f->cloud_provider,
+         "external leaves LoadBalancer Services to a cloud controller manager, unless "
+         "--controllers names service-lb-controller; other values are ignored"},
         {"allocate-node-cidrs", FLAG_BOOL, &f->allocate_node_cidrs, "Assign pod CIDRs to nodes"},
         {"cluster-cidr", FLAG_STRING, &f->cluster_cidr,
          "CIDR of the cluster's pods, or one for each IP family"},
-        {"node-cidr-mask-size", FLAG_INT, &f->node_cidr_mask_size,
-         "Prefix length of a node's IPv4 pod CIDR"},
+        {"node-cidr-mask-size", FLAG_INT, &f->single_stack_mask_size,
+         "Sets --node-cidr-mask-size-ipv6 if --cluster-cidr has only IPv6, and otherwise "
+         "--node-cidr-mask-size-ipv4"},
         {"node-cidr-mask-size-ipv4", FLAG_INT, &f->node_cidr_mask_size,
-         "Another name for --node-cidr-mask-size"},
+         "Prefix length of a node's IPv4 pod CIDR"},
         {"node-cidr-mask-size-ipv6", FLAG_INT, &f->node_cidr_mask_size_ipv6,
          "Prefix length of a node's IPv6 pod CIDR"},
         {"load-balancer-ip-range", FLAG_STRINGS, &f->load_balancer_ranges,
@@ -242,7 +268,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
          "disable-force-detach-on-timeout,"
          "enable-dynamic-provisioning,enable-hostpath-provisioner",
          FLAG_MEANINGLESS_BOOL, NULL, NULL},
-        {"service-account-private-key-file,cluster-name,cloud-provider,cloud-config,"
+        {"service-account-private-key-file,cluster-name,cloud-config,"
          "leader-migration-config,cidr-allocator-type,external-cloud-volume-plugin,"
          "route-reconciliation-period,attach-detach-reconcile-sync-period,"
          "endpoint-updates-batch-period,endpointslice-updates-batch-period,"
@@ -265,6 +291,8 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
     if (!component_parse_flags(argc, argv, table, "Runs the controllers of a Kubernetes cluster.",
                                err))
         return false;
+    apply_single_stack_mask(f);
+    apply_cloud_provider(f);
     if (!f->kubeconfig)
         error_setf(err, "--kubeconfig is required");
     else if (!controller_names_are_known(f->controllers, err))
@@ -290,6 +318,7 @@ static bool parse_flags(int argc, char **argv, struct flags *f, struct error **e
         error_setf(err, "--node-eviction-rate and --horizontal-pod-autoscaler-tolerance must be "
                         "numbers that are not negative");
     else if (f->node_cidr_mask_size < 1 || f->node_cidr_mask_size > 128 ||
+             f->node_cidr_mask_size_ipv6 < 1 || f->node_cidr_mask_size_ipv6 > 128 ||
              (f->node_cidr_mask_size > 32 && f->cluster_cidr && strchr(f->cluster_cidr, '.')))
         error_setf(err, "--node-cidr-mask-size must be the length of a prefix, such as 24");
     else if (f->secure_port < 0 || f->secure_port > 65535)
