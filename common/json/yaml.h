@@ -15,6 +15,8 @@ cJSON *yaml_to_json_noting(const char *text, size_t len, struct buf *duplicates,
 
 /* What a plain scalar means: null, a boolean, a number or a string. The caller's. */
 cJSON *yaml_plain_scalar(const char *text);
+/* Would any reader of YAML 1.1 take this plain scalar for something else than a string? */
+bool yaml_needs_quotes(const char *text);
 
 /* Appends a document as Kubernetes prints it: members in alphabetical order, strings quoted only
  * where YAML 1.1 would take them for something else. */

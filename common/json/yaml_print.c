@@ -29,10 +29,8 @@ static void emit_string(yaml_emitter_t *e, const char *text)
     yaml_scalar_style_t style = YAML_ANY_SCALAR_STYLE;
     if (strchr(text, '\n')) {
         style = YAML_LITERAL_SCALAR_STYLE;
-    } else {
-        cleanup_json cJSON *read = yaml_plain_scalar(text);
-        if (!cJSON_IsString(read))
-            style = YAML_DOUBLE_QUOTED_SCALAR_STYLE;
+    } else if (yaml_needs_quotes(text)) {
+        style = YAML_DOUBLE_QUOTED_SCALAR_STYLE;
     }
     emit_scalar(e, buf_str(&bytes), bytes.len, style);
 }

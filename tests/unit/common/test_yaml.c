@@ -55,6 +55,36 @@ START_TEST(test_values)
 }
 END_TEST
 
+static void check_printed(const char *text, const char *quote)
+{
+    cleanup_json cJSON *map = cJSON_CreateObject();
+    json_map_set_str(map, text, text);
+    cleanup_buf struct buf printed = {0};
+    yaml_print(map, &printed);
+    cleanup_free char *scalar = mem_printf("%s%s%s", quote, text, quote);
+    cleanup_free char *wanted = mem_printf("%s: %s\n", scalar, scalar);
+    ck_assert_str_eq(printed.data, wanted);
+    cleanup_json cJSON *again = yaml_to_json(printed.data, printed.len, NULL);
+    ck_assert_msg(json_equal(map, again), "%s", text);
+}
+
+START_TEST(test_quoting)
+{
+    cleanup_json cJSON *quoted = json_split_commas(
+        "y,Y,n,N,yes,Off,~,12,<<,=,.inf,-.Inf,.NaN,0X1F,-0B1,0xFFFFFFFFFFFFFFFFFF,1.0e+999,1:30,"
+        "-1:2:3.5,2026-01-02,2026-1-2T03:04:05Z,2026-01-02 3:04:05");
+    cleanup_json cJSON *plain = json_split_commas(
+        "yy,name,1.2.3,10.0.0.1:53,80:8080,1:60,0xG,0x,1e,100m,.info,2026-01-02-a,2026-01-023,fd00::1");
+    const cJSON *text;
+    cJSON_ArrayForEach (text, quoted)
+        check_printed(text->valuestring, "\"");
+    cJSON_ArrayForEach (text, plain)
+        check_printed(text->valuestring, "");
+    cleanup_json cJSON *read = yaml_plain_scalar("n");
+    ck_assert(cJSON_IsString(read));
+}
+END_TEST
+
 /* Many keys cost no more than sorting them. */
 START_TEST(test_large_map)
 {
@@ -98,6 +128,7 @@ int main(void)
     TCase *t = tcase_create("yaml");
     tcase_add_test(t, test_duplicates);
     tcase_add_test(t, test_values);
+    tcase_add_test(t, test_quoting);
     tcase_add_test(t, test_large_map);
     tcase_add_test(t, test_limits);
     suite_add_tcase(s, t);
