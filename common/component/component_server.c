@@ -29,7 +29,7 @@ struct component_server {
     atomic_int asking;
     bool (*ready)(void *userdata, struct error **why);
     void *userdata;
-    bool has_client_ca;
+    bool has_client_ca, has_short_paths;
     bool metrics_are_open, slis_are_open;
 };
 
@@ -138,11 +138,11 @@ static enum MHD_Result serve_metrics(struct page_request *r)
     return MHD_YES;
 }
 
-static enum MHD_Result serve_readiness(const struct page_request *r)
+static enum MHD_Result serve_readiness(const struct page_request *r, const char *success)
 {
     cleanup_error struct error *why = NULL;
     if (is_ready(r->server, &why))
-        return reply_text(r, 200, "ok");
+        return reply_text(r, 200, success);
     cleanup_free char *text = mem_printf("%s\nreadyz check failed\n", error_message(why));
     return reply_text(r, 503, text);
 }
@@ -168,7 +168,11 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
     if (!strcmp(path, "/healthz") || !strcmp(path, "/livez"))
         return reply_text(r, 200, "ok");
     if (!strcmp(path, "/readyz"))
-        return serve_readiness(r);
+        return serve_readiness(r, "ok");
+    if (r->server->has_short_paths && !strcmp(path, "/health"))
+        return reply_text(r, 200, "OK");
+    if (r->server->has_short_paths && !strcmp(path, "/ready"))
+        return serve_readiness(r, "OK");
     r->path = path;
     if (!strcmp(path, "/metrics") || !strcmp(path, "/metrics/slis"))
         return serve_metrics(r);
@@ -227,15 +231,47 @@ static bool load_credentials(struct component_server *s, const struct component_
     return c != NULL;
 }
 
+static int listen_at(const char *bind_address, int port, struct error **err)
+{
+    const char *host = bind_address && *bind_address ? bind_address : "0.0.0.0";
+    cleanup_free char *address = mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+    int fd = httpd_listen(address, &(int){0}, err);
+    if (fd < 0)
+        error_wrap(err, "serving on %s", address);
+    else
+        log_info("Serving", "address", address);
+    return fd;
+}
+
+/* Returns their number, which is 0 after a failure. */
+static size_t open_sockets(const struct component_server_options *o,
+                           int fds[MICROHTTPD_SOCKETS_MAX], struct error **err)
+{
+    const int ports[MICROHTTPD_SOCKETS_MAX] = {o->port, o->health_port, o->ready_port};
+    size_t count = 0;
+    for (size_t i = 0; i < ARRAY_LEN(ports); i++) {
+        if (!ports[i])
+            continue;
+        if ((fds[count] = listen_at(o->bind_address, ports[i], err)) < 0) {
+            while (count)
+                close(fds[--count]);
+            break;
+        }
+        count++;
+    }
+    return count;
+}
+
 static bool start_daemon(struct component_server *s, const struct component_server_options *o,
-                         const char *address, struct error **err)
+                         struct error **err)
 {
     cleanup_buf struct buf cert = {0}, key = {0};
     cleanup_free char *priorities = tls_policy_priorities(err);
     if (!priorities || ((o->secure || o->cert_file) && !load_credentials(s, o, &cert, &key, err)))
         return false;
-    int port, listener = httpd_listen(address, &port, err);
-    if (listener < 0)
+    int fds[MICROHTTPD_SOCKETS_MAX];
+    size_t count = open_sockets(o, fds, err);
+    if (!count)
         return false;
     struct MHD_OptionItem options[] = {
         {MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS, NULL},
@@ -254,7 +290,7 @@ static bool start_daemon(struct component_server *s, const struct component_serv
                                                  MHD_OPTION_ARRAY, options, MHD_OPTION_END);
     if (key.data)
         explicit_bzero(key.data, key.len);
-    s->listener = microhttpd_listener_start(daemon, listener, err);
+    s->listener = microhttpd_listener_start_all(daemon, fds, count, err);
     return s->listener != NULL;
 }
 
@@ -283,16 +319,11 @@ struct component_server *component_serve(const struct component_server_options *
     s->has_client_ca = o->client_ca_file != NULL;
     s->metrics_are_open = lists_path(o->open_paths, "/metrics");
     s->slis_are_open = lists_path(o->open_paths, "/metrics/slis");
-    if (o->port == 0)
-        return s;
-    const char *host = o->bind_address && *o->bind_address ? o->bind_address : "0.0.0.0";
-    cleanup_free char *address = mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, o->port);
-    if (!start_daemon(s, o, address, err)) {
-        error_wrap(err, "serving on %s", address);
+    s->has_short_paths = o->health_port || o->ready_port;
+    if ((o->port || s->has_short_paths) && !start_daemon(s, o, err)) {
         tls_files_free(s->tls);
         free(s);
         return NULL;
     }
-    log_info("Serving", "address", address);
     return s;
 }

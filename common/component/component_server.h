@@ -6,7 +6,10 @@ struct kube_client;
 struct component_server;
 struct component_server_options {
     const char *bind_address; /* "0.0.0.0" */
-    int port;                 /* 0: no server */
+    int port;                 /* 0: none */
+    /* Further ports of the same server, or 0. With either, it also answers the paths of CoreDNS's
+     * probes, /health and /ready. */
+    int health_port, ready_port;
     /* Serve HTTPS, and /metrics only to authenticated clients. Without a cert_file, a self-signed
      * certificate is generated. A cert_file implies this. */
     bool secure;

@@ -1,4 +1,5 @@
 #include "common/http/microhttpd_listener.h"
+#include <assert.h>
 #include <poll.h>
 #include <stdatomic.h>
 #include "common/base/accept.h"
@@ -8,42 +9,53 @@
 
 struct microhttpd_listener {
     struct MHD_Daemon *daemon;
-    int fd;
+    struct pollfd sockets[MICROHTTPD_SOCKETS_MAX];
+    size_t count;
     pthread_t thread;
     atomic_bool is_stopping;
 };
+
+static void accept_one(const struct microhttpd_listener *l, int listener)
+{
+    struct sockaddr_storage from;
+    socklen_t from_len = sizeof from;
+    int fd = accept_client(listener, (struct sockaddr *)&from, &from_len);
+    if (fd == ACCEPT_PAUSE)
+        time_sleep_ms(ACCEPT_PAUSE_MS);
+    else if (fd >= 0) /* The library closes it after a failure, as at its connection limit. */
+        MHD_add_connection(l->daemon, fd, (struct sockaddr *)&from, from_len);
+}
 
 static void *accept_clients(void *listener)
 {
     struct microhttpd_listener *l = listener;
     for (;;) {
-        poll(&(struct pollfd){.fd = l->fd, .events = POLLIN}, 1, -1);
+        poll(l->sockets, l->count, -1);
         if (l->is_stopping)
             return NULL;
-        struct sockaddr_storage from;
-        socklen_t from_len = sizeof from;
-        int fd = accept_client(l->fd, (struct sockaddr *)&from, &from_len);
-        if (fd == ACCEPT_PAUSE)
-            time_sleep_ms(ACCEPT_PAUSE_MS);
-        else if (fd >= 0) /* The library closes it after a failure, as at its connection limit. */
-            MHD_add_connection(l->daemon, fd, (struct sockaddr *)&from, from_len);
+        for (size_t i = 0; i < l->count; i++)
+            if (l->sockets[i].revents)
+                accept_one(l, l->sockets[i].fd);
     }
 }
 
 static void free_listener(struct microhttpd_listener *l)
 {
-    close(l->fd);
+    for (size_t i = 0; i < l->count; i++)
+        close(l->sockets[i].fd);
     if (l->daemon)
         MHD_stop_daemon(l->daemon);
     free(l);
 }
 
-struct microhttpd_listener *microhttpd_listener_start(struct MHD_Daemon *daemon, int fd,
-                                                      struct error **err)
+struct microhttpd_listener *microhttpd_listener_start_all(struct MHD_Daemon *daemon, const int *fds,
+                                                          size_t count, struct error **err)
 {
+    assert(count > 0 && count <= MICROHTTPD_SOCKETS_MAX);
     struct microhttpd_listener *l = mem_alloc(sizeof *l);
     l->daemon = daemon;
-    l->fd = fd;
+    for (; l->count < count; l->count++)
+        l->sockets[l->count] = (struct pollfd){.fd = fds[l->count], .events = POLLIN};
     if (daemon && thread_start(&l->thread, accept_clients, l))
         return l;
     error_setf(err, daemon ? "cannot start a thread" : "libmicrohttpd does not start");
@@ -51,10 +63,16 @@ struct microhttpd_listener *microhttpd_listener_start(struct MHD_Daemon *daemon,
     return NULL;
 }
 
+struct microhttpd_listener *microhttpd_listener_start(struct MHD_Daemon *daemon, int fd,
+                                                      struct error **err)
+{
+    return microhttpd_listener_start_all(daemon, &fd, 1, err);
+}
+
 void microhttpd_listener_stop(struct microhttpd_listener *listener)
 {
     listener->is_stopping = true;
-    shutdown(listener->fd, SHUT_RDWR); /* ends the thread's poll() */
+    shutdown(listener->sockets[0].fd, SHUT_RDWR); /* ends the thread's poll() */
     pthread_join(listener->thread, NULL);
     free_listener(listener);
 }

@@ -14,5 +14,9 @@ struct microhttpd_listener;
  * After a failure, both are released and NULL is returned. */
 struct microhttpd_listener *microhttpd_listener_start(struct MHD_Daemon *daemon, int fd,
                                                       struct error **err);
-/* Also closes the socket and stops the daemon. */
+/* The same for several sockets, which share the thread. */
+enum { MICROHTTPD_SOCKETS_MAX = 3 };
+struct microhttpd_listener *microhttpd_listener_start_all(struct MHD_Daemon *daemon, const int *fds,
+                                                          size_t count, struct error **err);
+/* Also closes the sockets and stops the daemon. */
 void microhttpd_listener_stop(struct microhttpd_listener *listener);
