@@ -1,7 +1,6 @@
 /* Builds the records for names of Services, endpoints and pods, and for reverse lookups, from the
  * zone at each query. Labels are read from the right. Whether a name exists is tracked apart from
- * its records, to tell NODATA from NXDOMAIN. CNAMEs are followed while they stay in the cluster's
- * domain. */
+ * its records, to tell NODATA from NXDOMAIN. */
 #include "dns/answer.h"
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +8,6 @@
 
 #define SCHEMA_VERSION "1.1.0"
 #define LABELS_MAX     128
-#define CNAMES_MAX     8
 
 /* A question, as labels from left to right without the cluster domain's. */
 struct labels {
@@ -377,7 +375,7 @@ static bool reverse_address(const uint8_t *name, size_t len, struct zone_address
     return true;
 }
 
-static bool is_reverse(const uint8_t *name, size_t len)
+bool answer_is_reverse(const uint8_t *name, size_t len)
 {
     static const uint8_t v4[] = "\7in-addr\4arpa", v6[] = "\3ip6\4arpa";
     return dns_name_below(name, len, v4, sizeof(v4)) >= 0 ||
@@ -394,97 +392,51 @@ static void put_pointer(void *ctx, const struct zone_service *s, const struct zo
         dns_writer_add(r->w, DNS_ANSWER, r->owner, LDNS_RR_TYPE_PTR, r->c->ttl, name, len);
 }
 
-/* Answers from the settings. Returns true if the name is rewritten and its alias must be followed. */
-static bool answer_fixed_name(struct reply *r, const struct fixed_name *fixed)
+static struct reply reply_to(const struct answer_config *c, const struct lookup *lookup)
 {
-    r->w->authoritative = true;
-    if (fixed->alias[0]) {
-        dns_writer_add(r->w, DNS_ANSWER, r->owner, LDNS_RR_TYPE_CNAME, r->c->ttl, fixed->alias,
-                       dns_name_length(fixed->alias));
-        return r->type != LDNS_RR_TYPE_CNAME;
+    return (struct reply){.c = c, .w = lookup->writer, .owner = lookup->owner, .type = lookup->type};
+}
+
+bool answer_cluster_address(const struct answer_config *c, const struct lookup *lookup)
+{
+    struct reply r = reply_to(c, lookup);
+    struct zone_address a;
+    if (reverse_address(lookup->name, lookup->name_len, &a))
+        zone_by_address(c->zone, &a, put_pointer, &r);
+    return r.exists;
+}
+
+bool answer_cluster_name(const struct answer_config *c, const struct lookup *lookup,
+                         uint8_t external[DNS_NAME_MAX])
+{
+    struct reply r = reply_to(c, lookup);
+    if (r.type == LDNS_RR_TYPE_ANY) {
+        /* RFC 8482: a small answer to a question that asks for too much. */
+        static const uint8_t hinfo[] = "\7RFC8482";
+        dns_writer_add(r.w, DNS_ANSWER, r.owner, LDNS_RR_TYPE_HINFO, c->ttl, hinfo, sizeof(hinfo));
+        return true;
     }
-    if (fixed->pointer && r->type == LDNS_RR_TYPE_PTR)
-        dns_writer_add(r->w, DNS_ANSWER, r->owner, LDNS_RR_TYPE_PTR, r->c->ttl, fixed->pointer,
-                       dns_name_length(fixed->pointer));
-    for (size_t i = 0; i < fixed->address_count; i++)
-        if (wants(r, &fixed->addresses[i]))
-            put_address(r, DNS_ANSWER, r->owner, &fixed->addresses[i]);
+    struct labels l = {0};
+    const uint8_t *domain = lookup->name + lookup->name_len - c->domain_len;
+    for (const uint8_t *p = lookup->name; p < domain && l.count < LABELS_MAX; p += *p + 1)
+        l.at[l.count++] = p;
+    answer_domain(&r, &l, external);
+    return r.exists;
+}
+
+void answer_denial(const struct answer_config *c, const struct lookup *lookup)
+{
+    struct reply r = reply_to(c, lookup);
+    put_soa(&r, DNS_AUTHORITY);
+}
+
+bool answer_pods_parse(const char *text, enum answer_pods *out)
+{
+    static const char *const modes[] = {"disabled", "insecure", "verified"};
+    for (size_t mode = 0; mode < ARRAY_LEN(modes); mode++)
+        if (!strcmp(text, modes[mode])) {
+            *out = (enum answer_pods)mode;
+            return true;
+        }
     return false;
-}
-
-static bool has_upstream(const struct answer_config *c, const uint8_t *name)
-{
-    return c->forwards || dns_settings_find_domain(c->settings, name);
-}
-
-enum answer_result answer_query(const struct answer_config *c, const struct dns_query *q,
-                                struct dns_writer *w, uint8_t next[DNS_NAME_MAX], int *rcode)
-{
-    struct reply r = {.c = c, .w = w, .owner = DNS_QUESTION_NAME, .type = q->type};
-    *rcode = LDNS_RCODE_REFUSED;
-    if (q->class != LDNS_RR_CLASS_IN)
-        return ANSWER_DONE;
-    memcpy(next, q->name, q->name_len);
-    size_t next_len = q->name_len;
-    struct fixed_name fixed;
-    if (is_reverse(next, next_len) && !dns_settings_find_name(c->settings, next, &fixed)) {
-        struct zone_address a;
-        if (reverse_address(next, next_len, &a))
-            zone_by_address(c->zone, &a, put_pointer, &r);
-        if (!r.exists && has_upstream(c, next))
-            return ANSWER_FORWARD;
-        w->authoritative = true;
-        *rcode = r.exists ? LDNS_RCODE_NOERROR : LDNS_RCODE_NXDOMAIN;
-        return ANSWER_DONE;
-    }
-    uint8_t owner[DNS_NAME_MAX];
-    for (int cnames = 0; cnames < CNAMES_MAX; cnames++) {
-        if (dns_settings_find_name(c->settings, next, &fixed)) {
-            *rcode = LDNS_RCODE_NOERROR;
-            if (!answer_fixed_name(&r, &fixed))
-                return ANSWER_DONE;
-            next_len = dns_name_length(fixed.alias);
-            memcpy(next, fixed.alias, next_len);
-            r.owner = memcpy(owner, next, next_len);
-            continue;
-        }
-        int at = dns_name_below(next, next_len, c->domain, c->domain_len);
-        if (at < 0) {
-            if (has_upstream(c, next))
-                return ANSWER_FORWARD;
-            /* What a CNAME leads to is for the client to find out. Another name there is none that
-             * this cluster knows: clients would ask again and again if it were refused. */
-            *rcode = cnames ? LDNS_RCODE_NOERROR : LDNS_RCODE_NXDOMAIN;
-            return ANSWER_DONE;
-        }
-        w->authoritative = true;
-        struct labels l = {0};
-        for (const uint8_t *p = next; p < next + at && l.count < LABELS_MAX; p += *p + 1)
-            l.at[l.count++] = p;
-        uint8_t external[DNS_NAME_MAX] = {0};
-        r.exists = false;
-        if (q->type == LDNS_RR_TYPE_ANY) {
-            /* RFC 8482: a small answer to a question that asks for too much. */
-            static const uint8_t hinfo[] = "\7RFC8482";
-            dns_writer_add(w, DNS_ANSWER, r.owner, LDNS_RR_TYPE_HINFO, c->ttl, hinfo,
-                           sizeof(hinfo));
-            r.exists = true;
-        } else {
-            answer_domain(&r, &l, external);
-        }
-        if (external[0]) {
-            next_len = dns_name_length(external);
-            memcpy(next, external, next_len);
-            memcpy(owner, external, next_len);
-            r.owner = owner;
-            continue;
-        }
-        *rcode = r.exists ? LDNS_RCODE_NOERROR : LDNS_RCODE_NXDOMAIN;
-        bool none = w->counts[DNS_ANSWER] == (uint16_t)cnames;
-        if (none)
-            put_soa(&r, DNS_AUTHORITY);
-        return ANSWER_DONE;
-    }
-    *rcode = LDNS_RCODE_SERVFAIL; /* ExternalNames that lead to each other */
-    return ANSWER_DONE;
 }

@@ -29,7 +29,7 @@ bool cache_same_question(const struct dns_query *a, const struct dns_query *b)
 {
     return a->type == b->type && a->class == b->class && a->dnssec_ok == b->dnssec_ok &&
            a->checking_disabled == b->checking_disabled && a->name_len == b->name_len &&
-           !memcmp(a->name, b->name, a->name_len);
+           a->route == b->route && !memcmp(a->name, b->name, a->name_len);
 }
 
 uint32_t cache_hash(const struct dns_query *q)
@@ -119,6 +119,13 @@ static void find_ttls(struct cached *c)
     }
 }
 
+static void limit_ttls(struct cached *c, uint32_t most)
+{
+    for (size_t i = 0; i < c->ttl_count; i++)
+        if (dns_get32(c->wire + c->ttls[i]) > most)
+            dns_put32(c->wire + c->ttls[i], most);
+}
+
 static void remove_edns(ldns_pkt *p)
 {
     ldns_rdf_deep_free(p->_edns_data);
@@ -132,7 +139,7 @@ static void remove_edns(ldns_pkt *p)
 }
 
 struct cached *cached_new(const struct dns_query *q, uint16_t id, const uint8_t *wire, size_t len,
-                          uint32_t max_ttl, int64_t now_ms, bool *truncated)
+                          const struct cache_limits *limits, int64_t now_ms, bool *truncated)
 {
     ldns_pkt *p = NULL;
     *truncated = false;
@@ -143,13 +150,16 @@ struct cached *cached_new(const struct dns_query *q, uint16_t id, const uint8_t 
         *truncated = ldns_pkt_tc(p);
         c = mem_alloc(sizeof(*c));
         *c = (struct cached){.refs = 1, .question = *q, .stored_ms = now_ms};
-        c->expires_ms = now_ms + 1000 * (int64_t)lifetime(p, max_ttl);
+        bool is_denial = ldns_pkt_get_rcode(p) == LDNS_RCODE_NXDOMAIN || !ldns_pkt_ancount(p);
+        const struct cache_limit *limit = is_denial ? &limits->denial : &limits->success;
+        c->expires_ms = now_ms + 1000 * (int64_t)lifetime(p, limit->keep);
         remove_edns(p);
         if (ldns_pkt2wire(&c->wire, p, &c->len) != LDNS_STATUS_OK || c->len > DNS_TCP_SIZE) {
             cached_unref(c);
             c = NULL;
         } else {
             find_ttls(c);
+            limit_ttls(c, limit->ttl);
         }
     }
     ldns_pkt_free(p);
@@ -182,21 +192,34 @@ size_t cached_write(const struct cached *c, const struct dns_query *q, uint8_t *
     return len;
 }
 
-void cached_append(const struct cached *c, struct dns_writer *w, int64_t now_ms)
+static void append_record(const struct cached *c, struct dns_writer *w, enum dns_section section,
+                          const uint8_t *owner, const ldns_rr *rr, int64_t now_ms)
+{
+    ldns_buffer *data = ldns_buffer_new(512);
+    if (ldns_rr_rdata2buffer_wire(data, rr) == LDNS_STATUS_OK &&
+        ldns_buffer_position(data) <= UINT16_MAX)
+        dns_writer_add(w, section, owner, (uint16_t)ldns_rr_get_type(rr),
+                       aged(ldns_rr_ttl(rr), c, now_ms), ldns_buffer_begin(data),
+                       ldns_buffer_position(data));
+    ldns_buffer_free(data);
+}
+
+void cached_append(const struct cached *c, struct dns_writer *w, const uint8_t *owner,
+                   int64_t now_ms)
 {
     ldns_pkt *p = NULL;
     if (ldns_wire2pkt(&p, c->wire, c->len) != LDNS_STATUS_OK)
         return;
-    const ldns_rr_list *list = ldns_pkt_answer(p);
-    for (size_t i = 0; i < ldns_rr_list_rr_count(list); i++) {
-        const ldns_rr *rr = ldns_rr_list_rr(list, i);
-        ldns_buffer *data = ldns_buffer_new(512);
-        if (ldns_rr_rdata2buffer_wire(data, rr) == LDNS_STATUS_OK &&
-            ldns_buffer_position(data) <= UINT16_MAX)
-            dns_writer_add(w, DNS_ANSWER, ldns_rdf_data(ldns_rr_owner(rr)),
-                           (uint16_t)ldns_rr_get_type(rr), aged(ldns_rr_ttl(rr), c, now_ms),
-                           ldns_buffer_begin(data), ldns_buffer_position(data));
-        ldns_buffer_free(data);
+    for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_answer(p)); i++) {
+        const ldns_rr *rr = ldns_rr_list_rr(ldns_pkt_answer(p), i);
+        const uint8_t *name = ldns_rdf_data(ldns_rr_owner(rr));
+        append_record(c, w, DNS_ANSWER, dns_name_equal(name, c->question.name) ? owner : name, rr,
+                      now_ms);
+    }
+    for (size_t i = 0; i < ldns_rr_list_rr_count(ldns_pkt_authority(p)); i++) {
+        const ldns_rr *rr = ldns_rr_list_rr(ldns_pkt_authority(p), i);
+        if (ldns_rr_get_type(rr) == LDNS_RR_TYPE_SOA)
+            append_record(c, w, DNS_AUTHORITY, ldns_rdf_data(ldns_rr_owner(rr)), rr, now_ms);
     }
     ldns_pkt_free(p);
 }
@@ -206,11 +229,20 @@ struct cache *cache_new(void)
     return mem_alloc(sizeof(struct cache));
 }
 
+void cache_clear(struct cache *c)
+{
+    for (size_t i = 0; i < SETS; i++)
+        for (size_t j = 0; j < WAYS; j++)
+            if (c->sets[i][j]) { /* unused pages stay untouched */
+                cached_unref(c->sets[i][j]);
+                c->sets[i][j] = NULL;
+            }
+}
+
 void cache_free(struct cache *c)
 {
-    for (size_t i = 0; c && i < SETS; i++)
-        for (size_t j = 0; j < WAYS; j++)
-            cached_unref(c->sets[i][j]);
+    if (c)
+        cache_clear(c);
     free(c);
 }
 

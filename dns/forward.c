@@ -1,4 +1,4 @@
-/* Forwards questions to the upstream servers, beginning with the one that answered last. Each
+/* Forwards questions to the upstream servers, beginning with the one that the policy picks. Each
  * attempt has a new socket and a random id, against forged answers, and gets 1.5 s before the next
  * server is tried. After 5 s in all, the waiters are told that there is no answer. */
 #include "dns/forward.h"
@@ -15,11 +15,11 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 
-#define QUESTIONS_MAX      2048 /* each has a socket */
 #define WAITERS_MAX        1000 /* for one question */
 #define BUCKETS            512
 #define ATTEMPT_TIMEOUT_MS 1500
 #define TOTAL_TIMEOUT_MS   5000
+#define AVOID_MS           10000 /* a server that did not answer */
 
 struct question {
     struct question *next; /* in its bucket */
@@ -30,7 +30,8 @@ struct question {
     uint8_t wire[2 + DNS_QUERY_MAX + 11]; /* the two bytes before it are TCP's length */
     size_t wire_len;
     size_t server, tries;
-    bool tcp;
+    struct cache_limits limits;
+    bool tcp, always_tcp;
     size_t sent; /* TCP: of wire */
     uint8_t *in; /* TCP */
     size_t in_len;
@@ -43,8 +44,9 @@ struct forwarder {
     struct loop *loop;
     struct forward_servers servers;
     struct cache *cache;
-    uint32_t max_ttl;
     size_t preferred; /* the last server that answered */
+    size_t turn;      /* of FORWARD_ROUND_ROBIN */
+    int64_t avoided_until[FORWARD_SERVERS_MAX];
     size_t count;
     struct question *buckets[BUCKETS];
     uint16_t ids[64]; /* random numbers, drawn together */
@@ -102,13 +104,12 @@ void forward_servers_read(struct forward_servers *s, const char *path)
 }
 
 struct forwarder *forwarder_new(struct loop *l, const struct forward_servers *servers,
-                                struct cache *cache, uint32_t max_ttl)
+                                struct cache *cache)
 {
     struct forwarder *f = mem_alloc(sizeof(*f));
     f->loop = l;
     f->servers = *servers;
     f->cache = cache;
-    f->max_ttl = max_ttl;
     return f;
 }
 
@@ -159,6 +160,7 @@ static void next_server(struct question *q)
 {
     struct forwarder *f = q->forwarder;
     loop_close(f->loop, &q->source);
+    f->avoided_until[q->server] = f->loop->now_ms + AVOID_MS;
     if (f->preferred == q->server)
         f->preferred = (q->server + 1) % f->servers.count;
     q->server = (q->server + 1) % f->servers.count;
@@ -166,7 +168,7 @@ static void next_server(struct question *q)
         finish_question(q, NULL);
         return;
     }
-    q->tcp = false;
+    q->tcp = q->always_tcp;
     send_question(q);
 }
 
@@ -227,7 +229,7 @@ static bool handle_response(struct question *q, const uint8_t *wire, size_t len)
     struct forwarder *f = q->forwarder;
     bool truncated;
     struct cached *answer =
-        cached_new(&q->query, q->id, wire, len, f->max_ttl, f->loop->now_ms, &truncated);
+        cached_new(&q->query, q->id, wire, len, &q->limits, f->loop->now_ms, &truncated);
     if (!answer)
         return false; /* forged or broken: the right one may still come */
     if (truncated && !q->tcp) {
@@ -241,10 +243,13 @@ static bool handle_response(struct question *q, const uint8_t *wire, size_t len)
     if (rcode != LDNS_RCODE_NOERROR && rcode != LDNS_RCODE_NXDOMAIN &&
         q->tries + 1 < f->servers.count) {
         cached_unref(answer);
+        size_t server = q->server;
         next_server(q); /* it has trouble: another one may know */
+        f->avoided_until[server] = 0; /* perhaps only with this name */
         return true;
     }
     f->preferred = q->server;
+    f->avoided_until[q->server] = 0;
     cache_put(f->cache, answer, f->loop->now_ms);
     finish_question(q, answer);
     cached_unref(answer);
@@ -305,25 +310,44 @@ static void on_upstream_ready(struct loop_source *s, uint32_t events)
         answered_udp(q);
 }
 
-bool forward(struct forwarder *f, const struct dns_query *query, struct forward_waiter *w)
+static size_t first_server(struct forwarder *f, enum forward_policy policy)
+{
+    if (policy == FORWARD_LAST_GOOD)
+        return f->preferred;
+    size_t start = policy == FORWARD_RANDOM        ? random_id(f)
+                   : policy == FORWARD_ROUND_ROBIN ? f->turn++
+                                                   : 0;
+    for (size_t i = 0; i < f->servers.count; i++)
+        if (f->avoided_until[(start + i) % f->servers.count] <= f->loop->now_ms)
+            return (start + i) % f->servers.count;
+    return start % f->servers.count;
+}
+
+int forward(struct forwarder *f, const struct dns_query *query,
+            const struct forward_options *options, const struct cache_limits *limits,
+            struct forward_waiter *w)
 {
     assert(f->servers.count > 0);
     for (struct question *q = *bucket(f, query); q; q = q->next) {
         if (!cache_same_question(&q->query, query))
             continue;
         if (q->waiter_count == WAITERS_MAX)
-            return false;
+            return LDNS_RCODE_SERVFAIL;
         w->next = q->waiters;
         q->waiters = w;
         q->waiter_count++;
-        return true;
+        return LDNS_RCODE_NOERROR;
     }
-    if (f->count == QUESTIONS_MAX)
-        return false;
+    if (options->concurrent_max && f->count >= options->concurrent_max)
+        return LDNS_RCODE_REFUSED;
+    if (f->count == FORWARD_QUESTIONS_MAX)
+        return LDNS_RCODE_SERVFAIL;
     struct question *q = mem_alloc(sizeof(*q));
     q->forwarder = f;
     q->query = *query;
-    q->server = f->preferred;
+    q->limits = *limits;
+    q->tcp = q->always_tcp = options->transport == FORWARD_TCP;
+    q->server = first_server(f, options->policy);
     q->ends = f->loop->now_ms + TOTAL_TIMEOUT_MS;
     w->next = NULL;
     q->waiters = w;
@@ -333,7 +357,7 @@ bool forward(struct forwarder *f, const struct dns_query *query, struct forward_
     *b = q;
     f->count++;
     send_question(q);
-    return true;
+    return LDNS_RCODE_NOERROR;
 }
 
 void forwarder_tick(struct forwarder *f)

@@ -5,7 +5,8 @@
 #include "dns/cache.h"
 #include "dns/loop.h"
 
-#define FORWARD_SERVERS_MAX 8
+#define FORWARD_SERVERS_MAX   8
+#define FORWARD_QUESTIONS_MAX 2048 /* of one forwarder at a time; each has a socket */
 struct forward_servers {
     struct sockaddr_storage addresses[FORWARD_SERVERS_MAX];
     size_t count;
@@ -15,6 +16,16 @@ bool forward_servers_add(struct forward_servers *s, const char *text);
 /* The nameserver lines of a resolv.conf. */
 void forward_servers_read(struct forward_servers *s, const char *path);
 
+/* Which server is asked first. All but the first policy pass over those that have just failed. */
+enum forward_policy { FORWARD_LAST_GOOD, FORWARD_RANDOM, FORWARD_ROUND_ROBIN, FORWARD_SEQUENTIAL };
+/* The caller of forward() replaces FORWARD_AS_CLIENT by one of the others. */
+enum forward_transport { FORWARD_UDP, FORWARD_TCP, FORWARD_AS_CLIENT };
+struct forward_options {
+    enum forward_policy policy;
+    enum forward_transport transport;
+    uint32_t concurrent_max; /* 0: none */
+};
+
 /* Embedded in what waits for an answer. done: answer is borrowed, NULL when no server has one. */
 struct forward_waiter {
     struct forward_waiter *next;
@@ -22,10 +33,12 @@ struct forward_waiter {
 };
 struct forwarder;
 struct forwarder *forwarder_new(struct loop *l, const struct forward_servers *servers,
-                                struct cache *cache, uint32_t max_ttl);
+                                struct cache *cache);
 void forwarder_free(struct forwarder *f);
-/* Asks; done is called later, never from in here. False: too many questions are under way. */
-bool forward(struct forwarder *f, const struct dns_query *q, struct forward_waiter *w);
+/* Asks, and returns LDNS_RCODE_NOERROR; done is called later, never from in here. If too many
+ * questions are under way, it returns the rcode for the client. */
+int forward(struct forwarder *f, const struct dns_query *q, const struct forward_options *options,
+            const struct cache_limits *limits, struct forward_waiter *w);
 /* For the loop's tick: gives up on servers that don't answer. */
 void forwarder_tick(struct forwarder *f);
 bool forwarder_busy(const struct forwarder *f);

@@ -13,21 +13,29 @@
 #include "common/base/timefmt.h"
 #include "common/network/local_pods.h"
 #include "common/network/node_resolver.h"
+#include "dns/corefile/corefile.h"
+#include "dns/corefile_watch.h"
 #include "dns/server.h"
 #include "dns/settings_watch.h"
 #include "dns/watch.h"
 
 #define THREADS_MAX 64
+#define ENVIRONMENT_PREFIX "SKIFF_DNS_"
 
 static char *kubeconfig, *address, *domain, *pods, *own_service, *upstream, *resolv_conf,
     *metrics_address;
-static char *offline_dir;
+static char *offline_dir, *conf;
+static int64_t health_port = 8080, ready_port = 8181;
+static int argument_count;
+static char **arguments;
 static int64_t port = 53, ttl = 30, cache_ttl = 3600, threads = 1, metrics_port = 9153,
                lameduck_ms = 3000;
 
 static const struct flag flags[] = {
     {"kubeconfig", FLAG_STRING, &kubeconfig,
      "Kubeconfig file for connecting to the API server (default: the pod's ServiceAccount)"},
+    {"conf", FLAG_STRING, &conf,
+     "Path of a Corefile; the keys of the ConfigMap coredns replace the files in its directory"},
     {"bind-address", FLAG_STRING, &address, "IP address to listen on; :: includes IPv4"},
     {"port", FLAG_INT, &port, "UDP and TCP port to listen on"},
     {"cluster-domain", FLAG_STRING, &domain, "DNS domain of the cluster"},
@@ -55,18 +63,22 @@ static const struct flag flags[] = {
      "IP address for /healthz, /readyz and /metrics"},
     {"metrics-port", FLAG_INT, &metrics_port,
      "Port for /healthz, /readyz and /metrics; 0 disables it"},
+    {"health-port", FLAG_INT, &health_port, "Port for /health, with --conf; 0 disables it"},
+    {"ready-port", FLAG_INT, &ready_port, "Port for /ready, with --conf; 0 disables it"},
     {0},
 };
 
 struct watches {
     struct watch *zone;
     struct settings_watch *settings;
+    struct corefile_watch *corefile; /* NULL without --conf */
 };
 
 static bool synced(void *userdata)
 {
     const struct watches *w = userdata;
-    return watch_synced(w->zone) && settings_watch_settled(w->settings);
+    return watch_synced(w->zone) && settings_watch_settled(w->settings) &&
+           (!w->corefile || corefile_watch_settled(w->corefile));
 }
 
 static bool ready(void *userdata, struct error **why)
@@ -77,21 +89,42 @@ static bool ready(void *userdata, struct error **why)
     return false;
 }
 
+static bool has_corefile(void)
+{
+    return conf && *conf;
+}
+
+/* variable: the flag's name in the environment, without the prefix. */
+static bool wins_over_corefile(const char *flag, const char *variable)
+{
+    cleanup_free char *name = mem_printf(ENVIRONMENT_PREFIX "%s", variable);
+    const char *value = getenv(name);
+    return !has_corefile() || component_flag_given(argument_count, arguments, flag) ||
+           (value && *value);
+}
+
+static void note_given_flags(struct answer_config *c)
+{
+    c->flags_win.domain = wins_over_corefile("cluster-domain", "CLUSTER_DOMAIN");
+    c->flags_win.ttl = wins_over_corefile("ttl", "TTL");
+    c->flags_win.cache_ttl = wins_over_corefile("cache-max-ttl", "CACHE_MAX_TTL");
+    c->flags_win.pods = wins_over_corefile("pods", "PODS");
+    c->flags_win.upstream = wins_over_corefile("upstream", "UPSTREAM") ||
+                            wins_over_corefile("resolv-conf", "RESOLV_CONF");
+}
+
 static bool configure(struct answer_config *c, struct forward_servers *servers, struct error **err)
 {
-    if ((c->domain_len = dns_name_from_text(c->domain, domain)) < 2) {
+    note_given_flags(c);
+    if ((c->domain_len = dns_name_from_text(c->domain, domain)) < 2 ||
+        !(c->corefile = corefile_default(c))) {
         error_setf(err, "--cluster-domain: \"%s\" is not a domain name", domain);
         return false;
     }
-    static const char *const modes[] = {"disabled", "insecure", "verified"};
-    size_t mode = 0;
-    while (mode < ARRAY_LEN(modes) && strcmp(pods, modes[mode]))
-        mode++;
-    if (mode == ARRAY_LEN(modes)) {
+    if (!answer_pods_parse(pods, &c->pods)) {
         error_setf(err, "--pods must be disabled, insecure or verified, not \"%s\"", pods);
         return false;
     }
-    c->pods = (enum answer_pods)mode;
     const char *slash = strchr(own_service, '/');
     if (!slash || !slash[1]) {
         error_setf(err, "--dns-service must be namespace/name, not \"%s\"", own_service);
@@ -108,6 +141,8 @@ static bool configure(struct answer_config *c, struct forward_servers *servers, 
         return false;
     }
     c->ttl = (uint32_t)ttl;
+    c->cache_ttl = (uint32_t)cache_ttl;
+    c->port = (int)port;
     char *rest = NULL;
     for (char *one = strtok_r(upstream, ",", &rest); one; one = strtok_r(NULL, ",", &rest))
         if (!forward_servers_add(servers, one)) {
@@ -134,29 +169,35 @@ static bool serve_dns(struct error **err)
     struct answer_config c = {.zone = zone_new()};
     struct forward_servers servers = {0};
     struct kube_client *client = NULL;
+    if (!component_read_environment(argument_count, arguments, flags, ENVIRONMENT_PREFIX, err))
+        return false;
     bool follows_node = !*upstream && strcmp(resolv_conf, "/etc/resolv.conf") == 0;
     if (!configure(&c, &servers, err) || !local_pods_enable_offline(offline_dir, err) || !(client = connect_api(err)))
         return false;
     server_metrics();
     span_export_start_client("dns", NULL, client);
-    struct shared_settings settings = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    struct shared_settings settings = {.lock = PTHREAD_MUTEX_INITIALIZER, .corefile = c.corefile};
     struct watches w = {.zone = watch_start(client, c.zone, c.pods == ANSWER_PODS_VERIFIED),
                         .settings = settings_watch_start(client, &c, &settings)};
+    bool ok = !has_corefile() ||
+              (w.corefile = corefile_watch_start(client, conf, &c, w.zone, &settings, err));
     struct server_options o = {.address = address,
                                .port = (int)port,
                                .answers = &c,
                                .settings = &settings,
                                .upstream = &servers,
                                .node_directory = follows_node ? NODE_RESOLVER_DIR : NULL,
-                               .max_ttl = (uint32_t)cache_ttl,
                                .synced = synced,
                                .userdata = &w};
     struct server *running[THREADS_MAX] = {0};
-    bool ok = component_serve(&(struct component_server_options){.bind_address = metrics_address,
-                                                                 .port = (int)metrics_port,
-                                                                 .ready = ready,
-                                                                 .userdata = &w},
-                              err) != NULL;
+    const struct component_server_options probes = {
+        .bind_address = metrics_address,
+        .port = (int)metrics_port,
+        .health_port = has_corefile() ? (int)health_port : 0,
+        .ready_port = has_corefile() ? (int)ready_port : 0,
+        .ready = ready,
+        .userdata = &w};
+    ok = ok && component_serve(&probes, err);
     for (int64_t i = 0; ok && i < threads; i++) {
         ok = (running[i] = server_start(&o, err)) != NULL;
         o.port = ok ? server_port(running[i]) : 0;
@@ -170,6 +211,8 @@ static bool serve_dns(struct error **err)
     }
     for (size_t i = 0; i < ARRAY_LEN(running); i++)
         server_stop(running[i]);
+    corefile_watch_stop(w.corefile);
+    shared_settings_replace_corefile(&settings, NULL);
     settings_watch_stop(w.settings);
     watch_stop(w.zone);
     zone_free(c.zone);
@@ -191,6 +234,13 @@ int main(int argc, char **argv)
     upstream = mem_strdup("");
     resolv_conf = mem_strdup("/etc/resolv.conf");
     metrics_address = mem_strdup("0.0.0.0");
-    return component_main(argc, argv, flags, "Serves DNS records for Services and pods.",
+    for (int i = 1; i < argc; i++) /* CoreDNS's flag has one dash */
+        if (!strcmp(argv[i], "-conf") || !strncmp(argv[i], "-conf=", 6))
+            argv[i] = mem_printf("-%s", argv[i]);
+    argument_count = argc;
+    arguments = argv;
+    return component_main(argc, argv, flags,
+                          "Serves DNS records for Services and pods. Each flag can also be set by "
+                          "an environment variable, such as " ENVIRONMENT_PREFIX "CLUSTER_DOMAIN.",
                           serve_dns);
 }

@@ -4,6 +4,7 @@
 #include "dns/message.h"
 #include <assert.h>
 #include <string.h>
+#include "common/base/mem.h"
 
 #define OPT_SIZE 11
 
@@ -141,6 +142,39 @@ size_t dns_write_refusal(uint8_t wire[DNS_HEADER_SIZE + 11], const uint8_t *quer
     return DNS_HEADER_SIZE + dns_write_opt(wire + DNS_HEADER_SIZE, rcode, false);
 }
 
+static bool is_whole_name(const uint8_t *bytes, size_t len)
+{
+    size_t at = 0;
+    while (at < len && bytes[at] && bytes[at] <= 63)
+        at += bytes[at] + 1u;
+    return at + 1 == len && len <= DNS_NAME_MAX && !bytes[at];
+}
+
+const char *dns_rcode_name(int rcode)
+{
+    static const char *const names[] = {"NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN",
+                                        "NOTIMP",  "REFUSED", "YXDOMAIN", "YXRRSET",
+                                        "NXRRSET", "NOTAUTH", "NOTZONE"};
+    return (size_t)rcode < ARRAY_LEN(names) ? names[rcode] : NULL;
+}
+
+bool dns_record_data(const ldns_rr *rr, struct buf *out)
+{
+    for (size_t i = 0; i < ldns_rr_rd_count(rr); i++) {
+        const ldns_rdf *field = ldns_rr_rdf(rr, i);
+        if (!field ||
+            (ldns_rdf_get_type(field) == LDNS_RDF_TYPE_DNAME && ldns_rdf_size(field) > DNS_NAME_MAX))
+            return false;
+        buf_add(out, ldns_rdf_data(field), ldns_rdf_size(field));
+    }
+    /* The generic syntax of RFC 3597 lets any bytes pass as the target that we would follow. */
+    if (ldns_rr_get_type(rr) == LDNS_RR_TYPE_CNAME &&
+        !is_whole_name((const uint8_t *)buf_str(out), out->len))
+        return false;
+    return out->len <= UINT16_MAX &&
+           ldns_rr_rd_count(rr) >= ldns_rr_descriptor_minimum(ldns_rr_descript(ldns_rr_get_type(rr)));
+}
+
 size_t dns_name_length(const uint8_t *name)
 {
     size_t n = 0;
@@ -181,6 +215,38 @@ void dns_name_to_text(char out[DNS_NAME_MAX + 1], const uint8_t *name)
         }
     }
     out[len] = 0;
+}
+
+void dns_name_to_presentation(char out[DNS_TEXT_MAX], const uint8_t *name)
+{
+    if (!*name)
+        *out++ = '.';
+    for (; *name; name += *name + 1) {
+        for (size_t i = 1; i <= *name; i++) {
+            if (name[i] <= ' ' || name[i] > '~' || strchr(".\\\"();@$", name[i]))
+                out += sprintf(out, "\\%03u", name[i]);
+            else
+                *out++ = (char)name[i];
+        }
+        *out++ = '.';
+    }
+    *out = 0;
+}
+
+size_t dns_name_copy_lower(uint8_t out[DNS_NAME_MAX], const uint8_t *name)
+{
+    size_t len = dns_name_length(name);
+    for (size_t i = 0; i < len; i++)
+        out[i] = lower(name[i]);
+    return len;
+}
+
+bool dns_name_equal(const uint8_t *a, const uint8_t *b)
+{
+    size_t len = dns_name_length(a), i = 0;
+    while (i < len && lower(a[i]) == lower(b[i]))
+        i++;
+    return i == len;
 }
 
 int dns_name_below(const uint8_t *name, size_t name_len, const uint8_t *parent, size_t parent_len)

@@ -6,8 +6,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include "common/base/buf.h"
 
 #define DNS_NAME_MAX      255
+#define DNS_TEXT_MAX      (4 * DNS_NAME_MAX) /* a name with every byte escaped */
 #define DNS_HEADER_SIZE   12
 #define DNS_UDP_SIZE      1232 /* what passes without fragments: https://www.dnsflagday.net/2020/ */
 #define DNS_TCP_SIZE      65535
@@ -23,6 +25,7 @@ struct dns_query {
     bool recursion_desired, checking_disabled;
     bool edns, dnssec_ok;
     uint16_t udp_size; /* the client takes answers of this size over UDP; at least 512 */
+    uint16_t route;    /* of a forwarded query: only those of one route share their answers */
 };
 
 enum dns_parsed {
@@ -62,12 +65,22 @@ size_t dns_answer_limit(const struct dns_query *q, bool tcp);
 /* The OPT record of our answers. Returns its length, 11. */
 size_t dns_write_opt(uint8_t *at, int rcode, bool dnssec_ok);
 
+/* "NXDOMAIN"; NULL beyond the codes of RFC 1035 and RFC 2136. */
+const char *dns_rcode_name(int rcode);
+/* Appends the data of a record that ldns has parsed from text. False if a field is missing, or if
+ * the data is too long. */
+bool dns_record_data(const ldns_rr *rr, struct buf *out);
+
 /* --- names --- */
 /* "a.b.c" or "a.b.c." as a name in lower case; 0 if it is none, else its length. */
 size_t dns_name_from_text(uint8_t out[DNS_NAME_MAX], const char *text);
 /* The other way, without the last dot. Bytes that are no letters, digits, '-' or '_' become '?'. */
 void dns_name_to_text(char out[DNS_NAME_MAX + 1], const uint8_t *name);
-size_t dns_name_length(const uint8_t *name); /* with the last zero */
+/* As in a zone file: with the last dot, and with unusual bytes escaped. */
+void dns_name_to_presentation(char out[DNS_TEXT_MAX], const uint8_t *name);
+size_t dns_name_copy_lower(uint8_t out[DNS_NAME_MAX], const uint8_t *name); /* returns its length */
+bool dns_name_equal(const uint8_t *a, const uint8_t *b);                    /* in any case */
+size_t dns_name_length(const uint8_t *name);                                /* with the last zero */
 /* Is name equal to or below parent? Returns the offset of parent in name, or -1. Both in lower
  * case. */
 int dns_name_below(const uint8_t *name, size_t name_len, const uint8_t *parent, size_t parent_len);

@@ -13,7 +13,11 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/thread.h"
+#include "common/base/timefmt.h"
+#include "dns/corefile/corefile.h"
 #include "dns/misses.h"
+#include "dns/query_log.h"
+#include "dns/resolve.h"
 #include "dns/server_internal.h"
 
 /* Made once by server_metrics(). Names as CoreDNS has them. */
@@ -60,22 +64,34 @@ static size_t count_response(struct server *s, const uint8_t *wire, size_t len)
     return len;
 }
 
-/* The answer that another server gave, for this question: as it is, or behind the CNAMEs that led
- * to it (w has them). */
-static size_t write_cached(struct server *s, const struct request *r, struct dns_writer *w,
-                           size_t limit, uint8_t *out, const struct cached *answer)
+/* Counts and logs the response to a query that could be parsed. */
+static size_t note_response(struct server *s, const struct request *r, const uint8_t *wire,
+                            size_t len)
 {
-    if (w->counts[DNS_ANSWER] == 0) {
-        if (!answer) {
-            w->authoritative = false;
-            return count_response(s, out, dns_writer_finish(w, LDNS_RCODE_SERVFAIL, true));
-        }
-        return count_response(s, out, cached_write(answer, &r->query, out, limit, s->loop.now_ms));
-    }
-    if (answer)
-        cached_append(answer, w, s->loop.now_ms);
-    return count_response(
-        s, out, dns_writer_finish(w, answer ? cached_rcode(answer) : LDNS_RCODE_SERVFAIL, true));
+    if (r->received_us && corefile_logs(s->answers.corefile, &r->query, wire))
+        query_log_print(&(struct logged_query){
+            .query = &r->query,
+            .size = r->query_size,
+            .client = r->connection ? tcp_client(r->connection) : &r->from,
+            .is_tcp = r->connection != NULL,
+            .response = wire,
+            .response_size = len,
+            .duration_us = time_monotonic_us() - r->received_us});
+    return count_response(s, wire, len);
+}
+
+/* The answer that another server gave, for this question: as it is, or behind the CNAMEs that led
+ * to it (the writer has them), or for a rewritten name. */
+static size_t write_cached(struct server *s, const struct lookup *lookup, size_t limit,
+                           const struct cached *answer)
+{
+    struct dns_writer *w = lookup->writer;
+    if (!answer)
+        return dns_writer_finish(w, LDNS_RCODE_SERVFAIL, true);
+    if (lookup->owner == DNS_QUESTION_NAME && !lookup->is_rewritten)
+        return cached_write(answer, w->query, w->wire, limit, s->loop.now_ms);
+    cached_append(answer, w, lookup->owner, s->loop.now_ms);
+    return dns_writer_finish(w, cached_rcode(answer), true);
 }
 
 static void forward_done(struct forward_waiter *waiter, struct cached *cached)
@@ -84,17 +100,17 @@ static void forward_done(struct forward_waiter *waiter, struct cached *cached)
     struct server *s = r->server;
     size_t limit = dns_answer_limit(&r->query, r->connection != NULL);
     struct dns_writer w;
-    uint8_t next[DNS_NAME_MAX];
-    int rcode;
+    struct lookup lookup;
     dns_writer_start(&w, &r->query, s->scratch, limit);
     size_t len;
     /* Once more, for the CNAMEs that may stand before. The Service or the settings may have changed
      * meanwhile, and lead to another name than the one that was forwarded. */
-    if (answer_query(&s->answers, &r->query, &w, next, &rcode) == ANSWER_FORWARD)
-        len = write_cached(s, r, &w, limit, s->scratch,
-                           memcmp(next, r->forwarded_name, dns_name_length(next)) ? NULL : cached);
+    if (resolve_query(&s->answers, &r->query, &w, &lookup) == LOOKUP_FORWARD)
+        len = write_cached(s, &lookup, limit,
+                           memcmp(lookup.name, r->forwarded_name, lookup.name_len) ? NULL : cached);
     else
-        len = count_response(s, s->scratch, dns_writer_finish(&w, rcode, true));
+        len = dns_writer_finish(&w, lookup.rcode, true);
+    note_response(s, r, s->scratch, len);
     if (r->connection) {
         tcp_send(r->connection, s->scratch, len);
         tcp_let_go(r->connection);
@@ -114,26 +130,75 @@ static void follow_node_upstream(struct server *s)
     struct forwarder *former = s->forwarder;
     struct cache *former_cache = s->cache;
     s->cache = cache_new();
-    s->forwarder =
-        servers.count ? forwarder_new(&s->loop, &servers, s->cache, s->options.max_ttl) : NULL;
+    s->forwarder = servers.count ? forwarder_new(&s->loop, &servers, s->cache) : NULL;
     s->answers.forwards = servers.count > 0;
     forwarder_free(former);
     cache_free(former_cache);
 }
 
-size_t server_handle(struct server *s, const uint8_t *wire, size_t len, uint8_t *out,
-                     const struct request *from)
+/* Returns the length of the response, or 0 if forward_done() will send it. */
+static size_t forward_request(struct server *s, const struct request *r,
+                              const struct lookup *lookup, size_t limit)
 {
-    struct request r = {.server = s};
+    struct dns_query question = r->query;
+    memcpy(question.name, lookup->name, lookup->name_len);
+    question.name_len = (uint8_t)lookup->name_len;
+    question.route = (uint16_t)lookup->route.index;
+    struct upstream upstream = server_upstream_for(s, &lookup->route);
+    struct cached *known = cache_get(upstream.cache, &question, s->loop.now_ms);
+    s->cache_hits += known != NULL;
+    if (known || !upstream.forwarder)
+        return write_cached(s, lookup, limit, known);
+    s->cache_misses++;
+    struct request *kept = mem_dup(r, sizeof(*r));
+    kept->waiter.done = forward_done;
+    memcpy(kept->forwarded_name, lookup->name, lookup->name_len);
+    struct forward_options options = lookup->route.options;
+    if (options.transport == FORWARD_AS_CLIENT)
+        options.transport = r->connection ? FORWARD_TCP : FORWARD_UDP;
+    int rcode = forward(upstream.forwarder, &question, &options, &lookup->limits, &kept->waiter);
+    if (rcode != LDNS_RCODE_NOERROR) {
+        free(kept);
+        return dns_writer_finish(lookup->writer, rcode, true);
+    }
+    if (kept->connection)
+        tcp_hold(kept->connection);
+    return 0;
+}
+
+static size_t answer_request(struct server *s, const struct request *r, uint8_t *out)
+{
+    size_t limit = dns_answer_limit(&r->query, r->connection != NULL);
+    bool forwards = s->forwarder || corefile_summary(s->answers.corefile)->has_servers;
+    struct dns_writer w;
+    struct lookup lookup;
+    dns_writer_start(&w, &r->query, out, limit);
+    if (!s->synced)
+        return dns_writer_finish(&w, LDNS_RCODE_SERVFAIL, forwards);
+    if (resolve_query(&s->answers, &r->query, &w, &lookup) == LOOKUP_DONE) {
+        if (lookup.rcode == LDNS_RCODE_NXDOMAIN)
+            misses_note(&s->answers, &r->query, &r->from);
+        return dns_writer_finish(&w, lookup.rcode, forwards);
+    }
+    if (!r->query.recursion_desired && w.counts[DNS_ANSWER] == 0)
+        return dns_writer_finish(&w, LDNS_RCODE_REFUSED, forwards);
+    return forward_request(s, r, &lookup, limit);
+}
+
+size_t server_handle(struct server *s, const uint8_t *wire, size_t len, uint8_t *out,
+                     struct request *r)
+{
     int rcode;
+    if (!s->synced) /* first, so that the settings below are those that it waited for */
+        s->synced = s->options.synced(s->options.userdata);
     /* Otherwise the timer does it: failing a query here could close the caller's connection. */
     if (!s->forwarder || !forwarder_busy(s->forwarder))
         follow_node_upstream(s);
     if (server_settings_changed(s) && !server_domains_busy(s))
         server_load_settings(s);
     s->dirty = true;
-    s->requests[from->connection != NULL]++;
-    switch (dns_query_parse(&r.query, wire, len, &rcode)) {
+    s->requests[r->connection != NULL]++;
+    switch (dns_query_parse(&r->query, wire, len, &rcode)) {
     case DNS_IGNORE:
         return 0;
     case DNS_REFUSE:
@@ -141,40 +206,11 @@ size_t server_handle(struct server *s, const uint8_t *wire, size_t len, uint8_t 
     case DNS_PARSED:
         break;
     }
-    size_t limit = dns_answer_limit(&r.query, from->connection != NULL);
-    bool forwards = s->forwarder != NULL;
-    struct dns_writer w;
-    struct dns_query lookup = r.query;
-    dns_writer_start(&w, &r.query, out, limit);
-    if (!s->synced && !(s->synced = s->options.synced(s->options.userdata)))
-        return count_response(s, out, dns_writer_finish(&w, LDNS_RCODE_SERVFAIL, forwards));
-    if (answer_query(&s->answers, &r.query, &w, lookup.name, &rcode) == ANSWER_DONE) {
-        if (rcode == LDNS_RCODE_NXDOMAIN)
-            misses_note(&s->answers, &r.query, &from->from);
-        return count_response(s, out, dns_writer_finish(&w, rcode, forwards));
-    }
-    if (!r.query.recursion_desired && w.counts[DNS_ANSWER] == 0)
-        return count_response(s, out, dns_writer_finish(&w, LDNS_RCODE_REFUSED, forwards));
-    lookup.name_len = (uint8_t)dns_name_length(lookup.name);
-    struct upstream upstream = server_upstream_for(s, lookup.name);
-    struct cached *known = cache_get(upstream.cache, &lookup, s->loop.now_ms);
-    if (known) {
-        s->cache_hits++;
-        return write_cached(s, &r, &w, limit, out, known);
-    }
-    s->cache_misses++;
-    struct request *kept = mem_dup(from, sizeof(*from));
-    kept->server = s;
-    kept->query = r.query;
-    kept->waiter.done = forward_done;
-    memcpy(kept->forwarded_name, lookup.name, lookup.name_len);
-    if (!forward(upstream.forwarder, &lookup, &kept->waiter)) {
-        free(kept);
-        return write_cached(s, &r, &w, limit, out, NULL);
-    }
-    if (kept->connection)
-        tcp_hold(kept->connection);
-    return 0;
+    r->server = s;
+    r->query_size = len;
+    r->received_us = corefile_summary(s->answers.corefile)->logs ? time_monotonic_us() : 0;
+    size_t size = answer_request(s, r, out);
+    return size ? note_response(s, r, out, size) : 0;
 }
 
 static void on_timer(void *userdata)
@@ -259,10 +295,13 @@ struct server *server_start(const struct server_options *o, struct error **err)
     struct server *s = mem_alloc(sizeof(*s));
     s->options = *o;
     s->answers = *o->answers;
+    s->answers.settings = NULL;
+    s->answers.corefile = NULL;
     s->port = o->port;
     s->udp.fd = s->tcp.fd = -1;
     s->cache = cache_new();
     s->scratch = mem_alloc(DNS_TCP_SIZE);
+    server_load_settings(s);
     bool ok = loop_init(&s->loop);
     if (!ok)
         error_set_errno(err, errno, "making an event loop");
@@ -270,7 +309,7 @@ struct server *server_start(const struct server_options *o, struct error **err)
     s->loop.tick_wanted = tick_wanted;
     s->loop.userdata = s;
     if (o->upstream->count)
-        s->forwarder = forwarder_new(&s->loop, o->upstream, s->cache, o->max_ttl);
+        s->forwarder = forwarder_new(&s->loop, o->upstream, s->cache);
     if (!ok || !udp_open(s, err) || !tcp_open(s, err)) {
         server_free(s);
         return NULL;

@@ -6,22 +6,24 @@
 #include "dns/answer.h"
 #include "dns/forward.h"
 
-/* Where the server threads find the current settings. */
+/* Where the server threads find the current settings and Corefile. */
 struct shared_settings {
     pthread_mutex_t lock;
     _Atomic(struct dns_settings *) current;
+    _Atomic(struct corefile *) corefile;
 };
 /* Takes the reference; NULL removes the settings. Any thread. */
 void shared_settings_replace(struct shared_settings *shared, struct dns_settings *settings);
+/* Takes the reference. There must be a Corefile while a server runs. Any thread. */
+void shared_settings_replace_corefile(struct shared_settings *shared, struct corefile *corefile);
 
 struct server_options {
     const char *address; /* "::" takes IPv4 too; "0.0.0.0", "127.0.0.1" */
     int port;            /* UDP and TCP */
     const struct answer_config *answers;
-    struct shared_settings *settings; /* or NULL */
+    struct shared_settings *settings; /* replaces those in `answers` */
     const struct forward_servers *upstream;
     const char *node_directory; /* what the kubelet publishes there replaces upstream; or NULL */
-    uint32_t max_ttl;           /* of what others answered, seconds */
     /* May be asked by any thread, at any time. Until it says yes, the cluster's names are answered
      * with SERVFAIL. */
     bool (*synced)(void *userdata);

@@ -33,6 +33,8 @@ struct request {
     struct forward_waiter waiter;
     struct server *server;
     struct dns_query query;
+    size_t query_size;
+    int64_t received_us; /* 0 unless queries are logged */
     uint8_t forwarded_name[DNS_NAME_MAX];
     struct connection *connection; /* TCP; NULL for UDP */
     struct sockaddr_storage from;  /* UDP */
@@ -41,10 +43,10 @@ struct request {
     size_t control_len;
 };
 /* Answers a message: writes to out and returns its length; 0 when there is nothing to send (yet).
- * The request is kept, by a copy, when others must be asked first. from: what the answer needs
- * later. */
+ * The request is kept, by a copy, when others must be asked first. r: the caller sets where the
+ * answer goes. */
 size_t server_handle(struct server *s, const uint8_t *wire, size_t len, uint8_t *out,
-                     const struct request *from);
+                     struct request *r);
 
 bool server_settings_changed(const struct server *s);
 /* Both fail the queries that wait for the server of a forwarded domain. */
@@ -54,8 +56,8 @@ struct upstream {
     struct forwarder *forwarder;
     struct cache *cache;
 };
-/* For a name that answer_query() wants forwarded. */
-struct upstream server_upstream_for(struct server *s, const uint8_t *name);
+/* The forwarder is NULL if the route has no servers. */
+struct upstream server_upstream_for(struct server *s, const struct route *route);
 bool server_domains_busy(const struct server *s);
 void server_tick_domains(struct server *s);
 
@@ -66,6 +68,7 @@ void udp_send(struct server *s, const struct request *r, const uint8_t *wire, si
 bool tcp_open(struct server *s, struct error **err);
 void tcp_close(struct server *s);
 void tcp_send(struct connection *c, const uint8_t *wire, size_t len);
+const struct sockaddr_storage *tcp_client(const struct connection *c);
 void tcp_hold(struct connection *c); /* a request of it is under way */
 void tcp_let_go(struct connection *c);
 void tcp_tick(struct server *s);

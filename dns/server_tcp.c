@@ -21,6 +21,7 @@ struct connection {
     struct connection *next, **back;
     struct server *server;
     struct loop_source source;
+    struct sockaddr_storage client;
     int held;  /* requests under way, and the connection itself */
     bool over; /* closed: nothing can be sent any more */
     bool eof;  /* the client has asked all it wanted */
@@ -31,6 +32,11 @@ struct connection {
     struct buf out;
     size_t out_sent;
 };
+
+const struct sockaddr_storage *tcp_client(const struct connection *c)
+{
+    return &c->client;
+}
 
 void tcp_hold(struct connection *c)
 {
@@ -168,10 +174,13 @@ static void accept_connections(struct loop_source *source, uint32_t events)
     struct server *s = (struct server *)((char *)source - offsetof(struct server, tcp));
     (void)events;
     int fd;
-    while ((fd = accept_client(source->fd, NULL, NULL)) >= 0) {
+    struct sockaddr_storage client;
+    while ((fd = accept_client(source->fd, (struct sockaddr *)&client,
+                               &(socklen_t){sizeof client})) >= 0) {
         struct connection *c = mem_alloc(sizeof(*c));
         *c = (struct connection){.server = s,
                                  .source = {fd, on_connection_ready},
+                                 .client = client,
                                  .held = 1,
                                  .events = EPOLLIN,
                                  .active_ms = s->loop.now_ms};

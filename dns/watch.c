@@ -18,8 +18,10 @@
 #define SYNCED_KEY "" /* after all that the first lists queued */
 
 struct watch {
+    struct kube_client *client;
     struct zone *zone;
     struct informer *services, *slices, *namespaces, *pods;
+    struct informer *later_pods;     /* of watch_pods(), which the waiter does not read */
     struct object_feed *slice_feed;  /* owns `slices` */
     struct slice_cache *slice_cache; /* of struct zone_slice */
     struct workqueue *queue;
@@ -155,6 +157,7 @@ static void watch_slices(struct kube_client *client, struct watch *w)
 struct watch *watch_start(struct kube_client *client, struct zone *zone, bool pods)
 {
     struct watch *w = mem_alloc(sizeof(*w));
+    w->client = client;
     w->zone = zone;
     w->queue = workqueue_new("dns", 5, 30000);
     w->services = watch_new(client, "v1", "services", service_fields, on_service, w);
@@ -171,6 +174,15 @@ struct watch *watch_start(struct kube_client *client, struct zone *zone, bool po
     return w;
 }
 
+bool watch_pods(struct watch *w)
+{
+    if (!w->pods && !w->later_pods) {
+        w->later_pods = watch_new(w->client, "v1", "pods", pod_fields, on_pod, w);
+        informer_start(w->later_pods);
+    }
+    return informer_synced(w->pods ? w->pods : w->later_pods);
+}
+
 bool watch_synced(struct watch *w)
 {
     return atomic_load(&w->synced);
@@ -180,7 +192,7 @@ void watch_stop(struct watch *w)
 {
     if (!w)
         return;
-    struct informer *all[] = {w->services, w->slices, w->namespaces, w->pods};
+    struct informer *all[] = {w->services, w->slices, w->namespaces, w->pods, w->later_pods};
     for (size_t i = 0; i < ARRAY_LEN(all); i++)
         if (all[i])
             informer_stop(all[i]);

@@ -7,5 +7,7 @@
 
 struct watch;
 struct watch *watch_start(struct kube_client *client, struct zone *zone, bool pods);
+/* Starts to watch Pods too, unless it does. Returns whether they are known. For one thread only. */
+bool watch_pods(struct watch *w);
 bool watch_synced(struct watch *w); /* any thread: the zone has all that the first lists gave */
 void watch_stop(struct watch *w);

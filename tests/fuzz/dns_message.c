@@ -31,14 +31,14 @@ static void read_query(const uint8_t *data, size_t size)
     config.pods = q.id % 3;
     config.forwards = q.id % 2;
     struct dns_writer w;
-    uint8_t next[DNS_NAME_MAX];
+    struct lookup lookup;
     char text[DNS_NAME_MAX + 1];
     size_t limit = dns_answer_limit(&q, q.id & 4);
     cleanup_free uint8_t *out = mem_realloc(NULL, limit);
     dns_name_to_text(text, q.name);
     dns_writer_start(&w, &q, out, limit);
-    answer_query(&config, &q, &w, next, &rcode);
-    check_response(data, &q, out, dns_writer_finish(&w, rcode, true));
+    resolve_query(&config, &q, &w, &lookup);
+    check_response(data, &q, out, dns_writer_finish(&w, lookup.rcode, true));
 }
 
 /* As the answer to the question that it contains. */
@@ -58,7 +58,8 @@ static void read_answer(const uint8_t *data, size_t size)
         return;
     q.edns = q.id % 2;
     bool truncated;
-    struct cached *c = cached_new(&q, q.id, data, size, 100, now_ms, &truncated);
+    const struct cache_limits limits = {.success = {100, 200}, .denial = {10, 20}};
+    struct cached *c = cached_new(&q, q.id, data, size, &limits, now_ms, &truncated);
     if (!c)
         return;
     struct dns_writer w;
@@ -67,7 +68,7 @@ static void read_answer(const uint8_t *data, size_t size)
     if (cached_write(c, &q, out, limit, now_ms + 4000) > limit)
         abort();
     dns_writer_start(&w, &q, out, limit);
-    cached_append(c, &w, now_ms + 4000);
+    cached_append(c, &w, DNS_QUESTION_NAME, now_ms + 4000);
     dns_writer_finish(&w, cached_rcode(c), true);
     cache_get(cache, &q, now_ms);
     cache_put(cache, c, now_ms);

@@ -56,13 +56,16 @@ static bool is_synced(void *unused)
 static void start(void)
 {
     static struct forward_servers upstream = {.count = 2};
+    static struct shared_settings shared = {.lock = PTHREAD_MUTEX_INITIALIZER};
+    shared_settings_replace(&shared, dns_settings_ref(sample_zone()->settings));
+    shared_settings_replace_corefile(&shared, corefile_ref(sample_zone()->corefile));
     struct sockaddr_in address = open_upstream();
     for (size_t i = 0; i < upstream.count; i++)
         memcpy(&upstream.addresses[i], &address, sizeof address);
     const struct server_options options = {.address = "127.0.0.1",
                                            .answers = sample_zone(),
                                            .upstream = &upstream,
-                                           .max_ttl = 1,
+                                           .settings = &shared,
                                            .synced = is_synced};
     server_metrics();
     /* It takes a free UDP port, whose number may be in use for TCP. */

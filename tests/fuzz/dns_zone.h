@@ -4,7 +4,8 @@
 #include "common/base/mem.h"
 #include "common/json/json.h"
 #include "common/json/yaml.h"
-#include "dns/answer.h"
+#include "dns/corefile/corefile.h"
+#include "dns/resolve.h"
 
 static inline cJSON *parse(const char *text)
 {
@@ -44,12 +45,17 @@ static inline void configure(struct answer_config *config)
         parse("hosts: 192.0.2.1 host.test\n"
               "rewrite: \"alias.test web.d.svc.cluster.local\\naway.test x.test\"");
     config->settings = dns_settings_parse(settings, config->domain, NULL);
+    config->corefile = corefile_default(config);
 }
 
 static inline struct answer_config *sample_zone(void)
 {
-    static struct answer_config config = {
-        .ttl = 30, .own_namespace = "d", .own_service = "web", .forwards = true};
+    static struct answer_config config = {.ttl = 30,
+                                          .cache_ttl = 1,
+                                          .flags_win = {true, true, true, true, true},
+                                          .own_namespace = "d",
+                                          .own_service = "web",
+                                          .forwards = true};
     if (!config.zone)
         configure(&config);
     return &config;

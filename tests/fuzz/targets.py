@@ -17,8 +17,8 @@ EXPOSED = {
     " apiserver/auth/impersonate.c common/base/duration.c apiserver/audit/event.c:source_addresses,audit_event_new"
     " common/trace/otlp.c:parse_hex,traceparent_parse",
     "apiserver_token": "apiserver/auth/jwt.c apiserver/auth/oidc.c:is_for_audience,check_token",
-    "dns_message": "dns/message.c dns/answer.c dns/cache.c",
-    "dns_server": "dns/server.c:server_handle,write_cached,forward_done dns/server_tcp.c:handle_messages,queue_message dns/server_udp.c:receive"
+    "dns_message": "dns/message.c dns/answer.c dns/resolve.c dns/cache.c",
+    "dns_server": "dns/server.c:server_handle,answer_request,forward_request,write_cached,forward_done dns/server_tcp.c:handle_messages,queue_message dns/server_udp.c:receive"
     " dns/forward.c:compose,handle_response,answered_udp,answered_tcp",
     "etcd-lite_greeting": "etcd-lite/gateway/front_judge.c",
     "ingress-controller_greeting": "ingress-controller/client_hello.c ingress-controller/proxy_protocol.c:proxy_protocol_length",
@@ -38,6 +38,7 @@ PARSERS = EXPOSED | {
     "common_cron": "common/api/cron.c common/base/time_zone.c",
     "common_yaml": "common/json/yaml*.c",
     "containerd-shim_ttrpc": "containerd-shim/ttrpc.c:ttrpc_parse containerd-shim/metrics.c:metrics_parse containerd-shim/rootfs.c:rootfs_shorten",
+    "dns_corefile": "dns/corefile/*.c dns/plugins/*.c",
     "etcd-lite_backup": "etcd-lite/disk/bolt_read.c etcd-lite/member/restore.c:on_meta,on_key,on_lease,on_auth,is_kept,load_records,restore_read",
     "etcd-lite_entry": "etcd-lite/wire/entry.c etcd-lite/kv/apply.c",
     "etcd-lite_json": "etcd-lite/wire/*json*.c",

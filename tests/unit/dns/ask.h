@@ -6,7 +6,8 @@
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
-#include "dns/answer.h"
+#include "dns/corefile/corefile.h"
+#include "dns/resolve.h"
 
 static inline void add_service(struct zone *z, const char *key, const char *spec, const char *slice)
 {
@@ -26,6 +27,16 @@ static inline void add_service(struct zone *z, const char *key, const char *spec
     zone_put_service(z, key, zone_service_new(service, &record, record ? 1 : 0));
     if (record)
         zone_slice_unref(record);
+}
+
+/* As the server runs without --conf. The caller frees the Corefile. */
+static inline void configure_by_flags(struct answer_config *config)
+{
+    config->domain_len = dns_name_from_text(config->domain, "cluster.local");
+    config->cache_ttl = 3600;
+    config->flags_win = (struct given_flags){true, true, true, true, true};
+    config->corefile = corefile_default(config);
+    ck_assert_ptr_nonnull(config->corefile);
 }
 
 /* A question's bytes. edns_size: 0 for no EDNS. */

@@ -14,7 +14,7 @@ static void setup(void)
                                     .pods = ANSWER_PODS_INSECURE,
                                     .own_namespace = "kube-system",
                                     .own_service = "kube-dns"};
-    config.domain_len = dns_name_from_text(config.domain, "cluster.local");
+    configure_by_flags(&config);
     struct zone *z = config.zone;
     zone_put_namespace(z, "default", true);
     zone_put_namespace(z, "kube-system", true);
@@ -53,24 +53,26 @@ static void setup(void)
 
 static void teardown(void)
 {
+    corefile_unref(config.corefile);
     zone_free(config.zone);
 }
 
 static char *ask_limited(const char *name, ldns_rr_type type, uint16_t edns_size, bool tcp)
 {
-    uint8_t wire[600], out[DNS_TCP_SIZE], next[DNS_NAME_MAX];
+    uint8_t wire[600], out[DNS_TCP_SIZE];
+    struct lookup lookup;
     struct dns_query q;
     struct dns_writer w;
     int rcode;
     ck_assert_int_eq(dns_query_parse(&q, wire, question(wire, name, type, edns_size), &rcode),
                      DNS_PARSED);
     dns_writer_start(&w, &q, out, dns_answer_limit(&q, tcp));
-    if (answer_query(&config, &q, &w, next, &rcode) == ANSWER_FORWARD) {
+    if (resolve_query(&config, &q, &w, &lookup) == LOOKUP_FORWARD) {
         char text[DNS_NAME_MAX + 1];
-        dns_name_to_text(text, next);
+        dns_name_to_text(text, lookup.name);
         return mem_printf("forward %s after %d", text, w.counts[DNS_ANSWER]);
     }
-    size_t len = dns_writer_finish(&w, rcode, false);
+    size_t len = dns_writer_finish(&w, lookup.rcode, false);
     ck_assert_uint_le(len, dns_answer_limit(&q, tcp));
     return answer_text(out, len);
 }
@@ -144,7 +146,7 @@ START_TEST(headless)
     EXPECT("db-0.db.default.svc.cluster.local", AAAA, "NOERROR aa|" SOA);
     EXPECT("empty.default.svc.cluster.local", A, "NXDOMAIN aa|" SOA);
     /* Turns: the first address is not always the same one. */
-    uint8_t wire[600], out[600], next[DNS_NAME_MAX], first[2];
+    uint8_t wire[600], out[600], first[2];
     for (int i = 0; i < 2; i++) {
         struct dns_query q;
         struct dns_writer w;
@@ -152,7 +154,7 @@ START_TEST(headless)
         dns_query_parse(&q, wire, question(wire, "db.default.svc.cluster.local", LDNS_RR_TYPE_A, 0),
                         &rcode);
         dns_writer_start(&w, &q, out, 512);
-        answer_query(&config, &q, &w, next, &rcode);
+        resolve_query(&config, &q, &w, &(struct lookup){0});
         first[i] = out[12 + q.name_len + 4 + 2 + 10 + 3];
     }
     ck_assert_int_ne(first[0], first[1]);
@@ -367,11 +369,12 @@ START_TEST(bad_questions)
     len = question(wire, "wXb.default.svc.cluster.local", LDNS_RR_TYPE_A, 0);
     wire[14] = 0;
     struct dns_writer w;
-    uint8_t answer_wire[600], next[DNS_NAME_MAX];
+    uint8_t answer_wire[600];
+    struct lookup lookup;
     ck_assert_int_eq(dns_query_parse(&q, wire, len, &rcode), DNS_PARSED);
     dns_writer_start(&w, &q, answer_wire, 512);
-    answer_query(&config, &q, &w, next, &rcode);
-    ck_assert_int_eq(rcode, LDNS_RCODE_NXDOMAIN);
+    resolve_query(&config, &q, &w, &lookup);
+    ck_assert_int_eq(lookup.rcode, LDNS_RCODE_NXDOMAIN);
 }
 END_TEST
 

@@ -156,7 +156,6 @@ static void start(const char *a, const char *b)
                                .answers = &config,
                                .settings = &settings,
                                .upstream = &upstream,
-                               .max_ttl = 3600,
                                .synced = synced};
     server = NULL;
     for (int tries = 0; !server && tries < 50;
@@ -170,7 +169,8 @@ static void setup(void)
     server_metrics();
     config = (struct answer_config){
         .zone = zone_new(), .ttl = 30, .own_namespace = "n", .own_service = "s"};
-    config.domain_len = dns_name_from_text(config.domain, "cluster.local");
+    configure_by_flags(&config);
+    shared_settings_replace_corefile(&settings, config.corefile);
     zone_put_namespace(config.zone, "default", true);
     add_service(config.zone, "default/web", "{\"clusterIP\":\"10.96.0.7\"}", NULL);
     add_service(config.zone, "default/out",
@@ -185,6 +185,7 @@ static void teardown(void)
     server_stop(server);
     other_stop(&other);
     other_stop(&second);
+    shared_settings_replace_corefile(&settings, NULL);
     zone_free(config.zone);
 }
 
@@ -271,6 +272,104 @@ START_TEST(domains_have_their_own_servers)
     EXPECT("pi.lab.home", TWO("pi.lab.home")); /* not from the cache */
     shared_settings_replace(&settings, NULL);
     EXPECT("pi.lab.home", "NXDOMAIN");
+}
+END_TEST
+
+/* %1$s and %2$s are the two other servers. */
+static void use_corefile(const char *format)
+{
+    cleanup_free char *text = mem_printf(format, other.address, second.address);
+    cleanup_json cJSON *keys = cJSON_CreateObject(), *warnings = cJSON_CreateArray();
+    json_set_str(keys, "Corefile", text);
+    cleanup_corefile_files struct corefile_files files = {.path = "/Corefile", .keys = keys};
+    config.flags_win = (struct given_flags){0};
+    struct corefile *corefile = corefile_load(&config, &files, warnings, NULL);
+    ck_assert_ptr_nonnull(corefile);
+    ck_assert_ptr_null(warnings->child);
+    shared_settings_replace_corefile(&settings, corefile);
+}
+
+static void ask_times(const char *name, int times)
+{
+    for (int i = 0; i < times; i++)
+        free(ask_udp(name));
+}
+
+START_TEST(the_corefile_decides_what_is_cached)
+{
+    use_corefile(". { forward . %1$s \n cache 30 { disable denial example } }\n"
+                 "stub { forward . %2$s }\n"
+                 "other { rewrite name suffix other example \n forward . %2$s \n cache }");
+    start(NULL, NULL);
+    EXPECT("a.example", "NOERROR|a.example. 30 IN A 192.0.2.0|a.example. 30 IN A 192.0.2.1");
+    ask_times("a.example", 2);
+    ck_assert_int_eq(atomic_load(&other.asked), 1);
+    EXPECT("A.other", TWO("A.other")); /* not what the first server said about a.example */
+    ck_assert_int_eq(atomic_load(&second.asked), 1);
+    EXPECT("a.stub", TWO("a.stub"));
+    EXPECT("a.stub", TWO("a.stub"));
+    ck_assert_int_eq(atomic_load(&second.asked), 3);
+    atomic_store(&other.mode, NEGATIVE);
+    atomic_store(&second.mode, NEGATIVE);
+    EXPECT("b.example", "NXDOMAIN|~example. 30 IN SOA . . 0 0 0 0 60");
+    EXPECT("b.example", "NXDOMAIN|~example. 30 IN SOA . . 0 0 0 0 60");
+    ck_assert_int_eq(atomic_load(&other.asked), 3);
+    EXPECT("b.other", "NXDOMAIN|~example. 50 IN SOA . . 0 0 0 0 60");
+}
+END_TEST
+
+START_TEST(policies_choose_the_first_server)
+{
+    use_corefile("turns { forward . %1$s %2$s { policy round_robin } }\n"
+                 "order { forward . %1$s %2$s { policy sequential } }\n"
+                 "chance { forward . %1$s %2$s }");
+    start(NULL, NULL);
+    ask_times("turns", 4);
+    ck_assert_int_eq(atomic_exchange(&other.asked, 0), 2);
+    ck_assert_int_eq(atomic_exchange(&second.asked, 0), 2);
+    ask_times("chance", 60);
+    ck_assert_int_gt(atomic_exchange(&other.asked, 0), 0);
+    ck_assert_int_gt(atomic_exchange(&second.asked, 0), 0);
+    ask_times("order", 3);
+    ck_assert_int_eq(atomic_exchange(&other.asked, 0), 3);
+    atomic_store(&other.mode, SILENT);
+    ask_times("order", 3); /* the silent one is passed over after the first time */
+    ck_assert_int_eq(atomic_load(&other.asked), 1);
+    ck_assert_int_eq(atomic_load(&second.asked), 3);
+}
+END_TEST
+
+static void ask_tcp(const char *name)
+{
+    uint8_t wire[512];
+    cleanup_close int fd = connect_server(SOCK_STREAM);
+    size_t len = question(wire + 2, name, LDNS_RR_TYPE_A, 0);
+    dns_put16(wire, (uint16_t)len);
+    ck_assert_int_eq(send(fd, wire, len + 2, 0), (ssize_t)len + 2);
+    ck_assert_int_gt(recv(fd, wire, sizeof wire, 0), 0);
+}
+
+START_TEST(transports_and_limits_of_forwarding)
+{
+    use_corefile("tcp { forward . %1$s { force_tcp } }\n"
+                 "udp { forward . %1$s { prefer_udp } }\n"
+                 "same { forward . %1$s }\n"
+                 "node { forward . /etc/resolv.conf { force_tcp } }\n"
+                 "one { forward . %2$s { max_concurrent 1 } }");
+    start(other.address, NULL);
+    EXPECT("tcp", TWO("tcp"));
+    EXPECT("node", TWO("node"));
+    ask_tcp("same");
+    ck_assert_int_eq(atomic_load(&other.asked_tcp), 3);
+    ask_tcp("udp");
+    EXPECT("same", TWO("same"));
+    ck_assert_int_eq(atomic_load(&other.asked), 2);
+    atomic_store(&second.mode, SILENT);
+    uint8_t wire[512];
+    cleanup_close int fd = connect_server(SOCK_DGRAM);
+    size_t len = question(wire, "a.one", LDNS_RR_TYPE_A, 0);
+    ck_assert_int_eq(send(fd, wire, len, 0), (ssize_t)len);
+    EXPECT("b.one", "REFUSED");
 }
 END_TEST
 
@@ -444,6 +543,9 @@ int main(void)
     tcase_add_checked_fixture(t, setup, teardown);
     tcase_add_test(t, own_and_other_names);
     tcase_add_test(t, domains_have_their_own_servers);
+    tcase_add_test(t, the_corefile_decides_what_is_cached);
+    tcase_add_test(t, policies_choose_the_first_server);
+    tcase_add_test(t, transports_and_limits_of_forwarding);
     tcase_add_test(t, both_families);
     tcase_add_test(t, external_name_asks);
     tcase_add_test(t, truncated_answers_come_over_tcp);

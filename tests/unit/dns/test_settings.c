@@ -38,18 +38,20 @@ START_TEST(names_are_answered)
     struct answer_config config = {
         .zone = zone_new(), .ttl = 30, .settings = dns_settings_parse(data, cluster_domain, &err)};
     ck_assert_msg(!err, "%s", error_message(err));
-    config.domain_len = dns_name_from_text(config.domain, "cluster.local");
+    configure_by_flags(&config);
     add_service(config.zone, "d/web", "{\"clusterIP\":\"10.96.0.7\"}", NULL);
     add_service(config.zone, "d/out", "{\"type\":\"ExternalName\",\"externalName\":\"nas\"}", NULL);
-    uint8_t wire[DNS_UDP_SIZE], next[DNS_NAME_MAX];
+    uint8_t wire[DNS_UDP_SIZE];
+    struct lookup lookup;
     struct dns_query query;
     struct dns_writer writer;
     int rcode;
     size_t len = question(wire, answers[_i].name, answers[_i].type, 0);
     ck_assert_int_eq(dns_query_parse(&query, wire, len, &rcode), DNS_PARSED);
     dns_writer_start(&writer, &query, wire, sizeof wire);
-    ck_assert_int_eq(answer_query(&config, &query, &writer, next, &rcode), ANSWER_DONE);
-    cleanup_free char *text = answer_text(wire, dns_writer_finish(&writer, rcode, true));
+    ck_assert_int_eq(resolve_query(&config, &query, &writer, &lookup), LOOKUP_DONE);
+    cleanup_free char *text = answer_text(wire, dns_writer_finish(&writer, lookup.rcode, true));
+    corefile_unref(config.corefile);
     ck_assert_str_eq(text, answers[_i].answer);
     dns_settings_unref(config.settings);
     zone_free(config.zone);
