@@ -1,20 +1,21 @@
 # Cluster DNS, behind the Service that the kubelets put into every pod's /etc/resolv.conf.
-# skiff/cluster/addons.c adds the replica count, the domain and the Service's address.
+# Names, arguments and probes are kubeadm's, because scripts edit them and replace the image by CoreDNS.
+# skiff/cluster/addons.c and dns_addon.c add the replica count, the domain and the Service's address.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: dns
+  name: coredns
   namespace: kube-system
   labels: {k8s-app: kube-dns}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: system:dns
+  name: system:coredns
   labels: {k8s-app: kube-dns}
 rules:
   - apiGroups: [""]
-    resources: [services, pods, namespaces]
+    resources: [endpoints, services, pods, namespaces]
     verbs: [list, watch]
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
@@ -23,27 +24,27 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: system:dns
+  name: system:coredns
   labels: {k8s-app: kube-dns}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: system:dns
+  name: system:coredns
 subjects:
   - kind: ServiceAccount
-    name: dns
+    name: coredns
     namespace: kube-system
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: system:dns
+  name: system:coredns
   namespace: kube-system
   labels: {k8s-app: kube-dns}
 rules: # the administrator's settings, and events about them
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [dns]
+    resourceNames: [dns, coredns]
     verbs: [list, watch]
   - apiGroups: [""]
     resources: [events]
@@ -52,22 +53,53 @@ rules: # the administrator's settings, and events about them
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: system:dns
+  name: system:coredns
   namespace: kube-system
   labels: {k8s-app: kube-dns}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: system:dns
+  name: system:coredns
 subjects:
   - kind: ServiceAccount
-    name: dns
+    name: coredns
     namespace: kube-system
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: coredns
+  namespace: kube-system
+data: # keep kubeadm's lines and indentation: scripts run sed on them
+  Corefile: |
+    .:53 {
+        errors
+        health {
+           lameduck 5s
+        }
+        ready
+        kubernetes cluster.local in-addr.arpa ip6.arpa {
+           pods insecure
+           fallthrough in-addr.arpa ip6.arpa
+           ttl 30
+        }
+        prometheus :9153
+        forward . /etc/resolv.conf {
+           max_concurrent 1000
+        }
+        cache 30 {
+           disable success cluster.local
+           disable denial cluster.local
+        }
+        loop
+        reload
+        loadbalance
+    }
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: dns
+  name: coredns
   namespace: kube-system
   labels: {k8s-app: kube-dns}
 spec:
@@ -79,9 +111,10 @@ spec:
     metadata:
       labels: {k8s-app: kube-dns}
     spec:
-      serviceAccountName: dns
+      serviceAccountName: coredns
       priorityClassName: system-cluster-critical
       dnsPolicy: Default # its own upstream servers are the node's
+      enableServiceLinks: false # a Service named skiff-dns would set the variable of --port
       terminationGracePeriodSeconds: 10
       tolerations:
         - {key: CriticalAddonsOnly, operator: Exists}
@@ -95,23 +128,32 @@ spec:
             matchLabels: {k8s-app: kube-dns}
           matchLabelKeys: [pod-template-hash]
       volumes:
+        - name: config-volume
+          configMap:
+            name: coredns
+            items: [{key: Corefile, path: Corefile}]
+            optional: true
         - name: node-resolver # where the kubelet publishes the node's present name servers
           hostPath: {path: /run/skiff/resolver, type: DirectoryOrCreate}
       containers:
-        - name: dns
+        - name: coredns
           image: skiff.local/dns:1
           imagePullPolicy: IfNotPresent
+          args: [-conf, /etc/coredns/Corefile]
           volumeMounts:
+            - {name: config-volume, mountPath: /etc/coredns, readOnly: true}
             - {name: node-resolver, mountPath: /run/skiff/resolver, readOnly: true}
           ports:
             - {name: dns, containerPort: 53, protocol: UDP}
             - {name: dns-tcp, containerPort: 53, protocol: TCP}
             - {name: metrics, containerPort: 9153, protocol: TCP}
+            - {name: liveness-probe, containerPort: 8080, protocol: TCP}
+            - {name: readiness-probe, containerPort: 8181, protocol: TCP}
           readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
+            httpGet: {path: /ready, port: 8181}
             periodSeconds: 1
           livenessProbe:
-            httpGet: {path: /healthz, port: metrics}
+            httpGet: {path: /health, port: 8080}
             initialDelaySeconds: 5
             periodSeconds: 10
             timeoutSeconds: 5

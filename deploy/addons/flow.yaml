@@ -42,7 +42,8 @@ subjects:
   - {apiGroup: rbac.authorization.k8s.io, kind: User, name: "system:kube-proxy"}
   - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:nodes"}
   - {kind: ServiceAccount, namespace: ingress-nginx, name: ingress-nginx}
-  - {kind: ServiceAccount, namespace: kube-system, name: dns}
+  - {kind: ServiceAccount, namespace: kube-system, name: coredns}
+  - {kind: ServiceAccount, namespace: kube-system, name: dns} # in clusters of earlier releases
 ---
 # Everybody may ask. The collector answers with what the user's other rights allow.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -78,6 +78,7 @@ static const char *component_of(const char *user)
         {"system:kube-controller-manager", "controller-manager"},
         {"system:kube-proxy", "kube-proxy"},
         {"system:serviceaccount:ingress-nginx:ingress-nginx", "ingress-controller"},
+        {"system:serviceaccount:kube-system:coredns", "dns"},
         {"system:serviceaccount:kube-system:dns", "dns"},
         {"system:apiserver", "apiserver"},
     };

@@ -12,6 +12,7 @@
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
 #include "skiff/cluster/discovery.h"
+#include "skiff/cluster/dns_addon.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/offline_dns.h"
 #include "skiff/cluster/offline_ingress.h"
@@ -85,19 +86,32 @@ static void add_tracing(const struct machine *machine, cJSON *deployment)
 static const struct addon {
     const char *setting, *manifest;
     void (*adapt)(const struct machine *machine, cJSON *object);
-    const char *image, *deployment; /* NULL if it runs no pods */
+    const char *image, *namespace, *deployment; /* NULL if it runs no pods */
 } addons[] = {
-    {"addons.flow", flow_manifest, NULL, NULL, NULL},
-    {"addons.dns", dns_manifest, adapt_dns, "dns",
-     "/apis/apps/v1/namespaces/kube-system/deployments/dns"},
-    {"addons.storage", storage_manifest, NULL, NULL, NULL},
-    {"addons.ingress", ingress_manifest, adapt_ingress, "ingress_controller",
-     "/apis/apps/v1/namespaces/ingress-nginx/deployments/ingress-nginx-controller"},
+    {"addons.flow", flow_manifest, NULL, NULL, NULL, NULL},
+    {"addons.dns", dns_manifest, adapt_dns, "dns", "kube-system", "coredns"},
+    {"addons.storage", storage_manifest, NULL, NULL, NULL, NULL},
+    {"addons.ingress", ingress_manifest, adapt_ingress, "ingress_controller", "ingress-nginx",
+     "ingress-nginx-controller"},
 };
 
 static bool runs_pods(const struct machine *machine, const struct addon *addon)
 {
     return addon->deployment && settings_bool(machine->settings, addon->setting);
+}
+
+static bool is_dns(const struct addon *addon)
+{
+    return addon->manifest == dns_manifest;
+}
+
+/* The caller frees it. */
+static char *deployment_path(struct kube_client *client, const struct addon *addon,
+                             struct error **err)
+{
+    const char *name = is_dns(addon) ? dns_addon_deployment_name(client, err) : addon->deployment;
+    return name ? mem_printf("/apis/apps/v1/namespaces/%s/deployments/%s", addon->namespace, name)
+                : NULL;
 }
 
 static cJSON *add_config_map(cJSON *objects, const char *namespace, const char *name,
@@ -133,6 +147,8 @@ static bool adopt_earlier_objects(const struct machine *machine, struct kube_cli
     cleanup_json cJSON *settings = json_parse(text, strlen(text), NULL);
     for (size_t i = 0; i < ARRAY_LEN(addons); i++) {
         cleanup_json cJSON *objects = manifests_parse(addons[i].manifest, err);
+        if (objects && is_dns(&addons[i]))
+            dns_addon_use_earlier_names(objects);
         if (!objects || (settings_bool(settings, addons[i].setting) &&
                          !ownership_adopt(client, objects, !published, err)))
             return false;
@@ -217,9 +233,9 @@ static int replicas_for_nodes(struct kube_client *client, struct error **err)
 }
 
 /* 0 if there is no Deployment. */
-static int chosen_replicas(struct kube_client *client, const struct addon *addon)
+static int chosen_replicas(struct kube_client *client, const char *path)
 {
-    cleanup_json cJSON *live = api_get(client, NULL, "%s", addon->deployment);
+    cleanup_json cJSON *live = api_get(client, NULL, "%s", path);
     const char *chosen = json_map_str(json_path(live, "metadata.annotations"), REPLICAS_ANNOTATION);
     return chosen ? atoi(chosen) : live ? REPLICAS_MAX : 0;
 }
@@ -245,14 +261,18 @@ static bool apply_addon(const struct machine *machine, struct kube_client *clien
         if (!is_kind(object, "Deployment"))
             continue;
         add_tracing(machine, object);
-        int chosen = chosen_replicas(client, addon);
+        cleanup_free char *path = deployment_path(client, addon, err);
+        if (!path)
+            return false;
+        int chosen = chosen_replicas(client, path);
         set_replicas(object, chosen > replicas ? chosen : replicas);
         /* The image keeps its name, so its stamp is what makes a new one roll out. */
         cleanup_free char *stamp = images_stamp(addon->image);
         json_map_set_str(json_ensure_object(object, "spec.template.metadata.annotations"),
                          "skiff.local/image", stamp);
     }
-    return ownership_apply(client, objects, err);
+    return is_dns(addon) ? dns_addon_apply(machine, client, objects, err)
+                         : ownership_apply(client, objects, err);
 }
 
 bool addons_apply(const struct machine *machine, struct kube_client *client, struct error **err)
@@ -270,6 +290,16 @@ bool addons_apply(const struct machine *machine, struct kube_client *client, str
     return true;
 }
 
+static void add_earlier_dns_objects(cJSON *objects)
+{
+    cleanup_json cJSON *earlier = manifests_parse(dns_manifest, NULL);
+    dns_addon_use_earlier_names(earlier);
+    const cJSON *object;
+    cJSON_ArrayForEach (object, earlier)
+        if (!is_kind(object, "Service")) /* its name is the same */
+            cJSON_AddItemToArray(objects, json_dup(object));
+}
+
 bool addons_remove(const struct machine *machine, struct kube_client *client,
                    enum removal_mode mode, struct error **err)
 {
@@ -278,6 +308,8 @@ bool addons_remove(const struct machine *machine, struct kube_client *client,
         if (!settings_bool(machine->settings, addons[i].setting))
             buf_printf(&text, "---\n%s", addons[i].manifest);
     cleanup_json cJSON *objects = manifests_parse(buf_str(&text), err);
+    if (objects && !settings_bool(machine->settings, "addons.dns"))
+        add_earlier_dns_objects(objects);
     return objects && removal_run(machine, client, objects, mode, err);
 }
 
@@ -289,6 +321,10 @@ bool addons_check_names(const cJSON *former, const struct machine *machine, stru
             continue;
         cleanup_api struct kube_client *client = api_connect_as_machine(machine, NULL);
         cleanup_json cJSON *objects = manifests_parse(addons[i].manifest, NULL);
+        const char *name =
+            client && is_dns(&addons[i]) ? dns_addon_deployment_name(client, NULL) : NULL;
+        if (name && !same_text(name, addons[i].deployment))
+            dns_addon_use_earlier_names(objects);
         if (client && !ownership_check_free(client, objects, err)) {
             error_wrap(err, "%s", addons[i].setting);
             return false;
@@ -302,7 +338,10 @@ bool addons_scale(const struct machine *machine, struct kube_client *client, str
     for (size_t i = 0; i < ARRAY_LEN(addons); i++) {
         if (!runs_pods(machine, &addons[i]))
             continue;
-        int chosen = chosen_replicas(client, &addons[i]);
+        cleanup_free char *deployment = deployment_path(client, &addons[i], err);
+        if (!deployment)
+            return false;
+        int chosen = chosen_replicas(client, deployment);
         int replicas = chosen < REPLICAS_MAX ? replicas_for_nodes(client, err) : chosen;
         if (replicas < 0)
             return false;
@@ -310,7 +349,7 @@ bool addons_scale(const struct machine *machine, struct kube_client *client, str
             continue;
         cleanup_json cJSON *patch = cJSON_CreateObject();
         set_replicas(patch, replicas);
-        cleanup_free char *path = mem_printf("%s?fieldManager=skiff", addons[i].deployment);
+        cleanup_free char *path = mem_printf("%s?fieldManager=skiff", deployment);
         struct error *failure = NULL;
         cleanup_json cJSON *answer = kube_merge_patch(client, path, patch, &failure);
         if (!answer && failure->code != 404) {
@@ -319,7 +358,8 @@ bool addons_scale(const struct machine *machine, struct kube_client *client, str
         }
         error_free(failure);
     }
-    return offline_dns_reconcile(client, err) && offline_ingress_reconcile(client, err);
+    const char *dns = dns_addon_deployment_name(client, err);
+    return dns && offline_dns_reconcile(client, dns, err) && offline_ingress_reconcile(client, err);
 }
 
 static long long version_of(const cJSON *object)
@@ -350,7 +390,8 @@ bool addons_are_available(const struct machine *machine, struct kube_client *cli
     for (size_t i = 0; i < ARRAY_LEN(addons); i++) {
         if (!runs_pods(machine, &addons[i]))
             continue;
-        cleanup_json cJSON *live = api_get(client, err, "%s", addons[i].deployment);
+        cleanup_free char *path = deployment_path(client, &addons[i], err);
+        cleanup_json cJSON *live = path ? api_get(client, err, "%s", path) : NULL;
         if (!live)
             return false;
         if (json_int(live, "status.availableReplicas", 0) == 0) {

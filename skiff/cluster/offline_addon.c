@@ -56,7 +56,7 @@ static bool runs_our_image(const cJSON *deployment)
 }
 
 bool offline_addon_reconcile(struct kube_client *client, const char *deployment_name,
-                             const char *manifest, struct error **err)
+                             const char *manifest, const char *image, struct error **err)
 {
     cleanup_json cJSON *nodes =
         api_get(client, err,
@@ -74,6 +74,8 @@ bool offline_addon_reconcile(struct kube_client *client, const char *deployment_
             return false;
         const cJSON *deployment = cJSON_GetArrayItem(json_get(found, "items"), 0);
         if (runs_our_image(deployment)) {
+            json_set_str(json_path(daemon_set, "spec.template.spec.containers")->child, "image",
+                         image);
             inherit_template(daemon_set, deployment);
             return ownership_apply(client, objects, err);
         }

@@ -1,4 +1,5 @@
 #include "skiff/cluster/offline_dns.h"
+#include "common/base/text.h"
 #include "common/network/local_pods.h"
 #include "skiff/cluster/manifests.h"
 #include "skiff/cluster/offline_addon.h"
@@ -28,9 +29,12 @@ static const char manifest[] =
     "  selector: " LABELS "\n"
     "  ports: [{name: dns, port: 53, protocol: UDP}, {name: dns-tcp, port: 53, protocol: TCP}]\n";
 
-bool offline_dns_reconcile(struct kube_client *client, struct error **err)
+bool offline_dns_reconcile(struct kube_client *client, const char *deployment_name,
+                           struct error **err)
 {
-    return offline_addon_reconcile(client, "dns", manifest, err);
+    /* The user may have given the Deployment `coredns` CoreDNS's image, which cannot do this. */
+    const char *image = same_text(deployment_name, "coredns") ? "skiff.local/dns:1" : NULL;
+    return offline_addon_reconcile(client, deployment_name, manifest, image, err);
 }
 
 bool offline_dns_adopt(struct kube_client *client, struct error **err)

@@ -28,5 +28,5 @@ static const char manifest[] =
 
 bool offline_ingress_reconcile(struct kube_client *client, struct error **err)
 {
-    return offline_addon_reconcile(client, INGRESS_DEPLOYMENT, manifest, err);
+    return offline_addon_reconcile(client, INGRESS_DEPLOYMENT, manifest, NULL, err);
 }

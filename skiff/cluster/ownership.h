@@ -40,5 +40,5 @@ bool ownership_adopt(struct kube_client *client, const cJSON *objects, bool any_
 /* Makes an object the user's. */
 bool ownership_release(struct kube_client *client, const struct live_object *live,
                        struct error **err);
-/* "Deployment kube-system/dns". The caller frees it. */
+/* "Deployment kube-system/coredns". The caller frees it. */
 char *ownership_describe(const cJSON *object);

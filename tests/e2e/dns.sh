@@ -6,7 +6,7 @@ DNS_IP=10.96.0.10
 ZONE=svc.cluster.local
 ask() { on worker-1 dig +short +tries=2 +timeout=$((2 * PATIENCE)) "@${AT:-$DNS_IP}" "$@"; }
 header() { on worker-1 dig +tries=2 +timeout=$((2 * PATIENCE)) "@${AT:-$DNS_IP}" "$@"; }
-check "two copies are ready" k -n kube-system wait deployment/dns --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
+check "two copies are ready" k -n kube-system wait deployment/coredns --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
 SERVERS=$(k -n kube-system get pods -l k8s-app=kube-dns --field-selector status.phase=Running -o json |
     jq -r '.items[] | select(.metadata.deletionTimestamp == null) | .status.podIP')
 # Each server hears of a change in its own time: waits for all, then prints the answer through their Service.
@@ -137,7 +137,7 @@ kn apply -f - >/dev/null <<YAML
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: {name: e2e-dns}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: system:dns}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: system:coredns}
 subjects: [{kind: ServiceAccount, name: default, namespace: $NS}]
 ---
 apiVersion: v1
@@ -196,7 +196,7 @@ ask_until() { # file: asks while it exists; prints the time of each question wit
         sleep 0.05
     done
 }
-both_ready() { [ "$(k -n kube-system get deployment dns -o jsonpath='{.status.readyReplicas}{.status.unavailableReplicas}')" = 2 ]; }
+both_ready() { [ "$(k -n kube-system get deployment coredns -o jsonpath='{.status.readyReplicas}{.status.unavailableReplicas}')" = 2 ]; }
 asking=$(mktemp)
 ask_until "$asking" >"$asking.lost" &
 pod=$(k -n kube-system get pods -l k8s-app=kube-dns -o jsonpath='{.items[0].metadata.name}')
@@ -215,8 +215,25 @@ wait
 check "questions were lost for less than two seconds, on a quiet machine" awk -v most=$((2000 * PATIENCE)) \
     'NR == 1 {first = $1} {last = $1} END {exit !(NR == 0 || last - first < most)}' "$asking.lost"
 rm -f "$asking.lost"
-check "two copies again" k -n kube-system wait deployment/dns --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
+check "two copies again" k -n kube-system wait deployment/coredns --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
 comes_to "a new server uses the valid entries of bad settings" '^192\.0\.2\.22$' ask nas.home.arpa
 k -n kube-system delete configmap dns >/dev/null
 comes_to "deleted settings are forgotten" NXDOMAIN header nas.home.arpa
+
+# The Corefile, changed as scripts do it: a zone file in a second key, which the Deployment then mounts. integration-corefile has more.
+corefile() { k -n kube-system get configmap coredns -o json | jq .data.Corefile; }
+default=$(corefile)
+edited=${default/    prometheus/    file /etc/coredns/local.db local.test\\n    prometheus}
+k -n kube-system patch configmap coredns -p "{\"data\": {\"Corefile\": $edited, \"local.db\": \"@ SOA a b 1 2 3 4 5\\n* A 192.0.2.30\"}}" >/dev/null
+comes_to "an edit of the Corefile takes effect" '^192\.0\.2\.30$' ask app.local.test
+check "skiff upgrade" on cp-1 "$PWD/build/bin/skiff" upgrade
+check_equal "does not undo it" "$edited" "$(corefile)"
+check "the volume gets the key" k -n kube-system patch deployment coredns -p '{"spec": {"template": {"spec": {"volumes": [{"name": "config-volume",
+    "configMap": {"items": [{"key": "Corefile", "path": "Corefile"}, {"key": "local.db", "path": "local.db"}]}}]}}}}'
+check "rollout restart" k -n kube-system rollout restart deployment/coredns
+check "rollout status" k -n kube-system rollout status deployment/coredns --timeout=60s
+check_equal "the new pods have the edit" 192.0.2.30 "$(ask app.local.test)"
+check_lacks "no Corefile has caused a warning" Warning k -n kube-system events --for configmap/coredns
+k -n kube-system patch configmap coredns -p "{\"data\": {\"Corefile\": $default}}" >/dev/null
+comes_to "the default is back" NXDOMAIN header app.local.test
 finish

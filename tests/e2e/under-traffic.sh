@@ -157,7 +157,7 @@ check "then new connections were made" total new 50
 check "and none was refused for longer than a readiness period" short new
 check "nor a request through the Ingress" short http
 check "all pods are ready again" kn rollout status deployment/lines --timeout=120s
-for deployment in my-nest-app/my-nest-app ingress-nginx/ingress-nginx-controller kube-system/dns; do
+for deployment in my-nest-app/my-nest-app ingress-nginx/ingress-nginx-controller kube-system/coredns; do
     check "${deployment#*/} too" k -n "${deployment%/*}" rollout status deployment/"${deployment#*/}" --timeout=120s
 done
 none_empty() { prints_nothing find $results -size 0; }

@@ -68,7 +68,7 @@ check "no other worker has the image any more" on worker-1 ctr -n k8s.io images 
 check "worker-2 is replaced" deploy/skiff host-replace worker-2
 check "the apiserver trusts its kubelet" eventually 20 k get --raw /api/v1/nodes/worker-2/proxy/healthz
 check_output "it has the user's image" '^second$' output_of after-replace e2e-text:1 worker-2
-for addon in kube-system/dns ingress-nginx/ingress-nginx-controller; do # later suites need them
+for addon in kube-system/coredns ingress-nginx/ingress-nginx-controller; do # later suites need them
     check "$addon is available" k -n "${addon%/*}" rollout status "deployment/${addon#*/}" --timeout=60s
 done
 finish

@@ -91,6 +91,8 @@ check "the earlier release starts" make_up || stop
 cp build/cluster/admin.kubeconfig "$KUBECONFIG"
 check "the user adds an image" add_image || stop
 check "and installs an application with a volume and a custom resource" install_application || stop
+dns_deployments() { k -n kube-system get deployments -l k8s-app=kube-dns -o name; }
+dns_deployments >"$work/dns_deployments"
 token=$(k create token default)
 objects >"$work/objects" && containers >"$work/containers"
 check_equal "it has three pods" 3 "$(wc -l <"$work/containers")"
@@ -113,7 +115,17 @@ done
 check "make up can be repeated" make_up
 check "the user's containers have kept running" unchanged containers
 
+check "the DNS server's Deployment has kept its name" unchanged dns_deployments
+
 # --- life after the upgrade ---
+own_name() { k exec new-worker-1 -- nslookup -type=a own.test.; }
+k -n kube-system get configmap coredns -o yaml | sed 's/^ *ready$/&\n        rewrite name own.test shop.default.svc.cluster.local/' | k replace -f - >/dev/null
+comes_to "an edit of the Corefile takes effect" '^Address: 10\.96\.' own_name
+check "the DNS server's Deployment is deleted" k -n kube-system delete "$(<"$work/dns_deployments")"
+check "make up creates it" make_up
+check_equal "with kubeadm's name" deployment.apps/coredns "$(dns_deployments)"
+check_lacks "nothing has the earlier name" '[/:]dns$' k -n kube-system get serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings -o name
+comes_to "the edit is still in effect" '^Address: 10\.96\.' own_name
 k delete pod -l app=ledger >/dev/null
 comes_to "a new pod finds the volume's data" '^written before the upgrade$' k exec deployment/ledger -- cat /data/entry
 check "worker-2 is lost" deploy/skiff host-stop --power-off worker-2

@@ -63,7 +63,7 @@ lose_runtime
 cured one drop-ins-refused both rm "$root/etc/kubernetes/containerd.d/own.toml" -- follow one 'skiff upgrade'
 
 echo "-- add-ons and the agent"
-must "an add-on is deleted" k -n kube-system delete deployment dns
+must "an add-on is deleted" k -n kube-system delete deployment coredns
 cured one addon-unavailable follow one 'skiff upgrade'
 
 echo 'kind: [' >"$root/etc/kubernetes/addons/broken.yaml"
