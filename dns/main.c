@@ -60,7 +60,7 @@ static const struct flag flags[] = {
      "How long to keep answering after SIGTERM, so that nodes can stop sending queries here"},
     FLAG_FLOW,
     {"metrics-bind-address", FLAG_STRING, &metrics_address,
-     "IP address for /healthz, /readyz and /metrics"},
+     "IP address for the health checks and /metrics; 0.0.0.0 includes IPv6"},
     {"metrics-port", FLAG_INT, &metrics_port,
      "Port for /healthz, /readyz and /metrics; 0 disables it"},
     {"health-port", FLAG_INT, &health_port, "Port for /health, with --conf; 0 disables it"},

@@ -235,7 +235,7 @@ static int listen_at(const char *bind_address, int port, struct error **err)
 {
     const char *host = bind_address && *bind_address ? bind_address : "0.0.0.0";
     cleanup_free char *address = mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
-    int fd = httpd_listen(address, &(int){0}, err);
+    int fd = httpd_listen_dual_stack(address, &(int){0}, err);
     if (fd < 0)
         error_wrap(err, "serving on %s", address);
     else

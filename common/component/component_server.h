@@ -5,7 +5,7 @@
 struct kube_client;
 struct component_server;
 struct component_server_options {
-    const char *bind_address; /* "0.0.0.0" */
+    const char *bind_address; /* "0.0.0.0" includes IPv6 */
     int port;                 /* 0: none */
     /* Further ports of the same server, or 0. With either, it also answers the paths of CoreDNS's
      * probes, /health and /ready. */

@@ -56,6 +56,11 @@ int httpd_port(const struct httpd *h);
 /* A non-blocking listening socket, or -1. A Unix socket is only for this user, and replaces one
  * that was left behind. */
 int httpd_listen(const char *address, int *port, struct error **err);
+/* The same, but "0.0.0.0:PORT" includes IPv6 where the kernel has it, as in Kubernetes' programs.
+ * IPv4 clients then have mapped addresses. */
+int httpd_listen_dual_stack(const char *address, int *port, struct error **err);
+/* The same, but "[::]:PORT" leaves IPv4 to another socket. */
+int httpd_listen_ipv6_only(const char *address, int *port, struct error **err);
 /* Serves a connection that somebody else has accepted; takes the socket. Any thread. Only when
  * started without an address. */
 void httpd_add_connection(struct httpd *h, int fd, const struct sockaddr *from, socklen_t from_len);

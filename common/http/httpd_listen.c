@@ -9,6 +9,7 @@
 #include "common/http/httpd.h"
 #include "common/base/mem.h"
 #include "common/base/broker.h"
+#include "common/base/text.h"
 
 static void raise_fd_limit(void)
 {
@@ -19,7 +20,7 @@ static void raise_fd_limit(void)
     }
 }
 
-int httpd_listen(const char *address, int *port, struct error **err)
+static int open_listener(const char *address, int ipv6_only, int *port, struct error **err)
 {
     static const char unix_scheme[] = "unix://";
     raise_fd_limit();
@@ -54,12 +55,12 @@ int httpd_listen(const char *address, int *port, struct error **err)
     }
     bool ipv6 = info->ai_family == AF_INET6;
     int fd = socket(info->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int on = 1, off = 0;
+    int on = 1;
     /* Connections inherit TCP_NODELAY. Without it an event or a frame waits up to 40 ms for the
      * acknowledgement of the one before. */
     bool ok = fd >= 0 && !setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) &&
               !setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) &&
-              (!ipv6 || !setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off)) &&
+              (!ipv6 || !setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &ipv6_only, sizeof ipv6_only)) &&
               !bind(fd, info->ai_addr, info->ai_addrlen) && !listen(fd, 1024);
     int saved = errno;
     freeaddrinfo(info);
@@ -74,4 +75,22 @@ int httpd_listen(const char *address, int *port, struct error **err)
     getsockname(fd, (struct sockaddr *)&bound, &len);
     *port = ntohs(bound.sin6_port);
     return fd;
+}
+
+int httpd_listen(const char *address, int *port, struct error **err)
+{
+    return open_listener(address, false, port, err);
+}
+
+int httpd_listen_dual_stack(const char *address, int *port, struct error **err)
+{
+    const char *port_text = text_after(address, "0.0.0.0:");
+    cleanup_free char *both = port_text ? mem_printf("[::]:%s", port_text) : NULL;
+    int fd = both ? httpd_listen(both, port, NULL) : -1;
+    return fd >= 0 ? fd : httpd_listen(address, port, err);
+}
+
+int httpd_listen_ipv6_only(const char *address, int *port, struct error **err)
+{
+    return open_listener(address, true, port, err);
 }

@@ -80,6 +80,21 @@ START_TEST(health_and_metrics)
 }
 END_TEST
 
+START_TEST(all_ports_take_both_families)
+{
+    cleanup_buf struct buf body = {0};
+    const struct component_server_options o = {.bind_address = "0.0.0.0", .ready_port = free_port()};
+    ck_assert_ptr_nonnull(component_serve(&o, NULL));
+    ck_assert_int_eq(get(o.ready_port, "GET", "/ready", &body), 200);
+    struct sockaddr_in6 a = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+    cleanup_close int fd = socket(AF_INET6, SOCK_STREAM, 0);
+    if (fd < 0 || bind(fd, (struct sockaddr *)&a, sizeof a) < 0)
+        return; /* this machine has no IPv6 */
+    a.sin6_port = htons((uint16_t)o.ready_port);
+    ck_assert_int_eq(connect(fd, (struct sockaddr *)&a, sizeof a), 0);
+}
+END_TEST
+
 START_TEST(no_port_no_server)
 {
     const struct component_server_options o = {.port = 0};
@@ -123,6 +138,7 @@ int main(void)
     Suite *s = suite_create("component_server");
     TCase *t = tcase_create("component_server");
     tcase_add_test(t, health_and_metrics);
+    tcase_add_test(t, all_ports_take_both_families);
     tcase_add_test(t, no_port_no_server);
     tcase_add_test(t, a_stopping_component_may_free_its_state);
     tcase_add_test(t, accepting_pauses_without_descriptors);
