@@ -47,7 +47,7 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
 struct health_page *health_page_start(const char *address, health_page_fn *fn, void *userdata,
                                       struct error **err)
 {
-    int port, listener = httpd_listen(address, &port, err);
+    int port, listener = httpd_listen_dual_stack(address, &port, err);
     if (listener < 0)
         return NULL;
     struct health_page *page = mem_alloc(sizeof *page);
