@@ -132,7 +132,8 @@ bool round_configure_relay(struct round *r, struct error **err)
     c->relays_tls = c->relays_tls || cJSON_GetArraySize(json_get(document, "passthrough")) > 0 ||
                     relay_find_port(document, GATEWAY_SHARED_TLS_PORT);
     if (c->relays_tls)
-        relay_take_tls(c->relay, nginx_tls_listener(c->nginx), c->global.proxied);
+        relay_take_tls(c->relay, nginx_tls_listener(c->nginx, false),
+                       nginx_tls_listener(c->nginx, true), c->global.proxied);
     cleanup_free char *server =
         mem_printf("%s%s", c->global.server, c->relays_tls ? "" : c->global.tls_server);
     return nginx_configure(c->nginx, c->global.http, server, err);

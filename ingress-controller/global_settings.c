@@ -8,6 +8,7 @@
 #include "common/base/address.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/linux/host_address.h"
 #include "common/ingress/annotation_values.h"
 
 #define ACME_PATH "/.well-known/acme-challenge"
@@ -216,6 +217,14 @@ static void add_resolver(struct buf *http, const char *resolv_conf)
         buf_printf(http, "resolver%s valid=30s;\nresolver_timeout 5s;\n", servers.data);
 }
 
+/* One socket for both families would give IPv4 clients mapped addresses, in logs and headers. */
+static void add_listen(struct buf *server, const char *port, const char *options)
+{
+    buf_printf(server, "listen %s default_server backlog=4096%s;\n", port, options);
+    if (host_has_ipv6())
+        buf_printf(server, "listen [::]:%s default_server backlog=4096%s;\n", port, options);
+}
+
 static void warn_of_unknown(const cJSON *values, struct buf *warnings)
 {
     const cJSON *v;
@@ -236,7 +245,7 @@ void global_settings_read(const cJSON *config_map, const char *resolv_conf,
                           struct global_settings *out, struct buf *warnings)
 {
     const cJSON *values = json_get(config_map, "data");
-    cleanup_buf struct buf http = {0}, server = {0};
+    cleanup_buf struct buf http = {0}, server = {0}, tls_server = {0};
     out->proxied = flag_is_on(values, "use-proxy-protocol");
     const char *proxy_protocol = out->proxied ? " proxy_protocol" : "";
     ingress_settings_read_global(values, &out->defaults, warnings);
@@ -245,9 +254,9 @@ void global_settings_read(const cJSON *config_map, const char *resolv_conf,
     add_directives(&http, values, warnings);
     add_tls(&http, values, warnings);
     add_client(&http, values, warnings);
-    buf_printf(&server, "listen 8080 default_server backlog=4096%s;\n", proxy_protocol);
-    out->tls_server =
-        mem_printf("listen 8443 ssl http2 default_server backlog=4096%s;\n", proxy_protocol);
+    add_listen(&server, "8080", proxy_protocol);
+    add_listen(&tls_server, "8443 ssl http2", proxy_protocol);
+    out->tls_server = buf_take(&tls_server);
     out->http = buf_take(&http);
     out->server = buf_take(&server);
     warn_of_unknown(values, warnings);

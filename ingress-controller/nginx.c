@@ -20,6 +20,7 @@
 #include "common/http/httpd.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/linux/host_address.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "ingress-controller/key_pair.h"
@@ -31,7 +32,7 @@
 struct nginx {
     char *program, *configuration, *run_dir, *socket, *directives;
     char *http_path, *server_path; /* of what nginx_configure() has written */
-    int tls_listener;              /* -1: closed */
+    int tls_listener, tls_listener6; /* -1: closed */
     struct http_client *http;
     void (*restarted)(void *userdata);
     void *userdata;
@@ -72,10 +73,31 @@ static char **environment_with(char *listeners)
     return all;
 }
 
+static bool open_tls_listeners(struct nginx *n, struct error **err)
+{
+    n->tls_listener6 = -1;
+    n->tls_listener = httpd_listen("0.0.0.0:8443", &(int){0}, err);
+    if (n->tls_listener < 0 || !host_has_ipv6())
+        return n->tls_listener >= 0;
+    n->tls_listener6 = httpd_listen_ipv6_only("[::]:8443", &(int){0}, err);
+    return n->tls_listener6 >= 0;
+}
+
+static void close_tls_listeners(struct nginx *n)
+{
+    if (n->tls_listener >= 0)
+        close(n->tls_listener);
+    if (n->tls_listener6 >= 0)
+        close(n->tls_listener6);
+    n->tls_listener = n->tls_listener6 = -1;
+}
+
 static bool spawn(struct nginx *n)
 {
     remove_sockets(n);
-    cleanup_free char *listeners = mem_printf("NGINX=%d;", n->tls_listener);
+    cleanup_free char *listeners =
+        n->tls_listener6 < 0 ? mem_printf("NGINX=%d;", n->tls_listener)
+                             : mem_printf("NGINX=%d;%d;", n->tls_listener, n->tls_listener6);
     cleanup_free char **environment = environment_with(listeners);
     pid_t pid = fork();
     if (pid < 0) {
@@ -90,6 +112,8 @@ static bool spawn(struct nginx *n)
         prctl(PR_SET_PDEATHSIG, SIGTERM);
         setpgid(0, 0);
         fcntl(n->tls_listener, F_SETFD, 0);
+        if (n->tls_listener6 >= 0)
+            fcntl(n->tls_listener6, F_SETFD, 0);
         execle(n->program, "nginx", "-e", "stderr", "-c", n->configuration, "-g", n->directives,
                (char *)NULL, environment);
         _exit(127);
@@ -149,8 +173,7 @@ static void nginx_free(struct nginx *n)
     pthread_mutex_destroy(&n->lock);
     pthread_cond_destroy(&n->changed);
     http_client_free(n->http);
-    if (n->tls_listener >= 0)
-        close(n->tls_listener);
+    close_tls_listeners(n);
     free(n->program);
     free(n->configuration);
     free(n->run_dir);
@@ -205,8 +228,7 @@ struct nginx *nginx_start(const struct nginx_options *o, struct error **err)
     n->userdata = o->userdata;
     pthread_mutex_init(&n->lock, NULL);
     thread_cond_init(&n->changed);
-    n->tls_listener = httpd_listen("0.0.0.0:8443", &(int){0}, err);
-    if (n->tls_listener < 0 || !nginx_configure(n, o->http, o->server, err)) {
+    if (!open_tls_listeners(n, err) || !nginx_configure(n, o->http, o->server, err)) {
         nginx_free(n);
         return NULL;
     }
@@ -228,9 +250,9 @@ unsigned nginx_generation(const struct nginx *n)
     return atomic_load(&n->generation);
 }
 
-int nginx_tls_listener(const struct nginx *n)
+int nginx_tls_listener(const struct nginx *n, bool ipv6)
 {
-    return n->tls_listener;
+    return ipv6 ? n->tls_listener6 : n->tls_listener;
 }
 
 bool nginx_post(struct nginx *n, const char *name, const char *json, size_t len, struct error **err)
@@ -259,8 +281,7 @@ void nginx_stop(struct nginx *n, int64_t grace_ms)
     int64_t until = time_monotonic_ms() + grace_ms;
     pthread_mutex_lock(&n->lock);
     n->stopping = true;
-    close(n->tls_listener); /* else clients would wait there for nobody */
-    n->tls_listener = -1;
+    close_tls_listeners(n); /* else clients would wait there for nobody */
     if (n->pid)
         kill(n->pid, SIGQUIT);
     pthread_cond_broadcast(&n->changed);

@@ -23,10 +23,10 @@ bool nginx_post(struct nginx *n, const char *name, const char *json, size_t len,
 /* Gives it the few directives that can't be data. When they differ from what it has, nginx reads
  * its configuration again: its old workers end when their connections have. */
 bool nginx_configure(struct nginx *n, const char *http, const char *server, struct error **err);
-/* The socket on which TLS connections arrive at port 8443. It stays open while nginx starts anew or
- * reads its configuration, and belongs to this object; nginx accepts there when its configuration
- * says so. */
-int nginx_tls_listener(const struct nginx *n);
+/* The socket of a family on which TLS connections arrive at port 8443; -1 for IPv6 on a kernel
+ * without it. It stays open while nginx starts anew or reads its configuration, and belongs to this
+ * object; nginx accepts there when its configuration says so. */
+int nginx_tls_listener(const struct nginx *n, bool ipv6);
 /* How often it was started. What was posted before the current number is lost. */
 unsigned nginx_generation(const struct nginx *n);
 /* Lets requests under way end, for at most grace_ms. Frees. */

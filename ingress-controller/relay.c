@@ -218,13 +218,16 @@ bool relay_configure(struct relay *r, const cJSON *document, struct error **err)
     return ok;
 }
 
-void relay_take_tls(struct relay *r, int listener, bool proxied)
+void relay_take_tls(struct relay *r, int listener, int listener6, bool proxied)
 {
-    struct relay_listener *l = &r->listeners[RELAY_PORTS];
+    const int sockets[] = {listener, listener6};
     pthread_mutex_lock(&r->lock);
-    if (l->fd < 0)
-        listen_on(r, l, dup(listener), GATEWAY_SHARED_TLS_PORT, LISTENER_SHARED_TLS);
-    l->kind = proxied ? LISTENER_SHARED_TLS_PROXIED : LISTENER_SHARED_TLS;
+    for (size_t i = 0; i < ARRAY_LEN(sockets); i++) {
+        struct relay_listener *l = &r->listeners[RELAY_PORTS + i];
+        if (l->fd < 0 && sockets[i] >= 0)
+            listen_on(r, l, dup(sockets[i]), GATEWAY_SHARED_TLS_PORT, LISTENER_SHARED_TLS);
+        l->kind = proxied ? LISTENER_SHARED_TLS_PROXIED : LISTENER_SHARED_TLS;
+    }
     pthread_mutex_unlock(&r->lock);
 }
 

@@ -19,9 +19,9 @@ struct relay *relay_start(const char *run_dir, struct error **err);
  *   "pairs": {SECRET: {"certificate": PEM, "key": PEM}}
  *   "sockets": {PATH: {"backend": BACKEND, "alpn": "h2"}}, where nginx reaches TLS backends */
 bool relay_configure(struct relay *r, const cJSON *document, struct error **err);
-/* Takes TLS connections from this listening socket, too, which stays the caller's. proxied: each
- * begins with the PROXY protocol. */
-void relay_take_tls(struct relay *r, int listener, bool proxied);
+/* Takes TLS connections from these listening sockets, too, which stay the caller's; the second may
+ * be -1. proxied: each begins with the PROXY protocol. */
+void relay_take_tls(struct relay *r, int listener, int listener6, bool proxied);
 /* Takes no more connections. */
 void relay_close(struct relay *r);
 /* Waits for those that are there to end, until the monotonic time. Frees. */

@@ -35,7 +35,7 @@ struct relay {
     unsigned turn;
     int64_t paused_until_ms;                          /* 0 while listener_epoll is polled */
     pthread_mutex_t lock;                             /* for what follows */
-    struct relay_listener listeners[RELAY_PORTS + 1]; /* the last one is the shared TLS port */
+    struct relay_listener listeners[RELAY_PORTS + 2]; /* the last two: the shared TLS port */
     struct strmap backend_listeners;                  /* by path */
     cJSON *document;
     int64_t stop_until; /* 0: it goes on */

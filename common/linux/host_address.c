@@ -1,4 +1,5 @@
 #include "common/linux/host_address.h"
+#include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <string.h>
@@ -147,4 +148,10 @@ char *host_interface_of(const struct address *address, bool only_up)
             return mem_strdup(i->ifa_name);
     }
     return NULL;
+}
+
+bool host_has_ipv6(void)
+{
+    cleanup_close int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    return fd >= 0 || errno != EAFNOSUPPORT;
 }

@@ -14,6 +14,8 @@ char *host_address_any(int family, bool connected);
 /* The interface that has the address, of whatever kind. With only_up, one that is down does not
  * count. */
 char *host_interface_of(const struct address *address, bool only_up);
+/* Whether IPv6 sockets can be opened, which needs no address. */
+bool host_has_ipv6(void);
 /* Converts an address, and returns whether it counts. */
 bool host_address_from_socket(const struct sockaddr *from, struct address *out);
 

@@ -196,7 +196,7 @@ START_TEST(tls_of_applications)
     int port, public = httpd_listen("127.0.0.1:0", &port, NULL), https = server("https.sock"),
               application = server("[::]:9443");
     configure(APPLICATION);
-    relay_take_tls(relay, public, false);
+    relay_take_tls(relay, public, -1, false);
     for (int i = 0; i < 4; i++)
         goes_to("a.app.test", application, true, port); /* its first endpoint is dead */
     goes_to("v6.test", application, true, port);
@@ -228,7 +228,7 @@ START_TEST(the_next_endpoint_is_tried_after_a_timeout)
     cleanup_close int application = server("127.0.0.1:9443");
     open_silent_port(9);
     configure(APPLICATION);
-    relay_take_tls(relay, public, false);
+    relay_take_tls(relay, public, -1, false);
     for (int i = 0; i < 2; i++) /* each endpoint comes first once */
         goes_to("a.app.test", application, true, port);
 }
@@ -241,7 +241,7 @@ START_TEST(behind_a_load_balancer)
               application = server("127.0.0.1:9443");
     cleanup_buf struct buf hello = {0}, got = {0}, other = {0};
     configure(APPLICATION);
-    relay_take_tls(relay, public, true);
+    relay_take_tls(relay, public, -1, true);
     int c = client(port);
     tls_client_hello("a.app.test", &hello);
     say(c, header, sizeof header - 1);
