@@ -35,6 +35,7 @@
 #include "common/program/component.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/linux/host_address.h"
 #include "common/base/text.h"
 #include "common/linux/service_notify.h"
 #include "common/program/validate_only.h"
@@ -60,7 +61,8 @@ struct options {
     struct api_config config;
 };
 
-/* The first address of this host that is not loopback; others reach us by it. */
+/* The first address of this host that is not loopback, and of IPv6 only if it has no other; others
+ * reach us by it. */
 static char *own_address(void)
 {
     struct ifaddrs *all = NULL;
@@ -75,7 +77,8 @@ static char *own_address(void)
         }
         freeifaddrs(all);
     }
-    return mem_strdup(text);
+    char *ipv6 = same_text(text, "127.0.0.1") ? host_address_any(AF_INET6, false) : NULL;
+    return ipv6 ? ipv6 : mem_strdup(text);
 }
 
 static bool choose_addresses(struct options *o, struct error **err)
@@ -90,6 +93,11 @@ static bool choose_addresses(struct options *o, struct error **err)
         free(c->advertise_address);
         c->advertise_address =
             one_of(o->bind_address, "0.0.0.0,::") ? own_address() : mem_strdup(o->bind_address);
+    }
+    /* In kube-apiserver the default includes IPv6, so kubeadm gives no --bind-address. */
+    if (strchr(c->advertise_address, ':') && same_text(o->bind_address, "0.0.0.0")) {
+        free(o->bind_address);
+        o->bind_address = mem_strdup("::");
     }
     if (!same_text(o->endpoint_reconciler, "none"))
         c->endpoint_address =
