@@ -5,7 +5,7 @@ import { AppModule } from './app.module';
 async function main(): Promise<void> {
   const app = await NestFactory.create(AppModule, { forceCloseConnections: true });
   app.enableShutdownHooks(['SIGTERM', 'SIGINT']);
-  await app.listen(Number(process.env.PORT ?? 3000), '0.0.0.0');
+  await app.listen(Number(process.env.PORT ?? 3000)); // on IPv6 too, where the kernel has it
 }
 
 void main();
