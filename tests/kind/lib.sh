@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # A Docker engine with the node image, and kind; sourced inside tests/tools/apart, after tests/lib.sh. KIND is Debian's release to take it from.
 WORK=$PWD/build/cluster/kind
+BUSYBOX=skiff.local/busybox:1
 NODE_ARCHIVE=${NODE_ARCHIVE:-$PWD/build/skiff-node_$(dpkg --print-architecture).tar}
 export DOCKER_HOST=unix:///run/docker.sock DOCKER_CONFIG=$WORK/client KUBECONFIG=$WORK/kubeconfig
 unset {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY
@@ -51,3 +52,26 @@ serve_hostname() {
     kubectl create deployment "$1" --image="$2" -- httpd -f -h /etc && kubectl create service nodeport "$1" --tcp=80 --node-port=30000 &&
         rolled_out "deployment/$1"
 }
+
+# make_image NAME PROGRAM COMMAND: an image of one of this computer's programs, for one that cannot be pulled.
+make_image() (
+    . deploy/images/lib.sh
+    export BUSYBOX_PROGRAM=$PWD/build/images/busybox
+    fresh_rootfs "$WORK/rootfs" && copy_busybox "$WORK/rootfs" && copy_program "$WORK/rootfs" "$(command -v "$2")" "bin/$2" &&
+        echo "$3" >"$WORK/rootfs/start" && tar -C "$WORK/rootfs" -cf - . | docker import --change 'CMD ["sh", "/start"]' - "$1"
+)
+
+# start_registry: the container kind-registry on kind's network and on 127.0.0.1:5001, which holds the image web:1.
+start_registry() {
+    make_image registry docker-registry \
+        "echo '{version: 0.1, storage: {inmemory: {}}, http: {addr: \":5000\"}}' >/c && exec docker-registry serve /c" &&
+        docker run --detach --publish 127.0.0.1:5001:5000 --name kind-registry registry && docker network connect kind kind-registry &&
+        docker tag $BUSYBOX localhost:5001/web:1 && eventually 20 docker push localhost:5001/web:1
+}
+
+# add_registry_host NODE NAME URL: as kind's documentation does it.
+add_registry_host() {
+    docker exec "$1" mkdir -p "/etc/containerd/certs.d/$2" && docker exec -i "$1" cp /dev/stdin "/etc/containerd/certs.d/$2/hosts.toml" <<<"[host.\"$3\"]"
+}
+
+start_local_registry() { start_registry && add_registry_host "$1" localhost:5001 http://kind-registry:5000; } # node

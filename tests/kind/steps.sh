@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 # What is tried with kind and Docker. Sourced after lib.sh; each step makes and deletes its own cluster.
-BUSYBOX=skiff.local/busybox:1
 
 demo_answers() {
     kubectl --namespace ingress-nginx port-forward service/ingress-nginx-controller 8080:80 >/dev/null &
@@ -29,23 +28,6 @@ step_tutorial() {
     check "with the kubelet's log" grep -q skiff-kubelet "$WORK/logs/$name-worker/kubelet.log"
     check "and the images" grep -q 'library/my-nest-app  *1.0.0' "$WORK/logs/$name-worker/images.log"
     delete $name
-}
-
-# make_image NAME PROGRAM COMMAND: an image of one of this computer's programs, for one that cannot be pulled.
-make_image() (
-    . deploy/images/lib.sh
-    export BUSYBOX_PROGRAM=$PWD/build/images/busybox
-    fresh_rootfs "$WORK/rootfs" && copy_busybox "$WORK/rootfs" && copy_program "$WORK/rootfs" "$(command -v "$2")" "bin/$2" &&
-        echo "$3" >"$WORK/rootfs/start" && tar -C "$WORK/rootfs" -cf - . | docker import --change 'CMD ["sh", "/start"]' - "$1"
-)
-
-# As kind's documentation does it.
-start_local_registry() { # node
-    make_image registry docker-registry 'echo "{version: 0.1, storage: {inmemory: {}}, http: {addr: \":5000\"}}" >/c && exec docker-registry serve /c' &&
-        docker run --detach --publish 127.0.0.1:5001:5000 --name kind-registry registry && docker network connect kind kind-registry &&
-        docker exec "$1" mkdir -p /etc/containerd/certs.d/localhost:5001 &&
-        docker exec -i "$1" cp /dev/stdin /etc/containerd/certs.d/localhost:5001/hosts.toml <<<'[host."http://kind-registry:5000"]' &&
-        docker tag $BUSYBOX localhost:5001/web:1 && eventually 20 docker push localhost:5001/web:1
 }
 
 step_settings() {
@@ -137,4 +119,17 @@ step_compose() {
     comes_to "and three machines" '^3$' ready_nodes
     comes_to "whose ingress controller is published" 404 fetch --include http://127.0.0.1:8080/
     check "docker compose down" "${compose[@]}" down --volumes --timeout 1
+}
+
+remove_containers() { docker ps --all --quiet | xargs --no-run-if-empty docker rm --force --volumes >/dev/null; }
+run_set_up() { (set -o pipefail && tests/kind/set-ups/run "$1" 2>&1 | tail -n 15); }
+
+step_set-ups() {
+    local name source what
+    while IFS='|' read -r name source what; do
+        name=${name// /}
+        [[ $name != '#'* && $name =~ ${ONLY:-.} ]] || continue
+        check "$name (${source// /}):$what" run_set_up "$name" || [[ -z ${DEBUG:-} ]] || return
+        remove_containers
+    done <tests/kind/set-ups/table.txt
 }

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # tests/integration/install/kind.sh [STEP...]: the node image under unmodified kind and Docker. `make test-kind` runs all steps, with two releases of kind.
-#   STEP       of: tutorial settings docker cni compose restart; by default the first
+#   STEP       of: tutorial settings docker cni compose restart set-ups; by default the first
+#   ONLY=REGEX chooses among the set-ups in tests/kind/set-ups/table.txt
 #   KIND=sid   the kind of Debian unstable instead of Debian 13's
 #   DEBUG=1    keeps a cluster that fails, and opens a shell at the end
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../../.." || exit 1
 if [ "${1:-}" != apart ]; then
-    { deploy/install tests/packages.txt deploy/dependencies/packages-docker.txt && tests/kind/fetch trixie "${KIND:-trixie}" && tests/tools/helm &&
+    { deploy/install tests/packages.txt deploy/dependencies/packages-docker.txt dnsmasq-base && tests/kind/fetch trixie "${KIND:-trixie}" && tests/tools/helm &&
         NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox demo; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart "$@"
 fi
