@@ -4,6 +4,8 @@
 #include "common/base/mem.h"
 #include "common/linux/pod_bridge.h"
 #include "kube-proxy/cni_config.h"
+#include "kube-proxy/localhost_routing.h"
+#include "kube-proxy/network_agent.h"
 #include "kube-proxy/nft.h"
 #include "common/network/policy.h"
 #include "kube-proxy/route.h"
@@ -15,7 +17,7 @@ static bool remove_tables(struct error **err)
 {
     static const char *const tables[] = {
         "ip " RULES_TABLE,       "ip6 " RULES_TABLE, "ip " HOST_PORTS_TABLE,
-        "ip6 " HOST_PORTS_TABLE, POLICY_TABLE,       "inet " TUNNEL_TABLE,
+        "ip6 " HOST_PORTS_TABLE, POLICY_TABLE,       "inet " TUNNEL_TABLE, "inet " MASQUERADE_TABLE,
     };
     cleanup_buf struct buf commands = {0};
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
@@ -81,6 +83,7 @@ bool cleanup_node_network(const char *cni_conf_dir, struct error **err)
     /* The tables go last, because they protect the node while the interfaces exist. */
     bool ok = remove_links(cni_conf_dir, err);
     ok &= remove_routes(ok ? err : NULL);
+    localhost_routing_undo();
     ok &= remove_tables(ok ? err : NULL);
     return ok;
 }

@@ -11,9 +11,11 @@ static const struct config_field fields[] = {
     {"detectLocalMode", "detect-local-mode", CONFIG_TEXT, false},
     {"healthzBindAddress", "healthz-bind-address", CONFIG_TEXT, false},
     {"hostnameOverride", "hostname-override", CONFIG_TEXT, false},
+    {"iptables.localhostNodePorts", "iptables-localhost-nodeports", CONFIG_BOOL, true},
     {"iptables.masqueradeAll", "masquerade-all", CONFIG_BOOL, false},
     {"iptables.masqueradeBit", "iptables-masquerade-bit", CONFIG_INT32, true},
     {"metricsBindAddress", "metrics-bind-address", CONFIG_TEXT, false},
+    {"mode", "proxy-mode", CONFIG_TEXT, false},
     {"nftables.masqueradeAll", "masquerade-all", CONFIG_BOOL, false},
     {"nftables.masqueradeBit", "iptables-masquerade-bit", CONFIG_INT32, true},
     {"nftables.minSyncPeriod", "nftables-min-sync-period", CONFIG_DURATION, false},
@@ -25,8 +27,8 @@ static const struct config_field fields[] = {
 static const char unused[] =
     " apiVersion kind bindAddressHardFail clientConnection.acceptContentTypes"
     " clientConnection.burst clientConnection.contentType clientConnection.qps configSyncPeriod"
-    " conntrack enableProfiling featureGates iptables.localhostNodePorts iptables.minSyncPeriod"
-    " iptables.syncPeriod ipvs logging mode oomScoreAdj portRange showHiddenMetricsForVersion"
+    " conntrack enableProfiling featureGates iptables.minSyncPeriod"
+    " iptables.syncPeriod ipvs logging oomScoreAdj portRange showHiddenMetricsForVersion"
     " windowsRunAsService winkernel ";
 
 static const char *const always[] = {
@@ -38,8 +40,6 @@ static const char *const always[] = {
     "false",
     "ipvs.strictARP",
     "false",
-    "mode",
-    "\"nftables\"",
     "winkernel.enableDSR",
     "false",
     "winkernel.forwardHealthCheckVip",

@@ -10,6 +10,7 @@
 #include "common/client/kube_client.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/linux/service_notify.h"
 #include "common/network/local_pods.h"
 #include "common/program/validate_only.h"
@@ -18,18 +19,21 @@
 #include "kube-proxy/bridge.h"
 #include "kube-proxy/cleanup.h"
 #include "kube-proxy/config.h"
+#include "kube-proxy/config_watch.h"
+#include "kube-proxy/localhost_routing.h"
+#include "kube-proxy/network_agent.h"
 #include "kube-proxy/nft.h"
 #include "kube-proxy/proxy.h"
 
 static char *kubeconfig, *node_name, *healthz_address, *metrics_address, *api_servers_file;
 static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface, *interface_prefix,
     *node_port_addresses, *bind_address;
-static char *backend, *cni_conf_dir, *config_file, *offline_dir;
+static char *backend, *cni_conf_dir, *config_file, *offline_dir, *only, *mode;
 static int argument_count;
 static char **arguments;
 static bool cleanup, behind_nat;
 static int64_t min_sync_ms = 10, sync_ms = 30000, masquerade_bit = 14;
-static bool network_policy = true, configure_routes = true, masquerade_all;
+static bool network_policy = true, configure_routes = true, masquerade_all, localhost_node_ports = true;
 
 static const struct flag flags[] = {
     {"api-servers-file", FLAG_STRING, &api_servers_file,
@@ -66,6 +70,14 @@ static const struct flag flags[] = {
     {"nodeport-addresses", FLAG_STRINGS, &node_port_addresses,
      "CIDRs of the addresses on which node ports are open, or \"primary\" for the addresses in "
      "the Node object (default: all)"},
+    {"proxy-mode", FLAG_STRING, &mode,
+     "Whose behaviour to follow: nftables (the default) or iptables. The rules are nftables rules "
+     "in any mode"},
+    {"iptables-localhost-nodeports", FLAG_BOOL, &localhost_node_ports,
+     "With --proxy-mode=iptables, also open node ports on 127.0.0.1, which sets route_localnet"},
+    {"only", FLAG_STRING, &only,
+     "Do half of the work, in a pod: services, which exits when --config changes; or pod-network, "
+     "which also writes the CNI configuration. Variables such as SKIFF_PROXY_ONLY set flags too"},
     {"configure-routes", FLAG_BOOL, &configure_routes,
      "Maintain routes to the pods of other nodes, and masquerade pod traffic that leaves "
      "--cluster-cidr. Set to false if a network plugin does both"},
@@ -93,14 +105,14 @@ static const struct flag flags[] = {
     FLAG_FLOW,
     FLAG_VALIDATE_ONLY,
     FLAGS_MEANINGLESS_EVERYWHERE,
-    {"bind-address-hard-fail,conntrack-tcp-be-liberal,ipvs-strict-arp,iptables-localhost-nodeports",
+    {"bind-address-hard-fail,conntrack-tcp-be-liberal,ipvs-strict-arp",
      FLAG_MEANINGLESS_BOOL, NULL, NULL},
     {"master,kube-api-qps,kube-api-burst,kube-api-content-type,config-sync-period,oom-score-adj,"
      "conntrack-max-per-core,conntrack-min,conntrack-tcp-timeout-close-wait,"
      "conntrack-tcp-timeout-established,conntrack-udp-timeout,conntrack-udp-timeout-stream,"
      "iptables-min-sync-period,iptables-sync-period,ipvs-exclude-cidrs,"
      "boot-id-file,machine-id-file,ipvs-tcp-timeout,ipvs-tcpfin-timeout,ipvs-udp-timeout,"
-     "ipvs-min-sync-period,ipvs-scheduler,ipvs-sync-period,proxy-mode,proxy-port-range",
+     "ipvs-min-sync-period,ipvs-scheduler,ipvs-sync-period,proxy-port-range",
      FLAG_MEANINGLESS, NULL, NULL},
     {0},
 };
@@ -180,10 +192,35 @@ static void fall_back_to_ipv4(struct settings *settings)
         log_warn("The kernel lacks nft_fib_ipv6; programming Services and routes for IPv4 only");
 }
 
+static bool check_role(struct error **err)
+{
+    if (*mode && !one_of(mode, "iptables,nftables"))
+        log_warn("Ignoring a mode that Skiff does not implement; using nftables", "mode", mode);
+    if (!*only || one_of(only, "services,pod-network"))
+        return true;
+    error_setf(err, "--only must be services or pod-network");
+    return false;
+}
+
+static bool run_pod_network(struct kube_client *client, const struct settings *settings, struct error **err)
+{
+    const struct network_agent_options options = {.client = client,
+                                                  .node_name = node_name,
+                                                  .cni_conf_dir = cni_conf_dir,
+                                                  .settings = settings,
+                                                  .network_policy = network_policy};
+    bool ok = network_agent_run(&options, err);
+    span_export_stop();
+    kube_client_free(client);
+    return ok;
+}
+
 static bool run_proxy(struct error **err)
 {
-    if (!read_config_file(err))
+    if (!component_read_environment(argument_count, arguments, flags, "SKIFF_PROXY_", err) ||
+        !read_config_file(err) || !check_role(err))
         return false;
+    bool only_services = same_text(only, "services");
     if (cleanup && !validate_only)
         return cleanup_node_network(cni_conf_dir, err);
     struct settings settings = {
@@ -197,7 +234,8 @@ static bool run_proxy(struct error **err)
         .backend = backend,
         .masquerade_bit = masquerade_bit,
         .masquerade_all = masquerade_all,
-        .configure_routes = configure_routes,
+        .localhost_node_ports = localhost_node_ports && same_text(mode, "iptables"),
+        .configure_routes = configure_routes && !only_services,
     };
     if (!settings_check(&settings, err))
         return false;
@@ -219,6 +257,12 @@ static bool run_proxy(struct error **err)
     span_export_start_client("kube-proxy", node_name, client);
     bridge_see_to_netfilter();
     fall_back_to_ipv4(&settings);
+    if (same_text(only, "pod-network"))
+        return run_pod_network(client, &settings, err);
+    if (!settings.localhost_node_ports)
+        localhost_routing_undo();
+    if (only_services && config_file && !config_watch_start(config_file, err))
+        return false;
     struct proxy *p = proxy_start(
         &(struct proxy_options){
             .client = client,
@@ -228,6 +272,7 @@ static bool run_proxy(struct error **err)
             .min_sync_ms = min_sync_ms,
             .sync_ms = sync_ms,
             .network_policy = network_policy,
+            .only_services = only_services,
             .behind_nat = behind_nat,
             .api_servers_file = api_servers_file,
         },
@@ -254,7 +299,7 @@ int main(int argc, char **argv)
     node_name = mem_strdup(host);
     cluster_cidr = mem_strdup("10.244.0.0/16");
     char **const empty[] = {&service_cidr,     &detect_local_mode,   &bridge_interface,
-                            &interface_prefix, &node_port_addresses, &bind_address};
+                            &interface_prefix, &node_port_addresses, &bind_address, &only, &mode};
     for (size_t i = 0; i < ARRAY_LEN(empty); i++)
         *empty[i] = mem_strdup("");
     backend = mem_strdup("auto");

@@ -34,6 +34,7 @@
 #include "kube-proxy/stale_attempts.h"
 #include "kube-proxy/table_query.h"
 #include "kube-proxy/latency.h"
+#include "kube-proxy/localhost_routing.h"
 #include "kube-proxy/nat.h"
 
 #define APISERVER_SERVICE "default/kubernetes" /* also the key of its EndpointSlice */
@@ -51,7 +52,7 @@ struct family {
 struct proxy {
     const struct settings *settings;
     char *node_name, *zone;
-    bool behind_nat;
+    bool behind_nat, only_services;
     const char *api_servers_file;
     struct family families[2];
     size_t family_count;
@@ -265,6 +266,8 @@ static bool tables_are_ours(const struct proxy *p)
 
 static void note_tables_written(struct proxy *p)
 {
+    if (p->everything && p->settings->localhost_node_ports)
+        localhost_routing_enable();
     for (size_t i = 0; p->everything && i < p->family_count; i++)
         p->families[i].table_handle = table_handle(p->families[i].family, RULES_TABLE);
     p->everything = false;
@@ -461,7 +464,7 @@ static void check_kernel(struct proxy *p)
     struct kernel_changes changed = kernel_watch_poll(p->kernel);
     cni_repair_run(p->cni, changed);
     bool missing = changed.ruleset && programmed &&
-                   !(tables_are_ours(p) && pod_network_has_rules(p->network));
+                   !(tables_are_ours(p) && (p->only_services || pod_network_has_rules(p->network)));
     for (size_t i = 0; i < p->family_count && !p->everything; i++)
         stale_attempts_run(&p->families[i].attempts, p->families[i].family, p->families[i].rules);
     p->check_kernel_at_ms = time_monotonic_ms() + KERNEL_WATCH_PERIOD_MS;
@@ -556,7 +559,7 @@ static void *sync_thread(void *arg)
         }
         if (ok && looking)
             remove_garbage(p);
-        if (nodes)
+        if (nodes && !p->only_services)
             routes_failed = !program_routes(p);
         clock_gettime(CLOCK_MONOTONIC, &to);
         metric_observe(p->duration, "",
@@ -652,6 +655,7 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->node_name = mem_strdup(o->node_name);
     p->zone = mem_strdup("");
     p->behind_nat = o->behind_nat;
+    p->only_services = o->only_services;
     p->api_servers_file = o->api_servers_file;
     p->health = health_checks_new();
     p->min_sync_ms = o->min_sync_ms;
@@ -659,7 +663,7 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     p->nft = nft;
     p->network = network;
     p->kernel = kernel;
-    p->cni = cni_repair_new(o->cni_conf_dir, nft);
+    p->cni = cni_repair_new(o->only_services ? "" : o->cni_conf_dir, nft);
     latency_start();
     p->duration = metric_new(METRIC_HISTOGRAM, "kubeproxy_sync_proxy_rules_duration_seconds",
                              "SyncProxyRules latency in seconds", "", NULL);
@@ -686,6 +690,8 @@ struct proxy *proxy_start(const struct proxy_options *o, struct error **err)
     informer_start(p->nodes);
     informer_start(p->cidrs);
     pthread_create(&p->thread, NULL, sync_thread, p);
+    if (o->only_services)
+        return p;
     if ((o->network_policy && !(p->enforcer = enforcer_start(o->client, o->node_name, err))) ||
         !(p->queries = query_server_start(p->enforcer, err))) {
         proxy_stop(p);

@@ -17,6 +17,7 @@ struct proxy_options {
     int64_t min_sync_ms;             /* changes that come within it are brought together */
     int64_t sync_ms;                 /* how often to look whether all is still there */
     bool network_policy;             /* enforce NetworkPolicies too */
+    bool only_services;              /* leave routes, policies and the bridge to network_agent.h */
     bool behind_nat;
     const char *api_servers_file; /* behind NAT, it gets the public addresses; may be NULL */
 };

@@ -14,6 +14,7 @@ bool rules_options_equal(const struct rules_options *a, const struct rules_optio
            same(a->pods_by, b->pods_by) && same(a->pods, b->pods) &&
            same(a->node_port_addresses, b->node_port_addresses) &&
            same(a->non_masquerade_cidrs, b->non_masquerade_cidrs) &&
+           a->localhost_node_ports == b->localhost_node_ports &&
            a->masquerade_mark == b->masquerade_mark && a->masquerade_all == b->masquerade_all;
 }
 

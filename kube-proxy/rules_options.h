@@ -11,7 +11,8 @@ struct rules_options {
      * "10.244.0.0/16", or "iifname" and "\"cni0\"". NULL: no way to know. */
     const char *pods_by, *pods;
     const char *node_port_addresses; /* which addresses of the node have node ports; "": none; NULL:
-                                        all. Loopback's never have. */
+                                        all. */
+    bool localhost_node_ports;       /* without it, loopback addresses have none */
     /* What pods send to other addresses than these is masqueraded; NULL: nothing is. */
     const char *non_masquerade_cidrs;
     uint32_t masquerade_mark; /* one bit of the packet's mark */
@@ -23,3 +24,5 @@ struct rules_options rules_options_copy(const struct rules_options *o);
 void rules_options_clear(struct rules_options *o);
 
 #define RULES_TABLE "kube-proxy"
+/* Has rules only with localhost_node_ports. */
+#define RULES_LOCALHOST_CHAIN "protect-localhost"

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include "common/base/mem.h"
+#include "common/linux/host_port_tables.h"
 #include "common/network/rejected_set.h"
 #include "kube-proxy/nft.h"
 
@@ -73,11 +74,13 @@ static char *value_of(char mark, const struct rules_options *o, const char *name
         return one_or_set(o->non_masquerade_cidrs);
     case 'A': { /* is addressed to this node, where it has node ports */
         const char *family = rules_family(o), *loopback = v4 ? "127.0.0.0/8" : "::1";
+        cleanup_free char *outward = o->localhost_node_ports
+                                         ? mem_strdup("")
+                                         : mem_printf("%s daddr != %s ", family, loopback);
         if (!o->node_port_addresses)
-            return mem_printf("%s daddr != %s fib daddr type local", family, loopback);
+            return mem_printf("%sfib daddr type local", outward);
         cleanup_free char *ranges = one_or_set(o->node_port_addresses);
-        return mem_printf("%s daddr != %s %s daddr %s fib daddr type local", family, loopback,
-                          family, ranges);
+        return mem_printf("%s%s daddr %s fib daddr type local", outward, family, ranges);
     }
     case 'M':
         return mem_printf("0x%x", o->masquerade_mark);
@@ -158,6 +161,10 @@ void rules_print_hooks(struct buf *out, const struct rules_options *o)
 {
     print_template(out, o, "", "table @F " RULES_TABLE " {\n");
     print_services_chain(out, o);
+    if (o->localhost_node_ports)
+        buf_adds(out, " chain " RULES_LOCALHOST_CHAIN
+                      " { type filter hook input priority 0; policy accept;\n"
+                      "  " LOOPBACK_GUARD_RULE "\n }\n");
     print_template(out, o, "",
                    " chain without-endpoints {\n"
                    "  @K vmap @no-endpoints\n");

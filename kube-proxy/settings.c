@@ -250,6 +250,7 @@ struct rules_options settings_table_options(const struct settings *s, int family
         .service_cidrs = service_ranges_text(services),
         .masquerade_mark = UINT32_C(1) << s->masquerade_bit,
         .masquerade_all = s->masquerade_all,
+        .localhost_node_ports = s->localhost_node_ports && family == AF_INET,
     };
     char *pods = NULL;
     bool by_interface = true;

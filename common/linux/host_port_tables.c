@@ -73,8 +73,7 @@ void host_port_tables_print(struct buf *out, const char *rules)
          * the host's. */
         if (families[i] == AF_INET)
             buf_adds(out, " chain input { type filter hook input priority 0;\n"
-                          "  iifname != \"lo\" ip daddr 127.0.0.0/8 ct state != { established, "
-                          "related } drop\n"
+                          "  " LOOPBACK_GUARD_RULE "\n"
                           " }\n");
         buf_adds(out, "}\n");
     }

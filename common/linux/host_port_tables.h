@@ -19,3 +19,9 @@ bool host_port_tables_has_family(const char *rules, int family);
 
 /* Appends the transaction that gives the tables these rules, or removes them if there are none. */
 void host_port_tables_print(struct buf *out, const char *rules);
+
+/* For an input chain, wherever route_localnet is set: other machines and pods must not reach the
+ * node's loopback addresses, unless one of the node's own rules sends them there. */
+#define LOOPBACK_GUARD_RULE \
+    "iifname != \"lo\" ip daddr 127.0.0.0/8 ct state != { established, related } " \
+    "ct status & dnat != dnat drop"

@@ -552,24 +552,10 @@ static bool renew_lease(struct node_agent *a, struct error **err)
 /* --- podCIDR --- */
 
 /* "10.244.1.0/24,fd00:10:244:1::/64"; "" when there is none (yet). The caller frees. */
-static char *pod_cidrs(const struct kube_object *node)
-{
-    struct buf list = {0};
-    const cJSON *item;
-    cJSON_ArrayForEach(item, json_path(node->json, "spec.podCIDRs"))
-    {
-        if (cJSON_IsString(item))
-            buf_printf(&list, "%s%s", list.len ? "," : "", item->valuestring);
-    }
-    if (!list.len)
-        buf_adds(&list, json_str_or(node->json, "spec.podCIDR", ""));
-    return buf_take(&list);
-}
-
 static void follow_pod_cidr(struct node_agent *a)
 {
     pthread_mutex_lock(&a->lock);
-    cleanup_free char *cidr = a->node ? pod_cidrs(a->node) : NULL;
+    cleanup_free char *cidr = a->node ? cni_ranges_of_node(a->node->json) : NULL;
     pthread_mutex_unlock(&a->lock);
     int64_t now = time_monotonic_ms();
     if (!cidr || !*cidr || !a->config.cni_conf_dir || !*a->config.cni_conf_dir)

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include "common/client/informer.h"
+#include "common/linux/cni_file.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/node/cloud_provider.h"
 #include "kubelet/thresholds.h"
@@ -42,19 +43,6 @@ void node_set_facts(cJSON *status, const struct node_facts *f, const struct node
 struct node_pressure {
     bool memory, disk, pid;
 };
-
-/* --- CNI (cni.c) --- */
-/* Writes 10-skiff.conflist for these ranges (one, or one of each IP family joined by a comma)
- * unless somebody else's configuration is there already. Pods get the MTU of the interface that has
- * the first of the node's addresses. */
-bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
-                   const char *node_ips, bool *changed, struct error **err);
-/* Do pods get their network by the configuration that cni_configure wrote? */
-bool cni_is_ours(const char *dir);
-/* The runtime keeps what plugins answered in files that it does not sync, and never stops a pod
- * whose file a power loss has cut short; without the file it does. Removes such files. Before pods
- * are looked at. */
-void cni_remove_torn_results(const char *dir);
 
 /* --- the agent (agent.c) --- */
 /* Conditions as they are now; old: the API's, for the times of transitions. Returns the array. */

@@ -1,13 +1,12 @@
 /* Writes the node's CNI configuration from its podCIDRs: for the skiff plugin if it is installed,
  * else for bridge, host-local and portmap. Nothing is written if the directory holds anybody else's
  * configuration. The plugins are run by the container runtime, not by the kubelet. */
+#include "common/linux/cni_file.h"
 #include "common/base/buf.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/linux/wireguard_key.h"
-#include "kubelet/files/atomic.h"
-#include "kubelet/node/node.h"
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <dirent.h>
@@ -135,6 +134,31 @@ static int route_mtu_of(int mtu, const char *node_ips)
     return mtu > overhead ? mtu - overhead : 0;
 }
 
+char *cni_ranges_of_node(const cJSON *node)
+{
+    struct buf list = {0};
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_path(node, "spec.podCIDRs"))
+        if (cJSON_IsString(item))
+            buf_printf(&list, "%s%s", list.len ? "," : "", item->valuestring);
+    if (!list.len)
+        buf_adds(&list, json_str_or(node, "spec.podCIDR", ""));
+    return buf_take(&list);
+}
+
+/* Service meshes append their plugins to the file, and those must stay while ours are right. */
+static bool begins_with_plugins(const struct buf *old, const char *text)
+{
+    cleanup_json cJSON *present = json_parse(buf_str(old), old->len, NULL);
+    cleanup_json cJSON *wanted = json_parse(text, strlen(text), NULL);
+    const cJSON *plugin;
+    int index = 0;
+    cJSON_ArrayForEach (plugin, json_get(wanted, "plugins"))
+        if (!json_equal(plugin, cJSON_GetArrayItem(json_get(present, "plugins"), index++)))
+            return false;
+    return json_equal_at(present, wanted, "cniVersion") && json_equal_at(present, wanted, "name");
+}
+
 bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs, const char *node_ips, bool *changed, struct error **err)
 {
     *changed = false;
@@ -161,7 +185,7 @@ bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
                                          plugins);
     cleanup_free char *path = mem_printf("%s/" OUR_FILE, dir);
     cleanup_buf struct buf old = {0};
-    if (buf_read_file(&old, path, NULL) && strcmp(buf_str(&old), text) == 0)
+    if (buf_read_file(&old, path, NULL) && begins_with_plugins(&old, text))
         return true;
     *changed = true;
     return buf_write_file_atomic(path, text, strlen(text), 0644, err);

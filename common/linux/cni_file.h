@@ -1,0 +1,19 @@
+/* The node's CNI configuration. The kubelet writes it, or kube-proxy with --only=pod-network. */
+#pragma once
+#include <cjson/cJSON.h>
+#include <stdbool.h>
+#include "common/base/error.h"
+
+/* A Node's pod ranges, joined by commas; "" if it has none yet. The caller frees them. */
+char *cni_ranges_of_node(const cJSON *node);
+/* Writes 10-skiff.conflist for these ranges (one, or one of each IP family joined by a comma)
+ * unless somebody else's configuration is there already. Pods get the MTU of the interface that has
+ * the first of the node's addresses. */
+bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
+                   const char *node_ips, bool *changed, struct error **err);
+/* Do pods get their network by the configuration that cni_configure wrote? */
+bool cni_is_ours(const char *dir);
+/* The runtime keeps what plugins answered in files that it does not sync, and never stops a pod
+ * whose file a power loss has cut short; without the file it does. Removes such files. Before pods
+ * are looked at. */
+void cni_remove_torn_results(const char *dir);
