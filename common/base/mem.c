@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 static void *must(void *p)
@@ -85,6 +86,10 @@ static void start_with_tunables(char **argv, const char *tunables)
         }
     } else if (strcmp(set, tunables) != 0) {
         return; /* somebody's own choice */
+    } else if (argv[0]) {
+        /* For ps and pkill: a program that was started through a link keeps the link's name. */
+        const char *slash = strrchr(argv[0], '/');
+        prctl(PR_SET_NAME, slash ? slash + 1 : argv[0]);
     }
     unsetenv(TUNABLES_NAME); /* not for the programs that we start; and if exec has failed, it goes
                                 without */
