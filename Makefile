@@ -21,7 +21,7 @@
 #   make docs           regenerates docs/flags.md from the programs' own tables
 #   make lint           floors and linters as in `make test`, and cppcheck and clang's warnings on all of the product
 SHELL := /bin/bash
-COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim crictl dns ingress-controller flow skiff sandbox-relay hollow-nodes
+COMPONENTS := etcd-lite apiserver scheduler controller-manager kubelet kube-proxy cni containerd-shim crictl dns ingress-controller flow skiff sandbox-relay hollow-nodes local-path-provisioner
 
 ifeq ($(SAN),1)
 BUILD := build/san

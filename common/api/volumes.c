@@ -148,3 +148,43 @@ char *volume_unique_name(const char *driver, const char *handle)
 {
     return mem_printf("kubernetes.io/csi/%s^%s", driver, handle);
 }
+
+cJSON *volume_for_claim(const cJSON *claim, const cJSON *class, const char *provisioner)
+{
+    cJSON *v = cJSON_CreateObject();
+    cleanup_free char *name = mem_printf("pvc-%s", json_str_or(claim, "metadata.uid", ""));
+    json_set_str(v, "apiVersion", "v1");
+    json_set_str(v, "kind", "PersistentVolume");
+    json_set_str(v, "metadata.name", name);
+    json_map_set_str(json_ensure_object(v, "metadata.annotations"), VOLUME_PROVISIONED_BY,
+                     provisioner);
+    json_set_str(v, "spec.capacity.storage",
+                 json_str_or(claim, "spec.resources.requests.storage", "0"));
+    if (json_path(claim, "spec.accessModes"))
+        json_set(v, "spec.accessModes", json_dup(json_path(claim, "spec.accessModes")));
+    json_set_str(v, "spec.persistentVolumeReclaimPolicy",
+                 json_str_or(class, "reclaimPolicy", "Delete"));
+    if (json_get(class, "mountOptions"))
+        json_set(v, "spec.mountOptions", json_dup(json_get(class, "mountOptions")));
+    json_set_str(v, "spec.storageClassName", json_str(class, "metadata.name"));
+    json_set_str(v, "spec.volumeMode", "Filesystem");
+    cJSON *ref = json_ensure_object(v, "spec.claimRef");
+    json_set_str(ref, "kind", "PersistentVolumeClaim");
+    json_set_str(ref, "apiVersion", "v1");
+    json_set_str(ref, "namespace", json_str(claim, "metadata.namespace"));
+    json_set_str(ref, "name", json_str(claim, "metadata.name"));
+    json_set_str(ref, "uid", json_str(claim, "metadata.uid"));
+    json_set_str(ref, "resourceVersion", json_str(claim, "metadata.resourceVersion"));
+    return v;
+}
+
+void volume_require_node_label(cJSON *volume, const char *key, const char *value)
+{
+    cJSON *term = cJSON_CreateObject(), *expression = cJSON_CreateObject();
+    json_set_str(expression, "key", key);
+    json_set_str(expression, "operator", "In");
+    json_append_str(json_ensure_array(expression, "values"), value);
+    cJSON_AddItemToArray(json_ensure_array(term, "matchExpressions"), expression);
+    cJSON_AddItemToArray(json_ensure_array(volume, "spec.nodeAffinity.required.nodeSelectorTerms"),
+                         term);
+}

@@ -44,6 +44,11 @@ struct kube_object *volume_best(const struct kube_object_list *volumes, const cJ
                                 void *ctx);
 /* spec.nodeAffinity of a volume. */
 bool volume_fits_node(const cJSON *volume, const cJSON *labels, const char *name);
+/* The PersistentVolume "pvc-UID" that a provisioner creates for a claim, still without a source.
+ * The caller frees it. */
+cJSON *volume_for_claim(const cJSON *claim, const cJSON *class, const char *provisioner);
+/* Restricts a new volume to the nodes that have this label. */
+void volume_require_node_label(cJSON *volume, const char *key, const char *value);
 /* The claim that a pod's volume means: its own name, or "<pod>-<volume>" of an ephemeral volume
  * (*ephemeral is then true). NULL for volumes of other kinds; the caller frees. */
 char *pod_volume_claim(const cJSON *pod, const cJSON *volume, bool *ephemeral);

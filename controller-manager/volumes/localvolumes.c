@@ -99,39 +99,11 @@ static bool unselect_node(struct kube_client *client, struct recorder *recorder,
 
 static cJSON *volume_for(const cJSON *claim, const cJSON *class, const struct kube_object *node)
 {
-    cJSON *v = cJSON_CreateObject();
-    cleanup_free char *name = mem_printf("pvc-%s", meta_uid(claim));
-    cleanup_free char *path = mem_printf(LOCAL_VOLUMES_DIR "/%s", name);
-    json_set_str(v, "apiVersion", "v1");
-    json_set_str(v, "kind", "PersistentVolume");
-    json_set_str(v, "metadata.name", name);
-    meta_set_annotation(v, VOLUME_PROVISIONED_BY, LOCAL_PROVISIONER);
-    json_set_str(v, "spec.capacity.storage",
-                 json_str_or(claim, "spec.resources.requests.storage", "0"));
-    json_set(v, "spec.accessModes", json_dup(json_path(claim, "spec.accessModes")));
-    json_set_str(v, "spec.persistentVolumeReclaimPolicy",
-                 json_str_or(class, "reclaimPolicy", "Delete"));
-    if (json_get(class, "mountOptions"))
-        json_set(v, "spec.mountOptions", json_dup(json_get(class, "mountOptions")));
-    json_set_str(v, "spec.storageClassName", meta_name(class));
-    json_set_str(v, "spec.volumeMode", "Filesystem");
+    cJSON *v = volume_for_claim(claim, class, LOCAL_PROVISIONER);
+    cleanup_free char *path = mem_printf(LOCAL_VOLUMES_DIR "/%s", meta_name(v));
     json_set_str(v, "spec.local.path", path);
-    cJSON *ref = json_ensure_object(v, "spec.claimRef");
-    json_set_str(ref, "kind", "PersistentVolumeClaim");
-    json_set_str(ref, "apiVersion", "v1");
-    json_set_str(ref, "namespace", meta_ns(claim));
-    json_set_str(ref, "name", meta_name(claim));
-    json_set_str(ref, "uid", meta_uid(claim));
-    json_set_str(ref, "resourceVersion", json_str(claim, "metadata.resourceVersion"));
-    cJSON *term = cJSON_CreateObject(), *expression = cJSON_CreateObject();
     const char *label = json_map_str(meta_labels(node->json), HOSTNAME_LABEL);
-    json_map_set_str(expression, "key", HOSTNAME_LABEL);
-    json_map_set_str(expression, "operator", "In");
-    cJSON_AddItemToArray(json_ensure_array(expression, "values"),
-                         cJSON_CreateString(label ? label : node->name));
-    cJSON_AddItemToArray(json_ensure_array(term, "matchExpressions"), expression);
-    cJSON_AddItemToArray(json_ensure_array(v, "spec.nodeAffinity.required.nodeSelectorTerms"),
-                         term);
+    volume_require_node_label(v, HOSTNAME_LABEL, label ? label : node->name);
     return v;
 }
 
