@@ -2,11 +2,11 @@
  * Our own certificates are valid from 1970 on, so that a machine without a clock battery can use
  * them before it has learned the time. */
 #include "common/tls/x509.h"
+#include <arpa/inet.h>
 #include <gnutls/abstract.h>
 #include <gnutls/crypto.h>
 #include <gnutls/x509.h>
 #include <string.h>
-#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/tls/x509_cleanup.h"
 #include "common/tls/x509_sign.h"
@@ -127,10 +127,12 @@ char *x509_public_key(const char *key, struct error **err)
 
 static int add_name(gnutls_x509_crq_t request, const char *name)
 {
-    struct address address;
-    if (address_parse(name, &address))
-        return gnutls_x509_crq_set_subject_alt_name(request, GNUTLS_SAN_IPADDRESS, address.bytes,
-                                                    (unsigned)address_size(&address),
+    unsigned char bytes[16]; /* also of 0.0.0.0, which clients may dial */
+    unsigned size = inet_pton(AF_INET, name, bytes) == 1    ? 4
+                    : inet_pton(AF_INET6, name, bytes) == 1 ? 16
+                                                            : 0;
+    if (size)
+        return gnutls_x509_crq_set_subject_alt_name(request, GNUTLS_SAN_IPADDRESS, bytes, size,
                                                     GNUTLS_FSAN_APPEND);
     return gnutls_x509_crq_set_subject_alt_name(request, GNUTLS_SAN_DNSNAME, name,
                                                 (unsigned)strlen(name), GNUTLS_FSAN_APPEND);

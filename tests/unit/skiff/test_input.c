@@ -106,7 +106,7 @@ START_TEST(an_extended_ca_keeps_its_pin_and_its_certificates)
     cleanup_free char *key = x509_new_key(NULL);
     cleanup_free char *leaf_key = x509_new_key(NULL);
     cleanup_free char *ca = new_ca(key);
-    cleanup_json cJSON *names = json_split_commas("edge.example,2001:db8::1");
+    cleanup_json cJSON *names = json_split_commas("edge.example,2001:db8::1,0.0.0.0");
     cleanup_free char *leaf = x509_issue(&(struct x509_subject){"edge", NULL, names, X509_SERVER},
                                          leaf_key, ca, key, 1900000000, NULL);
     cleanup_free char *extended = x509_extend_ca(ca, key, 2100000000, NULL);
@@ -116,6 +116,7 @@ START_TEST(an_extended_ca_keeps_its_pin_and_its_certificates)
     ck_assert_str_eq(pin, new_pin);
     ck_assert(x509_is_signed_by(leaf, extended));
     ck_assert(x509_has_name(leaf, "2001:db8::1") && !x509_has_name(leaf, "other.example"));
+    ck_assert(x509_has_name(leaf, "0.0.0.0"));
     ck_assert(x509_belongs_to_key(leaf, leaf_key) && !x509_belongs_to_key(leaf, key));
 }
 END_TEST
