@@ -62,7 +62,7 @@ static const struct change_rule service_files = {
 static const struct change_rule api_port = {
     .kind = CHANGE_NEVER, .note = "the other components expect the API at this port"};
 
-static const char *check_ranges(const char *text)
+static const char *check_ranges_of_size(const char *text, int host_bits)
 {
     cleanup_json cJSON *ranges = json_split_commas(text);
     const cJSON *range;
@@ -75,11 +75,23 @@ static const char *check_ranges(const char *text)
         unsigned family = start.family == AF_INET ? 1 : 2;
         if (families & family)
             return "must have at most one range of each IP family";
-        if (prefix > (start.family == AF_INET ? 24 : 120))
-            return "must have room for at least 256 addresses";
+        if (prefix > (start.family == AF_INET ? 32 : 128) - host_bits)
+            return host_bits == 8 ? "must have room for at least 256 addresses"
+                                  : "must have room for at least 16 addresses";
         families |= family;
     }
     return families ? NULL : "must be a range such as 10.244.0.0/16";
+}
+
+static const char *check_ranges(const char *text)
+{
+    return check_ranges_of_size(text, 8);
+}
+
+/* The DNS Service has the tenth address. */
+static const char *check_service_ranges(const char *text)
+{
+    return check_ranges_of_size(text, 4);
 }
 
 const char *settings_check_endpoint(const char *text)
@@ -102,6 +114,14 @@ const char *settings_check_url(const char *text)
     return (text_after(text, "http://") || text_after(text, "https://")) && !strpbrk(text, " \t\n")
                ? NULL
                : "must be a URL that begins with http:// or https://";
+}
+
+static const char *check_proxy_url(const char *text)
+{
+    bool is_socks = text_after(text, "socks5://") || text_after(text, "socks5h://");
+    return (is_socks && !strpbrk(text, " \t\n")) || !settings_check_url(text)
+               ? NULL
+               : "must be a URL that begins with http://, https:// or socks5://";
 }
 
 static const char *check_directory(const char *text)
@@ -159,7 +179,8 @@ const struct setting settings_table[] = {
      "names of checks that only warn, or all"},
     {"networking.podSubnet", TEXT, CLUSTER, &first_range, "10.244.0.0/16", check_ranges,
      "each node gets a /24; add an IPv6 range after a comma for dual stack"},
-    {"networking.serviceSubnet", TEXT, CLUSTER, &first_range, "10.96.0.0/16", check_ranges, NULL},
+    {"networking.serviceSubnet", TEXT, CLUSTER, &first_range, "10.96.0.0/16", check_service_ranges,
+     NULL},
     {"networking.dnsDomain", TEXT, CLUSTER, &stops_pods, "cluster.local", name_dns_subdomain, NULL},
     {"networking.backend", TEXT, CLUSTER, &own_network, "auto", check_backend,
      "auto, direct, vxlan or wireguard; none for a CNI of your own"},
@@ -207,7 +228,7 @@ const struct setting settings_table[] = {
      "false: services follow this file, and an upgrade has no backup or health check"},
     {"registries", REGISTRIES, MACHINE, &freely, "{}", NULL,
      "by host: {docker.io: {mirrors: [URL], username: U, password: P, caFile: F, insecure: false}}"},
-    {"httpProxy.url", TEXT, MACHINE, &freely, "", settings_check_url, "used to pull images"},
+    {"httpProxy.url", TEXT, MACHINE, &freely, "", check_proxy_url, "used to pull images"},
     {"httpProxy.noProxy", LIST, MACHINE, &freely, "[]", NULL, "hosts that are reached directly"},
     {"containerd.root", TEXT, MACHINE, &stops_pods, "/var/lib/skiff/containerd", check_directory,
      NULL},

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
@@ -175,7 +176,7 @@ static void check_modules(struct findings *findings)
                              "nf_nat",
                              strcmp(backend, "auto") == 0 ? "vxlan" : backend};
     for (size_t i = 0; i < ARRAY_LEN(modules); i++)
-        if (strcmp(modules[i], "direct") != 0 && !kernel_has_module(modules[i]))
+        if (!one_of(modules[i], "direct,none") && !kernel_has_module(modules[i]))
             report(
                 findings, "Modules",
                 "The kernel module %s is missing. Install the kernel's extra modules (on Ubuntu, "

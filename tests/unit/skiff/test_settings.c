@@ -19,6 +19,8 @@ static const char *const refused[][2] = {
     {"networking: {podSubnet: 10.0.0.0}", "must be a range"},
     {"networking: {podSubnet: ','}", "must be a range"},
     {"networking: {podSubnet: 10.0.0.0/28}", "at least 256 addresses"},
+    {"networking: {serviceSubnet: 10.0.0.0/29}", "at least 16 addresses"},
+    {"httpProxy: {url: 'socks4://proxy'}", "or socks5://"},
     {"networking: {podSubnet: 10.0.0.0/8}", "must not overlap"},
     {"networking: {podSubnet: '10.0.0.0/16,10.1.0.0/16'}", "one range of each IP family"},
     {"networking: {podSubnet: '10.0.0.0/16,fd00::/56'}", "the same IP families"},
