@@ -16,8 +16,8 @@
 static bool remove_tables(struct error **err)
 {
     static const char *const tables[] = {
-        "ip " RULES_TABLE,       "ip6 " RULES_TABLE, "ip " HOST_PORTS_TABLE,
-        "ip6 " HOST_PORTS_TABLE, POLICY_TABLE,       "inet " TUNNEL_TABLE, "inet " MASQUERADE_TABLE,
+        "ip " RULES_TABLE, "ip6 " RULES_TABLE,   "ip " HOST_PORTS_TABLE,   "ip6 " HOST_PORTS_TABLE,
+        POLICY_TABLE,      "inet " TUNNEL_TABLE, "inet " MASQUERADE_TABLE,
     };
     cleanup_buf struct buf commands = {0};
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)

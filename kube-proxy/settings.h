@@ -23,7 +23,7 @@ struct settings {
     bool masquerade_all;
     bool ipv4_only; /* in a dual-stack cluster, because the kernel refuses the rules for IPv6 */
     bool localhost_node_ports; /* node ports are also open on 127.0.0.1 */
-    bool configure_routes; /* connecting the nodes' pods is this program's task */
+    bool configure_routes;     /* connecting the nodes' pods is this program's task */
 };
 bool settings_check(const struct settings *s, struct error **err);
 enum pod_network_backend { BACKEND_AUTO, BACKEND_DIRECT, BACKEND_VXLAN, BACKEND_WIREGUARD };

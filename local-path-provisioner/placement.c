@@ -1,4 +1,5 @@
-/* The format of config.json and the StorageClass's parameters are those of Rancher's provisioner:
+/* Chooses a directory from config.json and the claim, and checks that it is safe to remove later.
+ * The format of config.json and the StorageClass's parameters are those of Rancher's provisioner:
  * https://github.com/rancher/local-path-provisioner#configuration */
 #include "local-path-provisioner/placement.h"
 #include "common/api/volumes.h"

@@ -1,5 +1,6 @@
 /* One work queue holds claims ("NAMESPACE/NAME") and volumes ("NAME"). The controller-manager marks
- * a claim with its provisioner, binds it once its volume exists, and releases that volume later. */
+ * a claim with its provisioner, binds it once its volume exists, and releases that volume later.
+ * A worker waits for its helper pod, so several claims are provisioned at once. */
 #include "local-path-provisioner/provisioner.h"
 #include <pthread.h>
 #include "common/api/quantity.h"

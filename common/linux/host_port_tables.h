@@ -22,6 +22,6 @@ void host_port_tables_print(struct buf *out, const char *rules);
 
 /* For an input chain, wherever route_localnet is set: other machines and pods must not reach the
  * node's loopback addresses, unless one of the node's own rules sends them there. */
-#define LOOPBACK_GUARD_RULE \
-    "iifname != \"lo\" ip daddr 127.0.0.0/8 ct state != { established, related } " \
+#define LOOPBACK_GUARD_RULE                                                                        \
+    "iifname != \"lo\" ip daddr 127.0.0.0/8 ct state != { established, related } "                 \
     "ct status & dnat != dnat drop"

@@ -1,5 +1,6 @@
 /* The first line is a pathPattern, and the rest is config.json. */
 #include <assert.h>
+#include <string.h>
 #include "common/base/mem.h"
 #include "local-path-provisioner/placement.h"
 

@@ -334,6 +334,12 @@ START_TEST(cni)
     cleanup_free char *own_ranges = json_text(json_get(json_get(own_conf, "plugins")->child, "ranges"));
     ck_assert_str_eq(own_ranges, "[\"10.244.3.0/24\",\"fd00:244:3::/64\"]");
     buf_free(&b);
+    /* A plugin that a service mesh has appended stays. */
+    cJSON_AddItemToArray(json_get(own_conf, "plugins"), parse("{\"type\": \"mesh\"}"));
+    cleanup_free char *chained = json_text(own_conf);
+    ck_assert(buf_write_file_atomic(file, chained, strlen(chained), 0644, NULL));
+    ck_assert(cni_configure(dir, dirs, "10.244.3.0/24,fd00:244:3::/64", "127.0.0.1", &changed, NULL));
+    ck_assert(!changed);
     /* The user's own is left alone. */
     cleanup_free char *own = mem_printf("%s/05-mine.conf", dir);
     ck_assert(buf_write_file_atomic(own, "{}", 2, 0644, NULL));
