@@ -77,6 +77,8 @@ static const char *component_of(const char *user)
         {"system:kube-scheduler", "scheduler"},
         {"system:kube-controller-manager", "controller-manager"},
         {"system:kube-proxy", "kube-proxy"},
+        {"system:serviceaccount:kube-system:kube-proxy", "kube-proxy"},
+        {"system:serviceaccount:kube-system:kindnet", "kube-proxy"},
         {"system:serviceaccount:ingress-nginx:ingress-nginx", "ingress-controller"},
         {"system:serviceaccount:kube-system:coredns", "dns"},
         {"system:serviceaccount:kube-system:dns", "dns"},

@@ -6,6 +6,7 @@
 #include "skiff/base/network.h"
 #include "skiff/cluster/store.h"
 #include "skiff/machine/address.h"
+#include "skiff/node/kind_files.h"
 #include "skiff/node/services.h"
 #include "skiff/pki/certificates.h"
 
@@ -18,7 +19,7 @@ bool relocation_adopt(struct machine *machine, const char *address, struct error
     return (!isolated || network_set_isolated_address(true, err)) &&
            (machine_is_worker(machine) || certificates_ensure(machine, false, err)) &&
            (isolated || network_set_isolated_address(false, err)) &&
-           machine_save_state(machine, err);
+           kind_files_follow_addresses(machine, err) && machine_save_state(machine, err);
 }
 
 /* The last word of the command that sets the flag, or NULL. */

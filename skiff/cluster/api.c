@@ -12,6 +12,8 @@
 #include "common/base/timefmt.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/machine/kind_node.h"
+#include "skiff/pki/kubeconfig.h"
 
 #define APISERVER_PAIR PKI_DIR "/apiserver-kubelet-client"
 enum { GET_TIMEOUT_MS = 10000, READY_TIMEOUT_MS = 5000, RETRY_FOR_MS = 4000, RETRY_PAUSE_MS = 200 };
@@ -36,6 +38,10 @@ struct kube_client *api_connect(const struct machine *machine, const char *kubec
         return NULL;
     if (machine_is_worker(machine))
         config.servers_file = mem_strdup(API_SERVERS_FILE);
+    if (kind_node_is_this_machine() && strcmp(kubeconfig, ADMIN_KUBECONFIG) == 0) {
+        free(config.server); /* it may be the load balancer */
+        config.server = mem_strdup(LOCAL_API_URL);
+    }
     /* A kubeconfig from before certificate rotation still names the kubelet's first certificate. */
     if (strcmp(kubeconfig, KUBELET_KUBECONFIG) == 0 && file_exists(KUBELET_CLIENT_PAIR)) {
         char **replaced[] = {&config.cert_data, &config.key_data, &config.cert_file,

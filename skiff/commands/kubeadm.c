@@ -1,34 +1,26 @@
 /* `skiff kubeadm`: what kind asks of kubeadm in the node image. It translates the configuration and
  * runs `skiff init` or `skiff join`, so that there is still one way to build a cluster.
- * Like kubeadm, it does not wait for any pod. */
+ * Like kubeadm, it waits for no pod but those of the control plane. */
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/base/timefmt.h"
 #include "common/json/yaml.h"
 #include "common/json/yaml_documents.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
+#include "skiff/base/json_file.h"
 #include "skiff/base/process.h"
+#include "skiff/cluster/discovery.h"
 #include "skiff/commands/command.h"
+#include "skiff/kubeadm/node_files.h"
+#include "skiff/kubeadm/objects.h"
 #include "skiff/kubeadm/tokens.h"
 #include "skiff/kubeadm/translate.h"
-#include "skiff/kubeadm/volumes.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
+#include "skiff/node/validation.h"
 
 #define TRANSLATED_SETTINGS "/kind/skiff.yaml"
-
-/* kind passes the computer's proxy in the container's environment. */
-static void add_proxy(cJSON *settings)
-{
-    const char *url = getenv("HTTPS_PROXY");
-    url = url && *url ? url : getenv("HTTP_PROXY");
-    if (!url || !*url)
-        return;
-    cleanup_free char *whole = mem_printf("%s%s", strstr(url, "://") ? "" : "http://", url);
-    settings_set_text(settings, "httpProxy.url", whole);
-    json_set(settings, "httpProxy.noProxy", json_split_commas(getenv("NO_PROXY")));
-}
+#define PROXY_CONFIG        "/run/kube-proxy-config.json"
 
 static bool collect(void *documents, const cJSON *document, size_t line, struct error **err)
 {
@@ -54,28 +46,27 @@ static cJSON *read_plan(const struct invocation *invocation, enum kubeadm_purpos
     path = path ? path : "/kind/kubeadm.conf";
     cleanup_json cJSON *documents = read_documents(path, err);
     cJSON *plan = documents ? kubeadm_translate(documents, purpose, err) : NULL;
-    if (plan)
-        add_proxy(json_get(plan, "settings"));
-    else
+    if (!plan)
         error_wrap(err, "%s", path);
     return plan;
 }
 
-static bool write_document(const char *path, const cJSON *document, struct error **err)
+/* A mistake in kube-proxy's configuration would otherwise show only as a pod that restarts. */
+static bool check_proxy_config(cJSON *plan, struct error **err)
 {
-    cleanup_free char *text = document ? json_text(document) : NULL;
-    return !text || file_write(path, text, 0600, err);
+    return !json_get(plan, "proxy") ||
+           (json_file_write(PROXY_CONFIG, json_get(plan, "proxy"), err) &&
+            validation_check_proxy_config(PROXY_CONFIG, json_ensure_array(plan, "ignored"), err));
 }
 
-static bool prepare_node(const cJSON *plan, struct error **err)
+static bool prepare_node(cJSON *plan, const cJSON *shared_kubelet, struct error **err)
 {
+    if (!kubeadm_write_node_files(plan, shared_kubelet, err) || !check_proxy_config(plan, err))
+        return false;
     const cJSON *message;
     cJSON_ArrayForEach (message, json_get(plan, "ignored"))
         console_warn("%s", message->valuestring);
-    return write_document(TRANSLATED_SETTINGS, json_get(plan, "settings"), err) &&
-           write_document(KUBEADM_KUBELET_CONFIG, json_get(plan, "kubelet"), err) &&
-           write_document(KUBEADM_PROXY_CONFIG, json_get(plan, "proxy"), err) &&
-           kubeadm_mount_volumes(json_get(plan, "volumes"), err);
+    return json_file_write(TRANSLATED_SETTINGS, json_get(plan, "settings"), err);
 }
 
 static bool run_other(const struct command *command, const char *const *argv, struct error **err)
@@ -87,60 +78,70 @@ static bool run_other(const struct command *command, const char *const *argv, st
     return ok;
 }
 
-/* kind shows kubeadm's output only if it fails, so the warnings also become Events of the Node. */
-static bool record_ignored(const struct machine *machine, struct kube_client *client,
-                           const cJSON *plan, struct error **err)
-{
-    const cJSON *message;
-    char now[TIME_TEXT_MAX];
-    cJSON_ArrayForEach (message, json_get(plan, "ignored")) {
-        cleanup_json cJSON *event = cJSON_CreateObject();
-        json_set_str(event, "metadata.generateName", "ignored-setting-");
-        json_set_str(event, "involvedObject.kind", "Node");
-        json_set_str(event, "involvedObject.name", machine_name(machine));
-        json_set_str(event, "involvedObject.uid", machine_name(machine));
-        json_set_str(event, "source.component", "skiff");
-        json_set_str(event, "type", "Warning");
-        json_set_str(event, "reason", "IgnoredSetting");
-        json_set_str(event, "message", message->valuestring);
-        json_set_str(event, "firstTimestamp", time_format(time_now_seconds(), now));
-        cleanup_json cJSON *created =
-            kube_create(client, "/api/v1/namespaces/default/events", event, err);
-        if (!created)
-            return false;
-    }
-    return true;
-}
-
-static bool publish(const cJSON *plan, struct error **err)
+static bool publish(cJSON *plan, enum kubeadm_purpose purpose, struct error **err)
 {
     cleanup_machine struct machine machine = {0};
     cleanup_api struct kube_client *client =
         machine_load(&machine, err) ? api_connect_as_machine(&machine, err) : NULL;
-    return client && kubeadm_create_tokens(&machine, client, json_get(plan, "tokens"), err) &&
-           record_ignored(&machine, client, plan, err);
+    if (!client || (purpose == KUBEADM_INIT && !kubeadm_apply_objects(&machine, client, plan, err)))
+        return false;
+    validation_list_ignored(&machine, json_ensure_array(plan, "ignored"));
+    return kubeadm_create_tokens(&machine, client, json_get(plan, "tokens"), err) &&
+           kubeadm_record_ignored(&machine, client, json_get(plan, "ignored"), err);
 }
 
-static bool init(struct error **err)
+/* kind copies the store's CA from kubeadm's path, and pods mount that directory for etcdctl. */
+static bool copy_store_keys(struct error **err)
 {
-    /* kind copies the store's CA from kubeadm's path. */
-    return run_other(
-               &command_init,
-               ARGV("init", "--config", TRANSLATED_SETTINGS, "--skip-token-print", "--no-wait"),
-               err) &&
-           durable_link("../etcd-ca.crt", PKI_DIR "/etcd/ca.crt", err) &&
-           durable_link("../etcd-ca.key", PKI_DIR "/etcd/ca.key", err);
+    static const char *const names[][2] = {{"ca", "etcd-ca"},
+                                           {"server", "etcd"},
+                                           {"peer", "etcd"},
+                                           {"healthcheck-client", "apiserver-etcd-client"}};
+    static const char *const endings[] = {"crt", "key"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        for (size_t j = 0; j < ARRAY_LEN(endings); j++) {
+            cleanup_free char *copy = mem_printf(PKI_DIR "/etcd/%s.%s", names[i][0], endings[j]);
+            cleanup_free char *source = mem_printf(PKI_DIR "/%s.%s", names[i][1], endings[j]);
+            cleanup_free char *text = file_exists(copy) ? NULL : file_text(source);
+            if (text && !(make_directories(PKI_DIR "/etcd", 0755, err) &&
+                          buf_write_file_atomic(copy, text, strlen(text), j ? 0600 : 0644, err)))
+                return false;
+        }
+    return true;
 }
 
-static bool join(const cJSON *plan, struct error **err)
+static bool init(cJSON *plan, struct error **err)
+{
+    return prepare_node(plan, NULL, err) && run_other(&command_init,
+                                                      ARGV("init", "--config", TRANSLATED_SETTINGS,
+                                                           "--skip-token-print", "--no-wait"),
+                                                      err);
+}
+
+static cJSON *fetch_kubelet_config(const char *endpoint, const char *token_text, struct error **err)
+{
+    struct token token;
+    struct discovery discovery = {0};
+    cleanup_json cJSON *config_map =
+        token_parse(token_text, &token, err) && discovery_run(endpoint, &token, &discovery, err)
+            ? api_request_retrying(discovery.client, "GET", NULL, err, KUBELET_CONFIG_MAP_PATH)
+            : NULL;
+    discovery_clear(&discovery);
+    const char *text = json_str_or(config_map, "data.kubelet", "{}");
+    return config_map ? yaml_to_json(text, strlen(text), err) : NULL;
+}
+
+static bool join(cJSON *plan, struct error **err)
 {
     bool control_plane = json_bool(plan, "controlPlane", false);
+    const char *endpoint = json_str(plan, "discovery.apiServerEndpoint");
     cleanup_free char *token = kubeadm_join_token(json_get(plan, "discovery"), control_plane, err);
-    return token && run_other(&command_join,
-                              ARGV("join", json_str(plan, "discovery.apiServerEndpoint"), "--token",
-                                   token, "--config", TRANSLATED_SETTINGS, "--no-wait",
-                                   control_plane ? "--control-plane" : NULL),
-                              err);
+    cleanup_json cJSON *kubelet = token ? fetch_kubelet_config(endpoint, token, err) : NULL;
+    return kubelet && prepare_node(plan, kubelet, err) &&
+           run_other(&command_join,
+                     ARGV("join", endpoint, "--token", token, "--config", TRANSLATED_SETTINGS,
+                          "--no-wait", control_plane ? "--control-plane" : NULL),
+                     err);
 }
 
 /* With the backend "none", plugins are in /opt/cni/bin. The image has Skiff's own there too. */
@@ -148,7 +149,6 @@ static bool print_containerd_config(void)
 {
     cleanup_machine struct machine machine = {.settings = kubeadm_node_settings(),
                                               .state = cJSON_CreateObject()};
-    json_set_str(machine.settings, "networking.backend", "none");
     json_set_str(machine.settings, "containerd.snapshotter", runtime_choose_snapshotter(&machine));
     cleanup_free char *text = containerd_config(&machine);
     fputs(strchrnul(text, '\n'), stdout); /* its first line says that it is rewritten */
@@ -158,8 +158,7 @@ static bool print_containerd_config(void)
 static bool run(const struct invocation *invocation, struct error **err)
 {
     const char *action = invocation_argument(invocation, 0);
-    if (!file_exists("/kind/version") ||
-        !one_of(action, "init,join,without-cni,containerd-config")) {
+    if (!file_exists("/kind/version") || !one_of(action, "init,join,containerd-config")) {
         error_setf(
             err,
             "of kubeadm's commands, Skiff has only init and join, and only in its node image for kind; see `skiff --help`");
@@ -167,18 +166,11 @@ static bool run(const struct invocation *invocation, struct error **err)
     }
     if (same_text(action, "containerd-config"))
         return print_containerd_config();
-    enum kubeadm_purpose purpose = same_text(action, "init")   ? KUBEADM_INIT
-                                   : same_text(action, "join") ? KUBEADM_JOIN
-                                                               : KUBEADM_INIT_WITHOUT_CNI;
+    enum kubeadm_purpose purpose = same_text(action, "init") ? KUBEADM_INIT : KUBEADM_JOIN;
     cleanup_json cJSON *plan = read_plan(invocation, purpose, err);
-    if (!plan)
-        return false;
-    if (purpose != KUBEADM_INIT_WITHOUT_CNI)
-        return prepare_node(plan, err) && (purpose == KUBEADM_INIT ? init(err) : join(plan, err)) &&
-               publish(plan, err);
-    cleanup_buf struct buf text = {0};
-    yaml_print(json_get(plan, "settings"), &text);
-    return file_write(SETTINGS_FILE, text.data, 0600, err);
+    return plan && (purpose == KUBEADM_INIT ? init(plan, err) : join(plan, err)) &&
+           (!json_bool(plan, "controlPlane", false) || copy_store_keys(err)) &&
+           publish(plan, purpose, err);
 }
 
 const struct command command_kubeadm = {
@@ -187,7 +179,6 @@ const struct command command_kubeadm = {
     .summary = "Stand in for kubeadm in a node of kind",
     .description = "The node image runs this command. The actions are:\n\n"
                    "  init, join          Set the node up from kubeadm's configuration\n"
-                   "  without-cni         Write skiff.yaml for a cluster with disableDefaultCNI\n"
                    "  containerd-config   Print the configuration that kind patches",
     .examples = "skiff kubeadm init --config /kind/kubeadm.conf",
     .options =
@@ -196,7 +187,7 @@ const struct command command_kubeadm = {
             {"skip-token-print", NULL, "Accepted for kind; no token is ever printed", NULL},
             {"v", "LEVEL", "Accepted for kind; the output is always the same", NULL},
             {0}},
-    .subcommands = "init join without-cni containerd-config",
+    .subcommands = "init join containerd-config",
     .arguments_min = 1,
     .arguments_max = 1,
     .traits = COMMAND_LOCKS,

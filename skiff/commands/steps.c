@@ -20,6 +20,9 @@
 #include "skiff/cluster/ownership.h"
 #include "skiff/node/image_transfer.h"
 #include "skiff/node/pod_restart.h"
+#include "skiff/machine/kind_node.h"
+#include "skiff/node/pod_manifest.h"
+#include "skiff/node/static_pods.h"
 
 bool steps_run(const struct step *const *steps, struct machine *machine,
                const struct invocation *invocation, struct error **err)
@@ -98,8 +101,26 @@ static bool local_api_is_ready(void *unused, struct error **err)
     return api_is_ready(LOCAL_API_URL, err);
 }
 
+/* The kubelet comes first here, and starts the pods that do not run yet side by side. */
+static bool start_static_pods(struct machine *machine, struct error **err)
+{
+    for (const struct pod_component *pod = pod_components; pod->component; pod++)
+        if (!services_pid(machine, pod->component) &&
+            !static_pods_write(machine, pod->component, err))
+            return false;
+    if (!step_start_runtime.run(machine, err) || !services_start(machine, "kubelet", err))
+        return false;
+    for (const struct pod_component *pod = pod_components; pod->component; pod++)
+        if (!static_pods_await(machine, pod->component, err))
+            return false;
+    return true;
+}
+
 static bool start_control_plane(struct machine *machine, struct error **err)
 {
+    if (kind_node_is_this_machine() &&
+        !(services_start(machine, "flow", err) && start_static_pods(machine, err)))
+        return false;
     if (!services_start(machine, "flow", err) || !services_start(machine, "etcd-lite", err) ||
         !services_start(machine, "apiserver", err))
         return false;

@@ -5,6 +5,8 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/yaml.h"
+#include "skiff/base/toml_tree.h"
+#include "skiff/machine/kind_node.h"
 #include "skiff/machine/settings.h"
 
 #define CONTROL_PLANE_TAINT "node-role.kubernetes.io/control-plane:NoSchedule"
@@ -24,10 +26,14 @@ static cJSON *literal(const char *yaml)
 
 cJSON *kubeadm_node_settings(void)
 {
-    return literal("containerd: {root: /var/lib/containerd, cniConfigDirectory: /etc/cni/net.d,\n"
-                   "  configFile: /etc/containerd/config.toml, runtime: crun}\n"
-                   "nodeRegistration: {ignorePreflightErrors: [all]}\n"
-                   "upgrade: {rollback: false}");
+    /* The pod network and kube-proxy are DaemonSets. */
+    return literal(
+        "containerd: {root: /var/lib/containerd, state: /run/containerd, runtime: crun,\n"
+        "  cniConfigDirectory: /etc/cni/net.d, configFile: /etc/containerd/config.toml}\n"
+        "networking: {backend: none}\nproxy: {enabled: false}\n"
+        "nodeRegistration: {ignorePreflightErrors: [all],\n"
+        "  kubeletExtraArgs: {config: " KIND_KUBELET_CONFIG "}}\n"
+        "upgrade: {rollback: false}");
 }
 
 static void move(cJSON *from, const char *field, cJSON *to, const char *name)
@@ -70,10 +76,9 @@ static void add_argument(cJSON *arguments, const char *name, const char *value)
     cJSON_AddItemToArray(arguments, argument);
 }
 
-/* Extra arguments are a map in v1beta3 and a list in v1beta4. Returns the list in the settings. */
-static cJSON *take_arguments(cJSON *from, const char *field, cJSON *plan)
+/* Extra arguments are a map in v1beta3 and a list in v1beta4. `arguments` is such a list. */
+static void take_arguments(cJSON *from, const char *field, cJSON *arguments, cJSON *plan)
 {
-    cJSON *arguments = json_ensure_array(json_get(plan, "settings"), field);
     const cJSON *item, *given = json_path(from, field);
     cJSON_ArrayForEach (item, given) {
         const char *name = item->string ? item->string : json_str_or(item, "name", "");
@@ -81,8 +86,7 @@ static cJSON *take_arguments(cJSON *from, const char *field, cJSON *plan)
         cleanup_free char *printed = value ? json_text(value) : mem_strdup("");
         const char *text = cJSON_IsString(value) ? value->valuestring : printed;
         cleanup_free char *path = mem_printf("%s.%s", field, name);
-        /* The node follows its address, which changes when Docker restarts. */
-        if (one_of(name, "node-ip,enable-hostpath-provisioner") ||
+        if (same_text(name, "enable-hostpath-provisioner") ||
             (!*text && one_of(name, "runtime-config,node-labels")))
             continue;
         if (one_of(name, "feature-gates,runtime-config"))
@@ -92,15 +96,46 @@ static cJSON *take_arguments(cJSON *from, const char *field, cJSON *plan)
     }
     if (cJSON_IsObject(given) || cJSON_IsArray(given))
         json_remove(from, field);
-    return arguments;
 }
 
-static void take_volumes(cJSON *cluster, cJSON *plan)
+static void take_pod_additions(cJSON *cluster, cJSON *plan)
 {
-    for (size_t i = 0; i < ARRAY_LEN(control_plane); i++) {
-        cleanup_free char *field = mem_printf("%s.extraVolumes", control_plane[i].section);
-        move(cluster, field, json_ensure_object(plan, "volumes"), control_plane[i].component);
-    }
+    const char *const lists[] = {"extraVolumes", "extraEnvs"};
+    for (size_t i = 0; i < ARRAY_LEN(control_plane); i++)
+        for (size_t j = 0; j < ARRAY_LEN(lists); j++) {
+            cleanup_free char *field = mem_printf("%s.%s", control_plane[i].section, lists[j]);
+            cleanup_free char *name =
+                mem_printf("pods.components.%s.%s", control_plane[i].component, lists[j]);
+            if (!cJSON_IsArray(json_path(cluster, field)))
+                continue;
+            json_set(json_ensure_object(plan, "cluster"), field,
+                     json_dup(json_path(cluster, field)));
+            move(cluster, field, plan, name);
+        }
+}
+
+/* The probes of the store's pod need the metrics listener. */
+static void take_store(cJSON *cluster, cJSON *plan)
+{
+    const char *field = "etcd.local.extraArgs";
+    cJSON *settings = json_get(plan, "settings");
+    const char *directory = json_str_or(cluster, "etcd.local.dataDir", "/var/lib/etcd");
+    if (json_path(settings, "etcd.external"))
+        return;
+    json_set_str(plan, "cluster.etcd.local.dataDir", directory);
+    if (!settings_find_arg(settings, field, "data-dir"))
+        add_argument(json_ensure_array(settings, field), "data-dir", directory);
+    if (!settings_find_arg(settings, field, "listen-metrics-urls"))
+        add_argument(json_ensure_array(settings, field), "listen-metrics-urls",
+                     "http://127.0.0.1:2381");
+    json_remove(cluster, "etcd.local.dataDir");
+}
+
+static void describe_setting(cJSON *plan, const char *field)
+{
+    const cJSON *value = json_path(json_get(plan, "settings"), field);
+    if (value && (!cJSON_IsArray(value) || value->child))
+        json_set(json_ensure_object(plan, "cluster"), field, json_dup(value));
 }
 
 static void take_cluster(cJSON *cluster, cJSON *plan)
@@ -114,29 +149,35 @@ static void take_cluster(cJSON *cluster, cJSON *plan)
         literal("addons: {ingress: false, storage: false, loadBalancer: false, flow: true}\n"
                 "encryptSecrets: false\nbackup: {interval: 0s}");
     settings_overlay(settings, defaults);
-    for (size_t i = 0; i < ARRAY_LEN(same); i++)
+    for (size_t i = 0; i < ARRAY_LEN(same); i++) {
         move(cluster, same[i], settings, same[i]);
+        describe_setting(plan, same[i]);
+    }
     for (size_t i = 0; i < ARRAY_LEN(control_plane); i++) {
         cleanup_free char *field = mem_printf("%s.extraArgs", control_plane[i].section);
-        take_arguments(cluster, field, plan);
+        take_arguments(cluster, field, json_ensure_array(settings, field), plan);
+        describe_setting(plan, field);
     }
+    take_store(cluster, plan);
+    drop_if(cluster, "certificatesDir", PKI_DIR);
+    if (json_bool(cluster, "proxy.disabled", false))
+        json_remove(plan, "proxy");
+    json_remove(cluster, "proxy.disabled");
     json_remove(cluster, "kubernetesVersion"); /* kind reads it from the image */
     if (json_bool(cluster, "dns.disabled", false))
         json_set_bool(settings, "addons.dns", false);
     json_remove(cluster, "dns.disabled");
 }
 
-static void take_phases(cJSON *node, enum kubeadm_purpose purpose, cJSON *plan)
+static void take_phases(cJSON *node, cJSON *plan)
 {
     const cJSON *phase;
     cJSON_ArrayForEach (phase, json_get(node, "skipPhases")) {
         const char *name = cJSON_IsString(phase) ? phase->valuestring : "";
         if (same_text(name, "addon/coredns"))
             json_set_bool(plan, "settings.addons.dns", false);
-        else if (same_text(name, "addon/kube-proxy") && purpose == KUBEADM_INIT_WITHOUT_CNI)
-            json_set_bool(plan, "settings.proxy.enabled", false);
         else if (same_text(name, "addon/kube-proxy"))
-            report(plan, "unless disableDefaultCNI is set, skipPhases", phase);
+            json_remove(plan, "proxy");
         else if (!same_text(name, "preflight"))
             report(plan, "skipPhases", phase);
     }
@@ -173,7 +214,8 @@ static void take_address(cJSON *config, cJSON *node, cJSON *plan)
 
 static void take_registration(cJSON *config, cJSON *node, cJSON *plan)
 {
-    cJSON *arguments = take_arguments(node, "nodeRegistration.kubeletExtraArgs", plan);
+    cJSON *arguments = json_ensure_array(plan, "kubeletFlags");
+    take_arguments(node, "nodeRegistration.kubeletExtraArgs", arguments, plan);
     bool is_control_plane = json_bool(plan, "controlPlane", false);
     take_taints(node, is_control_plane, arguments);
     if (is_control_plane)
@@ -182,30 +224,34 @@ static void take_registration(cJSON *config, cJSON *node, cJSON *plan)
     drop_if(node, "nodeRegistration.criSocket", "unix:///run/containerd/containerd.sock");
     json_remove(node, "nodeRegistration.ignorePreflightErrors");
     move(config, "KubeletConfiguration", plan, "kubelet");
-    cJSON *kubelet = json_get(plan, "kubelet");
-    if (!kubelet)
-        return;
+    cJSON *kubelet = json_ensure_object(plan, "kubelet");
+    json_set_str(kubelet, "apiVersion", "kubelet.config.k8s.io/v1beta1");
+    json_set_str(kubelet, "kind", "KubeletConfiguration");
     drop_if(kubelet, "cgroupRoot", "/kubelet");
-    drop_if(kubelet, "failSwapOn", "false");
-    add_argument(arguments, "config", KUBEADM_KUBELET_CONFIG);
 }
 
-static void take_proxy(cJSON *config, enum kubeadm_purpose purpose, cJSON *plan)
+/* The defaults include the fields that scripts change with sed. */
+static void take_proxy(cJSON *config, cJSON *plan)
 {
-    move(config, "KubeProxyConfiguration", plan, "proxy");
-    cJSON *proxy = json_get(plan, "proxy");
-    if (!proxy)
-        return;
-    drop_if(proxy, "mode", "iptables,nftables");
-    drop_if(proxy, "iptables.minSyncPeriod", "1s");
-    if (purpose == KUBEADM_JOIN)
-        return;
-    report(plan, "KubeProxyConfiguration.mode", json_get(proxy, "mode"));
-    cJSON *arguments = json_ensure_array(plan, "settings.proxy.extraArgs");
-    add_argument(arguments, "config", KUBEADM_PROXY_CONFIG);
-    if (purpose == KUBEADM_INIT) { /* a configuration file turns these off */
-        add_argument(arguments, "configure-routes", "true");
-        add_argument(arguments, "network-policy", "true");
+    cJSON *proxy = literal(
+        "apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n"
+        "clientConnection: {kubeconfig: /var/lib/kube-proxy/kubeconfig.conf}\n"
+        "bindAddress: 0.0.0.0\nhealthzBindAddress: ''\nmetricsBindAddress: ''\nmode: iptables\n"
+        "iptables: {masqueradeAll: false}\nipvs: {strictARP: false}\n");
+    json_set(plan, "proxy", proxy);
+    json_set_str(proxy, "clusterCIDR",
+                 json_str(config, "ClusterConfiguration.networking.podSubnet"));
+    cJSON *given = json_get(config, "KubeProxyConfiguration");
+    if (given) {
+        /* kind sets these, for reasons that do not apply to Skiff's kube-proxy. */
+        drop_if(given, "iptables.minSyncPeriod", "1s");
+        drop_if(given, "conntrack.tcpBeLiberal", "true");
+        drop_if(given, "mode", "iptables,");
+        toml_tree_merge(proxy, given);
+    }
+    if (!one_of(json_str_or(proxy, "mode", ""), "iptables,nftables")) {
+        report(plan, "KubeProxyConfiguration.mode", json_get(proxy, "mode"));
+        json_set_str(proxy, "mode", "nftables");
     }
 }
 
@@ -247,19 +293,19 @@ cJSON *kubeadm_translate(const cJSON *documents, enum kubeadm_purpose purpose, s
     json_set_bool(plan, "controlPlane", !joins || json_get(node, "controlPlane"));
     take_address(config, node, plan);
     take_registration(config, node, plan);
-    take_proxy(config, purpose, plan);
+    move(node, "patches.directory", json_ensure_object(plan, "pods"), "patches");
     if (json_bool(plan, "controlPlane", false))
-        take_volumes(cluster, plan);
+        take_pod_additions(cluster, plan);
     if (joins) { /* as with kubeadm, the first control plane decides the cluster's settings */
         move(node, "discovery.bootstrapToken", plan, "discovery");
         json_remove(config, "ClusterConfiguration");
     } else {
+        take_proxy(config, plan);
         take_cluster(cluster, plan);
         move(node, "bootstrapTokens", plan, "tokens");
     }
-    take_phases(node, purpose, plan);
-    if (purpose == KUBEADM_INIT_WITHOUT_CNI)
-        json_set_str(plan, "settings.networking.backend", "none");
+    take_phases(node, plan);
+    json_remove(config, "KubeProxyConfiguration");
     json_remove(config, joins ? "InitConfiguration" : "JoinConfiguration");
     report(plan, "", config);
     return settings_validate(json_get(plan, "settings"), err) ? json_dup(plan) : NULL;

@@ -3,17 +3,17 @@
 #include "common/json/json.h"
 #include "skiff/machine/paths.h"
 
-#define KUBEADM_KUBELET_CONFIG CONFIG_DIR "/kubelet-config.json"
-#define KUBEADM_PROXY_CONFIG   CONFIG_DIR "/kube-proxy-config.json"
-
-enum kubeadm_purpose { KUBEADM_INIT, KUBEADM_INIT_WITHOUT_CNI, KUBEADM_JOIN };
+enum kubeadm_purpose { KUBEADM_INIT, KUBEADM_JOIN };
 
 /* The settings that every node of kind has. The caller frees them. */
 cJSON *kubeadm_node_settings(void);
 /* Takes an array of documents. Returns a plan, which the caller frees, with these members:
  *   settings          for `skiff init` or `skiff join`
- *   kubelet, proxy    the content of the two files above, if any
- *   volumes           extraVolumes, by component
+ *   kubelet           the KubeletConfiguration
+ *   kubeletFlags      the kubelet's flags, each with a name and a value
+ *   pods              the content of KIND_PODS_FILE
+ *   proxy             for init: the KubeProxyConfiguration, unless there is to be no kube-proxy
+ *   cluster           for init: the fields of the ClusterConfiguration that have an effect
  *   tokens            for init: bootstrapTokens
  *   discovery         for join: discovery.bootstrapToken
  *   controlPlane      whether the node becomes one

@@ -13,6 +13,7 @@
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
 #include "skiff/base/tree.h"
+#include "skiff/machine/kind_node.h"
 #include "skiff/machine/revision.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/flags.h"
@@ -103,16 +104,11 @@ static void add_flag(cJSON *command, const char *name, const cJSON *value)
     json_append_str(command, word);
 }
 
-/* /etc/kubernetes/kubelet.env may set KUBELET_EXTRA_ARGS, and apiserver.env APISERVER_EXTRA_ARGS.
- * They are shell scripts of the administrator's. */
-static void add_flags_of_env_file(const struct component *component, cJSON *command)
+/* Appends the words of a variable that a shell script of the administrator's sets. */
+static void add_words_of_variable(const char *path, const char *variable, cJSON *command)
 {
-    cleanup_free char *path = mem_printf(CONFIG_DIR "/%s.env", component->name);
-    if (!one_of(component->name, "kubelet,apiserver") || !file_exists(path))
-        return;
-    const char *script = is(component, "kubelet")
-                             ? ". \"$0\" >/dev/null 2>&1; printf %s \"$KUBELET_EXTRA_ARGS\""
-                             : ". \"$0\" >/dev/null 2>&1; printf %s \"$APISERVER_EXTRA_ARGS\"";
+    cleanup_free char *script =
+        mem_printf("test ! -e \"$0\" || . \"$0\" >/dev/null 2>&1; printf %%s \"$%s\"", variable);
     cleanup_buf struct buf words = {0};
     if (!process_run(ARGV("sh", "-c", script, path), -1, &words, NULL) || !words.len)
         return;
@@ -120,6 +116,33 @@ static void add_flags_of_env_file(const struct component *component, cJSON *comm
     for (char *word = strtok_r(words.data, " \t\n", &rest); word;
          word = strtok_r(NULL, " \t\n", &rest))
         json_append_str(command, word);
+}
+
+/* /etc/kubernetes/kubelet.env may set KUBELET_EXTRA_ARGS, and apiserver.env APISERVER_EXTRA_ARGS.
+ */
+static void add_flags_of_env_file(const struct component *component, cJSON *command)
+{
+    cleanup_free char *path = mem_printf(CONFIG_DIR "/%s.env", component->name);
+    if (one_of(component->name, "kubelet,apiserver") && file_exists(path))
+        add_words_of_variable(
+            path, is(component, "kubelet") ? "KUBELET_EXTRA_ARGS" : "APISERVER_EXTRA_ARGS",
+            command);
+}
+
+/* kubeadm's files decide on a kind node, and a flag would override the configuration file. */
+static void add_kubeadm_kubelet_flags(cJSON *own, cJSON *words)
+{
+    add_words_of_variable(KIND_KUBELET_FLAGS, "KUBELET_KUBEADM_ARGS", words);
+    add_words_of_variable("/etc/default/kubelet", "KUBELET_EXTRA_ARGS", words);
+    const char *const in_config[] = {"address", "cgroup-driver", "cluster-dns", "cluster-domain",
+                                     "pod-manifest-path"};
+    for (size_t i = 0; i < ARRAY_LEN(in_config); i++)
+        cJSON_DeleteItemFromObjectCaseSensitive(own, in_config[i]);
+    const cJSON *word;
+    cJSON_ArrayForEach (word, words) {
+        cleanup_free char *flag = settings_usual_flag_name(word->valuestring);
+        cJSON_DeleteItemFromObjectCaseSensitive(own, flag + strspn(flag, "-"));
+    }
 }
 
 /* Appends the user's flags, and removes those of the same names from `own`. */
@@ -141,6 +164,8 @@ static void add_extra_flags(const struct component *component, const struct mach
         cJSON_DeleteItemFromObjectCaseSensitive(own, name);
         add_flag(words, name, value);
     }
+    if (is(component, "kubelet") && kind_node_is_this_machine())
+        add_kubeadm_kubelet_flags(own, words);
     add_flags_of_env_file(component, words);
 }
 
@@ -247,7 +272,22 @@ char *component_fingerprint(const struct component *component, const struct mach
         json_append_str(inputs, tracing_endpoint(component, machine));
     cleanup_free char *text = json_text(inputs);
     hash = hash_named_files(text_hash(hash, text), component, machine);
-    return mem_printf("SKIFF_FINGERPRINT=%016" PRIx64, hash);
+    return mem_printf(FINGERPRINT_VARIABLE "=%016" PRIx64, hash);
+}
+
+cJSON *component_environment(const struct component *component, const struct machine *machine)
+{
+    cJSON *variables = cJSON_CreateObject();
+    if (reports_steps(component))
+        json_set_str(variables, "NODE_NAME", machine_name(machine));
+    if (*tracing_endpoint(component, machine))
+        json_set_str(variables, "OTEL_EXPORTER_OTLP_ENDPOINT",
+                     tracing_endpoint(component, machine));
+    /* The service manager runs one of each, so a leader need not wait for its predecessor. */
+    json_set_str(variables, "SKIFF_LEADER_INSTANCE", machine_name(machine));
+    cleanup_free char *fingerprint = component_fingerprint(component, machine);
+    json_set_str(variables, FINGERPRINT_VARIABLE, strchr(fingerprint, '=') + 1);
+    return variables;
 }
 
 static void set_proxy_variables(const struct machine *machine)
@@ -276,7 +316,7 @@ static void request_confinement(const struct component *component, const struct 
     cleanup_free char *path = mem_printf("/etc/systemd/system/skiff-%s.service", component->name);
     cleanup_free char *unit = machine_uses_systemd(machine) ? file_text(path) : NULL;
     if (unit && !strstr(unit, "CAP_SETUID"))
-        unsetenv("SKIFF_FINGERPRINT");
+        unsetenv(FINGERPRINT_VARIABLE);
 }
 
 void component_exec(const struct component *component, const struct machine *machine,
@@ -291,18 +331,12 @@ void component_exec(const struct component *component, const struct machine *mac
             !layers_note_boot(machine, err))
             return;
     }
-    if (reports_steps(component))
-        setenv("NODE_NAME", machine_name(machine), 1);
-    if (*tracing_endpoint(component, machine))
-        setenv("OTEL_EXPORTER_OTLP_ENDPOINT", tracing_endpoint(component, machine), 1);
     if (is(component, "kubelet") && !layers_recover(machine, err))
         return;
-    /* The service manager runs one of each, so a leader need not wait for its predecessor. */
-    setenv("SKIFF_LEADER_INSTANCE", machine_name(machine), 1);
-    cleanup_free char *fingerprint = component_fingerprint(component, machine);
-    char *equals = strchr(fingerprint, '=');
-    *equals = '\0';
-    setenv(fingerprint, equals + 1, 1);
+    cleanup_json cJSON *variables = component_environment(component, machine);
+    const cJSON *variable;
+    cJSON_ArrayForEach (variable, variables)
+        setenv(variable->string, variable->valuestring, 1);
     if (component_is_confined(component, machine))
         request_confinement(component, machine);
     cleanup_json cJSON *command = component_command(component, machine);

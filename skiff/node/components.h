@@ -33,9 +33,12 @@ cJSON *component_command(const struct component *component, const struct machine
 /* The value of one flag on it, or NULL. The caller frees it. */
 char *component_flag(const struct component *component, const struct machine *machine,
                      const char *name);
+#define FINGERPRINT_VARIABLE "SKIFF_FINGERPRINT"
 /* "SKIFF_FINGERPRINT=HASH", which changes when the component must be restarted: with its program,
  * its command line or its configuration. The caller frees it. */
 char *component_fingerprint(const struct component *component, const struct machine *machine);
+/* The variables that the component gets, as a new map. The fingerprint is among them. */
+cJSON *component_environment(const struct component *component, const struct machine *machine);
 /* Prepares the machine and replaces this process with the component. Returns only on failure. */
 void component_exec(const struct component *component, const struct machine *machine,
                     struct error **err);

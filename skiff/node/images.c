@@ -7,6 +7,8 @@
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
+#include "common/base/text.h"
+#include "skiff/machine/kind_node.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
 
@@ -17,6 +19,7 @@ static const struct image {
     const char *addon; /* the setting that turns it on; NULL: always needed */
 } images[] = {
     {"pause", PAUSE_IMAGE, NULL},
+    {"node_programs", NODE_PROGRAMS_IMAGE, NULL},
     {"dns", "skiff.local/dns:1", "addons.dns"},
     {"ingress_controller", "skiff.local/ingress-controller:1", "addons.ingress"},
 };
@@ -99,6 +102,8 @@ bool images_import(const struct machine *machine, struct error **err)
     for (size_t i = 0; ok && i < ARRAY_LEN(images); i++) {
         cleanup_free char *stamp = images_stamp(images[i].file);
         cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
+        if (same_text(images[i].name, NODE_PROGRAMS_IMAGE) && !kind_node_is_this_machine())
+            continue;
         if ((!images[i].addon || settings_bool(machine->settings, images[i].addon)) &&
             (!*stamp || !strstr(buf_str(&present.text), label)))
             ok = import_image(machine, socket, &images[i], label, err);

@@ -7,10 +7,18 @@
 #include "skiff/node/rollback_service.h"
 #include "skiff/node/service_manager.h"
 #include "skiff/node/cleanup.h"
+#include "skiff/machine/kind_node.h"
+#include "skiff/node/kind_files.h"
+#include "skiff/node/static_pods.h"
 
 static const struct service_manager *manager_of(const struct machine *machine)
 {
     return machine_uses_systemd(machine) ? &systemd_manager : &runit_manager;
+}
+
+static const struct service_manager *manager_for(const struct machine *machine, const char *name)
+{
+    return static_pods_run(name) ? &static_pods_manager : manager_of(machine);
 }
 
 static bool install(const struct machine *machine,
@@ -23,7 +31,8 @@ static bool install(const struct machine *machine,
     while (component-- != components)
         if (!wanted(component, machine) && !services_stop(machine, component->name, err))
             return false;
-    return manager_of(machine)->install(machine, wanted, err);
+    return (!kind_node_is_this_machine() || static_pods_manager.install(machine, wanted, err)) &&
+           manager_of(machine)->install(machine, wanted, err);
 }
 
 /* Only their own skiff knows the units and the fingerprints of such programs. */
@@ -46,7 +55,8 @@ bool services_install(const struct machine *machine, struct error **err)
     if (!machine_runs_proxy(machine) && services_pid(machine, "kube-proxy") &&
         !(services_stop(machine, "kube-proxy", err) && cleanup_network(machine, err)))
         return false;
-    return install(machine, component_runs_on, err);
+    return kind_files_complete_kubelet_config(machine, err) &&
+           kind_files_follow_addresses(machine, err) && install(machine, component_runs_on, err);
 }
 
 static bool never(const struct component *component, const struct machine *machine)
@@ -74,25 +84,26 @@ bool services_is_current(const struct machine *machine, const char *name)
 bool services_start(const struct machine *machine, const char *name, struct error **err)
 {
     return !component_runs_on(component_named(name), machine) ||
-           services_is_current(machine, name) || manager_of(machine)->restart(machine, name, err);
+           services_is_current(machine, name) ||
+           manager_for(machine, name)->restart(machine, name, err);
 }
 
 bool services_restart(const struct machine *machine, const char *name, struct error **err)
 {
-    return manager_of(machine)->restart(machine, name, err);
+    return manager_for(machine, name)->restart(machine, name, err);
 }
 
 bool services_stop(const struct machine *machine, const char *name, struct error **err)
 {
-    return manager_of(machine)->stop(machine, name, err);
+    return manager_for(machine, name)->stop(machine, name, err);
 }
 
 long services_pid(const struct machine *machine, const char *name)
 {
-    return manager_of(machine)->pid(machine, name);
+    return manager_for(machine, name)->pid(machine, name);
 }
 
 char *services_log_hint(const struct machine *machine, const char *name)
 {
-    return manager_of(machine)->log_hint(machine, name);
+    return manager_for(machine, name)->log_hint(machine, name);
 }

@@ -2,12 +2,14 @@
  * The units hold no settings; they run `skiff run COMPONENT`. They only order each other, and none
  * requires another: each component waits for what it needs, and restarting one stops no other. */
 #include "skiff/node/service_manager.h"
+#include <limits.h>
 #include <string.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
 #include "skiff/machine/revision.h"
+#include "skiff/node/static_pods.h"
 
 #define UNITS_DIR       "/etc/systemd/system"
 #define WANTS_DIR       UNITS_DIR "/multi-user.target.wants"
@@ -23,12 +25,15 @@ static char *unit_path(const char *directory, const char *name)
     return mem_printf("%s/skiff-%s.service", directory, name);
 }
 
-static void add_restrictions(struct buf *unit, const struct component *component)
+static void add_restrictions(struct buf *unit, const struct component *component,
+                             const struct machine *machine)
 {
     if (component->privileges == PRIVILEGES_ALL)
         return;
     bool agent = component->privileges == PRIVILEGES_AGENT;
     bool network = component->privileges == PRIVILEGES_NETWORK;
+    bool has_standard_state =
+        same_text(settings_text(machine->settings, "containerd.state"), "/run/containerd");
     buf_printf(unit,
                "CapabilityBoundingSet=%s\n"
                "NoNewPrivileges=yes\n"
@@ -42,12 +47,13 @@ static void add_restrictions(struct buf *unit, const struct component *component
                "LockPersonality=yes\n"
                "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK\n"
                "# Through these sockets even a root without capabilities controls the machine.\n"
-               "InaccessiblePaths=-/run/dbus -/run/docker.sock -/run/containerd%s\n",
+               "InaccessiblePaths=-/run/dbus -/run/docker.sock%s%s\n",
                network ? "CAP_NET_ADMIN"
                : agent ? "CAP_DAC_OVERRIDE CAP_NET_ADMIN"
                        : "",
                agent ? "yes" : "strict", agent ? "no" : "yes", network ? "no" : "yes",
                /* The agent restarts components and lists the images' layers. */
+               agent && has_standard_state ? "" : " -/run/containerd",
                agent ? "" : " -/run/systemd/private -" RUN_DIR "/containerd");
     /* /run is empty after a boot, and systemd refuses a path that does not exist. */
     const char *in_run = text_after(component->writable, "/run/");
@@ -120,7 +126,7 @@ static char *unit_text(const struct component *component, const struct machine *
                  "systemctl stop kubepods.slice'\n");
     else
         buf_adds(&unit, "WatchdogSec=120\n");
-    add_restrictions(&unit, component);
+    add_restrictions(&unit, component, machine);
     if (strcmp(component->name, "kube-proxy") == 0)
         buf_adds(&unit, "ReadWritePaths=-" PROXY_OFFLINE_DIR "\n");
     if (component_is_confined(component, machine))
@@ -131,11 +137,21 @@ static char *unit_text(const struct component *component, const struct machine *
     return buf_take(&unit);
 }
 
+/* In the node image, skiff-kubelet.service is a link to kubelet.service, and likewise for
+ * containerd. Scripts edit the files of those names. */
+static char *unit_file(const char *name)
+{
+    cleanup_free char *path = unit_path(UNITS_DIR, name), *usual = mem_printf("%s.service", name);
+    char target[NAME_MAX + 1] = "";
+    bool is_alias = readlink(path, target, NAME_MAX) > 0 && same_text(target, usual);
+    return is_alias ? mem_printf(UNITS_DIR "/%s", usual) : mem_strdup(path);
+}
+
 /* Writes or removes a unit with the link that `systemctl enable` would make. */
 static bool set_unit(const struct component *component, const struct machine *machine, bool wanted,
                      bool *changed, struct error **err)
 {
-    cleanup_free char *path = unit_path(UNITS_DIR, component->name);
+    cleanup_free char *path = unit_file(component->name);
     cleanup_free char *link = unit_path(WANTS_DIR, component->name);
     cleanup_free char *old = file_text(path);
     if (!wanted) {
@@ -195,11 +211,14 @@ static bool install(const struct machine *machine,
     bool changed =
         !json_bool(machine->state, "complete", false) || json_get(machine->state, "trial");
     const struct component *store = component_named("etcd-lite");
-    if (!set_store_drop_in(wanted(store, machine) && component_is_confined(store, machine),
+    if (!set_store_drop_in(wanted(store, machine) && !static_pods_run(store->name) &&
+                               component_is_confined(store, machine),
                            &changed, err))
         return false;
     for (const struct component *component = components; component->name; component++)
-        if (!set_unit(component, machine, wanted(component, machine), &changed, err))
+        if (!set_unit(component, machine,
+                      wanted(component, machine) && !static_pods_run(component->name), &changed,
+                      err))
             return false;
     if (!set_containers_drop_in(wanted(component_named("containerd"), machine), &changed, err))
         return false;

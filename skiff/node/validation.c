@@ -1,3 +1,6 @@
+/* Asks the programs themselves whether they accept their flags and files.
+ * Each is run with the command line that its service would have, and one more flag that makes it
+ * exit after the check. So no rule about a flag is written a second time here. */
 #include "skiff/node/validation.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -37,29 +40,69 @@ bool validation_check_programs(const struct machine *machine, struct error **err
 
 /* The component warns of flags and fields that will have no effect, but nobody reads its log after
  * a change that succeeded. A line of the log is "W1231 23:59:59.000000 FILE:LINE] MESSAGE". */
-static void repeat_warnings(const struct component *component, char *log)
+static void find_warnings(const char *subject, char *log, cJSON *warnings)
 {
     for (const char *line; (line = strsep(&log, "\n"));) {
         const char *header_end = *line == 'W' ? strstr(line, "] ") : NULL;
-        if (header_end)
-            console_warn("%s: %s", component->extra_args, header_end + strlen("] "));
+        cleanup_free char *warning =
+            header_end ? mem_printf("%s: %s", subject, header_end + strlen("] ")) : NULL;
+        if (warning)
+            json_append_str(warnings, warning);
     }
 }
 
-static bool check_command(const struct component *component, const struct machine *machine,
-                          bool with_files, struct error **err)
+/* `last_flag` makes the component exit after it has checked the others. */
+static bool run_check(const struct component *component, const struct machine *machine,
+                      const char *last_flag, cJSON *warnings, struct error **err)
 {
     cleanup_json cJSON *command = component_command(component, machine);
-    /* --version exits when the flags before it have been parsed. */
-    bool can_validate = !same_text(component->name, "etcd-lite") ||
-                        component_is_confined(component, machine); /* etcd itself cannot */
-    json_append_str(command, with_files && can_validate ? "--validate-only" : "--version");
+    json_append_str(command, last_flag);
     cleanup_free const char **argv = process_argv_of(command);
     cleanup_buf struct buf log = {0};
     if (!process_run_within(TIMEOUT_MS, argv, -1, &log, err))
         return false;
     if (cJSON_GetArraySize(json_path(machine->settings, component->extra_args)))
-        repeat_warnings(component, log.data);
+        find_warnings(component->extra_args, log.data, warnings);
+    return true;
+}
+
+static bool check_command(const struct component *component, const struct machine *machine,
+                          bool with_files, struct error **err)
+{
+    /* --version exits when the flags before it have been parsed. */
+    bool can_validate = !same_text(component->name, "etcd-lite") ||
+                        component_is_confined(component, machine); /* etcd itself cannot */
+    cleanup_json cJSON *warnings = cJSON_CreateArray();
+    bool ok =
+        run_check(component, machine, with_files && can_validate ? "--validate-only" : "--version",
+                  warnings, err);
+    const cJSON *warning;
+    cJSON_ArrayForEach (warning, warnings)
+        console_warn("%s", warning->valuestring);
+    return ok;
+}
+
+void validation_list_ignored(const struct machine *machine, cJSON *messages)
+{
+    /* With --validate-only, the kubelet would also warn of what a change cannot reach. */
+    for (const struct component *component = components; component->name; component++)
+        if (component->extra_args && component_runs_on(component, machine) &&
+            cJSON_GetArraySize(json_path(machine->settings, component->extra_args)))
+            run_check(component, machine,
+                      same_text(component->name, "kubelet") ? "--preview=/" : "--version", messages,
+                      NULL);
+}
+
+bool validation_check_proxy_config(const char *path, cJSON *warnings, struct error **err)
+{
+    cleanup_free char *program = mem_printf("%s/kube-proxy", paths_programs());
+    cleanup_buf struct buf log = {0};
+    if (!process_run_within(TIMEOUT_MS, ARGV(program, "--config", path, "--validate-only"), -1,
+                            &log, err)) {
+        error_wrap(err, "kube-proxy would not start; see KubeProxyConfiguration");
+        return false;
+    }
+    find_warnings("KubeProxyConfiguration", log.data, warnings);
     return true;
 }
 

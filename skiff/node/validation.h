@@ -17,3 +17,7 @@ char *validation_describe_encryption(const struct machine *machine, struct error
 cJSON *validation_preview_node(const struct machine *machine);
 /* Lets the running containerd start a pod without containers, and removes it again. */
 bool validation_try_pod(const struct machine *machine, struct error **err);
+/* Appends to an array what the components say about flags and fields that have no effect. */
+void validation_list_ignored(const struct machine *machine, cJSON *messages);
+/* Checks a KubeProxyConfiguration file, and appends kube-proxy's warnings to an array. */
+bool validation_check_proxy_config(const char *path, cJSON *warnings, struct error **err);

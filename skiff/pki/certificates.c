@@ -10,6 +10,7 @@
 #include "common/tls/x509.h"
 #include "skiff/base/files.h"
 #include "skiff/base/network.h"
+#include "skiff/machine/kind_node.h"
 #include "skiff/pki/kubeconfig.h"
 #include "skiff/machine/supplied_files.h"
 
@@ -299,7 +300,12 @@ static bool ensure_leaf(const struct machine *machine, const struct leaf *leaf, 
             return false;
     }
     struct kubeconfig config = {.server = LOCAL_API_URL, .user = common_name, .pair = leaf->file};
+    /* `kind get kubeconfig --internal` gives the administrator's to other containers. */
+    cleanup_free char *endpoint =
+        kind_node_is_this_machine() ? machine_api_endpoint(machine) : NULL;
+    cleanup_free char *server = endpoint ? mem_printf("https://%s", endpoint) : NULL;
     if (strcmp(common_name, ADMIN_USER) == 0) {
+        config.server = server ? server : config.server;
         config.certificate = certificate;
         config.key = key;
     }

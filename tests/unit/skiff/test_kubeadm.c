@@ -8,7 +8,7 @@
 #define CLUSTER       "apiVersion: kubeadm.k8s.io/v1beta3, kind: ClusterConfiguration, "
 #define INIT          "apiVersion: kubeadm.k8s.io/v1beta4, kind: InitConfiguration, "
 #define JOIN          "apiVersion: kubeadm.k8s.io/v1beta4, kind: JoinConfiguration, "
-#define KUBELET_FLAGS "settings.nodeRegistration.kubeletExtraArgs"
+#define KUBELET_FLAGS "kubeletFlags"
 
 static const struct {
     enum kubeadm_purpose purpose;
@@ -21,18 +21,26 @@ static const struct {
     {KUBEADM_JOIN,
      JOIN
      "nodeRegistration: {kubeletExtraArgs: [{name: node-ip, value: 192.0.2.1}, {name: v, value: '2'}]}",
-     KUBELET_FLAGS, "[{\"name\":\"v\",\"value\":\"2\"}]"},
+     KUBELET_FLAGS, "\"192.0.2.1\"},{\"name\":\"v\",\"value\":\"2\"}]"},
     {KUBEADM_JOIN, JOIN "controlPlane: {}", KUBELET_FLAGS, "control-plane:NoSchedule"},
     {KUBEADM_INIT, INIT "nodeRegistration: {taints: []}", KUBELET_FLAGS,
      "[{\"name\":\"node-labels\""},
     {KUBEADM_JOIN, JOIN "nodeRegistration: {taints: [{key: a, value: b, effect: NoExecute}]}",
      KUBELET_FLAGS, "\"a=b:NoExecute\""},
-    {KUBEADM_INIT_WITHOUT_CNI, INIT "skipPhases: [addon/kube-proxy]", "settings.proxy.enabled",
-     "false"},
-    {KUBEADM_INIT, INIT "skipPhases: [addon/kube-proxy]", "ignored", "disableDefaultCNI"},
+    {KUBEADM_INIT, INIT "skipPhases: [addon/kube-proxy]", "proxy", "absent"},
+    {KUBEADM_INIT, INIT "skipPhases: [addon/kube-proxy]", "ignored", "absent"},
+    {KUBEADM_INIT, "kind: KubeProxyConfiguration, ipvs: {scheduler: lc}", "proxy.ipvs",
+     "{\"strictARP\":false,\"scheduler\":\"lc\"}"},
+    {KUBEADM_INIT, "kind: KubeProxyConfiguration, mode: ipvs", "proxy.mode", "nftables"},
+    {KUBEADM_INIT, CLUSTER "scheduler: {extraArgs: {feature-gates: A=true}}", "cluster.scheduler",
+     "absent"},
+    {KUBEADM_INIT, CLUSTER "scheduler: {extraEnvs: [{name: A}]}", "pods.components.scheduler",
+     "extraEnvs"},
+    {KUBEADM_JOIN, JOIN "patches: {directory: /patches}", "pods.patches", "/patches"},
     {KUBEADM_INIT, INIT "localAPIEndpoint: {bindPort: 443}", "ignored",
      "InitConfiguration.localAPIEndpoint.bindPort: 443"},
-    {KUBEADM_INIT, CLUSTER "etcd: {local: {dataDir: /tmp/etcd}}", "ignored", "etcd.local.dataDir"},
+    {KUBEADM_INIT, CLUSTER "etcd: {local: {dataDir: /tmp/etcd}}", "settings.etcd.local.extraArgs",
+     "/tmp/etcd"},
     {KUBEADM_INIT, CLUSTER "scheduler: {extraArgs: text}", "ignored", "scheduler.extraArgs"},
     {KUBEADM_INIT, "kind: KubeProxyConfiguration, mode: ipvs", "ignored", "ipvs"},
     {KUBEADM_INIT, CLUSTER "networking: {podSubnet: 5}", NULL, "networking.podSubnet"},
@@ -48,8 +56,9 @@ START_TEST(a_setting_is_translated_named_or_refused)
     cleanup_error struct error *err = NULL;
     cleanup_json cJSON *plan = kubeadm_translate(documents, cases[_i].purpose, &err);
     ck_assert_int_eq(plan != NULL, cases[_i].field != NULL);
+    const cJSON *field = plan ? json_path(plan, cases[_i].field) : NULL;
     cleanup_free char *got =
-        plan ? json_text(json_path(plan, cases[_i].field)) : mem_strdup(error_message(err));
+        field ? json_text(field) : mem_strdup(plan ? "absent" : error_message(err));
     ck_assert_msg(strstr(got, cases[_i].wanted), "%s gives %s", yaml, got);
 }
 END_TEST

@@ -1,4 +1,5 @@
 addons: {flow: true}
+containerd: {root: /var/lib/containerd, state: /run/containerd, runtime: crun}
 nodeRegistration:
   # The disk is the computer's, which may be nine tenths full of other things.
   kubeletExtraArgs:

@@ -1,0 +1,117 @@
+#include "skiff/kubeadm/node_files.h"
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/json/yaml.h"
+#include "skiff/base/files.h"
+#include "skiff/base/json_file.h"
+#include "skiff/machine/kind_node.h"
+#include "skiff/node/kubeadm_patches.h"
+#include "skiff/node/pod_manifest.h"
+
+#define KUBELET_PATCHES "kubeletconfiguration"
+
+static bool ensure_source(const char *path, const char *type, struct error **err)
+{
+    if (file_exists(path))
+        return true;
+    if (same_text(type, "FileOrCreate"))
+        return file_write(path, "", 0644, err);
+    if (!*type || same_text(type, "DirectoryOrCreate"))
+        return make_directories(path, 0755, err);
+    error_setf(err, "%s does not exist on the node; add it to extraMounts", path);
+    return false;
+}
+
+static bool prepare_volume(const cJSON *volume, struct error **err)
+{
+    const char *source = json_str_or(volume, "hostPath", "");
+    cleanup_free char *target = mem_strdup(json_str_or(volume, "mountPath", ""));
+    if (*source != '/' || *target != '/' || !*json_str_or(volume, "name", "")) {
+        error_setf(err, "a volume needs a name, and absolute paths as hostPath and mountPath");
+        return false;
+    }
+    for (size_t end = strlen(target) - 1; end && target[end] == '/'; end--)
+        target[end] = '\0';
+    /* The link is for the check of the flags, which runs outside the pod. */
+    return ensure_source(source, json_str_or(volume, "pathType", ""), err) &&
+           (file_exists(target) || durable_link(source, target, err));
+}
+
+static bool prepare_volumes(const cJSON *components, struct error **err)
+{
+    const cJSON *component, *volume;
+    cJSON_ArrayForEach (component, components)
+        cJSON_ArrayForEach (volume, json_get(component, "extraVolumes"))
+            if (!prepare_volume(volume, err)) {
+                error_wrap(err, "extraVolumes of %s", component->string);
+                return false;
+            }
+    return true;
+}
+
+static bool check_patches(const char *directory, cJSON *plan, struct error **err)
+{
+    if (!file_exists(directory)) {
+        error_setf(err, "patches.directory: %s does not exist on the node; add it to extraMounts",
+                   directory);
+        return false;
+    }
+    cleanup_names char **files = directory_names(directory);
+    for (char **file = files; *file; file++) {
+        bool is_used = kubeadm_patches_is_for(*file, KUBELET_PATCHES);
+        for (const struct pod_component *pod = pod_components; pod->name; pod++)
+            is_used |= kubeadm_patches_is_for(*file, pod->name);
+        cleanup_free char *message = mem_printf("the patch %s has no effect in Skiff", *file);
+        if (!is_used)
+            json_append_str(json_ensure_array(plan, "ignored"), message);
+    }
+    return true;
+}
+
+/* With kubeadm, the first control plane's configuration is that of all nodes. Fields that only this
+ * node has are kept. */
+static bool write_kubelet_config(const cJSON *plan, const cJSON *shared, struct error **err)
+{
+    cleanup_json cJSON *own = json_dup(json_get(plan, "kubelet"));
+    const cJSON *field;
+    cJSON_ArrayForEach (field, shared)
+        json_map_set(own, field->string, json_dup(field));
+    cleanup_json cJSON *config =
+        kubeadm_patches_apply(json_str(plan, "pods.patches"), KUBELET_PATCHES, own, err);
+    if (!config)
+        return false;
+    cleanup_buf struct buf text = {0};
+    yaml_print(config, &text);
+    return file_write(KIND_KUBELET_CONFIG, buf_str(&text), 0644, err);
+}
+
+/* A shell reads the file, and the value is then split at spaces, as systemd would split it. */
+static bool write_kubelet_flags(const cJSON *flags, struct error **err)
+{
+    cleanup_buf struct buf text = {0};
+    buf_adds(&text, "KUBELET_KUBEADM_ARGS=\"");
+    const cJSON *flag;
+    cJSON_ArrayForEach (flag, flags) {
+        cleanup_free char *word =
+            mem_printf("--%s=%s", json_str_or(flag, "name", ""), json_str_or(flag, "value", ""));
+        if (strpbrk(word, " \t\r\n")) {
+            error_setf(err, "kubeletExtraArgs: \"%.200s\" must not contain a space", word);
+            return false;
+        }
+        buf_adds(&text, flag == flags->child ? "" : " ");
+        for (const char *c = word; *c; c++)
+            buf_printf(&text, "%s%c", strchr("\"$`\\", *c) ? "\\" : "", *c);
+    }
+    buf_adds(&text, "\"\n");
+    return file_write(KIND_KUBELET_FLAGS, buf_str(&text), 0644, err);
+}
+
+bool kubeadm_write_node_files(cJSON *plan, const cJSON *shared_kubelet, struct error **err)
+{
+    const char *patches = json_str(plan, "pods.patches");
+    return (!patches || check_patches(patches, plan, err)) &&
+           prepare_volumes(json_path(plan, "pods.components"), err) &&
+           write_kubelet_config(plan, shared_kubelet, err) &&
+           write_kubelet_flags(json_get(plan, "kubeletFlags"), err) &&
+           json_file_write(KIND_PODS_FILE, json_get(plan, "pods"), err);
+}
