@@ -1,31 +1,35 @@
 # shellcheck shell=bash
 # What is tried with kind and Docker. Sourced after lib.sh; each step makes and deletes its own cluster.
 
-demo_answers() {
-    kubectl --namespace ingress-nginx port-forward service/ingress-nginx-controller 8080:80 >/dev/null &
-    fetch --retry 5 --retry-connrefused --resolve my-nest-app.local:8080:127.0.0.1 http://my-nest-app.local:8080/
-    kill $!
+# The manual's block, as one script. Only `docker build` is replaced, because it needs a registry, and the cluster stays for more checks.
+paste_tutorial() {
+    {
+        echo 'docker() { if [ "$1" = build ]; then command docker tag skiff.local/my-nest-app:1 "$3"; else command docker "$@"; fi; }'
+        sed -n '/^## With kind/,/^#/p' docs/kind.md | sed -n '/^cd deploy\/demo/,/^kind delete/p' | sed '$d'
+    } >"$WORK/tutorial"
+    ln -sf "$(tests/tools/helm)" "$WORK/bin/helm"
+    docker load --quiet --input build/images/demo.tar && HOME=$WORK bash -e "$WORK/tutorial" >"$WORK/tutorial.log" 2>&1
+    local status=$?
+    tail -n 30 "$WORK/tutorial.log"
+    return $status
 }
 
 step_tutorial() {
     local name=nest-app-cluster
-    check "kind creates a control plane and two workers" kind create cluster --image skiff/node --name $name --config deploy/demo/kind-config.yaml ${DEBUG:+--retain} || return
-    comes_to "all are ready" '^3$' ready_nodes
+    check "the manual's tutorial works when it is pasted" paste_tutorial || return
+    check "and the application has answered" grep 'Hello from my-nest-app-' "$WORK/tutorial.log"
+    comes_to "a control plane and two workers are ready" '^3$' ready_nodes
     check_output "the patch has labelled the control plane, which is tainted" "^$name-control-plane NoSchedule\$" \
         kubectl get nodes -l ingress-ready=true -o 'jsonpath={.items[*].metadata.name} {.items[*].spec.taints[*].effect}'
-    check_empty "no setting was ignored, and no ingress controller is in the way" \
-        sh -c 'kubectl get events --field-selector reason=IgnoredSetting -o name && kubectl get ingressclass -o name'
-    docker load --quiet --input build/images/demo.tar >/dev/null && docker tag skiff.local/my-nest-app:1 my-nest-app:1.0.0
-    check "kind load docker-image" kind load docker-image my-nest-app:1.0.0 --name $name
-    comes_to "a second time, it is found" 'already present on all nodes' kind load docker-image my-nest-app:1.0.0 --name $name
-    check "one command starts the ingress controller" docker exec $name-control-plane enable-ingress
-    check "helm install" env HOME="$WORK" "$(tests/tools/helm)" install my-nest-app deploy/demo/chart
-    check "the application rolls out" rolled_out deployment/my-nest-app
-    check_output "its claim is of the class standard" 'Bound .* standard' kubectl get pvc
-    comes_to "it answers through port-forward and its Ingress" 'Hello from my-nest-app-' demo_answers
+    check_empty "no setting was ignored" ignored_settings
+    comes_to "a loaded image is found" 'already present on all nodes' kind load docker-image my-nest-app:1.0.0 --name $name
+    check_output "the claim is of the class standard" 'Bound .* standard' kubectl get pvc
     comes_to "kubectl flow shows the scheduler's step" scheduler docker exec $name-control-plane kubectl flow deployment/my-nest-app
+    comes_to "and kube-proxy's" kube-proxy docker exec $name-control-plane kubectl flow service/my-nest-app
+    check_output "the control plane is pods" 'service-cluster-ip-range=10.96' system get pods -l component=kube-apiserver -o 'jsonpath={..command}'
     check "kind export logs" kind export logs --name $name "$WORK/logs"
     check "with the kubelet's log" grep -q skiff-kubelet "$WORK/logs/$name-worker/kubelet.log"
+    check "the apiserver's" grep -rq 'Serving the API' "$WORK/logs/$name-control-plane/pods"
     check "and the images" grep -q 'library/my-nest-app  *1.0.0' "$WORK/logs/$name-worker/images.log"
     delete $name
 }
@@ -92,7 +96,12 @@ step_restart() {
     delete other
 }
 
-run_node() { docker run --detach --name skiff --privileged --publish 127.0.0.1:6443:6443 --volume skiff:/var skiff/node init && save_kubeconfig skiff; }
+# run_node [OPTION...]: a new container with the volume of the last one.
+run_node() {
+    docker rm --force skiff >/dev/null 2>&1
+    docker run --detach --name skiff --privileged --env HTTPS_PROXY=http://192.0.2.1:3128 --publish 127.0.0.1:6443:6443 --volume skiff:/var \
+        skiff/node init "$@" && save_kubeconfig skiff
+}
 save_kubeconfig() { docker exec "$1" kubeconfig >"$KUBECONFIG" || { docker logs "$1" && return 1; }; }
 
 step_docker() {
@@ -102,9 +111,15 @@ step_docker() {
     check_output "with one node" '^skiff +Ready' kubectl get nodes
     docker exec -i skiff ctr --namespace k8s.io images import - <build/images/busybox.tar >/dev/null
     check "it runs an application" serve_hostname web $BUSYBOX
-    docker rm --force skiff >/dev/null
-    check "a new container with the same volume" run_node || return
+    check_output "containerd uses the container's proxy" '^HTTPS_PROXY=http://192' containerd_environment skiff
+    check "and has its usual socket" docker exec skiff sh -c 'crictl ps && test ! -L /run/containerd/containerd.sock'
+    check "a new container with the same volume and a new option" run_node --apiserver-cert-extra-sans api.example || return
     comes_to "has that application" '^web-' docker exec skiff sh -c 'curl -sS --max-time 5 "http://$(hostname -i):30000/hostname"'
+    check "and the option applies" kubectl --tls-server-name api.example get nodes
+    check "one with an option that cannot change starts" run_node --service-cidr 10.77.0.0/16 || return
+    check_output "and says that this was not applied" 'changed options were not applied' docker logs skiff
+    check_output "and why" 'networking.serviceSubnet' docker logs skiff
+    check_output "and that the dropped option stays" 'options --apiserver-cert-extra-sans are gone' docker logs skiff
     docker rm --force skiff >/dev/null
 }
 

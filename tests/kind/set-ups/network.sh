@@ -14,8 +14,7 @@ set_up_istio() {
 
 set_up_internal_kubeconfig() {
     up ''
-    kind get kubeconfig --internal | docker run --rm --interactive --network kind --entrypoint bash skiff/node \
-        -c 'cat >/kubeconfig && kubectl --kubeconfig /kubeconfig --request-timeout 20s get nodes'
+    internal_kubectl get nodes
 }
 
 set_up_ingress_ready() {

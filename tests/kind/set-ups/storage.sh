@@ -24,7 +24,7 @@ set_up_shared_volumes() {
     rolled_out --namespace local-path-storage deployment/local-path-provisioner
     write_to_claim both standard ReadWriteMany
     prints '_default_both/both$' find "$WORK/shared"
-    lacks nodeAffinity kubectl get persistentvolumes -o yaml
+    prints '^$' kubectl get persistentvolumes -o 'jsonpath={.items[0].spec.nodeAffinity}'
 }
 
 set_up_topolvm() {

@@ -1,11 +1,12 @@
 # shellcheck shell=bash disable=SC2034
-# What the set-ups share. They run with `set -e`, as their models do, and the cluster has kind's default name.
+# Helpers for a cluster that has kind's default name. The set-ups call them with `set -e`, as projects' scripts run.
 NODE=kind-control-plane
 
 # up CONFIG [OPTION...]: a cluster whose nodes have the busybox image.
 up() { create kind "$@" && kind load docker-image --quiet "$BUSYBOX"; }
 system() { kubectl --namespace kube-system "$@"; }
 on_node() { docker exec -i $NODE "$@"; }
+ignored_settings() { kubectl get events --field-selector reason=IgnoredSetting -o 'jsonpath={range .items[*]}{.message}{"\n"}{end}'; }
 corefile() { system get configmap coredns -o 'jsonpath={.data.Corefile}'; }
 address_of() { docker inspect --format '{{.NetworkSettings.Networks.kind.IPAddress}}' "$1"; }
 
@@ -22,14 +23,13 @@ await() { kubectl wait --timeout=$((20 * PATIENCE))s "$@"; }
 run_pod() { eventually 10 kubectl get serviceaccount default && kubectl apply -f - <<<"{apiVersion: v1, kind: Pod, metadata: {name: $1}, spec: $2}"; }
 
 start_client() { run_pod client "{containers: [{name: client, image: '$BUSYBOX', command: [sleep, 1h]}]}" && await --for=condition=Ready pod/client; }
+start_web_and_client() { serve_hostname web "$BUSYBOX" && start_client; }
 in_client() { kubectl exec client -- timeout 10 "$@"; }
 resolves() { prints "^Address: $2\$" in_client nslookup "$1"; } # name, address
 
-# Prints the address of a new container that answers 192.0.2.77 for every name.
-start_name_server() {
-    make_image name-server dnsmasq 'exec dnsmasq --no-daemon --no-resolv --address=/#/192.0.2.77' >/dev/null &&
-        docker run --detach --name name-server --network kind name-server >/dev/null && address_of name-server
-}
+# Its server answers 192.0.2.77 for every name.
+make_name_server_image() { make_image name-server dnsmasq 'exec dnsmasq --no-daemon --no-resolv --address=/#/192.0.2.77' >/dev/null; }
+start_name_server() { make_name_server_image && docker run --detach --name name-server --network kind name-server >/dev/null && address_of name-server; }
 
 # install_cni NODE RANGE: stands in for a project's own network plugin.
 install_cni() {
@@ -45,5 +45,12 @@ write_to_claim() {
             containers: [{name: writer, image: '$BUSYBOX', command: [touch, /data/$1], volumeMounts: [{name: data, mountPath: /data}]}]}" &&
         await --for='jsonpath={.status.phase}=Succeeded' "pod/$1"
 }
+
+internal_kubectl() {
+    kind get kubeconfig --internal | docker run --rm --interactive --network kind --entrypoint bash skiff/node \
+        -c 'cat >/kubeconfig && kubectl --kubeconfig /kubeconfig --request-timeout 20s "$@"' kubectl "$@"
+}
+
+containerd_environment() { docker exec "$1" sh -c 'tr "\0" "\n" <"/proc/$(systemctl show --value -p MainPID containerd)/environ"'; }
 
 token_claims() { kubectl create token default | cut -d. -f2 | jq -R 'gsub("-"; "+") | gsub("_"; "/") | @base64d | fromjson'; }
