@@ -277,8 +277,8 @@ void flags_of_kubelet(const struct machine *machine, cJSON *flags)
     }
     set(flags, "cgroup-driver", machine_uses_systemd(machine) ? "systemd" : "cgroupfs");
     set(flags, "pod-infra-container-image", PAUSE_IMAGE);
-    set(flags, "pinned-images", BUNDLED_IMAGES);
-    set(flags, "bundled-images", BUNDLED_IMAGES);
+    set(flags, "pinned-images", images_bundled_names());
+    set(flags, "bundled-images", images_bundled_names());
     if (machine_uses_systemd(machine)) {
         set(flags, "keep-imported-images", "true");
         set(flags, "shutdown-keep-pods", "true");

@@ -12,7 +12,8 @@
 #include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
 
-#define STAMP_LABEL "skiff.dev/stamp"
+#define STAMP_LABEL   "skiff.dev/stamp"
+#define COMMON_IMAGES PAUSE_IMAGE ",skiff.local/dns:1,skiff.local/ingress-controller:1"
 
 static const struct image {
     const char *file, *name;
@@ -23,6 +24,11 @@ static const struct image {
     {"dns", "skiff.local/dns:1", "addons.dns"},
     {"ingress_controller", "skiff.local/ingress-controller:1", "addons.ingress"},
 };
+
+const char *images_bundled_names(void)
+{
+    return kind_node_is_this_machine() ? COMMON_IMAGES "," NODE_PROGRAMS_IMAGE : COMMON_IMAGES;
+}
 
 static char *find_file(const char *file, const char *suffix)
 {
@@ -66,7 +72,10 @@ static bool import_image(const struct machine *machine, const char *socket,
         return false;
     }
     /* By default ctr 2 uses the transfer service, which unpacks only for overlayfs. */
-    bool needs_local = runtime_version_of("ctr") >= 2000;
+    static int ctr_version;
+    if (!ctr_version)
+        ctr_version = runtime_version_of("ctr");
+    bool needs_local = ctr_version >= 2000;
     return process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "import",
                             "--snapshotter", runtime_current_snapshotter(machine),
                             needs_local ? "--local" : "-", needs_local ? "-" : NULL),
@@ -122,6 +131,7 @@ bool images_import_one(const struct machine *machine, const char *name, struct e
         cleanup_free char *label = mem_printf(STAMP_LABEL "=%s", stamp);
         return import_image(machine, socket, &images[i], label, err);
     }
-    error_setf(err, "%s does not come with Skiff; these images do: " BUNDLED_IMAGES, name);
+    error_setf(err, "%s does not come with Skiff; these images do: %s", name,
+               images_bundled_names());
     return false;
 }

@@ -2,8 +2,8 @@
 #pragma once
 #include "skiff/machine/machine.h"
 
-#define BUNDLED_IMAGES PAUSE_IMAGE ",skiff.local/dns:1,skiff.local/ingress-controller:1"
-
+/* The names of this machine's bundled images, separated by commas. */
+const char *images_bundled_names(void);
 /* The hash of what a bundled image ("dns") was built from, or "". The caller frees it. */
 char *images_stamp(const char *file);
 /* Waits for containerd, and imports and pins the images that it lacks or has in another version. */
