@@ -31,7 +31,7 @@ static char *cluster_cidr, *service_cidr, *detect_local_mode, *bridge_interface,
 static char *backend, *cni_conf_dir, *config_file, *offline_dir, *only, *mode;
 static int argument_count;
 static char **arguments;
-static bool cleanup, behind_nat;
+static bool cleanup, init_only, behind_nat;
 static int64_t min_sync_ms = 10, sync_ms = 30000, masquerade_bit = 14;
 static bool network_policy = true, configure_routes = true, masquerade_all, localhost_node_ports = true;
 
@@ -91,6 +91,8 @@ static const struct flag flags[] = {
     {"cleanup", FLAG_BOOL, &cleanup,
      "Remove the nftables tables, routes and interfaces of kube-proxy and Skiff's CNI plugin, and "
      "exit"},
+    {"init-only", FLAG_BOOL, &init_only,
+     "Check the flags and exit, as an init container would; nothing needs preparing"},
     {"healthz-bind-address", FLAG_STRING, &healthz_address,
      "Address and port for /healthz and /livez; empty disables them"},
     {"metrics-bind-address", FLAG_STRING, &metrics_address,
@@ -112,7 +114,7 @@ static const struct flag flags[] = {
      "conntrack-tcp-timeout-established,conntrack-udp-timeout,conntrack-udp-timeout-stream,"
      "iptables-min-sync-period,iptables-sync-period,ipvs-exclude-cidrs,"
      "boot-id-file,machine-id-file,ipvs-tcp-timeout,ipvs-tcpfin-timeout,ipvs-udp-timeout,"
-     "ipvs-min-sync-period,ipvs-scheduler,ipvs-sync-period,proxy-port-range",
+     "ipvs-min-sync-period,ipvs-scheduler,ipvs-sync-period,proxy-port-range,write-config-to",
      FLAG_MEANINGLESS, NULL, NULL},
     {0},
 };
@@ -239,7 +241,7 @@ static bool run_proxy(struct error **err)
     };
     if (!settings_check(&settings, err))
         return false;
-    if (validate_only)
+    if (validate_only || init_only)
         return true;
     for (char *p = node_name; *p; p++) /* as the kubelet does */
         *p = (char)tolower((unsigned char)*p);
