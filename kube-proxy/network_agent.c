@@ -4,6 +4,7 @@
 #include "kube-proxy/network_agent.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
 #include "common/client/informer.h"
@@ -19,6 +20,7 @@
 #include "kube-proxy/table_query.h"
 
 #define CNI_PLUGINS_DIR "/opt/cni/bin"
+#define CNI_FILE        "10-kindnet.conflist" /* the name that scripts for kind edit or remove */
 enum { RESYNC_MS = 30000 };
 
 struct agent {
@@ -30,6 +32,7 @@ struct agent {
     struct cni_repair *cni;
     struct enforcer *enforcer;
     struct query_server *queries;
+    char *cni_file_inputs;      /* the ranges and the address, when the file was last written */
     uint64_t masquerade_handle; /* of the table, when it was last written */
     sem_t changed;              /* posted when a Node changes, and to stop */
 };
@@ -95,6 +98,7 @@ static bool program_routes(struct agent *agent)
     return pod_network_program(agent->network, &topology);
 }
 
+/* A file that the user has removed, to switch to another plugin, stays away. */
 static bool write_cni_file(struct agent *agent, struct error **err)
 {
     const char *directory = agent->options->cni_conf_dir;
@@ -107,9 +111,15 @@ static bool write_cni_file(struct agent *agent, struct error **err)
     if (node_address(node->json, "InternalIP", AF_INET, &address) ||
         node_address(node->json, "InternalIP", AF_INET6, &address))
         address_text(&address, text);
+    cleanup_free char *inputs = mem_printf("%s %s", ranges, text);
+    if (agent->cni_file_inputs && same_text(agent->cni_file_inputs, inputs))
+        return true;
+    cleanup_free char *path = mem_printf("%s/" CNI_FILE, directory);
     bool changed;
-    if (!cni_configure(directory, CNI_PLUGINS_DIR, ranges, text, &changed, err))
+    if (!cni_write_file(path, CNI_PLUGINS_DIR, ranges, text, &changed, err))
         return false;
+    free(agent->cni_file_inputs);
+    agent->cni_file_inputs = mem_strdup(inputs);
     if (changed)
         log_info("Wrote the CNI configuration", "podCIDR", ranges);
     return true;
@@ -205,6 +215,7 @@ bool network_agent_run(const struct network_agent_options *options, struct error
     bool ok = start_parts(&agent, err) && serve(&agent, err);
     informer_free(agent.nodes);
     stop_parts(&agent);
+    free(agent.cni_file_inputs);
     sem_destroy(&agent.changed);
     return ok;
 }

@@ -159,7 +159,7 @@ static bool begins_with_plugins(const struct buf *old, const char *text)
     return json_equal_at(present, wanted, "cniVersion") && json_equal_at(present, wanted, "name");
 }
 
-bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs, const char *node_ips, bool *changed, struct error **err)
+bool cni_write_file(const char *path, const char *bin_dirs, const char *pod_cidrs, const char *node_ips, bool *changed, struct error **err)
 {
     *changed = false;
     for (const char *p = pod_cidrs; *p; p++) {
@@ -168,10 +168,6 @@ bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
             return false;
         }
     }
-    if (!make_directories(dir, 0755, err))
-        return false;
-    if (others_file(dir))
-        return true;
     int mtu = mtu_of(node_ips);
     cleanup_free char *plugins =
         has_own_plugin(bin_dirs) ? own_plugin(mtu, route_mtu_of(mtu, node_ips), pod_cidrs) : bridge_plugins(mtu, pod_cidrs);
@@ -183,12 +179,18 @@ bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
                                          "  ]\n"
                                          "}\n",
                                          plugins);
-    cleanup_free char *path = mem_printf("%s/" OUR_FILE, dir);
     cleanup_buf struct buf old = {0};
     if (buf_read_file(&old, path, NULL) && begins_with_plugins(&old, text))
         return true;
     *changed = true;
     return buf_write_file_atomic(path, text, strlen(text), 0644, err);
+}
+
+bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs, const char *node_ips, bool *changed, struct error **err)
+{
+    cleanup_free char *path = mem_printf("%s/" OUR_FILE, dir);
+    *changed = false;
+    return make_directories(dir, 0755, err) && (others_file(dir) || cni_write_file(path, bin_dirs, pod_cidrs, node_ips, changed, err));
 }
 
 void cni_remove_torn_results(const char *dir)

@@ -6,9 +6,11 @@
 
 /* A Node's pod ranges, joined by commas; "" if it has none yet. The caller frees them. */
 char *cni_ranges_of_node(const cJSON *node);
-/* Writes 10-skiff.conflist for these ranges (one, or one of each IP family joined by a comma)
- * unless somebody else's configuration is there already. Pods get the MTU of the interface that has
- * the first of the node's addresses. */
+/* Writes a configuration for these ranges (one, or one of each IP family joined by a comma). Pods
+ * get the MTU of the interface that has the first of the node's addresses. */
+bool cni_write_file(const char *path, const char *bin_dirs, const char *pod_cidrs,
+                    const char *node_ips, bool *changed, struct error **err);
+/* The same for 10-skiff.conflist, unless somebody else's configuration is there already. */
 bool cni_configure(const char *dir, const char *bin_dirs, const char *pod_cidrs,
                    const char *node_ips, bool *changed, struct error **err);
 /* Do pods get their network by the configuration that cni_configure wrote? */

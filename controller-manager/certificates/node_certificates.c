@@ -13,6 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/api/renewal_token.h"
+#include "common/api/serving_approval.h"
 #include "common/base/text.h"
 #include "controller-manager/certificates/certificates.h"
 #include "controller-manager/framework/objects.h"
@@ -286,6 +287,10 @@ static bool review_request(struct controller *c, const cJSON *request, const str
     }
     if (strcmp(signer, SIGNER_CLIENT) == 0) {
         *refusal = kube_proxy_refusal(csr);
+        return true;
+    }
+    if (json_get(meta_labels(node->json), MANUAL_SERVING_APPROVAL_LABEL)) {
+        *refusal = mem_strdup("the Node has the label " MANUAL_SERVING_APPROVAL_LABEL);
         return true;
     }
     struct review r = {.approver = approver,

@@ -1,4 +1,5 @@
 #include "skiff/kubeadm/node_files.h"
+#include "common/api/serving_approval.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/json/yaml.h"
@@ -70,23 +71,35 @@ static bool check_patches(const char *directory, cJSON *plan, struct error **err
 
 /* With kubeadm, the first control plane's configuration is that of all nodes. Fields that only this
  * node has are kept. */
-static bool write_kubelet_config(const cJSON *plan, const cJSON *shared, struct error **err)
+static cJSON *kubelet_config(const cJSON *plan, const cJSON *shared, struct error **err)
 {
     cleanup_json cJSON *own = json_dup(json_get(plan, "kubelet"));
     const cJSON *field;
     cJSON_ArrayForEach (field, shared)
         json_map_set(own, field->string, json_dup(field));
-    cleanup_json cJSON *config =
-        kubeadm_patches_apply(json_str(plan, "pods.patches"), KUBELET_PATCHES, own, err);
-    if (!config)
-        return false;
+    return kubeadm_patches_apply(json_str(plan, "pods.patches"), KUBELET_PATCHES, own, err);
+}
+
+/* Whoever sets serverTLSBootstrap expects to find a pending request. */
+static bool asks_for_serving_certificate(const cJSON *config, const cJSON *flags)
+{
+    bool asks = json_bool(config, "serverTLSBootstrap", false);
+    const cJSON *flag;
+    cJSON_ArrayForEach (flag, flags)
+        if (same_text(json_str_or(flag, "name", ""), "rotate-server-certificates"))
+            asks = same_text(json_str_or(flag, "value", ""), "true");
+    return asks;
+}
+
+static bool write_kubelet_config(const cJSON *config, struct error **err)
+{
     cleanup_buf struct buf text = {0};
     yaml_print(config, &text);
     return file_write(KIND_KUBELET_CONFIG, buf_str(&text), 0644, err);
 }
 
 /* A shell reads the file, and the value is then split at spaces, as systemd would split it. */
-static bool write_kubelet_flags(const cJSON *flags, struct error **err)
+static bool write_kubelet_flags(const cJSON *config, const cJSON *flags, struct error **err)
 {
     cleanup_buf struct buf text = {0};
     buf_adds(&text, "KUBELET_KUBEADM_ARGS=\"");
@@ -102,6 +115,8 @@ static bool write_kubelet_flags(const cJSON *flags, struct error **err)
         for (const char *c = word; *c; c++)
             buf_printf(&text, "%s%c", strchr("\"$`\\", *c) ? "\\" : "", *c);
     }
+    if (asks_for_serving_certificate(config, flags))
+        buf_adds(&text, " --node-labels=" MANUAL_SERVING_APPROVAL_LABEL "=true");
     buf_adds(&text, "\"\n");
     return file_write(KIND_KUBELET_FLAGS, buf_str(&text), 0644, err);
 }
@@ -109,9 +124,11 @@ static bool write_kubelet_flags(const cJSON *flags, struct error **err)
 bool kubeadm_write_node_files(cJSON *plan, const cJSON *shared_kubelet, struct error **err)
 {
     const char *patches = json_str(plan, "pods.patches");
-    return (!patches || check_patches(patches, plan, err)) &&
-           prepare_volumes(json_path(plan, "pods.components"), err) &&
-           write_kubelet_config(plan, shared_kubelet, err) &&
-           write_kubelet_flags(json_get(plan, "kubeletFlags"), err) &&
+    if ((patches && !check_patches(patches, plan, err)) ||
+        !prepare_volumes(json_path(plan, "pods.components"), err))
+        return false;
+    cleanup_json cJSON *config = kubelet_config(plan, shared_kubelet, err);
+    return config && write_kubelet_config(config, err) &&
+           write_kubelet_flags(config, json_get(plan, "kubeletFlags"), err) &&
            json_file_write(KIND_PODS_FILE, json_get(plan, "pods"), err);
 }

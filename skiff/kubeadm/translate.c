@@ -8,6 +8,7 @@
 #include "skiff/base/toml_tree.h"
 #include "skiff/machine/kind_node.h"
 #include "skiff/machine/settings.h"
+#include "skiff/node/flags.h"
 
 #define CONTROL_PLANE_TAINT "node-role.kubernetes.io/control-plane:NoSchedule"
 #define CONTROL_PLANE_LABEL "node.kubernetes.io/exclude-from-external-load-balancers="
@@ -89,10 +90,12 @@ static void take_arguments(cJSON *from, const char *field, cJSON *arguments, cJS
         if (same_text(name, "enable-hostpath-provisioner") ||
             (!*text && one_of(name, "runtime-config,node-labels")))
             continue;
+        cleanup_free char *completed =
+            same_text(name, "controllers") ? mem_printf("%s," WORKER_CONTROLLERS, text) : NULL;
         if (one_of(name, "feature-gates,runtime-config"))
             report(plan, path, value);
         else
-            add_argument(arguments, name, text);
+            add_argument(arguments, name, completed ? completed : text);
     }
     if (cJSON_IsObject(given) || cJSON_IsArray(given))
         json_remove(from, field);

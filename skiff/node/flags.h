@@ -11,5 +11,7 @@ void flags_of_containerd(const struct machine *machine, cJSON *flags);
 void flags_of_kubelet(const struct machine *machine, cJSON *flags);
 void flags_of_proxy(const struct machine *machine, cJSON *flags);
 
+/* Skiff's own controllers, without which workers get no certificates. */
+#define WORKER_CONTROLLERS "node-certificate-approver-controller,node-renewal-token-controller"
 /* Here the flow collector asks etcd-lite whether it is the leader. */
 #define STORE_METRICS_URL "unix://" STORE_DIR "/metrics.sock"

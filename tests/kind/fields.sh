@@ -4,10 +4,12 @@
 node_port_on_localhost() { on_node curl -sS --max-time 3 http://127.0.0.1:30000/hostname; }
 
 check_addresses_and_mounts() {
-    mkdir "$WORK/data" && echo mounted >"$WORK/data/file"
+    mkdir -p "$WORK/data/patches" && echo mounted >"$WORK/data/file"
+    echo 'systemReserved: {memory: 1Gi}' >"$WORK/data/patches/kubeletconfiguration+merge.yaml"
     check "an address, a port, ranges, mounts and patches for the API and the nodes" up "
 networking: {apiServerAddress: 0.0.0.0, apiServerPort: 16443, podSubnet: 192.168.0.0/16, serviceSubnet: 10.0.0.0/27, dnsSearch: [corp.example]}
 runtimeConfig: {api/alpha: 'false'}
+kubeadmConfigPatches: ['{kind: ClusterConfiguration, controllerManager: {extraArgs: {controllers: \"*,bootstrapsigner,tokencleaner,-ttl\"}}}']
 kubeadmConfigPatchesJSON6902:
   - {group: kubeadm.k8s.io, version: $KUBEADM_VERSION, kind: ClusterConfiguration, patch: '[{op: add, path: /apiServer/certSANs/-, value: api.example}]'}
 containerdConfigPatchesJSON6902: ['[{\"op\": \"add\", \"path\": \"/plugins/io.containerd.grpc.v1.cri/stream_idle_timeout\", \"value\": \"7h\"}]']
@@ -18,7 +20,7 @@ nodes:
     image: skiff/node:latest
     extraMounts: [{hostPath: $WORK/data, containerPath: /data, readOnly: true, propagation: HostToContainer}]
     extraPortMappings: [{containerPort: 5353, hostPort: 15353, protocol: UDP, listenAddress: 127.0.0.1}]
-    kubeadmConfigPatches: ['{kind: JoinConfiguration, nodeRegistration: {taints: [{key: a, value: b, effect: PreferNoSchedule}]}}']" --wait 2m || return
+    kubeadmConfigPatches: ['{kind: JoinConfiguration, patches: {directory: /data/patches}, nodeRegistration: {taints: [{key: a, value: b, effect: PreferNoSchedule}]}}']" --wait 2m || return
     check_output "the API answers at 0.0.0.0, with a valid certificate" 'running at .*https://0.0.0.0:16443' kubectl cluster-info
     check "and under the name that a JSON patch has added" kubectl --tls-server-name api.example get nodes
     check "an application starts" start_web_and_client || return
@@ -27,6 +29,7 @@ nodes:
     check_output "dnsSearch reaches the pods" 'cluster.local corp.example' in_client cat /etc/resolv.conf
     check_output "so does clusterDNS" '^nameserver 10.0.0.11' in_client cat /etc/resolv.conf
     check_output "the first node's KubeletConfiguration is that of all" '^66 66$' kubectl get nodes -o 'jsonpath={..capacity.pods}'
+    check "except for a node's own patch" docker exec kind-worker grep --quiet 'memory: 1Gi' /var/lib/kubelet/config.yaml
     check_output "the worker has its taint" '^PreferNoSchedule$' kubectl get node kind-worker -o 'jsonpath={.spec.taints[*].effect}'
     check_output "containerd has its JSON patch" "stream_idle_timeout = '7h'" on_node containerd config dump
     run_pod mounts "{nodeName: kind-worker, volumes: [{name: data, hostPath: {path: /data}}], containers: [{name: main, image: '$BUSYBOX',

@@ -125,3 +125,62 @@ set_up_submariner() {
     prints 'podSubnet: 10.130.0.0/16' system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}'
     prints . system logs -l component=kube-controller-manager
 }
+
+# The plugin runs outside the node here. Like one in a static pod, it starts only once the kubelet runs.
+set_up_kubernetes_kms() {
+    mkdir "$WORK/kms"
+    echo one >"$WORK/kms/key-id"
+    echo '{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration,
+        resources: [{resources: [secrets], providers: [{kms: {apiVersion: v2, name: vault, endpoint: "unix:///opt/kms/kms.sock"}}]}]}' >"$WORK/encryption.yaml"
+    echo '{apiVersion: v1, kind: Pod, metadata: {name: kms, namespace: kube-system},
+        spec: {hostNetwork: true, containers: [{name: plugin, image: "skiff.local/pause:1"}]}}' >"$WORK/kms.yaml"
+    { prints . on_node crictl ps --quiet --name plugin && exec timeout 120 /usr/bin/python3 tests/integration/access/encryption/kms.py "$WORK/kms"; } &
+    up "nodes:
+  - role: control-plane
+    extraMounts:
+      - {hostPath: $WORK/encryption.yaml, containerPath: /etc/kubernetes/encryption.yaml, readOnly: true}
+      - {hostPath: $WORK/kms.yaml, containerPath: /etc/kubernetes/manifests/kms.yaml, readOnly: true}
+      - {hostPath: $WORK/kms, containerPath: /opt/kms}
+    kubeadmConfigPatches:
+      - |
+        kind: ClusterConfiguration
+        apiServer:
+          extraArgs: {encryption-provider-config: /etc/kubernetes/encryption.yaml}
+          extraVolumes:
+            - {name: config, hostPath: /etc/kubernetes/encryption.yaml, mountPath: /etc/kubernetes/encryption.yaml, readOnly: true, pathType: File}
+            - {name: socket, hostPath: /opt, mountPath: /opt}" --wait 2m
+    kubectl create secret generic hidden --from-literal a=b
+    system exec "etcd-$NODE" -- etcdctl --cacert /etc/kubernetes/pki/etcd/ca.crt --cert /etc/kubernetes/pki/etcd/server.crt \
+        --key /etc/kubernetes/pki/etcd/server.key get /registry/secrets/default/hidden | grep -a k8s:enc:kms:v2:vault
+    kill $!
+}
+
+set_up_ingress_nginx() {
+    up 'kubeadmConfigPatches:
+  - |
+    kind: ClusterConfiguration
+    metadata: {name: config}
+    controllerManager: {extraArgs: {namespace-sync-period: 10s, concurrent-deployment-syncs: "30"}}' --wait 2m
+    kubectl create namespace ingress-nginx
+    kubectl create -f - <<<'{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: nginx}, spec: {controller: k8s.io/ingress-nginx}}'
+}
+
+set_up_kyverno() {
+    up 'featureGates: {MutatingAdmissionPolicy: true}
+kubeadmConfigPatches:
+  - "{kind: ClusterConfiguration, etcd: {local: {extraArgs: {listen-metrics-urls: \"http://0.0.0.0:2382\"}}}}"
+  - "{kind: KubeProxyConfiguration, metricsBindAddress: 0.0.0.0}"' --wait 2m
+    prints '^etcd_server_has_leader 1' fetch "http://$(address_of "$NODE"):2382/metrics"
+    prints '^kubeproxy_' fetch "http://$(address_of "$NODE"):10249/metrics"
+}
+
+set_up_kubeedge() {
+    up ''
+    await --for=condition=Ready "node/$NODE"
+    system delete daemonset kindnet
+    docker cp "$NODE:/etc/kubernetes/pki/ca.crt" "$WORK/ca.crt"
+    docker cp "$NODE:/etc/kubernetes/pki/ca.key" "$WORK/ca.key"
+    openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=edge -CA "$WORK/ca.crt" -CAkey "$WORK/ca.key" -keyout "$WORK/edge.key" -out "$WORK/edge.crt"
+    start_web_and_client
+    prints '^web-' in_client wget -qO- http://web/hostname
+}

@@ -56,3 +56,36 @@ set_up_multus() {
     docker cp "$WORK/pod.yaml" kind-worker:/etc/kubernetes/manifests/static.yaml
     prints '1/1 +Running' kubectl get pod static-kind-worker
 }
+
+set_up_calico() {
+    up 'networking: {disableDefaultCNI: true, ipFamily: dual, podSubnet: "192.168.0.0/16,fd00:10:244::/64"}
+kubeadmConfigPatches:
+  - "{kind: ClusterConfiguration, controllerManager: {extraArgs: {node-cidr-mask-size-ipv6: \"80\"}}}"
+  - "{kind: KubeProxyConfiguration, mode: ipvs, conntrack: {maxPerCore: 0}}"'
+    prints '^ +podSubnet: .?192.168.0.0/16,fd00:10:244::/64' system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}'
+    install_cni "$NODE" 192.168.0.0/24
+    rolled_out --namespace kube-system deployment/coredns
+}
+
+set_up_networking_guide() {
+    up '' --wait 2m
+    system delete daemonset kindnet --cascade=foreground
+    on_node rm /etc/cni/net.d/10-kindnet.conflist
+    install_cni "$NODE" 10.99.0.0/24
+    system delete pod --selector k8s-app=kube-dns
+    on_node sh -c 'crictl ps --name kube-proxy -q | xargs crictl rm --force'
+    start_web_and_client
+    prints '^web-' in_client wget -qO- http://web/hostname
+}
+
+set_up_second_network() {
+    up '' --wait 2m
+    docker network create second
+    docker network connect second "$NODE"
+    on_node sh -ec 'ip link set eth1 down; ip link set eth1 name net1; ip link set net1 up'
+    start_web_and_client
+    prints '^web-' in_client wget -qO- http://web/hostname
+    prints "^$(address_of "$NODE")\$" kubectl get node "$NODE" -o 'jsonpath={.status.addresses[?(@.type=="InternalIP")].address}'
+    docker network disconnect second "$NODE"
+    docker network rm second
+}

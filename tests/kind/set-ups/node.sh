@@ -131,3 +131,46 @@ kubeadmConfigPatches:
     start_client
     prints '^4096$' in_client sh -c 'ulimit -Hn'
 }
+
+set_up_gardener() {
+    local request
+    echo 'nameserver 192.0.2.53' >"$WORK/resolv.conf"
+    up "networking: {disableDefaultCNI: true, podSubnet: 10.0.0.0/15, serviceSubnet: 10.2.0.0/16}
+nodes:
+  - role: control-plane
+    extraMounts: [{hostPath: $WORK/resolv.conf, containerPath: /etc/resolv.conf}]
+    kubeadmConfigPatches: ['{kind: KubeletConfiguration, maxPods: 500, serializeImagePulls: false, registryPullQPS: 10, serverTLSBootstrap: true}']"
+    kubectl annotate storageclass standard defaultVolumeType=local
+    install_cni "$NODE" 10.0.0.0/24
+    on_node systemctl restart containerd
+    prints "system:node:$NODE" kubectl get csr --field-selector spec.signerName=kubernetes.io/kubelet-serving
+    request=$(kubectl get csr -o json | jq -er '.items[] | select(.status == {} and .spec.signerName == "kubernetes.io/kubelet-serving").metadata.name')
+    kubectl certificate approve "$request"
+    start_client
+    eventually 10 in_client true
+    [[ $(<"$WORK/resolv.conf") == 'nameserver 192.0.2.53' ]]
+}
+
+set_up_appended_config() {
+    up '' --wait 2m
+    start_registry
+    on_node tee -a /etc/containerd/config.toml <<<'[plugins."io.containerd.grpc.v1.cri".registry]
+  config_path = "/etc/containerd/certs.d"'
+    add_registry_host "$NODE" localhost:5001 http://kind-registry:5000
+    on_node systemctl restart containerd
+    serve_hostname web localhost:5001/web:1
+}
+
+set_up_runtime_classes() {
+    local handler
+    up 'containerdConfigPatches:
+  - |
+    [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.other]
+      runtime_type = "io.containerd.runc.v2"
+      options = {SystemdCgroup = true}' --wait 2m
+    for handler in other test-handler; do
+        kubectl apply -f - <<<"{apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {name: $handler}, handler: $handler}"
+        run_pod "$handler" "{runtimeClassName: $handler, containers: [{name: main, image: '$BUSYBOX', command: [sleep, 1h]}]}"
+        await --for=condition=Ready "pod/$handler"
+    done
+}

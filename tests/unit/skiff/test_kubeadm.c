@@ -22,6 +22,8 @@ static const struct {
      JOIN
      "nodeRegistration: {kubeletExtraArgs: [{name: node-ip, value: 192.0.2.1}, {name: v, value: '2'}]}",
      KUBELET_FLAGS, "\"192.0.2.1\"},{\"name\":\"v\",\"value\":\"2\"}]"},
+    {KUBEADM_INIT, CLUSTER "controllerManager: {extraArgs: {controllers: '*,-ttl'}}",
+     "settings.controllerManager.extraArgs", "*,-ttl,node-certificate-approver-controller"},
     {KUBEADM_JOIN, JOIN "controlPlane: {}", KUBELET_FLAGS, "control-plane:NoSchedule"},
     {KUBEADM_INIT, INIT "nodeRegistration: {taints: []}", KUBELET_FLAGS,
      "[{\"name\":\"node-labels\""},
