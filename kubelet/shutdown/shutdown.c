@@ -192,12 +192,24 @@ static bool has_unsent_status(struct pod *p)
     return unsent;
 }
 
-/* The API may be off already, so the wait is short. */
+static bool runs_apiserver(struct pod *p)
+{
+    pthread_mutex_lock(&p->lock);
+    const char *component = json_str_or(p->object->json, "metadata.labels.component", "");
+    bool runs = p->is_static && strcmp(component, "kube-apiserver") == 0;
+    pthread_mutex_unlock(&p->lock);
+    return runs;
+}
+
+/* The API may be off already, so the wait is short. There is none if it ran in a pod here. */
 static void wait_for_statuses(struct kubelet *k)
 {
     enum { WAIT_MS = 5000 };
     int64_t deadline = time_monotonic_ms() + WAIT_MS;
     struct pod **list = pods_all(k);
+    for (size_t i = 0; list[i]; i++)
+        if (runs_apiserver(list[i]))
+            deadline = 0;
     for (size_t i = 0; list[i]; i++)
         while (has_unsent_status(list[i]) && time_monotonic_ms() < deadline)
             time_sleep_ms(POLL_MS);

@@ -23,6 +23,8 @@ const struct pod_component pod_components[] = {
     {0},
 };
 
+/* The grace period is short because an apiserver whose store has stopped uses all of it, and Docker
+ * kills a node that takes ten seconds to stop. */
 static const char template[] =
     "apiVersion: v1\n"
     "kind: Pod\n"
@@ -31,7 +33,7 @@ static const char template[] =
     "  hostNetwork: true\n"
     "  priority: 2000001000\n"
     "  priorityClassName: system-node-critical\n"
-    "  terminationGracePeriodSeconds: 10\n"
+    "  terminationGracePeriodSeconds: 3\n"
     "  containers:\n"
     "    - image: " NODE_PROGRAMS_IMAGE "\n"
     "      imagePullPolicy: IfNotPresent\n"
