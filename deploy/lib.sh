@@ -67,8 +67,9 @@ if [[ $HOST_KIND == vm ]]; then # each of them does all
 fi
 declare -A HOST_IP=([cp-1]=10.89.0.11 [cp-2]=10.89.0.12 [cp-3]=10.89.0.13 [worker-1]=10.89.0.21 [worker-2]=10.89.0.22
     [vm-1]=10.89.0.11 [vm-2]=10.89.0.12 [vm-3]=10.89.0.13)
-# IPv6 beside IPv4, where this machine has it; IPV6= in the environment leaves it out.
+# IPv6 beside IPv4, where this machine has it; IPV6= in the environment leaves it out, and IPV6=only leaves IPv4 out.
 IPV6=${IPV6-$([[ ! -e /proc/net/if_inet6 || -e $CLUSTER/ipv4-only ]] || echo 1)}
+[[ ! -e $CLUSTER/ipv6-only ]] || IPV6=only
 declare -A HOST_IP6=([cp-1]=fd00:89::11 [cp-2]=fd00:89::12 [cp-3]=fd00:89::13 [worker-1]=fd00:89::21 [worker-2]=fd00:89::22
     [vm-1]=fd00:89::11 [vm-2]=fd00:89::12 [vm-3]=fd00:89::13)
 LB_IP=10.89.0.1
@@ -94,7 +95,12 @@ ingress_port() { remembered ingress-port 8080; }
 is_offline() { [[ ! ${OFFLINE:-$(remembered offline 0)} =~ ^(0|no|false)$ ]]; }
 
 # A range of each IP family that the cluster has: both A B
-both() { echo "$1${IPV6:+,$2}"; }
+both() { if has_ipv4; then echo "$1${IPV6:+,$2}"; else echo "$2"; fi; }
+has_ipv4() { [[ $IPV6 != only ]]; }
+# The addresses that the cluster's components use: of a host, and of the load balancer.
+address_of() { if has_ipv4; then echo "${HOST_IP[$1]}"; else echo "${HOST_IP6[$1]}"; fi; }
+if has_ipv4; then LB_ADDRESS=$LB_IP; else LB_ADDRESS=$LB_IP6; fi
+with_port() { if [[ $1 == *:* ]]; then echo "[$1]:$2"; else echo "$1:$2"; fi; }
 
 # Single hosts may be virtual machines beside others that are not: VM_HOSTS="worker-2".
 if [[ $HOST_KIND == vm ]]; then
