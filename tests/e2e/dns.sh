@@ -2,9 +2,9 @@
 # Cluster DNS: the names of Services and pods as pods see them, other names from other servers, and a DNS server that dies.
 . "$(dirname "$0")/../tools/cluster.sh"
 test_namespace e2e-dns
-DNS_IP=10.96.0.10
 ZONE=svc.cluster.local
 ask() { on worker-1 dig +short +tries=2 +timeout=$((2 * PATIENCE)) "@${AT:-$DNS_IP}" "$@"; }
+address() { ask "$@" "$ADDRESS_TYPE"; }
 header() { on worker-1 dig +tries=2 +timeout=$((2 * PATIENCE)) "@${AT:-$DNS_IP}" "$@"; }
 check "two copies are ready" k -n kube-system wait deployment/coredns --for=jsonpath='{.status.readyReplicas}'=2 --timeout=60s
 SERVERS=$(k -n kube-system get pods -l k8s-app=kube-dns --field-selector status.phase=Running -o json |
@@ -15,7 +15,7 @@ by_each() { # regex, command...
     for server in $SERVERS; do AT=$server eventually_output 10 "$@" >/dev/null; done
     eventually_output 10 "$@"
 }
-addresses() { ask "$1" | sort | paste -sd' '; }
+addresses() { address "$1" | sort | paste -sd' '; }
 
 kn apply -f - >/dev/null <<YAML
 apiVersion: v1
@@ -79,38 +79,38 @@ check "pods run" kn wait pod/pet-0 pod/pet-1 --for=jsonpath='{.status.phase}'=Ru
 ip=$(service_ip web)
 pet0=$(kn get pod pet-0 -o jsonpath='{.status.podIP}')
 pet1=$(kn get pod pet-1 -o jsonpath='{.status.podIP}')
-dashes() { echo "${1//./-}"; }
+dashes() { echo "${1//[.:]/-}"; }
 
-check_equal "A of a Service" "$ip" "$(by_each . ask "web.$NS.$ZONE" A)"
-check_equal "over TCP" "$ip" "$(ask +tcp "web.$NS.$ZONE" A)"
-check_equal "the API's own name" 10.96.0.1 "$(ask "kubernetes.default.$ZONE")"
-check_output "AAAA: no data, with SOA" 'NOERROR' header "web.$NS.$ZONE" AAAA
-check_output "and the SOA of the cluster's domain" 'cluster.local\.[[:space:]]+30[[:space:]]+IN[[:space:]]+SOA[[:space:]]+ns.dns.cluster.local. hostmaster' header "web.$NS.$ZONE" AAAA
+check_equal "the address of a Service" "$ip" "$(by_each . address "web.$NS.$ZONE")"
+check_equal "over TCP" "$ip" "$(address +tcp "web.$NS.$ZONE")"
+check_equal "the API's own name" "$API_IP" "$(address "kubernetes.default.$ZONE")"
+check_output "the other family: no data, with SOA" 'NOERROR' header "web.$NS.$ZONE" "$OTHER_TYPE"
+check_output "and the SOA of the cluster's domain" 'cluster.local\.[[:space:]]+30[[:space:]]+IN[[:space:]]+SOA[[:space:]]+ns.dns.cluster.local. hostmaster' header "web.$NS.$ZONE" "$OTHER_TYPE"
 check_output "a Service that does not exist: NXDOMAIN, authoritative" 'status: NXDOMAIN' header "none.$NS.$ZONE"
 check_output "with SOA" 'IN[[:space:]]+SOA' header "none.$NS.$ZONE"
-check_output "answers are authoritative, with a TTL of 30 s" "web.$NS.$ZONE.[[:space:]]+30[[:space:]]+IN[[:space:]]+A" header "web.$NS.$ZONE"
+check_output "answers are authoritative, with a TTL of 30 s" "web.$NS.$ZONE.[[:space:]]+30[[:space:]]+IN[[:space:]]+$ADDRESS_TYPE" header "web.$NS.$ZONE" "$ADDRESS_TYPE"
 check_output "flags" 'flags: qr aa rd' header "web.$NS.$ZONE"
 check_equal "SRV of a named TCP port" "0 100 80 web.$NS.$ZONE." "$(ask "_http._tcp.web.$NS.$ZONE" SRV)"
 check_equal "SRV of a named UDP port" "0 100 7000 web.$NS.$ZONE." "$(ask "_chat._udp.web.$NS.$ZONE" SRV)"
 check_output "no SRV with the wrong protocol" NXDOMAIN header "_http._udp.web.$NS.$ZONE" SRV
 check_equal "PTR of a cluster IP" "web.$NS.$ZONE." "$(ask -x "$ip")"
 check_equal "the schema's version" '"1.1.0"' "$(ask dns-version.cluster.local TXT)"
-check_equal "a pod's name" "$pet0" "$(ask "$(dashes "$pet0").$NS.pod.cluster.local")"
+check_equal "a pod's name" "$pet0" "$(address "$(dashes "$pet0").$NS.pod.cluster.local")"
 
 check_output "a headless Service without ready pods: NXDOMAIN" NXDOMAIN header "pets.$NS.$ZONE"
 check_output "nor a pod's name in it" NXDOMAIN header "pet-0.pets.$NS.$ZONE"
 pets=$(printf '%s\n' "$pet0" "$pet1" | sort | paste -sd' ')
 check_equal "with publishNotReadyAddresses they are there" "$pets" "$(by_each "^$pets\$" addresses "pets-early.$NS.$ZONE")"
 kn exec pet-0 -- touch /tmp/ready
-check_equal "one is ready: one address" "$pet0" "$(eventually_output 10 . ask "pets.$NS.$ZONE")"
+check_equal "one is ready: one address" "$pet0" "$(eventually_output 10 . address "pets.$NS.$ZONE")"
 kn exec pet-1 -- touch /tmp/ready
 check_equal "then two" "$pets" "$(by_each "^$pets\$" addresses "pets.$NS.$ZONE")"
-check_equal "hostname.subdomain" "$pet1" "$(ask "pet-1.pets.$NS.$ZONE")"
+check_equal "hostname.subdomain" "$pet1" "$(address "pet-1.pets.$NS.$ZONE")"
 check_equal "SRV leads to the pods" "$(printf '0 50 5432 pet-%d.pets.%s.%s.\n' 0 "$NS" "$ZONE" 1 "$NS" "$ZONE")" "$(ask "_sql._tcp.pets.$NS.$ZONE" SRV | sort)"
-check_output "with their addresses" "pet-0.pets.$NS.$ZONE.[[:space:]]+30[[:space:]]+IN[[:space:]]+A[[:space:]]+$pet0" header "_sql._tcp.pets.$NS.$ZONE" SRV
+check_output "with their addresses" "pet-0.pets.$NS.$ZONE.[[:space:]]+30[[:space:]]+IN[[:space:]]+${ADDRESS_TYPE}[[:space:]]+$pet0" header "_sql._tcp.pets.$NS.$ZONE" SRV
 check_output "PTR of a pod behind headless Services" "^pet-0.pets.$NS.$ZONE.\$" ask -x "$pet0"
 check_output "a headless Service that selects nothing" NXDOMAIN header "nobody.$NS.$ZONE"
-check_equal "an ExternalName within the cluster" "web.$NS.$ZONE. $ip" "$(ask "alias.$NS.$ZONE" | tr '\n' ' ' | sed 's/ $//')"
+check_equal "an ExternalName within the cluster" "web.$NS.$ZONE. $ip" "$(address "alias.$NS.$ZONE" | tr '\n' ' ' | sed 's/ $//')"
 check_equal "an ExternalName elsewhere" www.example.com. "$(ask "outside.$NS.$ZONE")"
 check_output "names of the rest of the world do not exist without upstream servers" NXDOMAIN header www.example.com
 
@@ -120,7 +120,7 @@ app_ip=$(kn get pods -l app=web-app -o jsonpath='{.items[0].status.podIP}')
 check_output "resolv.conf names the server" "^nameserver $DNS_IP\$" app cat /etc/resolv.conf
 check_output "and the search path" "^search $NS.$ZONE $ZONE cluster.local\$" app cat /etc/resolv.conf
 check_output "a short name, from a pod" "$ip" app nslookup "web.$NS.$ZONE"
-check_output "an endpoint of a cluster IP by its address" "^$app_ip\$" by_each . ask "$(dashes "$app_ip").web-app.$NS.$ZONE"
+check_output "an endpoint of a cluster IP by its address" "^$app_ip\$" by_each . address "$(dashes "$app_ip").web-app.$NS.$ZONE"
 check_output "and back" "^$(dashes "$app_ip").web-app.$NS.$ZONE.\$" ask -x "$app_ip"
 for host in "${WORKERS[@]}"; do eventually 10 who "$host" "$(service_ip web-app)" >/dev/null; done # kube-proxy has its own pace
 check_output "a web page by a short name" '^web-app-' app wget -qO- http://web-app/cgi-bin/who
@@ -148,19 +148,19 @@ spec:
   containers:
   - name: dns
     image: skiff.local/dns:1
-    args: [--cluster-domain=other.test, "--upstream=10.96.7.7,$DNS_IP", --lameduck=0s, --pods=verified]
+    args: [--cluster-domain=other.test, "--upstream=${API_IP%1}7,$DNS_IP", --lameduck=0s, --pods=verified]
     readinessProbe: {httpGet: {path: /readyz, port: 9153}, periodSeconds: 1}
 YAML
 check "a second server is ready" kn wait pod/forwarder --for=condition=Ready --timeout=30s
 forwarder=$(kn get pod forwarder -o jsonpath='{.status.podIP}')
-other() { on worker-1 dig +short +tries=1 +timeout=8 "@$forwarder" "$@"; }
+other() { on worker-1 dig +short +tries=1 +timeout=8 "@$forwarder" "$@" "$ADDRESS_TYPE"; }
 check_equal "it asks the next upstream server when the first is silent" "$ip" "$(other "web.$NS.$ZONE")"
 check_equal "over TCP too" "$ip" "$(other +tcp "web.$NS.$ZONE")"
 check_output "what does not exist there does not exist here" NXDOMAIN on worker-1 dig "@$forwarder" "none.$NS.$ZONE"
 check_equal "a CNAME of its own leads to the other's address" "web.$NS.$ZONE. $ip" "$(other "alias.$NS.svc.other.test" | tr '\n' ' ' | sed 's/ $//')"
 check_equal "verified pods: one that exists" "$pet0" "$(other "$(dashes "$pet0").$NS.pod.other.test")"
 check_empty "and none that does not" other "10-244-0-250.$NS.pod.other.test"
-check_output "it remembers" '^coredns_cache_hits_total [1-9]' on worker-1 curl -s "http://$forwarder:9153/metrics"
+check_output "it remembers" '^coredns_cache_hits_total [1-9]' on worker-1 curl -s "http://$(bracketed "$forwarder"):9153/metrics"
 
 # Settings. The second server, whose role does not allow reading them, is the name server of a domain.
 trap 'k -n kube-system delete configmap dns --ignore-not-found >/dev/null; k delete ns "$NS" --wait=false >/dev/null 2>&1' EXIT
@@ -170,7 +170,7 @@ settings_events() { k -n kube-system events --for configmap/dns; }
 set_hosts() { k -n kube-system patch configmap dns -p "{\"data\": {\"hosts\": \"$1\"}}" >/dev/null; }
 check_equal "a fixed host" 192.0.2.20 "$(by_each '^192' ask nas.home.arpa)"
 check_equal "and its reverse name" nas.home.arpa. "$(ask -x 192.0.2.20)"
-check_equal "a server for a domain" "$ip" "$(ask "web.$NS.svc.other.test")"
+check_equal "a server for a domain" "$ip" "$(address "web.$NS.svc.other.test")"
 check_output "a rewritten name, from a pod" '^web-app-' app wget -qO- http://web-app.apps.test/cgi-bin/who
 comes_to "an event confirms the settings" 'Normal +Applied' settings_events
 set_hosts '192.0.2.21 nas.home.arpa'
@@ -191,7 +191,7 @@ ask_until() { # file: asks while it exists; prints the time of each question wit
     local asked
     while [ -e "$1" ]; do
         asked=${EPOCHREALTIME/[.,]/}
-        on worker-1 dig +short +tries=1 +timeout="$PATIENCE" "@$DNS_IP" "kubernetes.default.$ZONE" | grep -q '^10\.96\.0\.1$' ||
+        on worker-1 dig +short +tries=1 +timeout="$PATIENCE" "@$DNS_IP" "kubernetes.default.$ZONE" "$ADDRESS_TYPE" | grep -qxF "$API_IP" ||
             echo $((asked / 1000))
         sleep 0.05
     done

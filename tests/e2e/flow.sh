@@ -8,7 +8,7 @@ check_equal "two nodes are Ready" "True True" "$(k get nodes -o jsonpath='{range
 check "apply a Deployment and a Service" web web 3
 check "rollout status" kn rollout status deployment/web --timeout=60s
 check_output "get deployment" '^web +3/3 +3 +3 ' kn get deployment web
-check_output "get pods -o wide shows addresses and nodes" '1/1 +Running +0 +[0-9a-z]+ +10\.244\.[0-9]+\.[0-9]+ +worker-[12]' kn get pods -o wide
+check_output "get pods -o wide shows addresses and nodes" "1/1 +Running +0 +[0-9a-z]+ +${POD_PREFIX}[0-9a-f.:]+ +worker-[12]" kn get pods -o wide
 check_equal "pods are spread over both nodes" 2 "$(pods_path app=web '{range .items[*]}{.spec.nodeName}{"\n"}{end}' | sort -u | wc -l)"
 check_output "get rs" '^web-[a-z0-9]+ +3 +3 +3' kn get rs
 comes_to "describe pod shows the events" 'Scheduled.*Successfully assigned e2e-flow/web-' kn describe pods -l app=web
@@ -26,7 +26,7 @@ for host in "${WORKERS[@]}"; do
     comes_to "every pod answers on $host" '^3$' answers "$host" "$ip"
 done
 pod=$(pods_path app=web '{.items[0].metadata.name}')
-check_output "pods reach the Service" 'web-' on worker-1 sh -c "curl -sf --max-time $((3 * PATIENCE)) http://$ip/cgi-bin/who"
+check_output "pods reach the Service" 'web-' on worker-1 sh -c "curl -sf --max-time $((3 * PATIENCE)) http://$(bracketed "$ip")/cgi-bin/who"
 
 comes_to "logs" 'url:|response:' kn logs "$pod"
 kn run talker --image="$BUSYBOX" --restart=Never --command -- sh -c 'until [ -e /tmp/go ]; do sleep 0.2; done; for i in 1 2 3; do echo line-$i; sleep 1; done; echo done' >/dev/null

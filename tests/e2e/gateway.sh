@@ -120,7 +120,7 @@ check_output "a class is accepted" '^True Accepted ' eventually_output 20 True c
 check_empty "another controller's is left alone" kn get gatewayclass foreign -o jsonpath='{.status}'
 check_output "a request goes by its route" '^a GET / ' eventually_output 20 '^a ' get order.test /
 address() { k -n "${2:-$NS}" get gateway "$1" -o jsonpath='{.status.addresses[0].value}'; }
-check_output "a Gateway has an address" '^10[.]' eventually_output 10 . address gate
+check_output "a Gateway has an address" "^$SERVICE_PREFIX" eventually_output 10 . address gate
 check "which is its own" [ "$(address gate)" != "$SHARED" ]
 IP=$(address gate)
 POD_PORT=$(k -n ingress-nginx get service -o json | jq --arg ip "$IP" '.items[].spec | select(.clusterIP == $ip) | .ports[] | select(.port == 80) | .targetPort')
@@ -285,7 +285,7 @@ metadata: {name: asks, namespace: $OTHER}
 spec: {gatewayClassName: skiff, infrastructure: {parametersRef: {group: x.y, kind: Z, name: z}}, listeners: [{name: http, protocol: HTTP, port: 80}]}
 YAML
 route thief '[order.test]' "[{backendRefs: [{name: a, port: 80, namespace: $NS, filters: [{type: RequestHeaderModifier, requestHeaderModifier: {set: [{name: stolen, value: 'yes'}]}}]}]}]" "{name: theirs}" $OTHER
-check_output "another namespace's Gateway" '^10[.]' eventually_output 10 . address theirs $OTHER
+check_output "another namespace's Gateway" "^$SERVICE_PREFIX" eventually_output 10 . address theirs $OTHER
 check_output "has its own routes" '"stolen":"yes"' eventually_output 10 stolen on worker-1 curl -s --max-time 5 --resolve "order.test:80:$(address theirs $OTHER)" http://order.test/deep
 check_output "and takes no host over" '^b GET /deep ' get order.test /deep
 check_output "nor at the controllers' own address" '^b GET /deep ' on worker-1 curl -s --max-time $((5 * PATIENCE)) --resolve "order.test:80:$SHARED" http://order.test/deep
@@ -334,15 +334,15 @@ spec:
   - {name: two, protocol: HTTPS, port: 443, hostname: two.secure.test, tls: {certificateRefs: [{name: secure}]}}
 YAML
 }
-chosen '{value: 10.89.0.11}'
+chosen "{value: '${HOST_PREFIX}11'}"
 comes_to "an address outside of the range is not given" '^False AddressNotUsable' condition gateway chosen Programmed
-chosen '{value: 10.89.1.231}'
-comes_to "a free one is" '^10\.89\.1\.231$' kn get gateway chosen -o jsonpath='{.status.addresses[*].value}'
-by_one() { on worker-1 curl -s --max-time 10 --cacert "$work/crt" --resolve one.secure.test:443:10.89.1.231 -H "Host: $1" https://one.secure.test/; }
+chosen "{value: '${BALANCER_PREFIX}231'}"
+comes_to "a free one is" "^${BALANCER_PREFIX}231\$" kn get gateway chosen -o jsonpath='{.status.addresses[*].value}'
+by_one() { on worker-1 curl -s --max-time 10 --cacert "$work/crt" --resolve "one.secure.test:443:${BALANCER_PREFIX}231" -H "Host: $1" https://one.secure.test/; }
 comes_to "and answers" '^404 Not Found' by_one one.secure.test
 comes_to "but not by a connection that was made for another listener" '^421 Misdirected' by_one two.secure.test
 chosen '{type: IPAddress}'
-comes_to "without a value any address will do" '^10\.96\.' kn get gateway chosen -o jsonpath='{.status.addresses[*].value}'
+comes_to "without a value any address will do" "^$SERVICE_PREFIX" kn get gateway chosen -o jsonpath='{.status.addresses[*].value}'
 kn delete gateway chosen >/dev/null
 
 . tests/e2e/gateway/other-kinds.sh

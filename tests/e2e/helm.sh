@@ -84,7 +84,7 @@ spec:
     # busybox' wget does not live without a resolver.
     command: [sh, -c, 'printf "GET /index.html HTTP/1.0\r\n\r\n" | nc -w 5 "$SHOP_SERVICE_HOST" 80 | grep -x hello']
 END
-index() { on "$1" curl -sf --max-time 3 "http://$(service_ip shop)/index.html"; }
+index() { on "$1" curl -sf --max-time 3 "http://$(bracketed "$(service_ip shop)")/index.html"; }
 index_is() { [ "$(index worker-1)" = "$1" ] && [ "$(index worker-2)" = "$1" ]; } # the chart's test may run on either
 
 check_output "lint is content" '0 chart\(s\) failed' "$HELM" lint "$chart"

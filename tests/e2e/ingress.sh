@@ -62,7 +62,7 @@ check "the backends are ready" kn wait deployment --all --for=condition=Availabl
 await_each '^b ' get paths.test /foo
 await_each '^c ' get paths.test /end
 await_each '^d ' get fallback.test /other
-check_output "a request goes by host and path" '^a / host=paths.test for=[0-9.]+ proto=http' by_each '^a ' get paths.test /
+check_output "a request goes by host and path" '^a / host=paths.test for=[0-9a-f.:]+ proto=http' by_each '^a ' get paths.test /
 check_output "prefix" '^b /foo ' get paths.test /foo
 check_output "prefix with a slash" '^b /foo/x ' get paths.test /foo/x
 check_output "whole elements only" '^a /foobar ' get paths.test /foobar
@@ -145,7 +145,7 @@ spec:
   - {host: "*.many.test", http: {paths: [$(path / Prefix b)]}}
   - {host: lost.test, http: {paths: [$(path / Prefix c)]}}
 YAML
-shown() { on worker-1 sh -c "openssl s_client -connect ${AT:-$IP:443} -servername $1 </dev/null 2>/dev/null | openssl x509 -noout -subject"; }
+shown() { on worker-1 sh -c "openssl s_client -connect ${AT:-$(bracketed "$IP"):443} -servername $1 </dev/null 2>/dev/null | openssl x509 -noout -subject"; }
 POD_PORT=8443 await_each 'CN ?= ?one$' shown one.test
 POD_PORT=8443 await_each 'CN ?= ?wild$' shown x.many.test
 await_each 308 status one.test /
@@ -158,7 +158,7 @@ check_output "HTTPS, by a certificate that a client trusts" '^a / host=one.test 
 check_equal "with HTTP/2" 2 "$(get_tls one.test / -o /dev/null -w '%{http_version}')"
 check_equal "a host with TLS is redirected to it" '308 https://one.test/x' "$(get one.test /x -o /dev/null -w '%{http_code} %{redirect_url}')"
 certificate one DNS:one.test,DNS:again.test
-check_output "a renewed certificate is used at once" 'again.test' eventually_output 5 again.test on worker-1 sh -c "openssl s_client -connect $IP:443 -servername one.test </dev/null 2>/dev/null | openssl x509 -noout -ext subjectAltName"
+check_output "a renewed certificate is used at once" 'again.test' eventually_output 5 again.test on worker-1 sh -c "openssl s_client -connect $(bracketed "$IP"):443 -servername one.test </dev/null 2>/dev/null | openssl x509 -noout -ext subjectAltName"
 rm -rf "$work"
 
 # TLS that an application ends itself.
@@ -202,7 +202,7 @@ YAML
 kn wait pod/inner --for=condition=Ready --timeout=60s >/dev/null
 passed() { on worker-1 curl -s --max-time $((5 * PATIENCE)) --cacert "$work/inner.crt" --resolve "pass.test:443:$IP" "https://pass.test$1"; }
 check_output "ssl-passthrough: the application's own certificate" '^inner GET /x' eventually_output 15 inner passed /x
-check_output "others are served as before" '^a / host=one.test .*for=10[.0-9]+ proto=https' get_tls one.test /
+check_output "others are served as before" '^a / host=one.test .*for=(10|fd00)[0-9a-f.:]+ proto=https' get_tls one.test /
 check_equal "with HTTP/2" 2 "$(get_tls one.test / -o /dev/null -w '%{http_version}')"
 await_each 308 status pass.test /x
 check_equal "its port 80 leads there" '308 https://pass.test/x' "$(get pass.test /x -o /dev/null -w '%{http_code} %{redirect_url}')"
@@ -243,7 +243,7 @@ check "a Service without endpoints: 503" eventually 15 bash -c "[ \"\$(deploy/ho
 
 # The demo, under 500 requests a second: a rolling update, then a controller that is restarted and an Ingress that comes and goes.
 load() { # seconds, file
-    on worker-1 timeout $((60 * PATIENCE)) h2load --h1 -n $(($1 * 500)) -c 20 --rps 25 -t 1 --connect-to="$IP:80" http://my-nest-app.local/ >"$2" 2>&1
+    on worker-1 timeout $((60 * PATIENCE)) h2load --h1 -n $(($1 * 500)) -c 20 --rps 25 -t 1 --connect-to="$(bracketed "$IP"):80" http://my-nest-app.local/ >"$2" 2>&1
 }
 failures() { awk '/^requests:/ {print ($2 > 0 ? $10 + $12 + $14 : "none")} /^status codes:/ {split($0, f, /[ ,]+/); print f[7] + f[9]}' "$1" | tr '\n' ' '; }
 log=$(mktemp)

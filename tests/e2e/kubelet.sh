@@ -47,7 +47,7 @@ check_output "secretKeyRef" '^PASSWORD=hunter2$' echo "$environment"
 check_output "\$(VAR) expansion" "^EXPANDED=node=$node\$" echo "$environment"
 check_output "resourceFieldRef" '^LIMIT=33554432$' echo "$environment"
 check_output "envFrom with a prefix" '^C_color=red$' echo "$environment"
-check_output "service environment" '^KUBERNETES_SERVICE_HOST=10.96.0.1$' echo "$environment"
+check_output "service environment" "^KUBERNETES_SERVICE_HOST=$API_IP\$" echo "$environment"
 see() { on "$node" sh -c "cat /proc/$pid/root$1"; }
 check_output "configMap volume" '^content$' see /c/file.txt
 check_output "secret volume" '^hunter2$' see /s/password

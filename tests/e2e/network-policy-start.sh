@@ -27,11 +27,11 @@ flows_of() { on worker-1 conntrack -L -s "$1" 2>/dev/null; }
 pod server worker-2 server 'echo started'
 comes_to "the server runs" '^started$' kn logs server
 kn wait pod/server --for=condition=Ready --timeout=20s >/dev/null # its log can be read before its status is written
-SERVER=$(field server podIP)
+SERVER=$(bracketed "$(field server podIP)")
 eventually 10 on worker-1 curl -sf --max-time 2 "http://$SERVER:8080/"
 
-server_routes() { on worker-2 nsenter -n -t "$(container_pid worker-2 "$(field server 'containerStatuses[0].containerID' | cut -d/ -f3)")" ip route; }
-check_output "the kubelet's CNI configuration leaves room for a tunnel" '^default .* mtu 1450' server_routes
+server_routes() { on worker-2 nsenter -n -t "$(container_pid worker-2 "$(field server 'containerStatuses[0].containerID' | cut -d/ -f3)")" ip route show table all; }
+check_output "the kubelet's CNI configuration leaves room for a tunnel" "^default .* mtu $([ "$ADDRESS_TYPE" = A ] && echo 1450 || echo 1430)" server_routes
 
 signal_proxy STOP
 open_client free open
@@ -47,7 +47,7 @@ comes_to "with the cluster's first policy it waits, and an event says why" 'wait
 comes_to "its container has not started" '^ContainerCreating$' field first 'containerStatuses[0].state.waiting.reason'
 signal_proxy KILL
 comes_to "after kube-proxy has restarted, the pod's first packet is dropped" '^blocked$' kn logs first
-check_fails "and nothing gets in" 'Timeout|timed out' on worker-2 curl -sS --connect-timeout 1 "http://$(field first podIP):8080/"
+check_fails "and nothing gets in" 'Timeout|timed out' on worker-2 curl -sS --connect-timeout 1 "http://$(bracketed "$(field first podIP)"):8080/"
 
 for i in 1 2 3; do client "shut-$i" shut; done
 open_client open open
@@ -60,7 +60,7 @@ signal_proxy STOP
 kn delete pod open >/dev/null
 lease=/var/lib/cni/networks/skiff
 eventually 20 on worker-1 test ! -e "$lease/$address"
-on worker-1 sh -c "printf ${address%.*}.$((${address##*.} - 1)) >$lease/last_reserved_ip.0"
+on worker-1 sh -c "printf $(python3 -c "import ipaddress; print(ipaddress.ip_address('$address') - 1)") >$lease/last_reserved_ip.0"
 client heir shut
 comes_to "a pod that gets its address waits too" 'wait until NetworkPolicies apply' held_back heir
 check_equal "the address is the same" "$address" "$(eventually_output 20 . field heir podIP)"

@@ -149,7 +149,7 @@ def check(request, context):
 server = grpc.server(futures.ThreadPoolExecutor(max_workers=2))
 server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler("grpc.health.v1.Health", {
     "Check": grpc.unary_unary_rpc_method_handler(check, request_deserializer=lambda b: b, response_serializer=lambda b: b)}),))
-server.add_insecure_port("0.0.0.0:" + sys.argv[1])
+server.add_insecure_port("[::]:" + sys.argv[1])
 server.start()
 time.sleep(100000)
 PY
@@ -214,7 +214,7 @@ check_output "the host's /etc/hosts with the aliases" '^123\.45\.67\.91	alias$' 
 check_output "and a first line of its own" '^# Kubernetes-managed hosts file \(host network\)\.$' in_pod host-network 'head -n 1 /etc/hosts'
 check_output "ClusterFirst is the host's DNS there" "^$(on "$(field host-network '{.spec.nodeName}')" sed -n 's/^nameserver //p' /etc/resolv.conf | head -n 1)\$" in_pod host-network "sed -n 's/^nameserver //p' /etc/resolv.conf"
 check "ClusterFirstWithHostNet" ready host-network-dns
-check_output "is the cluster's" '^10\.96\.0\.10$' in_pod host-network-dns "sed -n 's/^nameserver //p' /etc/resolv.conf"
+check_output "is the cluster's" "^$DNS_IP\$" in_pod host-network-dns "sed -n 's/^nameserver //p' /etc/resolv.conf"
 check "hostPID, hostIPC" ready host-pid
 node=$(field host-pid '{.spec.nodeName}')
 check_equal "are the host's namespaces" "$(on "$node" sh -c 'echo $(readlink /proc/1/ns/pid /proc/1/ns/ipc)')" "$(in_pod host-pid 'echo $(readlink /proc/self/ns/pid) $(readlink /proc/self/ns/ipc)')"
@@ -223,7 +223,7 @@ check_output "its first process is the sandbox's" '/pause' in_pod shared-pid 'tr
 check "dnsPolicy None" ready dns-none
 check_equal "has what dnsConfig says" "search resolv.conf.local nameserver 1.1.1.1 options ndots:2 edns0" "$(in_pod dns-none 'echo $(cat /etc/resolv.conf)')"
 check "dnsConfig beside ClusterFirst" ready dns-more
-check_output "adds a domain and replaces an option" "search $NS.svc.cluster.local svc.cluster.local cluster.local .*more.local nameserver 10.96.0.10 options ndots:3" in_pod dns-more 'echo $(cat /etc/resolv.conf)'
+check_output "adds a domain and replaces an option" "search $NS.svc.cluster.local svc.cluster.local cluster.local .*more.local nameserver $DNS_IP options ndots:3" in_pod dns-more 'echo $(cat /etc/resolv.conf)'
 check "dnsPolicy Default" ready dns-default
 check_output "is the host's" "^$(on "$(field dns-default '{.spec.nodeName}')" sed -n 's/^nameserver //p' /etc/resolv.conf | head -n 1)\$" in_pod dns-default "sed -n 's/^nameserver //p' /etc/resolv.conf"
 check "the downward API" ready downward

@@ -33,7 +33,7 @@ cat >"$work/registry.yml" <<YAML
 version: 0.1
 log: {level: error, accesslog: {disabled: true}}
 storage: {filesystem: {rootdirectory: $work/data}}
-http: {addr: "0.0.0.0:5000", secret: x, tls: {certificate: $work/tls.crt, key: $work/tls.key}}
+http: {addr: ":5000", secret: x, tls: {certificate: $work/tls.crt, key: $work/tls.key}}
 auth: {htpasswd: {realm: skiff, path: $work/htpasswd}}
 YAML
 on cp-1 docker-registry serve "$work/registry.yml" >"$work/registry.log" 2>&1 &

@@ -12,7 +12,7 @@ node_port() { kn get service "$1" -o 'jsonpath={.spec.ports[0].nodePort}'; }
 kn run echo --image="$DEMO_IMAGE" --overrides='{"spec": {"nodeName": "worker-2", "terminationGracePeriodSeconds": 1}}' --command -- node -e '
     require("http").createServer((request, response) => response.end("from the pod")).listen(80);
     require("net").createServer({allowHalfOpen: true}, socket => socket.on("error", () => {}).pipe(socket)).listen(7);
-    const udp = require("dgram").createSocket("udp4", (text, from) => udp.send(text, from.port, from.address)).bind(7);' >/dev/null
+    const udp = require("dgram").createSocket("udp6", (text, from) => udp.send(text, from.port, from.address)).bind(7);' >/dev/null
 service local 'type: NodePort, externalTrafficPolicy: Local' '{port: 80}'
 service first 'type: LoadBalancer' '{name: web, port: 18080, targetPort: 80}, {name: tcp, port: 18007, targetPort: 7},
     {name: udp, port: 18007, targetPort: 7, protocol: UDP}, {name: api, port: 6443, targetPort: 80}'

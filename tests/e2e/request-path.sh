@@ -19,7 +19,7 @@ verdict() { flow -o json "$@" | jq -r '.cause // "\(.state) \([.hops[] | select(
 # The backend's name, or the status; 000 if there is no response.
 CURL=(curl -s --path-as-is --connect-timeout 2 --max-time $((5 * PATIENCE)) -w ' %{http_code}')
 answer() { { on worker-1 "${CURL[@]}" "$@" || true; } | tr '\n' ' ' | sed -E 's/^([ab]) 200$/\1/; s/.* ([0-9]{3})$/\1/'; }
-via_ingress() { answer --connect-to "::$CONTROLLER:80" "$1"; }
+via_ingress() { answer --connect-to "::$(bracketed "$CONTROLLER"):80" "$1"; }
 from_client() { kn exec client -- timeout 3 wget -qO- "$1" 2>/dev/null || echo 000; }
 both() { echo "$(verdict "${@:2}") / $("$1" "$2")"; }
 # agrees WHAT VERDICT ANSWER CLIENT URL [FLAG...]
@@ -115,7 +115,7 @@ agrees "a name that does not exist" no-service 000 from_client "http://c.$NS/"
 agrees "a port that the Service lacks" no-service-port 000 from_client http://a:8080/
 agrees "a headless Service takes the pod's port" 'ok headless' a from_client http://headless:8080/
 agrees "and not its own" target-port 000 from_client http://headless/
-agrees "a cluster IP" 'ok a' a answer "http://$(service_ip a)/"
+agrees "a cluster IP" 'ok a' a answer "http://$(bracketed "$(service_ip a)")/"
 node_port=$(kn get service local -o jsonpath='{.spec.ports[0].nodePort}')
 own=$(pods_path app=a '{.items[0].spec.nodeName}')
 other=$(printf '%s\n' "${WORKERS[@]}" | grep -vx "$own")

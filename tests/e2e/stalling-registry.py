@@ -1,5 +1,6 @@
 """stalling-registry.py PORT FILE: a registry without images that answers only once FILE exists. It prints what it is asked for."""
 import os
+import socket
 import sys
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -15,4 +16,6 @@ class Handler(BaseHTTPRequestHandler):
         self.send_error(404)
 
 
+if socket.has_dualstack_ipv6():
+    ThreadingHTTPServer.address_family = socket.AF_INET6
 ThreadingHTTPServer(("", int(sys.argv[1])), Handler).serve_forever()

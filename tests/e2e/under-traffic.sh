@@ -88,7 +88,7 @@ for name in kept new http; do check "none of it failed: $name" unharmed $name; d
 
 # A DNS pod.
 pod=$(fresh kube-system k8s-app=kube-dns)
-start dns dns 10.96.0.10 53 4 20
+start dns dns "$DNS_IP" 53 4 20
 count=$(k -n kube-system get pod "$pod" -o jsonpath='{.status.containerStatuses[0].restartCount}')
 check "a DNS server is killed" kill_container kube-system "$pod"
 check "it is back" eventually 120 restarted kube-system "$pod" "$count"
@@ -128,7 +128,7 @@ macs=$(mac_addresses)
 start kept kept "$LINES_IP" 80 16 50
 check "worker-2 is killed" deploy/host-stop --power-off worker-2
 # Connection tracking sends a source port to the endpoint that it had before, and busy clients reuse their ports within seconds.
-connects_from() { [ "$(on worker-1 curl -s -o /dev/null -w '%{num_connects}' --local-port "$1" --max-time "$PATIENCE" "http://$LINES_IP/")" = 1 ]; }
+connects_from() { [ "$(on worker-1 curl -s -o /dev/null -w '%{num_connects}' --local-port "$1" --max-time "$PATIENCE" "http://$(bracketed "$LINES_IP")/")" = 1 ]; }
 unanswered=()
 for port in {20000..20063}; do
     connects_from "$port" || unanswered+=("$port")

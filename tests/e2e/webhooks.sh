@@ -38,11 +38,11 @@ metadata: {name: nobody}
 spec: {selector: {app: nobody}, ports: [{port: 443}]}
 YAML
 check "the server is there" kn wait pod/hooks --for=condition=Ready --timeout=30s
-IP=$(service_ip hooks)
-reachable() { on cp-1 curl -sf --max-time 2 "http://$IP/calls/x" && on cp-2 curl -sf --max-time 2 "http://$IP/calls/x" && on cp-3 curl -sf --max-time 2 "http://$IP/calls/x"; }
+HOOKS=$(bracketed "$(service_ip hooks)")
+reachable() { on cp-1 curl -sf --max-time 2 "http://$HOOKS/calls/x" && on cp-2 curl -sf --max-time 2 "http://$HOOKS/calls/x" && on cp-3 curl -sf --max-time 2 "http://$HOOKS/calls/x"; }
 check "from the API servers, too" eventually 10 reachable
-calls() { on cp-1 curl -s "http://$IP/calls/$1"; }
-last() { on cp-1 curl -s "http://$IP/last/$1" | jq -r "$2"; }
+calls() { on cp-1 curl -s "http://$HOOKS/calls/$1"; }
+last() { on cp-1 curl -s "http://$HOOKS/last/$1" | jq -r "$2"; }
 
 PKI=/etc/kubernetes/pki
 # heard PATH: all API servers know what was written there, for a list is answered when the cache has caught up with the store.
@@ -148,7 +148,7 @@ hook Validating error configmaps CREATE 'failurePolicy: Ignore'
 check_output "a failure may be ignored" 'configmap/ignored created' config ignored
 unhook
 SERVICE=nobody hook Validating allow configmaps CREATE
-check_output "nobody behind the Service" "$failed"'failed to call webhook: Post .*: dial tcp 10[0-9.]*:443: connect: connection refused' config refused
+check_output "nobody behind the Service" "$failed"'failed to call webhook: Post .*: dial tcp (10[0-9.]*|.fd00[0-9a-f:]*.):443: connect: connection refused' config refused
 unhook
 SERVICE=missing hook Validating allow configmaps CREATE
 check_output "no Service" "$failed"'failed to call webhook: Post .*: service "missing" not found' config refused

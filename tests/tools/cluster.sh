@@ -9,6 +9,16 @@ CONTROL_PLANES=(cp-1 cp-2 cp-3)
 WORKERS=(worker-1 worker-2)
 CONTROL_PLANE_COMPONENTS=(etcd-lite apiserver scheduler controller-manager)
 KUBECTL_VERSIONS=(1.27 1.31 1.33 1.35) # those that the suites about kubectl try
+# How the addresses of each range begin, and the record types for that family and the other.
+if [ -e build/cluster/ipv6-only ]; then
+    HOST_PREFIX=fd00:89:: POD_PREFIX=fd00:10:244: SERVICE_PREFIX=fd00:10:96:: BALANCER_PREFIX=fd00:89:1::
+    API_IP=fd00:10:96::1 DNS_IP=fd00:10:96::a ADDRESS_TYPE=AAAA OTHER_TYPE=A
+else
+    HOST_PREFIX=10.89.0. POD_PREFIX=10.244. SERVICE_PREFIX=10.96. BALANCER_PREFIX=10.89.1.
+    API_IP=10.96.0.1 DNS_IP=10.96.0.10 ADDRESS_TYPE=A OTHER_TYPE=AAAA
+fi
+# An IPv6 address gets the brackets that it needs in a URL or before a port.
+bracketed() { if [[ $1 == *:*:* && $1 != \[* ]]; then echo "[$1]"; else echo "$1"; fi; }
 
 on() { # host, command...
     local pid program
@@ -118,5 +128,5 @@ service_ip() { kn get svc "$1" -o jsonpath='{.spec.clusterIP}'; }
 # The pod that answered at an address.
 who() {
     local answer
-    answer=$(on "$1" curl -sf --connect-timeout "$PATIENCE" --max-time $((5 * PATIENCE)) "http://$2/cgi-bin/who") && echo "${answer%%$'\n'*}"
+    answer=$(on "$1" curl -sf --connect-timeout "$PATIENCE" --max-time $((5 * PATIENCE)) "http://$(bracketed "$2")/cgi-bin/who") && echo "${answer%%$'\n'*}"
 }

@@ -99,7 +99,7 @@ check("a job has a selector of its own", job.spec.selector.match_labels["batch.k
 dyn = dynamic.DynamicClient(client.ApiClient())
 services = dyn.resources.get(api_version="v1", kind="Service")
 s = services.create(namespace=NS, body={"metadata": {"name": "python-s"}, "spec": {"selector": {"a": "b"}, "ports": [{"port": 80}]}})
-check("the dynamic client creates a service", s.spec.clusterIP.startswith("10.96."), s.spec.clusterIP)
+check("the dynamic client creates a service", s.spec.clusterIP.startswith(("10.96.", "fd00:10:96:")), s.spec.clusterIP)
 check("and finds it", services.get(name="python-s", namespace=NS).spec.ports[0].targetPort == 80)
 services.delete(name="python-s", namespace=NS)
 # Debian 12's release of the client sends such a body only as text; that of Debian 13 makes JSON of whatever it gets.

@@ -36,7 +36,7 @@ for site in plain forced rewritten moved mutual route; do
     comes_to "$site: the site redirects to HTTPS" "^308 https://$site.acme.test/" leads $site.acme.test /
     comes_to "$site: its challenge is served while the Secret is missing" "^c GET $challenge .*\"host\":\"$site.acme.test\"" get $site.acme.test $challenge
 done
-acme=$(eventually_output 20 '^10[.]' address acme)
+acme=$(eventually_output 20 "^$SERVICE_PREFIX" address acme)
 IP=$acme comes_to "also at the Gateway's own address" "^c GET $challenge " get route.acme.test $challenge
 for serial in 1 2; do
     issue_certificate $serial

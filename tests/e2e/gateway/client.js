@@ -24,9 +24,9 @@ function expectEcho(stream) {
 }
 
 if (protocol === 'udp') {
-  require('dgram').createSocket('udp4').on('message', finish).send('ping', Number(port), host);
+  require('dgram').createSocket(host.includes(':') ? 'udp6' : 'udp4').on('message', finish).send('ping', Number(port), host);
 } else if (protocol === 'grpc') {
-  const session = require('http2').connect(`http://${host}:${port}`);
+  const session = require('http2').connect(`http://${host.includes(':') ? `[${host}]` : host}:${port}`);
   const call = session.request({ ':method': 'POST', ':authority': servername, ':path': path, 'content-type': 'application/grpc' });
   call.on('response', (headers) => headers[':status'] === 200 || finish(`status ${headers[':status']}`));
   expectEcho(call);

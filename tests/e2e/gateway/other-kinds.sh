@@ -51,7 +51,7 @@ spec: {selector: {run: multi}, ports: [{name: udp, port: 7000, targetPort: 7001,
       {matches: [{method: {service: shop.Cart}}], $(multi 8080)}, {matches: [{method: {service: shop.Cart, method: Pay}}], $(multi 8443)}]"
 } >"$work/more.yaml"
 check "routes of all kinds are created" eventually 10 kn apply -f "$work/more.yaml"
-more=$(eventually_output 20 '^10[.]' address more)
+more=$(eventually_output 20 "^$SERVICE_PREFIX" address more)
 
 comes_to "TCP, where the server speaks first" '^multi tcp echo=true' client tcp "$more" 7000
 comes_to "UDP on the same port number" '^multi udp ping' client udp "$more" 7000
@@ -99,7 +99,7 @@ aliases() {
         -o jsonpath='{range .items[*]}{.metadata.name} {.metadata.annotations.note}{end}'
 }
 comes_to "infrastructure labels reach the Gateway's namespace" '^more-skiff one$' aliases
-comes_to "on a Service that leads to the Gateway" "^$more\$" on worker-1 dig +short @10.96.0.10 "more-skiff.$NS.svc.cluster.local"
+comes_to "on a Service that leads to the Gateway" "^$more\$" on worker-1 dig +short "@$DNS_IP" "more-skiff.$NS.svc.cluster.local" "$ADDRESS_TYPE"
 . tests/e2e/gateway/service-rights.sh
 kn patch gateway more --type=merge -p '{"spec": {"infrastructure": {"annotations": {"note": "two"}}}}' >/dev/null
 comes_to "and follows it" '^more-skiff two$' aliases

@@ -10,7 +10,7 @@ const respond = (request, response) => {
   response.write(`${name} http/${request.httpVersion} ${request.url} sni=${request.socket.servername}\n`);
   request.pipe(response);
 };
-const udp = require('dgram').createSocket('udp4');
+const udp = require('dgram').createSocket('udp6');
 udp.on('message', (text, from) => udp.send(`${name} udp ${text}`, from.port, from.address)).bind(7001);
 require('net').createServer({ allowHalfOpen: true }, greetAndEcho('tcp')).listen(7000);
 require('tls').createServer({ cert, key }, greetAndEcho('tls')).listen(7443);

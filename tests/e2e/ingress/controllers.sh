@@ -5,7 +5,7 @@ CONTROLLERS=$(k -n ingress-nginx get pods -l app.kubernetes.io/component=control
 # await_each REGEX COMMAND...: until each controller answers so at its POD_PORT. COMMAND connects to $AT where that is set.
 await_each() {
     local pod
-    for pod in $CONTROLLERS; do AT=$pod:${POD_PORT:-8080} eventually_output 10 "$@" >/dev/null; done
+    for pod in $CONTROLLERS; do AT=$(bracketed "$pod"):${POD_PORT:-8080} eventually_output 10 "$@" >/dev/null; done
 }
 # by_each REGEX COMMAND...: the same, then prints the answer through the Service.
 by_each() {

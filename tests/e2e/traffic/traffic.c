@@ -9,6 +9,7 @@
  *   requests=N failures=N span_ms=N     from the first failure's start to the last one's end */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netdb.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -24,7 +25,7 @@
 #define ANSWER_S  10 /* on a connection that stands: its server may wait for a processor */
 
 static const char *kind, *host = "";
-static struct sockaddr_in address;
+static struct addrinfo *address;
 static int interval_ms;
 static volatile bool stopping;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -58,12 +59,12 @@ static void done(long start, const char *server, const char *what)
 
 static int open_socket(int type)
 {
-    int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
+    int fd = socket(address->ai_family, type | SOCK_CLOEXEC, 0);
     struct timeval limit = {.tv_sec = TIMEOUT_S};
     struct timeval answer_limit = {.tv_sec = type == SOCK_STREAM ? ANSWER_S : TIMEOUT_S};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &answer_limit, sizeof(answer_limit));
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
-    if (connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
+    if (connect(fd, address->ai_addr, address->ai_addrlen) == 0)
         return fd;
     int saved = errno;
     close(fd);
@@ -95,10 +96,12 @@ static bool ask(int fd, char *server, size_t size)
 {
     char text[512];
     if (!strcmp(kind, "dns")) {
-        static const unsigned char query[] =
+        unsigned char query[] =
             "\x12\x34\x01\x00\x00\x01\x00\x00\x00\x00\x00\x00\x0akubernetes\x07"
             "default\x03svc\x07"
             "cluster\x05local\x00\x00\x01\x00\x01";
+        if (address->ai_family == AF_INET6)
+            query[sizeof(query) - 4] = 28; /* AAAA */
         ssize_t got = send(fd, query, sizeof(query) - 1, MSG_NOSIGNAL) < 0
                           ? -1
                           : recv(fd, text, sizeof(text), 0);
@@ -159,9 +162,7 @@ int main(int argc, char **argv)
     if (argc < 6)
         return 2;
     kind = argv[1];
-    address =
-        (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons((uint16_t)atoi(argv[3]))};
-    if (inet_pton(AF_INET, argv[2], &address.sin_addr) != 1)
+    if (getaddrinfo(argv[2], argv[3], &(struct addrinfo){.ai_flags = AI_NUMERICHOST}, &address))
         return 2;
     int count = atoi(argv[4]), signal_number;
     interval_ms = atoi(argv[5]);
