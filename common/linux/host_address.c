@@ -1,3 +1,6 @@
+/* Finds the addresses by which other machines can reach this one, for IPv4 and IPv6. The addresses
+ * come from getifaddrs(), and the default route from the tables in /proc/net. Loopback and
+ * link-local addresses are never chosen. */
 #include "common/linux/host_address.h"
 #include <errno.h>
 #include <ifaddrs.h>
