@@ -8,6 +8,7 @@
 #include "common/component/component_server.h"
 #include "common/program/component.h"
 #include "common/client/kube_client.h"
+#include "common/base/address.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -147,7 +148,7 @@ static bool serve_health(struct proxy *p, struct error **err)
         return true;
     if (!read_address("healthz-bind-address", healthz_address, 10256, &host, &port, err))
         return false;
-    cleanup_free char *address = mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+    cleanup_free char *address = address_join(host, port);
     return healthz_serve(address, proxy_check_health, p, err);
 }
 

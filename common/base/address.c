@@ -1,6 +1,7 @@
 #include "common/base/address.h"
 #include <stdlib.h>
 #include <string.h>
+#include "common/base/mem.h"
 
 static bool parse(const char *text, struct address *a)
 {
@@ -83,4 +84,9 @@ bool address_within(const struct address *a, const struct address *start, uint8_
     struct address first = *a;
     cut(&first, prefix);
     return address_equal(&first, start);
+}
+
+char *address_join(const char *host, int port)
+{
+    return mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
 }

@@ -18,6 +18,8 @@ static inline size_t address_size(const struct address *a)
 bool address_parse(const char *text, struct address *a);
 /* Canonical (RFC 5952). Returns out. */
 const char *address_text(const struct address *a, char out[ADDRESS_TEXT_MAX]);
+/* "host:port", with brackets around an IPv6 address. The caller frees it. */
+char *address_join(const char *host, int port);
 /* In both, an IPv4-mapped IPv6 address becomes the IPv4 address. */
 struct address address_from_bytes(uint8_t family, const void *bytes);
 struct address address_of_socket(const struct sockaddr_storage *socket_address);

@@ -12,6 +12,7 @@
 #include "common/component/component_server.h"
 #include "common/http/httpd.h"
 #include "common/http/microhttpd_listener.h"
+#include "common/base/address.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/tls/self_signed.h"
@@ -234,7 +235,7 @@ static bool load_credentials(struct component_server *s, const struct component_
 static int listen_at(const char *bind_address, int port, struct error **err)
 {
     const char *host = bind_address && *bind_address ? bind_address : "0.0.0.0";
-    cleanup_free char *address = mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+    cleanup_free char *address = address_join(host, port);
     int fd = httpd_listen_dual_stack(address, &(int){0}, err);
     if (fd < 0)
         error_wrap(err, "serving on %s", address);

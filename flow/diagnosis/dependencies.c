@@ -66,7 +66,8 @@ static bool explain_dns_policy(const struct need *need)
 
 static cJSON *trace_need(const struct need *need, const char *host, int port)
 {
-    cleanup_free char *url = mem_printf("tcp://%s:%d", host, port ? port : 1);
+    cleanup_free char *address = address_join(host, port ? port : 1);
+    cleanup_free char *url = mem_printf("tcp://%s", address);
     return trace_url(need->container->inquiry, namespace_of(need->container->pod), url,
                      name_of(need->container->pod));
 }
@@ -225,7 +226,7 @@ static bool is_unused_setting(const struct container *container, const cJSON *ta
 static bool explain_need(const struct need *need)
 {
     const struct container *container = need->container;
-    if (one_of(need->host, "localhost,127.0.0.1"))
+    if (one_of(need->host, "localhost,127.0.0.1,::1"))
         return explain_localhost(need);
     if (explain_name(need))
         return true;
@@ -295,9 +296,8 @@ bool explain_dependency(const struct container *container, cJSON *finding, const
                             json_bool(target, "fails", false),
                             NULL};
         cleanup_buf struct buf sentence = {0};
-        buf_printf(&sentence, "It connects to %s", need.host);
-        if (need.port)
-            buf_printf(&sentence, ":%d", need.port);
+        cleanup_free char *address = address_join(need.host, need.port);
+        buf_printf(&sentence, "It connects to %s", need.port ? address : need.host);
         if (json_str(target, "source"))
             buf_printf(&sentence, " (from %s)", json_str(target, "source"));
         buf_addc(&sentence, '.');

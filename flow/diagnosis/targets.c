@@ -3,6 +3,7 @@
  * kept, never a URL's credentials. A match may be no address at all, which does no harm: it is
  * reported only if its path through the cluster is broken. */
 #include "flow/diagnosis/targets.h"
+#include "common/base/address.h"
 
 enum { TARGETS_MAX = 12 };
 #define HOST "([a-z0-9](?:[\\w.-]{0,250}[a-z0-9])?)"
@@ -13,17 +14,19 @@ enum { TARGETS_MAX = 12 };
 static const char *const address_patterns[] = {
     "://(?:[^\\s/]{1,200}@)?+(?>" HOST ")(?::(\\d{1,5}))?(?![$({@-]|:\\D)",
     "(?<![\\w/.:$-])(?=[a-z]|\\d+\\.\\d+\\.\\d+\\.)" HOST
-    "(?::| port )(\\d{2,5})(?![\\w@]|[:.]\\d)",
+    "(?::| port )(\\d{2,5})(?![\\w@]|[:.]\\d|:[\\da-f]{0,4}:)",
     "\\b(?:nc|nslookup|getent hosts)(?: -w ?\\d+| -[a-z]+)* (?>" HOST
     ")(?![$.-])(?: (\\d{1,5})\\b(?!\\.))?",
     "(?:bad address|ENOTFOUND|EAI_AGAIN|: lookup|resolve host:|can't resolve|server can't find|host name|UnknownHostException:|in upstream|remote host) [('\"]?" HOST
     "(?::(\\d{1,5}))?",
+    "(?:://|(?=\\[[\\da-f:]{3,39}\\]:\\d))\\[([\\da-f:]{3,39})\\](?::(\\d{1,5}))?",
 };
 
 static void add_target(cJSON *targets, const char *host, long port, const char *source)
 {
     cJSON *target;
-    if (port < 0 || port > UINT16_MAX ||
+    struct address address;
+    if (port < 0 || port > UINT16_MAX || (strchr(host, ':') && !address_parse(host, &address)) ||
         pattern_occurs(host, "^0\\.0\\.0\\.0$|^\\d+$|\\.(go|js|py|java|rb|c|conf)$"))
         return;
     cJSON_ArrayForEach (target, targets)
@@ -124,9 +127,11 @@ cJSON *targets_of(const struct container *container, const char *log, int least_
     cJSON_ArrayForEach (item, lines)
         if (cJSON_GetArraySize(lines) >= least_errors)
             buf_printf(&failures, "%s\n", match_group(item, 0));
-    cJSON_ArrayForEach (item, observed)
-        buf_printf(&failures, "tcp://%s:%d\n", json_str(item, "host"),
-                   (int)json_int(item, "port", 0));
+    cJSON_ArrayForEach (item, observed) {
+        cleanup_free char *address =
+            address_join(json_str(item, "host"), (int)json_int(item, "port", 0));
+        buf_printf(&failures, "tcp://%s\n", address);
+    }
     add_environment(found, container);
     add_addresses(found, command, "its command");
     cleanup_free char *probe = container_command(

@@ -168,8 +168,7 @@ static const cJSON *endpoint_of(const cJSON *pod, const struct strmap *endpoints
 
 static void show_endpoint(cJSON *hop, const cJSON *pod, const cJSON *endpoint)
 {
-    cleanup_free char *address = mem_printf(strchr(endpoint->string, ':') ? "[%s]:%d" : "%s:%d",
-                                            endpoint->string, endpoint->valueint);
+    cleanup_free char *address = address_join(endpoint->string, endpoint->valueint);
     show_pod(hop, pod, address, NULL);
 }
 

@@ -158,6 +158,11 @@ void service_follow_backend(struct trace *t, const char *backend)
 
 /* --- through kube-proxy --- */
 
+static bool has_family(const cJSON *service, int family)
+{
+    return json_has_str(json_path(service, "spec.ipFamilies"), family == AF_INET ? "IPv4" : "IPv6");
+}
+
 /* Fills `endpoints`, and returns whether a traffic policy of Local excludes all of them. */
 static bool proxy_endpoints(const struct trace *t, const cJSON *service, const cJSON *port,
                             const struct kube_object_list *slices, const char *node,
@@ -167,8 +172,9 @@ static bool proxy_endpoints(const struct trace *t, const cJSON *service, const c
     for (size_t i = 0; i < slices->count; i++)
         documents[i] = slices->items[i]->json;
     const char *on = node ? node : json_str(t->client, "spec.nodeName");
+    /* A port that is published on the user's computer may be of another family than the Service. */
     int family = t->url.address.family;
-    if (!family)
+    if (!family || !has_family(service, family))
         family = strchr(json_str_or(service, "spec.clusterIP", ""), ':') ? AF_INET6 : AF_INET;
     /* Without a node, the traffic policies cannot be applied. */
     cleanup_json cJSON *copy = json_dup(service);
@@ -236,6 +242,12 @@ void service_follow(struct trace *t, const cJSON *service, int number, const cha
     if (!port) {
         cleanup_free char *wanted = mem_printf("%d/%s", number, protocol);
         explain_missing_port(hop, service, wanted);
+        return;
+    }
+    if (node && t->url.address.family && !has_family(service, t->url.address.family)) {
+        hop_break(hop, "ip-family", "Service %s has no %s address, so its node port has none.",
+                  name_of(service), t->url.address.family == AF_INET ? "IPv4" : "IPv6");
+        hop_advise(hop, "Use the node's other address, or set ipFamilyPolicy: PreferDualStack.");
         return;
     }
     describe_port(hop, service, port);

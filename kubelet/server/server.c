@@ -5,6 +5,7 @@
 #include "common/program/component.h"
 #include "common/http/httpd.h"
 #include "common/json/json.h"
+#include "common/base/address.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -434,7 +435,7 @@ static void route_request(struct httpd_request *r, void *userdata)
 /* "0.0.0.0" means every address of both IP families, as in Kubernetes. */
 static struct httpd *listen_on(struct httpd_options *options, const char *host, int port, struct error **err)
 {
-    cleanup_free char *address = mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+    cleanup_free char *address = address_join(host, port);
     if (strcmp(host, "0.0.0.0") == 0) {
         cleanup_free char *both = mem_printf("[::]:%d", port);
         options->address = both;

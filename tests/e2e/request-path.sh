@@ -122,6 +122,8 @@ other=$(printf '%s\n' "${WORKERS[@]}" | grep -vx "$own")
 from_outside() { on cp-1 "${CURL[@]}" "$1" | awk '{print $1}'; }
 agrees "a node port" 'ok local' a from_outside "http://$own:$node_port/"
 agrees "a node without a pod, under the policy Local" traffic-policy 000 from_outside "http://$other:$node_port/"
+second=$(k get node "$own" -o json | jq -r '[.status.addresses[] | select(.type == "InternalIP")][1].address // empty')
+[[ -z $second ]] || agrees "a node's address of the family that the Service lacks" ip-family 000 from_outside "http://$(bracketed "$second"):$node_port/"
 
 policy 'podSelector: {matchLabels: {app: a}}, ingress: [{ports: [{port: 80}]}]'
 agrees "a policy with the Service's port instead of the pod's" network-policy 000 from_client http://a/

@@ -34,6 +34,8 @@ case("silent-name", "only the DNS server knows the name", "DNS server could not 
      secret(URL="http://orders/"), workload(polls("$URL 2>/dev/null"), FROM_SECRET, QUICK_DNS))
 case("silent-port", "only kube-proxy knows the port", "kube-proxy rejected.*Service api has no port 81",
      service("api"), secret(URL="http://api:81/"), workload(polls("$URL 2>/dev/null"), FROM_SECRET))
+case("ipv6-address", "an IPv6 address in the log is read whole", r"It connects to \[::1\]:5432.*localhost is the pod itself",
+     workload("echo 'dial tcp [::1]:5432: connect: connection refused'; exit 1"))
 case("slow", "a slow start within its startup probe", HEALTHY,
      workload(IDLE, "startupProbe: {httpGet: {port: 8080}, periodSeconds: 2, failureThreshold: 900}"))
 case("undeclared", "the port is open, although another is declared", HEALTHY,
