@@ -1,7 +1,6 @@
 """Rollouts and Jobs, and the observers that check them against what really runs on the workers."""
 import collections
 import random
-import time
 from pathlib import Path
 
 import checks
@@ -87,16 +86,14 @@ class Identities:
     """Finds the containers of the StatefulSet `member` in the process table, whatever the API says about them."""
 
     def __init__(self) -> None:
-        self.first_seen: dict[int, float] = {}
         self.members: dict[int, tuple[str, str]] = {}  # by process: the pod's name and UID
 
     def step(self) -> None:
-        now = time.monotonic()
-        self.first_seen = {pid: self.first_seen.get(pid, now) for pid in hosts.process_ids()}
-        members = {pid: pod for pid, pod in self.members.items() if pid in self.first_seen}
-        for pid, since in self.first_seen.items():
-            # A new process may still be the runtime, which is about to execute the container's command.
-            if pid not in members and now - since < 10 and (pod := self.pod_of(pid)):
+        pids = hosts.process_ids()
+        members = {pid: pod for pid, pod in self.members.items() if pid in pids}
+        for pid in pids:
+            # On a busy machine, a process can remain the runtime for any time before it executes the container's command.
+            if pid not in members and hosts.process_file(pid, "comm") == "sleep\n" and (pod := self.pod_of(pid)):
                 members[pid] = pod
                 report.counts["StatefulSet containers"] += 1
         self.members = members
