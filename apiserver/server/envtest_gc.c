@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 #include "apiserver/auth/token_file.h"
+#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/linux/bound_child.h"
@@ -44,8 +45,7 @@ static bool write_kubeconfig(int fd, const char *bind_address, int64_t port)
     const char *host = same_text(bind_address, "0.0.0.0") ? "127.0.0.1"
                        : same_text(bind_address, "::")    ? "::1"
                                                           : bind_address;
-    cleanup_free char *authority =
-        mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, (int)port);
+    cleanup_free char *authority = address_join(host, (int)port);
     return dprintf(fd,
                    "clusters: [{name: own, cluster: {server: 'https://%s', "
                    "insecure-skip-tls-verify: true}}]\n"

@@ -2,6 +2,7 @@
  * in Kubernetes, certificates are not verified, a status from 200 to 399 is a success, and
  * redirects are followed on the same host only: one to another host succeeds with a warning. */
 #include "kubelet/probe/check.h"
+#include "common/base/address.h"
 #include "common/http/http_client.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -68,8 +69,7 @@ bool check_http_from_json(const cJSON *http, const cJSON *container, const char 
     if (!host || !*host)
         host = pod_ip;
     bool https = strcasecmp(json_str_or(http, "scheme", "HTTP"), "HTTPS") == 0;
-    bool v6 = strchr(host, ':') != NULL;
-    out->host = mem_printf(v6 ? "[%s]:%d" : "%s:%d", host, port);
+    out->host = address_join(host, port);
     cleanup_buf struct buf url = {0};
     buf_printf(&url, "%s://%s%s", https ? "https" : "http", out->host, *path == '/' ? "" : "/");
     for (const char *p = path; *p; p++) /* what cannot stand in a URL */

@@ -4,6 +4,7 @@
 #include "skiff/agent/api_search.h"
 #include <string.h>
 #include <time.h>
+#include "common/base/address.h"
 #include "common/http/http_client.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
@@ -103,7 +104,7 @@ static void add_discovered(cJSON *urls)
     cleanup_json cJSON *addresses = beacon_discovered();
     const cJSON *address;
     cJSON_ArrayForEach (address, addresses) {
-        cleanup_free char *authority = network_join_port(address->valuestring, API_PORT);
+        cleanup_free char *authority = address_join(address->valuestring, API_PORT);
         cleanup_free char *url = mem_printf("https://%s", authority);
         add_url(urls, url);
     }

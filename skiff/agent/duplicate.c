@@ -4,6 +4,7 @@
  * only when the hardware has changed. */
 #include "skiff/agent/duplicate.h"
 #include <inttypes.h>
+#include "common/base/address.h"
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -59,7 +60,7 @@ static bool answers_as_this_node(const struct machine *machine, const char *addr
                              is_node ? NULL : PKI_DIR "/etcd.key", false);
     struct http_client *http = http_client_new(tls, 0, 0);
     cleanup_free char *authority =
-        network_join_port(address, is_node ? KUBELET_PORT : STORE_CLIENT_PORT);
+        address_join(address, is_node ? KUBELET_PORT : STORE_CLIENT_PORT);
     cleanup_free char *url = mem_printf("https://%s/healthz", authority);
     cleanup_http_response struct http_response response = {0};
     struct http_request request = {.method = "GET", .url = url, .timeout_ms = TIMEOUT_MS};

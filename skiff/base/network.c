@@ -234,11 +234,6 @@ bool network_set_isolated_address(bool present, struct error **err)
     return ok;
 }
 
-char *network_join_port(const char *host, int port)
-{
-    return mem_printf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
-}
-
 char *network_split_port(const char *text, int *port)
 {
     const char *rest = text_after(text, "https://");
@@ -269,7 +264,7 @@ char *network_split_port(const char *text, int *port)
 
 bool network_can_connect(const char *host, int port, int timeout_ms, struct error **err)
 {
-    cleanup_free char *authority = network_join_port(host, port);
+    cleanup_free char *authority = address_join(host, port);
     cleanup_free char *url = mem_printf("http://%s", authority);
     cleanup_connection struct connection *connection =
         connection_open(url, NULL, timeout_ms, -1, err);

@@ -32,8 +32,6 @@ char *network_route_interface(const char *address);
 char *network_nth_address(const char *cidr, unsigned offset);
 bool network_ranges_overlap(const char *a, const char *b);
 
-/* "host:port", with brackets around an IPv6 address. */
-char *network_join_port(const char *host, int port);
 /* Splits "HOST", "HOST:PORT", "[IPV6]:PORT" or "https://HOST:PORT". *port stays if none is given.
  * Returns the host in lower case, or NULL if the text is malformed. */
 char *network_split_port(const char *text, int *port);

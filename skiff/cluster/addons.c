@@ -4,6 +4,7 @@
  * Only the objects that Skiff has created are updated and deleted (ownership.h). */
 #include "skiff/cluster/addons.h"
 #include <string.h>
+#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
 #include "common/base/text.h"
@@ -193,7 +194,7 @@ static char *server_to_publish(const struct machine *machine, const char *publis
     /* The others would not recognize a public address as that of a control plane. */
     cleanup_free char *endpoint = *settings_text(machine->settings, "controlPlaneEndpoint")
                                       ? machine_api_endpoint(machine)
-                                      : network_join_port(machine_address(machine), API_PORT);
+                                      : address_join(machine_address(machine), API_PORT);
     return mem_printf("https://%s", endpoint);
 }
 

@@ -4,6 +4,7 @@
 #include "skiff/cluster/api.h"
 #include <stdarg.h>
 #include <string.h>
+#include "common/base/address.h"
 #include "common/component/component_main.h"
 #include "common/program/component.h"
 #include "common/api/conditions.h"
@@ -11,7 +12,6 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "skiff/base/files.h"
-#include "skiff/base/network.h"
 #include "skiff/machine/kind_node.h"
 #include "skiff/pki/kubeconfig.h"
 
@@ -99,7 +99,7 @@ cJSON *api_request_retrying(struct kube_client *client, const char *method, cons
 
 static char *url_of_host(const char *host)
 {
-    cleanup_free char *authority = network_join_port(host, API_PORT);
+    cleanup_free char *authority = address_join(host, API_PORT);
     return mem_printf("https://%s", authority);
 }
 

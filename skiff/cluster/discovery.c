@@ -1,5 +1,6 @@
 #include "skiff/cluster/discovery.h"
 #include <string.h>
+#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/tls/x509.h"
 #include "skiff/base/network.h"
@@ -77,7 +78,7 @@ bool discovery_run(const char *endpoint, const struct token *token, struct disco
                    port, result->host);
         return false;
     }
-    cleanup_free char *authority = network_join_port(result->host, port);
+    cleanup_free char *authority = address_join(result->host, port);
     result->server = mem_printf("https://%s", authority);
     if (!fetch_ca(result, token->pin, err))
         return false;

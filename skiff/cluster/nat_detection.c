@@ -1,4 +1,5 @@
 #include "skiff/cluster/nat_detection.h"
+#include "common/base/address.h"
 #include "common/api/node_nat.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -17,7 +18,7 @@ static char *foreign_source(const cJSON *addresses)
 static cJSON *ask_directly(const char *host, const struct discovery *discovery,
                            const struct token *token)
 {
-    cleanup_free char *authority = network_join_port(host, API_PORT);
+    cleanup_free char *authority = address_join(host, API_PORT);
     struct kube_client_config config = {.server = mem_printf("https://%s", authority),
                                         .ca_data = mem_strdup(discovery->ca),
                                         .token = token_bearer(token)};

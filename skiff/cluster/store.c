@@ -7,17 +7,17 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
+#include "common/base/address.h"
 #include "common/http/http_client.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "skiff/base/files.h"
-#include "skiff/base/network.h"
 
 enum { CONNECT_TIMEOUT_MS = 3000, CALL_TIMEOUT_MS = 15000 };
 
 static char *url_of(const char *host, int port)
 {
-    cleanup_free char *authority = network_join_port(host, port);
+    cleanup_free char *authority = address_join(host, port);
     return mem_printf("https://%s", authority);
 }
 

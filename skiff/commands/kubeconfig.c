@@ -1,4 +1,5 @@
 #include "skiff/pki/kubeconfig.h"
+#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/tls/x509.h"
 #include "skiff/base/files.h"
@@ -22,7 +23,7 @@ static char *choose_server(const struct machine *machine, const char *given, str
                    host);
         return NULL;
     }
-    cleanup_free char *authority = network_join_port(host, port);
+    cleanup_free char *authority = address_join(host, port);
     return mem_printf("https://%s", authority);
 }
 

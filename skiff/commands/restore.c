@@ -3,6 +3,7 @@
  * and replacement.c makes the change. */
 #include <inttypes.h>
 #include <string.h>
+#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/tls/x509.h"
 #include "skiff/agent/api_search.h"
@@ -47,7 +48,7 @@ static bool serves_cluster(const struct machine *machine, const char *endpoint, 
 {
     int port = API_PORT;
     cleanup_free char *host = network_split_port(endpoint, &port);
-    cleanup_free char *authority = network_join_port(host, port);
+    cleanup_free char *authority = address_join(host, port);
     cleanup_free char *api = mem_printf("https://%s", authority);
     cleanup_free char *store = store_client_url(machine, host);
     return api_search_probe_with(api, ca, &(int64_t){0}, NULL) ||

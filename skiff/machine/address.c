@@ -4,6 +4,7 @@
 #include "skiff/machine/address.h"
 #include <string.h>
 #include <sys/socket.h>
+#include "common/base/address.h"
 #include "common/linux/host_address.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -117,7 +118,7 @@ static void move_in_initial_cluster(struct machine *machine, const char *address
     cleanup_json cJSON *members =
         json_split_commas(json_str(machine->state, "store.initialCluster"));
     cleanup_free char *own = mem_printf("%s=", machine_name(machine));
-    cleanup_free char *peer = network_join_port(address, STORE_PEER_PORT);
+    cleanup_free char *peer = address_join(address, STORE_PEER_PORT);
     cleanup_buf struct buf list = {0};
     const cJSON *member;
     cJSON_ArrayForEach (member, members) {

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/socket.h>
+#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "skiff/base/console.h"
 #include "skiff/base/files.h"
@@ -147,7 +148,7 @@ char *machine_api_endpoint(const struct machine *machine)
     const char *given = settings_text(machine->settings, "controlPlaneEndpoint");
     cleanup_free char *host = *given ? network_split_port(given, &port) : NULL;
     const char *forwarded = settings_text(machine->settings, "localAPIEndpoint.publicAddress");
-    return network_join_port(host ? host : *forwarded ? forwarded : machine_address(machine), port);
+    return address_join(host ? host : *forwarded ? forwarded : machine_address(machine), port);
 }
 
 char *machine_service_address(const struct machine *machine, unsigned offset)

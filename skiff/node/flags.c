@@ -3,10 +3,10 @@
  * `skiff init --dry-run` prints the result. */
 #include "skiff/node/flags.h"
 #include <string.h>
+#include "common/base/address.h"
 #include "common/base/mem.h"
 #include "common/network/node_resolver.h"
 #include "skiff/base/files.h"
-#include "skiff/base/network.h"
 #include "skiff/machine/address.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/disk_space.h"
@@ -59,8 +59,8 @@ static void set_store_listeners(const struct machine *machine, cJSON *flags)
     const char *host = fixed                       ? machine_address(machine)
                        : has_ipv6_address(machine) ? "::"
                                                    : "0.0.0.0";
-    cleanup_free char *client = network_join_port(host, STORE_CLIENT_PORT);
-    cleanup_free char *peer = network_join_port(host, STORE_PEER_PORT);
+    cleanup_free char *client = address_join(host, STORE_CLIENT_PORT);
+    cleanup_free char *peer = address_join(host, STORE_PEER_PORT);
     set_and_free(flags, "listen-client-urls",
                  mem_printf("%shttps://%s%s", fixed ? "https://127.0.0.1:2379," : "", client,
                             runs_etcd_lite(machine) ? "," STORE_SOCKET_URL : ""));
@@ -73,8 +73,8 @@ static void set_store_listeners(const struct machine *machine, cJSON *flags)
 
 void flags_of_store(const struct machine *machine, cJSON *flags)
 {
-    cleanup_free char *client = network_join_port(machine_address(machine), STORE_CLIENT_PORT);
-    cleanup_free char *peer = network_join_port(machine_address(machine), STORE_PEER_PORT);
+    cleanup_free char *client = address_join(machine_address(machine), STORE_CLIENT_PORT);
+    cleanup_free char *peer = address_join(machine_address(machine), STORE_PEER_PORT);
     set(flags, "name", machine_name(machine));
     set(flags, "data-dir", STORE_DATA_DIR);
     set_store_listeners(machine, flags);
