@@ -6,10 +6,10 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/client/offline.h"
+#include "common/pod/image_name.h"
 #include "kubelet/credential/credential.h"
 #include "kubelet/cri/bundled_images.h"
 #include "kubelet/pod/pod.h"
-#include <ctype.h>
 #include <string.h>
 
 static const struct backoff_limits pull_limits = {10000, 300000};
@@ -20,24 +20,6 @@ static char *with_tag(const char *image)
     const char *slash = strrchr(image, '/');
     bool tagged = strchr(slash ? slash : image, ':') || strchr(image, '@');
     return mem_printf("%s%s", image, tagged ? "" : ":latest");
-}
-
-static bool name_is_valid(const char *image)
-{
-    if (!*image || strlen(image) > 1024)
-        return false;
-    const char *slash = strrchr(image, '/');
-    for (const char *p = image; *p; p++) {
-        if (isspace((unsigned char)*p) || iscntrl((unsigned char)*p))
-            return false;
-        /* Upper case is for tags, digests and host names only. */
-        if (isupper((unsigned char)*p) && (!slash || p > slash) && !strchr(image, '@')) {
-            const char *colon = strrchr(slash ? slash : image, ':');
-            if (!colon || p < colon)
-                return false;
-        }
-    }
-    return true;
 }
 
 /* --- credentials --- */
@@ -269,7 +251,7 @@ static bool ensure_image(struct pod *p, const struct kube_object *o, const struc
     pthread_mutex_unlock(&p->lock);
     if (busy || known)
         return known;
-    if (!name_is_valid(shown)) {
+    if (!image_name_is_valid(shown)) {
         cleanup_free char *message = mem_printf("Failed to apply default image tag \"%s\": couldn't parse image name "
                                                 "\"%s\": invalid reference format",
                                                 shown, shown);

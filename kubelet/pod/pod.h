@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include "common/trace/span_step.h"
-#include "kubelet/backoff.h"
+#include "common/pod/backoff.h"
 #include "kubelet/kubelet.h"
 #include "kubelet/policy_gate.h"
 #include "kubelet/spec/spec.h"

@@ -1,4 +1,4 @@
-/* Sends pod statuses to the API. The worker computes them (status.c); at most one pool job per pod
+/* Sends pod statuses to the API. The worker computes them (common/pod/); at most one pool job per pod
  * patches the newest, retrying until it arrives. The same job creates a static pod's mirror, and
  * deletes a terminated pod from the API after its final status. */
 #include "common/json/json.h"
@@ -7,161 +7,13 @@
 #include "common/base/log.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/pod/status_patch.h"
 #include "kubelet/pod/resize.h"
 #include "kubelet/pod/restart_all.h"
 #include "kubelet/pod/static.h"
 #include "kubelet/pod/runtime_handler.h"
-#include "kubelet/pod/status.h"
+#include "common/pod/status.h"
 #include <string.h>
-
-/* Members that the kubelet owns: what is not in its status is removed. */
-static const char *const own_members[] = {
-    "phase",    "reason", "message", "hostIP",    "hostIPs",  "podIP",
-    "podIPs",   "startTime", "qosClass", "conditions", "initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses",
-    "observedGeneration", "resources", "allocatedResources",
-};
-
-/* Equality that takes null for absent: the API may write either. */
-static bool equal_but_for_nulls(const cJSON *a, const cJSON *b)
-{
-    if (cJSON_IsNull(a))
-        a = NULL;
-    if (cJSON_IsNull(b))
-        b = NULL;
-    if (!a || !b)
-        return !a && !b;
-    if (cJSON_IsObject(a) && cJSON_IsObject(b)) {
-        const cJSON *e;
-        cJSON_ArrayForEach(e, a)
-        {
-            if (!equal_but_for_nulls(e, json_get(b, e->string)))
-                return false;
-        }
-        cJSON_ArrayForEach(e, b)
-        {
-            if (!json_get(a, e->string) && !cJSON_IsNull(e))
-                return false;
-        }
-        return true;
-    }
-    if (cJSON_IsArray(a) && cJSON_IsArray(b)) {
-        const cJSON *x = a->child, *y = b->child;
-        while (x && y && equal_but_for_nulls(x, y)) {
-            x = x->next;
-            y = y->next;
-        }
-        return !x && !y;
-    }
-    return json_equal(a, b);
-}
-
-static bool has_type(const cJSON *conditions, const char *type)
-{
-    const cJSON *c;
-    cJSON_ArrayForEach(c, conditions)
-    {
-        if (strcmp(json_str_or(c, "type", ""), type) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* Conditions of ours that go away when they do not hold any more. */
-static bool is_resize_condition(const cJSON *condition)
-{
-    return strncmp(json_str_or(condition, "type", ""), "PodResize", 9) == 0;
-}
-
-/* Does the API already have this? Conditions of others do not count. */
-static bool api_has(const cJSON *api_status, const cJSON *status)
-{
-    for (size_t i = 0; i < ARRAY_LEN(own_members); i++) {
-        const cJSON *a = json_get(api_status, own_members[i]), *b = json_get(status, own_members[i]);
-        if (strcmp(own_members[i], "conditions") != 0) {
-            if (!equal_but_for_nulls(a, b))
-                return false;
-            continue;
-        }
-        const cJSON *c;
-        cJSON_ArrayForEach(c, a)
-        {
-            if (is_resize_condition(c) && !has_type(b, json_str_or(c, "type", "")))
-                return false;
-        }
-        cJSON_ArrayForEach(c, b)
-        {
-            bool found = false;
-            const cJSON *d;
-            cJSON_ArrayForEach(d, a)
-            {
-                found = found || equal_but_for_nulls(c, d);
-            }
-            if (!found)
-                return false;
-        }
-    }
-    return true;
-}
-
-/* Conditions merge member by member: what the old one had and the new one lacks must be named to go. */
-static void drop_old_members(cJSON *conditions, const cJSON *old)
-{
-    cJSON *c;
-    const cJSON *was;
-    cJSON_ArrayForEach(was, old)
-    {
-        if (!is_resize_condition(was) || has_type(conditions, json_str_or(was, "type", "")))
-            continue;
-        cJSON *gone = cJSON_CreateObject();
-        json_map_set_str(gone, "$patch", "delete");
-        json_map_set_str(gone, "type", json_str(was, "type"));
-        cJSON_AddItemToArray(conditions, gone);
-    }
-    cJSON_ArrayForEach(c, conditions)
-    {
-        const cJSON *o, *e;
-        cJSON_ArrayForEach(o, old)
-        {
-            if (strcmp(json_str_or(o, "type", ""), json_str_or(c, "type", "")) != 0)
-                continue;
-            cJSON_ArrayForEach(e, o)
-            {
-                if (!json_get(c, e->string))
-                    json_map_set(c, e->string, cJSON_CreateNull());
-            }
-        }
-    }
-}
-
-/* A strategic merge patch: conditions merge by type; the lists of addresses, which would merge by address, are
- * replaced. */
-static cJSON *patch_of(const char *uid, const cJSON *api_status, const cJSON *status)
-{
-    cJSON *patch = cJSON_CreateObject();
-    json_set_str(patch, "metadata.uid", uid);
-    cJSON *out = json_ensure_object(patch, "status");
-    for (size_t i = 0; i < ARRAY_LEN(own_members); i++) {
-        const char *name = own_members[i];
-        const cJSON *v = json_get(status, name), *a = json_get(api_status, name);
-        if (!v) {
-            if (a)
-                json_map_set(out, name, cJSON_CreateNull());
-            continue;
-        }
-        if (equal_but_for_nulls(a, v))
-            continue;
-        cJSON *copy = json_dup(v);
-        if (strcmp(name, "conditions") == 0)
-            drop_old_members(copy, a);
-        if (a && (strcmp(name, "podIPs") == 0 || strcmp(name, "hostIPs") == 0)) {
-            cJSON *replace = cJSON_CreateObject();
-            json_map_set_str(replace, "$patch", "replace");
-            json_array_insert(copy, 0, replace);
-        }
-        json_map_set(out, name, copy);
-    }
-    return patch;
-}
 
 static void send_pod_status(void *arg);
 
@@ -207,8 +59,8 @@ static void send_pod_status(void *arg)
     cleanup_object struct kube_object *o = kube_object_ref(p->is_static ? p->mirror : p->object);
     bool delete = p->delete_ready && !p->is_static && json_str(o->json, "metadata.deletionTimestamp");
     pthread_mutex_unlock(&p->lock);
-    if (ok && o && !removed && status && !api_has(json_get(o->json, "status"), status)) {
-        cleanup_json cJSON *patch = patch_of(o->uid, json_get(o->json, "status"), status);
+    if (ok && o && !removed && status && !status_is_reported(json_get(o->json, "status"), status)) {
+        cleanup_json cJSON *patch = status_patch(o->uid, json_get(o->json, "status"), status);
         cleanup_free char *path = kube_path_new("v1", "pods", o->ns, o->name, "status");
         cleanup_json cJSON *answer =
             k->api.request(k->api.userdata, "PATCH", path, "application/strategic-merge-patch+json", patch, &failure);
@@ -269,18 +121,23 @@ static bool was_taken(const struct pod *p, const struct kube_object *o)
     return strcmp(text, p->status_sent) == 0;
 }
 
-/* A pod that ended has ended so, whatever its containers look like to a kubelet that was not there. */
-static void keep_end(const cJSON *was, cJSON *status)
+/* With the lock held. The caller frees the array, which points into the pod's states. */
+static struct container_progress *list_progress(const struct pod *p)
 {
-    static const char *const members[] = {"phase", "reason", "message"};
-    const char *phase = json_str_or(was, "phase", "");
-    if (strcmp(phase, "Failed") != 0 && strcmp(phase, "Succeeded") != 0)
-        return;
-    for (size_t i = 0; i < ARRAY_LEN(members); i++) {
-        json_remove(status, members[i]);
-        if (json_str(was, members[i]))
-            json_set_str(status, members[i], json_str(was, members[i]));
+    struct container_progress *all = mem_alloc((p->state_count + 1) * sizeof *all);
+    for (size_t i = 0; i < p->state_count; i++) {
+        const struct pod_container_state *s = &p->states[i];
+        all[i] = (struct container_progress){.name = s->name,
+                                             .waiting_reason = s->waiting_reason,
+                                             .waiting_message = s->waiting_message,
+                                             .instance = s->instance,
+                                             .replaced = s->replaced,
+                                             .starting = s->post_start_running || s->settling_until_ms,
+                                             .started = s->started,
+                                             .ready = s->ready,
+                                             .applied = s->applied};
     }
+    return all;
 }
 
 void pod_update_status(struct pod *p, const struct kube_object *o)
@@ -290,12 +147,13 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
     const cJSON *api_status = shown ? json_get(shown->json, "status") : NULL;
     if (!p->settled) {
         const struct runtime_sandbox *sandbox = pod_current_sandbox(p);
+        cleanup_free struct container_progress *progress = list_progress(p);
         struct status_input in = {
             .pod = o->json,
             .old_status = p->status ? p->status : api_status,
             .sandboxes = &p->sandboxes,
             .containers = &p->containers,
-            .states = p->states,
+            .states = progress,
             .state_count = p->state_count,
             .pod_ips = pod_ips(p),
             .host_ip = p->kubelet->node_ip,
@@ -315,7 +173,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
         /* A pod that had ended before we came: what was reported of it stands. */
         if (!(pod_is_terminal(o->json) && !p->containers.count)) {
             cJSON *fresh = status_compute(&in);
-            keep_end(p->status || !p->is_static ? in.old_status : NULL, fresh); /* a file's pod starts anew with the kubelet */
+            status_keep_end(p->status || !p->is_static ? in.old_status : NULL, fresh); /* a file's pod starts anew with the kubelet */
             resize_status(p, fresh, in.now);
             restart_all_condition(p, o->json, fresh);
             cJSON_Delete(p->status);
@@ -323,7 +181,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
         }
     }
     bool delete = p->delete_ready && !p->removed && !p->is_static && json_str(o->json, "metadata.deletionTimestamp");
-    if (delete || (p->status && !api_has(api_status, p->status) && !(shown && was_taken(p, shown))))
+    if (delete || (p->status && !status_is_reported(api_status, p->status) && !(shown && was_taken(p, shown))))
         p->status_dirty = true;
     pthread_mutex_unlock(&p->lock);
     schedule(p);

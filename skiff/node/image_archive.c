@@ -4,6 +4,7 @@
 #include <regex.h>
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/pod/image_name.h"
 #include "skiff/base/process.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
@@ -16,14 +17,7 @@
 char *image_full_name(const char *name, struct error **err)
 {
     enum { LENGTH_MAX = 500 };
-    size_t first = strcspn(name, "/");
-    bool has_host = name[first] && (strcspn(name, ".:") < first || text_after(name, "localhost/"));
-    bool is_hub =
-        !has_host || text_after(name, "docker.io/") || text_after(name, "index.docker.io/");
-    const char *path = has_host ? name + first + 1 : name;
-    const char *prefix = strchr(path, '/') ? "docker.io/" : "docker.io/library/";
-    cleanup_free char *full = mem_printf("%s%s%s", is_hub ? prefix : "", is_hub ? path : name,
-                                         strchr(path, ':') ? "" : ":latest");
+    cleanup_free char *full = image_name_qualify(name);
     regex_t pattern;
     if (strlen(full) <= LENGTH_MAX && regcomp(&pattern, FULL_NAME, REG_EXTENDED | REG_NOSUB) == 0) {
         bool is_valid = regexec(&pattern, full, 0, NULL, 0) == 0;

@@ -5,7 +5,7 @@
 #include "common/base/mem.h"
 #include "kubelet/cgroup/cgroup.h"
 #include "kubelet/cri/translate.h"
-#include "kubelet/pod/status.h"
+#include "common/pod/status.h"
 #include "tests/fuzz/json_mutator.h"
 
 static cJSON *no_api(void *userdata, const char *method, const char *path, const char *type, const cJSON *body,

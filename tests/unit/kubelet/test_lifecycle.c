@@ -4,7 +4,8 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "kubelet/cgroup/cgroup.h"
-#include "kubelet/pod/status.h"
+#include "common/pod/status.h"
+#include "kubelet/spec/spec.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)
@@ -65,8 +66,8 @@ START_TEST(test_ephemeral)
                                         {.id = (char *)"2", .name = (char *)"e", .state = CONTAINER_EXITED, .exit_code = 3}};
     struct runtime_containers containers = {items, 2};
     struct runtime_sandboxes sandboxes = {0};
-    struct pod_container_state states[] = {{.name = (char *)"a", .kind = CONTAINER_MAIN, .instance = (char *)"1", .started = true, .ready = true},
-                                           {.name = (char *)"e", .kind = CONTAINER_EPHEMERAL, .instance = (char *)"2"}};
+    struct container_progress states[] = {{.name = (char *)"a", .instance = (char *)"1", .started = true, .ready = true},
+                                           {.name = (char *)"e", .instance = (char *)"2"}};
     struct status_input in = {.pod = pod, .sandboxes = &sandboxes, .containers = &containers, .states = states, .state_count = 2};
     cleanup_json cJSON *status = status_compute(&in);
     ck_assert_str_eq(json_str(status, "phase"), "Running");

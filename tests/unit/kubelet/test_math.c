@@ -10,7 +10,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
-#include "kubelet/backoff.h"
+#include "common/pod/backoff.h"
 #include "kubelet/cgroup/cgroup.h"
 #include "kubelet/cgroup/slices.h"
 #include "common/linux/remove_tree.h"

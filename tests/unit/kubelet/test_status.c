@@ -9,7 +9,7 @@
 #include "common/base/mem.h"
 #include "common/linux/remove_tree.h"
 #include "kubelet/node/node.h"
-#include "kubelet/pod/status.h"
+#include "common/pod/status.h"
 #include "tests/unit/suite.h"
 
 static cJSON *parse(const char *text)
@@ -125,15 +125,15 @@ START_TEST(status_of_a_running_pod)
                                     "\"resources\":{\"requests\":{\"cpu\":\"1\"}}}],\"readinessGates\":[{\"conditionType\":\"gate\"}]}}");
     struct runtime_sandbox sandbox = {.id = (char *)"s1", .ready = true};
     struct runtime_container c = instance("a", CONTAINER_RUNNING, 0, 1);
-    struct pod_container_state s = {.name = (char *)"a", .kind = CONTAINER_MAIN, .instance = (char *)"c1", .started = true};
+    struct container_progress s = {.name = (char *)"a", .instance = (char *)"c1", .started = true};
     struct runtime_sandboxes sandboxes = {&sandbox, 1};
     struct runtime_containers containers = {&c, 1};
     struct status_input in = {.pod = pod, .sandboxes = &sandboxes, .containers = &containers, .states = &s, .state_count = 1,
                               .pod_ips = "10.0.0.2,10.0.0.3,fd00::2", .host_ip = "10.9.0.1", .now = 1000};
-    s.settling_until_ms = 1; /* it may be over in a moment */
+    s.starting = true; /* it may be over in a moment */
     cleanup_json cJSON *settling = status_compute(&in);
     ck_assert_str_eq(json_str(settling, "phase"), "Pending");
-    s.settling_until_ms = 0;
+    s.starting = false;
     cleanup_json cJSON *unready = status_compute(&in);
     ck_assert_str_eq(json_str(unready, "phase"), "Running");
     ck_assert_str_eq(json_str(condition(unready, "Ready"), "status"), "False");
@@ -203,9 +203,9 @@ START_TEST(status_while_initializing)
     struct runtime_sandboxes sandboxes = {0};
     struct runtime_container c[2] = {instance("i", CONTAINER_RUNNING, 0, 0)};
     struct runtime_containers containers = {c, 1};
-    struct pod_container_state s[] = {{.name = (char *)"i", .kind = CONTAINER_INIT, .instance = (char *)"c1", .started = true},
-                                      {.name = (char *)"s", .kind = CONTAINER_SIDECAR},
-                                      {.name = (char *)"a", .kind = CONTAINER_MAIN}};
+    struct container_progress s[] = {{.name = (char *)"i", .instance = (char *)"c1", .started = true},
+                                      {.name = (char *)"s"},
+                                      {.name = (char *)"a"}};
     struct status_input in = {.pod = pod, .sandboxes = &sandboxes, .containers = &containers, .states = s, .state_count = 3,
                               .host_ip = "10.9.0.1", .now = 1000};
     cleanup_json cJSON *one = status_compute(&in);

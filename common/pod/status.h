@@ -1,14 +1,26 @@
 /* Computes a PodStatus. Pure: the same input gives the same status (times of transitions come from
  * the old one). */
 #pragma once
-#include "kubelet/pod/pod.h"
+#include "common/pod/containers.h"
+#include "common/pod/runtime.h"
+
+/* What a node knows about a container beyond what the runtime reports. */
+struct container_progress {
+    const char *name;
+    const char *waiting_reason, *waiting_message; /* why it is not running; may be NULL */
+    const char *instance; /* the container ID that the three flags are about */
+    bool starting;        /* it runs, but is still reported as waiting */
+    bool started, ready;
+    const char *replaced; /* the ID of a container that was stopped for a new one, or NULL */
+    const cJSON *applied; /* the resources that it runs with; NULL for those of its spec */
+};
 
 struct status_input {
     const cJSON *pod;        /* as in the API */
     const cJSON *old_status; /* what was reported last: ours, else the API's */
     const struct runtime_sandboxes *sandboxes;
     const struct runtime_containers *containers;
-    const struct pod_container_state *states;
+    const struct container_progress *states;
     size_t state_count;
     const char *pod_ips; /* comma-joined or NULL */
     const char *host_ip;
@@ -25,3 +37,5 @@ bool status_may_have_running(const struct runtime_containers *containers);
 /* The phase alone, from container statuses. */
 const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJSON *statuses,
                          bool terminal);
+/* Succeeded and Failed are final: copies such a phase, with its reason and message, from `was`. */
+void status_keep_end(const cJSON *was, cJSON *status);

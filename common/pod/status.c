@@ -1,7 +1,8 @@
 /* Derives a PodStatus from the runtime's containers and the worker's state: first the container
  * statuses, from those the phase, from both the conditions. What the runtime has forgotten (a
- * container's end, a finished pod's IP) comes from the old status. report.c sends the result. */
-#include "kubelet/pod/status.h"
+ * container's end, a finished pod's IP) comes from the old status. */
+#include "common/pod/status.h"
+#include "common/api/pod_qos.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
@@ -9,7 +10,7 @@
 
 /* --- containers --- */
 
-static const struct pod_container_state *find_state(const struct status_input *in, const char *name)
+static const struct container_progress *find_state(const struct status_input *in, const char *name)
 {
     for (size_t i = 0; i < in->state_count; i++)
         if (strcmp(in->states[i].name, name) == 0)
@@ -20,15 +21,15 @@ static const struct pod_container_state *find_state(const struct status_input *i
 static const cJSON *find_by(const cJSON *array, const char *field, const char *value)
 {
     const cJSON *e;
-    cJSON_ArrayForEach(e, array)
-    {
+    cJSON_ArrayForEach (e, array) {
         if (strcmp(json_str_or(e, field, ""), value) == 0)
             return e;
     }
     return NULL;
 }
 
-static void set_container_id(const struct status_input *in, cJSON *o, const char *path, const char *id)
+static void set_container_id(const struct status_input *in, cJSON *o, const char *path,
+                             const char *id)
 {
     cleanup_free char *text = mem_printf("%s://%s", in->runtime ? in->runtime : "containerd", id);
     json_set_str(o, path, text);
@@ -78,22 +79,24 @@ static void set_resources(cJSON *o, const cJSON *spec, const cJSON *applied)
 static void set_volume_mounts(cJSON *o, const cJSON *spec, bool recursive_read_only)
 {
     const cJSON *m;
-    cJSON_ArrayForEach(m, json_get(spec, "volumeMounts"))
-    {
+    cJSON_ArrayForEach (m, json_get(spec, "volumeMounts")) {
         cJSON *e = cJSON_CreateObject();
         json_set_str(e, "name", json_str_or(m, "name", ""));
         json_set_str(e, "mountPath", json_str_or(m, "mountPath", ""));
         if (json_bool(m, "readOnly", false)) {
             json_set_bool(e, "readOnly", true);
-            json_set_str(e, "recursiveReadOnly", recursive_read_only && mount_asks_recursive_read_only(m) ? "Enabled" : "Disabled");
+            json_set_str(e, "recursiveReadOnly",
+                         recursive_read_only && mount_asks_recursive_read_only(m) ? "Enabled"
+                                                                                  : "Disabled");
         }
         cJSON_AddItemToArray(json_ensure_array(o, "volumeMounts"), e);
     }
 }
 
-static cJSON *container_status(const struct status_input *in, const struct pod_container *want, const cJSON *old_array)
+static cJSON *container_status(const struct status_input *in, const struct pod_container *want,
+                               const cJSON *old_array)
 {
-    const struct pod_container_state *s = find_state(in, want->name);
+    const struct container_progress *s = find_state(in, want->name);
     const struct runtime_container *c = NULL, *previous = NULL;
     for (size_t i = 0; i < in->containers->count && !previous; i++) {
         const struct runtime_container *k = &in->containers->items[i];
@@ -117,17 +120,20 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
     const char *idle = cJSON_GetArraySize(init) ? "PodInitializing" : "ContainerCreating";
     bool ready = false, started = false;
     cJSON *state = NULL, *last = NULL;
-    if (c && c->state == CONTAINER_RUNNING && !(s && (s->post_start_running || s->settling_until_ms))) {
+    if (c && c->state == CONTAINER_RUNNING && !(s && s->starting)) {
         state = cJSON_CreateObject();
         json_ensure_object(state, "running");
         set_time(state, "running.startedAt", c->started_at);
         started = s && s->started && s->instance && strcmp(s->instance, c->id) == 0;
-        ready = started && s->ready && (want->kind == CONTAINER_MAIN || want->kind == CONTAINER_SIDECAR);
+        ready = started && s->ready &&
+                (want->kind == CONTAINER_MAIN || want->kind == CONTAINER_SIDECAR);
         if (want->kind == CONTAINER_INIT)
             started = true;
     } else if (c && c->state == CONTAINER_EXITED) {
-        bool stays_ended = want->kind >= CONTAINER_MAIN && !container_restarts(in->pod, want, c->exit_code);
-        if (((blocked && !stays_ended) || pod_container_is_replaced(s, c)) && !in->terminal) {
+        bool stays_ended =
+            want->kind >= CONTAINER_MAIN && !container_restarts(in->pod, want, c->exit_code);
+        bool replaced = s && s->replaced && strcmp(s->replaced, c->id) == 0;
+        if (((blocked && !stays_ended) || replaced) && !in->terminal) {
             state = waiting(blocked ? blocked : idle, blocked ? s->waiting_message : NULL);
             last = terminated(in, c);
         } else {
@@ -144,7 +150,9 @@ static cJSON *container_status(const struct status_input *in, const struct pod_c
     json_set_bool(o, "ready", ready);
     json_set_int(o, "restartCount", c ? c->restart_count : json_int(old, "restartCount", 0));
     const char *spec_image = json_str_or(want->spec, "image", "");
-    json_set_str(o, "image", c && c->image && *c->image && strncmp(c->image, "sha256:", 7) != 0 ? c->image : spec_image);
+    json_set_str(o, "image",
+                 c && c->image && *c->image && strncmp(c->image, "sha256:", 7) != 0 ? c->image
+                                                                                    : spec_image);
     json_set_str(o, "imageID", c && c->image_ref ? c->image_ref : "");
     if (c && c->state != CONTAINER_CREATED)
         set_container_id(in, o, "containerID", c->id);
@@ -163,19 +171,20 @@ static bool exited_badly(const cJSON *state)
     return json_get(state, "terminated") && json_int(state, "terminated.exitCode", 0) != 0;
 }
 
-const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJSON *statuses, bool terminal)
+const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJSON *statuses,
+                         bool terminal)
 {
     const cJSON *spec, *status;
     int pending_init = 0, failed_init = 0;
     bool init_ended = false; /* one failed, and is not tried again */
-    cJSON_ArrayForEach(spec, json_path(pod, "spec.initContainers"))
-    {
+    cJSON_ArrayForEach (spec, json_path(pod, "spec.initContainers")) {
         status = find_by(init_statuses, "name", json_str_or(spec, "name", ""));
         const cJSON *state = json_get(status, "state");
         if (strcmp(json_str_or(spec, "restartPolicy", ""), "Always") == 0) {
             if (!json_bool(status, "started", false))
                 pending_init++;
-        } else if (exited_badly(state) || (json_get(state, "waiting") && exited_badly(json_get(status, "lastState")))) {
+        } else if (exited_badly(state) ||
+                   (json_get(state, "waiting") && exited_badly(json_get(status, "lastState")))) {
             failed_init++;
             struct pod_container c = {spec, "", CONTAINER_INIT};
             if (!json_get(state, "waiting") &&
@@ -186,8 +195,7 @@ const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJS
         }
     }
     int waiting_count = 0, running = 0, stopped = 0, succeeded = 0, unknown = 0, again = 0;
-    cJSON_ArrayForEach(spec, json_path(pod, "spec.containers"))
-    {
+    cJSON_ArrayForEach (spec, json_path(pod, "spec.containers")) {
         status = find_by(statuses, "name", json_str_or(spec, "name", ""));
         const cJSON *state = json_get(status, "state");
         if (json_get(state, "running")) {
@@ -229,22 +237,24 @@ const char *status_phase(const cJSON *pod, const cJSON *init_statuses, const cJS
 bool status_may_have_running(const struct runtime_containers *containers)
 {
     for (size_t i = 0; i < containers->count; i++)
-        if (containers->items[i].state == CONTAINER_RUNNING || containers->items[i].state == CONTAINER_UNKNOWN)
+        if (containers->items[i].state == CONTAINER_RUNNING ||
+            containers->items[i].state == CONTAINER_UNKNOWN)
             return true;
     return false;
 }
 
-/* A terminal phase tells controllers that the pod may be deleted at once and that its resources are free. So it is
- * withheld until every container has exited, sidecars and ephemeral containers included. */
+/* A terminal phase tells controllers that the pod may be deleted at once and that its resources are
+ * free. So it is withheld until every container has exited, sidecars and ephemeral containers
+ * included. */
 static void withhold_terminal_phase(const struct status_input *in, cJSON *status)
 {
     const char *phase = json_str(status, "phase");
-    if ((strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0) || !status_may_have_running(in->containers))
+    if ((strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0) ||
+        !status_may_have_running(in->containers))
         return;
     bool started = false;
     const cJSON *s;
-    cJSON_ArrayForEach(s, json_get(status, "containerStatuses"))
-    {
+    cJSON_ArrayForEach (s, json_get(status, "containerStatuses")) {
         started = started || json_str(s, "containerID");
     }
     json_set_str(status, "phase", started ? "Running" : "Pending");
@@ -258,7 +268,8 @@ struct condition {
     const char *reason, *message;
 };
 
-static void add_condition(const struct status_input *in, cJSON *conditions, const struct condition *c)
+static void add_condition(const struct status_input *in, cJSON *conditions,
+                          const struct condition *c)
 {
     const cJSON *old = find_by(json_get(in->old_status, "conditions"), "type", c->type);
     cJSON *o = cJSON_CreateObject();
@@ -284,7 +295,8 @@ static void list_name(struct buf *b, const char *name)
     buf_printf(b, "%s%s", b->len ? " " : "", name);
 }
 
-static void add_conditions(const struct status_input *in, cJSON *status, const struct pod_container_list *all)
+static void add_conditions(const struct status_input *in, cJSON *status,
+                           const struct pod_container_list *all)
 {
     const char *phase = json_str_or(status, "phase", "");
     bool done = strcmp(phase, "Succeeded") == 0, failed = strcmp(phase, "Failed") == 0;
@@ -292,8 +304,9 @@ static void add_conditions(const struct status_input *in, cJSON *status, const s
     bool started = false;
     for (size_t i = 0; i < all->count && all->items[i].kind != CONTAINER_EPHEMERAL; i++) {
         bool is_main = all->items[i].kind == CONTAINER_MAIN;
-        const cJSON *s = find_by(json_get(status, is_main ? "containerStatuses" : "initContainerStatuses"), "name",
-                                 all->items[i].name);
+        const cJSON *s =
+            find_by(json_get(status, is_main ? "containerStatuses" : "initContainerStatuses"),
+                    "name", all->items[i].name);
         if (is_main && (json_path(s, "state.running") || json_path(s, "state.terminated")))
             started = true;
         bool up = json_bool(s, "ready", false);
@@ -307,18 +320,23 @@ static void add_conditions(const struct status_input *in, cJSON *status, const s
     cJSON *conditions = json_ensure_array(status, "conditions");
     add_condition(in, conditions,
                   &(struct condition){"PodReadyToStartContainers",
-                                      sandbox && sandbox->ready && in->pod_ips && *in->pod_ips && !done && !failed, NULL,
-                                      NULL});
-    cleanup_free char *incomplete_text = mem_printf("containers with incomplete status: [%s]", buf_str(&incomplete));
+                                      sandbox && sandbox->ready && in->pod_ips && *in->pod_ips &&
+                                          !done && !failed,
+                                      NULL, NULL});
+    cleanup_free char *incomplete_text =
+        mem_printf("containers with incomplete status: [%s]", buf_str(&incomplete));
     if (done)
-        add_condition(in, conditions, &(struct condition){"Initialized", true, "PodCompleted", NULL});
-    else if (incomplete.len && !started)
         add_condition(in, conditions,
-                      &(struct condition){"Initialized", false, "ContainersNotInitialized", incomplete_text});
+                      &(struct condition){"Initialized", true, "PodCompleted", NULL});
+    else if (incomplete.len && !started)
+        add_condition(
+            in, conditions,
+            &(struct condition){"Initialized", false, "ContainersNotInitialized", incomplete_text});
     else
         add_condition(in, conditions, &(struct condition){"Initialized", true, NULL, NULL});
 
-    cleanup_free char *unready_text = mem_printf("containers with unready status: [%s]", buf_str(&unready));
+    cleanup_free char *unready_text =
+        mem_printf("containers with unready status: [%s]", buf_str(&unready));
     struct condition ready = {"Ready", true, NULL, NULL};
     if (done)
         ready = (struct condition){"Ready", false, "PodCompleted", NULL};
@@ -330,12 +348,12 @@ static void add_conditions(const struct status_input *in, cJSON *status, const s
     containers_ready.type = "ContainersReady";
     cleanup_buf struct buf gates = {0};
     const cJSON *gate;
-    cJSON_ArrayForEach(gate, json_path(in->pod, "spec.readinessGates"))
-    {
+    cJSON_ArrayForEach (gate, json_path(in->pod, "spec.readinessGates")) {
         const char *type = json_str_or(gate, "conditionType", "");
         const cJSON *c = find_by(json_path(in->pod, "status.conditions"), "type", type);
         if (!c)
-            buf_printf(&gates, "%scorresponding condition of pod readiness gate \"%s\" does not exist.",
+            buf_printf(&gates,
+                       "%scorresponding condition of pod readiness gate \"%s\" does not exist.",
                        gates.len ? ", " : "", type);
         else if (strcmp(json_str_or(c, "status", ""), "True") != 0)
             buf_printf(&gates, "%sthe status of pod readiness gate \"%s\" is not \"True\", but %s",
@@ -347,7 +365,9 @@ static void add_conditions(const struct status_input *in, cJSON *status, const s
     add_condition(in, conditions, &containers_ready);
     add_condition(in, conditions, &(struct condition){"PodScheduled", true, NULL, NULL});
     if (in->disrupted)
-        add_condition(in, conditions, &(struct condition){"DisruptionTarget", true, "TerminationByKubelet", in->end_message});
+        add_condition(
+            in, conditions,
+            &(struct condition){"DisruptionTarget", true, "TerminationByKubelet", in->end_message});
 }
 
 /* --- addresses --- */
@@ -396,7 +416,8 @@ cJSON *status_compute(const struct status_input *in)
         cJSON_AddItemToArray(init_statuses, s);
     }
     json_set_str(status, "phase",
-                 in->end_phase ? in->end_phase : status_phase(in->pod, init_statuses, statuses, in->terminal));
+                 in->end_phase ? in->end_phase
+                               : status_phase(in->pod, init_statuses, statuses, in->terminal));
     if (in->end_reason)
         json_set_str(status, "reason", in->end_reason);
     if (in->end_message)
@@ -409,7 +430,8 @@ cJSON *status_compute(const struct status_input *in)
     if (in->end_phase && !in->containers->count && !json_get(in->old_status, "containerStatuses"))
         json_remove(status, "containerStatuses"); /* rejected: its containers never were */
     add_conditions(in, status, &all);
-    withhold_terminal_phase(in, status); /* after the conditions, which say that the pod has completed */
+    withhold_terminal_phase(
+        in, status); /* after the conditions, which say that the pod has completed */
     if (in->host_ip && *in->host_ip)
         add_ips(status, "hostIP", "hostIPs", in->host_ip);
     /* A pod that ended keeps the address that it had. */
@@ -420,7 +442,22 @@ cJSON *status_compute(const struct status_input *in)
         json_set(status, "podIPs", json_dup(json_get(in->old_status, "podIPs")));
     }
     char now[TIME_TEXT_MAX];
-    json_set_str(status, "startTime", json_str_or(in->old_status, "startTime", time_format(in->now, now)));
-    json_set_str(status, "qosClass", json_str_or(in->pod, "status.qosClass", pod_qos_class(in->pod)));
+    json_set_str(status, "startTime",
+                 json_str_or(in->old_status, "startTime", time_format(in->now, now)));
+    json_set_str(status, "qosClass",
+                 json_str_or(in->pod, "status.qosClass", pod_qos_class(in->pod)));
     return status;
+}
+
+void status_keep_end(const cJSON *was, cJSON *status)
+{
+    static const char *const members[] = {"phase", "reason", "message"};
+    const char *phase = json_str_or(was, "phase", "");
+    if (strcmp(phase, "Failed") != 0 && strcmp(phase, "Succeeded") != 0)
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(members); i++) {
+        json_remove(status, members[i]);
+        if (json_str(was, members[i]))
+            json_set_str(status, members[i], json_str(was, members[i]));
+    }
 }

@@ -1,4 +1,4 @@
-#include "kubelet/backoff.h"
+#include "common/pod/backoff.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include "common/base/backoff.h"
@@ -8,8 +8,8 @@ static bool expired(const struct backoff *b, struct backoff_limits l, int64_t ev
     return llabs(event_ms - b->updated_ms) > 2 * l.max_ms;
 }
 
-bool backoff_active(const struct backoff *b, struct backoff_limits l, int64_t event_ms, int64_t now_ms,
-                    int64_t *remaining_ms)
+bool backoff_active(const struct backoff *b, struct backoff_limits l, int64_t event_ms,
+                    int64_t now_ms, int64_t *remaining_ms)
 {
     /* An event in the future happened before the clock was set back. */
     if (!b->delay_ms || expired(b, l, event_ms) || llabs(now_ms - event_ms) >= b->delay_ms)
