@@ -174,6 +174,7 @@ void pod_update_status(struct pod *p, const struct kube_object *o)
         if (!(pod_is_terminal(o->json) && !p->containers.count)) {
             cJSON *fresh = status_compute(&in);
             status_keep_end(p->status || !p->is_static ? in.old_status : NULL, fresh); /* a file's pod starts anew with the kubelet */
+            status_keep_end(p->is_static ? NULL : api_status, fresh); /* somebody else may have ended it */
             resize_status(p, fresh, in.now);
             restart_all_condition(p, o->json, fresh);
             cJSON_Delete(p->status);
