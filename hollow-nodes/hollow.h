@@ -16,7 +16,7 @@
 struct settings {
     char *kubeconfig, *prefix, *token_prefix;
     int64_t nodes, zones, lose;
-    bool bind, shared_watch, quick, loopback;
+    bool bind, shared_watch, quick, loopback, for_tests;
 };
 extern struct settings settings;
 
@@ -61,6 +61,9 @@ void client_print_latencies(void);
 /* --- node.c --- */
 /* Registers the nodes, and keeps renewing their leases and reporting their status. */
 bool heartbeats_start(struct error **err);
+/* NULL if it is not one of ours. */
+struct node *node_named(const char *name);
+bool node_report_ready(const struct node *node);
 /* "10.x.y": the first three bytes of its pods' addresses. */
 void node_pod_network(const struct node *node, char out[16]);
 void node_address(const struct node *node, char out[16]);
@@ -68,8 +71,8 @@ void node_address(const struct node *node, char out[16]);
 /* --- pod.c --- */
 /* The fields of a pod that the functions below read. */
 extern const char pod_fields[];
-/* Brings the pod's status to where a kubelet would. False: try again later. */
-bool pod_sync(struct node *node, const cJSON *pod);
+/* Brings the pod's status to where a kubelet would. */
+void pod_sync(struct node *node, cJSON *pod);
 void pod_forget(struct node *node, const cJSON *pod);
 bool pod_bind(const cJSON *pod);
 
@@ -77,6 +80,20 @@ bool pod_bind(const cJSON *pod);
 bool watches_start(struct error **err);
 /* Has the node's worker list its pods and watch them. */
 void watch_node(struct node *node);
+/* Has all its pods synced again. */
+void watch_resync_node(struct node *node);
+void watch_wake_pod(const cJSON *pod, int64_t delay_ms);
 int watches_open(void);
 /* Cuts all nodes' watches, and waits until they have listed their pods and watch again. */
 void watches_reconnect(void);
+
+/* --- follow.c --- */
+/* Gets NULL for an object that is gone. Returns false to be called again after a back-off. */
+typedef bool follow_fn(const char *key, const cJSON *object);
+/* Calls `sync`, on a thread of its own, for each object of a core resource and after each change.
+ */
+bool follow(const char *resource, const char *fields, follow_fn *sync, struct error **err);
+
+/* --- outage.c, volumes.c --- */
+bool outages_start(struct error **err);
+bool volumes_start(struct error **err);

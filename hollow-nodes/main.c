@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "hollow-nodes/hollow.h"
+#include "hollow-nodes/simulation.h"
 
 enum { NODES_MAX = 32768 };
 
@@ -31,6 +32,8 @@ static const struct flag flags[] = {
      "Leave out the ContainerCreating status and the read before each patch"},
     {"loopback", FLAG_BOOL, &settings.loopback,
      "Give the nodes loopback addresses, so that requests for logs stay on this machine"},
+    {"for-tests", FLAG_BOOL, &settings.for_tests,
+     "Also post Events, wait for ConfigMaps, provision volumes and obey the nodes' annotations"},
     {0}};
 
 static bool start(struct error **err)
@@ -49,7 +52,12 @@ static bool start(struct error **err)
         nodes[i].index = i;
         nodes[i].name = mem_printf("%s%d", settings.prefix, i);
     }
-    return client_init(err) && watches_start(err) && heartbeats_start(err);
+    if (!client_init(err))
+        return false;
+    if (settings.for_tests)
+        events_start();
+    return watches_start(err) && heartbeats_start(err) &&
+           (!settings.for_tests || (outages_start(err) && volumes_start(err)));
 }
 
 static void wait_until_ready(void)

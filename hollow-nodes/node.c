@@ -3,6 +3,7 @@
  * the fields and the size of a real node's. */
 #include <stdio.h>
 #include "common/base/mem.h"
+#include "common/api/node_labels.h"
 #include "common/base/text.h"
 #include "common/base/thread.h"
 #include "common/base/timefmt.h"
@@ -13,6 +14,14 @@
 enum { THREADS = 8, LEASE_MS = 10000, LEASES_PER_REPORT = 30, IMAGES = 15, RETRY_MS = 200 };
 enum { LATE_MAX_MS = 1000 };
 enum { KUBELET_PORT = 10250, CLOSED_PORT = 1 }; /* this machine may have a real kubelet */
+
+struct node *node_named(const char *name)
+{
+    const char *number = text_after(name, settings.prefix);
+    long index = number ? strtol(number, NULL, 10) : -1;
+    return index >= 0 && index < settings.nodes && !strcmp(nodes[index].name, name) ? &nodes[index]
+                                                                                    : NULL;
+}
 
 void node_pod_network(const struct node *node, char out[16])
 {
@@ -86,9 +95,10 @@ static bool register_node(struct node *node)
                "\"kubernetes.io/hostname\":\"%s\",\"kubernetes.io/os\":\"linux\","
                "\"kubernetes.io/arch\":\"amd64\",\"beta.kubernetes.io/os\":\"linux\","
                "\"beta.kubernetes.io/arch\":\"amd64\",\"topology.kubernetes.io/region\":\"region\","
-               "\"topology.kubernetes.io/zone\":\"zone-%d\"},\"annotations\":{"
+               "\"topology.kubernetes.io/zone\":\"zone-%d\"%s},\"annotations\":{"
                "\"volumes.kubernetes.io/controller-managed-attach-detach\":\"true\"}},\"status\":",
-               node->name, node->name, node->index % (int)settings.zones);
+               node->name, node->name, node->index % (int)settings.zones,
+               settings.for_tests ? ",\"" SIMULATED_NODE_LABEL "\":\"true\"" : "");
     add_status(&b, node);
     buf_addc(&b, '}');
     int status = client_call(node, "POST", "/api/v1/nodes", b.data, &response);
@@ -107,16 +117,19 @@ static bool register_node(struct node *node)
     return true;
 }
 
-static void report_status(struct node *node)
+static bool report_status(const struct node *node, bool transition)
 {
     cleanup_buf struct buf b = {0};
     cleanup_free char *path = mem_printf("/api/v1/nodes/%s/status", node->name);
-    bool transition = atomic_exchange(&node->must_report, false);
     buf_adds(&b, "{\"status\":{");
     add_conditions(&b, transition);
     buf_adds(&b, "}}");
-    if (client_call(node, "PATCH", path, b.data, NULL) != 200 && transition)
-        atomic_store(&node->must_report, true);
+    return client_call(node, "PATCH", path, b.data, NULL) == 200;
+}
+
+bool node_report_ready(const struct node *node)
+{
+    return report_status(node, true);
 }
 
 /* Returns the HTTP status, and notes the lease's version. */
@@ -151,7 +164,7 @@ static void start_node(struct node *node)
 {
     while (!register_node(node))
         time_sleep_ms(RETRY_MS);
-    while (!renew_lease(node))
+    while (!atomic_load(&node->silent) && !renew_lease(node))
         time_sleep_ms(RETRY_MS);
     atomic_store(&node->registered, true);
     watch_node(node);
@@ -162,8 +175,10 @@ static void beat(struct node *node, int64_t round)
     if (atomic_load(&node->silent))
         return;
     renew_lease(node);
-    if (atomic_load(&node->must_report) || (round + node->index) % LEASES_PER_REPORT == 0)
-        report_status(node);
+    if (atomic_load(&node->must_report))
+        atomic_store(&node->must_report, !report_status(node, true));
+    else if ((round + node->index) % LEASES_PER_REPORT == 0)
+        report_status(node, false);
 }
 
 /* Serves every THREADS-th node. Renewals that are due go before further registrations. */

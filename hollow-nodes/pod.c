@@ -1,149 +1,17 @@
-/* A pod's life as a kubelet reports it: ContainerCreating, then Running and ready. A Job's pod
- * succeeds at once. A deleted pod gets its final status and is then removed.
+/* Reports simulated pods to the API. A sync takes steps until the status has changed, and patches
+ * it. The watch then brings that version of the pod, which starts the next sync.
  * Like a kubelet, this reads the pod before each status patch. */
-#include <stdio.h>
-#include "common/api/conditions.h"
 #include "common/base/mem.h"
-#include "common/base/text.h"
 #include "common/base/timefmt.h"
-#include "hollow-nodes/hollow.h"
+#include "common/pod/status_patch.h"
+#include "hollow-nodes/lifecycle.h"
+
+enum { RETRY_MS = 200, REFUSED_RETRY_MS = 5000 };
 
 const char pod_fields[] =
     "metadata.name metadata.namespace metadata.uid metadata.resourceVersion metadata.generation "
-    "metadata.deletionTimestamp metadata.ownerReferences.kind spec.nodeName "
-    "spec.initContainers.name spec.initContainers.image spec.initContainers.restartPolicy "
-    "spec.affinity.nodeAffinity spec.containers.name spec.containers.image "
-    "spec.containers.resources spec.containers.volumeMounts status.phase status.podIP "
-    "status.conditions.type status.conditions.status";
-
-enum stage { NEW, CREATING, RUNNING, SUCCEEDED, REMOVED };
-
-struct pod {
-    enum stage stage;
-    int address; /* the last byte */
-    unsigned long long written_version;
-};
-
-static void add_condition(cJSON *status, const char *type, bool holds, const char *reason,
-                          const char *now)
-{
-    cJSON *condition = cJSON_CreateObject();
-    json_set_str(condition, "type", type);
-    json_set_str(condition, "status", holds ? "True" : "False");
-    json_set(condition, "reason",
-             holds || !reason ? cJSON_CreateNull() : cJSON_CreateString(reason));
-    json_set_str(condition, "lastTransitionTime", now);
-    json_set_int(condition, "observedGeneration", json_int(status, "observedGeneration", 1));
-    cJSON_AddItemToArray(json_ensure_array(status, "conditions"), condition);
-}
-
-static void add_mounts(cJSON *status, const cJSON *container)
-{
-    static const char *const reported[] = {"name", "mountPath", "readOnly", NULL};
-    const cJSON *mount;
-    cJSON_ArrayForEach (mount, json_get(container, "volumeMounts")) {
-        cJSON *copy = json_dup(mount);
-        json_keep_only(copy, reported);
-        if (json_bool(mount, "readOnly", false))
-            json_set_str(copy, "recursiveReadOnly", "Disabled");
-        cJSON_AddItemToArray(json_ensure_array(status, "volumeMounts"), copy);
-    }
-}
-
-static cJSON *container_status(const cJSON *container, const char *uid, enum stage stage,
-                               const char *now)
-{
-    const char *name = json_str_or(container, "name", "");
-    const char *image = json_str_or(container, "image", "");
-    cJSON *status = cJSON_CreateObject();
-    json_set_str(status, "name", name);
-    json_set_str(status, "image", image);
-    json_set_bool(status, "ready", stage == RUNNING);
-    json_set_bool(status, "started", stage == RUNNING);
-    json_set_int(status, "restartCount", 0);
-    json_ensure_object(status, "lastState");
-    add_mounts(status, container);
-    if (stage == CREATING) {
-        json_set_str(status, "imageID", "");
-        json_set_str(status, "state.waiting.reason", "ContainerCreating");
-        return status;
-    }
-    unsigned long long a = text_hash(text_hash(TEXT_HASH_START, uid), name),
-                       b = text_hash(0, image);
-    cleanup_free char *id =
-        mem_printf("containerd://%016llx%016llx%016llx%016llx", a, a * 31, a * 37, a * 41);
-    cleanup_free char *image_id =
-        mem_printf("%.*s@sha256:%016llx%016llx%016llx%016llx", (int)strcspn(image, ":"), image, b,
-                   ~b, b * 31, b * 37);
-    json_set_str(status, "containerID", id);
-    json_set_str(status, "imageID", image_id);
-    if (json_path(container, "resources.requests")) {
-        json_set(status, "allocatedResources",
-                 json_dup(json_path(container, "resources.requests")));
-        json_set(status, "resources", json_dup(json_get(container, "resources")));
-    }
-    if (stage == RUNNING) {
-        json_set_str(status, "state.running.startedAt", now);
-        return status;
-    }
-    json_set_int(status, "state.terminated.exitCode", 0);
-    json_set_str(status, "state.terminated.reason", "Completed");
-    json_set_str(status, "state.terminated.startedAt", now);
-    json_set_str(status, "state.terminated.finishedAt", now);
-    json_set_str(status, "state.terminated.containerID", id);
-    return status;
-}
-
-static void set_address(cJSON *status, const char *field, const char *list, const char *address)
-{
-    cJSON *entry = cJSON_CreateObject();
-    json_set_str(entry, "ip", address);
-    cJSON_AddItemToArray(json_ensure_array(status, list), entry);
-    json_set_str(status, field, address);
-}
-
-static char *status_patch(const struct node *node, const cJSON *pod, const struct pod *state,
-                          enum stage stage)
-{
-    char now[TIME_TEXT_MAX], host[16], network[16], address[32];
-    time_format(time_now_seconds(), now);
-    const char *uid = json_str_or(pod, "metadata.uid", "");
-    const char *unready = stage == CREATING ? "ContainersNotReady" : "PodCompleted";
-    cleanup_json cJSON *patch = cJSON_CreateObject();
-    json_set_str(patch, "metadata.uid", uid);
-    cJSON *status = json_ensure_object(patch, "status");
-    json_set_int(status, "observedGeneration", json_int(pod, "metadata.generation", 1));
-    json_set_str(status, "phase",
-                 stage == CREATING  ? "Pending"
-                 : stage == RUNNING ? "Running"
-                                    : "Succeeded");
-    add_condition(status, "PodReadyToStartContainers", stage == RUNNING, NULL, now);
-    add_condition(status, "Ready", stage == RUNNING, unready, now);
-    add_condition(status, "ContainersReady", stage == RUNNING, unready, now);
-    if (state->stage == NEW) {
-        add_condition(status, "Initialized", true, NULL, now);
-        add_condition(status, "PodScheduled", true, NULL, now);
-        json_set_str(status, "startTime", now);
-        node_address(node, host);
-        set_address(status, "hostIP", "hostIPs", host);
-    }
-    if (stage != CREATING && state->stage < RUNNING) {
-        node_pod_network(node, network);
-        snprintf(address, sizeof address, "%s.%d", network, state->address);
-        set_address(status, "podIP", "podIPs", address);
-    }
-    const cJSON *container;
-    cJSON_ArrayForEach (container, json_path(pod, "spec.containers"))
-        cJSON_AddItemToArray(json_ensure_array(status, "containerStatuses"),
-                             container_status(container, uid, stage, now));
-    cJSON_ArrayForEach (container, json_path(pod, "spec.initContainers")) {
-        bool is_sidecar = same_text(json_str_or(container, "restartPolicy", ""), "Always");
-        cJSON *entry = container_status(container, uid, is_sidecar ? stage : SUCCEEDED, now);
-        json_set_bool(entry, "ready", !is_sidecar || stage == RUNNING);
-        cJSON_AddItemToArray(json_ensure_array(status, "initContainerStatuses"), entry);
-    }
-    return json_text(patch);
-}
+    "metadata.annotations metadata.deletionTimestamp metadata.deletionGracePeriodSeconds "
+    "metadata.ownerReferences.kind spec -spec.tolerations status";
 
 static char *pod_path(const cJSON *pod, const char *subresource)
 {
@@ -151,92 +19,111 @@ static char *pod_path(const cJSON *pod, const char *subresource)
                          json_str(pod, "metadata.name"), subresource);
 }
 
-/* A pod that is gone, or whose patch is refused, needs no second attempt. */
 static bool is_final(int status)
 {
     return status >= 200 && status < 500 && status != 429;
 }
 
-static bool report(struct node *node, const cJSON *pod, struct pod *state, enum stage stage)
+/* After a conflict, or if the pod is gone, the watch brings the news. */
+static void retry_unless_settled(const cJSON *pod, int status)
+{
+    if (status / 100 != 2 && status != 404 && status != 409)
+        watch_wake_pod(pod, is_final(status) ? REFUSED_RETRY_MS : RETRY_MS);
+}
+
+/* Returns false if the API took the patch but made no change, as a webhook may decide. */
+static bool report(const struct node *node, const cJSON *pod, struct pod *state,
+                   const cJSON *status)
 {
     static const char version_key[] = "\"resourceVersion\":\"";
     cleanup_free char *path = pod_path(pod, NULL), *status_path = pod_path(pod, "status");
-    cleanup_free char *patch = status_patch(node, pod, state, stage);
+    cleanup_json cJSON *patch =
+        status_patch(json_str(pod, "metadata.uid"), json_get(pod, "status"), status);
+    /* A test may just have marked the pod as Failed. */
+    json_set_str(patch, "metadata.resourceVersion", json_str(pod, "metadata.resourceVersion"));
+    cleanup_free char *text = json_text(patch);
     cleanup_buf struct buf response = {0};
     if (!settings.quick)
         client_call(node, "GET", path, NULL, NULL);
-    if (!is_final(client_call(node, "PATCH", status_path, patch, &response)))
-        return false;
+    int code = client_call(node, "PATCH", status_path, text, &response);
+    retry_unless_settled(pod, code);
     const char *version = strstr(buf_str(&response), version_key);
-    if (version)
-        state->written_version = strtoull(version + strlen(version_key), NULL, 10);
-    state->stage = stage;
-    return true;
+    if (code != 200 || !version)
+        return true;
+    uint64_t before = state->version;
+    state->version = strtoull(version + strlen(version_key), NULL, 10);
+    return state->version != before;
 }
 
-static bool remove_pod(struct node *node, const cJSON *pod, struct pod *state)
+static void remove_pod(const struct node *node, const cJSON *pod, struct pod *state)
 {
     cleanup_free char *path = pod_path(pod, NULL);
     cleanup_free char *options =
         mem_printf("{\"kind\":\"DeleteOptions\",\"apiVersion\":\"v1\",\"gracePeriodSeconds\":0,"
                    "\"preconditions\":{\"uid\":\"%s\"}}",
                    json_str_or(pod, "metadata.uid", ""));
-    if (!is_final(client_call(node, "DELETE", path, options, NULL)))
+    int code = client_call(node, "DELETE", path, options, NULL);
+    state->is_removed = code / 100 == 2;
+    retry_unless_settled(pod, code);
+}
+
+/* Such a status is never changed again, whoever wrote it. */
+static bool has_final_status(const cJSON *pod)
+{
+    if (!pod_is_terminal(pod))
         return false;
-    state->stage = REMOVED;
+    const cJSON *status;
+    for (int kind = CONTAINER_SIDECAR; kind <= CONTAINER_EPHEMERAL; kind++)
+        cJSON_ArrayForEach (status, json_get(json_get(pod, "status"), container_kind_status(kind)))
+            if (json_path(status, "state.running"))
+                return false;
     return true;
 }
 
-/* A pod may have been started by an earlier run of this program. */
-static struct pod *pod_state(struct node *node, const cJSON *pod)
+static void simulate(struct node *node, const cJSON *pod, struct pod *state)
+{
+    struct pod_step step = {.pod = pod, .now_ms = time_now_micros() / 1000};
+    cleanup_error struct error *err = NULL;
+    behavior_read(pod, &step.behavior, &err);
+    step.bad_annotation = err;
+    do {
+        step.changed = false;
+        lifecycle_advance(node, state, &step);
+        cleanup_json cJSON *status = lifecycle_status(node, state, pod);
+        if (!status_is_reported(json_get(pod, "status"), status) &&
+            report(node, pod, state, status))
+            return;
+    } while (step.changed);
+    if (step.wake_ms)
+        watch_wake_pod(pod, step.wake_ms - step.now_ms);
+}
+
+void pod_sync(struct node *node, cJSON *pod)
 {
     struct strmap_entry *entry = strmap_at(&node->pods, json_str_or(pod, "metadata.uid", ""));
-    if (entry->value)
-        return entry->value;
-    struct pod *state = entry->value = mem_alloc(sizeof *state);
-    const char *phase = json_str_or(pod, "status.phase", "");
-    const char *last_byte = strrchr(json_str_or(pod, "status.podIP", ""), '.');
-    state->stage = one_of(phase, "Succeeded,Failed") ? SUCCEEDED
-                   : !strcmp(phase, "Running")       ? RUNNING
-                                                     : NEW;
-    state->address = last_byte ? (int)strtol(last_byte + 1, NULL, 10) & 255 : 2;
-    while (!last_byte && state->address < 254 && node->address_used[state->address])
-        state->address++;
-    node->address_used[state->address] = true;
-    return state;
-}
-
-static bool belongs_to_job(const cJSON *pod)
-{
-    const cJSON *owner;
-    cJSON_ArrayForEach (owner, json_path(pod, "metadata.ownerReferences"))
-        if (same_text(json_str_or(owner, "kind", ""), "Job"))
-            return true;
-    return false;
-}
-
-bool pod_sync(struct node *node, const cJSON *pod)
-{
-    struct pod *state = pod_state(node, pod);
-    if (json_str(pod, "metadata.deletionTimestamp"))
-        return (state->stage >= SUCCEEDED || report(node, pod, state, SUCCEEDED)) &&
-               (state->stage == REMOVED || remove_pod(node, pod, state));
-    if (state->stage == NEW && !settings.quick && !report(node, pod, state, CREATING))
-        return false;
-    /* The node lifecycle controller marks the pods of a lost node as not ready. */
-    bool marked = state->stage == RUNNING && !condition_is(pod, "Ready", "True") &&
-                  strtoull(json_str_or(pod, "metadata.resourceVersion", ""), NULL, 10) >
-                      state->written_version;
-    if ((state->stage < RUNNING || marked) && !report(node, pod, state, RUNNING))
-        return false;
-    return !belongs_to_job(pod) || state->stage != RUNNING || report(node, pod, state, SUCCEEDED);
+    if (!entry->value)
+        entry->value = lifecycle_new(node, pod);
+    struct pod *state = entry->value;
+    uint64_t version = strtoull(json_str_or(pod, "metadata.resourceVersion", ""), NULL, 10);
+    if (version < state->version || atomic_load(&node->silent))
+        return;
+    state->version = version;
+    if (has_final_status(pod)) {
+        lifecycle_release(node, state);
+        if (json_str(pod, "metadata.deletionTimestamp") && !state->is_removed)
+            remove_pod(node, pod, state);
+        return;
+    }
+    json_set_str(pod, "apiVersion", "v1"); /* for Events */
+    json_set_str(pod, "kind", "Pod");
+    simulate(node, pod, state);
 }
 
 void pod_forget(struct node *node, const cJSON *pod)
 {
-    cleanup_free struct pod *state = strmap_remove(&node->pods, json_str(pod, "metadata.uid"));
+    struct pod *state = strmap_remove(&node->pods, json_str(pod, "metadata.uid"));
     if (state)
-        node->address_used[state->address] = false;
+        lifecycle_free(node, state);
 }
 
 /* The node that a DaemonSet's pod is meant for, or NULL. */

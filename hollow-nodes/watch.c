@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include "common/http/connection.h"
 #include "common/client/informer.h"
+#include "common/client/workqueue.h"
 #include "common/json/json_fields.h"
 #include "common/json/json_list.h"
 #include "common/base/mem.h"
@@ -14,8 +15,9 @@
 #include "common/base/timefmt.h"
 #include "hollow-nodes/hollow.h"
 
+#define PODS_OF_NODE "/api/v1/pods?fieldSelector=spec.nodeName%%3D%s"
 enum { WORKERS = 16, BINDERS = 4, RETRY_MS = 200, EVENTS = 256, READ_SIZE = 16384 };
-enum job_type { CONNECT, SYNC, FORGET, BIND };
+enum job_type { CONNECT, RESYNC, SYNC, FORGET, BIND };
 
 struct job {
     struct job *next;
@@ -59,6 +61,11 @@ void watch_node(struct node *node)
 {
     if (!settings.shared_watch)
         add_job(CONNECT, node, NULL);
+}
+
+void watch_resync_node(struct node *node)
+{
+    add_job(RESYNC, node, NULL);
 }
 
 /* --- a watch for each node --- */
@@ -156,9 +163,9 @@ static bool on_listed(void *node, const char *text, size_t len)
     return true;
 }
 
-static bool list_pods(struct node *node, const char *pods_path)
+static bool list_pods(struct node *node)
 {
-    cleanup_free char *path = mem_printf("%s&resourceVersion=0", pods_path);
+    cleanup_free char *path = mem_printf(PODS_OF_NODE "&resourceVersion=0", node->name);
     cleanup_buf struct buf response = {0};
     if (client_call(node, "GET", path, NULL, &response) != 200)
         return false;
@@ -172,13 +179,11 @@ static bool list_pods(struct node *node, const char *pods_path)
 
 static bool connect_node(struct node *node)
 {
-    cleanup_free char *pods =
-        mem_printf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", node->name);
-    if (!*node->pods_version && !list_pods(node, pods))
+    if (!*node->pods_version && !list_pods(node))
         return false;
-    cleanup_free char *path =
-        mem_printf("%s&watch=true&allowWatchBookmarks=true&resourceVersion=%s&timeoutSeconds=%d",
-                   pods, node->pods_version, 300 + node->index % 300);
+    cleanup_free char *path = mem_printf(
+        PODS_OF_NODE "&watch=true&allowWatchBookmarks=true&resourceVersion=%s&timeoutSeconds=%d",
+        node->name, node->pods_version, 300 + node->index % 300);
     if (!(node->watch = client_open_stream(node, path)))
         return false;
     node->watch_ended = false;
@@ -212,20 +217,17 @@ void watches_reconnect(void)
 
 /* --- one watch for all --- */
 
-static struct node *node_named(const char *name)
-{
-    const char *number = text_after(name, settings.prefix);
-    long index = number ? strtol(number, NULL, 10) : -1;
-    return index >= 0 && index < settings.nodes && !strcmp(nodes[index].name, name) ? &nodes[index]
-                                                                                    : NULL;
-}
+/* During a list, pods without an address wait here until the others have claimed theirs. */
+static cJSON *new_pods;
 
 static void pass_on(enum job_type type, const char *text, size_t len)
 {
     cJSON *pod = json_parse_fields(text, len, &fields, NULL);
     const char *name = json_str(pod, "spec.nodeName");
     struct node *node = name && settings.shared_watch ? node_named(name) : NULL;
-    if (node)
+    if (node && new_pods && !json_str(pod, "status.podIP"))
+        cJSON_AddItemToArray(new_pods, pod);
+    else if (node)
         add_job(type, node, pod);
     else if (!name && settings.bind && type == SYNC)
         add_job(BIND, NULL, pod);
@@ -245,15 +247,26 @@ static void on_pod_deleted(void *unused, const char *text, size_t len)
     pass_on(FORGET, text, len);
 }
 
-static void on_list_edge(void *unused)
+static void on_list_begin(void *unused)
 {
     (void)unused;
+    cJSON_Delete(new_pods);
+    new_pods = cJSON_CreateArray();
+}
+
+static void on_list_end(void *unused)
+{
+    (void)unused;
+    for (cJSON *pod; (pod = cJSON_DetachItemFromArray(new_pods, 0));)
+        add_job(SYNC, node_named(json_str(pod, "spec.nodeName")), pod);
+    cJSON_Delete(new_pods);
+    new_pods = NULL;
 }
 
 static void start_informer(void)
 {
     static struct informer *informer;
-    const struct informer_sink sink = {on_list_edge, on_pod_set, on_pod_deleted, on_list_edge,
+    const struct informer_sink sink = {on_list_begin, on_pod_set, on_pod_deleted, on_list_end,
                                        NULL};
     informer = informer_new(&(struct informer_options){
         .client = client_admin(),
@@ -264,6 +277,35 @@ static void start_informer(void)
     informer_start(informer);
 }
 
+/* --- timers --- */
+
+static struct workqueue *timers; /* of pods' paths */
+
+void watch_wake_pod(const cJSON *pod, int64_t delay_ms)
+{
+    cleanup_free char *path = kube_path_new("v1", "pods", json_str(pod, "metadata.namespace"),
+                                            json_str(pod, "metadata.name"), NULL);
+    workqueue_add_after(timers, path, delay_ms);
+}
+
+/* Pods are not kept in memory, so one that is due is read again. */
+static void *run_timers(void *unused)
+{
+    for (char *path; (path = workqueue_get(timers)); free(path)) {
+        cleanup_error struct error *err = NULL;
+        cJSON *pod = kube_get(client_admin(), path, &err);
+        struct node *node = node_named(json_str_or(pod, "spec.nodeName", ""));
+        if (node)
+            add_job(SYNC, node, pod);
+        else
+            cJSON_Delete(pod);
+        if (err && !error_is(err, "NotFound"))
+            workqueue_add_after(timers, path, RETRY_MS);
+        workqueue_done(timers, path);
+    }
+    return unused;
+}
+
 /* --- workers --- */
 
 static bool run_job(const struct job *job)
@@ -271,8 +313,11 @@ static bool run_job(const struct job *job)
     switch (job->type) {
     case CONNECT:
         return connect_node(job->node);
+    case RESYNC:
+        return list_pods(job->node);
     case SYNC:
-        return atomic_load(&job->node->silent) || pod_sync(job->node, job->pod);
+        pod_sync(job->node, job->pod);
+        return true;
     case FORGET:
         pod_forget(job->node, job->pod);
         return true;
@@ -301,6 +346,7 @@ static void *run_worker(void *worker)
 
 bool watches_start(struct error **err)
 {
+    timers = workqueue_new("timers", RETRY_MS, RETRY_MS);
     json_fields_add(&fields, pod_fields);
     json_fields_add(&event_fields, "type");
     json_fields_add_below(&event_fields, "object", &fields);
@@ -316,5 +362,6 @@ bool watches_start(struct error **err)
     }
     if (settings.shared_watch || settings.bind)
         start_informer();
-    return thread_start_detached(read_watches, NULL, err);
+    return thread_start_detached(read_watches, NULL, err) &&
+           thread_start_detached(run_timers, NULL, err);
 }

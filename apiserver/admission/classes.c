@@ -4,6 +4,9 @@
  * finalizer on new volumes and claims. */
 #include <string.h>
 #include "apiserver/admission/builtin.h"
+#include "apiserver/storage/cacher.h"
+#include "apiserver/storage/packed.h"
+#include "common/api/volumes.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/api/quantity.h"
@@ -18,6 +21,8 @@ struct search {
 /* The newest one; of two of the same age, the first by name. */
 static bool is_better(const cJSON *a, const cJSON *b)
 {
+    if (storage_class_is_simulated(a) != storage_class_is_simulated(b))
+        return storage_class_is_simulated(b);
     int age = strcmp(json_str_or(a, "metadata.creationTimestamp", ""),
                      json_str_or(b, "metadata.creationTimestamp", ""));
     return age ? age > 0
@@ -42,12 +47,27 @@ static bool consider_default_class(void *ctx, const cJSON *class)
     return true;
 }
 
+/* A test on simulated nodes may bring volumes without a class, which a claim with one cannot have. */
+static bool awaits_own_volume(const struct admission_request *a, const cJSON *claim)
+{
+    bool found = json_str(claim, "spec.volumeName") || json_path(claim, "spec.selector");
+    cleanup_buf struct buf unpacked = {0};
+    cleanup_cache_walk struct cache_walk walk;
+    cache_walk_start(&walk, storage_cache(a->storage, resource_find("", "v1", "persistentvolumes")));
+    for (const struct stored *s; !found && (s = cache_walk_next(&walk));) {
+        const char *text = stored_text(s, &unpacked);
+        cleanup_json cJSON *volume = memmem(text, s->len, SIMULATED_PROVISIONER, strlen(SIMULATED_PROVISIONER)) ? NULL : json_parse(text, s->len, NULL);
+        found = volume && !*volume_class(volume, NULL) && !json_str(volume, "spec.claimRef.uid");
+    }
+    return found;
+}
+
 static void set_default(const struct admission_request *a, cJSON *object, const char *path, const char *group,
                         const char *plural, const char *const *annotations)
 {
     struct search s = {.annotations = annotations};
     admission_each(a->storage, group, plural, "", consider_default_class, &s);
-    if (s.best)
+    if (s.best && !(storage_class_is_simulated(s.best) && awaits_own_volume(a, object)))
         json_set_str(object, path, json_str(s.best, "metadata.name"));
     json_cleanup(&s.best);
 }

@@ -72,6 +72,8 @@ static void prepare_call(struct webhook_question *q, struct admission_request *a
                                    .url = t->url,
                                    .dial = t->dial,
                                    .authority = h->authority,
+                                   .insecure =
+                                       !h->authority && client_config_is_routed(h->client_config),
                                    .honours_retry_after = true,
                                    .body = buf_str(&t->body),
                                    .body_len = t->body.len,

@@ -96,8 +96,9 @@ struct webhook_list *webhook_list_new(cJSON *configurations, bool of_mutating)
     l->configurations = configurations;
     cJSON_ArrayForEach (c, configurations) {
         cJSON_ArrayForEach (hook, json_get(c, "webhooks"))
-            read_webhook(hook, json_str_or(c, "metadata.name", ""), of_mutating,
-                         &l->items[l->count++]);
+            if (!client_config_is_skipped(json_get(hook, "clientConfig")))
+                read_webhook(hook, json_str_or(c, "metadata.name", ""), of_mutating,
+                             &l->items[l->count++]);
     }
     return l;
 }

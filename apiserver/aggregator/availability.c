@@ -4,6 +4,7 @@
 #include "apiserver/aggregator/availability.h"
 #include <string.h>
 #include "apiserver/aggregator/documents.h"
+#include "apiserver/backend/client_config.h"
 #include "common/program/component.h"
 #include "common/api/conditions.h"
 #include "common/json/json.h"
@@ -43,7 +44,7 @@ static cJSON *set_available(void *userdata, cJSON *current, const struct stored 
 {
     (void)stored, (void)err;
     struct report *report = userdata;
-    bool available = one_of(report->reason, "Local,Passed");
+    bool available = one_of(report->reason, "Local,Passed,Skipped");
     cleanup_json cJSON *object = json_dup(current);
     condition_set(conditions_ensure(object), "Available", available ? "True" : "False",
                   report->reason, report->message);
@@ -110,6 +111,8 @@ static bool check_endpoints(struct storage *storage, const char *ns, const char 
 
 static bool check_service(const struct remote_api *r, struct error **err)
 {
+    if (client_config_is_routed(json_get(r->object, "spec")))
+        return true;
     const cJSON *wanted = json_path(r->object, "spec.service"), *port;
     const char *ns = json_str_or(wanted, "namespace", ""), *name = json_str_or(wanted, "name", "");
     long long number = json_int(wanted, "port", 443);

@@ -6,6 +6,7 @@
 #include "apiserver/aggregator/aggregator.h"
 #include "apiserver/aggregator/availability.h"
 #include "apiserver/aggregator/local.h"
+#include "apiserver/backend/client_config.h"
 #include "apiserver/storage/follower.h"
 #include "common/program/component.h"
 #include "common/json/json.h"
@@ -66,6 +67,11 @@ static void sync_apiservice(const struct stored *s, const struct remotes *before
     cleanup_json cJSON *apiservice = json_parse(s->json, s->len, NULL);
     if (!is_remote(apiservice)) {
         local_apiservice_report(self.storage, apiservice);
+        return;
+    }
+    if (client_config_is_skipped(json_get(apiservice, "spec"))) {
+        apiservice_report(self.storage, apiservice, "Skipped",
+                          "this control plane for tests does not serve the API");
         return;
     }
     struct remote_api *r =

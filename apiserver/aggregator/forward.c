@@ -6,6 +6,7 @@
 #include "apiserver/aggregator/remote.h"
 #include "apiserver/auth/auth.h"
 #include "common/base/mem.h"
+#include "common/testing/variables.h"
 
 enum { FORWARDING_MAX = 128, ANSWER_MS = 60000 };
 
@@ -82,11 +83,12 @@ void aggregator_forward_as_user(struct api_request *req, struct proxy_route rout
 /* Answers, or leaves that to the caller with an error. */
 static void forward_to(const struct remote_api *r, struct api_request *req, struct error **err)
 {
-    cleanup_free char *server =
-        r && (r->answers || r->said_available) ? remote_server(r, NULL) : NULL;
-    if (!server) {
-        error_set(err, 503, "ServiceUnavailable",
-                  "the server is currently unable to handle the request");
+    cleanup_error struct error *why = NULL;
+    cleanup_free char *server = r ? remote_server(r, &why) : NULL;
+    if (!server || !(r->answers || r->said_available)) {
+        error_set(err, 503, "ServiceUnavailable", "%s",
+                  why && test_plane() ? why->message
+                                      : "the server is currently unable to handle the request");
         return;
     }
     bool may_last = !strcmp(req->info.verb, "watch") || *req->info.subresource;

@@ -18,9 +18,10 @@ struct remote_api *remote_new(cJSON *object, const struct api_config *config,
     cleanup_free char *authority = client_config_authority(spec);
     cleanup_free char *host = mem_printf("%s.%s.svc", json_str_or(spec, "service.name", ""),
                                          json_str_or(spec, "service.namespace", ""));
-    struct tls_client *tls = tls_client_new_named(host, authority, config->front_proxy.cert_file,
-                                                  config->front_proxy.key_file,
-                                                  json_bool(spec, "insecureSkipTLSVerify", false));
+    struct tls_client *tls = tls_client_new_named(
+        host, authority, config->front_proxy.cert_file, config->front_proxy.key_file,
+        json_bool(spec, "insecureSkipTLSVerify", false) ||
+            (!authority && client_config_is_routed(spec)));
     struct remote_api *r = mem_alloc(sizeof *r);
     *r = (struct remote_api){.holders = 1,
                              .object = object,

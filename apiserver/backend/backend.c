@@ -1,9 +1,12 @@
 #include "apiserver/backend/backend.h"
 #include "apiserver/backend/node_tunnels.h"
+#include "apiserver/backend/test_network.h"
+#include "common/api/node_labels.h"
 #include "common/api/node_nat.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/base/names.h"
+#include "common/testing/variables.h"
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -80,13 +83,17 @@ bool passage_write(struct passage *p, const char *bytes, size_t len)
     return httpd_stream_write_wait(p->stream, bytes, len);
 }
 
-char *backend_kubelet_url(struct storage *storage, const char *node_name, struct error **err)
+static char *find_kubelet_url(struct storage *storage, const char *node_name, struct error **err)
 {
     cleanup_stored struct stored *s =
         storage_get(storage, resource_find("", "v1", "nodes"), "", node_name, err);
     cleanup_json cJSON *node = s ? json_parse(s->json, s->len, err) : NULL;
     if (!node)
         return NULL;
+    if (test_plane() && json_map_str(json_path(node, "metadata.labels"), SIMULATED_NODE_LABEL)) {
+        error_set(err, 400, NODE_IS_SIMULATED, "the node %s is simulated, and runs no containers", node_name);
+        return NULL;
+    }
     static const char *const preferred[] = {"InternalIP", "Hostname", "ExternalIP"};
     int64_t port = json_int(node, "status.daemonEndpoints.kubeletEndpoint.Port", 0);
     /* A node that is named like an address must not get the connections for that address. */
@@ -106,4 +113,18 @@ char *backend_kubelet_url(struct storage *storage, const char *node_name, struct
     error_set(err, 500, "InternalError",
               "Internal error occurred: no preferred addresses found; known addresses: []");
     return NULL;
+}
+
+char *backend_kubelet_url(struct storage *storage, const char *node_name, struct error **err)
+{
+    cleanup_free char *url = find_kubelet_url(storage, node_name, err);
+    return url && backend_check_server(url, err) ? mem_strdup(url) : NULL;
+}
+
+bool backend_check_server(const char *url, struct error **err)
+{
+    if (test_network_check_url(url, NULL))
+        return true;
+    error_set(err, 400, "BadRequest", "this control plane for tests does not connect to %s, which is not on this machine", url);
+    return false;
 }

@@ -37,3 +37,8 @@ void passage_start_messages(struct passage *p, struct httpd_request *http,
                             enum httpd_messages messages, const char *protocol);
 /* False when the client is gone. */
 bool passage_write(struct passage *p, const char *bytes, size_t len);
+
+/* The reason of backend_kubelet_url()'s error for a simulated node. */
+#define NODE_IS_SIMULATED "NodeIsSimulated"
+/* Whether a pod or a node at this URL may be dialed; see test_network.h. */
+bool backend_check_server(const char *url, struct error **err);

@@ -1,4 +1,5 @@
 #include "apiserver/backend/clean_path.h"
+#include "apiserver/backend/test_network.h"
 #include "apiserver/object/resource.h"
 #include "apiserver/backend/client_config.h"
 #include "apiserver/backend/service_endpoint.h"
@@ -34,6 +35,9 @@ static char *join(const char *host, int64_t port)
 char *service_address_find(struct storage *storage, const char *ns, const char *name, int64_t port,
                            struct error **err)
 {
+    const char *route = test_network_route(ns, name, port);
+    if (route)
+        return mem_strdup(route);
     struct error *why = NULL;
     cleanup_stored struct stored *s =
         storage_seen(storage, resource_find("", "v1", "services"), ns, name, &why);
@@ -46,6 +50,8 @@ char *service_address_find(struct storage *storage, const char *ns, const char *
         error_free(why);
         return NULL;
     }
+    if (!routes_to_endpoints && !test_network_check_service(ns, name, service, err))
+        return NULL;
     const char *ip = json_str_or(service, "spec.clusterIP", "");
     if (!strcmp(json_str_or(service, "spec.type", ""), "ExternalName"))
         return join(json_str_or(service, "spec.externalName", ""), port);
@@ -80,6 +86,9 @@ bool client_config_find(const cJSON *config, struct storage *storage, int64_t ti
     *dial = *url = NULL;
     if (!service) {
         const char *given = json_str(config, "url");
+        *dial = given ? mem_strdup(test_network_route_url(given)) : NULL;
+        if (given && !*dial && !test_network_check_url(given, err))
+            return false;
         if (given)
             *url = with_clean_path(given, seconds);
         else
@@ -108,4 +117,21 @@ char *client_config_authority(const cJSON *config)
     const char *bundle = json_str_or(config, "caBundle", "");
     cleanup_buf struct buf pem = {0};
     return *bundle && buf_add_base64_decoded(&pem, bundle, strlen(bundle)) ? buf_take(&pem) : NULL;
+}
+
+bool client_config_is_routed(const cJSON *config)
+{
+    const cJSON *service = json_get(config, "service");
+    return service && test_network_route(json_str_or(service, "namespace", ""),
+                                         json_str_or(service, "name", ""),
+                                         json_int(service, "port", HTTPS_PORT));
+}
+
+bool client_config_is_skipped(const cJSON *config)
+{
+    if (!test_network_skips_webhooks())
+        return false;
+    const char *url = json_str(config, "url");
+    return url ? !test_network_route_url(url) && !test_network_check_url(url, NULL)
+               : !client_config_is_routed(config);
 }

@@ -12,6 +12,11 @@ bool client_config_find(const cJSON *config, struct storage *storage, int64_t ti
                         char **url, char **dial, struct error **err);
 /* The PEM text of caBundle (base64); NULL when there is none. Caller frees. */
 char *client_config_authority(const cJSON *config);
+/* For tests (test_network.h); an APIService's spec is such a configuration too. A routed Service's
+ * certificate is verified only if there is a caBundle, because the pod that would inject one does
+ * not run. */
+bool client_config_is_routed(const cJSON *config);
+bool client_config_is_skipped(const cJSON *config);
 
 /* Makes service_address_find() return one of the Service's endpoints. Call before any request. */
 void service_address_use_endpoints(void);

@@ -49,7 +49,8 @@ struct conversion *conversion_new(const cJSON *definition)
 {
     const cJSON *webhook = json_path(definition, "spec.conversion.webhook"), *v;
     if (strcmp(json_str_or(definition, "spec.conversion.strategy", ""), "Webhook") != 0 ||
-        cJSON_GetArraySize(json_path(definition, "spec.versions")) < 2)
+        cJSON_GetArraySize(json_path(definition, "spec.versions")) < 2 ||
+        client_config_is_skipped(json_get(webhook, "clientConfig")))
         return NULL;
     struct conversion *c = mem_alloc(sizeof *c);
     c->config = json_get(webhook, "clientConfig");
@@ -138,6 +139,7 @@ static cJSON *call_conversion_webhook(struct conversion *c, const struct buf *qu
                                  .url = url,
                                  .dial = dial,
                                  .authority = c->authority,
+                                 .insecure = !c->authority && client_config_is_routed(c->config),
                                  .honours_retry_after = true,
                                  .body = buf_str(question),
                                  .body_len = question->len,

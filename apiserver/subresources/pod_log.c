@@ -133,7 +133,7 @@ static void add_number(struct buf *b, const char *name, int64_t value)
         add_parameter(b, name, text);
 }
 
-/* True with an empty url: the pod has no node yet, and so no log. */
+/* True with an empty url: the pod has no node yet, or a simulated one, and so no log. */
 static bool log_url(struct write *w, const struct log_options *o, struct buf *url,
                     struct error **err)
 {
@@ -145,9 +145,15 @@ static bool log_url(struct write *w, const struct log_options *o, struct buf *ur
     const char *node = json_str_or(pod, "spec.nodeName", "");
     if (!*node)
         return true;
-    cleanup_free char *base = backend_kubelet_url(w->req->storage, node, err);
-    if (!base)
-        return false;
+    struct error *why = NULL;
+    cleanup_free char *base = backend_kubelet_url(w->req->storage, node, &why);
+    if (!base) {
+        bool is_simulated = error_is(why, NODE_IS_SIMULATED);
+        if (is_simulated)
+            api_warn(w->req, why->message);
+        error_move(is_simulated ? NULL : err, why);
+        return is_simulated;
+    }
     if (query_bool(w->req->http, "skiffSockets")) { /* see docs/flow-reference.md */
         buf_printf(url, "%s/podSockets/%s/%s", base, w->ns, w->name);
         return true;

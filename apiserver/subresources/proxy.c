@@ -233,7 +233,7 @@ void proxy_handle(struct write *w)
         api_reply_error(w->req, err);
         return;
     }
-    if (!proxy_find(w, &target, &err)) {
+    if (!proxy_find(w, &target, &err) || !backend_check_server(target.server, &err)) {
         api_reply_error(w->req, err);
         proxy_target_clear(&target);
         return;

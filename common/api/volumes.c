@@ -149,6 +149,11 @@ char *volume_unique_name(const char *driver, const char *handle)
     return mem_printf("kubernetes.io/csi/%s^%s", driver, handle);
 }
 
+bool storage_class_is_simulated(const cJSON *class)
+{
+    return strcmp(json_str_or(class, "provisioner", ""), SIMULATED_PROVISIONER) == 0;
+}
+
 cJSON *volume_for_claim(const cJSON *claim, const cJSON *class, const char *provisioner)
 {
     cJSON *v = cJSON_CreateObject();

@@ -55,6 +55,10 @@ char *pod_volume_claim(const cJSON *pod, const cJSON *volume, bool *ephemeral);
 /* Does this pod own the claim, as the claims of ephemeral volumes must be? */
 bool claim_is_of_pod(const cJSON *claim, const cJSON *pod);
 
+/* The provisioner of simulated nodes. */
+#define SIMULATED_PROVISIONER "skiff.dev/simulated"
+bool storage_class_is_simulated(const cJSON *class);
+
 /* --- of CSI drivers; the caller frees --- */
 /* The VolumeAttachment that has the volume on the node: "csi-<sha256>". */
 char *volume_attachment_name(const char *driver, const char *handle, const char *node);

@@ -259,8 +259,8 @@ struct recorder *recorder_new(struct kube_client *client, const char *component,
     return r;
 }
 
-static void add_event(struct recorder *r, const cJSON *object, const char *field_path, const char *type,
-                      const char *reason, const char *fmt, va_list ap)
+void recorder_event_from(struct recorder *r, const char *host, const cJSON *object, const char *field_path,
+                         const char *type, const char *reason, const char *fmt, va_list ap)
 {
     char message[MESSAGE_MAX + 1];
     vsnprintf(message, sizeof(message), fmt, ap);
@@ -297,14 +297,14 @@ static void add_event(struct recorder *r, const cJSON *object, const char *field
     json_set_str(e, "reason", reason);
     json_set_str(e, "message", message);
     json_set_str(e, "source.component", r->component);
-    if (r->host)
-        json_set_str(e, "source.host", r->host);
+    if (host)
+        json_set_str(e, "source.host", host);
     json_set_str(e, "firstTimestamp", text);
     json_set_str(e, "lastTimestamp", text);
     json_set_int(e, "count", 1);
     json_set_str(e, "type", type);
     json_set_str(e, "reportingComponent", r->component);
-    json_set_str(e, "reportingInstance", r->host ? r->host : "");
+    json_set_str(e, "reportingInstance", host ? host : "");
 
     struct event *item = mem_alloc(sizeof(*item));
     item->json = e;
@@ -328,7 +328,7 @@ void recorder_event(struct recorder *r, const cJSON *object, const char *type, c
 {
     va_list ap;
     va_start(ap, fmt);
-    add_event(r, object, NULL, type, reason, fmt, ap);
+    recorder_event_from(r, r->host, object, NULL, type, reason, fmt, ap);
     va_end(ap);
 }
 
@@ -337,7 +337,7 @@ void recorder_event_field(struct recorder *r, const cJSON *object, const char *f
 {
     va_list ap;
     va_start(ap, fmt);
-    add_event(r, object, field_path, type, reason, fmt, ap);
+    recorder_event_from(r, r->host, object, field_path, type, reason, fmt, ap);
     va_end(ap);
 }
 

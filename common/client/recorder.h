@@ -2,6 +2,7 @@
  * through a bounded queue and one thread; equal events are counted up (count, lastTimestamp) by
  * patching the earlier one. Loses events rather than block. */
 #pragma once
+#include <stdarg.h>
 #include <cjson/cJSON.h>
 #include "common/client/kube_client.h"
 
@@ -15,5 +16,9 @@ void recorder_event(struct recorder *r, const cJSON *object, const char *type, c
 void recorder_event_field(struct recorder *r, const cJSON *object, const char *field_path,
                           const char *type, const char *reason, const char *fmt, ...)
     __attribute__((format(printf, 6, 7)));
+/* The same for a program that speaks for several hosts. */
+void recorder_event_from(struct recorder *r, const char *host, const cJSON *object,
+                         const char *field_path, const char *type, const char *reason,
+                         const char *fmt, va_list ap) __attribute__((format(printf, 7, 0)));
 void recorder_flush(struct recorder *r, int timeout_ms); /* waits until the queue is empty */
 void recorder_free(struct recorder *r);

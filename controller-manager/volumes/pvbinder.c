@@ -161,7 +161,7 @@ static bool give_default_class(struct controller *c, cJSON **claim, struct error
     const struct kube_object *best = NULL;
     for (size_t i = 0; i < classes.count; i++) {
         const struct kube_object *o = classes.items[i];
-        if (!class_is_default(o->json))
+        if (!class_is_default(o->json) || storage_class_is_simulated(o->json)) /* admission decides on that one */
             continue;
         int64_t newer = best ? meta_created(o->json) - meta_created(best->json) : 1;
         if (newer > 0 || (newer == 0 && strcmp(o->name, best->name) < 0))

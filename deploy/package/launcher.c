@@ -32,6 +32,8 @@ int main(int argc, char **argv)
         words[count++] = "--enable-metrics-api=false";
     for (int i = 1; i < argc; i++)
         words[count++] = argv[i];
+    if (target != name) /* envtest's two programs; see common/testing/variables.h */
+        setenv("SKIFF_TEST_PLANE", "envtest", 1);
     execv(loader, (char *const *)words);
     perror(loader);
     fprintf(stderr, "%s needs the whole directory that it came in; link to it instead.\n", name);

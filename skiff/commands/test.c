@@ -6,6 +6,8 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/linux/bound_child.h"
+#include "common/testing/service_routes.h"
+#include "common/testing/variables.h"
 #include "skiff/commands/help.h"
 #include "skiff/temporary/control_plane.h"
 
@@ -27,6 +29,8 @@ const struct command command_test = {
         (const struct command_option[]){
             {"nodes", "NUMBER", "Simulated nodes, whose pods become ready (default 0)", NULL},
             {"controllers", "NAMES", "The controllers to run (default *)", NULL},
+            {"service", "ROUTES", "Lead a Service to localhost: NAMESPACE/NAME=PORT", NULL},
+            {"skip-webhooks", NULL, "Skip the webhooks and APIServices of other Services", NULL},
             {"verbose", NULL, "Print the control plane's logs to standard error", NULL},
             OPTION_TIMEOUT,
             {0}},
@@ -47,7 +51,13 @@ static bool read_options(const struct invocation *invocation, struct temporary_p
     plane->controllers = controllers ? controllers : "*";
     plane->verbose = invocation_has(invocation, "verbose");
     plane->timeout_seconds = DEFAULT_TIMEOUT_SECONDS;
-    return invocation_seconds(invocation, "timeout", &plane->timeout_seconds, err);
+    json_set_str(plane->variables, VARIABLE_SERVICES, invocation_option(invocation, "service"));
+    json_set_str(plane->variables, VARIABLE_SKIP_WEBHOOKS,
+                 invocation_option(invocation, "skip-webhooks"));
+    cleanup_json cJSON *routes =
+        service_routes_parse(invocation_option(invocation, "service"), err);
+    error_wrap(err, "--service");
+    return routes && invocation_seconds(invocation, "timeout", &plane->timeout_seconds, err);
 }
 
 /* Signals that we were started to ignore, as by nohup, stay ignored. */
@@ -123,7 +133,8 @@ int test_command_main(char **argv)
         *words++ = NULL;
     cleanup_error struct error *err = NULL;
     struct invocation invocation = {0};
-    struct temporary_plane plane = {0};
+    cleanup_json cJSON *variables = cJSON_CreateObject();
+    struct temporary_plane plane = {.variables = variables};
     int status = BAD_USAGE;
     bool parsed = invocation_parse(&command_test, argv, &invocation, &err);
     if (parsed && invocation_has(&invocation, "help")) {

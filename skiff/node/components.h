@@ -1,6 +1,7 @@
 /* The programs that run as services on a machine, and their command lines. */
 #pragma once
 #include "skiff/machine/machine.h"
+#include "common/program/fingerprint.h"
 
 /* How much of the machine a component may touch. systemd enforces it. */
 enum privileges {
@@ -33,7 +34,6 @@ cJSON *component_command(const struct component *component, const struct machine
 /* The value of one flag on it, or NULL. The caller frees it. */
 char *component_flag(const struct component *component, const struct machine *machine,
                      const char *name);
-#define FINGERPRINT_VARIABLE "SKIFF_FINGERPRINT"
 /* "SKIFF_FINGERPRINT=HASH", which changes when the component must be restarted: with its program,
  * its command line or its configuration. The caller frees it. */
 char *component_fingerprint(const struct component *component, const struct machine *machine);

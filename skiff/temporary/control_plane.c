@@ -7,12 +7,15 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/wait.h>
+#include "common/api/volumes.h"
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
 #include "common/client/kube_client.h"
 #include "common/json/json.h"
 #include "common/linux/bound_child.h"
+#include "common/testing/variables.h"
 #include "skiff/base/files.h"
+#include "skiff/base/process.h"
 #include "skiff/machine/paths.h"
 #include "skiff/temporary/credentials.h"
 
@@ -51,8 +54,15 @@ static bool start_program(struct temporary_plane *plane, const char **argv, stru
     cleanup_close int log = temporary_directory_open(&plane->directory, log_name, err);
     const int output = plane->verbose ? STDERR_FILENO : log;
     argv[0] = path;
+    cleanup_json cJSON *settings = json_split_commas("LC_ALL=C," VARIABLE_STARTED_BY "=skiff-test");
+    const cJSON *variable;
+    cJSON_ArrayForEach (variable, plane->variables) {
+        cleanup_free char *setting = mem_printf("%s=%s", variable->string, variable->valuestring);
+        json_append_str(settings, setting);
+    }
+    cleanup_free const char **environment = process_argv_of(settings);
     const struct bound_child child = {.argv = argv,
-                                      .env = ARGV("LC_ALL=C"),
+                                      .env = environment,
                                       .directory = plane->directory.path,
                                       .in = &plane->directory.in_use,
                                       .out = &output,
@@ -169,8 +179,8 @@ static bool start_controllers(struct temporary_plane *plane, struct error **err)
     return start_program(plane,
                          PROGRAM("controller-manager", CONTROLLER_FLAGS, controllers,
                                  "--root-ca-file=ca.crt", "--cluster-signing-cert-file=ca.crt",
-                                 "--cluster-signing-key-file=ca.key",
-                                 "--allocate-node-cidrs=false"),
+                                 "--cluster-signing-key-file=ca.key", "--allocate-node-cidrs=false",
+                                 plane->nodes ? "--load-balancer-ip-range=127.17.0.0/16" : NULL),
                          err) &&
            start_program(plane, PROGRAM("scheduler", CONTROLLER_FLAGS), err) &&
            wait_for(plane, "the default ServiceAccount", pods_are_admitted, err);
@@ -186,14 +196,26 @@ static bool nodes_are_ready(const struct temporary_plane *plane)
     return ready == plane->nodes;
 }
 
+static bool create_storage_class(const struct temporary_plane *plane, struct error **err)
+{
+    cleanup_json cJSON *class = cJSON_CreateObject();
+    json_set_str(class, "metadata.name", "simulated");
+    json_map_set_str(json_ensure_object(class, "metadata.annotations"), CLASS_IS_DEFAULT, "true");
+    json_set_str(class, "provisioner", SIMULATED_PROVISIONER);
+    json_set_bool(class, "allowVolumeExpansion", true);
+    cleanup_json cJSON *created =
+        kube_create(plane->client, "/apis/storage.k8s.io/v1/storageclasses", class, err);
+    return created != NULL;
+}
+
 static bool start_nodes(struct temporary_plane *plane, struct error **err)
 {
     cleanup_free char *count = mem_printf("--nodes=%ld", plane->nodes);
     return start_program(plane,
                          PROGRAM("hollow-nodes", "--kubeconfig=./components.conf", count,
-                                 "--shared-watch", "--loopback"),
+                                 "--shared-watch", "--loopback", "--for-tests"),
                          err) &&
-           wait_for(plane, "the nodes", nodes_are_ready, err);
+           create_storage_class(plane, err) && wait_for(plane, "the nodes", nodes_are_ready, err);
 }
 
 bool temporary_plane_start(struct temporary_plane *plane, struct error **err)

@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdint.h>
 #include "skiff/temporary/directory.h"
+#include "common/json/json.h"
 
 enum { TEMPORARY_PROGRAMS_MAX = 5 };
 
@@ -11,6 +12,7 @@ struct temporary_plane {
     long nodes;
     const char *controllers; /* as for the controller-manager's --controllers */
     bool verbose;            /* the programs log to standard error */
+    cJSON *variables;        /* for the programs, by name; see common/testing/variables.h */
     int64_t timeout_seconds;
     sigset_t interrupts; /* blocked signals that cancel the start */
 

@@ -45,7 +45,8 @@ k run single --image=single --restart=Never --overrides='{"spec":{"initContainer
 check "a Deployment becomes ready" k rollout status deployment/web --timeout=120s
 check "a Job completes" k wait --for=condition=Complete job/once --timeout=120s
 comes_to "a pod with an init container runs" '1/1 +Running' k get pod single
-check_fails "a request for logs stays on this machine" '127\.16\.0\.' k logs single
+check_empty "its log is empty" k logs single
+check_fails "exec says why it cannot work" 'is simulated' k exec single -- true
 check "a pod can be deleted" k delete pod single --timeout=120s
 kill "$pid"
 wait "$pid"

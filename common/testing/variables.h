@@ -1,0 +1,20 @@
+/* The environment variables that configure a control plane for tests. Users set them for envtest,
+ * and `skiff test` sets them from its options. */
+#pragma once
+#include <stdbool.h>
+#include "common/base/error.h"
+
+#define VARIABLE_GC            "SKIFF_ENVTEST_GC"
+#define VARIABLE_SERVICES      "SKIFF_ENVTEST_SERVICES"
+#define VARIABLE_SKIP_WEBHOOKS "SKIFF_ENVTEST_SKIP_WEBHOOKS"
+
+/* Who has started this program: "envtest" (deploy/package/launcher.c) or "skiff-test". */
+#define VARIABLE_STARTED_BY "SKIFF_TEST_PLANE"
+
+enum test_plane { TEST_PLANE_NONE, TEST_PLANE_ENVTEST, TEST_PLANE_SKIFF_TEST };
+/* Always TEST_PLANE_NONE in a component of a cluster that `skiff init` has made. */
+enum test_plane test_plane(void);
+/* NULL if it is unset or empty. Outside a control plane for tests, it is ignored with a warning. */
+const char *test_variable(const char *name);
+/* Reads "true" or "false"; NULL and "" are false. */
+bool test_switch_parse(const char *name, const char *value, bool *is_on, struct error **err);
