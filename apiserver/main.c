@@ -21,6 +21,7 @@
 #include "apiserver/backend/test_network.h"
 #include "apiserver/crd/controller.h"
 #include "apiserver/encryption/encryption.h"
+#include "apiserver/faults/injector.h"
 #include "apiserver/kinds/builtin.h"
 #include "apiserver/kinds/core/service_repair.h"
 #include "apiserver/kinds/core/services.h"
@@ -347,7 +348,7 @@ static bool run_apiserver(struct options *o, struct error **err)
     if (!o->tls_cert &&
         !cert_dir_prepare(o->cert_dir, o->config.advertise_address, &o->tls_cert, &o->tls_key, err))
         return false;
-    if (!envtest_gc_configure(err) || !test_network_configure(err) ||
+    if (!envtest_gc_configure(err) || !test_network_configure(err) || !faults_configure(err) ||
         !authentication_configure(&o->authentication, o->config.service_account_issuer, err) ||
         !authorization_configure(&o->authorization, err) || !audit_start(&o->audit, err) ||
         (o->tracing_config && !tracing_start(o->tracing_config, err)) ||

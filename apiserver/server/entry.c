@@ -7,6 +7,7 @@
 #include "apiserver/auth/auth.h"
 #include "apiserver/outbound/outbound.h"
 #include "apiserver/request/query.h"
+#include "apiserver/server/faulty_request.h"
 #include "apiserver/server/flow_route.h"
 #include "apiserver/tracing/denials.h"
 #include "common/base/text.h"
@@ -25,7 +26,9 @@ static void authorize(struct server_request *q, unsigned flags)
     bool allowed = auth_authorize_with(&q->pub, flags | (q->audit ? AUTH_EXPLAIN : 0), &err);
     denials_note(&q->pub, err);
     outbound_set_traceparent(NULL);
-    if (allowed)
+    if (allowed && faults_are_on)
+        request_to_worker(q, faulty_request_route);
+    else if (allowed)
         request_route(q);
     else if (error_is(err, AUTH_MUST_WAIT))
         request_to_pool(q, q->server->authorizing, authorize_on_worker);

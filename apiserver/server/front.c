@@ -11,6 +11,7 @@
 #include "apiserver/outbound/outbound.h"
 #include "apiserver/request/query.h"
 #include "apiserver/schema/protobuf.h"
+#include "apiserver/server/faulty_request.h"
 #include "apiserver/server/flow_route.h"
 #include "apiserver/server/nat_route.h"
 #include "apiserver/server/server.h"
@@ -71,6 +72,8 @@ static void note_answer(struct api_request *req)
     }
     if (q->audit)
         audit_answer(q);
+    if (q->reply_delay_ms) /* in place of the audit log's hold; request_done() finishes that */
+        faulty_request_hold_reply(q);
     health_count(q);
     write_spans_note_answer(req);
 }

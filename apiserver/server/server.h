@@ -56,6 +56,7 @@ struct server_request {
     bool too_large;             /* its body; it was thrown away */
     bool terminated;            /* refused because the server is overloaded */
     int64_t queued_us;          /* how long it waited for flow control */
+    int64_t reply_delay_ms;     /* an injected fault; see faulty_request.h */
     struct flow_ticket ticket;  /* until the answer begins */
     struct audit_record *audit; /* NULL: not audited, or its last event is sent */
     struct trace *trace;        /* NULL: not sampled */

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "apiserver/schema/protobuf.h"
+#include "apiserver/server/faulty_watch.h"
 #include "apiserver/server/watch_internal.h"
 #include "common/json/json.h"
 #include "common/base/log.h"
@@ -86,6 +87,8 @@ void watch_drop_pending(struct watch *w)
 static void watch_free(struct watch *w)
 {
     watch_drop_pending(w);
+    if (w->faults)
+        faulty_watch_free(w->faults);
     filter_clear(&w->filter);
     resource_release(w->resource);
     free(w->ns);
@@ -125,6 +128,8 @@ static void end_if_from_future(struct watch *w, int64_t now)
 
 static void tend_watch(struct watch *w, int64_t now)
 {
+    if (w->faults)
+        faulty_watch_tend(w, now);
     end_if_from_future(w, now);
     int64_t left = w->deadline_ms - now;
     bool last = !w->last_bookmark_sent && left <= BOOKMARK_LAST_MS;
@@ -185,7 +190,7 @@ static void *run_keeper(void *arg)
         if (buried)
             continue;
         /* When stopping, some are still being set up. */
-        thread_cond_wait_until(&all->wake, &all->mutex, time_monotonic_ms() + (all->stopping ? 10 : 1000));
+        thread_cond_wait_until(&all->wake, &all->mutex, time_monotonic_ms() + (all->stopping ? 10 : faults_are_on ? FAULTY_WATCH_TICK_MS : 1000));
     }
     pthread_mutex_unlock(&all->mutex);
     return NULL;
@@ -370,6 +375,8 @@ void serve_watch(struct server_request *q)
         return;
     }
     const struct list_options *o = &r->options;
+    if (faults_are_on)
+        faulty_watch_attach(r->w, &q->pub, o);
     if (o->has_revision && o->revision && !o->has_initial_events) {
         if (q->pub.resource->conversion) {
             watch_converted(q, false);

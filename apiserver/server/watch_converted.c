@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "apiserver/crd/conversion.h"
+#include "apiserver/server/faulty_watch.h"
 #include "apiserver/server/watch_internal.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
@@ -36,8 +37,10 @@ static bool send_one(struct watch *w, const struct cache_event *e, const struct 
         gone = stored_at_revision(old, e->revision);
         now = gone;
     }
-    watch_write(w, event_type_text[is ? (was ? EVENT_MODIFIED : EVENT_ADDED) : EVENT_DELETED],
-                json_parse(now->json, now->len, NULL));
+    enum event_type as = is ? (was ? EVENT_MODIFIED : EVENT_ADDED) : EVENT_DELETED;
+    if (w->faults)
+        faulty_watch_note_event(w, e, as);
+    watch_write(w, event_type_text[as], json_parse(now->json, now->len, NULL));
     return true;
 }
 

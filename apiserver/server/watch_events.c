@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "apiserver/schema/protobuf.h"
+#include "apiserver/server/faulty_watch.h"
 #include "apiserver/server/watch_internal.h"
 #include "apiserver/storage/packed.h"
 #include "apiserver/storage/shown.h"
@@ -11,7 +12,7 @@
 
 static void write_text(struct watch *w, struct buf *b)
 {
-    if (!httpd_stream_write(w->stream, b->data, b->len))
+    if (!(w->faults ? faulty_watch_write(w, b) : httpd_stream_write(w->stream, b->data, b->len)))
         w->over = true;
 }
 
@@ -68,7 +69,7 @@ void watch_write(struct watch *w, const char *type, cJSON *object)
 
 static bool watch_shares_bytes(const struct watch *w, const struct stored *s)
 {
-    return w->accept.form == FORM_OBJECT && !stored_needs_conversion(w->resource, s);
+    return !w->faults && w->accept.form == FORM_OBJECT && !stored_needs_conversion(w->resource, s);
 }
 
 /* Under the watchers' lock. */
@@ -79,6 +80,8 @@ void watch_send(struct watch *w, struct cache_event *e)
     if (!was && !is)
         return;
     enum event_type as = is ? (was ? EVENT_MODIFIED : EVENT_ADDED) : EVENT_DELETED;
+    if (w->faults)
+        faulty_watch_note_event(w, e, as);
     if (!watch_shares_bytes(w, is ? e->object : e->old)) {
         watch_write(w, event_type_text[as], parse_line(cache_event_line(e, as)));
         return;

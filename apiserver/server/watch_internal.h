@@ -17,7 +17,8 @@ struct watch {
     struct cache *cache;
     const struct resource *resource; /* held */
     struct httpd_stream *stream;
-    struct audit_record *audit; /* of its request; may be NULL */
+    struct audit_record *audit;  /* of its request; may be NULL */
+    struct faulty_watch *faults; /* NULL unless faults are on */
     char *ns;
     struct object_filter filter;
     struct api_accept accept;

@@ -135,6 +135,9 @@ void httpd_hold_answer(struct httpd_request *r,
                        void (*held)(void *userdata, struct httpd_response *response),
                        void *userdata);
 void httpd_send_held(struct httpd_response *response);
+/* The same, but the client gets nothing: its HTTP/1.1 connection is closed, or its HTTP/2 stream is
+ * reset. */
+void httpd_drop_held(struct httpd_response *response);
 /* For a thread that others wait for: from now on I/O threads send what it answers. */
 void httpd_leave_sending(void);
 

@@ -105,6 +105,12 @@ void httpd_send_held(struct httpd_response *response)
     response->protocol->send(response);
 }
 
+void httpd_drop_held(struct httpd_response *response)
+{
+    response->is_dropped = true;
+    httpd_send_held(response);
+}
+
 static void send_or_hold(struct httpd_request *r)
 {
     struct httpd_response *response = r->response;

@@ -121,7 +121,7 @@ static void finish_response(struct httpd_connection *c)
 
 void http1_continue_response(struct httpd_connection *c)
 {
-    if (!send_rest(c)) {
+    if (c->http1.response.is_dropped || !send_rest(c)) {
         httpd_body_clear(&c->http1.response.body);
         httpd_hand_back(c, HTTPD_BROKEN, true);
     } else if (c->blocked) {

@@ -24,6 +24,7 @@ struct httpd_response {
     const struct httpd_protocol *protocol;
     struct httpd_connection *connection;
     int status;
+    bool is_dropped;
     bool omits_body;   /* because of the status, or of the method HEAD */
     struct buf fields; /* read them with httpd_next_field() */
     struct httpd_body body;

@@ -7,6 +7,10 @@
 #define VARIABLE_GC            "SKIFF_ENVTEST_GC"
 #define VARIABLE_SERVICES      "SKIFF_ENVTEST_SERVICES"
 #define VARIABLE_SKIP_WEBHOOKS "SKIFF_ENVTEST_SKIP_WEBHOOKS"
+#define VARIABLE_FAULTS        "SKIFF_ENVTEST_FAULTS"
+#define VARIABLE_SEED          "SKIFF_ENVTEST_SEED"
+#define VARIABLE_SPARE         "SKIFF_ENVTEST_SPARE"
+#define VARIABLE_FAULT_LOG     "SKIFF_ENVTEST_FAULT_LOG"
 
 /* Who has started this program: "envtest" (deploy/package/launcher.c) or "skiff-test". */
 #define VARIABLE_STARTED_BY "SKIFF_TEST_PLANE"

@@ -31,11 +31,30 @@ const struct command command_test = {
             {"controllers", "NAMES", "The controllers to run (default *)", NULL},
             {"service", "ROUTES", "Lead a Service to localhost: NAMESPACE/NAME=PORT", NULL},
             {"skip-webhooks", NULL, "Skip the webhooks and APIServices of other Services", NULL},
+            {"faults", "MIX|FILE", "Make the API fail: all, controller, or a file of rules", NULL},
+            {"seed", "NUMBER", "Repeat the faults of an earlier run", NULL},
+            {"spare", "CLIENTS", "Programs or users that get no faults, such as kubectl", NULL},
+            {"fault-log", "FILE", "Append every injected fault to this file", NULL},
             {"verbose", NULL, "Print the control plane's logs to standard error", NULL},
             OPTION_TIMEOUT,
             {0}},
     .traits = COMMAND_FOR_ANYONE,
 };
+
+static bool read_fault_options(const struct invocation *invocation, struct temporary_plane *plane,
+                               struct error **err)
+{
+    const char *faults = invocation_option(invocation, "faults"),
+               *seed = invocation_option(invocation, "seed");
+    const char *spare = invocation_option(invocation, "spare"),
+               *log = invocation_option(invocation, "fault-log");
+    if (!faults && (seed || spare || log)) {
+        error_setf(err, "--seed, --spare and --fault-log need --faults");
+        return false;
+    }
+    json_set_str(plane->variables, VARIABLE_SPARE, spare);
+    return !faults || temporary_faults_read(&plane->faults, faults, seed, log, err);
+}
 
 static bool read_options(const struct invocation *invocation, struct temporary_plane *plane,
                          struct error **err)
@@ -57,7 +76,8 @@ static bool read_options(const struct invocation *invocation, struct temporary_p
     cleanup_json cJSON *routes =
         service_routes_parse(invocation_option(invocation, "service"), err);
     error_wrap(err, "--service");
-    return routes && invocation_seconds(invocation, "timeout", &plane->timeout_seconds, err);
+    return routes && read_fault_options(invocation, plane, err) &&
+           invocation_seconds(invocation, "timeout", &plane->timeout_seconds, err);
 }
 
 /* Signals that we were started to ignore, as by nohup, stay ignored. */
@@ -82,6 +102,10 @@ static void set_environment(const struct temporary_plane *plane)
     cleanup_free char *cache = mem_printf("%s/cache", plane->directory.path);
     setenv("KUBECONFIG", plane->kubeconfig, 1);
     setenv("KUBECACHEDIR", cache, 1);
+    setenv("SKIFF_SPARED_KUBECONFIG", plane->spared_kubeconfig, 1);
+    const cJSON *variable; /* for the control planes that the command starts with envtest */
+    cJSON_ArrayForEach (variable, plane->variables)
+        setenv(variable->string, variable->valuestring, 1);
     /* In a CI job that runs in a pod, some clients would prefer that pod's cluster. */
     unsetenv("KUBERNETES_SERVICE_HOST");
     unsetenv("KUBERNETES_SERVICE_PORT");
@@ -121,7 +145,10 @@ static int run_with_plane(struct temporary_plane *plane, char **words, struct er
     pid_t pid = bound_child_start(&child, err);
     if (pid < 0)
         return errno == ENOENT ? NOT_FOUND : CANNOT_RUN;
-    return wait_for_command(plane, pid);
+    int status = wait_for_command(plane, pid);
+    if (plane->faults.rules)
+        temporary_faults_report(&plane->faults, status != 0);
+    return status;
 }
 
 int test_command_main(char **argv)

@@ -150,7 +150,7 @@ static bool api_serves(const struct temporary_plane *plane)
 static bool start_apiserver(struct temporary_plane *plane, int port, struct error **err)
 {
     struct kube_client_config config = {0};
-    if (kube_client_config_load(plane->kubeconfig, &config, err))
+    if (kube_client_config_load(plane->spared_kubeconfig, &config, err))
         plane->client = kube_client_new(&config, err);
     kube_client_config_clear(&config);
     cleanup_free char *port_flag = mem_printf("--secure-port=%d", port);
@@ -223,6 +223,10 @@ bool temporary_plane_start(struct temporary_plane *plane, struct error **err)
     if (!temporary_directory_create(&plane->directory, err))
         return false;
     plane->kubeconfig = mem_printf("%s/kubeconfig", plane->directory.path);
+    plane->spared_kubeconfig = mem_printf("%s/spared.kubeconfig", plane->directory.path);
+    if (plane->faults.rules &&
+        !temporary_faults_install(&plane->faults, &plane->directory, plane->variables, err))
+        return false;
     int api_port = 0, peer_port = 0;
     cleanup_close int api_socket = reserve_port(&api_port, err);
     cleanup_close int peer_socket = api_socket < 0 ? -1 : reserve_port(&peer_port, err);
@@ -239,4 +243,6 @@ void temporary_plane_stop(struct temporary_plane *plane)
         bound_child_kill(&plane->programs[--plane->program_count].pid);
     temporary_directory_remove(&plane->directory);
     free(plane->kubeconfig);
+    free(plane->spared_kubeconfig);
+    temporary_faults_clear(&plane->faults);
 }

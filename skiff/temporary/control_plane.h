@@ -4,6 +4,7 @@
 #include <stdint.h>
 #include "skiff/temporary/directory.h"
 #include "common/json/json.h"
+#include "skiff/temporary/faults.h"
 
 enum { TEMPORARY_PROGRAMS_MAX = 5 };
 
@@ -13,11 +14,12 @@ struct temporary_plane {
     const char *controllers; /* as for the controller-manager's --controllers */
     bool verbose;            /* the programs log to standard error */
     cJSON *variables;        /* for the programs, by name; see common/testing/variables.h */
+    struct temporary_faults faults;
     int64_t timeout_seconds;
     sigset_t interrupts; /* blocked signals that cancel the start */
 
-    int interrupted_by; /* one of those, or 0 */
-    char *kubeconfig;   /* its path */
+    int interrupted_by;                   /* one of those, or 0 */
+    char *kubeconfig, *spared_kubeconfig; /* paths; the second never gets a fault */
     struct temporary_directory directory;
     struct kube_client *client;
     struct {

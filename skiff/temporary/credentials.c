@@ -1,8 +1,8 @@
 #include "skiff/temporary/credentials.h"
-#include <errno.h>
 #include <string.h>
 #include "common/base/mem.h"
 #include "common/base/timefmt.h"
+#include "common/testing/fault_rules.h"
 #include "common/tls/x509.h"
 
 enum { LIFETIME_SECONDS = 365 * 24 * 3600 };
@@ -11,7 +11,7 @@ static const char components_kubeconfig[] =
     "current-context: c\ncontexts: [{name: c, context: {cluster: c, user: u}}]\n"
     "clusters: [{name: c, cluster: {server: 'https://127.0.0.1:%d', "
     "certificate-authority: ca.crt}}]\n"
-    "users: [{name: u, user: {client-certificate: admin.crt, client-key: admin.key}}]\n";
+    "users: [{name: u, user: {client-certificate: components.crt, client-key: components.key}}]\n";
 
 struct pair {
     char *certificate, *key;
@@ -23,18 +23,6 @@ static void pair_clear(struct pair *pair)
     x509_key_cleanup(&pair->key);
 }
 
-static bool write_text(const struct temporary_directory *directory, const char *name,
-                       const char *suffix, const char *text, struct error **err)
-{
-    cleanup_free char *file = mem_printf("%s%s", name, suffix);
-    cleanup_close int fd = temporary_directory_open(directory, file, err);
-    if (fd >= 0 && dprintf(fd, "%s", text) < 0) {
-        error_set_errno(err, errno, "write %s/%s", directory->path, file);
-        return false;
-    }
-    return fd >= 0;
-}
-
 static bool issue_pair(const struct temporary_directory *directory, const char *name,
                        const struct x509_subject *subject, struct pair ca, struct pair *pair,
                        struct error **err)
@@ -43,8 +31,9 @@ static bool issue_pair(const struct temporary_directory *directory, const char *
     if (pair->key)
         pair->certificate = x509_issue(subject, pair->key, ca.certificate, ca.key,
                                        time_now_seconds() + LIFETIME_SECONDS, err);
-    return pair->certificate && write_text(directory, name, ".crt", pair->certificate, err) &&
-           write_text(directory, name, ".key", pair->key, err);
+    return pair->certificate &&
+           temporary_directory_write(directory, name, ".crt", pair->certificate, err) &&
+           temporary_directory_write(directory, name, ".key", pair->key, err);
 }
 
 static char *encode(const char *pem)
@@ -55,9 +44,13 @@ static char *encode(const char *pem)
 }
 
 /* The credentials are embedded, so that a test can copy the file. */
-static bool write_kubeconfig(const struct temporary_directory *directory, int port, struct pair ca,
-                             struct pair admin, struct error **err)
+static bool write_kubeconfig(const struct temporary_directory *directory, const char *file,
+                             const char *user, int port, struct pair ca, struct error **err)
 {
+    __attribute__((cleanup(pair_clear))) struct pair admin = {0};
+    const struct x509_subject subject = {user, "system:masters", NULL, X509_CLIENT};
+    if (!issue_pair(directory, user, &subject, ca, &admin, err))
+        return false;
     cleanup_free char *authority = encode(ca.certificate), *certificate = encode(admin.certificate);
     cleanup_x509_key char *key = encode(admin.key);
     cleanup_x509_key char *text =
@@ -69,23 +62,26 @@ static bool write_kubeconfig(const struct temporary_directory *directory, int po
                    "users:\n- name: admin\n  user:\n"
                    "    client-certificate-data: %s\n    client-key-data: %s\n",
                    port, authority, certificate, key);
-    return write_text(directory, "kubeconfig", "", text, err);
+    return temporary_directory_write(directory, file, "", text, err);
 }
 
 bool temporary_credentials_write(const struct temporary_directory *directory, int port,
                                  struct error **err)
 {
-    __attribute__((cleanup(pair_clear))) struct pair ca = {0}, server = {0}, admin = {0};
+    __attribute__((cleanup(pair_clear))) struct pair ca = {0}, server = {0}, component = {0};
     cleanup_json cJSON *names = json_split_commas("localhost,127.0.0.1");
     const struct x509_subject of_ca = {"skiff-test", NULL, NULL, X509_CA};
     const struct x509_subject of_server = {"server", NULL, names, X509_SERVER | X509_CLIENT};
-    const struct x509_subject of_admin = {"admin", "system:masters", NULL, X509_CLIENT};
+    const struct x509_subject of_component = {FAULT_COMPONENT_USER, "system:masters", NULL,
+                                              X509_CLIENT};
     cleanup_x509_key char *signing_key = x509_new_key(err);
     cleanup_free char *components = mem_printf(components_kubeconfig, port);
-    return signing_key && write_text(directory, "components", ".conf", components, err) &&
-           write_text(directory, "sa", ".key", signing_key, err) &&
+    return signing_key &&
+           temporary_directory_write(directory, "components", ".conf", components, err) &&
+           temporary_directory_write(directory, "sa", ".key", signing_key, err) &&
            issue_pair(directory, "ca", &of_ca, (struct pair){0}, &ca, err) &&
            issue_pair(directory, "server", &of_server, ca, &server, err) &&
-           issue_pair(directory, "admin", &of_admin, ca, &admin, err) &&
-           write_kubeconfig(directory, port, ca, admin, err);
+           issue_pair(directory, "components", &of_component, ca, &component, err) &&
+           write_kubeconfig(directory, "kubeconfig", "admin", port, ca, err) &&
+           write_kubeconfig(directory, "spared.kubeconfig", FAULT_SPARED_USER, port, ca, err);
 }

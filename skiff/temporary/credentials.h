@@ -2,7 +2,7 @@
 #pragma once
 #include "skiff/temporary/directory.h"
 
-/* Writes the pairs ca, server and admin (.crt and .key), sa.key, and two administrator's
- * kubeconfigs for this port of 127.0.0.1: `kubeconfig` for the user, and components.conf. */
+/* Writes the pairs ca and server (.crt and .key), sa.key, and three administrators' kubeconfigs for
+ * this port of 127.0.0.1: kubeconfig, spared.kubeconfig and components.conf. */
 bool temporary_credentials_write(const struct temporary_directory *directory, int port,
                                  struct error **err);

@@ -57,6 +57,18 @@ int temporary_directory_open(const struct temporary_directory *directory, const 
     return fd;
 }
 
+bool temporary_directory_write(const struct temporary_directory *directory, const char *name,
+                               const char *suffix, const char *text, struct error **err)
+{
+    cleanup_free char *file = mem_printf("%s%s", name, suffix);
+    cleanup_close int fd = temporary_directory_open(directory, file, err);
+    if (fd >= 0 && dprintf(fd, "%s", text) < 0) {
+        error_set_errno(err, errno, "write %s/%s", directory->path, file);
+        return false;
+    }
+    return fd >= 0;
+}
+
 void temporary_directory_remove(struct temporary_directory *directory)
 {
     if (!directory->path)

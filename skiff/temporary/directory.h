@@ -16,5 +16,8 @@ bool temporary_directory_create(struct temporary_directory *directory, struct er
 /* Creates a file in it. Returns the descriptor, or -1. */
 int temporary_directory_open(const struct temporary_directory *directory, const char *name,
                              struct error **err);
+/* Creates the file NAME + SUFFIX with this text. */
+bool temporary_directory_write(const struct temporary_directory *directory, const char *name,
+                               const char *suffix, const char *text, struct error **err);
 /* Waits until it is gone, so stop those programs first. Accepts a zero-initialized one. */
 void temporary_directory_remove(struct temporary_directory *directory);

@@ -1,0 +1,127 @@
+#include "apiserver/faults/injector.h"
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <string.h>
+#include "apiserver/storage/packed.h"
+#include "common/base/log.h"
+#include "common/base/mem.h"
+#include "common/base/number.h"
+#include "common/base/timefmt.h"
+#include "common/json/json_fields.h"
+#include "common/testing/variables.h"
+
+bool faults_are_on;
+static int64_t seed = 1;
+static int log_file = -1;
+static struct json_fields owner_fields;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of the next two */
+static struct fault_rules *rules;
+static struct restart last_restart;
+
+bool faults_configure(struct error **err)
+{
+    const char *setting = test_variable(VARIABLE_FAULTS);
+    if (!setting)
+        return true;
+    json_fields_add(&owner_fields, "metadata.ownerReferences.uid");
+    const char *seed_text = test_variable(VARIABLE_SEED), *log = test_variable(VARIABLE_FAULT_LOG);
+    cleanup_free char *text = fault_rules_read(setting, err);
+    rules = text ? fault_rules_parse(text, test_variable(VARIABLE_SPARE), err) : NULL;
+    if (!rules)
+        error_wrap(err, VARIABLE_FAULTS "=%s", setting);
+    else if (seed_text && !number_parse(seed_text, 0, INT64_MAX, &seed))
+        error_setf(err, VARIABLE_SEED " must be a whole number, and not negative");
+    else if (log && (log_file = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666)) < 0)
+        error_set_errno(err, errno, "open %s", log);
+    else
+        faults_are_on = true;
+    if (faults_are_on)
+        log_warn("Injecting faults", "rules", setting, "seed", log_int(seed));
+    return faults_are_on;
+}
+
+int64_t faults_seed(void)
+{
+    return seed;
+}
+
+static const char *keep(cJSON *strings, const char *text)
+{
+    cJSON *item = cJSON_CreateString(text ? text : "");
+    cJSON_AddItemToArray(strings, item);
+    return item->valuestring;
+}
+
+void faults_describe(const struct api_request *req, cJSON *strings, struct fault_subject *subject)
+{
+    const struct request_info *info = &req->info;
+    const char *agent = httpd_header(req->http, "User-Agent");
+    const char *labels = httpd_query(req->http, "labelSelector"),
+               *fields = httpd_query(req->http, "fieldSelector");
+    cleanup_free char *program = agent ? mem_strndup(agent, strcspn(agent, "/ ")) : NULL;
+    cleanup_free char *selection = mem_printf("%s %d %s %s", info->ns, req->accept.form,
+                                              labels ? labels : "", fields ? fields : "");
+    *subject = (struct fault_subject){.program = keep(strings, program),
+                                      .user = keep(strings, req->user.name),
+                                      .verb = keep(strings, info->verb),
+                                      .group = keep(strings, info->group),
+                                      .resource = keep(strings, info->resource),
+                                      .subresource = keep(strings, info->subresource),
+                                      .ns = keep(strings, info->ns),
+                                      .name = keep(strings, info->name),
+                                      .event = "",
+                                      .selection = keep(strings, selection)};
+}
+
+bool faults_object_is_owned(const struct stored *object)
+{
+    cleanup_buf struct buf unpacked = {0};
+    cleanup_json cJSON *owners =
+        json_parse_fields(stored_text(object, &unpacked), object->len, &owner_fields, NULL);
+    return cJSON_GetArraySize(json_path(owners, "metadata.ownerReferences")) > 0;
+}
+
+struct fault faults_choose(const struct fault_subject *subject)
+{
+    pthread_mutex_lock(&lock);
+    struct fault fault = fault_choose(rules, (uint64_t)seed, subject);
+    pthread_mutex_unlock(&lock);
+    return fault;
+}
+
+void faults_log(const struct fault *fault, const struct fault_subject *subject)
+{
+    cleanup_buf struct buf line = {0};
+    buf_adds(&line, fault_names[fault->kind]);
+    if (fault_has_delay(fault->kind))
+        buf_printf(&line, " %" PRId64 "ms", fault->delay_ms);
+    buf_printf(&line, ": %s %s%s%s", *subject->event ? subject->event : subject->verb,
+               subject->resource, *subject->subresource ? "/" : "", subject->subresource);
+    buf_printf(&line, " %s%s%.300s #%" PRId64 ", client %.100s (%s)", subject->ns,
+               *subject->ns ? "/" : "", *subject->name ? subject->name : "*", fault->count,
+               subject->program, subject->user);
+    for (char *c = line.data; *c; c++) /* names have not been validated yet */
+        *c = (unsigned char)*c < ' ' ? '?' : *c;
+    log_info("Injected a fault", "fault", line.data);
+    char now[TIME_TEXT_MAX];
+    if (log_file >= 0 &&
+        dprintf(log_file, "%s %s\n", time_format_micro(time_now_micros(), now), line.data) < 0)
+        log_error("Cannot write the log of faults", "err", strerror(errno));
+}
+
+void faults_begin_restart(int64_t duration_ms, uint64_t revision)
+{
+    pthread_mutex_lock(&lock);
+    last_restart =
+        (struct restart){last_restart.number + 1, time_monotonic_ms() + duration_ms, revision};
+    pthread_mutex_unlock(&lock);
+}
+
+struct restart faults_last_restart(const struct fault_subject *subject)
+{
+    pthread_mutex_lock(&lock);
+    struct restart restart = last_restart;
+    pthread_mutex_unlock(&lock);
+    return restart.number && fault_restart_affects(rules, subject) ? restart : (struct restart){0};
+}

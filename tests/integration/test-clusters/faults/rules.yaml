@@ -1,0 +1,12 @@
+# For kinds.py. Each rule has objects of its own.
+- {fault: none, clients: lucky}
+- {fault: 500, names: third, verbs: [update], nth: 3}
+- {fault: 429, names: busy}
+- {fault: conflict, names: contested, nth: 1}
+- {fault: lost-reply, names: lost*, verbs: create}
+- {fault: slow, names: slow, delay: 300ms}
+- {fault: watch-end, names: ends}
+- {fault: watch-expire, names: expires, delay: 0s}
+- {fault: watch-lag, names: lags, delay: 300ms}
+- {fault: restart, names: restarts, delay: 0s}
+- {fault: restart, names: outage, delay: 10m}
