@@ -28,7 +28,7 @@
 #include "apiserver/object/validate.h"
 #include "apiserver/server/cert_dir.h"
 #include "apiserver/server/endpoint_address.h"
-#include "apiserver/server/envtest_gc.h"
+#include "apiserver/server/envtest.h"
 #include "apiserver/server/flow_route.h"
 #include "apiserver/storage/prefix.h"
 #include "apiserver/storage/store_check.h"
@@ -348,7 +348,7 @@ static bool run_apiserver(struct options *o, struct error **err)
     if (!o->tls_cert &&
         !cert_dir_prepare(o->cert_dir, o->config.advertise_address, &o->tls_cert, &o->tls_key, err))
         return false;
-    if (!envtest_gc_configure(err) || !test_network_configure(err) || !faults_configure(err) ||
+    if (!envtest_configure(&o->config, err) || !test_network_configure(err) || !faults_configure(err) ||
         !authentication_configure(&o->authentication, o->config.service_account_issuer, err) ||
         !authorization_configure(&o->authorization, err) || !audit_start(&o->audit, err) ||
         (o->tracing_config && !tracing_start(o->tracing_config, err)) ||
@@ -419,13 +419,13 @@ static bool run_apiserver(struct options *o, struct error **err)
     if (o->flow_socket)
         flow_route_start(o->flow_socket);
     if (!server_start(&server, &options, err) ||
-        !envtest_gc_start(o->bind_address, o->config.secure_port, err))
+        !envtest_start(o->bind_address, o->config.secure_port, err))
         return false;
     log_info("Serving the API", "address", o->bind_address, "port", log_int(o->config.secure_port));
     service_watchdog_set_probe(probe_storage, server.storage);
     component_wait();
     log_info("Stopping");
-    envtest_gc_stop();
+    envtest_stop();
     server_stop(&server);
     audit_stop();
     tracing_stop();

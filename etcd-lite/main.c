@@ -26,6 +26,7 @@
 #include "etcd-lite/member/offline.h"
 #include "etcd-lite/member/repair.h"
 #include "etcd-lite/member/restore.h"
+#include "etcd-lite/member/test_snapshot.h"
 #include "etcd-lite/network/transport.h"
 #include "etcd-lite/base/data_owner.h"
 
@@ -141,6 +142,8 @@ static bool open_or_repair(struct cluster *cluster, const struct config *c, cons
                            struct error **err)
 {
     struct cluster_options co = cluster_options(c);
+    if (!test_snapshot_restore(&co, err))
+        return false;
     co.damage = damage;
     cleanup_error struct error *e = NULL;
     if (cluster_open(cluster, &co, &e))
@@ -261,7 +264,7 @@ int main(int argc, char **argv)
     bool ok = config_parse(argc, argv, &c, &e);
     if (ok && backup) {
         struct cluster_options co = cluster_options(&c);
-        struct restore_options ro = {backup, c.skip_hash_check, c.bump_revision};
+        struct restore_options ro = {backup, c.skip_hash_check, c.bump_revision, 0};
         ok = restore_member(&ro, &co, &e);
     } else if (ok) {
         if (!confine_component(argv, &(struct confine_data){data_owner_set, &c.data_dir}))

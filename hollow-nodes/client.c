@@ -18,11 +18,11 @@ bool client_init(struct error **err)
     if (!kube_client_config_load(settings.kubeconfig, &config, err) ||
         !(admin = kube_client_new(&config, err)))
         return false;
-    if (!config.ca_file || !config.cert_file) {
+    if (!(config.ca_file || config.insecure) || !(config.cert_file || config.token)) {
         error_setf(err, "the kubeconfig must name files for its CA and client certificate");
         return false;
     }
-    admin_tls = tls_client_new(config.ca_file, config.cert_file, config.key_file, false);
+    admin_tls = tls_client_new(config.ca_file, config.cert_file, config.key_file, config.insecure);
     node_tls =
         settings.token_prefix ? tls_client_new(config.ca_file, NULL, NULL, false) : admin_tls;
     admin_http = http_client_new(admin_tls, IDLE_MAX, TIMEOUT_MS);
@@ -41,6 +41,8 @@ static void add_headers(const struct node *node, struct buf *headers)
                node ? USER_AGENT : "hollow-binder");
     if (node && settings.token_prefix)
         buf_printf(headers, "Authorization: Bearer %s%s\r\n", settings.token_prefix, node->name);
+    else if (config.token)
+        buf_printf(headers, "Authorization: Bearer %s\r\n", config.token);
 }
 
 int client_call(const struct node *node, const char *method, const char *path, const char *body,

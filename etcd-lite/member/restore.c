@@ -300,8 +300,12 @@ bool restore_member(const struct restore_options *r, const struct cluster_option
     cleanup_close int lock = is_dir ? restore_lock_dir(r->backup, err) : -1;
     if (is_dir && lock < 0)
         return false;
-    if (!is_dir &&
-        (!map_file(r->backup, &m, err) || !check_hash(&m, &len, r->skip_hash_check, err)))
+    if (!is_dir && !map_file(r->backup, &m, err))
+        return false;
+    struct mapping backup = m;
+    if (r->offset < m.len)
+        backup = (struct mapping){(char *)m.data + r->offset, m.len - r->offset};
+    if (!is_dir && !check_hash(&backup, &len, r->skip_hash_check, err))
         return false;
     struct cluster c;
     if (!cluster_create(&c, o, err)) {
@@ -315,7 +319,7 @@ bool restore_member(const struct restore_options *r, const struct cluster_option
                       *scratch = mem_printf("%s/member/old-log", o->data_dir);
     state_init(&s, no_time);
     bool ok = (is_dir ? restore_read_dir(r->backup, scratch, -1, &s, err)
-                      : restore_read(m.data, len, &s, err)) &&
+                      : restore_read(backup.data, len, &s, err)) &&
               bump(s.kv, r->bump_revision, err) && write_files(&s, dir, &list, err);
     if (ok) {
         snapshot_list_encode(&list, &encoded);

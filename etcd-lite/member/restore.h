@@ -13,6 +13,7 @@ struct restore_options {
      * backup does not have: with a bump all that they know counts as compacted, and they list anew.
      * 0: revisions go on as they are. */
     int64_t bump_revision;
+    size_t offset; /* where in the file the backup begins */
 };
 bool restore_member(const struct restore_options *r, const struct cluster_options *o,
                     struct error **err);

@@ -4,12 +4,15 @@
 #include <errno.h>
 #include <sys/wait.h>
 #include "common/base/mem.h"
+#include "common/base/number.h"
 #include "common/base/text.h"
 #include "common/linux/bound_child.h"
 #include "common/testing/service_routes.h"
+#include "common/testing/saved_plane.h"
 #include "common/testing/variables.h"
 #include "skiff/commands/help.h"
 #include "skiff/temporary/control_plane.h"
+#include "skiff/temporary/save.h"
 
 enum { NODES_MAX = 5000, DEFAULT_TIMEOUT_SECONDS = 240 };
 /* From 125 on, as env(1) and timeout(1) use them. */
@@ -24,11 +27,15 @@ const struct command command_test = {
         "set, and removes the control plane, even if `skiff` is killed. It needs no root, and\n"
         "runs no containers. The exit status is the command's, or 125 if the control plane\n"
         "failed.",
-    .examples = "skiff test -- pytest\nskiff test --nodes 3 -- helm install --wait shop ./chart",
+    .examples = "skiff test -- pytest\nskiff test --nodes 3 -- helm install --wait shop ./chart\n"
+                "skiff test --save ready.snapshot -- kubectl apply -f crds/\n"
+                "skiff test --from ready.snapshot --faults all --spare kubectl -- ./run-tests",
     .options =
         (const struct command_option[]){
             {"nodes", "NUMBER", "Simulated nodes, whose pods become ready (default 0)", NULL},
             {"controllers", "NAMES", "The controllers to run (default *)", NULL},
+            {"save", "FILE", "Save the control plane if the command succeeds", NULL},
+            {"from", "FILE", "Start from a copy of a saved control plane", NULL},
             {"service", "ROUTES", "Lead a Service to localhost: NAMESPACE/NAME=PORT", NULL},
             {"skip-webhooks", NULL, "Skip the webhooks and APIServices of other Services", NULL},
             {"faults", "MIX|FILE", "Make the API fail: all, controller, or a file of rules", NULL},
@@ -56,23 +63,42 @@ static bool read_fault_options(const struct invocation *invocation, struct tempo
     return !faults || temporary_faults_read(&plane->faults, faults, seed, log, err);
 }
 
+static bool read_snapshot_options(const struct invocation *invocation,
+                                  struct temporary_plane *plane, struct error **err)
+{
+    const char *from = invocation_option(invocation, "from"),
+               *save = invocation_option(invocation, "save");
+    if (save && !saved_plane_check_target(save, err))
+        return false;
+    if (!from)
+        return true;
+    cleanup_free char *absolute = realpath(from, NULL);
+    json_set_str(plane->variables, VARIABLE_SNAPSHOT, absolute ? absolute : from);
+    plane->snapshot = saved_plane_read(from, err);
+    return plane->snapshot != NULL;
+}
+
 static bool read_options(const struct invocation *invocation, struct temporary_plane *plane,
                          struct error **err)
 {
     const char *nodes = invocation_option(invocation, "nodes");
     const char *controllers = invocation_option(invocation, "controllers");
-    char *end = NULL;
-    plane->nodes = nodes ? strtol(nodes, &end, 10) : 0;
-    if (nodes && (end == nodes || *end || plane->nodes < 0 || plane->nodes > NODES_MAX)) {
-        error_setf(err, "--nodes must be a number from 0 to %d", NODES_MAX);
+    if (!read_snapshot_options(invocation, plane, err))
+        return false;
+    plane->nodes = json_int(plane->snapshot, "nodes", 0);
+    if (nodes && !number_parse(nodes, plane->nodes, NODES_MAX, &plane->nodes)) {
+        error_setf(err, "--nodes must be a number from %d to %d%s", (int)plane->nodes, NODES_MAX,
+                   plane->nodes ? ", because a copy keeps the snapshot's nodes" : "");
         return false;
     }
-    plane->controllers = controllers ? controllers : "*";
+    plane->controllers =
+        controllers ? controllers : json_str_or(plane->snapshot, "controllers", "*");
     plane->verbose = invocation_has(invocation, "verbose");
     plane->timeout_seconds = DEFAULT_TIMEOUT_SECONDS;
     json_set_str(plane->variables, VARIABLE_SERVICES, invocation_option(invocation, "service"));
-    json_set_str(plane->variables, VARIABLE_SKIP_WEBHOOKS,
-                 invocation_option(invocation, "skip-webhooks"));
+    if (invocation_has(invocation, "skip-webhooks") ||
+        json_bool(plane->snapshot, "skipWebhooks", false))
+        json_set_str(plane->variables, VARIABLE_SKIP_WEBHOOKS, "true");
     cleanup_json cJSON *routes =
         service_routes_parse(invocation_option(invocation, "service"), err);
     error_wrap(err, "--service");
@@ -135,7 +161,8 @@ static int wait_for_command(struct temporary_plane *plane, pid_t pid)
     return failed ? PLANE_FAILED : WEXITSTATUS(status);
 }
 
-static int run_with_plane(struct temporary_plane *plane, char **words, struct error **err)
+static int run_with_plane(struct temporary_plane *plane, char **words, const char *save,
+                          struct error **err)
 {
     block_signals(&plane->interrupts);
     if (!temporary_plane_start(plane, err))
@@ -148,6 +175,10 @@ static int run_with_plane(struct temporary_plane *plane, char **words, struct er
     int status = wait_for_command(plane, pid);
     if (plane->faults.rules)
         temporary_faults_report(&plane->faults, status != 0);
+    if (save && status)
+        error_setf(err, "the command has failed, so %s was not written", save);
+    else if (save && !temporary_plane_save(plane, save, err))
+        return PLANE_FAILED;
     return status;
 }
 
@@ -170,7 +201,7 @@ int test_command_main(char **argv)
     } else if (!*words) {
         fprintf(stderr, "skiff: usage: skiff test %s\n", command_test.usage);
     } else if (parsed && read_options(&invocation, &plane, &err)) {
-        status = run_with_plane(&plane, words, &err);
+        status = run_with_plane(&plane, words, invocation_option(&invocation, "save"), &err);
     }
     if (err && *words)
         fprintf(stderr, "skiff: %s\n", error_message(err));

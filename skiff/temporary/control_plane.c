@@ -9,10 +9,14 @@
 #include <sys/wait.h>
 #include "common/api/volumes.h"
 #include "common/base/mem.h"
+#include "common/base/number.h"
+#include "common/base/text.h"
 #include "common/base/timefmt.h"
 #include "common/client/kube_client.h"
 #include "common/json/json.h"
 #include "common/linux/bound_child.h"
+#include "common/testing/companions.h"
+#include "common/testing/saved_plane.h"
 #include "common/testing/variables.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
@@ -21,7 +25,7 @@
 
 /* The directory's own path may be too long for a socket address. */
 #define STORE_URL        "unix:///proc/self/cwd/store.sock"
-#define CONTROLLER_FLAGS "--kubeconfig=./components.conf", "--leader-elect=false", "--secure-port=0"
+#define CONTROLLER_FLAGS "--kubeconfig=./components.conf", TEST_CONTROLLER_FLAGS
 enum { POLL_MS = 3, LOG_TAIL_BYTES = 2000 };
 
 /* While the returned socket is open, the kernel gives the port to nobody who asks for a free one,
@@ -159,8 +163,8 @@ static bool start_apiserver(struct temporary_plane *plane, int port, struct erro
                 "--tls-cert-file=server.crt", "--tls-private-key-file=server.key",
                 "--client-ca-file=ca.crt", "--authorization-mode=Node,RBAC",
                 "--service-account-key-file=sa.key", "--service-account-signing-key-file=sa.key",
-                "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
-                "--enable-metrics-api=false");
+                "--service-account-issuer", TEST_TOKEN_ISSUER, "--service-cluster-ip-range",
+                TEST_SERVICE_RANGE, "--enable-metrics-api=false");
     return plane->client && start_program(plane, argv, err) &&
            wait_for(plane, "the API server", api_serves, err);
 }
@@ -180,19 +184,24 @@ static bool start_controllers(struct temporary_plane *plane, struct error **err)
                          PROGRAM("controller-manager", CONTROLLER_FLAGS, controllers,
                                  "--root-ca-file=ca.crt", "--cluster-signing-cert-file=ca.crt",
                                  "--cluster-signing-key-file=ca.key", "--allocate-node-cidrs=false",
-                                 plane->nodes ? "--load-balancer-ip-range=127.17.0.0/16" : NULL),
+                                 plane->nodes ? TEST_LOAD_BALANCER_FLAG : NULL),
                          err) &&
            start_program(plane, PROGRAM("scheduler", CONTROLLER_FLAGS), err) &&
            wait_for(plane, "the default ServiceAccount", pods_are_admitted, err);
 }
 
+/* A snapshot's nodes are as its author left them, perhaps tainted or unreachable. */
 static bool nodes_are_ready(const struct temporary_plane *plane)
 {
-    cleanup_json cJSON *list = kube_get(plane->client, "/api/v1/nodes", NULL);
-    const cJSON *items = json_get(list, "items"), *node;
-    long ready = 0;
-    cJSON_ArrayForEach (node, items)
-        ready += !json_path(node, "spec.taints");
+    int64_t saved = json_int(plane->snapshot, "nodes", 0), ready = saved;
+    cleanup_json cJSON *list =
+        saved < plane->nodes ? kube_get(plane->client, "/api/v1/nodes", NULL) : NULL;
+    const cJSON *node;
+    cJSON_ArrayForEach (node, json_get(list, "items")) {
+        const char *number = text_after(json_str_or(node, "metadata.name", ""), "node-");
+        ready += number && number_parse(number, saved, plane->nodes - 1, &(int64_t){0}) &&
+                 !json_path(node, "spec.taints");
+    }
     return ready == plane->nodes;
 }
 
@@ -210,12 +219,13 @@ static bool create_storage_class(const struct temporary_plane *plane, struct err
 
 static bool start_nodes(struct temporary_plane *plane, struct error **err)
 {
-    cleanup_free char *count = mem_printf("--nodes=%ld", plane->nodes);
-    return start_program(plane,
-                         PROGRAM("hollow-nodes", "--kubeconfig=./components.conf", count,
-                                 "--shared-watch", "--loopback", "--for-tests"),
-                         err) &&
-           create_storage_class(plane, err) && wait_for(plane, "the nodes", nodes_are_ready, err);
+    cleanup_free char *count = mem_printf("--nodes=%lld", (long long)plane->nodes);
+    return start_program(
+               plane,
+               PROGRAM("hollow-nodes", "--kubeconfig=./components.conf", count, TEST_NODE_FLAGS),
+               err) &&
+           (json_int(plane->snapshot, "nodes", 0) || create_storage_class(plane, err)) &&
+           wait_for(plane, "the nodes", nodes_are_ready, err);
 }
 
 bool temporary_plane_start(struct temporary_plane *plane, struct error **err)
@@ -230,7 +240,8 @@ bool temporary_plane_start(struct temporary_plane *plane, struct error **err)
     int api_port = 0, peer_port = 0;
     cleanup_close int api_socket = reserve_port(&api_port, err);
     cleanup_close int peer_socket = api_socket < 0 ? -1 : reserve_port(&peer_port, err);
-    return peer_socket >= 0 && temporary_credentials_write(&plane->directory, api_port, err) &&
+    return peer_socket >= 0 &&
+           temporary_credentials_write(&plane->directory, api_port, plane->snapshot, err) &&
            start_store(plane, peer_port, err) && start_apiserver(plane, api_port, err) &&
            start_controllers(plane, err) && (!plane->nodes || start_nodes(plane, err));
 }
@@ -242,6 +253,7 @@ void temporary_plane_stop(struct temporary_plane *plane)
     while (plane->program_count)
         bound_child_kill(&plane->programs[--plane->program_count].pid);
     temporary_directory_remove(&plane->directory);
+    cJSON_Delete(plane->snapshot);
     free(plane->kubeconfig);
     free(plane->spared_kubeconfig);
     temporary_faults_clear(&plane->faults);

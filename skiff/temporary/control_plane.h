@@ -10,10 +10,11 @@ enum { TEMPORARY_PROGRAMS_MAX = 5 };
 
 struct temporary_plane {
     /* The caller sets these, and zeroes the rest. */
-    long nodes;
+    int64_t nodes;
     const char *controllers; /* as for the controller-manager's --controllers */
     bool verbose;            /* the programs log to standard error */
     cJSON *variables;        /* for the programs, by name; see common/testing/variables.h */
+    cJSON *snapshot;         /* the manifest of the one to start from, or NULL */
     struct temporary_faults faults;
     int64_t timeout_seconds;
     sigset_t interrupts; /* blocked signals that cancel the start */

@@ -5,7 +5,8 @@
 #include "common/testing/fault_rules.h"
 #include "common/tls/x509.h"
 
-enum { LIFETIME_SECONDS = 365 * 24 * 3600 };
+/* A snapshot keeps its CA, and a copy gets new certificates. */
+enum { LIFETIME_SECONDS = 365 * 24 * 3600, CA_LIFETIME_SECONDS = 50 * LIFETIME_SECONDS };
 
 static const char components_kubeconfig[] =
     "current-context: c\ncontexts: [{name: c, context: {cluster: c, user: u}}]\n"
@@ -23,14 +24,15 @@ static void pair_clear(struct pair *pair)
     x509_key_cleanup(&pair->key);
 }
 
+/* A pair that exists already is only written. */
 static bool issue_pair(const struct temporary_directory *directory, const char *name,
                        const struct x509_subject *subject, struct pair ca, struct pair *pair,
                        struct error **err)
 {
-    pair->key = x509_new_key(err);
-    if (pair->key)
-        pair->certificate = x509_issue(subject, pair->key, ca.certificate, ca.key,
-                                       time_now_seconds() + LIFETIME_SECONDS, err);
+    if (!pair->key && (pair->key = x509_new_key(err)))
+        pair->certificate =
+            x509_issue(subject, pair->key, ca.certificate, ca.key,
+                       time_now_seconds() + (ca.key ? LIFETIME_SECONDS : CA_LIFETIME_SECONDS), err);
     return pair->certificate &&
            temporary_directory_write(directory, name, ".crt", pair->certificate, err) &&
            temporary_directory_write(directory, name, ".key", pair->key, err);
@@ -66,7 +68,7 @@ static bool write_kubeconfig(const struct temporary_directory *directory, const 
 }
 
 bool temporary_credentials_write(const struct temporary_directory *directory, int port,
-                                 struct error **err)
+                                 const cJSON *snapshot, struct error **err)
 {
     __attribute__((cleanup(pair_clear))) struct pair ca = {0}, server = {0}, component = {0};
     cleanup_json cJSON *names = json_split_commas("localhost,127.0.0.1");
@@ -74,7 +76,10 @@ bool temporary_credentials_write(const struct temporary_directory *directory, in
     const struct x509_subject of_server = {"server", NULL, names, X509_SERVER | X509_CLIENT};
     const struct x509_subject of_component = {FAULT_COMPONENT_USER, "system:masters", NULL,
                                               X509_CLIENT};
-    cleanup_x509_key char *signing_key = x509_new_key(err);
+    cleanup_x509_key char *signing_key =
+        snapshot ? mem_strdup(json_str(snapshot, "signingKey")) : x509_new_key(err);
+    ca.certificate = mem_strdup(json_str(snapshot, "caCertificate"));
+    ca.key = mem_strdup(json_str(snapshot, "caKey"));
     cleanup_free char *components = mem_printf(components_kubeconfig, port);
     return signing_key &&
            temporary_directory_write(directory, "components", ".conf", components, err) &&
