@@ -34,6 +34,7 @@ struct served {
     cJSON *summary;      /* what names are judged by; in self.summaries */
     cJSON *crd;          /* parsed, during a round that looks at it */
     bool settled;        /* nothing is to be done until it changes */
+    bool is_unread;      /* its objects could not be read */
     int64_t generation;
     bool deleting, accepted;
     int64_t since_ms;       /* monotonic */
@@ -49,7 +50,7 @@ static struct {
     sem_t wake;
     struct served *served;
     cJSON *summaries; /* of all definitions */
-    bool published;   /* what is served has not changed since */
+    atomic_bool published; /* what is served has not changed since */
 } self;
 
 /* --- what is served --- */
@@ -344,25 +345,48 @@ static void scan_definitions(void)
     tree_root_unref(root);
 }
 
+/* Takes definitions from a shared position in the list. Each is independent of the others. */
+static void *serve_definitions(void *position)
+{
+    struct served *_Atomic *next = position;
+    for (struct served *s; (s = atomic_load(next));) {
+        if (!atomic_compare_exchange_strong(next, &s, s->next) || !s->crd)
+            continue;
+        cleanup_names_verdict struct names_verdict names = names_judge(s->crd, self.summaries);
+        s->is_unread = !serve_definition(s, s->crd, !names.reason) && !names.reason;
+        /* Names that are refused may become free when another definition changes. */
+        s->settled = !s->is_unread && !names.reason;
+    }
+    return NULL;
+}
+
+/* At the start, the objects of all definitions are loaded, so several threads share them. */
+static void serve_all_definitions(bool is_start)
+{
+    enum { HELPERS = 3, DEFINITIONS_PER_THREAD = 16 };
+    struct served *_Atomic next = self.served;
+    pthread_t helpers[HELPERS];
+    int started = 0, wanted = is_start ? cJSON_GetArraySize(self.summaries) / DEFINITIONS_PER_THREAD : 0;
+    while (started < wanted && started < HELPERS && !pthread_create(&helpers[started], NULL, serve_definitions, (void *)&next))
+        started++;
+    serve_definitions((void *)&next);
+    while (started)
+        pthread_join(helpers[--started], NULL);
+}
+
 /* True when it must be called again soon. write: the first round, before anything is served, only
  * reads. */
 static bool sync_definitions(bool write)
 {
     bool again = false;
     scan_definitions();
-    for (struct served *s = self.served; s; s = s->next) {
-        if (!s->crd)
-            continue;
-        cleanup_names_verdict struct names_verdict names = names_judge(s->crd, self.summaries);
-        /* Names that are refused may become free when another definition changes. */
-        s->settled = serve_definition(s, s->crd, !names.reason) && !names.reason;
-        again |= !s->settled && !names.reason;
-    }
+    serve_all_definitions(!write);
     publish_served_resources();
     for (struct served *s = self.served; s; s = s->next) {
         if (!s->crd)
             continue;
-        cleanup_names_verdict struct names_verdict names = names_judge(s->crd, self.summaries);
+        again |= s->is_unread;
+        cleanup_names_verdict struct names_verdict names = write ? names_judge(s->crd, self.summaries) : (struct names_verdict){0};
         if (write && follow_up(s, s->crd, &names)) {
             s->settled = false;
             again = true;

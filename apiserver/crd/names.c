@@ -55,8 +55,7 @@ static bool is_taken(const cJSON *crd, const cJSON *all, const char *name, bool 
     const cJSON *other;
     cJSON_ArrayForEach(other, all)
     {
-        if (strcmp(json_str_or(other, "spec.group", ""), group) != 0 ||
-            !strcmp(json_str_or(other, "metadata.name", ""), own))
+        if (!strcmp(json_str_or(other, "metadata.name", ""), own))
             continue;
         bool theirs = names_have(json_path(other, "status.acceptedNames"), name, kinds);
         if (theirs && (!mine || is_older(other, crd)))
@@ -106,8 +105,14 @@ static void judge_short_names(struct names_verdict *v, const cJSON *crd, const c
         json_remove(v->accepted, "shortNames");
 }
 
-struct names_verdict names_judge(const cJSON *crd, const cJSON *all)
+struct names_verdict names_judge(const cJSON *crd, const cJSON *definitions)
 {
+    const char *group = json_str_or(crd, "spec.group", "");
+    cleanup_json cJSON *all = cJSON_CreateArray(); /* of that group */
+    cJSON *other;
+    cJSON_ArrayForEach(other, definitions)
+        if (strcmp(json_str_or(other, "spec.group", ""), group) == 0)
+            cJSON_AddItemReferenceToArray(all, other);
     struct names_verdict v = {.accepted = json_dup(json_path(crd, "spec.names"))};
     judge_name(&v, crd, all, "plural", "PluralConflict", false);
     judge_name(&v, crd, all, "singular", "SingularConflict", false);

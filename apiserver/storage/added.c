@@ -9,6 +9,7 @@
 #include "apiserver/storage/storage.h"
 #include "common/json/json.h"
 #include "common/base/mem.h"
+#include "common/json/json_arena.h"
 
 #define PAGE            500
 #define LOAD_TIMEOUT_MS 10000
@@ -231,7 +232,10 @@ static bool load_objects(struct storage *s, struct cache *c, struct error **err)
     cleanup_buf struct buf from = {0};
     buf_add(&from, c->prefix, c->prefix_len);
     for (bool more = true; more;) {
-        if (!load_page(s, c, &revision, &from, &tree, &more, err)) {
+        json_arena_enter();
+        bool is_loaded = load_page(s, c, &revision, &from, &tree, &more, err);
+        json_arena_leave();
+        if (!is_loaded) {
             tree_clear(&tree);
             return false;
         }

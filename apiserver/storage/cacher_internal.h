@@ -174,6 +174,8 @@ void unreadable_retry(struct storage *s);
 /* Counts a key that belongs to no cache, by resource. */
 void unserved_count(struct strmap *counts, const char *key);
 void unserved_report(const struct strmap *counts);
+/* Whether a key without a cache is that of a custom resource, which is loaded later. */
+bool unserved_is_custom(const char *key);
 
 /* --- upkeep.c --- */
 bool upkeep_start(struct storage *s, struct error **err);

@@ -14,7 +14,10 @@ enum { PAGE = 500, SMALL_PAGE = 100, KEYS_PAGE = 20000, THREADS_MAX = 4, TIMEOUT
 struct loader {
     struct storage *storage;
     struct load *load;
-    char **bounds; /* page i reaches from bounds[i] to before bounds[i + 1] */
+    struct bound {
+        char *key;
+        bool is_needed; /* the page that begins here has a key that is loaded or counted now */
+    } * bounds;         /* page i reaches from bounds[i] to before bounds[i + 1] */
     size_t bound_count;
     atomic_size_t next_page;
     pthread_mutex_t lock; /* of the load's trees and counts, and of the failure */
@@ -45,13 +48,26 @@ static char *key_of(const cJSON *kv)
     return buf_take(&key);
 }
 
+/* The number of caches if there is none. */
+static size_t find_cache(const struct load *load, const char *key)
+{
+    size_t i = 0;
+    while (i < load->caches.count && !cache_has_key(load->caches.items[i], key))
+        i++;
+    return i;
+}
+
+static bool is_loaded_later(const struct load *load, const cJSON *kv)
+{
+    cleanup_free char *key = key_of(kv);
+    return unserved_is_custom(key) && find_cache(load, key) == load->caches.count;
+}
+
 static bool load_object(struct loader *l, const cJSON *kv, struct error **err)
 {
     struct load *load = l->load;
     cleanup_free char *key = key_of(kv);
-    size_t i = 0;
-    while (i < load->caches.count && !cache_has_key(load->caches.items[i], key))
-        i++;
+    size_t i = find_cache(load, key);
     const struct cache *cache = i < load->caches.count ? load->caches.items[i] : NULL;
     cleanup_stored struct stored *object = NULL;
     if (cache && !storage_read_kv(cache, key, kv, true, &object, err))
@@ -79,24 +95,28 @@ static const cJSON *last_kv(const cJSON *answer)
 static void add_bound(struct loader *l, char *key_taken)
 {
     ARRAY_GROW(l->bounds, l->bound_count);
-    l->bounds[l->bound_count++] = key_taken;
+    l->bounds[l->bound_count++] = (struct bound){key_taken, false};
 }
 
 /* The last bound so far is where the keys begin. */
 static bool find_bounds(struct loader *l, struct error **err)
 {
     for (bool more = true; more;) {
-        cleanup_json cJSON *answer = fetch_range(l, l->bounds[l->bound_count - 1],
+        cleanup_json cJSON *answer = fetch_range(l, l->bounds[l->bound_count - 1].key,
                                                  storage_prefix_end(), KEYS_PAGE, true, err);
         if (!answer)
             return false;
         const cJSON *kv;
         size_t count = 0, bounds_before = l->bound_count;
-        cJSON_ArrayForEach (kv, json_get(answer, "kvs"))
+        cJSON_ArrayForEach (kv, json_get(answer, "kvs")) {
             if (++count % SMALL_PAGE == 0)
                 add_bound(l, key_of(kv));
+            struct bound *page = &l->bounds[l->bound_count - 1];
+            page->is_needed = page->is_needed || !is_loaded_later(l->load, kv);
+        }
         more = json_bool(answer, "more", false) && l->bound_count > bounds_before;
     }
+    l->bounds[l->bound_count - 1].is_needed = true; /* its keys may not all have been listed */
     add_bound(l, mem_strdup(storage_prefix_end()));
     return true;
 }
@@ -115,9 +135,12 @@ static void *load_pages(void *loader)
 {
     struct loader *l = loader;
     for (size_t i; (i = atomic_fetch_add(&l->next_page, 1)) + 1 < l->bound_count;) {
+        if (!l->bounds[i].is_needed)
+            continue;
         struct error *err = NULL;
         json_arena_enter();
-        cleanup_json cJSON *answer = fetch_range(l, l->bounds[i], l->bounds[i + 1], 0, false, &err);
+        cleanup_json cJSON *answer =
+            fetch_range(l, l->bounds[i].key, l->bounds[i + 1].key, 0, false, &err);
         bool is_loaded = answer && load_objects(l, answer, NULL, &err);
         json_arena_leave();
         if (is_loaded)
@@ -162,7 +185,7 @@ bool load_all_objects(struct storage *storage, struct load *load, struct error *
         ok = find_bounds(&l, err) && load_in_parallel(&l, err);
     }
     for (size_t i = 0; i < l.bound_count; i++)
-        free(l.bounds[i]);
+        free(l.bounds[i].key);
     free(l.bounds);
     return ok;
 }

@@ -1,8 +1,18 @@
 /* Nearly all custom resources are stored as their schema wants them. Each is compared once with
  * each state of its definition, and remembers the result. */
 #include "apiserver/storage/shown.h"
+#include <pthread.h>
 #include "apiserver/storage/packed.h"
 #include "common/json/json.h"
+#include "common/json/json_fields.h"
+
+static struct json_fields compared;
+
+/* No schema applies to managedFields, which are half of most objects. */
+static void choose_compared_fields(void)
+{
+    json_fields_add(&compared, "* -metadata.managedFields");
+}
 
 bool stored_needs_conversion(const struct resource *r, const struct stored *s)
 {
@@ -14,7 +24,9 @@ bool stored_needs_conversion(const struct resource *r, const struct stored *s)
     uint32_t comparison = __atomic_load_n(remembered, __ATOMIC_RELAXED);
     if (comparison >> 1 == r->origin->serial)
         return comparison & 1;
-    cleanup_json cJSON *object = json_parse(s->json, s->len, NULL);
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, choose_compared_fields);
+    cleanup_json cJSON *object = json_parse_fields(s->json, s->len, &compared, NULL);
     cleanup_json cJSON *shown = resource_from_stored(r, object, NULL);
     bool differs = !json_equal(object, shown);
     __atomic_store_n(remembered, r->origin->serial << 1 | differs, __ATOMIC_RELAXED);

@@ -92,7 +92,8 @@ bool storage_healthy(struct storage *s, struct error **err);
 void storage_stop(struct storage *s);
 
 /* The cache of a custom resource's objects, held until the caller releases it. If there is none
- * yet, blocks until its objects are there (a few seconds at most). One at a time. */
+ * yet, blocks until its objects are there (a few seconds at most). One call at a time for a
+ * resource. */
 struct cache *storage_add_cache(struct storage *s, const struct resource *r, struct error **err);
 void cache_release(struct cache *c); /* may be NULL */
 

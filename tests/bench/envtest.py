@@ -1,6 +1,8 @@
 """envtest.py PKI CGROUP ROUNDS SKIFF_ASSETS [PEER_ASSETS]: see envtest.sh."""
-import contextlib, pathlib, socket, ssl, statistics, subprocess, sys, tempfile, time, urllib.request
-from typing import Iterator, Optional
+import contextlib, os, pathlib, re, socket, ssl, statistics, subprocess, sys, tempfile, time, urllib.request
+from typing import Callable, Iterator, Optional
+
+import prepared
 
 PKI, GROUP, ROUNDS, *SIDES = sys.argv[1:]
 tls = ssl.create_default_context(cafile=f"{PKI}/ca.crt")
@@ -39,7 +41,7 @@ def running(command: list[str], health: str, interval: float, group: Optional[st
 
 
 @contextlib.contextmanager
-def environment(assets: str, interval: float, group: Optional[str] = None) -> Iterator[None]:
+def environment(assets: str, interval: float, group: Optional[str] = None) -> Iterator[str]:
     store_port, peer_port, port = free_ports(3)
     store, api = f"http://127.0.0.1:{store_port}", f"https://127.0.0.1:{port}"
     with tempfile.TemporaryDirectory() as data:
@@ -52,7 +54,7 @@ def environment(assets: str, interval: float, group: Optional[str] = None) -> It
                      f"--service-account-key-file={PKI}/sa.pub", f"--service-account-signing-key-file={PKI}/sa.key",
                      "--service-cluster-ip-range=10.0.0.0/24"]
         with running(etcd, store + "/health", interval, group), running(apiserver, api + "/healthz", interval, group):
-            yield
+            yield f"127.0.0.1:{port}"
 
 
 def milliseconds(assets: str, interval: float) -> float:
@@ -68,6 +70,35 @@ def megabytes(assets: str, interval: float) -> float:
         return float(subprocess.check_output(["tests/bench/cgroup_memory.py", group]).split()[0])
 
 
+def seconds_until_listed(assets: str, snapshot: str = "") -> float:
+    os.environ["SKIFF_ENVTEST_SNAPSHOT"] = snapshot
+    began = time.monotonic()
+    with environment(assets, 0.002) as address:
+        if not snapshot:
+            prepared.install(address, PKI)
+        prepared.list_all(address, PKI)
+        return time.monotonic() - began
+
+
+def seconds_under_skiff_test(option: str, snapshot: str, action: Callable[[str, str], None]) -> float:
+    began = time.monotonic()
+    command = [f"{SIDES[0]}/skiff", "test", option, snapshot, "--", "sh", "-c", 'echo "$KUBECONFIG"; cat']
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as skiff:
+        kubeconfig = pathlib.Path(skiff.stdout.readline().strip())
+        action(re.findall(r"https://(\S+)", kubeconfig.read_text())[0], str(kubeconfig.parent))
+        return time.monotonic() - began
+
+
+def measure_snapshot() -> None:
+    snapshot = f"{PKI}/snapshot"
+    seconds_under_skiff_test("--save", snapshot, prepared.install)
+    print(f"\n250 CRDs and 10,000 objects, until all are listed, s (goal: 0.5); the snapshot has {os.path.getsize(snapshot) / 1e6:.0f} MB")
+    print(f"{'installing them':40}" + "".join(f"{seconds_until_listed(side):12.2f}" for side in SIDES))
+    for title, measure in (("from a snapshot, envtest", lambda: seconds_until_listed(SIDES[0], snapshot)),
+                           ("from a snapshot, skiff test", lambda: seconds_under_skiff_test("--from", snapshot, prepared.list_all))):
+        print(f"{title:40}{statistics.median(measure() for _ in range(int(ROUNDS))):12.2f}", flush=True)
+
+
 def main() -> None:
     print(f"{'envtest (goal: a ratio of 20)':40}{'Skiff':>12}{'Kubernetes':>12}{'ratio':>12}")
     for title, measure, interval in (("start and stop, ms", milliseconds, 0.1), ("  without the library's pauses", milliseconds, 0.002),
@@ -75,6 +106,7 @@ def main() -> None:
         runs = [[measure(side, interval) for side in SIDES] for _ in range(int(ROUNDS))]
         figures = [statistics.median(side) for side in zip(*runs)]
         print(f"{title:40}" + "".join(f"{figure:12.1f}" for figure in figures + [peer / figures[0] for peer in figures[1:]]), flush=True)
+    measure_snapshot()
 
 
 main()

@@ -2,6 +2,7 @@
 # envtest's start and stop, and the servers' memory: Skiff beside kube-apiserver and etcd, if `tests/conformance/build servers` has run.
 # This takes the steps of controller-runtime's library, which asks each server for its health every 100 ms. The second row asks every
 # 2 ms, which shows the servers' own time. Figures are medians of ROUNDS runs.
+# Then a control plane is started from a snapshot, beside one run of installing its objects.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 . tests/bench/cgroups.sh
