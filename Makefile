@@ -243,8 +243,8 @@ test-all:
 test-debian:
 	@deploy/install tests/packages.txt && tests/debian/run
 test-kind:
-	@tests/integration/install/kind.sh tutorial objects settings fields docker compose cni restart set-ups
-	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields cni && tests/kind/apt && tests/kind/dockerfile
+	@tests/integration/install/kind.sh tutorial objects settings fields docker compose cni restart prepared prepared-docker set-ups
+	@KIND=sid tests/integration/install/kind.sh tutorial objects settings fields cni prepared && tests/kind/apt && tests/kind/dockerfile
 test-release:
 	@tests/release/run
 test-upgrade:

@@ -88,6 +88,8 @@ static void send_text(const struct machine *machine, const char *text, const cha
 
 void beacon_send(const struct machine *machine, enum beacon_message message, const char *to)
 {
+    if (machine_is_copy(machine))
+        return;
     cleanup_free char *text = text_of(message);
     send_text(machine, text, to);
 }
@@ -167,7 +169,7 @@ char *beacon_search(const struct machine *machine, const char *ca, const cJSON *
 enum beacon_message beacon_receive(const struct machine *machine, int socket)
 {
     char text[MESSAGE_MAX + 1] = "", sender[NI_MAXHOST];
-    if (!receive_text(socket, text, sender))
+    if (!receive_text(socket, text, sender) || machine_is_copy(machine))
         return BEACON_NONE;
     cleanup_free char *here = text_of(BEACON_HERE);
     cleanup_free char *where = text_of(BEACON_WHERE);

@@ -14,6 +14,7 @@
 #include "skiff/base/network.h"
 #include "skiff/base/process.h"
 #include "skiff/cluster/api.h"
+#include "skiff/cluster/fence.h"
 #include "skiff/node/services.h"
 
 #define NODES  "/api/v1/nodes"
@@ -67,7 +68,7 @@ static bool answers_as_this_node(const struct machine *machine, const char *addr
     bool answered = http_exchange(http, &request, &response, NULL);
     http_client_free(http);
     tls_client_free(tls);
-    return answered;
+    return answered && !fence_is_separate_copy(machine, address);
 }
 
 static cJSON *get_own(const struct machine *machine, const char *collection)

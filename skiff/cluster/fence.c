@@ -42,13 +42,22 @@ static bool has_replaced(const struct machine *machine, const char *url, uint64_
     return json_get(replaced, text) != NULL;
 }
 
+bool fence_is_separate_copy(const struct machine *machine, const char *host)
+{
+    cleanup_free char *url = store_client_url(machine, host);
+    cleanup_json cJSON *marks =
+        machine_runs_store(machine) ? store_list_keys(machine, url, FENCE_COPY_PREFIX, NULL) : NULL;
+    return machine_is_copy(machine) || cJSON_GetArraySize(marks) > 0;
+}
+
 enum fence_relation fence_compare(const struct machine *machine, const char *host)
 {
     cleanup_free char *url = store_client_url(machine, host);
     cleanup_free char *own_url = store_client_url(machine, NULL);
     uint64_t own_id = store_data_cluster_id(machine);
     struct store_status other;
-    if (!own_id || !store_get_status(machine, url, &other, NULL) || other.cluster_id == own_id)
+    if (!own_id || !store_get_status(machine, url, &other, NULL) || other.cluster_id == own_id ||
+        fence_is_separate_copy(machine, host))
         return FENCE_UNRELATED;
     if (has_replaced(machine, url, own_id))
         return FENCE_SUCCESSOR;

@@ -27,3 +27,9 @@ bool fence_check(const struct machine *machine, struct error **err);
 /* The components that must not run then, in the order in which they stop. A restored machine may
  * have taken this node's name, so the kubelet is one of them. */
 #define FENCED_COMPONENTS "kubelet,apiserver,etcd-lite"
+
+/* The store of a prepared image's copy has a key below this prefix. */
+#define FENCE_COPY_PREFIX "/skiff/copy/"
+/* Whether this machine or that host is such a copy. They are then two clusters with the same CAs.
+ */
+bool fence_is_separate_copy(const struct machine *machine, const char *host);

@@ -6,6 +6,7 @@
 #include "skiff/cluster/backup_command.h"
 #include "skiff/cluster/backup_target.h"
 #include "skiff/commands/steps.h"
+#include "skiff/prepared/image.h"
 
 /* Returns the absolute path of the file that the user named, or of a link's target. */
 static char *resolve_destination(const char *given, struct error **err)
@@ -53,11 +54,24 @@ static char *write_under_lock(const struct invocation *invocation, const struct 
                : NULL;
 }
 
+static bool write_image(const struct invocation *invocation, const struct machine *machine,
+                        struct error **err)
+{
+    if (invocation_argument(invocation, 0) || invocation_has(invocation, "dry-run")) {
+        error_setf(err, "--image writes to standard output, and takes neither FILE nor --dry-run");
+        return false;
+    }
+    cleanup_close int lock = machine_lock(err);
+    return lock >= 0 && prepared_write_image(machine, invocation_option(invocation, "image"), err);
+}
+
 static bool run(const struct invocation *invocation, struct error **err)
 {
     cleanup_machine struct machine machine = {0};
     if (!machine_load(&machine, err) || !require_control_plane(&machine, err))
         return false;
+    if (invocation_has(invocation, "image"))
+        return write_image(invocation, &machine, err);
     const char *given = invocation_argument(invocation, 0);
     cleanup_free char *path =
         given ? resolve_destination(given, err) : backup_new_path(&machine, BACKUP_MANUAL);
@@ -83,11 +97,17 @@ const struct command command_backup = {
         "keys, so keep it secret. The data in volumes is not in it. An earlier backup at FILE is\n"
         "replaced once the new one is complete; any other file is replaced only if you confirm.\n\n"
         "Each control plane also writes a backup to /var/lib/skiff/backups every 12 hours, and\n"
-        "keeps the last six. The setting backup.command copies each one to another machine.",
-    .examples = "sudo skiff backup\nsudo skiff backup /mnt/usb/cluster.tar.gz",
+        "keeps the last six. The setting backup.command copies each one to another machine.\n\n"
+        "In a node of kind or Docker, --image prints a node image with the cluster's objects, images\n"
+        "and volumes. Each cluster that is created from it is a copy of this one.",
+    .examples = "sudo skiff backup\nsudo skiff backup /mnt/usb/cluster.tar.gz\n"
+                "docker exec kind-control-plane skiff backup --image shop-ready | docker load",
     .options =
         (const struct command_option[]){
-            {"yes", NULL, "Replace FILE even if it is not a backup", NULL}, OPTION_DRY_RUN, {0}},
+            {"image", "NAME", "Print an archive for `docker load` instead", NULL},
+            {"yes", NULL, "Replace FILE even if it is not a backup", NULL},
+            OPTION_DRY_RUN,
+            {0}},
     .arguments_max = 1,
     .run = run,
 };

@@ -8,12 +8,14 @@
 #include "skiff/cluster/pod_paths.h"
 #include "skiff/cluster/store.h"
 #include "skiff/cluster/token.h"
+#include "skiff/commands/init_copy.h"
 #include "skiff/commands/network_test.h"
 #include "skiff/commands/steps.h"
 #include "skiff/node/preflight.h"
 #include "skiff/pki/certificates.h"
 #include "skiff/machine/identity.h"
 #include "skiff/node/validation.h"
+#include "skiff/prepared/image.h"
 #include "skiff/upgrade/transition.h"
 
 static bool disable_addons(const struct invocation *invocation, struct error **err)
@@ -99,6 +101,8 @@ static bool run(const struct invocation *invocation, struct error **err)
         return false;
     }
     json_set_bool(machine.state, "controlPlane", true);
+    if (prepared_is_pending())
+        return init_copy(invocation, &machine, err);
     if (!transition_check(&machine, err) || !machine_identify(&machine, NULL, err) ||
         !preflight_run(&machine, err) || !validation_check_flags(&machine, false, err))
         return false;

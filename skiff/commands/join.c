@@ -27,6 +27,7 @@
 #include "skiff/node/validation.h"
 #include "skiff/cluster/key_record.h"
 #include "skiff/machine/supplied_files.h"
+#include "skiff/prepared/image.h"
 #include "skiff/upgrade/transition.h"
 
 enum { CONNECT_TIMEOUT_MS = 3000 };
@@ -267,6 +268,8 @@ static bool prepare_and_join(const struct invocation *invocation, struct error *
 
 static bool run(const struct invocation *invocation, struct error **err)
 {
+    if (!prepared_refuse_join(err))
+        return false;
     bool ok = prepare_and_join(invocation, err);
     discovery_clear(&join.discovery);
     cJSON_Delete(join.keys);

@@ -13,11 +13,14 @@
 #include "skiff/commands/command.h"
 #include "skiff/kubeadm/node_files.h"
 #include "skiff/kubeadm/objects.h"
+#include "skiff/kubeadm/saved_plan.h"
 #include "skiff/kubeadm/tokens.h"
 #include "skiff/kubeadm/translate.h"
+#include "skiff/machine/kind_node.h"
 #include "skiff/node/containerd.h"
 #include "skiff/node/runtime.h"
 #include "skiff/node/validation.h"
+#include "skiff/prepared/image.h"
 
 #define TRANSLATED_SETTINGS "/kind/skiff.yaml"
 #define PROXY_CONFIG        "/run/kube-proxy-config.json"
@@ -83,10 +86,12 @@ static bool publish(cJSON *plan, enum kubeadm_purpose purpose, struct error **er
     cleanup_machine struct machine machine = {0};
     cleanup_api struct kube_client *client =
         machine_load(&machine, err) ? api_connect_as_machine(&machine, err) : NULL;
-    if (!client || (purpose == KUBEADM_INIT && !kubeadm_apply_objects(&machine, client, plan, err)))
+    if (!client || (purpose == KUBEADM_INIT && !machine_is_copy(&machine) &&
+                    !kubeadm_apply_objects(&machine, client, plan, err)))
         return false;
     validation_list_ignored(&machine, json_ensure_array(plan, "ignored"));
-    return kubeadm_create_tokens(&machine, client, json_get(plan, "tokens"), err) &&
+    return (machine_is_copy(&machine) ||
+            kubeadm_create_tokens(&machine, client, json_get(plan, "tokens"), err)) &&
            kubeadm_record_ignored(&machine, client, json_get(plan, "ignored"), err);
 }
 
@@ -112,10 +117,19 @@ static bool copy_store_keys(struct error **err)
 
 static bool init(cJSON *plan, struct error **err)
 {
-    return prepare_node(plan, NULL, err) && run_other(&command_init,
-                                                      ARGV("init", "--config", TRANSLATED_SETTINGS,
-                                                           "--skip-token-print", "--no-wait"),
-                                                      err);
+    cleanup_json cJSON *saved =
+        prepared_is_pending() && file_exists(PREPARED_PLAN) ? json_file_read(PREPARED_PLAN) : NULL;
+    cleanup_json cJSON *kubelet = saved ? read_documents(PREPARED_KUBELET_CONFIG, err) : NULL;
+    if (saved && !(kubelet && kubeadm_disarm_manifests(err)))
+        return false;
+    if (saved)
+        kubeadm_inherit_plan(plan, saved);
+    return json_file_write(KIND_PLAN_FILE, plan, err) &&
+           prepare_node(plan, cJSON_GetArrayItem(kubelet, 0), err) &&
+           run_other(
+               &command_init,
+               ARGV("init", "--config", TRANSLATED_SETTINGS, "--skip-token-print", "--no-wait"),
+               err);
 }
 
 static cJSON *fetch_kubelet_config(const char *endpoint, const char *token_text, struct error **err)
@@ -164,6 +178,8 @@ static bool run(const struct invocation *invocation, struct error **err)
             "of kubeadm's commands, Skiff has only init and join, and only in its node image for kind; see `skiff --help`");
         return false;
     }
+    if (same_text(action, "join") && !prepared_refuse_join(err))
+        return false;
     if (same_text(action, "containerd-config"))
         return print_containerd_config();
     enum kubeadm_purpose purpose = same_text(action, "init") ? KUBEADM_INIT : KUBEADM_JOIN;

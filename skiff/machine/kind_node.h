@@ -9,6 +9,9 @@
  *   patches      the directory of kubeadm's patches, if any */
 #define KIND_PODS_FILE "/kind/skiff-pods.json"
 
+/* All that it has translated (kubeadm/translate.h). */
+#define KIND_PLAN_FILE "/kind/skiff-plan.json"
+
 #define KIND_KUBELET_CONFIG KUBELET_DIR "/config.yaml"
 #define KIND_KUBELET_FLAGS  KUBELET_DIR "/kubeadm-flags.env"
 

@@ -168,6 +168,11 @@ bool machine_is_control_plane(const struct machine *machine)
     return json_bool(machine->state, "controlPlane", false);
 }
 
+bool machine_is_copy(const struct machine *machine)
+{
+    return json_bool(machine->state, "isCopy", false);
+}
+
 bool machine_is_worker(const struct machine *machine)
 {
     return !machine_is_control_plane(machine);

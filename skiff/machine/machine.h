@@ -61,6 +61,8 @@ enum { API_SERVICE_OFFSET = 1, DNS_SERVICE_OFFSET = 10 };
 int64_t machine_timeout_ms(const struct machine *machine);
 
 bool machine_is_control_plane(const struct machine *machine);
+/* Whether it was started from a prepared image. Other clusters nearby may then have the same CA. */
+bool machine_is_copy(const struct machine *machine);
 bool machine_is_worker(const struct machine *machine); /* not a control plane */
 bool machine_runs_pods(const struct machine *machine);
 bool machine_runs_store(const struct machine *machine);

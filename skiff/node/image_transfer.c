@@ -22,7 +22,8 @@ static char *archive_path(const cJSON *settings, const char *suffix)
 }
 
 /* Appends the images whose content is complete. CRI adds the names "sha256:ID" by itself. */
-static bool append_image_names(const char *socket, cJSON *command, int *count, struct error **err)
+static bool append_image_names(const char *socket, const char *skipped, cJSON *command, int *count,
+                               struct error **err)
 {
     cleanup_buf struct buf listing = {0};
     if (!process_run(ARGV("ctr", "--address", socket, "--namespace", "k8s.io", "images", "check"),
@@ -30,7 +31,8 @@ static bool append_image_names(const char *socket, cJSON *command, int *count, s
         return false;
     for (char *rest = listing.data, *line; (line = strsep(&rest, "\n"));) {
         char name[512], status[16];
-        if (sscanf(line, "%511s %*s %*s %15s", name, status) != 2 || !strchr(name, '/'))
+        if (sscanf(line, "%511s %*s %*s %15s", name, status) != 2 || !strchr(name, '/') ||
+            one_of(name, skipped))
             continue;
         if (same_text(status, "complete")) {
             json_append_str(command, name);
@@ -43,7 +45,8 @@ static bool append_image_names(const char *socket, cJSON *command, int *count, s
     return true;
 }
 
-static bool export_images(const struct machine *machine, const char *path, struct error **err)
+bool image_transfer_export(const struct machine *machine, const char *path, const char *skipped,
+                           struct error **err)
 {
     cleanup_free char *socket = containerd_socket(machine);
     cleanup_json cJSON *command = json_split_commas("ctr,--namespace,k8s.io,--address");
@@ -54,7 +57,7 @@ static bool export_images(const struct machine *machine, const char *path, struc
         json_append_str(command, "--local");
     json_append_str(command, path);
     int count = 0;
-    if (!append_image_names(socket, command, &count, err))
+    if (!append_image_names(socket, skipped, command, &count, err))
         return false;
     cleanup_free const char **argv = process_argv_of(command);
     return count == 0 || process_run(argv, -1, NULL, err);
@@ -73,7 +76,8 @@ bool image_transfer_save(const struct machine *from, const struct machine *to, s
         return true;
     }
     image_transfer_discard(to->settings);
-    if (make_directories(root_of(to->settings), 0700, err) && export_images(from, partial, err) &&
+    if (make_directories(root_of(to->settings), 0700, err) &&
+        image_transfer_export(from, partial, "", err) &&
         (!file_exists(partial) ||
          (durable_sync_file_system(partial, err) && durable_rename(partial, archive, err))))
         return true;

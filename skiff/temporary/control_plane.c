@@ -20,11 +20,10 @@
 #include "common/testing/variables.h"
 #include "skiff/base/files.h"
 #include "skiff/base/process.h"
+#include "skiff/cluster/store_socket.h"
 #include "skiff/machine/paths.h"
 #include "skiff/temporary/credentials.h"
 
-/* The directory's own path may be too long for a socket address. */
-#define STORE_URL        "unix:///proc/self/cwd/store.sock"
 #define CONTROLLER_FLAGS "--kubeconfig=./components.conf", TEST_CONTROLLER_FLAGS
 enum { POLL_MS = 3, LOG_TAIL_BYTES = 2000 };
 
@@ -124,8 +123,7 @@ static bool wait_for(struct temporary_plane *plane, const char *what,
 
 static bool store_listens(const struct temporary_plane *plane)
 {
-    cleanup_free char *path = mem_printf("%s/store.sock", plane->directory.path);
-    return file_exists(path);
+    return store_socket_exists(plane->directory.path);
 }
 
 static bool start_store(struct temporary_plane *plane, int peer_port, struct error **err)
@@ -133,9 +131,9 @@ static bool start_store(struct temporary_plane *plane, int peer_port, struct err
     cleanup_free char *peer_url = mem_printf("https://127.0.0.1:%d", peer_port);
     return start_program(plane,
                          PROGRAM("etcd-lite", "--data-dir=store", "--unsafe-no-fsync",
-                                 "--listen-client-urls", STORE_URL, "--listen-peer-urls", peer_url,
-                                 "--peer-cert-file=server.crt", "--peer-key-file=server.key",
-                                 "--peer-trusted-ca-file=ca.crt"),
+                                 "--listen-client-urls", STORE_SOCKET_URL, "--listen-peer-urls",
+                                 peer_url, "--peer-cert-file=server.crt",
+                                 "--peer-key-file=server.key", "--peer-trusted-ca-file=ca.crt"),
                          err) &&
            wait_for(plane, "the store", store_listens, err);
 }
@@ -159,8 +157,8 @@ static bool start_apiserver(struct temporary_plane *plane, int port, struct erro
     kube_client_config_clear(&config);
     cleanup_free char *port_flag = mem_printf("--secure-port=%d", port);
     const char **argv =
-        PROGRAM("apiserver", "--etcd-servers", STORE_URL, "--bind-address=127.0.0.1", port_flag,
-                "--tls-cert-file=server.crt", "--tls-private-key-file=server.key",
+        PROGRAM("apiserver", "--etcd-servers", STORE_SOCKET_URL, "--bind-address=127.0.0.1",
+                port_flag, "--tls-cert-file=server.crt", "--tls-private-key-file=server.key",
                 "--client-ca-file=ca.crt", "--authorization-mode=Node,RBAC",
                 "--service-account-key-file=sa.key", "--service-account-signing-key-file=sa.key",
                 "--service-account-issuer", TEST_TOKEN_ISSUER, "--service-cluster-ip-range",

@@ -1,53 +1,26 @@
 #include "skiff/temporary/save.h"
-#include <string.h>
-#include <fcntl.h>
 #include "common/base/mem.h"
-#include "common/http/http_client.h"
 #include "common/linux/bound_child.h"
 #include "common/testing/saved_plane.h"
 #include "common/testing/variables.h"
+#include "skiff/cluster/store.h"
 #include "skiff/cluster/store_data.h"
+#include "skiff/cluster/store_socket.h"
 
 enum { STORE_TIMEOUT_MS = 240000 };
-
-static cJSON *call_store(const struct temporary_plane *plane, const char *url, const char *body,
-                         struct error **err)
-{
-    /* The directory's own path may be too long for a socket address. */
-    cleanup_close int directory = open(plane->directory.path, O_PATH | O_CLOEXEC);
-    cleanup_free char *socket = mem_printf("/proc/self/fd/%d/store.sock", directory);
-    const struct http_request request = {.method = "POST",
-                                         .url = url,
-                                         .unix_socket = socket,
-                                         .body = body,
-                                         .body_len = strlen(body),
-                                         .timeout_ms = STORE_TIMEOUT_MS};
-    cleanup_http_response struct http_response response = {0};
-    struct http_client *client = http_client_new(NULL, 0, 0);
-    bool was_answered = http_exchange(client, &request, &response, err);
-    http_client_free(client);
-    if (was_answered && response.status == 200)
-        return json_parse(buf_str(&response.body), response.body.len, err);
-    if (was_answered)
-        error_setf(err, "the store answered %s", buf_str(&response.body));
-    return NULL;
-}
 
 /* The history would make the file larger, and holds the Secrets that were deleted. The apiserver's
  * record of its own address goes too. */
 static bool drop_history(const struct temporary_plane *plane, struct error **err)
 {
-    static const char first[] = "/registry/masterleases/", end[] = "/registry/masterleases0";
-    cleanup_buf struct buf key = {0}, range_end = {0};
-    buf_add_base64(&key, first, strlen(first));
-    buf_add_base64(&range_end, end, strlen(end));
-    cleanup_free char *range =
-        mem_printf("{\"key\":\"%s\",\"range_end\":\"%s\"}", key.data, range_end.data);
-    cleanup_json cJSON *deleted = call_store(plane, "http://store/v3/kv/deleterange", range, err);
-    cleanup_free char *revision = mem_printf("{\"revision\":\"%s\",\"physical\":true}",
-                                             json_str_or(deleted, "header.revision", "0"));
+    cleanup_json cJSON *range = cJSON_CreateObject(), *compaction = cJSON_CreateObject();
+    json_set_str(range, "key", STORE_APISERVER_LEASES);
+    json_set_str(range, "range_end", STORE_APISERVER_LEASES "~");
+    cleanup_json cJSON *deleted =
+        store_socket_call(plane->directory.path, "deleterange", range, err);
+    json_set_str(compaction, "revision", json_str(deleted, "header.revision"));
     cleanup_json cJSON *compacted =
-        deleted ? call_store(plane, "http://store/v3/kv/compaction", revision, err) : NULL;
+        deleted ? store_socket_call(plane->directory.path, "compaction", compaction, err) : NULL;
     return compacted != NULL;
 }
 

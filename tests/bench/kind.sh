@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # How long `kind create cluster` takes with the node image, the memory of an idle node, and the image's size.
+# Then how long the demo takes to answer: from a prepared image, beside creating a cluster and installing its chart.
 # PEER=ARCHIVE, a file of `docker save kindest/node:TAG`, measures that image in the same run.
 [ "${1:-}" != --help ] || { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0; }
 cd "$(dirname "$0")/../.." || exit 1
 if [ "${1:-}" != apart ]; then
-    { deploy/install deploy/dependencies/packages-docker.txt && tests/kind/fetch "${KIND:-trixie}" && NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox; } >&2 || exit 1
+    { deploy/install deploy/dependencies/packages-docker.txt && tests/kind/fetch "${KIND:-trixie}" && NO_LOAD=1 deploy/node-image/build && deploy/images/build busybox demo && tests/tools/helm; } >&2 || exit 1
     exec tests/tools/apart bash "$0" apart
 fi
 . tests/lib.sh
@@ -38,3 +39,29 @@ for image in "${images[@]}"; do
     # shellcheck disable=SC2059
     printf "$format" "$image" "$one" "$three" "$memory" $((bytes / 1000000))
 done
+
+helm=$(tests/tools/helm) && docker load --quiet --input build/images/demo.tar >/dev/null && docker tag skiff.local/my-nest-app:1 my-nest-app:1.0.0 || exit 1
+with_port='nodes: [{role: control-plane, extraPortMappings: [{containerPort: 80, hostPort: 8080, listenAddress: 127.0.0.1}]}]'
+install_demo() {
+    create bench "$with_port" --quiet && kind load docker-image --quiet --name bench my-nest-app:1.0.0 &&
+        docker exec bench-control-plane enable-ingress && "$helm" install my-nest-app deploy/demo/chart
+}
+copy_demo() { create bench "$with_port" --quiet --image skiff.local/prepared; }
+demo_answers() { curl --fail --silent --max-time 1 --output /dev/null --header 'Host: my-nest-app.local' http://127.0.0.1:8080/; }
+
+# Prints the median of three runs: until the demo answers, and until the commands have returned too.
+time_demo() { # title, function
+    local began answered limit
+    for _ in 1 2 3; do
+        kind delete cluster --quiet --name bench
+        began=$EPOCHREALTIME limit=$((SECONDS + 300))
+        "$2" >/dev/null &
+        until demo_answers; do ((SECONDS < limit)) && sleep 0.2 || exit; done
+        answered=$EPOCHREALTIME
+        wait $! && echo "$began $answered $EPOCHREALTIME" || exit
+    done | awk '{print $2 - $1, $3 - $1}' | sort -n | awk -v title="$1" 'NR == 2 {printf "%-30s %12.1f %14.1f\n", title, $1, $2}'
+}
+
+printf '\n%-30s %12s %14s\n' "the demo (goal: 8 s)" "answers, s" "all done, s"
+time_demo "creating and installing" install_demo || exit 1
+docker exec bench-control-plane skiff backup --image skiff.local/prepared | docker load --quiet >/dev/null && time_demo "from a prepared image" copy_demo

@@ -27,6 +27,7 @@ step_tutorial() {
     comes_to "kubectl flow shows the scheduler's step" scheduler docker exec $name-control-plane kubectl flow deployment/my-nest-app
     comes_to "and kube-proxy's" kube-proxy docker exec $name-control-plane kubectl flow service/my-nest-app
     check_output "the control plane is pods" 'service-cluster-ip-range=10.96' system get pods -l component=kube-apiserver -o 'jsonpath={..command}'
+    check_fails "several nodes cannot become an image" 'has 3 nodes' docker exec $name-control-plane skiff backup --image three
     check "kind export logs" kind export logs --name $name "$WORK/logs"
     check "with the kubelet's log" grep -q skiff-kubelet "$WORK/logs/$name-worker/kubelet.log"
     check "the apiserver's" grep -rq 'Serving the API' "$WORK/logs/$name-control-plane/pods"

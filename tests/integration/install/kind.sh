@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # tests/integration/install/kind.sh [STEP...]: the node image under unmodified kind and Docker. `make test-kind` runs all steps, with two releases of kind.
-#   STEP       of: tutorial objects settings fields docker cni compose restart set-ups; by default the first
+#   STEP       of: tutorial objects settings fields docker cni compose restart prepared prepared-docker set-ups; by default the first
 #   ONLY=REGEX chooses among the set-ups in tests/kind/set-ups/table.txt
 #   KIND=sid   the kind of Debian unstable instead of Debian 13's
 #   DEBUG=1    keeps a cluster that fails, and opens a shell at the end
@@ -18,6 +18,7 @@ shift
 . tests/kind/steps.sh
 . tests/kind/fields.sh
 . tests/kind/objects.sh
+. tests/kind/prepared.sh
 check "a Docker engine loads the node image" prepare_engine || { finish; exit; }
 for step in "${@:-tutorial}"; do
     echo "-- $step, with $(kind --version) (after $SECONDS s)"
