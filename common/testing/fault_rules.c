@@ -44,9 +44,12 @@ static const char *find_mix(const char *name)
                DISTURBANCES;
     if (same_text(name, "controller"))
         return NOT_SET_UP
-               FAILED_WRITES(", owned: true")
-               FAILED_WRITES(", owned: false, resources: '*/status'")
-               DISTURBANCES;
+               DISTURBANCES
+               FAILED_WRITES(", resources: '*.*.*/status'")
+               "- {fault: none, resources: '*/status'}\n" /* a test that plays the kubelet */
+               FAILED_WRITES(", owned: true");
+    if (same_text(name, "mild"))
+        return NOT_SET_UP DISTURBANCES;
     /* clang-format on */
     return NULL;
 }
@@ -59,7 +62,7 @@ char *fault_rules_read(const char *setting, struct error **err)
     cleanup_free char *text = file ? mem_alloc(FAULT_RULES_BYTES_MAX + 2) : NULL;
     size_t size = file ? fread(text, 1, FAULT_RULES_BYTES_MAX + 1, file) : 0;
     if (!file || ferror(file))
-        error_set_errno(err, errno, "must be \"all\", \"controller\" or a file of rules");
+        error_set_errno(err, errno, "must be all, controller, mild or a file of rules");
     else if (size > FAULT_RULES_BYTES_MAX || strlen(text) != size)
         error_setf(err, "must be UTF-8 text of at most %d KiB", FAULT_RULES_BYTES_MAX >> 10);
     else
@@ -83,7 +86,7 @@ static bool read_kind(struct fault_rule *rule, struct error **err)
             return true;
         buf_printf(&names, "%s, ", fault_names[rule->kind]);
     }
-    error_setf(err, "fault must be one of %sall and controller", names.data);
+    error_setf(err, "fault must be one of %sall, controller and mild", names.data);
     return false;
 }
 

@@ -38,7 +38,7 @@ const struct command command_test = {
             {"from", "FILE", "Start from a copy of a saved control plane", NULL},
             {"service", "ROUTES", "Lead a Service to localhost: NAMESPACE/NAME=PORT", NULL},
             {"skip-webhooks", NULL, "Skip the webhooks and APIServices of other Services", NULL},
-            {"faults", "MIX|FILE", "Make the API fail: all, controller, or a file of rules", NULL},
+            {"faults", "MIX|FILE", "Make the API fail: all, controller, mild, or rules", NULL},
             {"seed", "NUMBER", "Repeat the faults of an earlier run", NULL},
             {"spare", "CLIENTS", "Programs or users that get no faults, such as kubectl", NULL},
             {"fault-log", "FILE", "Append every injected fault to this file", NULL},
