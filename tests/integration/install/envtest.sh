@@ -4,6 +4,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib.sh
 . tests/tools/kubectl.sh
 . tests/tools/control-plane.sh
+. tests/integration/test-clusters/snapshots/lib.sh
 work=$(mktemp -d)
 trap 'control_plane_stop; rm -rf --one-file-system "$work"' EXIT
 root=$work/root assets='/any path:1/envtest'
@@ -28,10 +29,14 @@ start_apiserver() { # --cert-dir, the file in it to trust
 has_exited() { [[ ! -e /proc/$1/exe ]]; }
 
 ln -s "$assets/etcd" "$root/link"
-"${bare[@]}" /link --data-dir=/tmp/store --listen-client-urls="$store" --advertise-client-urls="$store" \
-    --listen-peer-urls=http://127.0.0.1:0 --unsafe-no-fsync=true --log-level=warn --logger=zap --max-txn-ops=1000 2>>"$work/log" &
-CP_PIDS+=($!)
-eventually 10 curl -sSfo /dev/null "$store/health" || { tail "$work/log" && exit 1; }
+start_store() { # its directory
+    "${bare[@]}" /link --data-dir="$1" --listen-client-urls="$store" --advertise-client-urls="$store" \
+        --listen-peer-urls=http://127.0.0.1:0 --unsafe-no-fsync=true --log-level=warn --logger=zap --max-txn-ops=1000 2>>"$work/log" &
+    store_process=$!
+    CP_PIDS+=("$store_process")
+    eventually 10 curl -sSfo /dev/null "$store/health" || { tail "$work/log" && exit 1; }
+}
+start_store /tmp/store
 check_output "the store serves gRPC" '^OK$' etcdctl --endpoints="$store" --command-timeout=60s put a b
 put_keys() { # how many, in one transaction
     jq -n --argjson n "$1" '{success: [range($n) | {request_put: {key: "key-\(.)" | @base64}}]}' | curl -sS -d @- "$store/v3/kv/txn"
@@ -88,6 +93,16 @@ controllers=$(pgrep -P "$server") || exit 1
 control_plane_kill "$server"
 check "the controllers exit when the apiserver is killed" eventually 10 has_exited "$controllers"
 
+control_plane_kill "$store_process"
+gzip -dc tests/integration/test-clusters/snapshots/format-1.gz >"$root/tmp/snapshot"
+echo '- {fault: 500, names: unlucky}' >"$root/tmp/rules"
+SKIFF_ENVTEST_SNAPSHOT=/tmp/snapshot start_store /tmp/copy
+SKIFF_ENVTEST_SNAPSHOT=/tmp/snapshot SKIFF_ENVTEST_FAULTS=/tmp/rules SKIFF_ENVTEST_SEED=5 start_apiserver "$pki" ca.crt
+check_copy "SKIFF_ENVTEST_SNAPSHOT"
+check_fails "SKIFF_ENVTEST_FAULTS" 'injected by Skiff with the seed 5' k create configmap unlucky
+
+install -D /dev/null "$root/dev/null"
+check "skiff test saves a snapshot there" "${bare[@]}" "$assets/skiff" test --save /tmp/saved -- "$assets/skiff" version
 check_output "skiff test and kubectl work there too" '^node/node-0$' "${bare[@]}" "$assets/skiff" test --nodes=1 -- "$assets/kubectl" get nodes -o name
 mkdir "$work/envtest"
 check_fails "somebody's directory is not replaced" 'not built by Skiff' env OUT="$work" NO_BUILD=1 deploy/package/envtest

@@ -1,0 +1,4 @@
+- "- {fault: all, rate: 0.5, clients: [a*]}\n- {fault: slow, delay: 1s, nth: 1, verbs: get, owned: false}"
+- "crash=3 after=1s times=2 slow-start=1m never-ready container=a"
+- "shop/hook:443=localhost:9443,a.example=1"
+- "skiff-snapshot 1 v1.36.0-skiff.6\n{}"
