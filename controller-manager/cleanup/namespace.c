@@ -53,6 +53,26 @@ static void note_failure(struct pass *p, struct error *e)
     error_move(p->first_failure ? NULL : &p->first_failure, e);
 }
 
+/* A pass lists every resource, and counts only if all of them answer. With many resources, a server
+ * that refuses one request in twenty would hardly ever let that happen. */
+static cJSON *list_retrying(struct kube_client *client, const char *query, struct error **err)
+{
+    enum { ATTEMPTS = 3, RETRY_AFTER_MS = 1000 };
+    for (int attempt = 1;; attempt++) {
+        struct error *e = NULL;
+        cJSON *list = kube_get_metadata(client, query, &e);
+        if (list)
+            return list;
+        if (attempt == ATTEMPTS || (e->code != 429 && e->code != 500)) {
+            error_move(err, e);
+            return NULL;
+        }
+        if (e->code == 429)
+            time_sleep_ms(RETRY_AFTER_MS);
+        error_free(e);
+    }
+}
+
 /* The names and metadata of what is left of a resource, page by page. *token: NULL at first, the
  * caller's; NULL again after the last page. */
 static cJSON *next_page(struct pass *p, const struct api_resource *r, int limit, char **token)
@@ -61,7 +81,7 @@ static cJSON *next_page(struct pass *p, const struct api_resource *r, int limit,
     cleanup_free char *query = mem_printf("%s?limit=%d%s%s", path, limit, *token ? "&continue=" : "",
                                           *token ? *token : "");
     cleanup_error struct error *e = NULL;
-    cleanup_json cJSON *list = kube_get_metadata(p->client, query, &e);
+    cleanup_json cJSON *list = list_retrying(p->client, query, &e);
     free(*token);
     *token = NULL;
     if (list) {
