@@ -1,5 +1,6 @@
 /* Init containers and sidecars start one after another, and then the regular containers together.
- * Sidecars stop last. A pod has an address from its first step until its containers have ended. */
+ * Sidecars stop last. A pod has an address from its first step until its containers have ended.
+ * container.c takes the steps of each container, and common/pod/ derives the status from them. */
 #include "hollow-nodes/lifecycle.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"

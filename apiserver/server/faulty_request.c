@@ -1,5 +1,6 @@
 /* Injects faults into requests that have been authorized. A request is either refused before it
- * has any effect, or served as usual while its reply is delayed or dropped. */
+ * has any effect, or served as usual while its reply is delayed or dropped.
+ * This runs on a worker, because the choice depends on the body and on the stored object. */
 #include "apiserver/server/faulty_request.h"
 #include <inttypes.h>
 #include "apiserver/aggregator/aggregator.h"

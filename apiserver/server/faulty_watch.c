@@ -20,7 +20,7 @@ struct faulty_watch {
     int restart; /* the last one before it began */
 
     pthread_mutex_t lock;
-    STAILQ_HEAD(, message) queue;
+    STAILQ_HEAD(message_queue, message) queue;
     size_t queued_bytes;
     int64_t next_due_ms; /* of the next message; 0 for at once */
     enum { OPEN, NEXT_IS_LAST, CLOSED } state;

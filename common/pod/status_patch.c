@@ -1,5 +1,6 @@
 /* Compares a computed PodStatus with the one in the API, and builds the patch between them. Fields
- * and conditions that belong to other writers are left alone. */
+ * and conditions that belong to other writers are left alone.
+ * The kubelet and the simulated nodes both report this way. */
 #include "common/pod/status_patch.h"
 #include <string.h>
 #include "common/base/mem.h"

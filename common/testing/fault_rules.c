@@ -1,4 +1,6 @@
-/* Reads rules for faults, strictly: a rule that is mistyped would let a test pass untested. */
+/* Reads rules for faults, strictly: a rule that is mistyped would let a test pass untested.
+ * A mix is itself a list of rules, which this file holds as text. A rule's position is part of what
+ * a seed decides from, so a change to a mix changes the faults of every seed. */
 #include "common/testing/fault_rules.h"
 #include <errno.h>
 #include "common/base/mem.h"

@@ -1,5 +1,7 @@
 /* Unlike a restore, this makes a second cluster beside the original, which may still run. The pods
- * start before anything is written through the API, because they may be its webhooks. */
+ * start before anything is written through the API, because they may be its webhooks.
+ * An interrupted run is finished at the container's next start, with the data that it has restored.
+ */
 #include "skiff/commands/init_copy.h"
 #include <fcntl.h>
 #include "common/api/conditions.h"

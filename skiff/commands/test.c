@@ -1,5 +1,6 @@
 /* Runs the user's command against a temporary control plane. Signals stay blocked and are read
- * with sigwaitinfo(), so the control plane keeps serving while the command handles one. */
+ * with sigwaitinfo(), so the control plane keeps serving while the command handles one.
+ * Options are checked before anything starts, and reach the programs as envtest's variables. */
 #include "skiff/commands/test.h"
 #include <errno.h>
 #include <sys/wait.h>
