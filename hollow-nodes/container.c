@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/pod/image_name.h"
+#include "hollow-nodes/hollow.h"
 #include "hollow-nodes/simulation.h"
 
 enum { KILLED = 137, PULL_ERROR_MS = 1000 };
@@ -285,7 +286,7 @@ static void start(struct pod_step *step, struct container *container,
     if (choose_ending(step, container, wanted) >= END_CRASH && exit_if_due(step, container, wanted))
         return;
     container->started = !json_get(wanted->spec, "startupProbe");
-    if (container->started && !json_get(wanted->spec, "readinessProbe"))
+    if (!settings.for_tests || (container->started && !json_get(wanted->spec, "readinessProbe")))
         probe(step, container, wanted);
 }
 
