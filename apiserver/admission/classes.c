@@ -51,6 +51,7 @@ static bool consider_default_class(void *ctx, const cJSON *class)
 static bool awaits_own_volume(const struct admission_request *a, const cJSON *claim)
 {
     bool found = json_str(claim, "spec.volumeName") || json_path(claim, "spec.selector");
+    storage_catch_up(a->storage, NULL); /* the volume may come just before its claim */
     cleanup_buf struct buf unpacked = {0};
     cleanup_cache_walk struct cache_walk walk;
     cache_walk_start(&walk, storage_cache(a->storage, resource_find("", "v1", "persistentvolumes")));
