@@ -101,7 +101,7 @@ SKIFF_ENVTEST_SNAPSHOT=/tmp/snapshot SKIFF_ENVTEST_FAULTS=/tmp/rules SKIFF_ENVTE
 check_copy "SKIFF_ENVTEST_SNAPSHOT"
 check_fails "SKIFF_ENVTEST_FAULTS" 'injected by Skiff with the seed 5' k create configmap unlucky
 
-install -D /dev/null "$root/dev/null"
+install -D -m 666 /dev/null "$root/dev/null"
 check "skiff test saves a snapshot there" "${bare[@]}" "$assets/skiff" test --save /tmp/saved -- "$assets/skiff" version
 check_output "skiff test and kubectl work there too" '^node/node-0$' "${bare[@]}" "$assets/skiff" test --nodes=1 -- "$assets/kubectl" get nodes -o name
 mkdir "$work/envtest"
