@@ -9,7 +9,6 @@
 #include "hollow-nodes/simulation.h"
 
 enum { KILLED = 137, PULL_ERROR_MS = 1000 };
-static const struct backoff_limits backoff_limits = {10000, 300000};
 
 static const struct behavior *behavior_of(const struct pod_step *step,
                                           const struct pod_container *wanted)
@@ -156,9 +155,9 @@ static bool may_restart(struct pod_step *step, struct container *container,
     int64_t ended_ms = container->last.finished_at / NS_PER_MS, remaining_ms = 0;
     if (image_has_changed(container, wanted))
         container->restarts = (struct backoff){0};
-    if (!backoff_active(&container->restarts, backoff_limits, ended_ms, step->now_ms,
+    if (!backoff_active(&container->restarts, container_backoff, ended_ms, step->now_ms,
                         &remaining_ms)) {
-        backoff_next(&container->restarts, backoff_limits, ended_ms, step->now_ms);
+        backoff_next(&container->restarts, container_backoff, ended_ms, step->now_ms);
         return true;
     }
     char delay[32];
@@ -187,7 +186,7 @@ static bool fail_to_pull(struct pod_step *step, struct container *container,
         event_post(step->pod, wanted, "Warning", "Failed", "Failed to pull image \"%s\": %s", image,
                    error);
         container->pull_failed_ms = step->now_ms;
-        backoff_next(&container->pulls, backoff_limits, step->now_ms, step->now_ms);
+        backoff_next(&container->pulls, container_backoff, step->now_ms, step->now_ms);
     }
     if (!step_is_due(step, container->pull_failed_ms + PULL_ERROR_MS))
         return set_waiting(container, "ErrImagePull", mem_strdup(error));

@@ -74,6 +74,8 @@ extern const char pod_fields[];
 /* Brings the pod's status to where a kubelet would. */
 void pod_sync(struct node *node, cJSON *pod);
 void pod_forget(struct node *node, const cJSON *pod);
+/* `subresource` may be NULL. The caller frees the result. */
+char *pod_path(const cJSON *pod, const char *subresource);
 bool pod_bind(const cJSON *pod);
 
 /* --- watch.c --- */

@@ -9,17 +9,12 @@
 #define DEADLINE_MESSAGE "Pod was active on the node longer than the specified deadline"
 enum { FIRST_ADDRESS = 2, LAST_ADDRESS = 254 };
 
-static bool uses_host_network(const cJSON *pod)
-{
-    return json_bool(pod, "spec.hostNetwork", false);
-}
-
 struct pod *lifecycle_new(struct node *node, const cJSON *pod)
 {
     struct pod *state = mem_alloc(sizeof *state);
     const char *last_byte = strrchr(json_str_or(pod, "status.podIP", ""), '.');
     state->has_sandbox = last_byte && !pod_is_terminal(pod);
-    if (state->has_sandbox && !uses_host_network(pod))
+    if (state->has_sandbox && !pod_host_network(pod))
         state->address = (int)strtol(last_byte + 1, NULL, 10) & 255;
     node->address_used[state->address] = true;
     return state;
@@ -52,7 +47,7 @@ static bool create_sandbox(struct node *node, struct pod *state, struct pod_step
     state->has_sandbox = references_check_volumes(step, &err);
     if (err && hash_has_changed(&state->mount_error, err->message))
         event_post(step->pod, NULL, "Warning", "FailedMount", "%s", err->message);
-    if (!state->has_sandbox || uses_host_network(step->pod))
+    if (!state->has_sandbox || pod_host_network(step->pod))
         return state->has_sandbox;
     state->address = FIRST_ADDRESS;
     while (state->address < LAST_ADDRESS && node->address_used[state->address])
@@ -189,7 +184,7 @@ cJSON *lifecycle_status(const struct node *node, const struct pod *state, const 
         .containers = &runs,
         .states = progress,
         .state_count = count,
-        .pod_ips = state->has_sandbox && uses_host_network(pod) ? host : address,
+        .pod_ips = state->has_sandbox && pod_host_network(pod) ? host : address,
         .host_ip = host,
         .end_phase = state->is_past_deadline && has_ended ? "Failed" : NULL,
         .end_reason = state->is_past_deadline ? "DeadlineExceeded" : NULL,

@@ -13,7 +13,7 @@ const char pod_fields[] =
     "metadata.annotations metadata.deletionTimestamp metadata.deletionGracePeriodSeconds "
     "metadata.ownerReferences.kind spec -spec.tolerations status";
 
-static char *pod_path(const cJSON *pod, const char *subresource)
+char *pod_path(const cJSON *pod, const char *subresource)
 {
     return kube_path_new("v1", "pods", json_str(pod, "metadata.namespace"),
                          json_str(pod, "metadata.name"), subresource);

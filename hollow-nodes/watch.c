@@ -283,8 +283,7 @@ static struct workqueue *timers; /* of pods' paths */
 
 void watch_wake_pod(const cJSON *pod, int64_t delay_ms)
 {
-    cleanup_free char *path = kube_path_new("v1", "pods", json_str(pod, "metadata.namespace"),
-                                            json_str(pod, "metadata.name"), NULL);
+    cleanup_free char *path = pod_path(pod, NULL);
     workqueue_add_after(timers, path, delay_ms);
 }
 

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include "common/base/backoff.h"
 
+const struct backoff_limits container_backoff = {10000, 300000};
+
 static bool expired(const struct backoff *b, struct backoff_limits l, int64_t event_ms)
 {
     return llabs(event_ms - b->updated_ms) > 2 * l.max_ms;

@@ -11,6 +11,8 @@ struct backoff {
 struct backoff_limits {
     int64_t initial_ms, max_ms;
 };
+/* For restarts of a container, and for pulls of its image. */
+extern const struct backoff_limits container_backoff;
 /* Is now still within the delay after event_ms (the last failure)? *remaining_ms (may be NULL): how
  * long yet. */
 bool backoff_active(const struct backoff *b, struct backoff_limits l, int64_t event_ms,

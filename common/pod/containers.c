@@ -100,6 +100,11 @@ bool mount_asks_recursive_read_only(const cJSON *volume_mount)
     return strcmp(json_str_or(volume_mount, "recursiveReadOnly", "Disabled"), "Disabled") != 0;
 }
 
+bool pod_host_network(const cJSON *pod)
+{
+    return json_bool(pod, "spec.hostNetwork", false);
+}
+
 bool pod_is_terminal(const cJSON *pod)
 {
     const char *phase = json_str_or(pod, "status.phase", "");

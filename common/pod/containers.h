@@ -31,5 +31,6 @@ bool container_restarts(const cJSON *pod, const struct pod_container *c, int exi
 /* The action of the container's first restart rule that matches the exit code, or NULL. */
 const char *container_restart_action(const cJSON *container, int exit_code);
 bool mount_asks_recursive_read_only(const cJSON *volume_mount); /* Enabled or IfPossible */
+bool pod_host_network(const cJSON *pod);
 /* "Succeeded" or "Failed" in the API. */
 bool pod_is_terminal(const cJSON *pod);

@@ -23,7 +23,6 @@
 #include <string.h>
 #include <unistd.h>
 
-static const struct backoff_limits restart_limits = {10000, 300000};
 static const struct backoff_limits retry_limits = {500, 122000};
 
 /* --- trying again what failed for the whole pod (volumes, sandbox) --- */
@@ -190,8 +189,8 @@ static bool restart_waits(struct pod *p, const struct kube_object *o, struct pod
         ended_ms = ended->created_at / 1000000;
     if (s->image.pulling || s->image.ref || s->image.pull_error)
         return false; /* it was its turn already */
-    if (!backoff_active(&s->restart_backoff, restart_limits, ended_ms, now, &remaining)) {
-        backoff_next(&s->restart_backoff, restart_limits, ended_ms, now);
+    if (!backoff_active(&s->restart_backoff, container_backoff, ended_ms, now, &remaining)) {
+        backoff_next(&s->restart_backoff, container_backoff, ended_ms, now);
         return false;
     }
     char delay[32];

@@ -12,8 +12,6 @@
 #include "kubelet/pod/pod.h"
 #include <string.h>
 
-static const struct backoff_limits pull_limits = {10000, 300000};
-
 /* "nginx" -> "nginx:latest"; a tag or digest stays. A ':' before the last '/' is a registry's port. */
 static char *with_tag(const char *image)
 {
@@ -192,7 +190,7 @@ static void pull_image(void *arg)
             s->pull_error = mem_strdup(why);
             s->failed_ms = now;
             s->backoff_told = false;
-            backoff_next(&s->backoff, pull_limits, now, now);
+            backoff_next(&s->backoff, container_backoff, now, now);
             set_reason(s, "ErrImagePull", s->pull_error);
         }
     }
@@ -224,7 +222,7 @@ static bool backing_off(struct pod *p, const struct kube_object *o, struct image
 {
     int64_t now = time_now_micros() / 1000, remaining = 0;
     pthread_mutex_lock(&p->lock);
-    bool active = s->pull_error && backoff_active(&s->backoff, pull_limits, s->failed_ms, now, &remaining);
+    bool active = s->pull_error && backoff_active(&s->backoff, container_backoff, s->failed_ms, now, &remaining);
     bool tell = active && !s->backoff_told && now - s->failed_ms >= 1000;
     if (tell) {
         s->backoff_told = true;

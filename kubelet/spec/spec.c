@@ -43,11 +43,6 @@ bool pod_strict_groups(const cJSON *pod)
     return strcmp(json_str_or(pod, "spec.securityContext.supplementalGroupsPolicy", ""), "Strict") == 0;
 }
 
-bool pod_host_network(const cJSON *pod)
-{
-    return json_bool(pod, "spec.hostNetwork", false);
-}
-
 void pod_effective_resources(const cJSON *pod, struct pod_resources *out)
 {
     cleanup_pod_containers struct pod_container_list all = {0};

@@ -11,7 +11,6 @@
 
 bool pod_is_critical(const cJSON *pod);
 bool pod_strict_groups(const cJSON *pod); /* no groups that only the image knows */
-bool pod_host_network(const cJSON *pod);
 /* Whether the status shows that each of its regular containers has been started at some time. */
 bool pod_has_run(const cJSON *pod);
 
