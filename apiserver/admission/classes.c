@@ -50,7 +50,9 @@ static bool consider_default_class(void *ctx, const cJSON *class)
 /* A test on simulated nodes may bring volumes without a class, which a claim with one cannot have. */
 static bool awaits_own_volume(const struct admission_request *a, const cJSON *claim)
 {
-    bool found = json_str(claim, "spec.volumeName") || json_path(claim, "spec.selector");
+    if (json_str(claim, "spec.volumeName") || json_path(claim, "spec.selector"))
+        return true;
+    bool found = false;
     storage_catch_up(a->storage, NULL); /* the volume may come just before its claim */
     cleanup_buf struct buf unpacked = {0};
     cleanup_cache_walk struct cache_walk walk;

@@ -84,8 +84,9 @@ void aggregator_forward_as_user(struct api_request *req, struct proxy_route rout
 static void forward_to(const struct remote_api *r, struct api_request *req, struct error **err)
 {
     cleanup_error struct error *why = NULL;
-    cleanup_free char *server = r ? remote_server(r, &why) : NULL;
-    if (!server || !(r->answers || r->said_available)) {
+    bool is_available = r && (r->answers || r->said_available);
+    cleanup_free char *server = is_available || (r && test_plane()) ? remote_server(r, &why) : NULL;
+    if (!server || !is_available) {
         error_set(err, 503, "ServiceUnavailable", "%s",
                   why && test_plane() ? why->message
                                       : "the server is currently unable to handle the request");

@@ -44,10 +44,12 @@ static bool has_replaced(const struct machine *machine, const char *url, uint64_
 
 bool fence_is_separate_copy(const struct machine *machine, const char *host)
 {
+    if (machine_is_copy(machine))
+        return true;
     cleanup_free char *url = store_client_url(machine, host);
     cleanup_json cJSON *marks =
         machine_runs_store(machine) ? store_list_keys(machine, url, FENCE_COPY_PREFIX, NULL) : NULL;
-    return machine_is_copy(machine) || cJSON_GetArraySize(marks) > 0;
+    return cJSON_GetArraySize(marks) > 0;
 }
 
 enum fence_relation fence_compare(const struct machine *machine, const char *host)
