@@ -7,6 +7,7 @@
 #include "flow/client/printable.h"
 #include "flow/collector/service.h"
 #include "flow/terminal/command.h"
+#include "flow/terminal/saved.h"
 #include "flow/web/web.h"
 
 enum { EXIT_USAGE = 2 };
@@ -29,7 +30,7 @@ static bool run_command(struct api *api, const struct options *options, struct e
         web_run(api, &web, err);
         return false;
     }
-    return command_run(api, options, err);
+    return command_run(api, options, NULL, err);
 }
 
 static int run_plugin(const struct options *options)
@@ -39,6 +40,8 @@ static int run_plugin(const struct options *options)
         return 0;
     }
     cleanup_error struct error *err = NULL;
+    if (options->save || options->load)
+        return saved_run(options, &err) ? 0 : fail(err, EXIT_FAILURE);
     struct api *api = api_connect(&options->connection, options->timeout_ms, &err);
     bool ok = api && run_command(api, options, &err);
     api_free(api);

@@ -61,3 +61,29 @@ const cJSON *first_at(const cJSON *object, const char *path)
 {
     return cJSON_GetArrayItem(json_path(object, path), 0);
 }
+
+const cJSON *find_object(const cJSON *list, const char *name)
+{
+    const cJSON *object;
+    cJSON_ArrayForEach (object, list) {
+        if (strcmp(name_of(object), name) == 0)
+            return object;
+    }
+    return NULL;
+}
+
+cJSON *set_kind_from_list(cJSON *item, const cJSON *list)
+{
+    size_t length = strlen(kind_of(list));
+    if (!cJSON_IsObject(item) || *kind_of(item) || length <= strlen("List"))
+        return item;
+    cleanup_free char *kind = mem_strndup(kind_of(list), length - strlen("List"));
+    json_set_str(item, "kind", kind);
+    json_set_str(item, "apiVersion", json_str(list, "apiVersion"));
+    return item;
+}
+
+void free_json(void *json)
+{
+    cJSON_Delete(json);
+}

@@ -19,3 +19,8 @@ const cJSON *find_named(const cJSON *items, const char *name);
 int64_t seconds_at(const cJSON *object, const char *path); /* a timestamp; 0 if it is absent */
 /* The first item of the array at this path. */
 const cJSON *first_at(const cJSON *object, const char *path);
+/* The object with this name in a list, or NULL. */
+const cJSON *find_object(const cJSON *list, const char *name);
+/* The API leaves kind and apiVersion out of a list's items. Returns the item. */
+cJSON *set_kind_from_list(cJSON *item, const cJSON *list);
+void free_json(void *json); /* for strmap_clear() */

@@ -21,12 +21,6 @@ const cJSON *event_of(const struct container *container, const char *reasons,
                          (struct event_filter){reasons, container->name, containing, false});
 }
 
-static bool collect(void *text, const char *bytes, size_t length)
-{
-    buf_add(text, bytes, length);
-    return true;
-}
-
 char *container_log(const struct container *container, const char *options)
 {
     struct inquiry *inquiry = container->inquiry;
@@ -40,7 +34,7 @@ char *container_log(const struct container *container, const char *options)
                LOG_BYTES, options);
     cleanup_error struct error *err = NULL;
     struct api_call call = {.path = path.data, .timeout_ms = LOG_TIMEOUT_MS};
-    if (!api_stream(inquiry->api, &call, collect, &text, &err)) {
+    if (!api_read(inquiry->api, &call, &text, &err)) {
         if (err->code == 403)
             strmap_add(&inquiry->unreadable, "logs");
         if (path_is_unanswered(err) && strmap_add(&inquiry->done, silence))

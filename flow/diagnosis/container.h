@@ -2,7 +2,7 @@
  * adds a cause and advice to the finding and returns true, or leaves it alone. */
 #pragma once
 #include "flow/diagnosis/examine.h"
-#include "flow/diagnosis/patterns.h"
+#include "flow/client/patterns.h"
 
 struct container {
     struct inquiry *inquiry;

@@ -128,7 +128,11 @@ cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *k
 {
     cleanup_free char *path = kind_path(kind, namespace, name);
     struct error *failure = NULL;
-    cleanup_json cJSON *object = api_get(api, path, &failure);
+    cleanup_json cJSON *object = api_request(
+        api, &(struct api_call){.path = path, .accept = is_secret(kind) ? ONLY_METADATA : NULL},
+        &failure);
+    if (object && is_secret(kind))
+        json_set_str(object, "kind", kind->name);
     bool exists = object != NULL;
     if (!exists && failure->code != 404) {
         error_move(err, failure);
@@ -232,6 +236,7 @@ cJSON *diagnose_url(struct api *api, const struct kinds *kinds, struct path_quer
     inquiry_init(&inquiry, api, kinds);
     query.get = inquiry.reader.get;
     query.context = inquiry.reader.context;
+    query.api = api;
     query.may_connect = true;
     cJSON *path = path_trace(&query, err);
     if (!path)

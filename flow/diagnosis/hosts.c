@@ -1,6 +1,6 @@
 /* Advice with the commands that this kind of cluster has. */
 #include "flow/diagnosis/examine.h"
-#include "flow/diagnosis/patterns.h"
+#include "flow/client/patterns.h"
 #include "flow/path/sockets.h"
 
 enum hosts { UNSEEN, SANDBOX, KIND, MACHINES, OTHER_KUBERNETES };

@@ -1,6 +1,6 @@
 /* Paths and certificates of an Ingress that are valid, but do not do what was meant. */
 #include "flow/diagnosis/examine.h"
-#include "flow/diagnosis/patterns.h"
+#include "flow/client/patterns.h"
 #include "flow/path/trace.h"
 
 bool check_ingress_path(struct inquiry *inquiry, const cJSON *ingress, const cJSON *path)

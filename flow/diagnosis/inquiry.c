@@ -29,10 +29,14 @@ static cJSON *ask_for_path(struct inquiry *inquiry, const char *path, int timeou
     cJSON *body =
         api_request(inquiry->api, &(struct api_call){.path = sent, .timeout_ms = timeout_ms}, &err);
     cJSON *response = cJSON_CreateObject();
+    cJSON *item;
+    cJSON_ArrayForEach (item, json_get(body, "items"))
+        set_kind_from_list(item, body);
     if (body) {
         json_set(response, "body", body);
     } else {
         json_set_int(response, "code", err->code);
+        json_set_bool(response, "notJSON", error_is(err, "NotJSON"));
         json_set_str(response, "message", err->message);
         inquiry->api_is_failing |= !timeout_ms && !err->code;
     }
@@ -52,7 +56,8 @@ static cJSON *read_for_path(void *context, const char *path, int timeout_ms, str
     const cJSON *body = json_get(response, "body");
     if (body)
         return cJSON_CreateObjectReference(cJSON_IsObject(body) ? body->child : NULL);
-    error_set(err, (int)json_int(response, "code", 0), "", "%s",
+    error_set(err, (int)json_int(response, "code", 0),
+              json_bool(response, "notJSON", false) ? "NotJSON" : "", "%s",
               json_str_or(response, "message", "the API server does not answer"));
     return NULL;
 }
@@ -62,15 +67,10 @@ void inquiry_init(struct inquiry *inquiry, struct api *api, const struct kinds *
     *inquiry = (struct inquiry){.api = api,
                                 .kinds = kinds,
                                 .now = api_now(api),
-                                .reader = {.get = read_for_path, .context = inquiry},
+                                .reader = {.get = read_for_path, .context = inquiry, .api = api},
                                 .chain = cJSON_CreateArray(),
                                 .findings = cJSON_CreateArray(),
                                 .notes = cJSON_CreateArray()};
-}
-
-static void free_json(void *json)
-{
-    cJSON_Delete(json);
 }
 
 void inquiry_clear(struct inquiry *inquiry)
@@ -119,8 +119,7 @@ const cJSON *inquiry_read(struct inquiry *inquiry, const char *path)
                      NULL);
 }
 
-/* The content of Secrets is never needed, so it is not fetched. */
-static bool is_secret(const struct kind *kind)
+bool is_secret(const struct kind *kind)
 {
     return !*kind->group && same_text(kind->resource, "secrets");
 }
@@ -136,8 +135,10 @@ const cJSON *inquiry_get(struct inquiry *inquiry, const char *type, const char *
     cleanup_free char *path = kind_path(kind, namespace, name);
     struct api_call call = {.path = path};
     if (is_secret(kind))
-        call.accept = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1";
-    const cJSON *object = read_once(inquiry, &call, kind->resource);
+        call.accept = ONLY_METADATA;
+    cJSON *object = read_once(inquiry, &call, kind->resource);
+    if (field_is(object, "kind", "PartialObjectMetadata"))
+        json_set_str(object, "kind", kind->name);
     if (missing)
         *missing = strmap_has(&inquiry->missing, path);
     return object;
@@ -147,7 +148,8 @@ const cJSON *inquiry_list_kind(struct inquiry *inquiry, const struct kind *kind,
                                const char *namespace, const char *query)
 {
     cleanup_free char *collection = kind_path(kind, namespace, NULL);
-    cleanup_free char *path = mem_printf("%s?%s", collection, query ? query : "");
+    cleanup_free char *path =
+        mem_printf("%s%s%s", collection, query ? "?" : "", query ? query : "");
     struct api_call call = {.path = path};
     if (is_secret(kind))
         call.accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";

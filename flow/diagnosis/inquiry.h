@@ -40,6 +40,10 @@ struct inquiry {
 void inquiry_init(struct inquiry *inquiry, struct api *api, const struct kinds *kinds);
 void inquiry_clear(struct inquiry *inquiry);
 
+/* The content of Secrets is never needed, so it is not fetched. */
+bool is_secret(const struct kind *kind);
+#define ONLY_METADATA "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
+
 /* --- reading. Each path is read once. NULL means that it is missing or cannot be read. --- */
 const cJSON *inquiry_read(struct inquiry *inquiry, const char *path);
 /* type: as kubectl takes it, such as "deployments.apps". *missing is set if the object is known

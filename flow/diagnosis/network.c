@@ -3,7 +3,7 @@
  * it would select, because the cause is usually there. */
 #include "common/api/selector.h"
 #include "flow/diagnosis/examine.h"
-#include "flow/diagnosis/patterns.h"
+#include "flow/client/patterns.h"
 
 enum { ADDRESS_PATIENCE_SECONDS = 10 };
 

@@ -2,7 +2,7 @@
  * one needs, it waits for ever. */
 #include "common/api/quota.h"
 #include "flow/diagnosis/examine.h"
-#include "flow/diagnosis/patterns.h"
+#include "flow/client/patterns.h"
 #include "flow/path/trace.h"
 
 static bool needs_no_more(const cJSON *template, const cJSON *old)

@@ -2,7 +2,7 @@
  * connect to the pods? Seen from one Service, the other backends are left out, because they belong
  * to other applications. */
 #include "flow/diagnosis/examine.h"
-#include "flow/diagnosis/patterns.h"
+#include "flow/client/patterns.h"
 #include "flow/path/sockets.h"
 
 enum { ADDRESS_PATIENCE_SECONDS = 10, FETCHES_MAX = 10 };

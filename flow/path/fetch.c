@@ -5,6 +5,31 @@ enum { TIMEOUT_MS = 3000 };
 enum { NOT_TRIED = -3, REFUSED, NOT_HTTP, NO_ANSWER };
 #define TEST_PATH "/.well-known/kubectl-flow"
 
+struct request {
+    struct api *api;
+    const char *path;
+};
+
+static bool ignore_body(void *userdata, const char *bytes, size_t length)
+{
+    (void)userdata, (void)bytes, (void)length;
+    return false;
+}
+
+/* Only the status is kept. The API server's own refusals are recognized by Kubernetes' messages. */
+static cJSON *send_request(void *context)
+{
+    const struct request *request = context;
+    cleanup_error struct error *err = NULL;
+    const struct api_call call = {.path = request->path, .timeout_ms = TIMEOUT_MS};
+    int status = api_stream(request->api, &call, ignore_body, NULL, &err) ? 200 : err->code;
+    if (err && strstr(err->message, "error trying to reach service"))
+        status = strcasestr(err->message, "connection refused") ? REFUSED : NOT_HTTP;
+    else if (status == 403 && strstr(error_message(err), "pods/proxy"))
+        status = NOT_TRIED;
+    return json_create_number(status);
+}
+
 /* Returns the program's HTTP status, or one of the values above. scheme: "" or "https:". */
 static int fetch(struct trace *t, const cJSON *pod, const char *scheme, int port, const char *path)
 {
@@ -18,14 +43,10 @@ static int fetch(struct trace *t, const cJSON *pod, const char *scheme, int port
         buf_addc(&url, '/');
         buf_add_urlencoded(&url, segment);
     }
-    cleanup_error struct error *err = NULL;
-    cleanup_json cJSON *response = t->query->get(t->query->context, url.data, TIMEOUT_MS, &err);
-    if (response || strstr(err->message, "is not JSON"))
-        return 200;
-    if (strstr(err->message, "error trying to reach service"))
-        return strcasestr(err->message, "connection refused") ? REFUSED : NOT_HTTP;
-    if (err->code != 403 || !strstr(err->message, "pods/proxy"))
-        return err->code;
+    cleanup_json cJSON *status = api_observe(t->query->api, url.data, send_request,
+                                             &(struct request){t->query->api, url.data});
+    if (status && json_number_int(status) != NOT_TRIED)
+        return (int)json_number_int(status);
     trace_note(t, "You may not get pods/proxy, so no request was sent to the pod.");
     return NOT_TRIED;
 }

@@ -75,7 +75,7 @@ static bool request_matches(const cJSON *match, const struct url *url)
 {
     const cJSON *condition;
     cJSON_ArrayForEach (condition, json_get(match, "query")) {
-        cleanup_free char *value = url_parameter(url, string_at(condition, 0));
+        cleanup_free char *value = url_parameter(url->query, string_at(condition, 0));
         if (!value_matches(condition, value))
             return false;
     }

@@ -3,7 +3,7 @@
  * tests/e2e/request-path.sh checks that both agree. The request is a GET without headers. */
 #pragma once
 #include <cjson/cJSON.h>
-#include "flow/path/url.h"
+#include "flow/client/url.h"
 
 /* At most one of `location` and `gateway_match` is set. All three point into the documents. */
 struct route_match {

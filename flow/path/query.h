@@ -2,7 +2,7 @@
 #pragma once
 #include <cjson/cJSON.h>
 #include <string.h>
-#include "common/base/error.h"
+#include "flow/client/api.h"
 
 /* A path may end with this and the name of the node that has to answer it. The ending is not sent,
  * and a node that has not answered is not asked again. */
@@ -11,7 +11,7 @@
 static inline bool path_is_unanswered(const struct error *err)
 {
     return err->code ? err->code == 500 && strstr(err->message, "Get \"https://")
-                     : !strstr(err->message, "is not JSON");
+                     : !error_is(err, "NotJSON");
 }
 
 struct path_query {
@@ -21,6 +21,7 @@ struct path_query {
     /* Makes a GET request to the API; a timeout of 0 is the default. The caller owns the result. */
     cJSON *(*get)(void *context, const char *path, int timeout_ms, struct error **err);
     void *context;
+    struct api *api; /* for api_observe() */
     /* Whether the URL may be tried: by a connection from this computer, and a request to a pod. */
     bool may_connect;
     bool may_fetch; /* that request may be for the URL's own path */

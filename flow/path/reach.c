@@ -62,17 +62,16 @@ static void explain_unreachable(struct trace *t, const char *ip, int failure)
                        : "Use a node's address (`kubectl get nodes -o wide`)");
 }
 
-void reach_check(struct trace *t)
+/* Returns {"address": ..., "errno": 0, or -1 if no connection was tried}; {} for an unknown name.
+ */
+static cJSON *try_host(void *context)
 {
+    struct trace *t = context;
     cleanup_free char *port = mem_printf("%d", t->url.port);
     struct addrinfo *found = NULL;
-    if (getaddrinfo(t->url.host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) !=
-        0) {
-        trace_doubt(t,
-                    "The name %s does not resolve on this computer: add it to DNS or /etc/hosts.",
-                    t->url.host);
-        return;
-    }
+    cJSON *result = cJSON_CreateObject();
+    if (getaddrinfo(t->url.host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0)
+        return result;
     char ip[NI_MAXHOST] = "";
     int failure = -1;
     for (const struct addrinfo *at = found; at && failure; at = at->ai_next)
@@ -80,10 +79,26 @@ void reach_check(struct trace *t)
             !t->url.udp && is_entrance(t, ip))
             failure = try_connection(at);
     freeaddrinfo(found);
-    if (failure > 0)
+    json_set_str(result, "address", ip);
+    json_set_int(result, "errno", failure);
+    return result;
+}
+
+void reach_check(struct trace *t)
+{
+    cleanup_free char *name = mem_printf("connect %s %d", t->url.host, t->url.port);
+    cleanup_json cJSON *result = api_observe(t->query->api, name, try_host, t);
+    const char *ip = result ? json_str(result, "address") : t->url.host;
+    int failure = (int)json_int(result, "errno", -1);
+    if (!ip)
+        trace_doubt(t,
+                    "The name %s does not resolve on this computer: add it to DNS or /etc/hosts.",
+                    t->url.host);
+    else if (failure > 0)
         explain_unreachable(t, ip, failure);
     else if (failure)
         trace_doubt(t, "Whether %s leads from this computer to the cluster was not checked.", ip);
     else if (is_local(ip))
-        trace_doubt(t, "Port %s of this computer is open, and is assumed to lead there.", port);
+        trace_doubt(t, "Port %d of this computer is open, and is assumed to lead there.",
+                    t->url.port);
 }

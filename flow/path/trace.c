@@ -162,16 +162,6 @@ void hop_detail(cJSON *hop, const char *format, ...)
         json_append_str(details, count < DETAILS_MAX ? text : "(and more)");
 }
 
-const cJSON *find_object(const cJSON *list, const char *name)
-{
-    const cJSON *object;
-    cJSON_ArrayForEach (object, list) {
-        if (strcmp(name_of(object), name) == 0)
-            return object;
-    }
-    return NULL;
-}
-
 void list_add(struct buf *list, const char *format, ...)
 {
     if (list->len > LIST_LENGTH_MAX) {

@@ -3,7 +3,7 @@
 #include "common/base/buf.h"
 #include "flow/client/objects.h"
 #include "flow/path/query.h"
-#include "flow/path/url.h"
+#include "flow/client/url.h"
 
 #define PRINTF_LIKE(position) __attribute__((format(printf, position, (position) + 1)))
 
@@ -50,7 +50,5 @@ void hop_advise(cJSON *hop, const char *format, ...) PRINTF_LIKE(2);
 /* A hop keeps only its first few details. */
 void hop_detail(cJSON *hop, const char *format, ...) PRINTF_LIKE(2);
 
-/* The object with this name in a list, or NULL. */
-const cJSON *find_object(const cJSON *list, const char *name);
 /* Appends to a list separated by commas, which is cut short when it gets long. */
 void list_add(struct buf *list, const char *format, ...) PRINTF_LIKE(2);

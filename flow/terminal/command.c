@@ -28,7 +28,8 @@ struct subject {
     const struct kinds *kinds;
     const struct kind *kind; /* NULL for a URL and for the overview */
     const char *name, *url;
-    struct strmap printed; /* the ids of steps */
+    struct recording *recording; /* for --save, or NULL */
+    struct strmap printed;       /* the ids of steps */
 };
 
 static bool flush(struct buf *out, struct error **err)
@@ -58,6 +59,8 @@ static cJSON *diagnose_now(const struct subject *subject, struct error **err)
 {
     const struct options *options = subject->options;
     const char *namespace = api_namespace(subject->api);
+    if (subject->recording)
+        recording_restart(subject->recording);
     if (subject->url)
         return diagnose_url(
             subject->api, subject->kinds,
@@ -66,9 +69,10 @@ static cJSON *diagnose_now(const struct subject *subject, struct error **err)
             err);
     if (!subject->kind)
         return diagnose_all(subject->api, subject->kinds,
-                            options->all_namespaces ? NULL : namespace, !options->watch, err);
+                            options->all_namespaces ? NULL : namespace, options->send_requests,
+                            err);
     return diagnose(subject->api, subject->kinds, subject->kind, namespace, subject->name,
-                    !options->watch, err);
+                    options->send_requests, err);
 }
 
 static bool is_about_to_change(const cJSON *diagnosis)
@@ -85,7 +89,10 @@ static bool is_about_to_change(const cJSON *diagnosis)
 static cJSON *diagnose_when_settled(const struct subject *subject, struct error **err)
 {
     int64_t until_ms =
-        time_monotonic_ms() + (subject->options->watch || subject->url ? 0 : SETTLE_MS);
+        time_monotonic_ms() + (subject->options->watch || subject->options->load ||
+                                       subject->options->send_requests || subject->url
+                                   ? 0
+                                   : SETTLE_MS);
     cJSON *diagnosis = diagnose_now(subject, err);
     while (is_about_to_change(diagnosis) && time_monotonic_ms() < until_ms) {
         cJSON_Delete(diagnosis);
@@ -159,7 +166,7 @@ static bool show(struct subject *subject, const cJSON *diagnosis, struct error *
         if (!flush(&out, err))
             return false;
     }
-    if (!same_text(json_str_or(diagnosis, "state", ""), "stuck"))
+    if (!field_is(diagnosis, "state", "stuck") && !subject->options->load)
         time_sleep_ms(REPORT_DELAY_MS);
     cleanup_error struct error *failure = NULL;
     cleanup_json cJSON *history = read_history(subject, &failure);
@@ -321,6 +328,8 @@ static bool wait_for_health(const struct subject *subject, struct error **err)
         if (now_ms < until_ms &&
             (healthy ? now_ms < steady_ms : !is_final(subject, result, failure)))
             continue;
+        if (result && subject->recording && subject->kind)
+            cJSON_Delete(read_history(subject, NULL));
         if (result && !show_without_history(subject, result, err))
             return false;
         if (!healthy)
@@ -363,10 +372,12 @@ static bool read_arguments(struct subject *subject, struct error **err)
     return subject->kind != NULL;
 }
 
-bool command_run(struct api *api, const struct options *options, struct error **err)
+bool command_run(struct api *api, const struct options *options, struct recording *recording,
+                 struct error **err)
 {
     struct kinds *kinds = kinds_discover(api, err);
-    struct subject subject = {.api = api, .options = options, .kinds = kinds};
+    struct subject subject = {
+        .api = api, .options = options, .kinds = kinds, .recording = recording};
     bool ok = kinds && read_arguments(&subject, err) && run(&subject, err);
     strmap_clear(&subject.printed, NULL);
     kinds_free(kinds);

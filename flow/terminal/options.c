@@ -25,6 +25,7 @@ const char options_help[] =
     "  kubectl flow pvc/data -o json        the same for a script\n"
     "  kubectl flow http://shop.test/cart   the path of a request, and where it breaks\n"
     "  kubectl flow tcp://db.shop.svc:5432  the same for a Service\n"
+    "  kubectl flow --save shop.json        keep the evidence, for a question or after a CI job\n"
     "  kubectl flow --web                   all of this, live, in a browser\n"
     "\n"
     "Flags:\n"
@@ -36,8 +37,13 @@ const char options_help[] =
     "  -o, --output json      print JSON; with -w, one document per line\n"
     "      --all              print every step, without folding similar ones\n"
     "      --from [NS/]POD    with a URL: the client, for NetworkPolicies\n"
+    "      --send-requests    also send GET requests to the paths of Ingresses and HTTPRoutes\n"
+    "      --save FILE        save what was read, without the values of Secrets\n"
+    "      --load FILE        diagnose a saved file (- for standard input), without a cluster\n"
     "      --port NUMBER      with --web: the port on 127.0.0.1, instead of a free one\n"
     "      --no-browser       with --web: only print the page's address\n"
+    "\n"
+    "Your application gets a request only for a URL that you name, or with --send-requests.\n"
     "\n"
     "These work as with kubectl: --kubeconfig, --context, --cluster, --user, --server, --token,\n"
     "--as, --as-group, --as-uid, --certificate-authority, --client-certificate, --client-key,\n"
@@ -97,6 +103,13 @@ static bool check_modes(struct options *options, const char *port, struct error 
         error_setf(err, "-A takes no object, URL or --web");
     else if (options->wait && (options->watch || options->web))
         error_setf(err, "--wait takes no -w or --web");
+    else if ((options->save || options->load || options->send_requests) &&
+             (options->watch || options->web))
+        error_setf(err, "--save, --load and --send-requests take no -w or --web");
+    else if (options->load && options->wait)
+        error_setf(err, "--load takes no --wait, because a file does not change");
+    else if (options->save && (!*options->save || *options->save == '-'))
+        error_setf(err, "--save needs the name of a file");
     else if (options->watch && !options->argument_count)
         error_setf(err, "-w needs an object");
     else if (options->from && !has_url)
@@ -144,6 +157,9 @@ bool options_parse(int argc, char **argv, struct options *out, struct error **er
         {"wait", 0, NULL, &out->wait},
         {"timeout", 0, &patience, NULL},
         {"from", 0, &out->from, NULL},
+        {"send-requests", 0, NULL, &out->send_requests},
+        {"save", 0, &out->save, NULL},
+        {"load", 0, &out->load, NULL},
         {"web", 0, NULL, &out->web},
         {"port", 0, &port, NULL},
         {"no-browser", 0, NULL, &out->no_browser},

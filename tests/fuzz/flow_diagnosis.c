@@ -27,17 +27,29 @@ cJSON *api_request(struct api *api, const struct api_call *call, struct error **
     return api_get(api, call->path, err);
 }
 
-bool api_stream(struct api *api, const struct api_call *call,
-                bool (*on_bytes)(void *userdata, const char *bytes, size_t length), void *userdata,
-                struct error **err)
+bool api_read(struct api *api, const struct api_call *call, struct buf *body, struct error **err)
 {
     (void)call, (void)err;
     const cJSON *line;
     cJSON_ArrayForEach (line, json_get(api->answers, "log"))
-        if (cJSON_IsString(line) &&
-            on_bytes(userdata, line->valuestring, strlen(line->valuestring)))
-            on_bytes(userdata, "\n", 1);
+        if (cJSON_IsString(line))
+            buf_printf(body, "2027-01-15T07:59:59Z %s\n", line->valuestring);
     return true;
+}
+
+cJSON *api_observe(struct api *api, const char *name, cJSON *(*observe)(void *context),
+                   void *context)
+{
+    (void)api, (void)name, (void)observe, (void)context;
+    abort(); /* nothing is sent unasked */
+}
+
+bool api_stream(struct api *api, const struct api_call *call,
+                bool (*on_bytes)(void *userdata, const char *bytes, size_t length), void *userdata,
+                struct error **err)
+{
+    (void)api, (void)call, (void)on_bytes, (void)userdata, (void)err;
+    abort();
 }
 
 int64_t api_now(struct api *api)
@@ -55,7 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct kinds kinds = {.items = served, .count = ARRAY_LEN(served)};
     cleanup_json cJSON *answers = json_parse((const char *)data, size, NULL);
     cleanup_json cJSON *diagnosis =
-        diagnose(&(struct api){answers}, &kinds, served, "d", "web", true, NULL);
+        diagnose(&(struct api){answers}, &kinds, served, "d", "web", false, NULL);
     assert(json_str(diagnosis, "state"));
     return 0;
 }

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 #include "common/base/mem.h"
-#include "flow/path/url.h"
+#include "flow/client/url.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct url url;
     if (url_parse(text, &url, NULL)) {
         assert(*url.path == '/' && !strstr(url.path, "//") && !strstr(url.path, "/../"));
-        free(url_parameter(&url, "a"));
+        free(url_parameter(url.query, "a"));
     }
     url_clear(&url);
     return 0;

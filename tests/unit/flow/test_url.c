@@ -1,5 +1,5 @@
 #include "common/base/mem.h"
-#include "flow/path/url.h"
+#include "flow/client/url.h"
 #include "tests/unit/suite.h"
 
 static const struct {
@@ -50,10 +50,11 @@ START_TEST(finds_parameters)
 {
     struct url url;
     ck_assert(url_parse("http://a/?flag&a%20b=c+d&a+b=second#x=y", &url, NULL));
-    cleanup_free char *flag = url_parameter(&url, "flag"), *spaced = url_parameter(&url, "a b");
+    cleanup_free char *flag = url_parameter(url.query, "flag"),
+                      *spaced = url_parameter(&url, "a b");
     ck_assert_str_eq(flag, "");
     ck_assert_str_eq(spaced, "c d");
-    ck_assert_ptr_null(url_parameter(&url, "x"));
+    ck_assert_ptr_null(url_parameter(url.query, "x"));
     url_clear(&url);
 }
 END_TEST

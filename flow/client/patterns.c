@@ -1,23 +1,67 @@
-#include "flow/diagnosis/patterns.h"
+#include "flow/client/patterns.h"
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <assert.h>
 #include <ctype.h>
 #include <pcre2.h>
+#include <stdatomic.h>
 #include <string.h>
 #include "common/base/mem.h"
 
 enum { MATCHES_MAX = 200, TEXT_MAX = 65536 };
 
-cJSON *pattern_matches(const char *text, const char *pattern)
+static pcre2_code *compile(const char *source)
 {
     int error;
-    PCRE2_SIZE at, length = strnlen(text, TEXT_MAX);
-    pcre2_code *code = pcre2_compile((PCRE2_SPTR)pattern, PCRE2_ZERO_TERMINATED,
-                                     PCRE2_CASELESS | PCRE2_MULTILINE, &error, &at, NULL);
-    assert(code);
-    pcre2_match_data *data = pcre2_match_data_create_from_pattern(code, NULL);
+    PCRE2_SIZE at;
+    return pcre2_compile((PCRE2_SPTR)source, PCRE2_ZERO_TERMINATED,
+                         PCRE2_CASELESS | PCRE2_MULTILINE, &error, &at, NULL);
+}
+
+static const pcre2_code *code_of(struct pattern *pattern)
+{
+    void *none = NULL, *code = pattern->code ? NULL : compile(pattern->source);
+    if (code && !atomic_compare_exchange_strong(&pattern->code, &none, code))
+        pcre2_code_free(code);
+    assert(pattern->code);
+    return pattern->code;
+}
+
+/* Sets bounds to the start and the end of the first match from bounds[1] on. */
+static bool next_match(struct pattern *pattern, const char *text, size_t length, size_t bounds[2])
+{
+    pcre2_match_data *data = pcre2_match_data_create(1, NULL);
+    bool found = data && pcre2_match(code_of(pattern), (PCRE2_SPTR)text, length, bounds[1],
+                                     PCRE2_NOTEMPTY, data, NULL) >= 0;
+    if (found)
+        memcpy(bounds, pcre2_get_ovector_pointer(data), 2 * sizeof *bounds);
+    pcre2_match_data_free(data);
+    return found;
+}
+
+bool pattern_test(struct pattern *pattern, const char *text)
+{
+    return next_match(pattern, text, strnlen(text, TEXT_MAX), (size_t[2]){0});
+}
+
+char *pattern_replace(struct pattern *pattern, const char *text, const char *replacement)
+{
+    struct buf out = {0};
+    size_t bounds[2] = {0}, copied = 0, length = strlen(text);
+    for (; next_match(pattern, text, length, bounds); copied = bounds[1]) {
+        buf_add(&out, text + copied, bounds[0] - copied);
+        buf_adds(&out, replacement);
+    }
+    buf_adds(&out, text + copied);
+    return buf_take(&out);
+}
+
+cJSON *pattern_matches(const char *text, const char *pattern)
+{
+    PCRE2_SIZE at = 0, length = strnlen(text, TEXT_MAX);
+    /* A pattern that includes a name from a damaged recording may be invalid. */
+    pcre2_code *code = compile(pattern);
+    pcre2_match_data *data = code ? pcre2_match_data_create_from_pattern(code, NULL) : NULL;
     cJSON *matches = cJSON_CreateArray();
-    at = 0;
     for (int count = 0; data && count < MATCHES_MAX; count++) {
         int groups = pcre2_match(code, (PCRE2_SPTR)text, length, at, PCRE2_NOTEMPTY, data, NULL);
         if (groups <= 0)
@@ -41,7 +85,7 @@ cJSON *pattern_matches(const char *text, const char *pattern)
 const char *match_group(const cJSON *match, int group)
 {
     const cJSON *item = cJSON_GetArrayItem(match, group);
-    return item ? item->valuestring : "";
+    return cJSON_IsString(item) ? item->valuestring : "";
 }
 
 char *pattern_find(const char *text, const char *pattern)

@@ -9,6 +9,17 @@ const char *match_group(const cJSON *match, int group); /* "" if it is unset */
  * frees it. */
 char *pattern_find(const char *text, const char *pattern);
 bool pattern_occurs(const char *text, const char *pattern);
+
+/* A fixed pattern that is tried on many texts, and compiled once. Thread-safe. */
+struct pattern {
+    const char *source;
+    void *_Atomic code;
+};
+#define PATTERN(name, text) static struct pattern name = {.source = (text)}
+bool pattern_test(struct pattern *pattern, const char *text);
+/* Replaces every match. The caller frees the result. */
+char *pattern_replace(struct pattern *pattern, const char *text, const char *replacement);
+
 /* Could one name be a typo or an abbreviation of the other? */
 bool names_are_similar(const char *a, const char *b);
 /* Does the word occur, other than as a part of a longer one? It is no pattern. */

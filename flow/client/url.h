@@ -17,4 +17,4 @@ struct url {
 bool url_parse(const char *text, struct url *url, struct error **err);
 void url_clear(struct url *url);
 /* The decoded value of a query parameter, or NULL. The caller frees it. */
-char *url_parameter(const struct url *url, const char *name);
+char *url_parameter(const char *query, const char *name);

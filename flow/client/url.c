@@ -1,4 +1,4 @@
-#include "flow/path/url.h"
+#include "flow/client/url.h"
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
@@ -125,9 +125,9 @@ void url_clear(struct url *url)
     *url = (struct url){0};
 }
 
-char *url_parameter(const struct url *url, const char *name)
+char *url_parameter(const char *query, const char *name)
 {
-    for (const char *pair = url->query; *(pair += strspn(pair, "&")); pair += strcspn(pair, "&")) {
+    for (const char *pair = query; *(pair += strspn(pair, "&")); pair += strcspn(pair, "&")) {
         size_t length = strcspn(pair, "&="), value = length + (pair[length] == '=');
         cleanup_free char *key = decode(pair, length, true);
         if (strcmp(key, name) == 0)
