@@ -3,6 +3,6 @@
 #include <stdio.h>
 #include "common/json/json.h"
 
-/* Appends to the arrays "listening" and "connecting" of `sockets`, which sockets.h describes.
- * Returns false if listening sockets may be missing. */
+/* Appends to the arrays "listening", "connecting" and "connected" of `sockets`, which sockets.h
+ * describes. Returns false if listening sockets may be missing. */
 bool socket_table_read(FILE *file, bool udp, cJSON *sockets);

@@ -73,6 +73,7 @@ void sockets_serve(struct kubelet *k, struct httpd_request *request, const char 
     cleanup_json cJSON *sockets = cJSON_CreateObject();
     json_ensure_array(sockets, "listening");
     json_ensure_array(sockets, "connecting");
+    json_ensure_array(sockets, "connected");
     bool known = pid != 0;
     for (size_t i = 0; known && i < ARRAY_LEN(tables); i++)
         known = read_table(pid, tables[i], sockets);

@@ -11,6 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         cleanup_json cJSON *sockets = cJSON_CreateObject();
         const cJSON *socket, *listening = json_ensure_array(sockets, "listening");
         json_ensure_array(sockets, "connecting");
+        json_ensure_array(sockets, "connected");
         socket_table_read(file, udp, sockets);
         cJSON_ArrayForEach (socket, listening)
             assert(is_ip(json_str(socket, "address"), 0));
