@@ -1,8 +1,8 @@
 /* The server of every component: health checks for anybody, metrics for clients of the cluster's CA
  * and for tokens whose user may read them.
  *
- * libmicrohttpd serves them on one thread. While the API is asked about a token, on another thread,
- * the connection is suspended. */
+ * libmicrohttpd serves them on one thread. While another thread asks the API about a token or
+ * renders the component's own page, the connection is suspended. */
 #include "common/program/component.h"
 #include <microhttpd.h>
 #include <stdatomic.h>
@@ -20,7 +20,7 @@
 #include "common/tls/tls_files.h"
 #include "common/tls/tls_policy.h"
 
-enum { ASKING_MAX = 8 }; /* questions to the API at once */
+enum { ASKING_MAX = 8 }; /* suspended requests at once */
 enum { IDLE_SECONDS = 60, CONNECTIONS_MAX = 4096 };
 
 struct component_server {
@@ -30,6 +30,7 @@ struct component_server {
     atomic_int asking;
     bool (*ready)(void *userdata, struct error **why);
     void *userdata;
+    struct component_page page;
     bool has_client_ca, has_short_paths;
     bool metrics_are_open, slis_are_open;
 };
@@ -39,7 +40,9 @@ struct page_request {
     struct MHD_Connection *connection;
     const char *path;  /* "/metrics" or "/metrics/slis" */
     const char *token; /* the connection's; NULL until the API is asked about it */
-    atomic_int status; /* what came of that */
+    atomic_int status; /* what came of that, or of rendering the component's own page */
+    const char *value; /* of that page's parameter */
+    struct buf body;
 };
 
 static enum MHD_Result reply_as(const struct page_request *r, unsigned status, const char *type,
@@ -102,6 +105,18 @@ static void resume_request(struct page_request *r, int status)
     MHD_resume_connection(connection);
 }
 
+/* `work` runs on a new thread, and ends with resume_request(). */
+static enum MHD_Result suspend_request(struct page_request *r, void *(*work)(void *request))
+{
+    MHD_suspend_connection(r->connection);
+    pthread_t thread;
+    if (atomic_fetch_add(&r->server->asking, 1) < ASKING_MAX && thread_start(&thread, work, r))
+        pthread_detach(thread);
+    else
+        resume_request(r, 429);
+    return MHD_YES;
+}
+
 static void *review_token(void *request)
 {
     struct page_request *r = request;
@@ -117,7 +132,7 @@ static gnutls_session_t session_of(struct MHD_Connection *connection)
 
 static enum MHD_Result serve_metrics(struct page_request *r)
 {
-    struct component_server *s = r->server;
+    const struct component_server *s = r->server;
     if (r->token)
         return reply_metrics(r, atomic_load(&r->status), "");
     bool is_open = strcmp(r->path, "/metrics") == 0 ? s->metrics_are_open : s->slis_are_open;
@@ -130,13 +145,27 @@ static enum MHD_Result serve_metrics(struct page_request *r)
     if (!token || !s->client)
         return reply_metrics(r, 403, token ? "" : "User \\\"system:anonymous\\\" ");
     r->token = authorization + 7 + strspn(authorization + 7, " ");
-    MHD_suspend_connection(r->connection);
-    pthread_t thread;
-    if (atomic_fetch_add(&s->asking, 1) < ASKING_MAX && thread_start(&thread, review_token, r))
-        pthread_detach(thread);
-    else
-        resume_request(r, 429);
-    return MHD_YES;
+    return suspend_request(r, review_token);
+}
+
+static void *render_own_page(void *request)
+{
+    struct page_request *r = request;
+    const struct component_page *page = &r->server->page;
+    resume_request(r, page->render(page->userdata, r->value, &r->body));
+    return NULL;
+}
+
+static enum MHD_Result serve_own_page(struct page_request *r)
+{
+    unsigned status = (unsigned)atomic_load(&r->status);
+    if (status == 200)
+        return reply_as(r, status, "application/json", buf_str(&r->body));
+    if (status)
+        return reply_text(r, status, status == 429 ? "too many requests\n" : buf_str(&r->body));
+    const char *name = r->server->page.parameter;
+    r->value = MHD_lookup_connection_value(r->connection, MHD_GET_ARGUMENT_KIND, name);
+    return suspend_request(r, render_own_page);
 }
 
 static enum MHD_Result serve_readiness(const struct page_request *r, const char *success)
@@ -174,6 +203,8 @@ static enum MHD_Result serve_page(void *server, struct MHD_Connection *connectio
         return reply_text(r, 200, "OK");
     if (r->server->has_short_paths && !strcmp(path, "/ready"))
         return serve_readiness(r, "OK");
+    if (r->server->page.path && !strcmp(path, r->server->page.path))
+        return serve_own_page(r);
     r->path = path;
     if (!strcmp(path, "/metrics") || !strcmp(path, "/metrics/slis"))
         return serve_metrics(r);
@@ -186,7 +217,10 @@ static void free_request(void *server, struct MHD_Connection *connection, void *
     (void)server;
     (void)connection;
     (void)why;
-    free(*request);
+    struct page_request *r = *request;
+    if (r)
+        buf_free(&r->body);
+    free(r);
     *request = NULL;
 }
 
@@ -315,6 +349,7 @@ struct component_server *component_serve(const struct component_server_options *
     struct component_server *s = mem_alloc(sizeof(*s));
     metrics_add_build_info();
     s->ready = o->ready;
+    s->page = o->page;
     s->client = o->client;
     s->userdata = o->userdata;
     s->has_client_ca = o->client_ca_file != NULL;

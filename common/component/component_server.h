@@ -1,9 +1,19 @@
 /* The small server that every component has: /healthz, /readyz, /livez and /metrics. */
 #pragma once
+#include "common/base/buf.h"
 #include "common/base/error.h"
 
 struct kube_client;
 struct component_server;
+/* A further page, which needs no credentials. */
+struct component_page {
+    const char *path;      /* NULL: none */
+    const char *parameter; /* the query parameter that render gets as `value`, NULL if absent */
+    /* Returns the HTTP status. The body is JSON with 200, and otherwise text. Runs on a thread of
+     * its own, also during shutdown, and may block. */
+    int (*render)(const void *userdata, const char *value, struct buf *body);
+    const void *userdata;
+};
 struct component_server_options {
     const char *bind_address; /* "0.0.0.0" includes IPv6 */
     int port;                 /* 0: none */
@@ -21,6 +31,7 @@ struct component_server_options {
     const char *open_paths;
     bool (*ready)(void *userdata, struct error **why); /* /readyz; NULL: ready once started */
     void *userdata;
+    struct component_page page;
 };
 /* clang-format off */
 #define FLAG_OPEN_PATHS(variable)                                                                  \
