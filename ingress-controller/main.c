@@ -16,6 +16,7 @@
 #include "common/trace/span_export.h"
 #include "common/base/timefmt.h"
 #include "ingress-controller/controller.h"
+#include "ingress-controller/traffic.h"
 
 #define WORKERS_MAX 64
 
@@ -55,7 +56,7 @@ static const struct flag flags[] = {
      "unreachable; needs a kubelet with --offline-restart"},
     {"worker-processes", FLAG_INT, &workers,
      "Number of nginx worker processes; 0 means one per CPU, at most 4"},
-    {"healthz-port", FLAG_INT, &health_port, "Port for /healthz, /readyz and /metrics"},
+    {"healthz-port", FLAG_INT, &health_port, "Port for /healthz, /readyz, /metrics and /traffic"},
     {"shutdown-grace-period", FLAG_DURATION_MS, &shutdown_grace_ms,
      "How long to keep accepting connections after SIGTERM, so that nodes can stop sending them "
      "here"},
@@ -121,6 +122,7 @@ static bool run_controller(struct error **err)
     if (!c || !component_serve(&(struct component_server_options){.bind_address = "0.0.0.0",
                                                                   .port = (int)health_port,
                                                                   .ready = ready,
+                                                                  .page = traffic_page(run_dir),
                                                                   .userdata = c},
                                err))
         return false;

@@ -308,6 +308,7 @@ local function serve(document, location, captures, request)
     if not balancer.has_endpoints(backend) then
         var.ingress_backend = backend
         if pages then
+            request.without_endpoints = backend
             return require("error_pages").show(503, request, pages, location.backend)
         end
         return answer.say(503, "503 Service Temporarily Unavailable")

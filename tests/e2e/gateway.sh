@@ -230,6 +230,8 @@ check_output "the route is accepted all the same" '^True Accepted' parent missin
 await_each 500 status missing.test /none
 for p in none port kind empty; do check_equal "/$p: 500" 500 "$(status missing.test /$p)"; done
 check_equal "a Service without endpoints: 503" 503 "$(status missing.test /nobody)"
+comes_to "/traffic counts it as unanswered" '^80 503 unanswered=true' counted_statuses nobody
+comes_to "and a backend's own status as answered" '^80 200 unanswered=false' counted_statuses h2c
 half=$(on worker-1 curl -s --resolve "missing.test:80:$IP" -o /dev/null -w '%{http_code}\n' 'http://missing.test/half/[1-100]' | sort | uniq -c | tr -s ' \n' ' ')
 check "the share of what is missing is answered by 500 ($half)" awk -v s="$half" 'BEGIN {split(s, f, " "); exit !(f[2] == "200" && f[4] == "500" && f[1] > 20 && f[3] > 20)}'
 route slow '[slow.test]' "[{$(to a), timeouts: {request: 500ms}}]"

@@ -109,6 +109,12 @@ check_equal "a long one without a length" 413 "$(post size.test 100000 -H 'Trans
 check_equal "1m is the default" 413 "$(post paths.test 1048577)"
 check_equal "up to it" 200 "$(post paths.test 1048576)"
 check_equal "proxy-read-timeout" 504 "$(status size.test /slow)"
+comes_to "/traffic has a backend's responses" '^80 200 unanswered=false refused=false' counted_statuses a
+comes_to "its timeouts" '^80 504 unanswered=true refused=false' counted_statuses a
+comes_to "what nginx refused" '^80 413 unanswered=false refused=true' counted_statuses a
+comes_to "and named ports" '^http 200 ' counted_statuses d
+check_output "of one namespace only" '^\{"windowSeconds":300,"backends":\[\]\}$' traffic_pages unused
+check_fails "whose name must be valid" 'BadRequest' traffic_pages 'a%20b'
 ingress force force.test / "$N/force-ssl-redirect: \"true\""
 check_equal "force-ssl-redirect" '308 https://force.test/x?y' "$(eventually_output 5 308 get force.test '/x?y' -o /dev/null -w '%{http_code} %{redirect_url}')"
 upgrade() { get paths.test / -o /dev/null -w '%{http_code} ' -H 'Connection: Upgrade' -H 'Upgrade: echo' --max-time 1 || true; } # ends by its time

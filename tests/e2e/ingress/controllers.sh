@@ -12,3 +12,15 @@ by_each() {
     await_each "$@"
     eventually_output 10 "$@"
 }
+# traffic_pages NAMESPACE: /traffic of each controller, through the API server.
+traffic_pages() {
+    local pod
+    for pod in $(k -n ingress-nginx get pods -l app.kubernetes.io/component=controller -o jsonpath='{.items[*].metadata.name}'); do
+        k get --raw "/api/v1/namespaces/ingress-nginx/pods/$pod:10254/proxy/traffic?namespace=$1" || return
+    done
+}
+# counted_statuses SERVICE: a line "PORT STATUS unanswered=BOOL refused=BOOL" for each entry.
+counted_statuses() {
+    traffic_pages "$NS" | jq -r --arg name "$1" '.backends[] | select(.service == $name) |
+        .port + (.statuses[] | " \(.status) unanswered=\(.unanswered) refused=\(.refused // false)")'
+}

@@ -195,6 +195,8 @@ ingress quiet 'enable-access-log=false' "$(path / a)"
 ingress pageless 'custom-http-errors=404,415' "$(path / a)"
 . tests/integration/network/ingress/rewrites.sh
 add_rewriting_ingresses
+. tests/integration/network/ingress/traffic.sh
+add_counted_ingresses
 apply >/dev/null
 
 : >"$work/nginx.log" && chmod 666 "$work/nginx.log"
@@ -363,6 +365,9 @@ check_lacks "they are gone" '6\.6\.6\.6' get main / -f -H 'X_Forwarded_For: 6.6.
 check_output "the port that clients see" '"x-forwarded-port":"80"' get main /
 check_output "and with TLS" '"x-forwarded-port":"443"' get_tls main /
 
+echo "# response counts"
+check_counted_ingresses
+
 echo "# the administrator's ConfigMap"
 objects+=('{"kind": "ConfigMap", "metadata": {"name": "ingress-nginx-controller", "annotations": {"backend": "n/pages/"}}, "data": {"add-headers": "n/security", "proxy-set-headers": "n/question", "global-allowed-response-headers": "X-Other",
   "use-forwarded-headers": "true", "enable-underscores-in-headers": "true",
@@ -378,6 +383,7 @@ check_output "a load balancer in front is believed" '"x-forwarded-for":"6.6.6.6"
 check_equal "settings for all Ingresses" 413 "$(head -c 1025 /dev/zero | get main / --data-binary @- -o /dev/null -w '%{http_code}')"
 check_equal "which an Ingress may have otherwise" 200 "$(head -c 1025 /dev/zero | get small / --data-binary @- -o /dev/null -w '%{http_code}')"
 check_equal "rules of access too" 403 "$(status main / --interface 10.1.2.3)"
+check_counted "response counts survive a reload" t-closed '3: 502x3 unanswered'
 check_output "what nobody serves" 'page 404' get nobody /
 check_output "headers for all answers" 'X-Frame-Options: DENY' get main / -D -
 check_output "and all requests" '"x-key":"good"' get main /
@@ -395,5 +401,5 @@ post backends <(echo '{}') >/dev/null
 check_equal "a whole document removes the backends that it lacks" 503 "$(status main /)"
 check_output "text is no configuration" 'server-tokens: "on; return 200" is not true or false' cat "$work/told"
 check_output "nor is what is unknown" 'tomorrow is not supported' cat "$work/told"
-grep -E '\[(error|emerg|alert)\]' "$work/nginx.log" | grep -v 'auth-of\|access forbidden\|user ".*" was not\|password mismatch\|too many\|client intended' | head -5 | cut -c1-400
+grep -E '\[(error|emerg|alert)\]' "$work/nginx.log" | grep -v 'host: "t-\|auth-of\|access forbidden\|user ".*" was not\|password mismatch\|too many\|client intended' | head -5 | cut -c1-400
 finish
