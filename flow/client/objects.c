@@ -1,4 +1,5 @@
 #include "flow/client/objects.h"
+#include "common/api/selector.h"
 #include "common/base/timefmt.h"
 
 const char *name_of(const cJSON *object)
@@ -86,4 +87,22 @@ cJSON *set_kind_from_list(cJSON *item, const cJSON *list)
 void free_json(void *json)
 {
     cJSON_Delete(json);
+}
+
+bool selects(const cJSON *selector, const cJSON *object)
+{
+    struct label_selector *parsed = label_selector_from_json(selector, NULL);
+    bool matches = parsed && label_selector_matches(parsed, json_path(object, "metadata.labels"));
+    if (parsed)
+        label_selector_free(parsed);
+    return matches;
+}
+
+const cJSON *volume_source(const cJSON *volume)
+{
+    const cJSON *member;
+    cJSON_ArrayForEach (member, volume)
+        if (cJSON_IsObject(member))
+            break;
+    return member;
 }

@@ -24,3 +24,8 @@ const cJSON *find_object(const cJSON *list, const char *name);
 /* The API leaves kind and apiVersion out of a list's items. Returns the item. */
 cJSON *set_kind_from_list(cJSON *item, const cJSON *list);
 void free_json(void *json); /* for strmap_clear() */
+
+/* Does this metav1.LabelSelector match the object's labels? */
+bool selects(const cJSON *selector, const cJSON *object);
+/* The member of a pod's volume that says what it is, such as "emptyDir". */
+const cJSON *volume_source(const cJSON *volume);

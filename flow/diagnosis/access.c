@@ -5,10 +5,10 @@
 
 enum { RECENT_SECONDS = 360 }; /* longer than the longest back-off of a container */
 enum { VERB = 1, RESOURCE, SUBRESOURCE, GROUP, NAMESPACE };
-#define QUOTE "\\\\*\""
+#define MARK "\\\\*\""
 #define DENIAL                                                                                     \
-    "cannot (\\w+) resource " QUOTE "([\\w.-]+)/?([\\w-]*)" QUOTE " in API group " QUOTE           \
-    "([\\w.-]*)" QUOTE "(?: in the namespace " QUOTE "([\\w-]+))?"
+    "cannot (\\w+) resource " MARK "([\\w.-]+)/?([\\w-]*)" MARK " in API group " MARK              \
+    "([\\w.-]*)" MARK "(?: in the namespace " MARK "([\\w-]+))?"
 
 static const char *account_of(const cJSON *pod)
 {
@@ -75,71 +75,64 @@ static void compare_binding(struct inquiry *inquiry, cJSON *finding, const cJSON
         const char *namespace = json_str_or(subject, "namespace", namespace_of(pod));
         if (!field_is(subject, "name", account_of(pod))) {
             if (rules && strstr(rules, match_group(denial, RESOURCE)))
-                add_detail(
-                    finding,
-                    "RoleBinding %s is for the ServiceAccount %s, but the pod's serviceAccountName is %s.",
-                    name, json_str_or(subject, "name", ""), account_of(pod));
+                add_detail(finding, SAY("rbac/other-account", ARG(binding, name),
+                                        ARG(subject, json_str_or(subject, "name", "")),
+                                        ARG(account, account_of(pod))));
         } else if (!same_text(namespace, namespace_of(pod))) {
-            add_detail(finding, "The subject of RoleBinding %s has the namespace %s instead of %s.",
-                       name, namespace, namespace_of(pod));
+            add_detail(finding, SAY("rbac/subject-namespace", ARG(binding, name),
+                                    ARG(actual, namespace), ARG(namespace, namespace_of(pod))));
         } else if (missing) {
-            add_detail(finding, "RoleBinding %s refers to the role %s, which does not exist.", name,
-                       role_name);
+            add_detail(finding, SAY("rbac/missing-role", ARG(binding, name), ARG(role, role_name)));
         } else if (!same_text(match_group(denial, NAMESPACE), namespace)) {
-            add_detail(finding, "RoleBinding %s applies only within the namespace %s.", name,
-                       namespace);
+            add_detail(finding, SAY("rbac/binding-namespace", ARG(binding, name),
+                                    ARG(namespace, namespace)));
         } else if (rules) {
-            add_detail(finding, "Its role %s allows only: %.300s", role_name, rules);
+            add_detail(finding, SAY("rbac/rules", ARG(role, role_name), ARG(rules, rules)));
         }
     }
 }
 
-static void explain_denial(const struct container *container, cJSON *finding, const cJSON *denial,
-                           enum certainty certainty)
+static void explain_denial(const struct container *container, cJSON *finding, const cJSON *denial)
 {
     const cJSON *pod = container->pod, *binding;
     const char *namespace = match_group(denial, NAMESPACE), *group = match_group(denial, GROUP),
                *part = match_group(denial, SUBRESOURCE), *verb = match_group(denial, VERB);
     cleanup_free char *resource = mem_printf("%s%s%s%s%s", match_group(denial, RESOURCE),
                                              *group ? "." : "", group, *part ? "/" : "", part);
-    explain(finding, certainty, "rbac",
-            "Its ServiceAccount %s has no %s that lets it %s %s in %s%s.", account_of(pod),
-            *namespace ? "Role" : "ClusterRoleBinding", verb, resource,
-            *namespace ? "the namespace " : "the whole cluster", namespace);
+    cleanup_free char *name = mem_printf("%s-%s-%s%s%s", account_of(pod), verb,
+                                         match_group(denial, RESOURCE), *part ? "-" : "", part);
+    explain(finding,
+            SAY("rbac", ARG(account, account_of(pod)), ARG(scope, namespace), ARG(verb, verb),
+                ARG(resource, resource), ARG(name, name), ARG(namespace, namespace_of(pod))));
     const cJSON *bindings =
         inquiry_list(container->inquiry, "rolebindings", namespace_of(pod), NULL);
     cJSON_ArrayForEach (binding, bindings)
         compare_binding(container->inquiry, finding, pod, binding, denial);
-    cleanup_free char *create = *namespace ? mem_printf("kubectl -n %s create role", namespace)
-                                           : mem_strdup("kubectl create clusterrole");
-    advise(
-        finding,
-        "If it should have that right: `%s NAME --verb=%s --resource=%s`, then `%sbinding NAME --%srole=NAME --serviceaccount=%s:%s`",
-        create, verb, resource, create, *namespace ? "" : "cluster", namespace_of(pod),
-        account_of(pod));
+}
+
+bool explain_token(const struct container *container, cJSON *finding, const char *log)
+{
+    if (strstr(log, "kubernetes.io/serviceaccount") &&
+        !container_mount_at(container, "/var/run/secrets/kubernetes.io/serviceaccount")) {
+        explain(finding, SAY("no-token"));
+        fix_pod(container, finding, "automountServiceAccountToken", cJSON_CreateTrue());
+        return true;
+    }
+    if (strstr(log, "system:anonymous")) {
+        explain(finding, SAY("no-token/anonymous"));
+        return true;
+    }
+    return false;
 }
 
 bool explain_access(const struct container *container, cJSON *finding, const char *log)
 {
-    if (strstr(log, "kubernetes.io/serviceaccount") &&
-        !container_mount_at(container, "/var/run/secrets/kubernetes.io/serviceaccount")) {
-        explain(finding, VERIFIED, "no-token",
-                "It has no token for the API, because automountServiceAccountToken is false.");
-        advise(finding, "Set automountServiceAccountToken: true in the pod template.");
-        return true;
-    }
-    if (strstr(log, "system:anonymous")) {
-        explain(finding, LIKELY, "no-token",
-                "It calls the API without its ServiceAccount's token.");
-        advise(finding,
-               "Send /var/run/secrets/kubernetes.io/serviceaccount/token as a bearer token.");
-        return true;
-    }
-    /* A program that runs well may have tried once whether it has an optional right. */
     cleanup_buf struct buf text = {0};
-    bool runs_well = field_is(finding, "cause", "dependency");
-    if (add_recorded_denials(container->inquiry, container->pod, &text) < 2 && runs_well &&
-        !pattern_occurs(log, "\\b403\\b|forbidden"))
+    int recorded = add_recorded_denials(container->inquiry, container->pod, &text);
+    bool runs_well = field_is(finding, "cause", "dependency"),
+         is_logged = pattern_occurs(log, "\\b403\\b|forbidden");
+    /* A program may have tried whether it has an optional right, and fail for another reason. */
+    if (!is_logged && (*log || (runs_well && (recorded < 2 || container_shows_life(container)))))
         buf_clear(&text);
     cleanup_free char *user = mem_printf("system:serviceaccount:%s:%s",
                                          namespace_of(container->pod), account_of(container->pod));
@@ -150,6 +143,9 @@ bool explain_access(const struct container *container, cJSON *finding, const cha
     cleanup_json cJSON *answer = last ? review(container->inquiry, container->pod, last) : NULL;
     if (!last || json_bool(answer, "status.allowed", false))
         return false;
-    explain_denial(container, finding, last, answer && !runs_well ? VERIFIED : LIKELY);
+    explain_denial(container, finding, last);
+    confirm_observed(finding, "SubjectAccessReview", json_get(answer, "spec"));
+    if (runs_well || !recorded || !is_logged)
+        assume(finding, "right-is-needed");
     return true;
 }

@@ -16,13 +16,13 @@ static bool check_requests_are_set(struct inquiry *inquiry, const cJSON *autosca
                 json_get(spec, "resources") ||
                 json_get(json_path(container, "resources.requests"), resource))
                 continue;
-            advise(
-                report(
-                    inquiry, autoscaler, STUCK, "missing-request", "controller-manager",
-                    "cannot scale: its target is a share of the %s request, and the container %s has none.",
-                    resource, json_str_or(container, "name", "")),
-                "Set resources.requests.%s in every container of %s %s.", resource, kind_of(target),
-                name_of(target));
+            cJSON *finding = report(inquiry, autoscaler, STUCK, "controller-manager",
+                                    SAY("missing-request", ARG(resource, resource),
+                                        ARG(container, json_str_or(container, "name", "")),
+                                        ARG(kind, kind_of(target)), ARG(target, name_of(target))));
+            confirm_part(finding, autoscaler, metric);
+            cite_part(finding, pod, json_get(container, "resources"));
+            fix_template(inquiry, finding, pod, container, "resources.requests", NULL);
             return true;
         }
     return false;
@@ -36,20 +36,19 @@ void examine_autoscaler(struct inquiry *inquiry, const cJSON *autoscaler)
     const cJSON *target = inquiry_get(inquiry, kind, namespace_of(autoscaler), name, &missing);
     const cJSON *active = condition_of(autoscaler, "ScalingActive");
     if (field_is(condition_of(autoscaler, "ScalingLimited"), "reason", "TooManyReplicas"))
-        add_note(inquiry, "The autoscaler %s wants more pods than its maxReplicas.",
-                 name_of(autoscaler));
-    if (missing)
-        advise(report(inquiry, autoscaler, STUCK, "missing-target", "controller-manager",
-                      "cannot scale the %s %s, which does not exist.", kind, name),
-               "Correct spec.scaleTargetRef.");
-    else if (examine(inquiry, target) || check_requests_are_set(inquiry, autoscaler, target) ||
-             field_is(active, "reason", "ScalingDisabled"))
+        add_note(inquiry, SAY("autoscaler/at-maximum", ARG(autoscaler, name_of(autoscaler))));
+    if (missing) {
+        cJSON *finding = report(inquiry, autoscaler, STUCK, "controller-manager",
+                                SAY("missing-target", ARG(kind, kind), ARG(name, name)));
+        confirm_absent(finding, kind, namespace_of(autoscaler), name);
+        fix_name(finding, autoscaler, "spec.scaleTargetRef");
+    } else if (examine(inquiry, target) || check_requests_are_set(inquiry, autoscaler, target) ||
+               field_is(active, "reason", "ScalingDisabled"))
         return;
     else if (field_is(active, "reason", "FailedGetResourceMetric") &&
              inquiry_age(inquiry, active, "lastTransitionTime") < FIRST_METRICS_SECONDS)
-        add_detail(report(inquiry, autoscaler, WORKING, "metrics", "controller-manager",
-                          "waits for its pods' metrics."),
-                   "%s", json_str_or(active, "message", ""));
+        add_detail(report(inquiry, autoscaler, WORKING, "controller-manager", SAY("metrics")),
+                   QUOTE(json_str_or(active, "message", "")));
     else
         check_conditions(inquiry, autoscaler, json_path(autoscaler, "status.conditions"));
 }

@@ -2,7 +2,7 @@
  * Variables and subPath mounts are read once, when the container starts. The time of a change
  * comes from managedFields. The history, if there is one, rules out changes that did not touch
  * the data. */
-#include "flow/diagnosis/container.h"
+#include "flow/diagnosis/leads.h"
 
 enum { CANDIDATES_SHOWN = 3 };
 
@@ -16,11 +16,10 @@ void add_candidates(struct inquiry *inquiry, cJSON *finding, const cJSON *user, 
     int shown = 0;
     cJSON_ArrayForEach (other, near)
         if (names_are_similar(name_of(other), name) && shown++ < CANDIDATES_SHOWN)
-            add_detail(finding, "There is a %s named %s.", kind, name_of(other));
+            add_detail(finding,
+                       SAY("candidate/similar", ARG(kind, kind), ARG(name, name_of(other))));
     if (far && !same_text(namespace_of(far), namespace_of(user)))
-        add_detail(finding,
-                   "The namespace %s has one, but only one in the same namespace can be used.",
-                   namespace_of(far));
+        add_detail(finding, SAY("candidate/elsewhere", ARG(namespace, namespace_of(far))));
 }
 
 /* Returns what stands between the prefix and the end, without case; the caller frees it. */
@@ -31,31 +30,48 @@ static char *between(const char *text, const char *prefix, const char *end)
     return stop ? mem_strndup(start, (size_t)(stop - start)) : NULL;
 }
 
+void report_missing_source(struct inquiry *inquiry, const cJSON *pod, const char *kind,
+                           const char *name)
+{
+    bool missing;
+    if (inquiry_get(inquiry, kind, namespace_of(pod), name, &missing)) {
+        report(inquiry, pod, WORKING, "kubelet",
+               SAY("pending/source", ARG(kind, kind), ARG(name, name)));
+        return;
+    }
+    cJSON *finding = report(
+        inquiry, pod, STUCK, "kubelet",
+        SAY("missing-source", ARG(kind, kind), ARG(name, name), ARG(namespace, namespace_of(pod))));
+    set_cause(finding, same_text(kind, "Secret") ? "missing-secret" : "missing-config-map");
+    set_subject(finding, kind, name);
+    if (missing)
+        confirm_absent(finding, kind, namespace_of(pod), name);
+    add_candidates(inquiry, finding, pod, kind, name);
+    fix_reference(inquiry, finding, pod, name);
+    add_changes(inquiry, finding, &pod, 1);
+}
+
 bool check_missing_reference(struct inquiry *inquiry, const cJSON *pod, const char *message)
 {
-    static const char *const kinds[][3] = {{"configmap \"", "ConfigMap", "missing-config-map"},
-                                           {"configmaps \"", "ConfigMap", "missing-config-map"},
-                                           {"secret \"", "Secret", "missing-secret"},
-                                           {"secrets \"", "Secret", "missing-secret"}};
+    static const char *const kinds[][2] = {{"configmap \"", "ConfigMap"},
+                                           {"configmaps \"", "ConfigMap"},
+                                           {"secret \"", "Secret"},
+                                           {"secrets \"", "Secret"}};
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         cleanup_free char *name = between(message, kinds[i][0], "\" not found");
         if (!name || strchr(name, '"'))
             continue;
-        cJSON *finding = report(inquiry, pod, STUCK, kinds[i][2], "kubelet",
-                                "waits for the %s %s, which does not exist.", kinds[i][1], name);
-        add_candidates(inquiry, finding, pod, kinds[i][1], name);
-        advise(
-            finding,
-            "Create it in the namespace %s, or correct the name in the pod template. The pod then "
-            "starts by itself.",
-            namespace_of(pod));
+        report_missing_source(inquiry, pod, kinds[i][1], name);
         return true;
     }
     if (!strstr(message, "couldn't find key") && !strstr(message, "references non-existent"))
         return false;
-    cJSON *finding = report(inquiry, pod, STUCK, "missing-key", "kubelet",
-                            "needs a key that is missing from a ConfigMap or Secret.");
-    add_detail(finding, "%s", message);
+    cleanup_json cJSON *said = cJSON_CreateString(message);
+    cleanup_free char *key = pattern_find(message, "key:? ([\\w.-]+)");
+    cJSON *finding = report(inquiry, pod, STUCK, "kubelet", SAY("missing-key"));
+    confirm_observed(finding, "kubelet", said);
+    fix_reference(inquiry, finding, pod, key);
+    add_detail(finding, QUOTE(message));
     cleanup_free char *map = pattern_find(message, "in (?:ConfigMap|Secret) [\\w-]+/([\\w.-]+)");
     cleanup_buf struct buf keys = {0};
     cleanup_json cJSON *present =
@@ -63,14 +79,15 @@ bool check_missing_reference(struct inquiry *inquiry, const cJSON *pod, const ch
                               strstr(message, "in Secret") ? "secrets" : "configmaps", map);
     add_keys(&keys, present);
     if (keys.len)
-        add_detail(finding, "Its keys are: %s.", keys.data);
-    advise(finding, "Add the key, or correct its name in the pod template.");
+        add_detail(finding, SAY("missing-key/keys", ARG(keys, keys.data)));
+    add_changes(inquiry, finding, &pod, 1);
     return true;
 }
 
-/* When the history last saw the data change: 0 for never, and -1 if it does not know. */
+/* When the history last saw the data change: 0 for never, and -1 if it does not know. A key that
+ * was added does not count, because it may be for another reader. */
 static int64_t recorded_change(struct inquiry *inquiry, const cJSON *source, const char *kind,
-                               const char *key)
+                               const char *key, int64_t started)
 {
     const cJSON *step, *change,
         *steps = inquiry_steps(inquiry, kinds_find(inquiry->kinds, "v1", kind),
@@ -83,8 +100,11 @@ static int64_t recorded_change(struct inquiry *inquiry, const cJSON *source, con
         bool counts = !json_get(step, "changes") || field_is(step, "verb", "create");
         cJSON_ArrayForEach (change, json_get(step, "changes")) {
             const char *rest = text_after(json_str_or(change, "path", ""), "data");
-            counts |= rest && (!*rest || !key || strstr(rest, key));
+            counts |= json_get(change, "old") && rest && (!*rest || !key || strstr(rest, key));
         }
+        /* The object may have been created in the second in which the container started. */
+        counts &= !field_is(step, "verb", "create") ||
+                  seconds_at(source, "metadata.creationTimestamp") > started;
         int64_t at = counts ? json_int(step, "time", 0) / 1000000 : 0;
         latest = at > latest ? at : latest;
     }
@@ -112,9 +132,11 @@ static long long revision_of(const cJSON *object)
     return strtoll(json_str_or(object, "metadata.resourceVersion", "0"), NULL, 10);
 }
 
-/* how: NULL for files that the kubelet keeps up to date. */
+/* The kubelet keeps only the files of a whole volume up to date. */
+enum use { VARIABLES, SUB_PATH, VOLUME };
+
 static bool check_source(const struct container *container, const char *kind, const char *name,
-                         const char *key, const char *how)
+                         const char *key, enum use how)
 {
     struct inquiry *inquiry = container->inquiry;
     const cJSON *pod = container->pod,
@@ -124,28 +146,32 @@ static bool check_source(const struct container *container, const char *kind, co
                     (revision_of(source) < revision_of(pod));
     if (!source || managed_change(source, key) < later)
         return false;
-    int64_t recorded = recorded_change(inquiry, source, kind, key);
+    int64_t recorded = recorded_change(inquiry, source, kind, key,
+                                       seconds_at(container->status, "state.running.startedAt"));
     if (recorded >= 0 && recorded < later)
         return false;
-    if (!how) {
-        add_doubt(
-            inquiry,
-            "The %s %s was changed after pods had started. Its files are updated, but a program that reads them only once needs a restart.",
-            kind, name);
+    if (how == VOLUME) {
+        add_doubt(inquiry, SAY("stale-config/files", ARG(kind, kind), ARG(name, name)));
         return false;
     }
-    cJSON *finding = report(
-        inquiry, pod, STUCK, "stale-config", NULL,
-        "runs with old settings: the %s %s was changed after its container %s had read it %s.",
-        kind, name, container->name, how);
-    if (recorded < 0 || same_text(kind, "Secret"))
-        mark_likely(finding);
+    cJSON *finding = report(inquiry, pod, STUCK, NULL,
+                            SAY("stale-config", ARG(kind, kind), ARG(name, name),
+                                ARG(container, container->name), ARG(isFile, how == SUB_PATH)));
+    confirm_part(finding, pod, json_path(container->status, "state.running.startedAt"));
+    struct logged_error error = container_error(container);
+    if (error.count > 1 && error.is_ongoing) {
+        cleanup_json cJSON *quoted = quote_error(&error);
+        add_detail(finding,
+                   SAY("lead/error", ARG(isError, true), ARG(repeats, true), ARG(error, quoted)));
+    }
+    add_changes(inquiry, finding, &pod, 1);
+    assume(finding, "program-uses-the-change");
     const cJSON *workload = top_owner(inquiry, pod);
     if (field_is(workload, "kind", "Deployment,StatefulSet,DaemonSet"))
-        advise(finding, "kubectl -n %s rollout restart %s/%s", namespace_of(pod), kind_of(workload),
-               name_of(workload));
+        advise(finding, SAY("stale-config/restart", ARG(namespace, namespace_of(pod)),
+                            ARG(kind, kind_of(workload)), ARG(workload, name_of(workload))));
     else
-        advise(finding, "Delete the pod and create it again.");
+        advise(finding, SAY("stale-config/recreate"));
     return true;
 }
 
@@ -156,27 +182,25 @@ bool check_stale_configuration(const struct container *container)
     } sources[] = {
         {"ConfigMap", "configMapRef.name", "valueFrom.configMapKeyRef", "configMap.name"},
         {"Secret", "secretRef.name", "valueFrom.secretKeyRef", "secret.secretName"}};
-    static const char environment[] = "into its environment";
+
     const cJSON *item;
     for (size_t i = 0;
          i < ARRAY_LEN(sources) && field_is(container->pod, "spec.restartPolicy", "Always"); i++) {
         cJSON_ArrayForEach (item, json_get(container->spec, "envFrom"))
             if (check_source(container, sources[i].kind, json_str(item, sources[i].all), NULL,
-                             environment))
+                             VARIABLES))
                 return true;
         cJSON_ArrayForEach (item, json_get(container->spec, "env")) {
             const cJSON *reference = json_path(item, sources[i].one);
             if (check_source(container, sources[i].kind, json_str(reference, "name"),
-                             json_str(reference, "key"), environment))
+                             json_str(reference, "key"), VARIABLES))
                 return true;
         }
         cJSON_ArrayForEach (item, json_get(container->spec, "volumeMounts"))
             if (check_source(container, sources[i].kind,
                              json_str(container_volume(container, item), sources[i].volume),
                              json_str(item, "subPath"),
-                             json_str(item, "subPath")
-                                 ? "through a subPath mount, which is never updated"
-                                 : NULL))
+                             json_str(item, "subPath") ? SUB_PATH : VOLUME))
                 return true;
     }
     return false;

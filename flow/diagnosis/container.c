@@ -2,17 +2,27 @@
  * use the user's rights, so each answer may be empty. Of a Secret only the names of the keys are
  * known, never the values. */
 #include "flow/diagnosis/container.h"
-#include "flow/client/printable.h"
+#include "common/pod/containers.h"
+#include "flow/path/sockets.h"
 #include "flow/path/trace.h"
 
-enum {
-    LINES_READ = 60,
-    LINES_SHOWN = 8,
-    LINE_READ = 1000,
-    LINE_SHOWN = 300,
-    LOG_BYTES = 262144,
-    LOG_TIMEOUT_MS = 4000
-};
+enum { LOG_BYTES = 1 << 20, LOG_TIMEOUT_MS = 4000 };
+
+struct container container_in(struct inquiry *inquiry, const cJSON *pod, const cJSON *spec)
+{
+    const char *name = json_str_or(spec, "name", "");
+    enum container_kind kind = CONTAINER_MAIN;
+    pod_find_container(pod, name, &kind);
+    return (struct container){
+        .inquiry = inquiry,
+        .pod = pod,
+        .spec = spec,
+        .status = find_named(json_get(json_get(pod, "status"), container_kind_status(kind)), name),
+        .name = name,
+        .title = kind == CONTAINER_MAIN ? "container" : "init container",
+        .runs_to_completion = kind == CONTAINER_INIT,
+        .is_sidecar = kind == CONTAINER_SIDECAR};
+}
 
 const cJSON *event_of(const struct container *container, const char *reasons,
                       const char *containing)
@@ -21,54 +31,65 @@ const cJSON *event_of(const struct container *container, const char *reasons,
                          (struct event_filter){reasons, container->name, containing, false});
 }
 
-char *container_log(const struct container *container, const char *options)
+const struct log *container_log(const struct container *container, bool previous)
 {
     struct inquiry *inquiry = container->inquiry;
     const char *node = json_str_or(container->pod, "spec.nodeName", "");
     cleanup_free char *silence = mem_printf("no logs from %s", node);
     if (inquiry->api_is_failing || strmap_has(&inquiry->done, silence))
         return NULL;
-    cleanup_buf struct buf path = {0}, text = {0}, log = {0};
-    buf_printf(&path, "/api/v1/namespaces/%s/pods/%s/log?container=%s&tailLines=%d&limitBytes=%d%s",
-               namespace_of(container->pod), name_of(container->pod), container->name, LINES_READ,
-               LOG_BYTES, options);
+    cleanup_buf struct buf path = {0}, text = {0};
+    buf_printf(
+        &path,
+        "/api/v1/namespaces/%s/pods/%s/log?container=%s&tailLines=%d&limitBytes=%d&timestamps=true%s",
+        namespace_of(container->pod), name_of(container->pod), container->name, LOG_LINES,
+        LOG_BYTES, previous ? "&previous=true" : "");
+    if (!strmap_add(&inquiry->logs, path.data))
+        return strmap_get(&inquiry->logs, path.data);
     cleanup_error struct error *err = NULL;
     struct api_call call = {.path = path.data, .timeout_ms = LOG_TIMEOUT_MS};
     if (!api_read(inquiry->api, &call, &text, &err)) {
         if (err->code == 403)
             strmap_add(&inquiry->unreadable, "logs");
         if (path_is_unanswered(err) && strmap_add(&inquiry->done, silence))
-            add_doubt(inquiry, "The logs on the node %s cannot be read.", node);
+            add_doubt(inquiry, SAY("node/no-logs", ARG(node, node)));
         return NULL;
     }
     cleanup_free char *lines = json_text_of_bytes(buf_str(&text), text.len);
-    char *rest = NULL;
-    for (char *line = strtok_r(lines, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
-        size_t length = strnlen(line, LINE_READ);
-        line[length - (line[length - 1] == '\r')] = '\0';
-        printable_add(&log, line);
-        buf_addc(&log, '\n');
-    }
-    return buf_take(&log);
+    struct log *log = log_parse(lines);
+    strmap_put(&inquiry->logs, path.data, log);
+    phrase_append(inquiry->checked, SAY("checked/logs"));
+    return log;
 }
 
-/* A stack trace or a repeated line would push out the error above it. */
-void add_log_lines(cJSON *finding, const char *log)
+struct logged_error container_error(const struct container *container)
 {
-    cleanup_json cJSON *lines = pattern_matches(log, "^(?! +at )(.+)$(?!\\n\\1$)");
-    int count = cJSON_GetArraySize(lines);
-    for (int i = count > LINES_SHOWN ? count - LINES_SHOWN : 0; finding && i < count; i++) {
-        const char *line = match_group(cJSON_GetArrayItem(lines, i), 0);
-        cleanup_free char *shown =
-            mem_printf("%.*s%s", LINE_SHOWN, line, strlen(line) > LINE_SHOWN ? "..." : "");
-        json_append_str(json_ensure_array(finding, "logs"), shown);
-    }
+    const struct log *log = container_log(container, false);
+    return json_path(container->status, "state.running")
+               ? recurring_error(log, container->inquiry->now, 0)
+               : last_error(log);
+}
+
+bool container_shows_life(const struct container *container)
+{
+    if (!json_bool(container->status, "ready", false))
+        return false;
+    if (json_get(container->spec, "readinessProbe") || json_get(container->spec, "ports"))
+        return true;
+    cleanup_json cJSON *sockets = sockets_read(&container->inquiry->reader, container->pod);
+    return sockets_first_port(sockets) != 0;
 }
 
 const cJSON *container_config_map(const struct container *container, const char *name)
 {
     return inquiry_get(container->inquiry, "configmaps", namespace_of(container->pod),
                        name ? name : "", NULL);
+}
+
+const cJSON *container_mounted_map(const struct container *container, const cJSON *mount)
+{
+    return container_config_map(container,
+                                json_str(container_volume(container, mount), "configMap.name"));
 }
 
 cJSON *container_environment(const struct container *container)
@@ -97,6 +118,32 @@ cJSON *container_environment(const struct container *container)
                      value ? cJSON_CreateString(value) : cJSON_CreateNull());
     }
     return variables;
+}
+
+struct origin variable_origin(const struct container *container, const char *variable)
+{
+    struct origin origin = {0};
+    const cJSON *entry;
+    cJSON_ArrayForEach (entry, json_get(container->spec, "envFrom")) {
+        const char *secret = json_str(entry, "secretRef.name");
+        struct origin from = {entry, secret ? "Secret" : "ConfigMap",
+                              json_str_or(entry, "configMapRef.name", secret),
+                              text_after(variable, json_str_or(entry, "prefix", ""))};
+        cleanup_json cJSON *keys = container_source_keys(container, from.kind, from.name);
+        if (from.key && json_get(keys, from.key))
+            origin = from;
+    }
+    cJSON_ArrayForEach (entry, json_get(container->spec, "env")) {
+        const cJSON *secret = json_path(entry, "valueFrom.secretKeyRef"),
+                    *reference = secret ? secret : json_path(entry, "valueFrom.configMapKeyRef");
+        if (same_text(json_str_or(entry, "name", ""), variable))
+            origin = (struct origin){entry,
+                                     secret      ? "Secret"
+                                     : reference ? "ConfigMap"
+                                                 : NULL,
+                                     json_str(reference, "name"), json_str(reference, "key")};
+    }
+    return origin;
 }
 
 char *container_command(const struct container *container)
@@ -154,7 +201,7 @@ cJSON *container_source_keys(const struct container *container, const char *kind
     const cJSON *source = inquiry_get(container->inquiry, kind, namespace_of(container->pod),
                                       name ? name : "", NULL),
                 *entry, *field;
-    if (json_get(source, "data") && !json_get(source, "binaryData"))
+    if (cJSON_IsObject(json_get(source, "data")) && !json_get(source, "binaryData"))
         return json_dup(json_get(source, "data"));
     cJSON *keys = cJSON_CreateObject();
     int count = 0;

@@ -3,49 +3,75 @@
  * between its deaths, so its last termination is looked at in every state. */
 #include <signal.h>
 #include "common/base/timefmt.h"
-#include "flow/diagnosis/container.h"
+#include "flow/diagnosis/leads.h"
+#include "flow/diagnosis/targets.h"
 
 enum {
     SIGNALLED = 128,
     WARM_UP_SECONDS = 20,
+    BUSY_SECONDS = 30,
     OPENING_SECONDS = 120,
     SLOW_INIT_SECONDS = 600,
     STABLE_SECONDS = 600
 };
 
-/* Adds the log, and the cause that it or the container's probe shows. probe: its kind, or NULL. */
+/* kind: "readiness", "liveness" or "startup". */
+static const cJSON *probe_of(const struct container *container, const char *kind)
+{
+    cleanup_free char *field = mem_printf("%sProbe", kind);
+    return json_get(container->spec, field);
+}
+
+/* What would be worth waiting for is stuck if the cluster confirms its cause, or if waiting cannot
+ * fix that. The same goes for an error that keeps coming and is not about reaching something. */
+static void promote_if_explained(const struct container *container, cJSON *finding,
+                                 const struct logged_error *error, const char *probe)
+{
+    int64_t uptime = inquiry_age(container->inquiry, container->status, "state.running.startedAt") -
+                     (probe ? json_int(probe_of(container, probe), "initialDelaySeconds", 0) : 0);
+    bool persists = uptime > WARM_UP_SECONDS && error->is_constant && error->is_ongoing &&
+                    error->kind == LINE_ERROR && !error->is_tolerated &&
+                    !is_network_error(error->passage) &&
+                    !pattern_occurs(error->passage,
+                                    "starting up|loading|no such file|not exist|\\b(404|503)\\b");
+    if (uptime <= PATIENCE_SECONDS || field_is(finding, "reason", "dependency-starting") ||
+        !(persists || evidence_confirms(finding) ||
+          field_is(
+              finding, "reason",
+              "host-name,external-name,missing-program,unexpanded-variable,probe-command,probe-host,volume-locked,credentials,tls")))
+        return;
+    json_set_str(finding, "state", "stuck");
+    if (!json_get(finding, "followsFrom"))
+        container->inquiry->last_stuck = finding;
+}
+
+/* Adds the log, and the cause that it or the container's probe shows. probe: its kind, or NULL.
+ * has_exited: the finding is about the run that has ended. */
 static void look_into(const struct container *container, cJSON *finding, const char *probe,
-                      bool previous)
+                      bool has_exited)
 {
     if (!finding)
         return;
-    cleanup_free char *log = container_log(container, previous ? "&previous=true" : "");
+    /* While it waits for its restart, the current log is that of the last run. */
+    bool previous = has_exited && json_path(container->status, "state.running");
+    const struct log *log = container_log(container, previous);
     if (!log)
-        log = container_log(container, previous ? "" : "&previous=true");
-    add_log_lines(finding, log ? log : "");
+        log = container_log(container, !previous);
+    add_log_lines(finding, log);
+    struct logged_error error =
+        recurring_error(has_exited && !probe ? NULL : log, container->inquiry->now, 0);
+    if (!error.is_last && (error.count < 2 || !(error.is_ongoing || has_exited)))
+        error = last_error(log);
     cleanup_free char *words = mem_printf("%s probe ", probe ? probe : "");
-    if (json_get(finding, "reason") || field_is(finding, "cause", "out-of-memory,hook") ||
-        (probe &&
-         explain_probe(container, finding, probe,
-                       json_str_or(event_of(container, "Unhealthy", words), "message", ""))))
-        return;
-    explain_by_log(container, finding, log ? log : "");
-}
-
-/* What would be worth waiting for is stuck if its cause is verified, or is one that waiting cannot
- * fix. */
-static void promote_if_explained(const struct container *container, cJSON *finding, int64_t uptime)
-{
-    if (json_get(finding, "reason") && !field_is(finding, "reason", "dependency-starting") &&
-        (field_is(finding, "certainty", "verified") ||
-         field_is(
-             finding, "reason",
-             "host-name,external-name,missing-program,unexpanded-variable,probe-command,probe-host,volume-locked,credentials,tls")) &&
-        uptime > PATIENCE_SECONDS) {
-        json_set_str(finding, "state", "stuck");
-        if (!json_get(finding, "followsFrom"))
-            container->inquiry->last_stuck = finding;
-    }
+    const cJSON *failure = probe ? event_of(container, "Unhealthy", words) : NULL;
+    cite_event(finding, failure);
+    if (!json_get(finding, "reason") && !field_is(finding, "cause", "out-of-memory,hook") &&
+        !(probe &&
+          explain_probe(container, finding, probe, json_str_or(failure, "message", ""), &error)))
+        explain_by_log(container, finding, &error);
+    if (!has_exited)
+        promote_if_explained(container, finding, &error, probe);
+    add_leads(container, finding, &error);
 }
 
 /* --- probes --- */
@@ -59,19 +85,12 @@ static void add_probe(cJSON *finding, const cJSON *probe)
     cJSON_ArrayForEach (word, json_path(probe, "exec.command"))
         buf_printf(&command, " %s", cJSON_IsString(word) ? word->valuestring : "");
     if (http)
-        add_detail(finding, "The probe gets %s on port %s.", json_str_or(http, "path", "/"),
-                   number);
+        add_detail(finding,
+                   SAY("probe/http", ARG(path, json_str_or(http, "path", "/")), ARG(port, number)));
     else if (port)
-        add_detail(finding, "The probe connects to port %s.", number);
+        add_detail(finding, SAY("probe/tcp", ARG(port, number)));
     else if (command.len)
-        add_detail(finding, "The probe runs:%s", command.data);
-}
-
-/* kind: "readiness", "liveness" or "startup". */
-static const cJSON *probe_of(const struct container *container, const char *kind)
-{
-    cleanup_free char *field = mem_printf("%sProbe", kind);
-    return json_get(container->spec, field);
+        add_detail(finding, SAY("probe/exec", ARG(command, command.data)));
 }
 
 static const cJSON *probe_failure(const struct container *container, const char *kind)
@@ -84,24 +103,17 @@ static cJSON *report_probe(const struct container *container, enum urgency urgen
                            const char *kind)
 {
     cleanup_free char *cause = mem_printf("%s-probe", kind);
-    bool is_readiness = same_text(kind, "readiness");
-    cJSON *finding = report(container->inquiry, container->pod, urgency, cause, "kubelet",
-                            "%s: its %s %s fails its %s probe.",
-                            is_readiness ? "is not ready and gets no traffic"
-                            : json_int(container->status, "restartCount", 0) ||
-                                    !json_path(container->status, "state.running")
-                                ? "is restarted by the kubelet"
-                                : "is about to be restarted",
-                            container->title, container->name, kind);
+
+    cJSON *finding = report(container->inquiry, container->pod, urgency, "kubelet",
+                            SAY("probe", ARG(probe, kind),
+                                ARG(wasKilled, json_int(container->status, "restartCount", 0) ||
+                                                   !json_path(container->status, "state.running")),
+                                ARG(role, container->title), ARG(container, container->name)));
+    set_cause(finding, cause);
     cleanup_free char *failure =
         plain_error(json_str_or(probe_failure(container, kind), "message", ""));
-    add_detail(finding, "%s", failure);
+    add_detail(finding, QUOTE(failure));
     add_probe(finding, probe_of(container, kind));
-    advise(
-        finding, "Check that the probe's port, path or command is what the program serves.%s",
-        is_readiness
-            ? " If it is, the program's log may say why it fails."
-            : " If the program only starts slowly, give it more time with a startupProbe's failureThreshold.");
     return finding;
 }
 
@@ -155,9 +167,14 @@ static bool is_warming_up(const struct container *container, int64_t seconds)
         (!pattern_occurs(failure, "refused|statuscode: 503") &&
          !probe_awaits_command(container, probe_of(container, "readiness"))))
         return false;
-    cleanup_free char *log = container_log(container, "&sinceSeconds=30");
-    return !(log && pattern_occurs(log, "error|fail|refused|denied|can.?t|cannot")) &&
-           (seconds <= OPENING_SECONDS || (log && *log));
+    const struct log *log = container_log(container, false);
+    struct logged_error error = container_error(container);
+    bool is_busy =
+        log && log->count &&
+        log->lines[log->count - 1].time_ms / 1000 > container->inquiry->now - BUSY_SECONDS;
+    return !(error.kind == LINE_ERROR && !error.is_tolerated &&
+             (error.is_ongoing || (error.is_last && !is_busy))) &&
+           (seconds <= OPENING_SECONDS || is_busy);
 }
 
 /* Some programs keep all replicas but the leader out of their Service by failing the probe. */
@@ -169,13 +186,12 @@ static bool check_standby(const struct container *container)
         if (json_equal_at(pod, container->pod, "metadata.ownerReferences") &&
             condition_is(pod, "Ready", "True"))
             break;
-    cleanup_free char *log = pod ? container_log(container, "") : NULL;
-    if (!log ||
-        !pattern_occurs(
-            log, "^(?!.*(error|fail|fatal)).*(stand(ing )?by|passive|not the leader).*\\n\\z"))
+    struct logged_error last = last_error(pod ? container_log(container, false) : NULL);
+    if (last.kind == LINE_ERROR ||
+        !pattern_occurs(last.passage, "stand(ing )?by|passive|not the leader"))
         return false;
-    mark_likely(report(container->inquiry, container->pod, AS_CONFIGURED, "standby", NULL,
-                       "is not ready, because it is a standby for %s.", name_of(pod)));
+    report(container->inquiry, container->pod, AS_CONFIGURED, NULL,
+           SAY("standby", ARG(pod, name_of(pod))));
     return true;
 }
 
@@ -204,36 +220,34 @@ static bool check_probes(const struct container *container, int64_t uptime)
          json_int(probe_failure(container, kind), "count", 0) < 2))
         return false;
     if (since_failure > uptime + 1 && !is_overdue) {
-        cJSON *finding =
-            report(container->inquiry, container->pod, WORKING, delay ? "probe-delay" : "pending",
-                   "kubelet", "waits for the first %s probe of its %s %s.", kind, container->title,
-                   container->name);
+        cJSON *finding = report(container->inquiry, container->pod, WORKING, "kubelet",
+                                SAY("pending/probe", ARG(probe, kind), ARG(role, container->title),
+                                    ARG(container, container->name)));
+        set_cause(finding, delay ? "probe-delay" : "pending");
         if (delay)
-            add_detail(finding, "initialDelaySeconds is %lld.", (long long)delay);
+            add_detail(finding, SAY("probe/delay", ARG(delay, delay)));
         return true;
     }
     if (same_text(kind, "startup")) {
-        cJSON *finding = report(container->inquiry, container->pod, is_overdue ? STUCK : WORKING,
-                                "startup-probe", "kubelet",
-                                "is starting: its %s %s %s its startup probe, which allows %lld s.",
-                                container->title, container->name,
-                                is_overdue ? "fails" : "has not yet passed", (long long)allowed);
-        add_detail(finding, "%s", json_str_or(probe_failure(container, kind), "message", ""));
+        cJSON *finding = report(
+            container->inquiry, container->pod, is_overdue ? STUCK : WORKING, "kubelet",
+            SAY("startup-probe", ARG(role, container->title), ARG(container, container->name),
+                ARG(isOverdue, is_overdue), ARG(seconds, allowed)));
+        add_detail(finding, QUOTE(json_str_or(probe_failure(container, kind), "message", "")));
         add_probe(finding, probe);
-        advise(
-            finding,
-            "If the program is not just starting slowly, check the probe's port, path or command.");
         look_into(container, finding, kind, false);
-        promote_if_explained(container, finding, uptime - delay);
         return true;
     }
     if (same_text(kind, "readiness") && check_standby(container))
         return true;
     cJSON *finding = report_probe(
         container, is_overdue && !is_warming_up(container, uptime - delay) ? STUCK : WORKING, kind);
-    mark_likely(finding);
     look_into(container, finding, kind, false);
-    promote_if_explained(container, finding, uptime - delay);
+    if (is_overdue && field_is(finding, "state", "working") && uptime - delay > WARM_UP_SECONDS) {
+        add_detail(finding, SAY("probe/patience", ARG(uptime, uptime),
+                                ARG(allowed, delay + OPENING_SECONDS)));
+        add_suppliers(container, finding, "", false);
+    }
     return true;
 }
 
@@ -242,15 +256,11 @@ static bool check_probes(const struct container *container, int64_t uptime)
 static cJSON *report_out_of_memory(const struct container *container, enum urgency urgency)
 {
     const char *limit = json_str(container->spec, "resources.limits.memory");
-    cJSON *finding =
-        report(container->inquiry, container->pod, urgency, "out-of-memory", "kubelet",
-               "runs out of memory: its %s %s was killed (OOMKilled)%s%s.", container->title,
-               container->name, limit ? " at its limit of " : "", limit ? limit : "");
-    advise(
-        finding,
-        limit
-            ? "Raise resources.limits.memory, or make the program use less."
-            : "The node has too little memory. Set resources.requests.memory to what the program needs.");
+    cJSON *finding = report(container->inquiry, container->pod, urgency, "kubelet",
+                            SAY("out-of-memory", ARG(role, container->title),
+                                ARG(container, container->name), ARG(limit, limit)));
+    fix_container(container, finding,
+                  limit ? "resources.limits.memory" : "resources.requests.memory", NULL);
     explain_memory_use(container, finding);
     return finding;
 }
@@ -260,32 +270,24 @@ static cJSON *report_exit(const struct container *container, enum urgency urgenc
     struct inquiry *inquiry = container->inquiry;
     bool is_command = code == 126 || code == 127;
     if (code == 0) {
-        cJSON *finding = report(
-            inquiry, container->pod, urgency, "exits", "kubelet",
-            "keeps restarting: the program in its %s %s exits with code 0 instead of running on.",
-            container->title, container->name);
-        advise(finding, "Run the server in the foreground. For a task that ends, use a Job.");
+        cJSON *finding =
+            report(inquiry, container->pod, urgency, "kubelet",
+                   SAY("exits", ARG(role, container->title), ARG(container, container->name)));
         return finding;
     }
-    cJSON *finding = report(inquiry, container->pod, urgency,
-                            is_command                      ? "bad-command"
-                            : container->runs_to_completion ? "init-container"
-                                                            : "crash",
-                            "kubelet", "%s: its %s %s exits with code %lld%s.",
-                            container->runs_to_completion   ? "cannot start"
-                            : pod_has_ended(container->pod) ? "has failed"
-                                                            : "crashes",
-                            container->title, container->name, (long long)code,
-                            code == 127   ? " (command not found)"
-                            : code == 126 ? " (command not executable)"
-                                          : "");
-    mark_likely(finding); /* an exit code is only a symptom */
+    cJSON *finding =
+        report(inquiry, container->pod, urgency, "kubelet",
+               SAY("crash", ARG(isInit, container->runs_to_completion),
+                   ARG(hasEnded, pod_has_ended(container->pod)), ARG(role, container->title),
+                   ARG(container, container->name), ARG(code, code)));
+    set_cause(finding, is_command                      ? "bad-command"
+                       : container->runs_to_completion ? "init-container"
+                                                       : "crash");
     if (code > SIGNALLED && code < SIGNALLED + 32)
-        add_detail(finding, "That code means the signal \"%s\".",
-                   strsignal((int)(code - SIGNALLED)));
-    advise(finding, "%s For the whole log: kubectl -n %s logs %s -c %s",
-           is_command ? "Correct `command` and `args`." : "Fix the error that the program reports.",
-           namespace_of(container->pod), name_of(container->pod), container->name);
+        add_detail(finding, SAY("crash/signal", ARG(signal, strsignal((int)(code - SIGNALLED)))));
+    advise(finding, SAY("crash/read-log", ARG(isCommand, is_command),
+                        ARG(namespace, namespace_of(container->pod)),
+                        ARG(pod, name_of(container->pod)), ARG(container, container->name)));
     return finding;
 }
 
@@ -300,28 +302,29 @@ static void report_termination(const struct container *container, const cJSON *t
         return;
     if (field_is(terminated, "reason", "OOMKilled") || strstr(message, "OOM-killed")) {
         finding = report_out_of_memory(container, urgency);
+        confirm_part(finding, container->pod, terminated);
     } else if (field_is(terminated, "reason", "StartError,ContainerCannotRun")) {
         report_start_error(container, message);
         return;
     } else if (probe) {
         finding = report_probe(container, STUCK, probe);
     } else if (hook && event_time(hook) >= seconds_at(terminated, "startedAt")) {
-        finding = report(container->inquiry, container->pod, STUCK, "hook", "kubelet",
-                         "is restarted by the kubelet: the postStart hook of its %s %s fails.",
-                         container->title, container->name);
-        add_detail(finding, "%s", json_str_or(hook, "message", ""));
-        advise(finding, "Correct lifecycle.postStart.");
+        finding =
+            report(container->inquiry, container->pod, STUCK, "kubelet",
+                   SAY("hook/fails", ARG(role, container->title), ARG(container, container->name)));
+        confirm_event(finding, hook);
+        fix_container(container, finding, "lifecycle.postStart", NULL);
+        add_detail(finding, QUOTE(json_str_or(hook, "message", "")));
     } else {
         finding = report_exit(container, urgency, json_int(terminated, "exitCode", 0));
-        add_detail(finding, "%s", message);
+        add_detail(finding, QUOTE(message));
     }
     int64_t restarts = json_int(container->status, "restartCount", 0);
     if (restarts)
-        add_detail(finding, "It has been restarted %lld time%s.", (long long)restarts,
-                   restarts == 1 ? "" : "s");
-    /* While it waits for its restart, the log without `previous` is that of the last run. */
-    bool is_running = json_path(container->status, "state.running") != NULL;
-    look_into(container, finding, probe, is_running);
+        add_detail(finding, SAY("crash/restarts", ARG(restarts, restarts)));
+    if (!evidence_confirms(finding))
+        cite_part(finding, container->pod, terminated);
+    look_into(container, finding, probe, true);
     if (field_is(finding, "reason", "dependency-starting") && !pod_has_ended(container->pod))
         json_set_str(finding, "state", "working");
 }
@@ -336,9 +339,10 @@ static bool check_restarts(const struct container *container, int64_t uptime)
     bool recovered = uptime > 2 * lived + 10 || uptime > STABLE_SECONDS;
     if (recovered || (lived > STABLE_SECONDS && json_bool(container->status, "ready", false))) {
         add_note(container->inquiry,
-                 "The %s %s of Pod %s was restarted; it last ended with code %lld (%s).",
-                 container->title, container->name, name_of(container->pod),
-                 (long long)json_int(last, "exitCode", 0), json_str_or(last, "reason", "Error"));
+                 SAY("crash/recovered", ARG(role, container->title),
+                     ARG(container, container->name), ARG(pod, name_of(container->pod)),
+                     ARG(exitCode, json_int(last, "exitCode", 0)),
+                     ARG(reason, json_str_or(last, "reason", "Error"))));
         return false;
     }
     report_termination(container, last,
@@ -356,17 +360,13 @@ static bool check_running(const struct container *container)
                check_needs(container);
     bool is_endless = uptime > WARM_UP_SECONDS && explain_endless_init(container, NULL);
     char running[TIME_TEXT_MAX];
-    cJSON *finding =
-        report(container->inquiry, container->pod,
-               is_endless || uptime > SLOW_INIT_SECONDS ? STUCK : WORKING, "init-container",
-               "kubelet", "waits for its init container %s to finish.", container->name);
-    add_detail(finding, "It has been running for %s.", time_human_duration(uptime, running));
-    advise(finding, "Its command and log show what it is doing or waiting for.");
-    mark_likely(finding);
+    cJSON *finding = report(container->inquiry, container->pod,
+                            is_endless || uptime > SLOW_INIT_SECONDS ? STUCK : WORKING, "kubelet",
+                            SAY("init-container", ARG(container, container->name)));
+    add_detail(finding, SAY("init-container/age", ARG(age, time_human_duration(uptime, running))));
     if (is_endless)
         explain_endless_init(container, finding);
     look_into(container, finding, NULL, false);
-    promote_if_explained(container, finding, uptime);
     return true;
 }
 
@@ -376,12 +376,12 @@ static bool check_container(const struct container *container)
     const cJSON *terminated = json_path(container->status, "state.terminated");
     const cJSON *last = json_path(container->status, "lastState.terminated");
     const char *message = json_str_or(waiting, "message", "");
-    bool is_sidecar = !same_text(container->title, "container") && !container->runs_to_completion;
+
     bool may_end =
         container->runs_to_completion || !field_is(container->pod, "spec.restartPolicy", "Always");
     if (json_path(container->status, "state.running"))
         return check_running(container);
-    if (is_sidecar && pod_has_ended(container->pod))
+    if (container->is_sidecar && pod_has_ended(container->pod))
         return false;
     if (terminated && may_end && json_int(terminated, "exitCode", 0) == 0 &&
         !field_is(terminated, "reason", "OOMKilled"))
@@ -404,23 +404,13 @@ static bool check_container(const struct container *container)
 
 bool examine_containers(struct inquiry *inquiry, const cJSON *pod)
 {
-    static const char *const lists[][3] = {
-        {"spec.initContainers", "status.initContainerStatuses", "init container"},
-        {"spec.containers", "status.containerStatuses", "container"}};
+    static const char *const lists[] = {"spec.initContainers", "spec.containers"};
     bool found = false;
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        const cJSON *spec;
-        cJSON_ArrayForEach (spec, json_path(pod, lists[i][0])) {
-            const char *name = json_str_or(spec, "name", "");
-            struct container container = {inquiry,
-                                          pod,
-                                          spec,
-                                          find_named(json_path(pod, lists[i][1]), name),
-                                          name,
-                                          lists[i][2],
-                                          i == 0 && !field_is(spec, "restartPolicy", "Always")};
+    const cJSON *spec;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        cJSON_ArrayForEach (spec, json_path(pod, lists[i])) {
+            struct container container = container_in(inquiry, pod, spec);
             found |= check_container(&container);
         }
-    }
     return found;
 }

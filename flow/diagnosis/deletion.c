@@ -22,25 +22,27 @@ static int64_t seconds_overdue(struct inquiry *inquiry, const cJSON *object)
     return inquiry_age(inquiry, object, "metadata.deletionTimestamp");
 }
 
+static void fix_finalizer(cJSON *finding, const cJSON *object, const char *finalizer)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach (item, json_path(object, "metadata.finalizers"))
+        if (item->valuestring == finalizer)
+            fix_set(finding, object, item, "", cJSON_CreateNull());
+}
+
 static void report_foreign_finalizer(struct inquiry *inquiry, const cJSON *object,
                                      const char *finalizer)
 {
     bool is_late = seconds_overdue(inquiry, object) >= PATIENCE_SECONDS;
-    cJSON *finding = report(
-        inquiry, object, is_late ? STUCK : WORKING, "finalizer", NULL,
-        "is being deleted, and waits for a controller to remove its finalizer %s.", finalizer);
+    cJSON *finding = report(inquiry, object, is_late ? STUCK : WORKING, NULL,
+                            SAY("finalizer", ARG(finalizer, finalizer)));
+    confirm_field(finding, object, "metadata.finalizers");
     const char *manager = manager_of_finalizer(object, finalizer);
-    const struct kind *kind =
-        kinds_find(inquiry->kinds, json_str_or(object, "apiVersion", ""), kind_of(object));
+
     if (manager)
-        add_detail(finding, "The finalizer was added by %s.", manager);
-    advise(
-        finding,
-        "Check that this controller is running. If it is gone for good, skip its cleanup: kubectl%s%s patch "
-        "%s%s%s/%s --type=merge -p '{\"metadata\":{\"finalizers\":null}}'",
-        *namespace_of(object) ? " -n " : "", namespace_of(object),
-        kind ? kind->resource : kind_of(object), kind && *kind->group ? "." : "",
-        kind ? kind->group : "", name_of(object));
+        add_detail(finding, SAY("finalizer/manager", ARG(manager, manager)));
+    advise(finding, SAY("finalizer/remove"));
+    fix_finalizer(finding, object, finalizer);
 }
 
 static void check_claim_users(struct inquiry *inquiry, const cJSON *claim)
@@ -51,12 +53,9 @@ static void check_claim_users(struct inquiry *inquiry, const cJSON *claim)
             continue;
         if (is_being_deleted(pod) && examine(inquiry, pod))
             return;
-        advise(
-            report(
-                inquiry, claim, STUCK, "finalizer", "controller-manager",
-                "is being deleted, but the pod %s still uses it (finalizer kubernetes.io/pvc-protection).",
-                name_of(pod)),
-            "Delete that pod, or the workload that owns it.");
+        confirm_field(report(inquiry, claim, STUCK, "controller-manager",
+                             SAY("finalizer/claim", ARG(pod, name_of(pod)))),
+                      pod, "spec.volumes");
         return;
     }
 }
@@ -64,13 +63,11 @@ static void check_claim_users(struct inquiry *inquiry, const cJSON *claim)
 static void check_volume_user(struct inquiry *inquiry, const cJSON *volume)
 {
     if (field_is(volume, "status.phase", "Bound"))
-        advise(
-            report(
-                inquiry, volume, STUCK, "finalizer", "controller-manager",
-                "is being deleted, but the claim %s/%s is still bound to it (finalizer kubernetes.io/pv-protection).",
-                json_str_or(volume, "spec.claimRef.namespace", ""),
-                json_str_or(volume, "spec.claimRef.name", "")),
-            "Delete that claim.");
+        confirm_field(report(inquiry, volume, STUCK, "controller-manager",
+                             SAY("finalizer/volume",
+                                 ARG(namespace, json_str_or(volume, "spec.claimRef.namespace", "")),
+                                 ARG(claim, json_str_or(volume, "spec.claimRef.name", "")))),
+                      volume, "spec.claimRef");
 }
 
 static void examine_remaining(struct inquiry *inquiry, const cJSON *items)
@@ -97,7 +94,7 @@ static void examine_finalizer(struct inquiry *inquiry, const cJSON *object, cons
             finalizer,
             "orphan,batch.kubernetes.io/job-tracking,service.kubernetes.io/load-balancer-cleanup"))
         report_foreign_finalizer(inquiry, object, finalizer);
-    cleanup_free char *action = mem_printf("remove its finalizer %s", finalizer);
+    const struct phrase *action = SAY("action/remove-finalizer", ARG(finalizer, finalizer));
     if (inquiry->reported == before)
         report_waiting(inquiry, object, (struct duty){"controller-manager", NULL, action}, 0);
 }
@@ -113,19 +110,16 @@ static bool check_stopping(struct inquiry *inquiry, const cJSON *pod)
     if (check_node_of_pod(inquiry, pod))
         return true;
     if (overdue >= STOP_PATIENCE_SECONDS) {
-        report_waiting(inquiry, pod, (struct duty){"kubelet", node, "stop it"}, overdue);
+        report_waiting(inquiry, pod, (struct duty){"kubelet", node, SAY("action/stop")}, overdue);
         return true;
     }
     char left[TIME_TEXT_MAX];
-    cJSON *finding = report(inquiry, pod, WORKING, "stopping", "kubelet",
-                            "is being deleted, and waits for its containers to stop.");
+    cJSON *finding = report(inquiry, pod, WORKING, "kubelet", SAY("stopping"));
+    confirm_field(finding, pod, "metadata.deletionTimestamp");
     if (overdue < 0)
-        add_detail(finding, "They are killed in %s, at the end of the grace period.",
-                   time_human_duration(-overdue, left));
+        add_detail(finding, SAY("stopping/grace", ARG(left, time_human_duration(-overdue, left))));
     if (overdue + grace >= PATIENCE_SECONDS)
-        advise(
-            finding,
-            "Make the program exit on SIGTERM, check its preStop hook, or lower terminationGracePeriodSeconds.");
+        advise(finding, SAY("stopping/slow"));
     return true;
 }
 
@@ -144,30 +138,28 @@ static void examine_terminating_namespace(struct inquiry *inquiry, const cJSON *
     const cJSON *deletion = condition_of(namespace, "NamespaceDeletionContentFailure");
     const cJSON *finalizers = condition_of(namespace, "NamespaceFinalizersRemaining"), *finalizer;
     if (field_is(discovery, "status", "True")) {
-        cJSON *finding = report(
-            inquiry, namespace, STUCK, "api-unavailable", "controller-manager",
-            "is being deleted, but an aggregated API that may have objects in it does not answer.");
-        add_detail(finding, "%s", json_str_or(discovery, "message", ""));
-        advise(finding,
-               "Repair or delete the APIService that is not available (kubectl get apiservices).");
+        cJSON *finding =
+            report(inquiry, namespace, STUCK, "controller-manager", SAY("api-unavailable"));
+        confirm_part(finding, namespace, discovery);
+        add_detail(finding, QUOTE(json_str_or(discovery, "message", "")));
     }
     if (field_is(deletion, "status", "True") && inquiry->reported == before)
-        report_refusal(inquiry, namespace, "be emptied", json_str_or(deletion, "message", ""));
+        report_refusal(inquiry, namespace, SAY("action/be-emptied"),
+                       json_str_or(deletion, "message", ""));
     if (field_is(finalizers, "status", "True") && inquiry->reported == before &&
         inquiry->unreadable.count)
-        report(inquiry, namespace, STUCK, "finalizer", NULL, "is being deleted. %s",
-               json_str_or(finalizers, "message", ""));
+        confirm_part(report(inquiry, namespace, STUCK, NULL,
+                            SAY("finalizer/remaining",
+                                ARG(message, json_str_or(finalizers, "message", "")))),
+                     namespace, finalizers);
     cJSON_ArrayForEach (finalizer, json_path(namespace, "spec.finalizers"))
         if (cJSON_IsString(finalizer) && !same_text(finalizer->valuestring, "kubernetes"))
-            advise(
-                report(
-                    inquiry, namespace, STUCK, "finalizer", NULL,
-                    "is being deleted, and waits for a controller to remove %s from spec.finalizers.",
-                    finalizer->valuestring),
-                "Check that this controller is running. The list is changed through the subresource finalize.");
+            confirm_part(report(inquiry, namespace, STUCK, NULL,
+                                SAY("finalizer/namespace", ARG(finalizer, finalizer->valuestring))),
+                         namespace, finalizer);
     if (inquiry->reported == before && json_path(namespace, "spec.finalizers"))
         report_waiting(inquiry, namespace,
-                       (struct duty){"controller-manager", NULL, "delete its contents"}, 0);
+                       (struct duty){"controller-manager", NULL, SAY("action/delete-contents")}, 0);
 }
 
 void examine_deletion(struct inquiry *inquiry, const cJSON *object)

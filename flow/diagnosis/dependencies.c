@@ -1,7 +1,8 @@
 /* Something that a container connects to and cannot reach. Each of its targets is traced with
  * the pod as the client, so a cause is named only if the path is broken now. An address that is
- * only configured, without a failure to show for it, may be unused, so it gives at most a likely
- * cause. */
+ * only configured, without a failure to show for it, may be unused, and even one that fails
+ * may be optional. So a cause is verified only if the cluster saw the failure that the log names.
+ */
 #include "flow/diagnosis/targets.h"
 #include "common/base/address.h"
 #include "flow/path/sockets.h"
@@ -10,14 +11,40 @@ struct need {
     const struct container *container;
     cJSON *finding;
     const char *host;
-    int port;             /* 0: unknown */
-    bool fails;           /* a failure to reach it was seen */
-    const char *sentence; /* "It connects to db:5432 (its variable DB)." */
+    int port;   /* 0: unknown */
+    bool fails; /* a failure to reach it was seen */
+    const cJSON *target;
+    const struct phrase *connects; /* "It connects to db:5432 (from its variable DB)." */
+    const char *error;
 };
 
-static enum certainty certainty_of(const struct need *need)
+/* Completes the evidence, which so far shows only that the way is broken. */
+static void weigh_need(const struct need *need)
 {
-    return need->fails || need->container->runs_to_completion ? VERIFIED : LIKELY;
+    const cJSON *observed = json_get(need->target, "observed");
+    if (!need->fails && !need->container->runs_to_completion)
+        evidence_demote(need->finding);
+    cleanup_json cJSON *failure = observed ? json_dup(observed) : NULL;
+    json_keep_only(failure, (const char *const[]){"host", "port", NULL});
+    cite_observed(need->finding, json_str(observed, "by"), failure);
+    if (!observed || !json_get(need->target, "logged") ||
+        field_is(need->finding, "cause", "dependency") || container_shows_life(need->container))
+        assume(need->finding, "address-is-needed");
+}
+
+/* Names the place in which the address is configured. */
+static void fix_address(const struct need *need)
+{
+    const cJSON *source = json_path(need->target, "source.arguments"),
+                *map = container_config_map(need->container, json_str(source, "map"));
+    if (json_str(source, "variable"))
+        fix_variable(need->container, need->finding, json_str(source, "variable"), NULL);
+    else if (field_is(need->target, "source.code", "source/command"))
+        fix_container(need->container, need->finding,
+                      json_get(need->container->spec, "args") ? "args" : "command", NULL);
+    else
+        fix_set(need->finding, map,
+                json_get(json_get(map, "data"), json_str_or(source, "file", "")), "", NULL);
 }
 
 static bool explain_localhost(const struct need *need)
@@ -28,25 +55,25 @@ static bool explain_localhost(const struct need *need)
     if (!need->fails || !need->port || state == LISTENER_OPEN || state == LISTENER_LOOPBACK ||
         (state == LISTENER_UNKNOWN && field_is(need->finding, "cause", "dependency")))
         return false;
-    cleanup_free char *actual = sockets_describe(sockets);
-    explain(need->finding, need->container->runs_to_completion ? VERIFIED : LIKELY, "localhost",
-            "%s But localhost is the pod itself, where nothing listens on that port.",
-            need->sentence);
-    if (first_at(sockets, "listening"))
-        add_detail(need->finding, "The pod listens on %s.", actual);
-    if (need->container->runs_to_completion)
-        add_detail(need->finding,
-                   "The pod's containers start only after its init containers have finished.");
-    advise(need->finding, "To reach another pod, use the name of its Service.");
+    cleanup_json cJSON *ports = sockets_describe(sockets);
+    explain(need->finding,
+            SAY("localhost", ARG(connects, need->connects),
+                ARG(hasCompany,
+                    cJSON_GetArraySize(json_path(need->container->pod, "spec.containers")) > 1)));
+    if (ports->child)
+        add_detail(need->finding, SAY("localhost/ports", ARG(ports, ports)));
+    if (need->container->runs_to_completion) {
+        add_detail(need->finding, SAY("localhost/init"));
+        confirm_observed(need->finding, "kubelet", json_get(sockets, "listening"));
+    }
     const cJSON *service, *port,
         *services = inquiry_list(inquiry, "services", namespace_of(need->container->pod), NULL);
     cJSON_ArrayForEach (service, services)
         cJSON_ArrayForEach (port, json_path(service, "spec.ports"))
             if (json_int(port, "port", 0) == need->port ||
                 json_int(port, "targetPort", 0) == need->port)
-                advise(need->finding,
-                       "To reach another pod, use the name of its Service, such as %s:%d.",
-                       name_of(service), (int)json_int(port, "port", 0));
+                advise(need->finding, SAY("localhost/service", ARG(service, name_of(service)),
+                                          ARG(port, json_int(port, "port", 0))));
     return true;
 }
 
@@ -57,10 +84,12 @@ static bool explain_dns_policy(const struct need *need)
     if (!need->fails ||
         !field_is(pod, "spec.dnsPolicy", on_host ? "Default,None,ClusterFirst" : "Default,None"))
         return false;
-    explain(need->finding, field_is(pod, "spec.dnsPolicy", "None") ? LIKELY : VERIFIED,
-            "dns-policy", "%s But with %sdnsPolicy: %s it does not use the cluster's DNS settings.",
-            need->sentence, on_host ? "hostNetwork and " : "", json_str(pod, "spec.dnsPolicy"));
-    advise(need->finding, "Set dnsPolicy: ClusterFirst%s.", on_host ? "WithHostNet" : "");
+    const char *right = on_host ? "ClusterFirstWithHostNet" : "ClusterFirst";
+    explain(need->finding, SAY("dns-policy", ARG(connects, need->connects), ARG(onHost, on_host),
+                               ARG(dnsPolicy, json_str(pod, "spec.dnsPolicy")), ARG(right, right)));
+    confirm_field(need->finding, pod, "spec.dnsPolicy");
+    assume(need->finding, "name-does-not-resolve");
+    fix_pod(need->container, need->finding, "dnsPolicy", cJSON_CreateString(right));
     return true;
 }
 
@@ -74,34 +103,46 @@ static cJSON *trace_need(const struct need *need, const char *host, int port)
 
 static void explain_hop(const struct need *need, const cJSON *hop)
 {
-    explain(need->finding, certainty_of(need), json_str(hop, "cause"), "%s %s", need->sentence,
-            json_str_or(hop, "text", ""));
+    explain(need->finding,
+            SAY("dependency/path", ARG(connects, need->connects), ARG(hop, json_get(hop, "text"))));
+    json_set_str(need->finding, "reason", json_str(hop, "cause"));
     add_hop(need->finding, hop);
+    add_own_changes(need->container->inquiry, need->finding,
+                    object_of_hop(need->container->inquiry, hop));
 }
 
 static bool explain_name(const struct need *need)
 {
-    cleanup_free char *advice = NULL;
-    cleanup_free char *mistake =
-        need->fails ? describe_wrong_name(need->container, need->host, &advice) : NULL;
+    cleanup_json cJSON *mistake =
+        need->fails ? describe_wrong_name(need->container, need->host) : NULL;
     if (!mistake)
         return false;
-    explain(need->finding, LIKELY, "host-name", "%s %s", need->sentence, mistake);
-    advise(need->finding, "%s", advice);
+    explain(need->finding, SAY("host-name", ARG(connects, need->connects), ARG(mistake, mistake)));
+    advise(need->finding, QUOTE(mistake));
+    if (field_is(mistake, "code", "host-name/alias"))
+        fix_pod(need->container, need->finding, "hostAliases", NULL);
+    return true;
+}
+
+/* nginx's `resolver` and DNS libraries ask for a name as it is, without the pod's search domains.
+ */
+static bool explain_own_resolver(const struct need *need, const cJSON *service)
+{
+    if (!service || !json_get(need->target, "logged") || strstr(need->host, ".svc.") ||
+        !pattern_occurs(need->error, "could not be resolved|query\\w+ E"))
+        return false;
+    explain(need->finding,
+            SAY("host-name/search", ARG(connects, need->connects), ARG(service, name_of(service)),
+                ARG(namespace, namespace_of(service))));
     return true;
 }
 
 static bool explain_address(const struct need *need)
 {
     /* A program that is well may meet a peer that has gone. Only a configured address counts. */
-    if (field_is(need->finding, "cause", "dependency") &&
-        !pattern_occurs(need->sentence, "from (its|the) "))
+    if (field_is(need->finding, "cause", "dependency") && !json_get(need->target, "configured"))
         return false;
-    explain(need->finding, LIKELY, "fixed-address",
-            "%s That fails, and no pod or Service has that address.", need->sentence);
-    advise(
-        need->finding,
-        "Addresses change when a pod or Service is created again, so use a Service's name. For a host outside, check that the nodes can reach it.");
+    explain(need->finding, SAY("fixed-address", ARG(connects, need->connects)));
     return true;
 }
 
@@ -115,29 +156,25 @@ static bool explain_outside(const struct need *need)
         return need->port && explain_address(need);
     cleanup_json cJSON *path = trace_need(need, "kubernetes.default.svc", 443);
     const cJSON *hop = hop_with(path, "state", "broken");
-    if (strstr(json_str_or(hop, "text", ""), "DNS"))
+    if (field_is(hop, "cause", "dns") || json_get(hop, "blocksDNS"))
         explain_hop(need, hop);
     else if (!field_is(need->finding, "cause", "dependency") ||
              pattern_occurs(need->host, "\\.(internal|local)$")) {
-        explain(need->finding, LIKELY, "outside",
-                "%s That fails, and it is not the name of a Service.", need->sentence);
-        advise(
-            need->finding,
-            "A Service is SERVICE.NAMESPACE.svc.cluster.local. For a host outside, check the name, egress NetworkPolicies, and that the nodes can reach it.");
+        explain(need->finding, SAY("outside", ARG(connects, need->connects)));
     } else {
-        add_doubt(need->container->inquiry, "Pod %s cannot reach %s, which is outside the cluster.",
-                  name_of(need->container->pod), need->host);
+        add_doubt(
+            need->container->inquiry,
+            SAY("outside/note", ARG(pod, name_of(need->container->pod)), ARG(host, need->host)));
     }
     return json_get(need->finding, "reason") != NULL;
 }
 
 /* Has the diagnosis come here because one of this Service's pods waits for the pod at hand? */
-static bool is_circular(struct inquiry *inquiry, const cJSON *service)
+static bool is_circular(const struct inquiry *inquiry, const cJSON *service)
 {
-    const cJSON *pod, *pods = inquiry_list(inquiry, "pods", namespace_of(service), NULL);
-    cJSON_ArrayForEach (pod, pods) {
-        cleanup_free char *link = mem_printf("Pod %s", name_of(pod));
-        if (json_has_str(inquiry->chain, link) &&
+    for (int i = 0; i < inquiry->depth; i++) {
+        const cJSON *pod = inquiry->chain[i];
+        if (field_is(pod, "kind", "Pod") && same_text(namespace_of(pod), namespace_of(service)) &&
             is_selected(pod, json_path(service, "spec.selector")))
             return true;
     }
@@ -152,21 +189,18 @@ static void explain_backend(const struct need *need, const cJSON *service, const
         same_text(namespace_of(service), namespace_of(need->container->pod)) &&
         field_is(hop, "cause", "pods-not-ready,no-pods") &&
         !condition_is(need->container->pod, "Ready", "True")) {
-        explain(need->finding, certainty_of(need), "own-service",
-                "%s That is its own Service, which leads only to pods that are ready already.",
-                need->sentence);
-        advise(need->finding,
-               "Set publishNotReadyAddresses: true in Service %s, or do not wait for it.",
-               name_of(service));
+        explain(need->finding,
+                SAY("own-service", ARG(connects, need->connects), ARG(service, name_of(service))));
+        confirm_field(need->finding, service, "spec.selector");
+        fix_name(need->finding, service, "spec.publishNotReadyAddresses");
         return;
     }
     if (field_is(hop, "cause", "pods-not-ready") &&
         !condition_is(need->container->pod, "Ready", "True") && is_circular(inquiry, service)) {
-        explain(
-            need->finding, certainty_of(need), "circular-wait",
-            "%s But the pods of Service %s wait for this one in turn, so they wait for each other.",
-            need->sentence, name_of(service));
-        advise(need->finding, "Let one of them become ready without the other.");
+        explain(need->finding, SAY("circular-wait", ARG(connects, need->connects),
+                                   ARG(service, name_of(service))));
+        evidence_copy(need->finding, hop);
+        assume(need->finding, "both-are-waiting");
         return;
     }
     bool waits = examine(inquiry, service);
@@ -186,16 +220,16 @@ static void advise_on_peer(const struct need *need)
     const cJSON *peer = inquiry_get(inquiry, "pods", namespace_of(pod), name, NULL);
     const char *ordinal =
         field_is(set, "kind", "StatefulSet") ? text_after(name, name_of(set)) : NULL;
-    if (condition_is(peer, "Ready", "True"))
+    if (condition_is(peer, "Ready", "True") || json_get(need->finding, "fix"))
         return;
     if (ordinal && *ordinal == '-' &&
         strtol(ordinal + 1, NULL, 10) >= json_int(set, "spec.replicas", 1)) {
-        advise(need->finding,
-               "Raise the StatefulSet's replicas, or remove %s from the list of peers.", name);
+        advise(need->finding, SAY("peer/too-few", ARG(name, name)));
+        fix_name(need->finding, set, "spec.replicas");
     } else if (ordinal && !condition_is(pod, "Ready", "True")) {
-        advise(
-            need->finding,
-            "Peers that wait for each other need podManagementPolicy: Parallel, and publishNotReadyAddresses: true in their Service.");
+        advise(need->finding, SAY("peer/in-order"));
+        if (!field_is(set, "spec.podManagementPolicy", "Parallel"))
+            fix_name(need->finding, set, "spec.podManagementPolicy");
     } else if (examine(inquiry, peer)) {
         cJSON *cause = strmap_get(&inquiry->causes, json_str(peer, "metadata.uid"));
         mark_consequence(need->finding, cause);
@@ -208,19 +242,28 @@ static bool explain_alias(const struct need *need, const cJSON *service)
 {
     if (!need->fails || !examine(need->container->inquiry, service))
         return false;
-    explain(need->finding, LIKELY, "external-name", "%s That Service leads nowhere.",
-            need->sentence);
+    explain(need->finding, SAY("external-name", ARG(connects, need->connects)));
     mark_consequence(need->finding, strmap_get(&need->container->inquiry->causes,
                                                json_str(service, "metadata.uid")));
     return true;
 }
 
 /* An init container often gets all of the application's variables, and uses few of them. */
-static bool is_unused_setting(const struct container *container, const cJSON *target)
+static bool is_unused_setting(const struct need *need)
 {
-    const char *variable = text_after(json_str_or(target, "source", ""), "its variable ");
-    return container->runs_to_completion && variable && !json_get(target, "fails") &&
-           !container_mentions(container, variable);
+    const char *variable = json_str(need->target, "source.arguments.variable");
+    return need->container->runs_to_completion && variable && !need->fails &&
+           !container_mentions(need->container, variable);
+}
+
+/* A server that does not complain can do without an address, unless nothing probes it. */
+static bool is_optional(const struct need *need)
+{
+    const struct container *container = need->container;
+    if (!field_is(need->finding, "cause", "dependency") || json_get(need->target, "logged"))
+        return false;
+    return need->fails ? json_get(container->spec, "readinessProbe") && !*need->error
+                       : container_shows_life(container);
 }
 
 static bool explain_need(const struct need *need)
@@ -244,6 +287,8 @@ static bool explain_need(const struct need *need)
     const cJSON *hop = hop_with(path, "state", "broken");
     if (field_is(hop, "cause", "unknown-host,no-node-port"))
         return explain_outside(need);
+    if (!hop && explain_own_resolver(need, service))
+        return true;
     /* A setting may be unused, or be meant for UDP. */
     bool is_idle = !need->fails && field_is(need->finding, "cause", "dependency");
     if (!hop ||
@@ -252,11 +297,12 @@ static bool explain_need(const struct need *need)
         (!need->port && !service && field_is(hop, "role", "Port")) ||
         field_is(first_at(service, "spec.ports"), "protocol", "UDP"))
         return false;
-    if (!need->fails && !container->runs_to_completion &&
-        (field_is(hop, "cause", "no-service") ||
-         (is_idle && !field_is(hop, "cause", "network-policy,no-service-port")))) {
-        add_doubt(container->inquiry, "Pod %s may need %s. %s", name_of(container->pod), need->host,
-                  json_str_or(hop, "text", ""));
+    if (is_optional(need) ||
+        (!need->fails && !container->runs_to_completion &&
+         (field_is(hop, "cause", "no-service") ||
+          (is_idle && !field_is(hop, "cause", "network-policy,no-service-port"))))) {
+        add_doubt(container->inquiry, SAY("dependency/unused", ARG(pod, name_of(container->pod)),
+                                          ARG(host, need->host), ARG(hop, json_get(hop, "text"))));
         return false;
     }
     if (service && field_is(hop, "role", "Pods,Port"))
@@ -267,43 +313,57 @@ static bool explain_need(const struct need *need)
         advise_on_peer(need);
     else if (field_is(hop, "cause", "no-service") &&
              find_named(json_path(container->pod, "spec.containers"), need->host))
-        advise(need->finding, "%s is a container of the same pod: connect to localhost.",
-               need->host);
+        advise(need->finding, SAY("no-service/container", ARG(host, need->host)));
     else if (field_is(hop, "cause", "no-service") &&
              (inquiry_get(container->inquiry, "deployments.apps", namespace_of(container->pod),
                           need->host, NULL) ||
               inquiry_get(container->inquiry, "pods", namespace_of(container->pod), need->host,
                           NULL)))
-        add_detail(
-            need->finding,
-            "%s is a pod or Deployment, and those have a DNS name only through a Service. A StatefulSet's pod is POD.SERVICE.",
-            need->host);
+        add_detail(need->finding, SAY("no-service/workload", ARG(host, need->host)));
     return true;
+}
+
+static bool is_telemetry(const cJSON *target)
+{
+    PATTERN(telemetry,
+            "(\\b|_)(jaeger|zipkin|otel|otlp|statsd|telemetry|tracing|sentry|pushgateway)(\\b|_)");
+    return pattern_test(&telemetry, json_str(target, "host")) ||
+           pattern_test(&telemetry, json_str_or(target, "source.arguments.variable", ""));
 }
 
 bool explain_dependency(const struct container *container, cJSON *finding, const char *log)
 {
-    /* A program that passes its readiness probe may have given up on something optional. */
-    bool is_well =
-        field_is(finding, "cause", "dependency") && json_get(container->spec, "readinessProbe");
-    cleanup_json cJSON *targets = targets_of(container, log, is_well ? 2 : 1);
+    /* What the error is not about may be broken too, but is not its cause. */
+    if (*log && !is_network_error(log) && !is_vague_error(log))
+        return false;
+    cleanup_json cJSON *targets = targets_of(container, log);
     const cJSON *target;
     cJSON_ArrayForEach (target, targets) {
-        struct need need = {container,
-                            finding,
-                            json_str(target, "host"),
-                            (int)json_int(target, "port", 0),
-                            json_bool(target, "fails", false),
-                            NULL};
-        cleanup_buf struct buf sentence = {0};
+        bool is_logged = json_get(target, "logged") != NULL;
+        if ((!is_logged && json_get(targets->child, "logged") &&
+             json_get(targets->child, "configured")) ||
+            (is_telemetry(target) && (!is_logged || field_is(finding, "cause", "dependency"))))
+            continue;
+        struct need need = {.container = container,
+                            .finding = finding,
+                            .host = json_str(target, "host"),
+                            .port = (int)json_int(target, "port", 0),
+                            .fails = is_logged || json_get(target, "observed"),
+                            .target = target,
+                            .error = log};
         cleanup_free char *address = address_join(need.host, need.port);
-        buf_printf(&sentence, "It connects to %s", need.port ? address : need.host);
-        if (json_str(target, "source"))
-            buf_printf(&sentence, " (from %s)", json_str(target, "source"));
-        buf_addc(&sentence, '.');
-        need.sentence = sentence.data;
-        if (!is_unused_setting(container, target) && explain_need(&need))
-            return true;
+        need.connects = SAY("dependency/connects", ARG(address, need.port ? address : need.host),
+                            ARG(source, json_get(target, "source")));
+        if (is_unused_setting(&need) || !explain_need(&need))
+            continue;
+        weigh_need(&need);
+        if (!json_get(finding, "fix") &&
+            field_is(
+                finding, "reason",
+                "localhost,host-name,fixed-address,outside,no-service,no-service-port,target-port") &&
+            !json_get(finding, "followsFrom"))
+            fix_address(&need);
+        return true;
     }
     return false;
 }

@@ -12,32 +12,42 @@ static const char *const replica_counts[][3] = {
     {"DaemonSet", "status.numberReady", "status.desiredNumberScheduled"},
 };
 
-static void add_summary(struct buf *text, const cJSON *object)
+/* "6 of 6 pods ready" alone would contradict the verdict that something is stuck. */
+static cJSON *describe_replicas(const cJSON *object, int64_t ready, int64_t wanted, bool is_stuck)
 {
-    if (is_being_deleted(object)) {
-        buf_adds(text, ": being deleted");
-        return;
-    }
+    if (!is_stuck || ready < wanted)
+        return phrase_json(SAY("summary/replicas", ARG(ready, ready), ARG(wanted, wanted)));
+    int64_t updated = json_int(object, "status.updatedReplicas",
+                               json_int(object, "status.updatedNumberScheduled", 0));
+    bool is_rolling = !field_is(object, "kind", "ReplicaSet,ReplicationController") &&
+                      (updated < wanted || json_int(object, "status.replicas", 0) > updated);
+    return phrase_json(SAY("summary/ready-but-stuck", ARG(isRolling, is_rolling)));
+}
+
+/* NULL if there is nothing to say. */
+static cJSON *describe_status(const cJSON *object, bool is_stuck)
+{
+    if (is_being_deleted(object))
+        return phrase_json(SAY("summary/deleted"));
     for (size_t i = 0; i < ARRAY_LEN(replica_counts); i++)
         if (field_is(object, "kind", replica_counts[i][0]))
-            buf_printf(text, ": %lld of %lld pods ready",
-                       (long long)json_int(object, replica_counts[i][1], 0),
-                       (long long)json_int(object, replica_counts[i][2], 0));
+            return describe_replicas(object, json_int(object, replica_counts[i][1], 0),
+                                     json_int(object, replica_counts[i][2], 0), is_stuck);
     if (field_is(object, "kind", "Job"))
-        buf_printf(text, ": %lld of %lld completions",
-                   (long long)json_int(object, "status.succeeded", 0),
-                   (long long)json_int(object, "spec.completions", 1));
+        return phrase_json(SAY("summary/job",
+                               ARG(succeeded, json_int(object, "status.succeeded", 0)),
+                               ARG(completions, json_int(object, "spec.completions", 1))));
     if (field_is(object, "kind", "CronJob"))
-        buf_printf(text, ": schedule \"%s\", last run %s", json_str_or(object, "spec.schedule", ""),
-                   json_str_or(object, "status.lastScheduleTime", "never"));
+        return phrase_json(SAY("summary/cron-job", ARG(schedule, json_str(object, "spec.schedule")),
+                               ARG(last, json_str(object, "status.lastScheduleTime"))));
     if (field_is(object, "kind", "Service"))
-        buf_printf(
-            text, ": %s %s", json_str_or(object, "spec.type", ""),
-            json_str_or(object, "spec.clusterIP", json_str_or(object, "spec.externalName", "")));
-    if (json_str(object, "status.phase"))
-        buf_printf(text, ": %s", json_str(object, "status.phase"));
-    if (field_is(object, "kind", "Pod") && json_str(object, "spec.nodeName"))
-        buf_printf(text, " on %s", json_str(object, "spec.nodeName"));
+        return phrase_json(SAY("summary/service", ARG(type, json_str(object, "spec.type")),
+                               ARG(address, json_str_or(object, "spec.clusterIP",
+                                                        json_str(object, "spec.externalName")))));
+    const char *phase = json_str(object, "status.phase");
+    return phase ? phrase_json(SAY("summary/phase", ARG(phase, phase),
+                                   ARG(node, json_str(object, "spec.nodeName"))))
+                 : NULL;
 }
 
 /* An object may be missing because the API refused to create it. */
@@ -52,54 +62,41 @@ static void examine_missing(struct inquiry *inquiry, const struct kind *kind, co
             last = step;
     if (field_is(last, "verb", "create") && !json_get(last, "subresource") &&
         json_str(last, "error"))
-        report_refusal(inquiry, object, "be created", json_str(last, "error"));
+        report_refusal(inquiry, object, SAY("action/be-created"), json_str(last, "error"));
 }
 
 static void note_circumstances(struct inquiry *inquiry, const cJSON *object)
 {
     if (is_being_deleted(inquiry_get(inquiry, "namespaces", NULL, namespace_of(object), NULL)))
-        add_note(inquiry, "The namespace is being deleted; see `kubectl flow namespace/%s`.",
-                 namespace_of(object));
+        add_note(inquiry, SAY("namespace-terminating/note", ARG(namespace, namespace_of(object))));
 }
 
-/* "6 of 6 pods ready" alone would contradict the verdict. */
-static void add_reservation(struct buf *text, const cJSON *object)
+/* The verdict is the sentence after the summary, in the terminal and on the page. */
+static void summarize(cJSON *diagnosis, const struct phrase *summary)
 {
-    for (size_t i = 0; i < ARRAY_LEN(replica_counts); i++) {
-        int64_t wanted = json_int(object, replica_counts[i][2], 0);
-        int64_t updated = json_int(object, "status.updatedReplicas",
-                                   json_int(object, "status.updatedNumberScheduled", 0));
-        if (!field_is(object, "kind", replica_counts[i][0]) ||
-            json_int(object, replica_counts[i][1], 0) < wanted || is_being_deleted(object))
-            continue;
-        bool is_rolling = !field_is(object, "kind", "ReplicaSet,ReplicationController") &&
-                          (updated < wanted || json_int(object, "status.replicas", 0) > updated);
-        buf_clear(text);
-        buf_printf(text, "%s %s: %s", kind_of(object), name_of(object),
-                   is_rolling
-                       ? "the new version is not rolling out; old pods still run"
-                       : "it does not work as intended, although its pods are reported as ready");
-    }
+    const struct phrase *verdict =
+        field_is(diagnosis, "state", "stuck") && json_get(diagnosis, "object")
+            ? SAY("verdict/stuck")
+        : !field_is(diagnosis, "state", "ok,working") ? NULL
+        : field_is(diagnosis, "certainty", "unknown") ? SAY("verdict/unknown")
+        : field_is(diagnosis, "state", "ok")
+            ? SAY("verdict/ok", ARG(hints, cJSON_GetArraySize(json_get(diagnosis, "hints"))))
+            : NULL;
+    json_set(diagnosis, "summary", phrase_json(summary));
+    if (verdict)
+        json_set(diagnosis, "verdict", phrase_json(verdict));
 }
 
 static cJSON *conclude(struct inquiry *inquiry, const cJSON *object, bool exists)
 {
     cJSON *diagnosis = verdict_of(inquiry, false);
-    cleanup_buf struct buf summary = {0};
-    buf_printf(&summary, "%s %s%s", kind_of(object), name_of(object),
-               exists ? "" : " does not exist");
-    if (exists)
-        add_summary(&summary, object);
-    else if (*namespace_of(object))
-        buf_printf(&summary, " in the namespace %s", namespace_of(object));
-    json_set_str(diagnosis, "object.kind", kind_of(object));
-    json_set_str(diagnosis, "object.namespace", json_str(object, "metadata.namespace"));
-    json_set_str(diagnosis, "object.name", name_of(object));
+    json_set(diagnosis, "object", reference_to(object));
     if (!exists)
         json_set_str(diagnosis, "state", "gone");
-    else if (field_is(diagnosis, "state", "stuck"))
-        add_reservation(&summary, object);
-    json_set_str(diagnosis, "summary", summary.data);
+    cleanup_json cJSON *status = describe_status(object, field_is(diagnosis, "state", "stuck"));
+    summarize(diagnosis,
+              SAY("summary", ARG(kind, kind_of(object)), ARG(name, name_of(object)),
+                  ARG(exists, exists), ARG(status, status), ARG(namespace, namespace_of(object))));
     return diagnosis;
 }
 
@@ -116,8 +113,7 @@ static void examine_root(struct inquiry *inquiry, const cJSON *object)
     if (is_being_deleted(object) || !json_path(object, "spec.template.spec.containers") ||
         field_is(object, "kind", "Job") || json_int(object, "spec.replicas", 1) == 0)
         return;
-    cleanup_free char *link = mem_printf("%s %s", kind_of(object), name_of(object));
-    json_append_str(inquiry->chain, link);
+    inquiry->chain[inquiry->depth++] = object;
     examine_services_of(inquiry, object);
     if (!waits)
         examine_autoscalers_of(inquiry, object);
@@ -141,7 +137,7 @@ cJSON *diagnose(struct api *api, const struct kinds *kinds, const struct kind *k
     error_free(failure);
     struct inquiry inquiry;
     inquiry_init(&inquiry, api, kinds);
-    inquiry.may_fetch = may_fetch;
+    inquiry.may_fetch = inquiry.reader.may_vary = may_fetch;
     if (exists) {
         examine_root(&inquiry, object);
     } else {
@@ -192,7 +188,7 @@ cJSON *diagnose_all(struct api *api, const struct kinds *kinds, const char *name
 {
     __attribute__((cleanup(inquiry_clear))) struct inquiry inquiry;
     inquiry_init(&inquiry, api, kinds);
-    inquiry.may_fetch = may_fetch;
+    inquiry.may_fetch = inquiry.reader.may_vary = may_fetch;
     if (!examine_everything(&inquiry, namespace, err))
         return NULL;
     cJSON *diagnosis = verdict_of(&inquiry, true);
@@ -200,33 +196,51 @@ cJSON *diagnose_all(struct api *api, const struct kinds *kinds, const char *name
     int stuck = 0;
     cJSON_ArrayForEach (finding, json_get(diagnosis, "findings"))
         stuck += field_is(finding, "state", "stuck");
-    cleanup_buf struct buf summary = {0};
-    buf_printf(&summary, "%s%s", namespace ? "Namespace " : "All namespaces",
-               namespace ? namespace : "");
-    if (stuck)
-        buf_printf(&summary, ": %d problem%s", stuck, stuck == 1 ? "" : "s");
-    json_set_str(diagnosis, "summary", summary.data);
+    summarize(diagnosis, SAY("summary/all", ARG(namespace, namespace), ARG(stuck, stuck)));
     json_set_str(diagnosis, "namespace", namespace);
     return diagnosis;
 }
 
 /* The path may only show that pods are missing, or seem whole while the application is broken. */
-static void add_to_summary(cJSON *path, const cJSON *finding)
+static void add_to_summary(cJSON *path, cJSON *finding)
 {
-    bool is_broken = field_is(path, "state", "broken");
-    if (!field_is(finding, "state", "stuck") ||
-        strstr(json_str_or(finding, "message", ""), json_str_or(path, "summary", "")) ||
-        (is_broken &&
-         !field_is(path, "cause", "pods-not-ready,no-pods,no-endpoints,program-error")))
+    const cJSON *hop = hop_with(path, "state", "broken");
+    if (!field_is(finding, "state", "stuck,hint") ||
+        (hop && !field_is(hop, "cause", "pods-not-ready,no-pods,no-endpoints,program-error")))
         return;
-    cleanup_free char *summary =
-        mem_printf("%s %s",
-                   field_is(path, "state", "ok") ? "The path leads to pods, but there is a problem:"
-                                                 : json_str_or(path, "summary", ""),
-                   json_str_or(finding, "message", ""));
-    json_set_str(path, "summary", summary);
-    json_set_str(path, "advice", json_str(finding, "advice"));
+    /* A finding about the same hop adds only what lies behind it. */
+    bool is_same = json_equal(json_path(finding, "symptom.arguments.hop"),
+                              json_get(hop ? hop : hop_with(path, "role", "Program"), "text")) &&
+                   json_path(finding, "symptom.arguments.hop");
+    if (field_is(finding, "state", "hint") && !is_same &&
+        (hop || !field_is(finding, "cause", "program-error"))) {
+        if (field_is(path, "state", "ok"))
+            json_set_str(path, "certainty", "likely");
+        return;
+    }
+    bool is_whole = field_is(path, "state", "ok") && !is_same;
+    json_set(
+        path, "summary",
+        phrase_json(SAY("summary/path", ARG(path, is_whole ? NULL : json_get(path, "summary")),
+                        ARG(finding, json_get(finding, is_same ? "explanation" : "message")))));
+    path_take_advice(path, finding);
+    if (is_same)
+        json_set_bool(finding, "inSummary", true);
     json_set_str(path, "certainty", json_str(finding, "certainty"));
+}
+
+/* The pod's log may say why it has failed the request that was just sent. */
+static void examine_answer(struct inquiry *inquiry, const cJSON *path)
+{
+    const cJSON *hop = hop_with(path, "role", "Program"), *pod = object_of_hop(inquiry, hop);
+    bool is_broken = field_is(hop, "cause", "program-error");
+    if (!pod || (!is_broken && !field_is(hop, "state", "warning")))
+        return;
+    cJSON *finding = report(inquiry, pod, is_broken ? STUCK : HINT, NULL,
+                            SAY("program-error/request", ARG(hop, json_get(hop, "text"))));
+    add_hop(finding, hop);
+    explain_failed_request(inquiry, finding, pod);
+    inquiry->has_failed_request = true;
 }
 
 cJSON *diagnose_url(struct api *api, const struct kinds *kinds, struct path_query query,
@@ -242,6 +256,7 @@ cJSON *diagnose_url(struct api *api, const struct kinds *kinds, struct path_quer
     if (!path)
         return NULL;
     const cJSON *service = object_of_hop(&inquiry, hop_with(path, "object.kind", "Service"));
+    examine_answer(&inquiry, path);
     inquiry.only_service = service ? name_of(service) : NULL;
     examine(&inquiry, object_of_hop(&inquiry, hop_with(path, "object.kind", "Ingress,HTTPRoute")));
     if (service && !examine(&inquiry, service) && !query.from)
@@ -251,8 +266,9 @@ cJSON *diagnose_url(struct api *api, const struct kinds *kinds, struct path_quer
     /* A test request settles what the diagnosis alone can only suspect. */
     cJSON_ArrayForEach (finding, json_get(verdict, "findings"))
         if (!field_is(path, "state", "ok") || !field_is(finding, "cause", "target-port") ||
-            !field_is(finding, "certainty", "likely"))
+            evidence_confirms(finding))
             cJSON_AddItemToArray(findings, json_dup(finding));
-    add_to_summary(path, findings->child);
+    json_set(path, "hints", json_dup(json_get(verdict, "hints")));
+    add_to_summary(path, findings->child ? findings->child : json_get(path, "hints")->child);
     return path;
 }

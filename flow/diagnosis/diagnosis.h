@@ -3,7 +3,8 @@
 #include "flow/client/kinds.h"
 #include "flow/path/query.h"
 
-/* Returns a new diagnosis, in the form that docs/flow-reference.md describes. An object that does
+/* Returns a new diagnosis, in the form that docs/flow-reference.md describes, with phrases
+ * for texts (see flow/messages/result.h). An object that does
  * not exist has the state "gone". It fails only if the object itself cannot be read; what else is
  * missing is said in the notes. may_fetch allows a GET request to a pod for the path of each route.
  * Thread-safe. */

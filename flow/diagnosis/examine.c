@@ -3,7 +3,7 @@
  * then by the conventions for conditions and observedGeneration. */
 #include "flow/diagnosis/examine.h"
 
-enum { CHAIN_MAX = 16, CUSTOM_KINDS_MAX = 60, OPERATOR_PATIENCE_SECONDS = 10 };
+enum { CUSTOM_KINDS_MAX = 60, OPERATOR_PATIENCE_SECONDS = 10 };
 
 static const char *const workload_types[] = {
     "deployments.apps", "statefulsets.apps", "daemonsets.apps",       "replicasets.apps",
@@ -116,11 +116,13 @@ bool check_conditions(struct inquiry *inquiry, const cJSON *object, const cJSON 
                                 field_is(condition, "status", "True");
         if (!is_bad)
             continue;
-        cJSON *finding = report(inquiry, object, STUCK, "condition", NULL, "reports %s=%s (%s).",
-                                json_str(condition, "type"), json_str(condition, "status"),
-                                json_str_or(condition, "reason", "no reason given"));
-        add_detail(finding, "%s", json_str_or(condition, "message", ""));
-        advise(finding, "Correct what the message names; its controller's log may say more.");
+        cJSON *finding =
+            report(inquiry, object, STUCK, NULL,
+                   SAY("condition", ARG(type, json_str(condition, "type")),
+                       ARG(status, json_str(condition, "status")),
+                       ARG(reason, json_str_or(condition, "reason", "no reason given"))));
+        confirm_part(finding, object, condition);
+        add_detail(finding, QUOTE(json_str_or(condition, "message", "")));
         return true;
     }
     return false;
@@ -138,11 +140,10 @@ static void check_operator(struct inquiry *inquiry, const cJSON *object, const s
     if (!is_untouched && json_int(object, "status.observedGeneration", generation) >= generation)
         return;
     bool is_late = inquiry_age_of_spec(inquiry, object) >= OPERATOR_PATIENCE_SECONDS;
-    cJSON *finding = report(inquiry, object, is_late ? STUCK : WORKING, "operator", NULL,
-                            "waits for its operator, which has not %s.",
-                            is_untouched ? "written any status" : "seen its latest change");
-    advise(finding, "Check that the operator for %s.%s is installed and running, and read its log.",
-           kind->resource, kind->group);
+    cJSON *finding = report(inquiry, object, is_late ? STUCK : WORKING, NULL,
+                            SAY("operator", ARG(isUntouched, is_untouched),
+                                ARG(resource, kind->resource), ARG(group, kind->group)));
+    cite_part(finding, object, json_path(object, "metadata.generation"));
 }
 
 static void examine_other(struct inquiry *inquiry, const cJSON *object)
@@ -205,8 +206,7 @@ static void dispatch(struct inquiry *inquiry, const cJSON *object)
 
 bool examine(struct inquiry *inquiry, const cJSON *object)
 {
-    int depth = cJSON_GetArraySize(inquiry->chain);
-    if (!object || depth >= CHAIN_MAX)
+    if (!object || inquiry->depth >= CHAIN_MAX)
         return false;
     const char *uid = json_str_or(object, "metadata.uid", name_of(object));
     const struct strmap_entry *earlier = strmap_find(&inquiry->examined, uid);
@@ -218,8 +218,7 @@ bool examine(struct inquiry *inquiry, const cJSON *object)
     }
     struct strmap_entry *entry = strmap_at(&inquiry->examined, uid);
     size_t before = inquiry->reported;
-    cleanup_free char *link = mem_printf("%s %s", kind_of(object), name_of(object));
-    json_append_str(inquiry->chain, link);
+    inquiry->chain[inquiry->depth++] = object;
     cJSON *stuck_before = inquiry->last_stuck;
     inquiry->last_stuck = NULL;
     dispatch(inquiry, object);
@@ -227,7 +226,7 @@ bool examine(struct inquiry *inquiry, const cJSON *object)
         strmap_put(&inquiry->causes, uid, inquiry->last_stuck);
     else
         inquiry->last_stuck = stuck_before;
-    cJSON_DeleteItemFromArray(inquiry->chain, depth);
+    inquiry->depth--;
     entry->number = inquiry->reported != before;
     return entry->number;
 }

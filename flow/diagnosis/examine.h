@@ -25,8 +25,8 @@ bool check_conditions(struct inquiry *inquiry, const cJSON *object, const cJSON 
 /* How to look after a component. host: NULL for any control plane machine. */
 void advise_on_host(struct inquiry *inquiry, cJSON *finding, const char *host,
                     const char *component);
-const char *advice_for_own_images(struct inquiry *inquiry); /* "" or a sentence after a space */
-const char *if_skiff(struct inquiry *inquiry, const char *advice); /* "" on another Kubernetes */
+/* "sandbox", "kind", "machines", "other" for another Kubernetes, or "unseen". */
+const char *kind_of_hosts(struct inquiry *inquiry);
 
 /* --- requests.c --- */
 /* As path_trace(). from: a pod of the namespace, or NULL. The caller frees the result. */
@@ -34,10 +34,10 @@ cJSON *trace_url(struct inquiry *inquiry, const char *namespace, const char *url
 /* The first hop whose field has one of the values, which are joined by commas. */
 const cJSON *hop_with(const cJSON *path, const char *field, const char *values);
 const cJSON *object_of_hop(struct inquiry *inquiry, const cJSON *hop);
-void add_hop(cJSON *finding, const cJSON *hop); /* its details and advice */
+void add_hop(cJSON *finding, const cJSON *hop); /* its details, evidence and advice */
 /* Reports if the URL's path breaks for one of these causes. */
 void check_requests(struct inquiry *inquiry, const cJSON *object, const char *url,
-                    const char *causes);
+                    const char *causes, enum urgency urgency);
 /* Returns false, and makes health unknown, if the pod's kubelet does not answer. */
 bool check_node_answers(struct inquiry *inquiry, const cJSON *pod);
 
@@ -45,8 +45,7 @@ bool check_node_answers(struct inquiry *inquiry, const cJSON *pod);
 /* waiting: a pod or ReplicaSet. message: the scheduler's, the kubelet's or the API's. */
 void explain_blocked_rollout(struct inquiry *inquiry, cJSON *finding, const cJSON *waiting,
                              const char *message);
-/* Names the fields in which the template differs from that of a ReplicaSet with ready pods. */
-void add_rollout_changes(cJSON *finding, const cJSON *deployment, const cJSON *sets);
+
 void examine_autoscaler(struct inquiry *inquiry, const cJSON *autoscaler);
 void examine_autoscalers_of(struct inquiry *inquiry, const cJSON *workload);
 bool check_memory_unit(struct inquiry *inquiry, const cJSON *pod);
@@ -57,7 +56,8 @@ char *plain_error(const char *text);
 /* component: "scheduler", "controller-manager", "kubelet" or "kube-proxy". host: NULL for the first
  * two. action completes "waits for COMPONENT to". */
 struct duty {
-    const char *component, *host, *action;
+    const char *component, *host;
+    const struct phrase *action;
 };
 /* Reports only if the component is known not to run. */
 bool check_component(struct inquiry *inquiry, const cJSON *object, struct duty duty);
@@ -71,7 +71,7 @@ bool is_silent_everywhere(struct inquiry *inquiry, const char *component);
 
 /* --- refusals.c --- */
 /* Explains why the API refused something. what completes "cannot", such as "create its pods". */
-void report_refusal(struct inquiry *inquiry, const cJSON *object, const char *what,
+void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct phrase *what,
                     const char *message);
 
 /* --- workloads.c, jobs.c --- */
@@ -97,6 +97,27 @@ bool examine_containers(struct inquiry *inquiry, const cJSON *pod);
 /* For a kubelet's message that names a ConfigMap, a Secret or one of their keys as missing. */
 bool check_missing_reference(struct inquiry *inquiry, const cJSON *pod, const char *message);
 
+void report_missing_source(struct inquiry *inquiry, const cJSON *pod, const char *kind,
+                           const char *name);
+
+/* --- templates.c --- */
+const cJSON *template_of(const cJSON *object); /* a pod is its own */
+/* As fix_set(), for a node of a pod or ReplicaSet. The change is to the workload's template. */
+void fix_template(struct inquiry *inquiry, cJSON *finding, const cJSON *pod, const cJSON *parent,
+                  const char *field, cJSON *value);
+/* Names the field in which the pod refers to a ConfigMap, a Secret or a key of this name. */
+void fix_reference(struct inquiry *inquiry, cJSON *finding, const cJSON *pod, const char *name);
+
+/* --- changes.c, traffic.c --- */
+/* Adds what was changed lately in the workloads of these pods, and in what they depend on. */
+void add_changes(struct inquiry *inquiry, cJSON *finding, const cJSON *const *pods, size_t count);
+void add_own_changes(struct inquiry *inquiry, cJSON *finding, const cJSON *object);
+/* Reports if real requests through the route's ingress controller fail at the Service. */
+void check_traffic(struct inquiry *inquiry, const cJSON *route, const cJSON *service);
+
+/* For a pod that has answered a request with an error: adds what its logs show (leads.c). */
+void explain_failed_request(struct inquiry *inquiry, cJSON *finding, const cJSON *pod);
+
 /* --- storage.c --- */
 void examine_claim(struct inquiry *inquiry, const cJSON *claim);
 void examine_volume(struct inquiry *inquiry, const cJSON *volume);
@@ -109,6 +130,8 @@ void examine_ingress(struct inquiry *inquiry, const cJSON *ingress);
 void examine_route(struct inquiry *inquiry, const cJSON *route);
 /* selector: a Service's. pod: may be a template. */
 bool is_selected(const cJSON *pod, const void *selector);
+/* A running pod behind the Service, or NULL. */
+const cJSON *pod_of_service(struct inquiry *inquiry, const cJSON *service);
 /* Examines the Ingresses and HTTPRoutes that lead to a Service. */
 void examine_routes_to(struct inquiry *inquiry, const cJSON *service);
 /* Examines the Services that select a workload's pods, and the routes to them. */

@@ -1,8 +1,10 @@
 /* Errors about a file, compared with the container's volumes and securityContext. Programs word
- * these errors differently, but nearly all quote the path and the text of errno. The newest line
- * is tried first, and within a line the last path, because the first is often the program
+ * these errors differently, but nearly all quote the path and the text of errno. Within a line the
+ * last path is tried first, because the first is often the program
  * itself. */
 #include "flow/diagnosis/container.h"
+
+enum { ANY_GROUP = 1000 };
 
 struct file {
     const struct container *container;
@@ -28,45 +30,59 @@ static void add_volume_keys(struct buf *out, const struct file *file)
     add_keys(out, keys);
 }
 
+/* An emptyDir hides the image's files and is lost with the pod, which suits only scratch files. */
+static bool explain_read_only_root(const struct file *file, cJSON *finding)
+{
+    const cJSON *setting = container_security(file->container, "readOnlyRootFilesystem");
+    if (!cJSON_IsTrue(setting))
+        return false;
+    cleanup_free char *scratch =
+        pattern_find(file->path, "^(/tmp|/var/tmp|/run|/var/run|/var/cache/[^/]+(?=/))(?:/|$)");
+    explain(finding, SAY("read-only/root", ARG(path, file->path), ARG(scratch, scratch)));
+    confirm_part(finding, file->container->pod, setting);
+    if (scratch)
+        fix_by_empty_dir(file->container, finding, scratch, NULL);
+    else
+        fix_container(file->container, finding, "volumeMounts", NULL);
+    return true;
+}
+
 static bool explain_read_only(const struct file *file, cJSON *finding)
 {
     if (text_after(file->path, "/proc/sys/") || text_after(file->path, "/sys/"))
         return false;
-    if (file->mount) {
-        bool always = is_projected(file->volume);
-        explain(finding, VERIFIED, "read-only", "It writes to %s, but the volume %s %s.",
-                file->path, json_str_or(file->mount, "name", ""),
-                always ? "is a ConfigMap or Secret, and those are always read-only"
-                       : "is mounted readOnly");
-        advise(finding,
-               always ? "Write elsewhere, or copy the files to an emptyDir in an init container."
-                      : "Remove readOnly from the volume and its mount.");
-    } else if (cJSON_IsTrue(container_security(file->container, "readOnlyRootFilesystem"))) {
-        explain(finding, VERIFIED, "read-only",
-                "It writes to %s, but readOnlyRootFilesystem is true.", file->path);
-        advise(finding, "Mount an emptyDir volume at that directory.");
-    }
-    return json_get(finding, "reason") != NULL;
+    if (!file->mount)
+        return explain_read_only_root(file, finding);
+    const cJSON *const flags[] = {json_get(file->mount, "readOnly"),
+                                  json_get(volume_source(file->volume), "readOnly")};
+    bool always = is_projected(file->volume);
+    if (!always && !cJSON_IsTrue(flags[0]) && !cJSON_IsTrue(flags[1]))
+        return false;
+    explain(finding, SAY("read-only/volume", ARG(path, file->path),
+                         ARG(volume, json_str(file->mount, "name")), ARG(always, always)));
+    confirm_part(finding, file->container->pod, always ? file->volume : NULL);
+    for (size_t i = 0; i < ARRAY_LEN(flags) && !always; i++)
+        if (cJSON_IsTrue(flags[i])) {
+            confirm_part(finding, file->container->pod, flags[i]);
+            fix_part(file->container, finding, flags[i], "", cJSON_CreateNull());
+        }
+    return true;
 }
 
 static bool explain_permission(const struct file *file, cJSON *finding)
 {
     long long user = json_number_int(container_security(file->container, "runAsUser"));
-    if (!user && !file->mount)
+    if (!user && (!file->mount || container_security(file->container, "capabilities.drop")))
         return false;
-    cleanup_free char *who =
-        user ? mem_printf("user %lld (runAsUser)", user) : mem_strdup("the image's user");
-    explain(finding, LIKELY, "file-permission",
-            "It runs as %s, who has no permission for %s in the %s%s.", who, file->path,
-            file->mount ? "volume " : "image", json_str_or(file->mount, "name", ""));
-    advise(finding, "%s",
-           !file->mount
-               ? "Run as the user that the image is made for, or mount an emptyDir volume there."
-           : is_projected(file->volume)
-               ? "Set securityContext.fsGroup, or a defaultMode that gives this user access."
-           : json_get(file->volume, "hostPath")
-               ? "Change the directory's owner on the node; fsGroup does not apply to a hostPath."
-               : "Set securityContext.fsGroup, or change the owner in an init container.");
+
+    explain(finding, SAY("file-permission", ARG(user, user), ARG(path, file->path),
+                         ARG(volume, json_str(file->mount, "name")),
+                         ARG(isProjected, is_projected(file->volume))));
+    if (is_projected(file->volume) && !container_security(file->container, "fsGroup"))
+        fix_pod(file->container, finding, "securityContext.fsGroup",
+                json_create_number(user ? user : ANY_GROUP));
+    else
+        fix_pod(file->container, finding, "securityContext", NULL);
     return true;
 }
 
@@ -74,24 +90,17 @@ static bool explain_directory(const struct file *file, cJSON *finding)
 {
     if (!field_is(file->mount, "mountPath", file->path))
         return false;
-    cleanup_buf struct buf keys = {0};
-    add_volume_keys(&keys, file);
     const char *part = json_str(file->mount, "subPath");
     if (part && has_key(file->container, file->volume, part)) {
-        explain(finding, VERIFIED, "sub-path", "The subPath %s is a file, but %s is a directory.",
-                part, file->path);
-        advise(finding, "Add the file's name to mountPath.");
+        explain(finding, SAY("sub-path/is-file", ARG(subPath, part), ARG(path, file->path)));
+        fix_part(file->container, finding, file->mount, "mountPath", NULL);
         return true;
     }
     if (part)
-        explain(finding, keys.len ? VERIFIED : LIKELY, "sub-path",
-                "The volume has no file %s, so that subPath puts an empty directory at %s.", part,
-                file->path);
+        explain(finding, SAY("sub-path", ARG(subPath, part), ARG(path, file->path)));
     else
-        explain(finding, VERIFIED, "sub-path",
-                "Without a subPath, the volume at %s is a directory, not a file.", file->path);
-    advise(finding, "Set the mount's subPath to the name of a file in the volume%s%s.",
-           keys.len ? ": " : "", buf_str(&keys));
+        explain(finding, SAY("sub-path/missing", ARG(path, file->path)));
+    advise_sub_path(file->container, finding, file->mount);
     return true;
 }
 
@@ -108,13 +117,10 @@ static bool explain_misplaced(const struct file *file, cJSON *finding)
             mount ? text_after(file->path, json_str_or(mount, "mountPath", "")) : NULL;
         if (rest && (!*rest || !strchr(rest + 1, '/')))
             continue; /* it is there */
-        explain(finding, LIKELY, "mount-path",
-                "It looks for %s, but the volume %s, which has that file, is %s%s.", file->path,
-                name, mount ? "mounted at " : "not mounted in this container",
-                json_str_or(mount, "mountPath", ""));
-        advise(
-            finding,
-            "Mount the volume where the program looks (mountPath), or correct the path or workingDir.");
+        explain(finding, SAY("mount-path", ARG(path, file->path), ARG(volume, name),
+                             ARG(mountPath, json_str_or(mount, "mountPath", ""))));
+        fix_part(file->container, finding, mount ? mount : file->container->spec,
+                 mount ? "mountPath" : "volumeMounts", NULL);
         return true;
     }
     return false;
@@ -127,32 +133,28 @@ static bool explain_missing(const struct file *file, cJSON *finding)
     if (!file->mount)
         return explain_misplaced(file, finding);
     if (json_get(file->volume, "hostPath")) {
-        explain(
-            finding, LIKELY, "host-path",
-            "%s is not in the hostPath %s, which is a directory of the node %s and not of your computer.",
-            file->path, json_str_or(file->volume, "hostPath.path", ""),
-            json_str_or(file->container->pod, "spec.nodeName", ""));
-        advise(finding, "Put the file on that node, or use a ConfigMap or a claim.");
+        explain(finding, SAY("host-path", ARG(path, file->path),
+                             ARG(hostPath, json_str_or(file->volume, "hostPath.path", "")),
+                             ARG(node, json_str_or(file->container->pod, "spec.nodeName", ""))));
+        fix_part(file->container, finding, file->volume, "hostPath", NULL);
         return true;
     }
+    /* The volume itself is there. */
+    if (field_is(file->mount, "mountPath", file->path))
+        return false;
     if (has_key(file->container, file->volume, strrchr(file->path, '/') + 1))
         return explain_misplaced(file, finding);
     cleanup_buf struct buf keys = {0};
     add_volume_keys(&keys, file);
-    explain(finding, LIKELY, "hidden-file",
-            "The volume %s has no %s, and hides whatever the image has in %s.",
-            json_str_or(file->mount, "name", ""), file->path,
-            json_str_or(file->mount, "mountPath", ""));
+    explain(finding,
+            SAY("hidden-file", ARG(volume, json_str_or(file->mount, "name", "")),
+                ARG(path, file->path), ARG(mountPath, json_str_or(file->mount, "mountPath", ""))));
+    fix_part(file->container, finding, file->mount, "mountPath", NULL);
     if (keys.len)
-        add_detail(finding, "The volume's %s are: %s.",
-                   json_path(file->volume, "configMap.items") ||
-                           json_path(file->volume, "secret.items")
-                       ? "`items`"
-                       : "keys",
-                   keys.data);
-    advise(
-        finding,
-        "If the file is the image's, change mountPath, or mount single files with subPath. Otherwise put it into the volume under that name.");
+        add_detail(finding, SAY("hidden-file/keys",
+                                ARG(hasItems, json_path(file->volume, "configMap.items") ||
+                                                  json_path(file->volume, "secret.items")),
+                                ARG(keys, keys.data)));
     return true;
 }
 
@@ -160,11 +162,7 @@ static bool explain_volume_root(const struct file *file, cJSON *finding)
 {
     if (!field_is(file->mount, "mountPath", file->path))
         return false;
-    explain(finding, LIKELY, "mount-point",
-            "%s is a mount point, which cannot be replaced, and may have files such as lost+found.",
-            file->path);
-    advise(finding,
-           "Let the program work in a subdirectory of the volume, or on a copy of the file.");
+    explain(finding, SAY("mount-point", ARG(path, file->path)));
     return true;
 }
 
@@ -172,13 +170,10 @@ static bool explain_open_mode(const struct file *file, cJSON *finding)
 {
     if (!file->mount)
         return false;
-    explain(finding, LIKELY, "file-mode",
-            "It refuses %s because of the owner or mode that the volume gives it.", file->path);
-    advise(
-        finding,
-        is_projected(file->volume)
-            ? "Set the volume's defaultMode, such as 0400. fsGroup adds access for the group."
-            : "Use a subdirectory that the program creates, or set the owner and mode in an init container.");
+    explain(finding, SAY("file-mode/too-open", ARG(path, file->path),
+                         ARG(isProjected, is_projected(file->volume))));
+    if (is_projected(file->volume))
+        fix_part(file->container, finding, volume_source(file->volume), "defaultMode", NULL);
     return true;
 }
 

@@ -5,27 +5,21 @@
 static const char *pull_advice(const char *reason, const char *error)
 {
     static const char *const advice[][2] = {
-        {"unauthorized",
-         "Check the image's name, and give the pod the registry's credentials in imagePullSecrets."},
-        {"denied",
-         "Check the image's name, and give the pod the registry's credentials in imagePullSecrets."},
-        {"authoriz",
-         "Check the image's name, and give the pod the registry's credentials in imagePullSecrets."},
-        {"not found", "The registry has no such image. Correct its name or tag, or push it."},
-        {"x509",
-         "The node does not trust the registry's certificate. Add its CA to the node's registry settings."},
-        {"dial ",
-         "The node cannot reach that registry. Check the image's name and tag, then the node's "
-         "network."},
+        {"unauthorized", "image-pull/credentials"},
+        {"denied", "image-pull/credentials"},
+        {"authoriz", "image-pull/credentials"},
+        {"not found", "image-pull/not-found"},
+        {"x509", "image-pull/ca"},
+        {"dial ", "image-pull/network"},
     };
     if (same_text(reason, "InvalidImageName"))
-        return "Correct the image's name: it must be lowercase, as in registry/name:tag.";
+        return "image-pull/invalid";
     if (same_text(reason, "ErrImageNeverPull"))
-        return "Put the image on the node, or change imagePullPolicy from Never.";
+        return "image-pull/never";
     for (size_t i = 0; i < ARRAY_LEN(advice); i++)
         if (strcasestr(error, advice[i][0]))
             return advice[i][1];
-    return "Check the image's name and tag, and that the node can reach the registry.";
+    return "image-pull/other";
 }
 
 static const char *without_default_registry(const char *image)
@@ -34,14 +28,11 @@ static const char *without_default_registry(const char *image)
     return !rest ? image : text_after(rest, "library/") ? text_after(rest, "library/") : rest;
 }
 
-static void explain_policy(cJSON *finding)
+static void explain_policy(const struct container *container, cJSON *finding)
 {
-    explain(
-        finding, VERIFIED, "pull-policy",
-        "The node has that image, but imagePullPolicy is Always, so the registry is asked anyway.");
-    advise(
-        finding,
-        "Set imagePullPolicy: IfNotPresent. Always is the default for the tag latest, and without a tag.");
+    explain(finding, SAY("pull-policy"));
+    confirm_part(finding, container->pod, json_get(container->spec, "imagePullPolicy"));
+    fix_container(container, finding, "imagePullPolicy", cJSON_CreateString("IfNotPresent"));
 }
 
 /* A node's list of images is short and may be old. */
@@ -70,11 +61,12 @@ static bool compare_with_node(const struct container *container, cJSON *finding)
     bool always = field_is(container->spec, "imagePullPolicy", "Always");
     cJSON_ArrayForEach (image, json_path(node, "status.images"))
         cJSON_ArrayForEach (name, json_get(image, "names")) {
-            const char *has = without_default_registry(name->valuestring),
+            const char *has =
+                           without_default_registry(cJSON_IsString(name) ? name->valuestring : ""),
                        *rest = text_after(has, wanted);
             cleanup_free char *its_base = pattern_find(has, base);
             if (always && rest && (!*rest || same_text(rest, ":latest"))) {
-                explain_policy(finding);
+                explain_policy(container, finding);
                 return true;
             }
             if (its_base && wanted_base && !strchr(has, '@') &&
@@ -82,16 +74,13 @@ static bool compare_with_node(const struct container *container, cJSON *finding)
                 list_add(&similar, "%s", has);
         }
     if (always && runs_on_node(container)) {
-        explain_policy(finding);
+        explain_policy(container, finding);
         return true;
     }
     if (always)
-        add_detail(
-            finding,
-            "Its imagePullPolicy is Always. To use an image that is on the node, set imagePullPolicy: IfNotPresent.");
+        add_detail(finding, SAY("pull-policy/always"));
     if (similar.len)
-        explain(finding, LIKELY, "image-name", "Its name or tag may be wrong: the node has %s.",
-                similar.data);
+        explain(finding, SAY("image-name", ARG(similar, similar.data)));
     return false;
 }
 
@@ -100,19 +89,24 @@ void report_pull(const struct container *container, const cJSON *waiting)
     const char *reason = json_str_or(waiting, "reason", "");
     const char *error = json_str_or(event_of(container, "Failed", "Failed to pull"), "message",
                                     json_str_or(waiting, "message", reason));
-    cJSON *finding =
-        report(container->inquiry, container->pod, STUCK, "image-pull", "kubelet",
-               "cannot start: the image %s of its %s %s cannot be pulled.",
-               json_str_or(container->spec, "image", ""), container->title, container->name);
+    cJSON *finding = report(container->inquiry, container->pod, STUCK, "kubelet",
+                            SAY("image-pull", ARG(image, json_str_or(container->spec, "image", "")),
+                                ARG(role, container->title), ARG(container, container->name)));
+    confirm_part(finding, container->pod, waiting);
+    set_subject(finding, "Image", json_str(container->spec, "image"));
     const cJSON *secret =
         inquiry_event(container->inquiry, container->pod,
                       (struct event_filter){.reasons = "FailedToRetrieveImagePullSecret"});
     cleanup_free char *plain = plain_error(error);
-    add_detail(finding, "%s", plain);
-    add_detail(finding, "%s", json_str_or(secret, "message", ""));
-    if (!compare_with_node(container, finding))
-        advise(finding, "%s%s",
-               secret ? "Create the Secret that imagePullSecrets names."
-                      : pull_advice(reason, error),
-               advice_for_own_images(container->inquiry));
+    add_detail(finding, QUOTE(plain));
+    add_detail(finding, QUOTE(json_str_or(secret, "message", "")));
+    add_changes(container->inquiry, finding, &container->pod, 1);
+    if (!compare_with_node(container, finding)) {
+        advise(finding,
+               SAY("image-pull/advice",
+                   ARG(advice, SAY(secret ? "image-pull/secret" : pull_advice(reason, error))),
+                   ARG(hosts, kind_of_hosts(container->inquiry))));
+        if (!secret)
+            fix_container(container, finding, "image", NULL);
+    }
 }

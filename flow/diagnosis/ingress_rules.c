@@ -14,27 +14,19 @@ bool check_ingress_path(struct inquiry *inquiry, const cJSON *ingress, const cJS
     if (!field_is(ingress, "spec.ingressClassName", "nginx"))
         return false;
     if (group && strtol(group + 1, NULL, 10) > cJSON_GetArraySize(groups)) {
-        finding = report(
-            inquiry, ingress, STUCK, "rewrite", NULL,
-            "loses the path of requests: its rewrite-target %s uses a capture group that the path %s does not have.",
-            rewrite, text);
-        advise(finding, "Use a path such as /PREFIX(/|$)(.*) with the rewrite-target /$2.");
+        finding = report(inquiry, ingress, STUCK, NULL,
+                         SAY("rewrite/no-group", ARG(rewrite, rewrite), ARG(path, text)));
     } else if (!rewrite && strpbrk(text, "*([") &&
                !json_get(annotations, "nginx.ingress.kubernetes.io/use-regex")) {
-        finding = report(inquiry, ingress, STUCK, "literal-path", NULL,
-                         "matches the path %s literally, not as a pattern.", text);
-        advise(
-            finding,
-            "Use a plain path with pathType: Prefix, or the annotation nginx.ingress.kubernetes.io/use-regex.");
+        finding = report(inquiry, ingress, STUCK, NULL, SAY("literal-path", ARG(path, text)));
     } else {
         if (rewrite && !group && !field_is(path, "pathType", "Exact"))
-            add_doubt(
-                inquiry,
-                "Ingress %s rewrites every path below %s to %s, because its rewrite-target has no capture group.",
-                name_of(ingress), text, rewrite);
+            add_doubt(inquiry, SAY("rewrite/every-path", ARG(ingress, name_of(ingress)),
+                                   ARG(path, text), ARG(rewrite, rewrite)));
         return false;
     }
-    mark_likely(finding);
+    cite_part(finding, ingress, path);
+    fix_set(finding, ingress, path, "path", NULL);
     return true;
 }
 
@@ -57,8 +49,9 @@ static bool has_other_type(struct inquiry *inquiry, const cJSON *ingress, const 
     return secrets && !find_object(secrets, name);
 }
 
-static void check_certificate(struct inquiry *inquiry, const cJSON *ingress, const char *name)
+static void check_certificate(struct inquiry *inquiry, const cJSON *ingress, const cJSON *tls)
 {
+    const char *name = json_str_or(tls, "secretName", "");
     bool missing;
     const cJSON *secret = inquiry_get(inquiry, "secrets", namespace_of(ingress), name, &missing);
     cleanup_free char *quoted = mem_printf("/%s\"", name);
@@ -67,22 +60,25 @@ static void check_certificate(struct inquiry *inquiry, const cJSON *ingress, con
     const char *message = json_str_or(warning, "message", "");
     cJSON *finding = NULL;
     if (missing) {
-        finding = report(inquiry, ingress, STUCK, "missing-secret", "ingress-controller",
-                         "has no certificate: the Secret %s does not exist.", name);
+        finding = report(inquiry, ingress, STUCK, "ingress-controller",
+                         SAY("missing-secret/certificate", ARG(name, name)));
+        confirm_absent(finding, "Secret", namespace_of(ingress), name);
         add_candidates(inquiry, finding, ingress, "Secret", name);
     } else if (secret && warning && has_other_type(inquiry, ingress, name)) {
-        finding = report(
-            inquiry, ingress, STUCK, "certificate", "ingress-controller",
-            "serves the default certificate: the Secret %s is not of the type kubernetes.io/tls.",
-            name);
+        finding = report(inquiry, ingress, STUCK, "ingress-controller",
+                         SAY("certificate/type", ARG(name, name)));
+        confirm_event(finding, warning);
     } else if (secret &&
                event_time(warning) >= inquiry->now - inquiry_age_of_spec(inquiry, secret) &&
                !strstr(message, "it was not found")) {
-        finding = report(inquiry, ingress, STUCK, "certificate", "ingress-controller",
-                         "serves the default certificate: %s", message);
+        finding = report(inquiry, ingress, STUCK, "ingress-controller",
+                         SAY("certificate/refused", ARG(message, message)));
+        confirm_event(finding, warning);
     }
-    advise(finding, "kubectl -n %s create secret tls %s --cert=FILE --key=FILE",
-           namespace_of(ingress), name);
+    advise(finding, SAY("certificate/create", ARG(namespace, namespace_of(ingress)),
+                        ARG(name, name), ARG(exists, secret != NULL)));
+    if (secret)
+        fix_set(finding, ingress, tls, "secretName", NULL);
 }
 
 void check_ingress_tls(struct inquiry *inquiry, const cJSON *ingress)
@@ -90,14 +86,12 @@ void check_ingress_tls(struct inquiry *inquiry, const cJSON *ingress)
     const cJSON *tls, *all = json_path(ingress, "spec.tls");
     bool is_used = !cJSON_GetArraySize(all);
     cJSON_ArrayForEach (tls, all) {
-        check_certificate(inquiry, ingress, json_str_or(tls, "secretName", ""));
+        check_certificate(inquiry, ingress, tls);
         is_used |= has_rule_for(ingress, json_get(tls, "hosts"));
     }
     if (is_used)
         return;
-    cJSON *finding =
-        report(inquiry, ingress, STUCK, "certificate", NULL,
-               "does not use its certificate: no host in spec.tls is the host of a rule.");
-    mark_likely(finding);
-    advise(finding, "Put the rules' hosts into spec.tls.hosts.");
+    cJSON *finding = report(inquiry, ingress, STUCK, NULL, SAY("certificate/unused"));
+    cite_part(finding, ingress, all);
+    fix_set(finding, ingress, all->child, "hosts", NULL);
 }

@@ -24,11 +24,8 @@ static bool explain_awaited_file(const struct container *container, cJSON *findi
         cleanup_free char *later = container_command(&(struct container){.spec = spec});
         if (!file || !pattern_occurs(later, writes))
             continue;
-        explain(
-            finding, LIKELY, "circular-wait",
-            "It waits for the file %s from the container %s, which starts only after it has finished.",
-            file, json_str_or(spec, "name", ""));
-        advise(finding, "Create the file in an earlier init container or sidecar.");
+        explain(finding, SAY("circular-wait/file", ARG(file, file),
+                             ARG(container, json_str_or(spec, "name", ""))));
         return true;
     }
     return false;
@@ -39,9 +36,7 @@ bool explain_endless_init(const struct container *container, cJSON *finding)
     bool serves = is_serving(container);
     if (!serves && !container_seems_endless(container->spec))
         return explain_awaited_file(container, finding);
-    explain(finding, LIKELY, "sidecar",
-            serves ? "It listens on a port, and a server never finishes."
-                   : "Its command never ends.");
-    advise(finding, "Give it restartPolicy: Always, which makes it a sidecar.");
+    explain(finding, SAY("sidecar/init", ARG(serves, serves)));
+    fix_container(container, finding, "restartPolicy", cJSON_CreateString("Always"));
     return true;
 }

@@ -5,21 +5,7 @@
 #include "common/api/selector.h"
 #include "common/base/timefmt.h"
 
-enum { FINDINGS_MAX = 500, NOTES_MAX = 10, COLLECTOR_TIMEOUT_MS = 4000 };
-
-#define FORMATTED(name, format)                                                                    \
-    va_list arguments;                                                                             \
-    va_start(arguments, format);                                                                   \
-    cleanup_free char *name = formatted(format, arguments);                                        \
-    va_end(arguments)
-
-__attribute__((format(printf, 1, 0))) static char *formatted(const char *format, va_list arguments)
-{
-    char *text;
-    if (vasprintf(&text, format, arguments) < 0)
-        abort();
-    return text;
-}
+enum { COLLECTOR_TIMEOUT_MS = 4000 };
 
 static cJSON *ask_for_path(struct inquiry *inquiry, const char *path, int timeout_ms)
 {
@@ -68,7 +54,9 @@ void inquiry_init(struct inquiry *inquiry, struct api *api, const struct kinds *
                                 .kinds = kinds,
                                 .now = api_now(api),
                                 .reader = {.get = read_for_path, .context = inquiry, .api = api},
-                                .chain = cJSON_CreateArray(),
+                                .hints = cJSON_CreateArray(),
+                                .checked = cJSON_CreateArray(),
+                                .requests = cJSON_CreateArray(),
                                 .findings = cJSON_CreateArray(),
                                 .notes = cJSON_CreateArray()};
 }
@@ -78,6 +66,7 @@ void inquiry_clear(struct inquiry *inquiry)
     strmap_clear(&inquiry->events, free_json);
     strmap_clear(&inquiry->answers, free_json);
     strmap_clear(&inquiry->responses, free_json);
+    strmap_clear(&inquiry->logs, free);
     strmap_clear(&inquiry->done, NULL);
     strmap_clear(&inquiry->causes, NULL);
 
@@ -85,7 +74,10 @@ void inquiry_clear(struct inquiry *inquiry)
     strmap_clear(&inquiry->unreadable, NULL);
     strmap_clear(&inquiry->examined, NULL);
     strmap_clear(&inquiry->folded, NULL);
-    cJSON_Delete(inquiry->chain);
+    strmap_clear(&inquiry->untested, NULL);
+    cJSON_Delete(inquiry->hints);
+    cJSON_Delete(inquiry->checked);
+    cJSON_Delete(inquiry->requests);
     cJSON_Delete(inquiry->findings);
     cJSON_Delete(inquiry->notes);
 }
@@ -108,7 +100,7 @@ static cJSON *read_once(struct inquiry *inquiry, const struct api_call *call, co
     else if (err->code == 403)
         strmap_add(&inquiry->unreadable, resource);
     else
-        add_doubt(inquiry, "Cannot read %s: %s", resource, err->message);
+        add_doubt(inquiry, SAY("cannot-read", ARG(resource, resource), ARG(message, err->message)));
     inquiry->api_is_failing = err->code == 0;
     return NULL;
 }
@@ -274,107 +266,4 @@ void add_labels(struct buf *out, const cJSON *labels)
         if (cJSON_IsString(label) && label->string)
             buf_printf(out, "%s%s=%s", label == labels->child ? "" : ",", label->string,
                        label->valuestring);
-}
-
-/* --- findings --- */
-
-cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency, const char *cause,
-              const char *component, const char *format, ...)
-{
-    FORMATTED(text, format);
-    inquiry->reported++;
-    const cJSON *owner = cJSON_GetArrayItem(json_path(object, "metadata.ownerReferences"), 0);
-    cleanup_free char *key = mem_printf("%s %s %s %s %s", namespace_of(object), kind_of(object),
-                                        json_str_or(owner, "uid", name_of(object)), cause, text);
-    cJSON *finding = strmap_get(&inquiry->folded, key);
-    if (finding) {
-        json_set_int(finding, "count", json_int(finding, "count", 0) + 1);
-        if (urgency == STUCK && !field_is(finding, "reason", "dependency-starting")) {
-            json_set_str(finding, "state", "stuck");
-            inquiry->last_stuck = finding;
-        }
-        return NULL;
-    }
-    if (inquiry->folded.count >= (urgency == STUCK ? FINDINGS_MAX : FINDINGS_MAX / 2)) {
-        add_note(inquiry, "There are more findings than are shown.");
-        return NULL;
-    }
-    cJSON_AddItemToArray(inquiry->findings, finding = cJSON_CreateObject());
-    strmap_put(&inquiry->folded, key, finding);
-    cleanup_free char *message = mem_printf("%s %s %s", kind_of(object), name_of(object), text);
-    json_set_str(finding, "cause", cause);
-    json_set_str(finding, "state", urgency == STUCK ? "stuck" : "working");
-    json_set_str(finding, "certainty", "verified");
-    if (urgency == AS_CONFIGURED)
-        json_set_bool(finding, "intended", true);
-    if (urgency == STUCK)
-        inquiry->last_stuck = finding;
-    json_set_str(finding, "component", component);
-    json_set_str(finding, "object.kind", kind_of(object));
-    json_set_str(finding, "object.namespace", json_str(object, "metadata.namespace"));
-    json_set_str(finding, "object.name", name_of(object));
-    json_set_int(finding, "count", 1);
-    json_set(finding, "chain", json_dup(inquiry->chain));
-    json_set_str(finding, "message", message);
-    return finding;
-}
-
-void add_detail(cJSON *finding, const char *format, ...)
-{
-    FORMATTED(text, format);
-    if (finding && *text)
-        json_append_str(json_ensure_array(finding, "details"), text);
-}
-
-void advise(cJSON *finding, const char *format, ...)
-{
-    FORMATTED(text, format);
-    if (finding)
-        json_set_str(finding, "advice", text);
-}
-
-void add_note(struct inquiry *inquiry, const char *format, ...)
-{
-    FORMATTED(text, format);
-    if (cJSON_GetArraySize(inquiry->notes) < NOTES_MAX && !json_has_str(inquiry->notes, text))
-        json_append_str(inquiry->notes, text);
-}
-
-void mark_likely(cJSON *finding)
-{
-    if (finding)
-        json_set_str(finding, "certainty", "likely");
-}
-
-void explain(cJSON *finding, enum certainty certainty, const char *reason, const char *format, ...)
-{
-    FORMATTED(text, format);
-    if (!finding)
-        return;
-    cleanup_free char *message = mem_printf("%s %s", json_str_or(finding, "message", ""), text);
-    json_set_str(finding, "message", message);
-    json_set_str(finding, "reason", reason);
-    json_set_str(finding, "certainty", certainty == LIKELY ? "likely" : "verified");
-}
-
-void mark_consequence(cJSON *finding, cJSON *cause)
-{
-    if (!finding || !cause || finding == cause || json_get(cause, "followsFrom"))
-        return;
-    json_set(finding, "followsFrom", json_dup(json_get(cause, "object")));
-    cJSON_AddItemToArray(json_ensure_array(cause, "affects"),
-                         json_dup(json_get(finding, "object")));
-}
-
-void add_doubt(struct inquiry *inquiry, const char *format, ...)
-{
-    FORMATTED(text, format);
-    add_note(inquiry, "%s", text);
-    inquiry->has_doubt = true;
-}
-
-bool is_first_time(struct inquiry *inquiry, const char *format, ...)
-{
-    FORMATTED(text, format);
-    return strmap_add(&inquiry->done, text);
 }

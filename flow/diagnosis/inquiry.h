@@ -6,24 +6,31 @@
 #include "common/base/strmap.h"
 #include "common/base/text.h"
 #include "flow/client/kinds.h"
-#include "flow/client/objects.h"
+#include "flow/findings/evidence.h"
+#include "flow/findings/fix.h"
+#include "flow/findings/phrase.h"
 #include "flow/path/query.h"
 
-#define PRINTF(format_index) __attribute__((format(printf, format_index, format_index + 1)))
+enum { CHAIN_MAX = 16 };
 
 struct inquiry {
     struct api *api;
     const struct kinds *kinds;
     int64_t now; /* fixed at the start, so that what has been read does not age in the cache */
-    struct strmap answers;    /* by path; NULL for what could not be read */
-    struct strmap missing;    /* the paths that were answered with 404 */
-    struct strmap unreadable; /* the resources that the user may not read */
-    struct strmap events;     /* by the uid of their object: arrays of references */
-    struct strmap examined;   /* by uid: whether something was found */
-    struct strmap folded;     /* the findings, by what makes them equal */
-    cJSON *chain;             /* from the object that was asked about to the one at hand */
-    cJSON *findings, *notes;
-    size_t reported; /* counts folded findings too */
+    struct strmap answers;         /* by path; NULL for what could not be read */
+    struct strmap logs;            /* by path; see container_log() */
+    struct strmap missing;         /* the paths that were answered with 404 */
+    struct strmap unreadable;      /* the resources that the user may not read */
+    struct strmap events;          /* by the uid of their object: arrays of references */
+    struct strmap examined;        /* by uid: whether something was found */
+    struct strmap folded;          /* the findings, by what makes them equal */
+    const cJSON *chain[CHAIN_MAX]; /* from the object that was asked about to the one at hand */
+    int depth;
+    cJSON *findings, *hints, *notes;
+    cJSON *checked;         /* phrases for what has been looked at */
+    struct strmap untested; /* by uid: pods that serve, with nothing to show that they answer */
+    cJSON *requests;        /* those that were sent to pods */
+    size_t reported;        /* counts folded findings too */
     size_t histories_read;
     struct path_query reader; /* for path/: reads once, through `responses` */
     struct strmap responses;  /* by path, or by the name of a silent node */
@@ -34,8 +41,10 @@ struct inquiry {
     bool has_doubt;           /* health is not verified; a note says why */
     bool is_blind;            /* the doubt is so great that health is unknown */
     size_t paths_traced, routes_fetched;
-    bool may_fetch;      /* see diagnose() */
-    bool api_is_failing; /* after a timeout nothing more is asked */
+    bool may_fetch; /* see diagnose() */
+    bool lacks_traffic, has_skipped_logs;
+    bool has_failed_request; /* a test request shows what the counts of real ones would */
+    bool api_is_failing;     /* after a timeout nothing more is asked */
 };
 void inquiry_init(struct inquiry *inquiry, struct api *api, const struct kinds *kinds);
 void inquiry_clear(struct inquiry *inquiry);
@@ -81,25 +90,26 @@ int64_t inquiry_age_of_spec(struct inquiry *inquiry, const cJSON *object);
 /* Appends "a=b,c=d". */
 void add_labels(struct buf *out, const cJSON *labels);
 
-/* --- findings --- */
-enum urgency { WORKING, STUCK, AS_CONFIGURED };
-enum certainty { VERIFIED, LIKELY };
-/* The message is the object's kind and name, followed by the formatted text. Returns NULL if an
- * equal finding was reported for another object of that kind, which then only counts this one.
- * component may be NULL. */
-cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency, const char *cause,
-              const char *component, const char *format, ...) PRINTF(6);
+/* --- report.c --- */
+/* A hint is worth a look, but is no alarm: it changes neither the state nor the result of --wait.
+ */
+enum urgency { WORKING, STUCK, AS_CONFIGURED, HINT };
+/* The phrase continues the object's kind and name. Returns NULL if an equal finding was reported
+ * for another object of that kind, which then only counts this one. component may be NULL. */
+cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency,
+              const char *component, const struct phrase *symptom);
 /* These do nothing if the finding is NULL. */
-void add_detail(cJSON *finding, const char *format, ...) PRINTF(2);
-void advise(cJSON *finding, const char *format, ...) PRINTF(2);
-void add_note(struct inquiry *inquiry, const char *format, ...) PRINTF(2);
-/* Adds the cause behind a symptom to the finding's message. `reason` is one word for it. */
-void explain(cJSON *finding, enum certainty certainty, const char *reason, const char *format, ...)
-    PRINTF(4);
-void mark_likely(cJSON *finding);
+void set_cause(cJSON *finding, const char *cause); /* instead of the one in its phrase's code */
+/* Findings with the same subject in one namespace have one cause. name may be NULL. */
+void set_subject(cJSON *finding, const char *kind, const char *name);
+/* Names the cause behind a symptom. Its evidence and its fix are added afterwards. */
+void explain(cJSON *finding, const struct phrase *explanation);
 /* Records that the finding only follows from another; either may be NULL. */
 void mark_consequence(cJSON *finding, cJSON *cause);
-/* Records what could not be checked. */
-void add_doubt(struct inquiry *inquiry, const char *format, ...) PRINTF(2);
+
+void add_note(struct inquiry *inquiry, const struct phrase *phrase);
+/* A note that keeps health from being verified. */
+void add_doubt(struct inquiry *inquiry, const struct phrase *phrase);
 /* True for the first call with this text. */
-bool is_first_time(struct inquiry *inquiry, const char *format, ...) PRINTF(2);
+bool is_first_time(struct inquiry *inquiry, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));

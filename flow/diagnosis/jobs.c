@@ -10,10 +10,10 @@ static bool check_suspended(struct inquiry *inquiry, const cJSON *object, const 
 {
     if (!json_bool(object, "spec.suspend", false))
         return false;
-    cJSON *finding = report(inquiry, object, AS_CONFIGURED, "suspended", "controller-manager",
-                            "is suspended, so it starts nothing.");
-    advise(finding, "kubectl -n %s patch %s/%s -p '{\"spec\":{\"suspend\":false}}'",
-           namespace_of(object), type, name_of(object));
+    cJSON *finding = report(inquiry, object, AS_CONFIGURED, "controller-manager",
+                            SAY("suspended", ARG(namespace, namespace_of(object)), ARG(type, type),
+                                ARG(name, name_of(object))));
+    confirm_field(finding, object, "spec.suspend");
     return true;
 }
 
@@ -28,17 +28,26 @@ static void report_failed_job(struct inquiry *inquiry, const cJSON *job, const c
 {
     cJSON *cause = inquiry->last_stuck;
     bool is_deadline = field_is(condition, "reason", "DeadlineExceeded");
-    cJSON *finding = report(inquiry, job, STUCK, "job-failed", "controller-manager",
-                            "has failed and starts no more pods: %s.",
-                            json_str_or(condition, "message", "no reason is given"));
+    cJSON *finding = report(
+        inquiry, job, STUCK, "controller-manager",
+        SAY("job-failed", ARG(message, json_str_or(condition, "message", "no reason is given")),
+            ARG(isDeadline, is_deadline)));
+    confirm_part(finding, job, condition);
+    if (is_deadline)
+        fix_name(finding, job, "spec.activeDeadlineSeconds");
+    else
+        assume(finding, "cause-is-in-its-pods");
     if (!is_deadline)
         mark_consequence(finding, cause);
     if (!has_pod && !is_deadline)
-        add_detail(finding,
-                   "Its pods are deleted. With restartPolicy: Never they keep their logs.");
-    advise(finding, "%s, then delete the Job and create it again.",
-           is_deadline ? "Raise activeDeadlineSeconds or make it finish sooner"
-                       : "Fix why its pods fail");
+        add_detail(finding, SAY("job-failed/no-pods"));
+}
+
+static void fix_sidecar(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
+                        const cJSON *container)
+{
+    fix_template(inquiry, finding, pod, container, "", NULL);
+    fix_template(inquiry, finding, pod, pod, "spec.initContainers", NULL);
 }
 
 /* A second container may also be work that takes longer, so it has to look like a server. */
@@ -63,14 +72,10 @@ static void check_sidecar(struct inquiry *inquiry, const cJSON *job, const cJSON
             spec,
             "containerPort|proxy|sidecar|agent|fluent|tail\\W+-[fn]|while (true|:|sleep)|sleep\\W+(inf|\\d{4})");
     cJSON *finding = report(
-        inquiry, job, serves ? STUCK : WORKING, "sidecar", NULL,
-        "cannot complete while its container %s keeps running, although the container %s has finished.",
-        name, json_str_or(done, "name", ""));
-    mark_likely(finding);
-    advise(
-        finding,
-        "If %s never ends by itself, make it a sidecar: move it to initContainers, with restartPolicy: Always.",
-        name);
+        inquiry, job, serves ? STUCK : WORKING, NULL,
+        SAY("sidecar/job", ARG(running, name), ARG(finished, json_str_or(done, "name", ""))));
+    cite_part(finding, pod, json_get(running, "state"));
+    fix_sidecar(inquiry, finding, pod, container);
 }
 
 static void check_endless(struct inquiry *inquiry, const cJSON *job, const cJSON *pod)
@@ -83,13 +88,10 @@ static void check_endless(struct inquiry *inquiry, const cJSON *job, const cJSON
     if (!container_seems_endless(container) &&
         !pattern_occurs(command, "(httpd -f|daemon off|http\\.server)[^;&\\n]*\\s*\\z"))
         return;
-    cJSON *finding = report(inquiry, job, STUCK, "endless-job", NULL,
-                            "cannot complete: the command of its container %s never ends.",
-                            json_str_or(container, "name", ""));
-    mark_likely(finding);
-    advise(
-        finding,
-        "Make the command exit when its work is done. For a program that keeps running, use a Deployment.");
+    cJSON *finding = report(inquiry, job, STUCK, NULL,
+                            SAY("endless-job", ARG(container, json_str_or(container, "name", ""))));
+    cite_part(finding, pod, json_get(container, "command"));
+    fix_template(inquiry, finding, pod, container, "command", NULL);
 }
 
 /* A first failure without a known cause is what backoffLimit is for. */
@@ -103,7 +105,7 @@ static void allow_retry(const cJSON *job, cJSON *finding)
         json_path(job, "status.conditions"))
         return;
     json_set_str(finding, "state", "working");
-    add_detail(finding, "The Job tries again; its backoffLimit is %lld.", (long long)limit);
+    add_detail(finding, SAY("crash/job-retries", ARG(limit, limit)));
 }
 
 /* Has a later attempt already come further than the one that failed? */
@@ -148,18 +150,17 @@ void examine_job(struct inquiry *inquiry, const cJSON *job)
     } else if (inquiry->reported != before) {
         return;
     } else if (active) {
-        report(inquiry, job, WORKING, "running", NULL, "is running.");
+        confirm_field(report(inquiry, job, WORKING, NULL, SAY("running")), job, "status.active");
     } else if (!same_text(manager, "kubernetes.io/job-controller")) {
-        advise(report(inquiry, job, STUCK, "operator", NULL, "waits for %s, which manages it.",
-                      manager),
-               "Check that this controller is running, or create the Job without spec.managedBy.");
+        cite_part(report(inquiry, job, STUCK, NULL, SAY("operator/job", ARG(manager, manager))),
+                  job, json_path(job, "spec.managedBy"));
     } else if (json_int(job, "spec.parallelism", 1) == 0) {
-        advise(report(inquiry, job, STUCK, "suspended", NULL,
-                      "starts no pods, because its parallelism is 0."),
-               "Raise spec.parallelism.");
+        cJSON *finding = report(inquiry, job, STUCK, NULL, SAY("suspended/parallelism"));
+        confirm_field(finding, job, "spec.parallelism");
+        fix_set(finding, job, job, "spec.parallelism", json_create_number(1));
     } else if (succeeded >= json_int(job, "spec.completions", 1) && succeeded) {
-        report_waiting(inquiry, job, (struct duty){"controller-manager", NULL, "mark it complete"},
-                       0);
+        report_waiting(inquiry, job,
+                       (struct duty){"controller-manager", NULL, SAY("action/mark-complete")}, 0);
     } else {
         report_missing_pods(inquiry, job);
     }
@@ -172,11 +173,26 @@ static void check_replaced(struct inquiry *inquiry, const cJSON *cron_job)
         json_path(cron_job, "status.lastSuccessfulTime") || inquiry->last_stuck ||
         !inquiry_event(inquiry, cron_job, (struct event_filter){.reasons = "SuccessfulDelete"}))
         return;
-    cJSON *finding = report(
-        inquiry, cron_job, STUCK, "schedule", NULL,
-        "has never completed a Job: with concurrencyPolicy: Replace, each is deleted when the next is due.");
-    mark_likely(finding);
-    advise(finding, "Use the policy Forbid, or a schedule that leaves enough time.");
+    cJSON *finding = report(inquiry, cron_job, STUCK, NULL, SAY("schedule/replaced"));
+    cite_part(finding, cron_job, json_get(cron_job, "status"));
+    fix_name(finding, cron_job, "spec.concurrencyPolicy");
+}
+
+static void check_overrun(struct inquiry *inquiry, const cJSON *cron_job, const cJSON *job)
+{
+    const cJSON *skipped =
+        inquiry_event(inquiry, cron_job, (struct event_filter){.reasons = "JobAlreadyActive"});
+    if (!json_int(job, "status.active", 0) || inquiry->last_stuck ||
+        event_time(skipped) <= seconds_at(job, "metadata.creationTimestamp"))
+        return;
+    cJSON *finding =
+        report(inquiry, cron_job, HINT, NULL, SAY("schedule/overrun", ARG(job, name_of(job))));
+    cite_event(finding, skipped);
+    fix_name(finding, cron_job, "spec.jobTemplate.spec.activeDeadlineSeconds");
+    const cJSON *pod = cJSON_GetArrayItem(
+        inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector")), 0);
+    struct container container = container_in(inquiry, pod, first_at(pod, "spec.containers"));
+    add_log_lines(finding, pod ? container_log(&container, false) : NULL);
 }
 
 void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
@@ -193,6 +209,7 @@ void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
     }
     examine(inquiry, latest);
     check_replaced(inquiry, cron_job);
+    check_overrun(inquiry, cron_job, latest);
     const cJSON *warning = inquiry_event(
         inquiry, cron_job,
         (struct event_filter){
@@ -201,17 +218,14 @@ void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
     const char *message = json_str_or(warning, "message", "");
     if (event_time(warning) <= seconds_at(latest, "metadata.creationTimestamp"))
         check_component(inquiry, cron_job,
-                        (struct duty){"controller-manager", NULL, "start its Jobs"});
+                        (struct duty){"controller-manager", NULL, SAY("action/start-jobs")});
     else if (field_is(warning, "reason", "FailedCreate"))
-        report_refusal(inquiry, cron_job, "create its Job", message);
+        report_refusal(inquiry, cron_job, SAY("action/create-job"), message);
     else
-        advise(report(inquiry, cron_job, STUCK, "schedule", "controller-manager",
-                      "starts no Job: %s", message),
-               "Correct its schedule, timeZone or startingDeadlineSeconds.");
+        confirm_event(report(inquiry, cron_job, STUCK, "controller-manager",
+                             SAY("schedule", ARG(message, message))),
+                      warning);
     if (field_is(cron_job, "spec.concurrencyPolicy", "Forbid") &&
         json_path(cron_job, "status.active"))
-        add_note(
-            inquiry,
-            "CronJob %s starts no other Job until the active one ends (concurrencyPolicy: Forbid).",
-            name_of(cron_job));
+        add_note(inquiry, SAY("schedule/forbid", ARG(cronJob, name_of(cron_job))));
 }

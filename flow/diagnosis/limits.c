@@ -16,18 +16,16 @@ void explain_memory_use(const struct container *container, cJSON *finding)
     int64_t limit = quantity_text_value(json_str(container->spec, "resources.limits.memory")),
             heap = heap_size(container);
     if (limit && heap >= limit)
-        add_detail(finding, "Its heap may grow to %lldMi, which does not fit into that limit.",
-                   (long long)(heap >> 20));
+        add_detail(finding, SAY("out-of-memory/heap", ARG(size, (heap >> 20))));
     const char *defaults = json_map_str(json_path(container->pod, "metadata.annotations"),
                                         "kubernetes.io/limit-ranger");
     if (defaults && strstr(defaults, "memory limit"))
-        add_detail(finding, "The limit is the default of the namespace's LimitRange.");
+        add_detail(finding, SAY("out-of-memory/default-limit"));
     const cJSON *mount;
     cJSON_ArrayForEach (mount, json_get(container->spec, "volumeMounts"))
         if (field_is(container_volume(container, mount), "emptyDir.medium", "Memory"))
-            add_detail(finding,
-                       "The files in %s count as its memory (emptyDir with medium: Memory).",
-                       json_str_or(mount, "mountPath", ""));
+            add_detail(finding, SAY("out-of-memory/files",
+                                    ARG(mountPath, json_str_or(mount, "mountPath", ""))));
 }
 
 static bool explain_space(const struct container *container, cJSON *finding, const char *log)
@@ -40,16 +38,17 @@ static bool explain_space(const struct container *container, cJSON *finding, con
         if ((!limit && !json_get(volume, "persistentVolumeClaim")) ||
             (!has_word(log, path) && !container_mentions(container, path)))
             continue;
-        explain(finding, LIKELY, "volume-full", "The volume at %s is full%s%s.", path,
-                limit ? ": its sizeLimit is " : "", limit ? limit : "");
-        advise(finding, "Make the volume larger, or write less.");
+        explain(finding, SAY("volume-full", ARG(path, path), ARG(limit, limit)));
+        if (limit)
+            fix_part(container, finding, volume, "emptyDir.sizeLimit", NULL);
         return true;
     }
-    if (!pattern_occurs(log, "/dev/shm|shared memory") &&
-        !container_mentions(container, "/dev/shm"))
+    if (container_mount_at(container, "/dev/shm") ||
+        (!pattern_occurs(log, "/dev/shm|shared memory") &&
+         !container_mentions(container, "/dev/shm")))
         return false;
-    explain(finding, LIKELY, "volume-full", "A pod's /dev/shm has only 64 MiB.");
-    advise(finding, "Mount an emptyDir with medium: Memory at /dev/shm.");
+    explain(finding, SAY("volume-full/shared-memory"));
+    fix_by_empty_dir(container, finding, "/dev/shm", "Memory");
     return true;
 }
 
@@ -59,13 +58,10 @@ bool explain_limits(const struct container *container, cJSON *finding, const cha
     if (pattern_occurs(log, "no space left|ENOSPC"))
         return explain_space(container, finding, log);
     if (pattern_occurs(log, "heap out of memory|java heap space")) {
-        explain(finding, LIKELY, "heap-size", "The program's own heap limit is too small.");
-        advise(finding,
-               "Raise --max-old-space-size or -Xmx, and keep resources.limits.memory above it.");
+        explain(finding, SAY("heap-size"));
     } else if (limit && pattern_occurs(log, "^(.*\\d )?Killed\\b")) {
-        explain(finding, LIKELY, "out-of-memory",
-                "One of its processes was killed at the memory limit of %s.", limit);
-        advise(finding, "Raise resources.limits.memory, or make the program use less.");
+        explain(finding, SAY("out-of-memory/process", ARG(limit, limit)));
+        fix_container(container, finding, "resources.limits.memory", NULL);
     } else {
         return false;
     }

@@ -101,10 +101,10 @@ static struct health health_of(struct inquiry *inquiry, const struct duty *duty)
     return health;
 }
 
-static char *title_of(const struct duty *duty)
+static cJSON *describe_duty(const struct duty *duty)
 {
-    return mem_printf("%s%s%s%s", same_text(duty->component, "kube-proxy") ? "" : "the ",
-                      duty->component, duty->host ? " on " : "", duty->host ? duty->host : "");
+    return phrase_json(SAY("duty", ARG(component, duty->component), ARG(host, duty->host),
+                           ARG(action, duty->action)));
 }
 
 bool check_component(struct inquiry *inquiry, const cJSON *object, struct duty duty)
@@ -113,17 +113,19 @@ bool check_component(struct inquiry *inquiry, const cJSON *object, struct duty d
     if (!health.down)
         return false;
     char silent[TIME_TEXT_MAX];
-    cleanup_free char *title = title_of(&duty);
-    cJSON *finding = report(inquiry, object, STUCK, "component-down", duty.component,
-                            "waits for %s to %s, but the %s is not running.", title, duty.action,
-                            duty.component);
-    add_detail(finding, "Its last sign of life was %s ago.",
-               time_human_duration(health.silent, silent));
+    cleanup_json cJSON *waits = describe_duty(&duty);
+    cJSON *finding =
+        report(inquiry, object, STUCK, duty.component,
+               SAY("component-down", ARG(waits, waits), ARG(component, duty.component)));
+    cleanup_json cJSON *silence = cJSON_CreateObject();
+    json_set_int(silence, "silentSeconds", health.silent);
+    confirm_observed(finding, duty.component, silence);
+    add_detail(finding,
+               SAY("component-down/silence", ARG(age, time_human_duration(health.silent, silent))));
     if (finding)
         json_set_str(finding, "host", duty.host);
     if (health.standby)
-        advise(finding, "Wait: the standby on %s takes over when the Lease expires.",
-               health.standby);
+        advise(finding, SAY("component-down/standby", ARG(standby, health.standby)));
     else
         advise_on_host(inquiry, finding, duty.host, duty.component);
     return true;
@@ -135,20 +137,18 @@ void report_waiting(struct inquiry *inquiry, const cJSON *object, struct duty du
         return;
     struct health health = health_of(inquiry, &duty);
     bool heard_since = health.known && health.silent + 2 < seconds;
-    cleanup_free char *title = title_of(&duty);
+    cleanup_json cJSON *waits = describe_duty(&duty);
     if (seconds < (heard_since ? SLOW_SECONDS : PATIENCE_SECONDS)) {
-        report(inquiry, object, WORKING, "pending", duty.component, "waits for %s to %s.", title,
-               duty.action);
+        report(inquiry, object, WORKING, duty.component, SAY("pending", ARG(waits, waits)));
         return;
     }
     char waited[TIME_TEXT_MAX];
-    cJSON *finding = report(
-        inquiry, object, STUCK, heard_since ? "component-slow" : "component-down", duty.component,
-        "waits for %s to %s, but the %s %s.", title, duty.action, duty.component,
-        heard_since ? "has not done so, although it runs" : "is not running or not responding");
-    add_detail(finding, "That takes milliseconds, and nothing has happened for %s.",
-               time_human_duration(seconds, waited));
-    mark_likely(finding);
+    cJSON *finding = report(inquiry, object, STUCK, duty.component,
+                            SAY(heard_since ? "component-slow" : "component-down/no-reaction",
+                                ARG(waits, waits), ARG(component, duty.component)));
+    assume(finding, "component-reacts-at-once");
+    add_detail(finding,
+               SAY("component-down/waited", ARG(age, time_human_duration(seconds, waited))));
     advise_on_host(inquiry, finding, duty.host, duty.component);
 }
 
@@ -162,7 +162,7 @@ bool check_proxies(struct inquiry *inquiry, const cJSON *object)
             json_bool(component_on(host, "apiserver"), "alive", false))
             found |= check_component(inquiry, object,
                                      (struct duty){"kube-proxy", json_str_or(host, "name", ""),
-                                                   "keep its rules up to date"});
+                                                   SAY("action/keep-rules")});
     }
     return found;
 }

@@ -22,23 +22,17 @@ static bool is_aliased(const cJSON *pod, const char *host)
     return false;
 }
 
-char *describe_wrong_name(const struct container *container, const char *host, char **advice)
+cJSON *describe_wrong_name(const struct container *container, const char *host)
 {
     const cJSON *service = find_service(container, host);
-    if (service && is_aliased(container->pod, host)) {
-        *advice = mem_strdup("Remove that name from hostAliases.");
-        return mem_printf(
-            "But hostAliases gives that name a fixed address, which hides the Service %s.",
-            name_of(service));
-    }
+    if (service && is_aliased(container->pod, host))
+        return phrase_json(SAY("host-name/alias", ARG(service, name_of(service))));
     /* api.example.com has nothing to do with a Service named api. */
     bool is_internal = pattern_occurs(host, "\\.(svc|cluster|local)\\b|\\A[^.]+\\.[^.]{4,}\\z");
     cleanup_free char *valid = mem_printf(
         "\\A[^.]+\\.\\Q%s\\E(\\.svc(\\.(?!(local|cluster)\\z).+)?)?\\z", namespace_of(service));
     if (!service || !is_internal || pattern_occurs(host, valid))
         return NULL;
-    *advice = mem_printf("Use %s.%s.svc.", name_of(service), namespace_of(service));
-    return mem_printf(
-        "That name does not exist: the Service %s is in the namespace %s, and its full name has the form SERVICE.NAMESPACE.svc.cluster.local.",
-        name_of(service), namespace_of(service));
+    return phrase_json(SAY("host-name/form", ARG(service, name_of(service)),
+                           ARG(namespace, namespace_of(service))));
 }

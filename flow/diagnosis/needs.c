@@ -1,56 +1,115 @@
-/* A container that Kubernetes considers well. Healthy programs log errors too, so it is reported
- * only for a cause that the spec or the cluster confirms. */
-#include "flow/diagnosis/container.h"
+/* A container that Kubernetes considers well. Healthy programs log errors too, so a log alone gives
+ * only a hint. An alarm needs a failure that goes on, and a second witness: the cluster shows that
+ * the way is broken or the right is missing, or the other side logs an error at the same time. A
+ * program with no sign of life, whose every attempt fails, needs only a known cause or a partner.
+ */
+#include "flow/diagnosis/leads.h"
 
 enum { PODS_READ = 3 }; /* of one owner */
-#define ERROR_WORDS                                                                                \
-    "\\b(?:error|fatal|panic|denied|refused|timed out|bad address|can't|cannot|failed|no such file|not found|not set|read-only|no space)\\b"
 
-/* Does the program say that it can do without, or is only its telemetry affected? */
-static bool is_tolerated(const cJSON *draft, const char *log)
+static bool is_witnessed(const struct container *container, const cJSON *draft,
+                         const struct logged_error *error)
 {
-    return pattern_occurs(
-               log,
-               "(optional|continuing|falling back|fallback|using (the )?default|non-fatal|ignor(ed|ing)|(running|serving|on) without).*\\n(.*\\n){0,2}\\z") ||
-           pattern_occurs(json_str_or(draft, "message", ""),
-                          "connects to [\\w-]*\\b(jaeger|zipkin|otel|statsd|telemetry|tracing)");
-}
-
-/* Removes times and counters from a line. */
-static char *without_digits(const char *line)
-{
-    struct buf text = {0};
-    for (; *line && *line != '\n'; line++)
-        if (*line < '0' || *line > '9')
-            buf_addc(&text, *line);
-    return buf_take(&text);
-}
-
-/* The end of the log, if it begins with an error that has occurred before; else NULL. */
-static char *persistent_error(const char *log)
-{
-    /* A server's complaints about requests are its clients' mistakes. */
-    cleanup_free char *end =
-        pattern_find(log, "^(?!.*\\b(?:GET|POST|HEAD) /).*" ERROR_WORDS ".*\\n(?:.*\\n){0,2}\\z");
-    cleanup_json cJSON *lines = end ? pattern_matches(log, "^.+") : NULL;
-    cleanup_free char *wanted = without_digits(end ? end : "");
-    const cJSON *line;
-    int count = 0;
-    cJSON_ArrayForEach (line, lines) {
-        cleanup_free char *text = without_digits(match_group(line, 0));
-        count += same_text(text, wanted);
+    if (!error->is_constant || !error->is_ongoing || error->kind != LINE_ERROR)
+        return false;
+    cleanup_free struct partners *partners = mem_alloc(sizeof *partners);
+    find_partners(container, error, partners);
+    bool has_server = false;
+    for (size_t i = 0; i < partners->count; i++) {
+        const struct partner *partner = &partners->items[i];
+        has_server |= partner->service != NULL;
+        if (partner->service && partner->is_simultaneous && partner->error.count > 1 &&
+            partner->error.kind == LINE_ERROR && !json_get(container->spec, "readinessProbe"))
+            return true;
     }
-    return count > 1 ? mem_strdup(end) : NULL;
+    /* A program may look for a file or a page that need not exist. */
+    if (pattern_occurs(error->line, "no such file|ENOENT|\\b404\\b"))
+        return false;
+    return !container_shows_life(container) && (has_server || json_get(draft, "reason"));
 }
 
-static bool find_cause(const struct container *container, cJSON *draft, const char *log)
+static void report_draft(const struct container *container, const cJSON *draft,
+                         const struct logged_error *error, enum urgency urgency)
 {
-    cleanup_free char *error = persistent_error(log);
-    return explain_variable_order(container, draft) ||
-           explain_settings(container, draft, error ? error : "") ||
-           explain_access(container, draft, log) ||
-           (error && explain_by_log(container, draft, error)) ||
-           explain_dependency(container, draft, log);
+    bool is_known = json_get(draft, "reason") != NULL;
+    cJSON *finding =
+        report(container->inquiry, container->pod,
+               field_is(draft, "reason", "dependency-starting") ? WORKING : urgency, NULL,
+               urgency == HINT ? SAY("logged-error", ARG(isOwn, error->line != NULL),
+                                     ARG(role, container->title), ARG(container, container->name))
+                               : SAY("dependency", ARG(role, container->title),
+                                     ARG(container, container->name), ARG(isKnown, is_known)));
+    for (const cJSON *member = draft->child; finding && member; member = member->next)
+        if (!same_text(member->string, "cause"))
+            json_map_set(finding, member->string, json_dup(member));
+    add_leads(container, finding, error);
+    if (urgency != HINT) {
+        add_log_lines(finding, container_log(container, false));
+    } else if (finding) {
+        /* Following advice could break a program that works. */
+        json_remove(finding, "advice");
+        json_remove(finding, "fix");
+    }
+}
+
+/* A client that discards its errors leaves them only in the server's log. */
+static bool has_failing_partner(const struct container *container)
+{
+    cleanup_free struct partners *partners = mem_alloc(sizeof *partners);
+    find_partners(container, &(struct logged_error){0}, partners);
+    for (const struct partner *at = partners->items; at < partners->items + partners->count; at++)
+        if (at->service && at->error.count > 1 && at->error.is_ongoing && !at->error.is_tolerated)
+            return true;
+    return false;
+}
+
+static void note_coverage(const struct container *container)
+{
+    struct inquiry *inquiry = container->inquiry;
+    const cJSON *spec;
+    if (json_get(container->spec, "readinessProbe"))
+        phrase_append(inquiry->checked, SAY("checked/probes"));
+    cJSON_ArrayForEach (spec, json_path(container->pod, "spec.containers"))
+        if (json_path(spec, "readinessProbe.httpGet") || json_path(spec, "readinessProbe.grpc"))
+            return;
+    if (container_shows_life(container))
+        strmap_put(&inquiry->untested, json_str_or(container->pod, "metadata.uid", ""),
+                   container->pod);
+}
+
+static bool check_log(const struct container *container)
+{
+    struct logged_error error = container_error(container);
+    bool is_tolerated =
+        error.line ? error.is_tolerated : log_ends_tolerant(container_log(container, false));
+    bool repeats = error.count > 1 && error.is_ongoing;
+    bool is_current = error.kind != LINE_WARNING &&
+                      (repeats || (error.is_last && !container_shows_life(container)));
+    cleanup_json cJSON *draft = cJSON_CreateObject();
+    set_cause(draft, "dependency");
+    json_set(draft, "object", reference_to(container->pod));
+    const char *passage = is_current ? error.passage : "";
+    if (explain_variable_order(container, draft) || explain_settings(container, draft, "") ||
+        (!is_tolerated && !error.has_successes &&
+         (explain_access(container, draft, passage) ||
+          explain_dependency(container, draft, passage)))) {
+        report_draft(container, draft, &error, STUCK);
+        return true;
+    }
+    if (error.line && !is_tolerated && (repeats || (error.is_last && error.kind != LINE_WARNING))) {
+        explain_by_spec(container, draft, &error);
+        bool is_alarm = is_witnessed(container, draft, &error);
+        report_draft(container, draft, &error, is_alarm ? STUCK : HINT);
+        return is_alarm;
+    }
+    if (has_failing_partner(container))
+        report_draft(container, draft, &(struct logged_error){0}, HINT);
+    if (error.line && (repeats || error.is_last || error.count > 2)) {
+        cleanup_json cJSON *quoted = quote_error(&error);
+        add_doubt(container->inquiry, SAY("logged-error/note", ARG(pod, name_of(container->pod)),
+                                          ARG(isTolerated, is_tolerated), ARG(error, quoted)));
+    }
+    return false;
 }
 
 bool check_needs(const struct container *container)
@@ -61,35 +120,17 @@ bool check_needs(const struct container *container)
                                     json_str_or(pod, "metadata.uid", ""));
     cleanup_free char *key = mem_printf("needs %s %s", owner, container->name);
     struct strmap_entry *pods_read = strmap_at(&inquiry->done, key);
-    if (!check_node_answers(inquiry, pod) || ++pods_read->number > PODS_READ)
+    if (!check_node_answers(inquiry, pod))
         return false;
-    cleanup_free char *log = container_log(container, "&sinceSeconds=120");
-    cleanup_json cJSON *draft = cJSON_CreateObject();
-    json_set_str(draft, "cause", "dependency");
-    json_set_str(draft, "object.kind", "Pod");
-    json_set_str(draft, "object.namespace", namespace_of(pod));
-    json_set_str(draft, "object.name", name_of(pod));
+    if (++pods_read->number > PODS_READ) {
+        inquiry->has_skipped_logs = true;
+        return false;
+    }
     if (pods_read->number == 1)
         note_unused_settings(container);
-    if (!find_cause(container, draft, log ? log : "")) {
-        cleanup_free char *error = pattern_find(log ? log : "", "^.*" ERROR_WORDS ".*(?=\\n\\z)");
-        if (error)
-            add_doubt(inquiry, "The log of Pod %s ends with: %.200s", name_of(pod), error);
+    note_coverage(container);
+    if (!check_log(container))
         return false;
-    }
     pods_read->number = PODS_READ;
-    if (log && is_tolerated(draft, log)) {
-        add_doubt(inquiry, "Pod %s seems to work without something.%s", name_of(pod),
-                  json_str(draft, "message"));
-        return false;
-    }
-    cJSON *finding =
-        report(inquiry, pod, field_is(draft, "reason", "dependency-starting") ? WORKING : STUCK,
-               "dependency", NULL, "runs, but its %s %s cannot get what it needs.%s",
-               container->title, container->name, json_str(draft, "message"));
-    json_remove(draft, "message");
-    for (const cJSON *member = draft->child; finding && member; member = member->next)
-        json_map_set(finding, member->string, json_dup(member));
-    add_log_lines(finding, log ? log : "");
     return true;
 }

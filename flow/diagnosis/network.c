@@ -4,6 +4,7 @@
 #include "common/api/selector.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/client/patterns.h"
+#include "flow/path/sockets.h"
 
 enum { ADDRESS_PATIENCE_SECONDS = 10 };
 
@@ -13,6 +14,19 @@ bool is_selected(const cJSON *pod, const void *selector)
     bool matches = label_selector_matches(parsed, json_path(pod, "metadata.labels"));
     label_selector_free(parsed);
     return matches;
+}
+
+const cJSON *pod_of_service(struct inquiry *inquiry, const cJSON *service)
+{
+    const cJSON *selector = json_path(service, "spec.selector"), *pod,
+                *pods =
+                    selector ? inquiry_list(inquiry, "pods", namespace_of(service), NULL) : NULL,
+                *found = NULL;
+    cJSON_ArrayForEach (pod, pods)
+        if (!condition_is(found, "Ready", "True") && field_is(pod, "status.phase", "Running") &&
+            !is_being_deleted(pod) && is_selected(pod, selector))
+            found = pod;
+    return found;
 }
 
 static int shared_keys(const cJSON *pod, const cJSON *selector)
@@ -38,34 +52,35 @@ static void report_no_pods(struct inquiry *inquiry, const cJSON *service, const 
         return;
     if (workload) {
         /* Nobody has asked for this Service, and nothing leads to it. */
-        bool is_unused = cJSON_GetArraySize(inquiry->chain) == 2 &&
-                         text_after(inquiry->chain->child->valuestring, "Namespace ");
-        advise(report(inquiry, service, is_unused ? AS_CONFIGURED : STUCK, "scaled-to-zero", NULL,
-                      "has no pods, because %s %s runs none.", kind_of(workload),
-                      name_of(workload)),
-               "Scale it up (kubectl scale --replicas=1).");
+        bool is_unused = inquiry->depth == 2 && field_is(inquiry->chain[0], "kind", "Namespace");
+        cJSON *finding = report(
+            inquiry, service, is_unused ? AS_CONFIGURED : STUCK, NULL,
+            SAY("scaled-to-zero", ARG(kind, kind_of(workload)), ARG(workload, name_of(workload))));
+        confirm_field(finding, workload, "spec.replicas");
+        if (json_path(workload, "spec.replicas"))
+            fix_set(finding, workload, workload, "spec.replicas", json_create_number(1));
         return;
     }
     cleanup_buf struct buf wanted = {0}, labels = {0};
     add_labels(&wanted, selector);
-    cJSON *finding = report(inquiry, service, STUCK, "selector", NULL,
-                            "leads nowhere: its selector %s matches no pod.", buf_str(&wanted));
+    cJSON *finding =
+        report(inquiry, service, STUCK, NULL, SAY("selector", ARG(selector, buf_str(&wanted))));
+    confirm_field(finding, service, "spec.selector");
+    fix_name(finding, service, "spec.selector");
     const cJSON *pod, *closest = NULL;
     cJSON_ArrayForEach (pod, inquiry_list(inquiry, "pods", namespace_of(service), NULL))
         if (!closest || shared_keys(pod, selector) > shared_keys(closest, selector))
             closest = pod;
     add_labels(&labels, json_path(closest, "metadata.labels"));
+    add_own_changes(inquiry, finding, service);
     if (labels.len)
-        add_detail(finding, "The closest is the pod %s, with the labels %s.", name_of(closest),
-                   labels.data);
+        add_detail(finding,
+                   SAY("selector/closest", ARG(pod, name_of(closest)), ARG(labels, labels.data)));
     cleanup_json cJSON *by_labels = cJSON_CreateObject();
     json_set(by_labels, "matchLabels", json_dup(selector));
     pod = closest ? NULL : cJSON_GetArrayItem(inquiry_pods(inquiry, NULL, by_labels), 0);
     if (pod)
-        add_detail(finding,
-                   "The namespace %s has such pods, but a Service selects only in its own.",
-                   namespace_of(pod));
-    advise(finding, "Make spec.selector equal to labels of the pods, in the same namespace.");
+        add_detail(finding, SAY("selector/elsewhere", ARG(namespace, namespace_of(pod))));
 }
 
 static void check_ports(struct inquiry *inquiry, const cJSON *service)
@@ -78,11 +93,21 @@ static void check_ports(struct inquiry *inquiry, const cJSON *service)
         cleanup_free char *url =
             mem_printf("%s://%s.%s.svc:%d", field_is(port, "protocol", "UDP") ? "udp" : "tcp",
                        name_of(service), namespace_of(service), (int)json_int(port, "port", 0));
-        if (!field_is(port, "protocol", "SCTP"))
-            check_requests(inquiry, service, url,
-                           json_path(service, "spec.selector")
-                               ? "target-port,wide-selector,network-policy"
-                               : "no-endpoints");
+        /* One of several ports may be closed on purpose. A client that needs it is reported itself.
+         */
+        bool is_extra = port != first_at(service, "spec.ports");
+        const char *causes = !json_path(service, "spec.selector") ? "no-endpoints"
+                             : is_extra                           ? "target-port,wide-selector"
+                                        : "target-port,wide-selector,network-policy";
+        if (field_is(port, "protocol", "SCTP"))
+            continue;
+        check_requests(
+            inquiry, service, url, causes,
+            is_extra && pattern_occurs(json_str_or(port, "name", ""), "metric|prom|debug|admin")
+                ? HINT
+                : STUCK);
+        if (is_extra)
+            check_requests(inquiry, service, url, "network-policy", HINT);
     }
 }
 
@@ -123,7 +148,8 @@ static void examine_backends(struct inquiry *inquiry, const cJSON *service, cons
     else if (pods)
         check_ports(inquiry, service);
     else if (endpoints == 0)
-        report(inquiry, service, STUCK, "no-endpoints", NULL, "has no ready pod.");
+        cite_part(report(inquiry, service, STUCK, NULL, SAY("no-endpoints/no-ready-pod")), service,
+                  selector);
     if (inquiry->reported == before)
         check_mixed_workloads(inquiry, service, pods);
     /* A pod without the named port is no endpoint. */
@@ -132,7 +158,8 @@ static void examine_backends(struct inquiry *inquiry, const cJSON *service, cons
     if (inquiry->reported == before && endpoints >= 0 && endpoints < ready)
         report_waiting(
             inquiry, service,
-            (struct duty){"controller-manager", NULL, "list its ready pods as endpoints"}, waited);
+            (struct duty){"controller-manager", NULL, SAY("action/list-ready-pods-endpoints")},
+            waited);
     cJSON_ArrayForEach (pod, pods) {
         const cJSON *workload = pod_has_ended(pod) ? NULL : top_owner(inquiry, pod);
         if (field_is(workload, "apiVersion", "apps/v1") && !examine(inquiry, workload))
@@ -145,21 +172,21 @@ static void check_load_balancer(struct inquiry *inquiry, const cJSON *service)
     if (!field_is(service, "spec.type", "LoadBalancer") ||
         json_path(service, "status.loadBalancer.ingress") ||
         check_component(inquiry, service,
-                        (struct duty){"controller-manager", NULL, "give it an address"}))
+                        (struct duty){"controller-manager", NULL, SAY("action/give-address")}))
         return;
     const cJSON *warning =
         inquiry_event(inquiry, service, (struct event_filter){.reasons = "SyncLoadBalancerFailed"});
     bool is_late = warning || inquiry_age_of_spec(inquiry, service) >= ADDRESS_PATIENCE_SECONDS;
-    cJSON *finding = report(inquiry, service, is_late ? STUCK : WORKING, "load-balancer",
-                            "controller-manager", "waits for an external address.");
-    add_detail(finding, "%s", json_str_or(warning, "message", ""));
+    cJSON *finding = report(inquiry, service, is_late ? STUCK : WORKING, "controller-manager",
+                            SAY("load-balancer"));
+    confirm_event(finding, warning);
+    cite_part(finding, service, json_get(service, "status"));
+    add_detail(finding, QUOTE(json_str_or(warning, "message", "")));
     if (warning)
-        advise(finding, "Correct what the message names.");
+        advise(finding, SAY("see-message"));
     else
-        advise(
-            finding,
-            "Check its loadBalancerClass, and that the cluster has a load balancer%s. Or use the type NodePort.",
-            if_skiff(inquiry, " (the setting addons.loadBalancer)"));
+        advise(finding,
+               SAY("load-balancer/none", ARG(isSkiff, cluster_is_skiff(&inquiry->reader))));
 }
 
 static bool is_short_name(struct inquiry *inquiry, const char *host)
@@ -174,23 +201,18 @@ static void check_alias(struct inquiry *inquiry, const cJSON *service)
     const char *name = json_str_or(service, "spec.externalName", "");
     cleanup_free char *url = mem_printf("tcp://%s:1", name);
     if (pattern_occurs(name, "^[\\d.]+$"))
-        advise(
-            report(
-                inquiry, service, STUCK, "external-name", NULL,
-                "does not resolve: its externalName %s is looked up as a DNS name, not used as an address.",
-                name),
-            "Use a Service without a selector, and an EndpointSlice with that address.");
-    else if (is_short_name(inquiry, name))
-        advise(
-            report(
-                inquiry, service, STUCK, "external-name", NULL,
-                "does not resolve: its externalName %s is not completed with the pod's search domains.",
-                name),
-            "Use the full name, SERVICE.NAMESPACE.svc.cluster.local.");
-    else if (strstr(name, ".svc."))
-        check_requests(inquiry, service, url, "no-service");
+        confirm_field(
+            report(inquiry, service, STUCK, NULL, SAY("external-name/address", ARG(name, name))),
+            service, "spec.externalName");
+    else if (is_short_name(inquiry, name)) {
+        cJSON *finding =
+            report(inquiry, service, STUCK, NULL, SAY("external-name/short", ARG(name, name)));
+        confirm_field(finding, service, "spec.externalName");
+        fix_name(finding, service, "spec.externalName");
+    } else if (strstr(name, ".svc."))
+        check_requests(inquiry, service, url, "no-service", STUCK);
     else
-        add_doubt(inquiry, "Whether %s answers was not checked.", name);
+        add_doubt(inquiry, SAY("external-name/unchecked", ARG(name, name)));
 }
 
 void examine_service(struct inquiry *inquiry, const cJSON *service)
@@ -202,11 +224,11 @@ void examine_service(struct inquiry *inquiry, const cJSON *service)
     }
     if (selector && selector->child)
         examine_backends(inquiry, service, selector);
-    else if (count_ready_endpoints(inquiry, service) == 0)
-        advise(report(inquiry, service, STUCK, "no-endpoints", NULL,
-                      "leads nowhere: it has no selector and no endpoints."),
-               "Add spec.selector, or create an EndpointSlice for it.");
-    else if (!field_is(service, "metadata.labels.component", "apiserver"))
+    else if (count_ready_endpoints(inquiry, service) == 0) {
+        cJSON *finding = report(inquiry, service, STUCK, NULL, SAY("no-endpoints/no-selector"));
+        confirm_field(finding, service, "spec.selector");
+        fix_name(finding, service, "spec.selector");
+    } else if (!field_is(service, "metadata.labels.component", "apiserver"))
         check_ports(inquiry, service);
     check_load_balancer(inquiry, service);
     if (!field_is(service, "spec.clusterIP", "None"))

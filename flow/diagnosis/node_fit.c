@@ -3,7 +3,6 @@
  * Nodes with the same reasons share one line. */
 #include "common/api/node_selector.h"
 #include "common/api/quota.h"
-#include "common/api/selector.h"
 #include "common/api/taints.h"
 #include "common/api/volumes.h"
 #include "flow/diagnosis/examine.h"
@@ -13,14 +12,12 @@ enum { NODES_LOOKED_INTO = 12, NAMES_SHOWN = 3, LINES_SHOWN = 12 };
 struct fit {
     struct inquiry *inquiry;
     const cJSON *pod, *spec, *requests, *node, *labels;
-    struct buf reasons;
+    cJSON *reasons;
 };
 
-static struct buf *next_reason(struct fit *fit)
+static void add_reason(struct fit *fit, const struct phrase *reason)
 {
-    if (fit->reasons.len)
-        buf_adds(&fit->reasons, "; ");
-    return &fit->reasons;
+    phrase_append(fit->reasons, reason);
 }
 
 static void check_taints(struct fit *fit)
@@ -28,30 +25,29 @@ static void check_taints(struct fit *fit)
     const cJSON *tolerations = json_get(fit->spec, "tolerations"), *item;
     struct taint cordon = {"node.kubernetes.io/unschedulable", "", "NoSchedule", NULL};
     if (json_bool(fit->node, "spec.unschedulable", false) && !taint_tolerated(tolerations, &cordon))
-        buf_adds(next_reason(fit), "cordoned");
+        add_reason(fit, SAY("misfit/cordoned"));
     cJSON_ArrayForEach (item, json_path(fit->node, "spec.taints")) {
         struct taint taint = taint_from_json(item);
         if (same_text(taint.effect, "PreferNoSchedule") || same_text(taint.key, cordon.key) ||
             taint_tolerated(tolerations, &taint))
             continue;
         if (!one_of(taint.key, "node.kubernetes.io/not-ready,node.kubernetes.io/unreachable"))
-            buf_printf(next_reason(fit), "the pod does not tolerate the taint %s%s%s:%s", taint.key,
-                       *taint.value ? "=" : "", taint.value, taint.effect);
-        else if (!strstr(buf_str(&fit->reasons), "not ready"))
-            buf_adds(next_reason(fit), "not ready");
+            add_reason(fit, SAY("misfit/taint", ARG(key, taint.key), ARG(value, taint.value),
+                                ARG(effect, taint.effect)));
+        else
+            add_reason(fit, SAY("misfit/not-ready"));
     }
 }
 
-static void add_expressions(struct buf *out, const cJSON *expressions)
+static cJSON *describe_expressions(const cJSON *expressions)
 {
-    const cJSON *expression, *value;
-    cJSON_ArrayForEach (expression, expressions) {
-        buf_printf(out, "%s%s %s", expression == expressions->child ? "" : " and ",
-                   json_str_or(expression, "key", ""), json_str_or(expression, "operator", ""));
-        cJSON_ArrayForEach (value, json_get(expression, "values"))
-            buf_printf(out, "%s%s", value->prev->next ? "," : " ",
-                       cJSON_IsString(value) ? value->valuestring : "");
-    }
+    cleanup_json cJSON *all = cJSON_CreateArray();
+    const cJSON *item;
+    cJSON_ArrayForEach (item, expressions)
+        phrase_append(all, SAY("misfit/expression", ARG(key, json_str(item, "key")),
+                               ARG(comparison, json_str(item, "operator")),
+                               ARG(values, json_get(item, "values"))));
+    return phrase_json(SAY("misfit/expressions", ARG(all, all)));
 }
 
 static const cJSON *required_affinity(const struct fit *fit, const char *kind)
@@ -66,25 +62,24 @@ static void check_labels(struct fit *fit)
     cJSON_ArrayForEach (wanted, json_get(fit->spec, "nodeSelector")) {
         const char *has = json_map_str(fit->labels, wanted->string);
         if (cJSON_IsString(wanted) && (!has || !same_text(has, wanted->valuestring)))
-            buf_printf(next_reason(fit), "no label %s=%s, which the pod's nodeSelector requires",
-                       wanted->string, wanted->valuestring);
+            add_reason(fit, SAY("misfit/label", ARG(key, wanted->string),
+                                ARG(value, wanted->valuestring)));
     }
     if (!node_selector_matches(affinity, fit->labels, name_of(fit->node))) {
-        buf_adds(next_reason(fit), "no match for the pod's nodeAffinity (");
+        cleanup_json cJSON *terms = cJSON_CreateArray();
         cJSON_ArrayForEach (term, json_get(affinity, "nodeSelectorTerms")) {
-            buf_adds(&fit->reasons, term->prev->next ? ", or " : "");
             const cJSON *expressions = json_get(term, "matchExpressions");
-            add_expressions(&fit->reasons,
-                            expressions ? expressions : json_get(term, "matchFields"));
+            cJSON_AddItemToArray(
+                terms,
+                describe_expressions(expressions ? expressions : json_get(term, "matchFields")));
         }
-        buf_addc(&fit->reasons, ')');
+        add_reason(fit, SAY("misfit/node-affinity", ARG(terms, terms)));
     }
     cJSON_ArrayForEach (term, json_get(fit->spec, "topologySpreadConstraints"))
         if (field_is(term, "whenUnsatisfiable", "DoNotSchedule") &&
             !json_get(fit->labels, json_str_or(term, "topologyKey", "")))
-            buf_printf(next_reason(fit),
-                       "no label %s, which the pod's topologySpreadConstraints require",
-                       json_str_or(term, "topologyKey", ""));
+            add_reason(fit,
+                       SAY("misfit/topology", ARG(topologyKey, json_str(term, "topologyKey"))));
 }
 
 static void check_volumes(struct fit *fit)
@@ -97,7 +92,7 @@ static void check_volumes(struct fit *fit)
         const cJSON *volume = inquiry_get(fit->inquiry, "persistentvolumes", NULL,
                                           json_str_or(claim, "spec.volumeName", ""), NULL);
         if (volume && !volume_fits_node(volume, fit->labels, name_of(fit->node)))
-            buf_printf(next_reason(fit), "the volume of the claim %s is on another node", name);
+            add_reason(fit, SAY("misfit/volume", ARG(claim, name)));
     }
 }
 
@@ -124,7 +119,7 @@ static void check_resources(struct fit *fit, const cJSON *neighbours)
             quota_sum(used, amounts, NULL, false);
     }
     if (count && count >= quantity_text_value(json_str(allocatable, "pods")))
-        buf_printf(next_reason(fit), "full, with %lld pods", (long long)count);
+        add_reason(fit, SAY("misfit/full", ARG(count, count)));
     cJSON_ArrayForEach (request, fit->requests) {
         const char *name = request->string;
         struct quantity wanted = {0}, total = {0}, taken = {0};
@@ -134,15 +129,12 @@ static void check_resources(struct fit *fit, const cJSON *neighbours)
         if (!wanted.nano || wanted.nano <= total.nano - taken.nano)
             continue;
         char text[3][QUANTITY_TEXT_MAX];
-        buf_printf(next_reason(fit), "too little %s: the pod requests %s, and ", name,
-                   quantity_print(wanted, text[0]));
-        if (wanted.nano > total.nano)
-            buf_printf(&fit->reasons, "the node has %s in all",
-                       amount_text(name, total.nano, text[1]));
-        else
-            buf_printf(&fit->reasons, "other pods' requests leave %s of %s",
-                       amount_text(name, total.nano - taken.nano, text[1]),
-                       amount_text(name, total.nano, text[2]));
+        add_reason(fit, SAY("misfit/resource", ARG(resource, name),
+                            ARG(wanted, quantity_print(wanted, text[0])),
+                            ARG(free, wanted.nano > total.nano
+                                          ? NULL
+                                          : amount_text(name, total.nano - taken.nano, text[1])),
+                            ARG(total, amount_text(name, total.nano, text[2]))));
     }
 }
 
@@ -168,11 +160,7 @@ static bool repels(const struct fit *fit, const cJSON *other)
             !same_text(namespace_of(other), namespace_of(fit->pod)) ||
             !json_get(fit->labels, json_str_or(term, "topologyKey", "")))
             continue;
-        struct label_selector *selector =
-            label_selector_from_json(json_get(term, "labelSelector"), NULL);
-        found |= selector && label_selector_matches(selector, json_path(other, "metadata.labels"));
-        if (selector)
-            label_selector_free(selector);
+        found |= selects(json_get(term, "labelSelector"), other);
     }
     return found;
 }
@@ -190,10 +178,12 @@ static void check_attraction(struct fit *fit)
             has_partner |= json_str(other, "spec.nodeName") != NULL;
         if (has_partner)
             continue;
-        buf_adds(next_reason(fit), "podAffinity needs a running pod with ");
-        add_labels(&fit->reasons, json_get(selector, "matchLabels"));
-        add_expressions(&fit->reasons, json_get(selector, "matchExpressions"));
-        buf_adds(&fit->reasons, ", and there is none");
+        cleanup_buf struct buf labels = {0};
+        add_labels(&labels, json_get(selector, "matchLabels"));
+        cleanup_json cJSON *expressions =
+            describe_expressions(json_get(selector, "matchExpressions"));
+        add_reason(fit,
+                   SAY("misfit/affinity", ARG(labels, labels.data), ARG(expressions, expressions)));
     }
 }
 
@@ -207,12 +197,11 @@ static void check_neighbours(struct fit *fit, const cJSON *neighbours)
         cJSON_ArrayForEach (container, json_get(fit->spec, "containers"))
             cJSON_ArrayForEach (port, json_get(container, "ports"))
                 if (uses_host_port(other, port))
-                    buf_printf(next_reason(fit), "host port %lld is taken by the pod %s/%s",
-                               (long long)json_int(port, "hostPort", 0), namespace_of(other),
-                               name_of(other));
+                    add_reason(fit,
+                               SAY("misfit/host-port", ARG(hostPort, json_int(port, "hostPort", 0)),
+                                   ARG(namespace, namespace_of(other)), ARG(pod, name_of(other))));
         if (!repelled && (repelled = repels(fit, other)))
-            buf_printf(next_reason(fit), "podAntiAffinity keeps it away from the pod %s",
-                       name_of(other));
+            add_reason(fit, SAY("misfit/anti-affinity", ARG(pod, name_of(other))));
     }
 }
 
@@ -228,22 +217,22 @@ static const char *only_node(const struct fit *fit)
                : NULL;
 }
 
-static void add_lines(cJSON *finding, const cJSON *nodes_by_reasons)
+static void add_to_group(cJSON *groups, const cJSON *reasons, const cJSON *node)
 {
-    const cJSON *group, *name;
-    int lines = 0;
-    cJSON_ArrayForEach (group, nodes_by_reasons) {
-        if (lines++ == LINES_SHOWN)
+    cJSON *group;
+    cJSON_ArrayForEach (group, groups)
+        if (json_equal(json_get(group, "reasons"), reasons))
             break;
-        cleanup_buf struct buf names = {0};
-        int count = 0;
-        cJSON_ArrayForEach (name, group)
-            if (count++ < NAMES_SHOWN)
-                buf_printf(&names, "%s%s", names.len ? ", " : "", name->valuestring);
-        if (count > NAMES_SHOWN)
-            buf_printf(&names, " and %d more", count - NAMES_SHOWN);
-        add_detail(finding, "%s: %s", names.data, group->string);
+    if (!group && (!reasons->child || cJSON_GetArraySize(groups) == LINES_SHOWN))
+        return;
+    if (!group) {
+        cJSON_AddItemToArray(groups, group = cJSON_CreateObject());
+        json_set(group, "reasons", json_dup(reasons));
     }
+    if (cJSON_GetArraySize(json_get(group, "nodes")) < NAMES_SHOWN)
+        json_append_str(json_ensure_array(group, "nodes"), name_of(node));
+    else
+        json_set_int(group, "more", json_int(group, "more", 0) + 1);
 }
 
 bool add_node_reasons(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
@@ -251,32 +240,34 @@ bool add_node_reasons(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
 {
     const cJSON *nodes = inquiry_list(inquiry, "nodes", NULL, NULL), *node;
     cleanup_json cJSON *requests = quota_pod_amounts(pod, "requests");
-    cleanup_json cJSON *groups = cJSON_CreateObject();
+    cleanup_json cJSON *groups = cJSON_CreateArray();
     int looked_into = 0;
     cJSON_ArrayForEach (node, nodes) {
+        cleanup_json cJSON *reasons = cJSON_CreateArray();
         struct fit fit = {inquiry,  pod,  json_get(pod, "spec"),
                           requests, node, json_path(node, "metadata.labels"),
-                          {0}};
+                          reasons};
         const char *only = only_node(&fit), *verdict = json_map_str(verdicts, name_of(node));
         if (only && !same_text(only, name_of(node)))
             continue;
         check_taints(&fit);
         check_labels(&fit);
         check_volumes(&fit);
-        const cJSON *neighbours = !fit.reasons.len && looked_into++ < NODES_LOOKED_INTO
+        const cJSON *neighbours = !reasons->child && looked_into++ < NODES_LOOKED_INTO
                                       ? inquiry_pods_on(inquiry, name_of(node))
                                       : NULL;
         check_resources(&fit, neighbours);
         check_neighbours(&fit, neighbours);
-        if (!fit.reasons.len)
+        if (!reasons->child)
             check_attraction(&fit);
-        const char *reasons = fit.reasons.len ? fit.reasons.data : verdict;
-        if (reasons && !json_get(groups, reasons))
-            json_map_set(groups, reasons, cJSON_CreateArray());
-        if (reasons)
-            json_append_str(json_get(groups, reasons), name_of(node));
-        buf_free(&fit.reasons);
+        if (!reasons->child)
+            add_reason(&fit, QUOTE(verdict));
+        add_to_group(groups, reasons, node);
     }
-    add_lines(finding, groups);
+    const cJSON *group;
+    cJSON_ArrayForEach (group, groups)
+        add_detail(finding, SAY("misfit", ARG(nodes, json_get(group, "nodes")),
+                                ARG(more, json_get(group, "more")),
+                                ARG(reasons, json_get(group, "reasons"))));
     return nodes != NULL;
 }

@@ -1,29 +1,19 @@
 /* Nodes, and the PodDisruptionBudgets that keep them from being drained. */
-#include "common/api/selector.h"
 #include "flow/diagnosis/examine.h"
 
 enum { RECENT_EVICTION_SECONDS = 120, HISTORIES_MAX = 8 };
 
-static bool covers(const cJSON *budget, const cJSON *pod)
-{
-    struct label_selector *selector =
-        label_selector_from_json(json_path(budget, "spec.selector"), NULL);
-    bool matches = selector && label_selector_matches(selector, json_path(pod, "metadata.labels"));
-    if (selector)
-        label_selector_free(selector);
-    return matches;
-}
-
 static void explain_budget(cJSON *finding, const cJSON *budget)
 {
-    add_detail(finding, "Healthy pods: %lld required, %lld of %lld now.",
-               (long long)json_int(budget, "status.desiredHealthy", 0),
-               (long long)json_int(budget, "status.currentHealthy", 0),
-               (long long)json_int(budget, "status.expectedPods", 0));
-    advise(
-        finding,
-        "Run more healthy replicas, or relax minAvailable or maxUnavailable: kubectl -n %s edit pdb %s",
-        namespace_of(budget), name_of(budget));
+    add_detail(finding, SAY("disruption-budget/pods",
+                            ARG(required, json_int(budget, "status.desiredHealthy", 0)),
+                            ARG(healthy, json_int(budget, "status.currentHealthy", 0)),
+                            ARG(expected, json_int(budget, "status.expectedPods", 0))));
+    confirm_field(finding, budget, "status.disruptionsAllowed");
+    fix_name(finding, budget,
+             json_path(budget, "spec.minAvailable") ? "spec.minAvailable" : "spec.maxUnavailable");
+    advise(finding, SAY("disruption-budget/relax", ARG(namespace, namespace_of(budget)),
+                        ARG(budget, name_of(budget))));
 }
 
 /* `kubectl drain` leaves these alone. */
@@ -66,25 +56,24 @@ bool check_eviction(struct inquiry *inquiry, const cJSON *pod)
     int covering = 0;
     cJSON_ArrayForEach (
         budget, inquiry_list(inquiry, "poddisruptionbudgets.policy", namespace_of(pod), NULL))
-        if (covers(budget, pod) && (++covering > 1 || forbids_eviction(budget, pod)))
+        if (selects(json_path(budget, "spec.selector"), pod) &&
+            (++covering > 1 || forbids_eviction(budget, pod)))
             blocking = budget;
     if (!blocking)
         return false;
     if (!is_wanted_gone(inquiry, pod)) {
-        add_note(inquiry,
-                 "The PodDisruptionBudget %s allows no eviction now, so a drain would wait.",
-                 name_of(blocking));
+        add_note(inquiry, SAY("disruption-budget/no-drain", ARG(budget, name_of(blocking))));
         return false;
     }
     if (covering > 1)
-        advise(report(inquiry, pod, STUCK, "disruption-budget", "apiserver",
-                      "cannot be evicted, because more than one PodDisruptionBudget selects it."),
-               "Keep only one (kubectl -n %s get pdb).", namespace_of(pod));
+        confirm_field(report(inquiry, pod, STUCK, "apiserver",
+                             SAY("disruption-budget/several", ARG(namespace, namespace_of(pod)))),
+                      blocking, "spec.selector");
     else
         explain_budget(
-            report(inquiry, pod, STUCK, "disruption-budget", "apiserver",
-                   "cannot be evicted from %s: the PodDisruptionBudget %s allows no disruption.",
-                   json_str_or(pod, "spec.nodeName", ""), name_of(blocking)),
+            report(inquiry, pod, STUCK, "apiserver",
+                   SAY("disruption-budget/pod", ARG(node, json_str_or(pod, "spec.nodeName", "")),
+                       ARG(budget, name_of(blocking)))),
             blocking);
     return true;
 }
@@ -97,12 +86,10 @@ void examine_budget(struct inquiry *inquiry, const cJSON *budget)
                     inquiry_pods(inquiry, namespace_of(budget), json_path(budget, "spec.selector")),
                 *pod;
     if (pods && !pods->child) {
-        add_note(inquiry, "Its selector matches no pod.");
+        add_note(inquiry, SAY("disruption-budget/no-pods"));
         return;
     }
-    explain_budget(report(inquiry, budget, STUCK, "disruption-budget", "apiserver",
-                          "allows no eviction, so draining a node with its pods waits."),
-                   budget);
+    explain_budget(report(inquiry, budget, STUCK, "apiserver", SAY("disruption-budget")), budget);
     cJSON_ArrayForEach (pod, pods)
         if (!condition_is(pod, "Ready", "True"))
             examine(inquiry, pod);
@@ -110,8 +97,7 @@ void examine_budget(struct inquiry *inquiry, const cJSON *budget)
 
 static void examine_drain(struct inquiry *inquiry, const cJSON *node)
 {
-    add_note(inquiry, "Node %s is cordoned and gets no new pods; `kubectl uncordon %s` ends that.",
-             name_of(node), name_of(node));
+    add_note(inquiry, SAY("node/cordoned", ARG(node, name_of(node))));
     const cJSON *pod;
     cJSON_ArrayForEach (pod, inquiry_pods_on(inquiry, name_of(node)))
         if (is_being_deleted(pod))
@@ -123,7 +109,7 @@ static void examine_drain(struct inquiry *inquiry, const cJSON *node)
 void examine_node(struct inquiry *inquiry, const cJSON *node)
 {
     const char *name = name_of(node);
-    if (check_component(inquiry, node, (struct duty){"kubelet", name, "report its status"}))
+    if (check_component(inquiry, node, (struct duty){"kubelet", name, SAY("action/report-status")}))
         return;
     const cJSON *condition;
     cJSON_ArrayForEach (condition, json_path(node, "status.conditions")) {
@@ -131,16 +117,18 @@ void examine_node(struct inquiry *inquiry, const cJSON *node)
         if (is_ready == field_is(condition, "status", "True") ||
             (!is_ready && !field_is(condition, "status", "True")))
             continue;
-        cJSON *finding = report(inquiry, node, STUCK, is_ready ? "node-not-ready" : "node-pressure",
-                                "kubelet", "%s%s.", is_ready ? "is not ready" : "reports ",
-                                is_ready ? "" : json_str_or(condition, "type", ""));
-        add_detail(finding, "%s", json_str_or(condition, "message", ""));
+        cJSON *finding =
+            report(inquiry, node, STUCK, "kubelet",
+                   is_ready ? SAY("node-not-ready")
+                            : SAY("node-pressure", ARG(type, json_str(condition, "type"))));
+        confirm_part(finding, node, condition);
+        add_detail(finding, QUOTE(json_str_or(condition, "message", "")));
         advise_on_host(inquiry, finding, name, "kubelet");
         if (finding)
             json_set_str(finding, "host", name);
     }
     check_component(inquiry, node,
-                    (struct duty){"kube-proxy", name, "keep its Services' rules up to date"});
+                    (struct duty){"kube-proxy", name, SAY("action/keep-services-rules")});
     if (json_bool(node, "spec.unschedulable", false))
         examine_drain(inquiry, node);
 }

@@ -18,12 +18,14 @@ static bool is_relevant(const struct container *container, int64_t at)
            (at <= now || !pod_has_ended(pod));
 }
 
-static void add_failure(cJSON *failures, const char *host, int64_t port, const char *source)
+static void add_failure(cJSON *failures, const char *host, int64_t port, const char *by,
+                        const struct phrase *source)
 {
     cJSON *failure = cJSON_CreateObject();
     json_set_str(failure, "host", host);
     json_set_int(failure, "port", port);
-    json_set_str(failure, "source", source);
+    json_set_str(failure, "by", by);
+    json_set(failure, "source", phrase_json(source));
     cJSON_AddItemToArray(failures, failure);
 }
 
@@ -43,7 +45,7 @@ static void add_dns_misses(cJSON *failures, const struct container *container)
         if (dot && field_is(step, "name", "dns-query") && field_is(step, "component", "dns") &&
             !same_text(name, name_of(pod)) &&
             is_relevant(container, json_int(step, "time", 0) / 1000000))
-            add_failure(failures, name, 0, "a query that the DNS server could not resolve");
+            add_failure(failures, name, 0, "dns", SAY("source/dns"));
     }
 }
 
@@ -54,11 +56,11 @@ cJSON *observed_failures(const struct container *container)
     const cJSON *peer;
     cJSON_ArrayForEach (peer, json_get(sockets, "connecting"))
         add_failure(failures, json_str_or(peer, "address", ""), json_int(peer, "port", 0),
-                    "a connection that gets no answer");
+                    "kubelet", SAY("source/kubelet"));
     cJSON_ArrayForEach (peer, json_get(sockets, "rejected"))
         if (is_relevant(container, container->inquiry->now - json_int(peer, "secondsAgo", 0)))
             add_failure(failures, json_str_or(peer, "address", ""), json_int(peer, "port", 0),
-                        "a connection that kube-proxy rejected");
+                        "kube-proxy", SAY("source/kube-proxy"));
     add_dns_misses(failures, container);
     return failures;
 }

@@ -1,6 +1,7 @@
 /* A Service whose own path is whole may still lead to the wrong pods, or be closed to its clients.
  */
 #include "flow/diagnosis/targets.h"
+#include "flow/diagnosis/leads.h"
 
 #define VARIANT                                                                                    \
     "(v?\\d+|[a-z]|canary|stable|primary|blue|green|old|new|next|preview|beta|spot|ondemand)"
@@ -41,27 +42,23 @@ void check_mixed_workloads(struct inquiry *inquiry, const cJSON *service, const 
         if (workload == first)
             continue;
         if (are_variants(first, workload) || are_variants(workload, first)) {
-            add_note(inquiry, "Service %s spreads requests over both %s and %s.", name_of(service),
-                     name_of(first), name_of(workload));
+            add_note(inquiry, SAY("wide-selector/variants", ARG(service, name_of(service)),
+                                  ARG(first, name_of(first)), ARG(second, name_of(workload))));
             continue;
         }
-        cJSON *finding =
-            report(inquiry, service, STUCK, "wide-selector", NULL,
-                   "mixes two programs: its selector matches the pods of both %s and %s.",
-                   name_of(first), name_of(workload));
-        mark_likely(finding);
-        advise(finding, "Add a label to spec.selector that only one of them has.");
+        cJSON *finding = report(inquiry, service, STUCK, NULL,
+                                SAY("wide-selector/two-programs", ARG(first, name_of(first)),
+                                    ARG(second, name_of(workload))));
+        cite_part(finding, service, json_path(service, "spec.selector"));
+        fix_name(finding, service, "spec.selector");
         return;
     }
 }
 
 static bool cannot_reach(const struct container *client, const cJSON *service)
 {
-    cleanup_json cJSON *variables = container_environment(client);
-    cleanup_free char *values = json_text(variables);
-    if (!has_word(values, name_of(service)) && !container_mentions(client, name_of(service)))
-        return false;
-    cleanup_json cJSON *targets = targets_of(client, "", 1);
+
+    cleanup_json cJSON *targets = targets_of(client, "");
     const cJSON *target;
     cJSON_ArrayForEach (target, targets) {
         cleanup_free char *url = mem_printf(
@@ -77,17 +74,42 @@ static bool cannot_reach(const struct container *client, const cJSON *service)
     return false;
 }
 
+/* A server that refuses its clients may log nothing. The mistake may also be the client's own. */
+static void check_client_log(const struct container *client, const cJSON *service)
+{
+    struct logged_error error = container_error(client);
+    if (error.kind != LINE_ERROR || error.is_tolerated ||
+        (json_path(client->status, "state.running") && (error.count < 2 || !error.is_ongoing)))
+        return;
+    cleanup_free struct partners *partners = mem_alloc(sizeof *partners);
+    find_partners(client, &error, partners);
+    for (size_t i = 0; i < partners->count; i++)
+        if (json_equal_at(partners->items[i].service, service, "metadata.uid"))
+            add_leads(
+                client,
+                report(client->inquiry, client->pod, HINT, NULL,
+                       SAY("failing-client", ARG(service, name_of(service)),
+                           ARG(namespace, namespace_of(service)), ARG(pod, name_of(client->pod)))),
+                &error);
+}
+
 void examine_clients_of(struct inquiry *inquiry, const cJSON *service)
 {
+    enum { UNKNOWN_CLIENTS_MAX = 10 }; /* whose settings do not show whom they talk to */
     const cJSON *pod, *pods = inquiry_list(inquiry, "pods", namespace_of(service), NULL);
+    int unknown = 0;
     cJSON_ArrayForEach (pod, pods) {
-        struct container client = {
-            .inquiry = inquiry, .pod = pod, .spec = first_at(pod, "spec.containers")};
-        if (field_is(pod, "status.phase", "Running") && !is_being_deleted(pod) &&
-            is_first_time(
+        if (!field_is(pod, "status.phase", "Running") || is_being_deleted(pod) ||
+            strmap_has(&inquiry->examined, json_str(pod, "metadata.uid")) ||
+            !is_first_time(
                 inquiry, "client %s %s", name_of(service),
-                json_str_or(first_at(pod, "metadata.ownerReferences"), "uid", name_of(pod))) &&
-            cannot_reach(&client, service))
+                json_str_or(first_at(pod, "metadata.ownerReferences"), "uid", name_of(pod))))
+            continue;
+        struct container client = container_in(inquiry, pod, first_at(pod, "spec.containers"));
+        bool is_set_up = is_set_up_for(&client, service);
+        if (is_set_up && cannot_reach(&client, service))
             examine(inquiry, pod);
+        else if (is_set_up || unknown++ < UNKNOWN_CLIENTS_MAX)
+            check_client_log(&client, service);
     }
 }

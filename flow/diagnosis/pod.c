@@ -8,9 +8,11 @@ enum { SLOW_START_SECONDS = 60, HOOK_SECONDS = 30 };
 static void report_node_not_ready(struct inquiry *inquiry, const cJSON *pod, const char *node,
                                   const char *message)
 {
-    cJSON *finding = report(inquiry, pod, STUCK, "node-not-ready", "kubelet",
-                            "is on the node %s, which is not ready.", node);
-    add_detail(finding, "%s", message);
+    cJSON *finding =
+        report(inquiry, pod, STUCK, "kubelet", SAY("node-not-ready/pod", ARG(node, node)));
+    const cJSON *object = inquiry_get(inquiry, "nodes", NULL, node, NULL);
+    confirm_part(finding, object, condition_of(object, "Ready"));
+    add_detail(finding, QUOTE(message));
     advise_on_host(inquiry, finding, node, "kubelet");
     if (finding)
         json_set_str(finding, "host", node);
@@ -22,14 +24,15 @@ bool check_node_of_pod(struct inquiry *inquiry, const cJSON *pod)
     bool missing;
     const cJSON *node = inquiry_get(inquiry, "nodes", NULL, name, &missing);
     if (missing) {
-        advise(report(inquiry, pod, STUCK, "missing-node", NULL,
-                      "is assigned to the node %s, which does not exist.", name),
-               "Correct or remove spec.nodeName (kubectl get nodes).");
+        cJSON *finding = report(inquiry, pod, STUCK, NULL, SAY("missing-node", ARG(node, name)));
+        confirm_absent(finding, "Node", NULL, name);
+        fix_template(inquiry, finding, pod, json_path(pod, "spec.nodeName"), "",
+                     cJSON_CreateNull());
         return true;
     }
-    const char *action = is_being_deleted(pod)               ? "stop it"
-                         : json_str(pod, "status.startTime") ? "look after it"
-                                                             : "start it";
+    const struct phrase *action = is_being_deleted(pod)               ? SAY("action/stop")
+                                  : json_str(pod, "status.startTime") ? SAY("action/look-after")
+                                                                      : SAY("action/start");
     if (check_component(inquiry, pod, (struct duty){"kubelet", name, action}))
         return true;
     /* Only the node controller takes a pod's readiness away and leaves its containers'. */
@@ -50,46 +53,43 @@ static void examine_failed_pod(struct inquiry *inquiry, const cJSON *pod)
         return;
     bool evicted = field_is(pod, "status.reason", "Evicted");
     cJSON *finding =
-        report(inquiry, pod, STUCK, evicted ? "evicted" : "pod-failed", "kubelet",
-               "was %s by the kubelet on %s (%s).", evicted ? "evicted" : "ended or rejected",
-               json_str_or(pod, "spec.nodeName", "its node"), reason ? reason : "Failed");
-    add_detail(finding, "%s", json_str_or(pod, "status.message", ""));
-    advise(finding, "Correct what the message names. A pod that has failed is not started again.");
+        report(inquiry, pod, STUCK, "kubelet",
+               SAY("pod-failed", ARG(reason, reason), ARG(node, json_str(pod, "spec.nodeName"))));
+    set_cause(finding, evicted ? "evicted" : "pod-failed");
+    confirm_part(finding, pod, json_path(pod, "status.reason"));
+    add_detail(finding, QUOTE(json_str_or(pod, "status.message", "")));
     if (evicted && strstr(json_str_or(pod, "status.message", ""), "limit"))
-        advise(
-            finding,
-            "Write less, or raise the emptyDir's sizeLimit or resources.limits.ephemeral-storage.");
-    else if (field_is(pod, "status.reason", "DeadlineExceeded"))
-        advise(finding, "Raise or remove the pod's activeDeadlineSeconds.");
+        advise(finding, SAY("evicted/limit"));
+    else if (field_is(pod, "status.reason", "DeadlineExceeded")) {
+        advise(finding, SAY("pod-failed/deadline"));
+        fix_template(inquiry, finding, pod, pod, "spec.activeDeadlineSeconds", NULL);
+    }
 }
 
 static bool check_setup(struct inquiry *inquiry, const cJSON *pod)
 {
     static const struct {
-        const char *reasons, *cause, *problem, *advice;
+        const char *reasons, *cause;
     } stages[] = {
-        {"FailedMount,FailedAttachVolume,FailedMapVolume", "volume",
-         "one of its volumes cannot be mounted", "Correct the volume that the message names."},
+        {"FailedMount,FailedAttachVolume,FailedMapVolume", "volume"},
         {"FailedCreatePodSandBox,FailedCreatePodContainer,NetworkNotReady,NetworkPolicyNotReady",
-         "sandbox", "its sandbox or network cannot be set up",
-         "Correct what the message names; the kubelet's log may say more."},
-        {"FailedPrepareDynamicResources", "device", "its devices cannot be prepared",
-         "Check the device driver on the node."},
+         "sandbox"},
+        {"FailedPrepareDynamicResources", "device"},
     };
     const cJSON *event = inquiry_event(inquiry, pod, (struct event_filter){.warnings_only = true});
     const char *message = json_str_or(event, "message", "");
     for (size_t i = 0; i < ARRAY_LEN(stages); i++) {
         if (!field_is(event, "reason", stages[i].reasons))
             continue;
-        struct duty network = {"kube-proxy", json_str(pod, "spec.nodeName"), "set up its network"};
+        struct duty network = {"kube-proxy", json_str(pod, "spec.nodeName"),
+                               SAY("action/set-network")};
         if (check_missing_reference(inquiry, pod, message) ||
             (same_text(stages[i].cause, "sandbox") && check_component(inquiry, pod, network)))
             return true;
-        cJSON *finding = report(inquiry, pod, STUCK, stages[i].cause, "kubelet",
-                                "cannot start: %s.", stages[i].problem);
+        cJSON *finding = report(inquiry, pod, STUCK, "kubelet", SAY(stages[i].cause));
+        confirm_event(finding, event);
         cleanup_free char *error = plain_error(message);
-        add_detail(finding, "%s", error);
-        advise(finding, "%s", stages[i].advice);
+        add_detail(finding, QUOTE(error));
         explain_blocked_rollout(inquiry, finding, pod, message);
         return true;
     }
@@ -99,8 +99,8 @@ static bool check_setup(struct inquiry *inquiry, const cJSON *pod)
 /* For when there is no Event that says so. */
 static bool check_volume_sources(struct inquiry *inquiry, const cJSON *pod)
 {
-    static const char *const sources[][3] = {{"configMap", "name", "configmap"},
-                                             {"secret", "secretName", "secret"}};
+    static const char *const sources[][3] = {{"configMap", "name", "ConfigMap"},
+                                             {"secret", "secretName", "Secret"}};
     const cJSON *volume;
     cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes"))
         for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
@@ -109,9 +109,10 @@ static bool check_volume_sources(struct inquiry *inquiry, const cJSON *pod)
             bool missing = false;
             if (!json_bool(source, "optional", false))
                 inquiry_get(inquiry, sources[i][2], namespace_of(pod), name, &missing);
-            cleanup_free char *message = mem_printf("%s \"%s\" not found", sources[i][2], name);
-            if (missing)
-                return check_missing_reference(inquiry, pod, message);
+            if (missing) {
+                report_missing_source(inquiry, pod, sources[i][2], name);
+                return true;
+            }
         }
     return false;
 }
@@ -134,13 +135,10 @@ static bool check_post_start(struct inquiry *inquiry, const cJSON *pod)
         int64_t allowed = container_seems_endless(json_get(hook, "exec"))
                               ? PATIENCE_SECONDS
                               : HOOK_SECONDS + (pause ? strtol(pause, NULL, 10) : 0);
-        cJSON *finding = report(
-            inquiry, pod, inquiry->now - event_time(created) > allowed ? STUCK : WORKING, "hook",
-            "kubelet", "waits for the postStart hook of its container %s to return.", name);
-        mark_likely(finding);
-        advise(
-            finding,
-            "lifecycle.postStart must end before the pod's next container starts. Move what keeps running to `command` or a sidecar.");
+        cJSON *finding =
+            report(inquiry, pod, inquiry->now - event_time(created) > allowed ? STUCK : WORKING,
+                   "kubelet", SAY("hook/waits", ARG(container, name)));
+        fix_template(inquiry, finding, pod, hook, "", NULL);
         return true;
     }
     return false;
@@ -153,18 +151,16 @@ static void report_starting(struct inquiry *inquiry, const cJSON *pod)
     const char *node = json_str(pod, "spec.nodeName");
     bool is_slow = inquiry_age(inquiry, pod, "status.startTime") > SLOW_START_SECONDS;
     if (field_is(pull, "reason", "Pulling")) {
-        cJSON *finding = report(inquiry, pod, WORKING, "pulling", "kubelet",
-                                "waits for its image to be pulled.");
-        add_detail(finding, "%s", json_str_or(pull, "message", ""));
+        cJSON *finding = report(inquiry, pod, WORKING, "kubelet", SAY("pulling"));
+        confirm_event(finding, pull);
+        add_detail(finding, QUOTE(json_str_or(pull, "message", "")));
         if (is_slow)
-            advise(finding,
-                   "A large image takes time. Otherwise check that %s can reach the registry.",
-                   node);
+            advise(finding, SAY("pulling/slow", ARG(node, node)));
         return;
     }
     cJSON *finding =
-        report(inquiry, pod, is_slow ? STUCK : WORKING, is_slow ? "slow-start" : "pending",
-               "kubelet", "is being started by the kubelet.");
+        report(inquiry, pod, is_slow ? STUCK : WORKING, "kubelet", SAY("pending/kubelet"));
+    set_cause(finding, is_slow ? "slow-start" : "pending");
     if (is_slow)
         advise_on_host(inquiry, finding, node, "kubelet");
 }
@@ -176,9 +172,9 @@ static bool check_readiness_gates(struct inquiry *inquiry, const cJSON *pod)
         const char *type = json_str_or(gate, "conditionType", "");
         if (condition_is(pod, type, "True"))
             continue;
-        advise(report(inquiry, pod, STUCK, "readiness-gate", NULL,
-                      "is not ready, because its readiness gate %s is not true.", type),
-               "Check the controller that sets this condition, or remove the gate.");
+        cJSON *finding = report(inquiry, pod, STUCK, NULL, SAY("readiness-gate", ARG(type, type)));
+        confirm_part(finding, pod, gate);
+        fix_template(inquiry, finding, pod, gate, "", NULL);
         return true;
     }
     return false;
@@ -188,9 +184,10 @@ static void check_resize(struct inquiry *inquiry, const cJSON *pod)
 {
     const cJSON *resize = condition_of(pod, "PodResizePending");
     if (field_is(resize, "status", "True"))
-        advise(report(inquiry, pod, STUCK, "resize", "kubelet", "cannot be resized: %s",
-                      json_str_or(resize, "message", "its node has no room")),
-               "Ask for less, or delete the pod so that it is scheduled again.");
+        confirm_part(report(inquiry, pod, STUCK, "kubelet",
+                            SAY("resize", ARG(message, json_str_or(resize, "message",
+                                                                   "its node has no room")))),
+                     pod, resize);
 }
 
 /* Such a pod is not ready, but has nothing left to start. */
@@ -218,7 +215,7 @@ void examine_pod(struct inquiry *inquiry, const cJSON *pod)
         return;
     } else if (!json_str(pod, "status.startTime")) {
         const cJSON *scheduled = condition_of(pod, "PodScheduled");
-        report_waiting(inquiry, pod, (struct duty){"kubelet", node, "start it"},
+        report_waiting(inquiry, pod, (struct duty){"kubelet", node, SAY("action/start")},
                        scheduled ? inquiry_age(inquiry, scheduled, "lastTransitionTime")
                                  : inquiry_age_of_spec(inquiry, pod));
     } else if (examine_containers(inquiry, pod)) {

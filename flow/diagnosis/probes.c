@@ -44,6 +44,23 @@ static bool opens_later(const struct container *container, int port)
     return pattern_occurs(command, pattern);
 }
 
+/* Other probes with the same port have the same mistake, and would fail next. */
+static void fix_probes(const struct container *container, cJSON *finding, const cJSON *failing,
+                       const char *field, cJSON *value)
+{
+    static const char *const probes[] = {"startupProbe", "readinessProbe", "livenessProbe"};
+    for (size_t i = 0; i < ARRAY_LEN(probes); i++) {
+        const cJSON *probe = json_get(container->spec, probes[i]);
+        bool is_port = same_text(field, "port");
+        if (probe == failing ||
+            (value && json_equal_at(handler_of(probe), handler_of(failing), "port") &&
+             (is_port || json_get(probe, "httpGet"))))
+            fix_part(container, finding, is_port ? handler_of(probe) : probe, field,
+                     value ? json_dup(value) : NULL);
+    }
+    cJSON_Delete(value);
+}
+
 static bool explain_probe_port(const struct container *container, cJSON *finding,
                                const cJSON *probe)
 {
@@ -58,57 +75,64 @@ static bool explain_probe_port(const struct container *container, cJSON *finding
         meant || (cJSON_GetArraySize(json_path(container->pod, "spec.containers")) == 1 &&
                   !declares(container, port));
     if (json_str(handler, "host")) {
-        explain(finding, LIKELY, "probe-host",
-                "The kubelet sends the probe from the node to the host %s, not to the pod.",
-                json_str(handler, "host"));
-        advise(finding, "Remove %s.%s.host.", probe->string, handler->string);
+        explain(finding, SAY("probe-host", ARG(host, json_str(handler, "host")),
+                             ARG(probe, probe->string), ARG(handler, handler->string)));
+        fix_part(container, finding, handler, "host",
+                 state == LISTENER_LOOPBACK ? NULL : cJSON_CreateNull());
     } else if (!port) {
-        explain(finding, VERIFIED, "probe-port", "The container has no port named %s.",
-                name ? name : "0");
-        advise(finding, "Give one of its `ports` that name, or use the number in %s.",
-               probe->string);
+        explain(finding, SAY("probe-port/name", ARG(name, name), ARG(probe, probe->string)));
+        confirm_part(finding, container->pod, handler);
+        fix_probes(container, finding, probe, "port", actual ? json_create_number(actual) : NULL);
     } else if (state == LISTENER_LOOPBACK) {
-        explain(
-            finding, VERIFIED, "loopback",
-            "The program listens only on localhost (127.0.0.1), but probes and Services use the pod's address.");
-        advise(finding, "Make the program listen on 0.0.0.0:%d.", port);
+        explain(finding, SAY("loopback", ARG(port, port)));
+        confirm_observed(finding, "kubelet", json_get(sockets, "listening"));
     } else if (state != LISTENER_OPEN && (actual || meant) && !opens_later(container, port)) {
-        cleanup_free char *ports =
-            actual ? sockets_describe(sockets) : mem_printf("port %d", meant);
-        explain(finding, actual && is_sure ? VERIFIED : LIKELY, "probe-port",
-                "The probe uses port %d, but the %s %s.", port,
-                actual ? "pod listens on" : "container is set up for", ports);
-        advise(finding, "Set %s.%s.port to %d.", probe->string, handler->string,
-               actual && sockets_find(sockets, meant, false) != LISTENER_OPEN ? actual : meant);
+        cleanup_json cJSON *ports = sockets_describe(sockets);
+        int right = actual && sockets_find(sockets, meant, false) != LISTENER_OPEN ? actual : meant;
+        explain(finding,
+                SAY("probe-port", ARG(port, port), ARG(listens, actual != 0), ARG(ports, ports),
+                    ARG(right, right), ARG(probe, probe->string), ARG(handler, handler->string)));
+        if (actual && is_sure)
+            confirm_observed(finding, "kubelet", json_get(sockets, "listening"));
+        if (right != meant)
+            assume(finding, "port-does-not-open-later");
+        fix_probes(container, finding, probe, "port", json_create_number(right));
     } else {
         if (state == LISTENER_NONE && json_path(container->status, "state.running"))
-            add_detail(finding, "The program listens on no port so far.");
+            add_detail(finding, SAY("probe-port/none"));
         return false;
     }
     return true;
 }
 
+static void allow_slow_start(const struct container *container, cJSON *finding, const cJSON *probe)
+{
+    enum { PERIOD_SECONDS = 5, ATTEMPTS = 120 };
+    cJSON *startup = json_dup(probe);
+    json_set_int(startup, "periodSeconds", PERIOD_SECONDS);
+    json_set_int(startup, "failureThreshold", ATTEMPTS);
+    fix_container(container, finding, "startupProbe", startup);
+}
+
 static bool explain_early_kill(const struct container *container, cJSON *finding,
-                               const cJSON *probe)
+                               const cJSON *probe, const struct logged_error *error)
 {
     if (same_text(probe->string, "readinessProbe") ||
         (!json_int(container->status, "restartCount", 0) &&
          json_path(container->status, "state.running")))
         return false;
-    cleanup_free char *log = container_log(container, "");
-    if (log && explain_by_log(container, finding, log))
+    if (explain_by_log(container, finding, error))
         return true;
+    /* After its startup probe has passed, a program is no longer starting. */
+    if (error->kind == LINE_ERROR ||
+        (json_get(container->spec, "startupProbe") && !same_text(probe->string, "startupProbe")))
+        return false;
     long long seconds =
         json_int(probe, "initialDelaySeconds", 0) +
         json_int(probe, "periodSeconds", 10) * json_int(probe, "failureThreshold", 3);
-    explain(
-        finding, LIKELY, "slow-start",
-        "The program is killed before it listens on that port and is ready: the probe gives it only about %lld s.",
-        seconds);
-    advise(finding, "%s. If the program does start in time, correct the probe's port.",
-           json_get(container->spec, "startupProbe")
-               ? "Raise startupProbe.failureThreshold"
-               : "Add a startupProbe that allows for the whole start");
+    explain(finding, SAY("slow-start", ARG(seconds, seconds),
+                         ARG(hasStartupProbe, json_get(container->spec, "startupProbe") != NULL)));
+    allow_slow_start(container, finding, probe);
     return true;
 }
 
@@ -132,7 +156,7 @@ bool probe_awaits_command(const struct container *container, const cJSON *probe)
 }
 
 static bool explain_exec_probe(const struct container *container, cJSON *finding,
-                               const cJSON *probe)
+                               const cJSON *probe, const struct logged_error *error)
 {
     cleanup_free char *command = command_of(probe), *file = probed_file(command);
     cleanup_free char *port =
@@ -140,25 +164,18 @@ static bool explain_exec_probe(const struct container *container, cJSON *finding
     cleanup_json cJSON *sockets = sockets_read(&container->inquiry->reader, container->pod);
     if (!pattern_occurs(command, "\\A\\S*(sh|node|python3?) -") &&
         pattern_occurs(command, "\\$[{A-Z]| (\\|\\|?|&&) ")) {
-        explain(
-            finding, LIKELY, "probe-command",
-            "No shell runs the probe's command, so variables, | and && are passed on as they are written.");
-        advise(finding, "Set %s.exec.command to [sh, -c, 'LINE'].", probe->string);
+        explain(finding, SAY("probe-command/no-shell", ARG(probe, probe->string)));
+        fix_part(container, finding, probe, "exec.command", shell_command(command));
     } else if (port && sockets_first_port(sockets) &&
                sockets_find(sockets, (int)strtol(port, NULL, 10), false) == LISTENER_NONE) {
-        explain(finding, LIKELY, "probe-port",
-                "The probe uses port %s, but the pod listens on port %d.", port,
-                sockets_first_port(sockets));
-        advise(finding, "Correct the port in %s.exec.command.", probe->string);
+        explain(finding, SAY("probe-port/exec", ARG(port, port),
+                             ARG(actual, sockets_first_port(sockets)), ARG(probe, probe->string)));
+        fix_part(container, finding, probe, "exec.command", NULL);
     } else if (file) {
-        cleanup_free char *log = container_log(container, "");
-        if (log && explain_by_log(container, finding, log))
+        if (explain_by_log(container, finding, error))
             return true;
-        explain(finding, LIKELY, "probe-file",
-                "The file %s, which the probe looks for, is not there.", file);
-        advise(finding,
-               "Correct the path in %s, or make the program create the file in time and keep it.",
-               probe->string);
+        explain(finding, SAY("probe-file", ARG(file, file), ARG(probe, probe->string)));
+        fix_part(container, finding, probe, "exec.command", NULL);
     } else {
         return false;
     }
@@ -170,47 +187,73 @@ static void add_cpu_limit(const struct container *container, cJSON *finding)
     enum { SMALL_MILLICORES = 100 };
     const char *limit = json_str(container->spec, "resources.limits.cpu");
     if (limit && quantity_text_milli(limit) < SMALL_MILLICORES)
-        add_detail(finding, "Its resources.limits.cpu is only %s, which may make it too slow.",
-                   limit);
+        add_detail(finding, SAY("probe/cpu-limit", ARG(limit, limit)));
+}
+
+static bool explain_host_header(const struct container *container, cJSON *finding,
+                                const cJSON *probe, const struct logged_error *error)
+{
+    if (!error->line ||
+        !pattern_occurs(error->line, "host header|(blocked|allowed|invalid|untrusted).?host") ||
+        find_named(json_path(probe, "httpGet.httpHeaders"), "Host"))
+        return false;
+    cleanup_json cJSON *variables = container_environment(container);
+    cleanup_free char *host = NULL;
+    const cJSON *variable;
+    cJSON_ArrayForEach (variable, variables)
+        if (!host && cJSON_IsString(variable) &&
+            pattern_occurs(variable->string, "(allowed|trusted)_(hosts|domains)"))
+            host = pattern_find(variable->valuestring, "\\A\\W*([\\w.-]+)");
+    explain(finding, SAY("probe-host/header"));
+    infer_from_log(finding, container->pod, container->name, error->line);
+    cJSON *header = host ? fix_value("{\"name\":\"Host\"}") : NULL;
+    if (header)
+        json_set_str(header, "value", host);
+    fix_probes(container, finding, probe, "httpGet.httpHeaders[]", header);
+    return true;
 }
 
 bool explain_probe(const struct container *container, cJSON *finding, const char *kind,
-                   const char *failure)
+                   const char *failure, const struct logged_error *error)
 {
     static const struct {
-        const char *pattern, *reason, *cause, *advice;
+        const char *handler; /* NULL for any */
+        const char *pattern, *code, *field, *value;
     } answers[] = {
-        {"statuscode: 404", "probe-path",
-         "The program answers, but does not serve the probe's path (404).",
-         "httpGet.path to a path that it serves"},
-        {"statuscode: 40[13]", "probe-path", "The probe's path requires authentication.",
-         "httpGet.path to a path that is open to all"},
-        {"HTTP response to HTTPS|tls|handshake", "probe-scheme",
-         "The probe uses HTTPS, which the program does not answer.", "httpGet.scheme to HTTP"},
-        {"malformed HTTP|EOF|reset by peer|statuscode: 400", "probe-scheme",
-         "The program does not accept the probe's plain HTTP request.",
-         "httpGet.scheme to HTTPS if it expects that, or use tcpSocket"},
-        {"executable file.*not found|: not found", "probe-command",
-         "The image does not have the probe's program.",
-         "exec.command to a program of the image, one word per item, or use httpGet"},
-        {"deadline exceeded|timed out|timeout", "probe-timeout",
-         "The answer takes longer than the probe's timeoutSeconds.", "timeoutSeconds higher"},
+        {"httpGet", "statuscode: 404", "probe-path", "httpGet.path", NULL},
+        {"httpGet", "statuscode: 401", "probe-path/login", "httpGet.path", NULL},
+        {"httpGet", "HTTP response to HTTPS|https://.*(tls|handshake)", "probe-scheme/https",
+         "httpGet.scheme", "HTTP"},
+        {"httpGet", "malformed HTTP|EOF|reset by peer|statuscode: 400", "probe-scheme", "httpGet",
+         NULL},
+        {"exec", "executable file.*not found|: not found", "probe-command", "exec.command", NULL},
+        {NULL, "deadline exceeded|timed out|timeout", "probe-timeout", "timeoutSeconds", NULL},
     };
     cleanup_free char *field = mem_printf("%sProbe", kind);
     const cJSON *probe = json_get(container->spec, field);
     if (pattern_occurs(failure, "refused|deadline|timed? ?out"))
         add_cpu_limit(container, finding);
+    if (pattern_occurs(failure, "statuscode: 4") &&
+        explain_host_header(container, finding, probe, error))
+        return true;
+    /* The probe may be right, and the program unable to answer. */
+    if (pattern_occurs(failure, "deadline|timed? ?out") && error->count > 1 &&
+        !error->is_tolerated && explain_by_log(container, finding, error))
+        return true;
     for (size_t i = 0; i < ARRAY_LEN(answers); i++)
-        if (pattern_occurs(failure, answers[i].pattern)) {
-            explain(finding, LIKELY, answers[i].reason, "%s", answers[i].cause);
-            advise(finding, "Set %s.%s.", field, answers[i].advice);
+        if ((!answers[i].handler || json_get(probe, answers[i].handler)) &&
+            pattern_occurs(failure, answers[i].pattern)) {
+            explain(finding, SAY(answers[i].code, ARG(probe, field)));
+            fix_probes(container, finding, probe, answers[i].field,
+                       answers[i].value ? cJSON_CreateString(answers[i].value) : NULL);
             return true;
         }
     if (json_get(probe, "exec"))
-        return explain_exec_probe(container, finding, probe);
+        return explain_exec_probe(container, finding, probe, error);
     if (strstr(failure, "statuscode: 503"))
-        return explain_early_kill(container, finding, probe);
+        return explain_early_kill(container, finding, probe, error);
     return handler_of(probe) && !strstr(failure, "statuscode") &&
            (explain_probe_port(container, finding, probe) ||
-            (strcasestr(failure, "refused") && explain_early_kill(container, finding, probe)));
+            (strcasestr(failure, "refused") &&
+             explain_early_kill(container, finding, probe, error)));
 }

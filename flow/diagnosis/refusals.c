@@ -3,55 +3,38 @@
 #include "flow/diagnosis/examine.h"
 
 static const struct refusal {
-    const char *phrase, *cause, *reason, *advice;
+    const char *phrase, *cause;
+    const char *field; /* of the pod template, or NULL */
 } refusals[] = {
-    {"failed calling webhook", "webhook-down", "an admission webhook does not answer",
-     "Bring the webhook's server back, or delete its configuration if it is no longer needed "
-     "(kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations)."},
-    {"admission webhook", "webhook-denied", "an admission webhook denies it",
-     "Change the manifest as the webhook's message asks."},
-    {"ValidatingAdmissionPolicy", "policy-denied", "an admission policy denies it",
-     "Change the manifest as the policy's message asks."},
-    {"exceeded quota", "quota", "the namespace's ResourceQuota is used up",
-     "Ask for less, delete what is no longer needed, or raise the quota (kubectl describe quota)."},
-    {"failed quota", "quota", "the namespace's ResourceQuota requires requests or limits",
-     "Set the named values in each container's `resources`, or give defaults in a LimitRange."},
-    {"violates PodSecurity", "pod-security", "the namespace's Pod Security level forbids such pods",
-     "Change the pod template as the message lists, or relax the namespace's label "
-     "pod-security.kubernetes.io/enforce."},
-    {" usage per ", "limit-range", "a LimitRange of the namespace forbids these resources",
-     "Bring the requests and limits within the range (kubectl describe limitrange)."},
-    {"limit to request ratio", "limit-range",
-     "a LimitRange of the namespace forbids these resources",
-     "Bring the requests and limits within the range (kubectl describe limitrange)."},
-    {"error looking up service account", "missing-service-account",
-     "its ServiceAccount does not exist",
-     "Create it (kubectl create serviceaccount NAME), or correct serviceAccountName."},
-    {"being terminated", "namespace-terminating", "its namespace is being deleted",
-     "Wait until the namespace is gone and create it again, or use another one."},
-    {"no PriorityClass", "missing-priority-class", "its PriorityClass does not exist",
-     "Create the PriorityClass, or correct priorityClassName."},
-    {"RuntimeClass", "runtime-class", "its RuntimeClass is missing or does not match",
-     "Create the RuntimeClass, or correct runtimeClassName."},
-    {" is invalid", "invalid", "the API finds it invalid",
-     "Correct the field that the message names."},
-    {"", "refused", "the API refuses it", "Correct what the message names."},
+    {"failed calling webhook", "webhook-down", NULL},
+    {"admission webhook", "webhook-denied", NULL},
+    {"ValidatingAdmissionPolicy", "policy-denied", NULL},
+    {"exceeded quota", "quota", NULL},
+    {"failed quota", "quota/required", NULL},
+    {"violates PodSecurity", "pod-security", NULL},
+    {" usage per ", "limit-range", NULL},
+    {"limit to request ratio", "limit-range", NULL},
+    {"error looking up service account", "missing-service-account", "serviceAccountName"},
+    {"being terminated", "namespace-terminating", NULL},
+    {"no PriorityClass", "missing-priority-class", "priorityClassName"},
+    {"RuntimeClass", "runtime-class", "runtimeClassName"},
+    {" is invalid", "invalid", NULL},
+    {"", "refused", NULL},
 };
 
 static bool check_limit_range_default(struct inquiry *inquiry, const cJSON *object,
-                                      const char *what, const char *message)
+                                      const struct phrase *what, const char *message)
 {
     const cJSON *ranges = strstr(message, "must be less than or equal to")
                               ? inquiry_list(inquiry, "limitranges", namespace_of(object), NULL)
                               : NULL;
     if (!ranges || !ranges->child)
         return false;
-    cJSON *finding =
-        report(inquiry, object, STUCK, "limit-range", "apiserver",
-               "cannot %s: they request more than the default limit of the LimitRange %s.", what,
-               name_of(ranges->child));
-    add_detail(finding, "%s", message);
-    advise(finding, "Set a limit of your own, or request less (kubectl describe limitrange).");
+    cJSON *finding = report(
+        inquiry, object, STUCK, "apiserver",
+        SAY("limit-range/default", ARG(action, what), ARG(limitRange, name_of(ranges->child))));
+    cite_part(finding, ranges->child, json_get(ranges->child, "spec"));
+    add_detail(finding, QUOTE(message));
     return true;
 }
 
@@ -67,18 +50,19 @@ static void examine_webhook(struct inquiry *inquiry, cJSON *finding, const char 
             const cJSON *webhook = find_named(json_get(configuration, "webhooks"), name);
             if (!webhook)
                 continue;
-            add_detail(finding, "The webhook belongs to the %s %s.", kind_of(configuration),
-                       name_of(configuration));
+            add_detail(finding, SAY("webhook-down/configuration", ARG(kind, kind_of(configuration)),
+                                    ARG(name, name_of(configuration))));
             const char *namespace = json_str_or(webhook, "clientConfig.service.namespace", "");
             const char *service = json_str_or(webhook, "clientConfig.service.name", "");
             bool missing;
             examine(inquiry, inquiry_get(inquiry, "services", namespace, service, &missing));
             if (missing)
-                add_detail(finding, "Its Service %s/%s does not exist.", namespace, service);
+                add_detail(finding, SAY("webhook-down/no-service", ARG(namespace, namespace),
+                                        ARG(service, service)));
         }
 }
 
-void report_refusal(struct inquiry *inquiry, const cJSON *object, const char *what,
+void report_refusal(struct inquiry *inquiry, const cJSON *object, const struct phrase *what,
                     const char *message)
 {
     const char *without_prefix = text_after(message, "Error creating: ");
@@ -89,10 +73,16 @@ void report_refusal(struct inquiry *inquiry, const cJSON *object, const char *wh
     if (same_text(refusal->cause, "invalid") &&
         check_limit_range_default(inquiry, object, what, message))
         return;
-    cJSON *finding = report(inquiry, object, STUCK, refusal->cause, "apiserver", "cannot %s: %s.",
-                            what, refusal->reason);
-    add_detail(finding, "%s", message);
-    advise(finding, "%s", refusal->advice);
+    cJSON *finding =
+        report(inquiry, object, STUCK, "apiserver", SAY(refusal->cause, ARG(action, what)));
+    cleanup_json cJSON *answer = cJSON_CreateString(message);
+    confirm_observed(finding, "apiserver", answer);
+    if (field_is(finding, "cause", "quota"))
+        set_subject(finding, "ResourceQuota", NULL);
+    if (refusal->field)
+        fix_template(inquiry, finding, object, json_path(object, "spec.template.spec"),
+                     refusal->field, NULL);
+    add_detail(finding, QUOTE(message));
     explain_blocked_rollout(inquiry, finding, object, message);
     if (same_text(refusal->cause, "webhook-down"))
         examine_webhook(inquiry, finding, message);

@@ -9,7 +9,7 @@ enum { PATHS_MAX = 1000, OPENING_SECONDS = 20 };
 cJSON *trace_url(struct inquiry *inquiry, const char *namespace, const char *url, const char *from)
 {
     if (inquiry->paths_traced++ >= PATHS_MAX) {
-        add_doubt(inquiry, "Only the first %d request paths were checked.", PATHS_MAX);
+        add_doubt(inquiry, SAY("request/too-many", ARG(count, PATHS_MAX)));
         return NULL;
     }
     struct path_query query = inquiry->reader;
@@ -19,7 +19,13 @@ cJSON *trace_url(struct inquiry *inquiry, const char *namespace, const char *url
     cleanup_error struct error *err = NULL;
     cJSON *path = path_trace(&query, &err);
     if (!path && !from)
-        add_doubt(inquiry, "%s was not checked: %s", url, error_message(err));
+        add_doubt(inquiry,
+                  SAY("request/unchecked", ARG(url, url), ARG(message, error_message(err))));
+    const cJSON *request;
+    cJSON_ArrayForEach (request, json_get(path, "requests"))
+        cJSON_AddItemToArray(inquiry->requests, json_dup(request));
+    if (hop_with(path, "role", "Port"))
+        phrase_append(inquiry->checked, SAY("checked/paths"));
     return path;
 }
 
@@ -41,27 +47,32 @@ const cJSON *object_of_hop(struct inquiry *inquiry, const cJSON *hop)
 
 void add_hop(cJSON *finding, const cJSON *hop)
 {
+    if (!finding)
+        return;
     const cJSON *detail;
     cJSON_ArrayForEach (detail, json_get(hop, "details"))
-        add_detail(finding, "%s", detail->valuestring);
-    if (json_str(hop, "advice"))
-        advise(finding, "%s", json_str(hop, "advice"));
+        add_detail(finding, QUOTE(detail));
+    evidence_copy(finding, hop);
+    path_take_advice(finding, hop);
+    if (json_get(hop, "subject"))
+        json_set(finding, "subject", json_dup(json_get(hop, "subject")));
 }
 
 void check_requests(struct inquiry *inquiry, const cJSON *object, const char *url,
-                    const char *causes)
+                    const char *causes, enum urgency urgency)
 {
     cleanup_json cJSON *path = trace_url(inquiry, namespace_of(object), url, NULL);
     const cJSON *hop = hop_with(path, "cause", causes),
                 *suspect = hop_with(path, "suspicion", causes);
     if (!hop && !suspect) {
-        if (field_is(path, "state", "unknown") || json_str(path, "doubt"))
-            add_doubt(inquiry, "%s", json_str_or(path, "doubt", json_str(path, "summary")));
+        if (field_is(path, "state", "unknown") || json_get(path, "doubt"))
+            add_doubt(inquiry,
+                      QUOTE(json_get(path, json_get(path, "doubt") ? "doubt" : "summary")));
         return;
     }
     hop = hop ? hop : suspect;
     const char *cause = json_str_or(hop, "cause", json_str(hop, "suspicion"));
-    if (same_text(cause, "network-policy") &&
+    if (urgency == STUCK && same_text(cause, "network-policy") &&
         !is_first_time(inquiry, "policy %s/%s %s", namespace_of(object),
                        json_str_or(hop, "object.name", ""),
                        json_str_or(hop_with(path, "role", "Service"), "object.name", ""))) {
@@ -70,12 +81,18 @@ void check_requests(struct inquiry *inquiry, const cJSON *object, const char *ur
     }
     bool is_idle = json_get(hop, "idleSince") != NULL;
     bool may_open = is_idle && inquiry_age(inquiry, hop, "idleSince") < OPENING_SECONDS;
-    cJSON *finding =
-        report(inquiry, object, may_open ? WORKING : STUCK, cause, NULL, "%s requests. %s",
-               hop == suspect ? "may lose" : "loses", json_str_or(hop, "text", ""));
+    cJSON *finding = report(inquiry, object, may_open && urgency == STUCK ? WORKING : urgency, NULL,
+                            SAY("request/lost", ARG(isSuspected, hop == suspect || urgency == HINT),
+                                ARG(hop, json_get(hop, "text"))));
+    set_cause(finding, cause);
     add_hop(finding, hop);
-    if (hop == suspect || is_idle || field_is(hop, "certainty", "likely"))
-        mark_likely(finding);
+    const cJSON *at = object_of_hop(inquiry, hop);
+    if (is_idle || same_text(cause, "program-error"))
+        explain_failed_request(inquiry, finding, at);
+    else if (field_is(at, "kind", "Pod"))
+        add_changes(inquiry, finding, &at, 1);
+    else
+        add_own_changes(inquiry, finding, at);
 }
 
 bool check_node_answers(struct inquiry *inquiry, const cJSON *pod)
@@ -89,7 +106,6 @@ bool check_node_answers(struct inquiry *inquiry, const cJSON *pod)
     if (!strmap_has(&inquiry->responses, key))
         return true;
     inquiry->is_blind = true;
-    add_doubt(inquiry, "The node %s does not answer, so the status of its pods may be out of date.",
-              node);
+    add_doubt(inquiry, SAY("node/silent", ARG(node, node)));
     return false;
 }

@@ -3,16 +3,11 @@
 #include "common/api/quota.h"
 #include "flow/diagnosis/examine.h"
 #include "flow/client/patterns.h"
-#include "flow/path/trace.h"
 
-static bool needs_no_more(const cJSON *template, const cJSON *old)
+static bool asks_no_more(const cJSON *template, const cJSON *old, const char *kind)
 {
-    static const char *const placement[] = {"spec.nodeSelector", "spec.affinity.nodeAffinity"};
-    for (size_t i = 0; i < ARRAY_LEN(placement); i++)
-        if (!json_equal_at(template, old, placement[i]))
-            return false;
-    cleanup_json cJSON *wanted = quota_pod_amounts(template, "requests"),
-                       *held = quota_pod_amounts(old, "requests");
+    cleanup_json cJSON *wanted = quota_pod_amounts(template, kind),
+                       *held = quota_pod_amounts(old, kind);
     const cJSON *amount;
     cJSON_ArrayForEach (amount, wanted) {
         struct quantity now = {0}, before = {0};
@@ -22,6 +17,14 @@ static bool needs_no_more(const cJSON *template, const cJSON *old)
             return false;
     }
     return true;
+}
+
+/* In a template, a limit stands for a request that is not set. */
+static bool needs_no_more(const cJSON *template, const cJSON *old)
+{
+    return json_equal_at(template, old, "spec.nodeSelector") &&
+           json_equal_at(template, old, "spec.affinity.nodeAffinity") &&
+           asks_no_more(template, old, "requests") && asks_no_more(template, old, "limits");
 }
 
 /* A running pod of an earlier revision whose place a new pod could take. */
@@ -47,11 +50,11 @@ static const cJSON *find_old_pod(struct inquiry *inquiry, const cJSON *deploymen
 void explain_blocked_rollout(struct inquiry *inquiry, cJSON *finding, const cJSON *waiting,
                              const char *message)
 {
-    static const char *const held[][2] = {{"anti-affinity", "the nodes (podAntiAffinity)"},
-                                          {"free ports", "the hostPort"},
-                                          {"ReadWriteOncePod|Multi-Attach", "the volume"},
-                                          {"exceeded quota", "the quota"},
-                                          {"Insufficient", "the resources"}};
+    static const char *const held[][2] = {{"anti-affinity", "held/nodes"},
+                                          {"free ports", "held/hostport"},
+                                          {"ReadWriteOncePod|Multi-Attach", "held/volume"},
+                                          {"exceeded quota", "held/quota"},
+                                          {"Insufficient", "held/resources"}};
     for (size_t i = 0; finding && i < ARRAY_LEN(held); i++) {
         const cJSON *deployment =
             pattern_occurs(message, held[i][0]) ? top_owner(inquiry, waiting) : NULL;
@@ -62,49 +65,18 @@ void explain_blocked_rollout(struct inquiry *inquiry, cJSON *finding, const cJSO
             continue;
         if (is_being_deleted(old)) {
             json_set_str(finding, "state", "working");
-            advise(finding, "Wait until the old pod %s has stopped.", name_of(old));
+            advise(finding, SAY("rollout-blocked/wait", ARG(pod, name_of(old))));
             return;
         }
-        explain(
-            finding, VERIFIED, "rollout-blocked",
-            "The rollout of Deployment %s blocks itself: its old pods hold %s that a new pod needs, and no more of them may go before a new one is ready.",
-            name_of(deployment), held[i][1]);
-        advise(
-            finding,
-            "Let an old pod go first: set spec.strategy.rollingUpdate.maxUnavailable to 1 or more and maxSurge to 0, or use the strategy Recreate.");
+        explain(finding, SAY("rollout-blocked", ARG(deployment, name_of(deployment)),
+                             ARG(held, SAY(held[i][1]))));
+        confirm_field(finding, deployment, "spec.strategy");
+        if (!json_equal_at(template_of(deployment), old, "spec.affinity") ||
+            json_int(deployment, "status.readyReplicas", 0) <
+                json_int(deployment, "spec.replicas", 1))
+            assume(finding, "new-pod-fits-in-place-of-old");
+        fix_set(finding, deployment, deployment, "spec.strategy.rollingUpdate",
+                fix_value("{\"maxUnavailable\":1,\"maxSurge\":0}"));
         return;
     }
-}
-
-static void add_changed_fields(struct buf *out, const cJSON *old, const cJSON *new)
-{
-    const cJSON *field;
-    cJSON_ArrayForEach (field, new)
-        if (!same_text(field->string, "containers") &&
-            !json_equal(field, json_get(old, field->string)))
-            list_add(out, "%s", field->string);
-    cJSON_ArrayForEach (field, old)
-        if (!json_get(new, field->string))
-            list_add(out, "%s", field->string);
-}
-
-void add_rollout_changes(cJSON *finding, const cJSON *deployment, const cJSON *sets)
-{
-    const cJSON *set, *container, *new = json_path(deployment, "spec.template.spec");
-    cleanup_buf struct buf fields = {0};
-    cJSON_ArrayForEach (set, sets) {
-        const cJSON *old = json_path(set, "spec.template.spec");
-        if (fields.len || !is_owned_by(set, deployment) ||
-            !json_int(set, "status.readyReplicas", 0))
-            continue;
-        add_changed_fields(&fields, old, new);
-        cJSON_ArrayForEach (container, json_get(new, "containers"))
-            add_changed_fields(
-                &fields,
-                find_named(json_get(old, "containers"), json_str_or(container, "name", "")),
-                container);
-    }
-    if (fields.len)
-        add_detail(finding, "Since the revision whose pods are ready, this was changed: %s.",
-                   fields.data);
 }

@@ -33,17 +33,16 @@ static void check_rule(struct inquiry *inquiry, const cJSON *route, const char *
                                 !pattern_occurs(buf_str(&annotations), "/auth-|source-range") &&
                                 inquiry->routes_fetched++ < FETCHES_MAX;
     if (inquiry->may_fetch && !inquiry->reader.may_fetch)
-        add_doubt(inquiry, "No test request was sent for %s%s.", url,
-                  inquiry->routes_fetched > FETCHES_MAX
-                      ? ""
-                      : ", because an annotation (auth or source-range) restricts its clients");
+        add_doubt(inquiry, SAY("request/not-sent", ARG(url, url),
+                               ARG(isRestricted, inquiry->routes_fetched <= FETCHES_MAX)));
     check_requests(
         inquiry, route, url,
-        "network-policy,path-prefix,rewrite,redirect-loop,backend-protocol,program-error");
+        "network-policy,path-prefix,rewrite,redirect-loop,backend-protocol,program-error", STUCK);
     inquiry->reader.may_fetch = false;
 }
 
-static void examine_backend(struct inquiry *inquiry, const cJSON *ingress, const cJSON *backend)
+static void examine_backend(struct inquiry *inquiry, const cJSON *ingress, const cJSON *backend,
+                            bool is_rule_sound)
 {
     const char *name = json_str_or(backend, "service.name", "");
     if (!is_of_interest(inquiry, ingress, name))
@@ -57,11 +56,12 @@ static void examine_backend(struct inquiry *inquiry, const cJSON *ingress, const
     bool missing;
     const cJSON *service = inquiry_get(inquiry, "services", namespace_of(ingress), name, &missing);
     if (missing) {
-        cJSON *finding = report(inquiry, ingress, STUCK, "missing-service", "ingress-controller",
-                                "leads to the Service %s, which does not exist.", name);
+        cJSON *finding = report(
+            inquiry, ingress, STUCK, "ingress-controller",
+            SAY("missing-service", ARG(service, name), ARG(namespace, namespace_of(ingress))));
+        confirm_absent(finding, "Service", namespace_of(ingress), name);
+        fix_set(finding, ingress, backend, "service.name", NULL);
         add_candidates(inquiry, finding, ingress, "Service", name);
-        advise(finding, "Create it in the namespace %s, or correct the backend's name.",
-               namespace_of(ingress));
     }
     if (!service)
         return;
@@ -71,16 +71,22 @@ static void examine_backend(struct inquiry *inquiry, const cJSON *ingress, const
     bool found = !wanted || field_is(service, "spec.type", "ExternalName");
     cJSON_ArrayForEach (port, json_path(service, "spec.ports")) {
         found |= json_equal(wanted, json_get(port, number ? "port" : "name"));
-        buf_printf(&ports, "%s%lld (%s)", ports.len ? ", " : "",
-                   (long long)json_int(port, "port", 0), json_str_or(port, "name", "no name"));
+        buf_printf(&ports, "%s%lld", ports.len ? ", " : "", (long long)json_int(port, "port", 0));
+        if (json_str(port, "name"))
+            buf_printf(&ports, " (%s)", json_str(port, "name"));
     }
     if (!found) {
         cleanup_free char *text = json_text(wanted);
-        advise(report(inquiry, ingress, STUCK, "service-port", "ingress-controller",
-                      "leads to port %s of the Service %s, which has no such port.", text, name),
-               "Use one of the Service's ports: %s.", buf_str(&ports));
+        cJSON *finding = report(
+            inquiry, ingress, STUCK, "ingress-controller",
+            SAY("service-port", ARG(port, text), ARG(service, name), ARG(ports, buf_str(&ports))));
+        confirm_field(finding, service, "spec.ports");
+        port = first_at(service, "spec.ports");
+        fix_set(finding, ingress, wanted, "",
+                number && port && !port->next ? json_dup(json_get(port, "port")) : NULL);
     }
-    examine(inquiry, service);
+    if (!examine(inquiry, service) && found && is_rule_sound)
+        check_traffic(inquiry, ingress, service);
 }
 
 /* Returns whether it has reported. *class stays NULL if it cannot be read. */
@@ -100,15 +106,21 @@ static bool check_class(struct inquiry *inquiry, const cJSON *ingress, const cJS
     if (!classes || *class || json_path(ingress, "status.loadBalancer.ingress"))
         return false;
     cJSON *finding =
-        name ? report(inquiry, ingress, STUCK, "ingress-class", NULL,
-                      "is served by no controller: its IngressClass %s does not exist.", name)
-             : report(inquiry, ingress, STUCK, "ingress-class", NULL,
-                      "is served by no controller: it names no IngressClass.");
-    if (names.len)
-        advise(finding, "Set spec.ingressClassName to one of: %s.", names.data);
+        name ? report(inquiry, ingress, STUCK, NULL, SAY("ingress-class/missing", ARG(class, name)))
+             : report(inquiry, ingress, STUCK, NULL, SAY("ingress-class/none"));
+    if (name)
+        confirm_absent(finding, "IngressClass", NULL, name);
     else
-        advise(finding, "Install an ingress controller%s.",
-               if_skiff(inquiry, ", for example with the setting addons.ingress"));
+        confirm_field(finding, ingress, "spec.ingressClassName");
+    if (names.len) {
+        advise(finding, SAY("ingress-class/choose", ARG(classes, names.data)));
+        fix_set(finding, ingress, ingress, "spec.ingressClassName",
+                cJSON_GetArraySize(classes) == 1 && json_path(ingress, "spec.ingressClassName")
+                    ? cJSON_CreateString(names.data)
+                    : NULL);
+    } else
+        advise(finding,
+               SAY("ingress-class/install", ARG(isSkiff, cluster_is_skiff(&inquiry->reader))));
     return true;
 }
 
@@ -127,18 +139,16 @@ static bool check_bundled_controller(struct inquiry *inquiry, const cJSON *ingre
     if (!(pods && !ready) && !(missing && !has_address) &&
         !is_silent_everywhere(inquiry, "ingress-controller"))
         return false;
-    cJSON *finding = report(inquiry, ingress, STUCK, "component-down", "ingress-controller",
-                            "gets no traffic, because the ingress controller is not running.");
+    cJSON *finding =
+        report(inquiry, ingress, STUCK, "ingress-controller", SAY("component-down/ingress"));
+    if (pods && !ready)
+        confirm_field(finding, deployment, "status.readyReplicas");
     if (json_int(deployment, "spec.replicas", 1) == 0) {
-        advise(
-            finding,
-            "It is scaled to 0: kubectl -n ingress-nginx scale deployment/ingress-nginx-controller --replicas=1");
+        advise(finding, SAY("ingress-controller/scale"));
     } else if (missing) {
-        advise(
-            finding,
-            "Its Deployment is missing. Turn the setting addons.ingress on, and run `skiff upgrade`.");
+        advise(finding, SAY("ingress-controller/missing"));
     } else {
-        advise(finding, "kubectl flow -n ingress-nginx deployment/ingress-nginx-controller");
+        advise(finding, SAY("ingress-controller/examine"));
         examine(inquiry, deployment);
     }
     return true;
@@ -157,37 +167,37 @@ static void check_controller(struct inquiry *inquiry, const cJSON *ingress)
     const cJSON *ignored =
         inquiry_event(inquiry, ingress, (struct event_filter){.reasons = "Ignored"});
     if (event_time(ignored) >= inquiry->now - age - 1)
-        add_doubt(inquiry, "Ingress %s: %s", name_of(ingress), json_str_or(ignored, "message", ""));
+        add_doubt(inquiry, SAY("ingress-rejected/ignored", ARG(ingress, name_of(ingress)),
+                               ARG(message, json_str_or(ignored, "message", ""))));
     if (event_time(warning) >= inquiry->now - age - 1)
-        advise(report(inquiry, ingress, STUCK, "ingress-rejected", "ingress-controller",
-                      "is not served as written: %s", json_str_or(warning, "message", "")),
-               "Correct what the message names.");
+        confirm_event(
+            report(inquiry, ingress, STUCK, "ingress-controller",
+                   SAY("ingress-rejected", ARG(message, json_str_or(warning, "message", "")))),
+            warning);
     else if (!json_path(ingress, "status.loadBalancer.ingress"))
-        advise(report(inquiry, ingress, age < ADDRESS_PATIENCE_SECONDS ? WORKING : STUCK,
-                      "no-address", "ingress-controller",
-                      "waits for an ingress controller to give it an address."),
-               "Check spec.ingressClassName, and that the controller of that class is running.");
+        cite_part(report(inquiry, ingress, age < ADDRESS_PATIENCE_SECONDS ? WORKING : STUCK,
+                         "ingress-controller", SAY("no-address")),
+                  ingress, json_get(ingress, "status"));
 }
 
 void examine_ingress(struct inquiry *inquiry, const cJSON *ingress)
 {
     const cJSON *rule, *path;
-    examine_backend(inquiry, ingress, json_path(ingress, "spec.defaultBackend"));
+    examine_backend(inquiry, ingress, json_path(ingress, "spec.defaultBackend"), true);
     cJSON_ArrayForEach (rule, json_path(ingress, "spec.rules"))
         cJSON_ArrayForEach (path, json_path(rule, "http.paths")) {
             const char *prefix = json_str_or(path, "path", "/");
             if (!is_of_interest(inquiry, ingress, json_str_or(path, "backend.service.name", "")))
                 continue;
+            size_t before = inquiry->reported;
             if (!check_ingress_path(inquiry, ingress, path))
                 check_rule(inquiry, ingress, json_str_or(rule, "host", ""), prefix);
-            examine_backend(inquiry, ingress, json_get(path, "backend"));
-            if (strlen(prefix) > 1 && !inquiry->may_fetch &&
-                !json_get(json_path(ingress, "metadata.annotations"),
-                          "nginx.ingress.kubernetes.io/rewrite-target"))
-                add_doubt(
-                    inquiry,
-                    "Ingress %s passes the path %s on unchanged. `kubectl flow URL` checks whether the program serves it.",
-                    name_of(ingress), prefix);
+            examine_backend(inquiry, ingress, json_get(path, "backend"),
+                            inquiry->reported == before);
+            if (strlen(prefix) > 1 && !json_get(json_path(ingress, "metadata.annotations"),
+                                                "nginx.ingress.kubernetes.io/rewrite-target"))
+                add_note(inquiry, SAY("path-prefix/note", ARG(ingress, name_of(ingress)),
+                                      ARG(prefix, prefix)));
         }
     check_ingress_tls(inquiry, ingress);
     check_controller(inquiry, ingress);
@@ -203,9 +213,11 @@ void examine_route(struct inquiry *inquiry, const cJSON *route)
                 continue;
             check_rule(inquiry, route, match_group(json_path(route, "spec.hostnames"), 0),
                        json_str_or(first_at(rule, "matches"), "path.value", "/"));
-            examine(inquiry, inquiry_get(inquiry, "services",
-                                         json_str_or(backend, "namespace", namespace_of(route)),
-                                         name, NULL));
+            const cJSON *service =
+                inquiry_get(inquiry, "services",
+                            json_str_or(backend, "namespace", namespace_of(route)), name, NULL);
+            if (service && !examine(inquiry, service))
+                check_traffic(inquiry, route, service);
         }
 }
 

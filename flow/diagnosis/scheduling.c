@@ -8,11 +8,12 @@ static bool check_gates(struct inquiry *inquiry, const cJSON *pod)
     const cJSON *gate;
     cJSON_ArrayForEach (gate, json_path(pod, "spec.schedulingGates"))
         buf_printf(&names, "%s%s", names.len ? ", " : "", json_str_or(gate, "name", ""));
-    if (names.len)
-        advise(
-            report(inquiry, pod, STUCK, "scheduling-gate", "scheduler",
-                   "is not scheduled until its scheduling gate %s is removed.", names.data),
-            "Check the controller that should remove it, or remove spec.schedulingGates yourself.");
+    if (names.len) {
+        cJSON *finding = report(inquiry, pod, STUCK, "scheduler",
+                                SAY("scheduling-gate", ARG(gates, names.data)));
+        confirm_field(finding, pod, "spec.schedulingGates");
+        fix_name(finding, pod, "spec.schedulingGates");
+    }
     return names.len != 0;
 }
 
@@ -29,45 +30,62 @@ static const cJSON *verdicts_of(struct inquiry *inquiry, const cJSON *pod)
     return json_get(last, "rejections");
 }
 
-static void advise_on(cJSON *finding, const char *message)
+/* fields: of the pod or of its containers, joined by commas; or NULL. */
+static void name_fields(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
+                        const char *fields)
 {
-    static const char *const advice[][2] = {
-        {"Insufficient", "Lower the pod's resources.requests, free some room, or add a node."},
-        {"Too many pods", "Delete pods, or add a node."},
-        {"free ports", "Remove hostPort, or run at most one such pod for each node."},
-        {"pod affinity", "Start the pod that it must run beside, or correct podAffinity."},
-        {"anti-affinity", "Run fewer replicas, add a node, or make podAntiAffinity preferred."},
-        {"topology spread",
-         "Label the nodes with the topologyKey, or use whenUnsatisfiable: ScheduleAnyway."},
-        {"volume node affinity", "The pod can only run where its volume is."},
-        {"PersistentVolume's node affinity", "The pod can only run where its volume is."},
-        {"ReadWriteOncePod", "Only one pod at a time can use that claim."},
-        {"taint", "Add a toleration, or remove the taint (kubectl taint node NAME KEY-)."},
-        {"unschedulable", "Uncordon a node (kubectl uncordon NAME)."},
-        {"affinity/selector",
-         "Correct nodeSelector or nodeAffinity, or label a node (kubectl label node)."},
-        {"no nodes available", "Add a node."},
-    };
-    const char *preemption = strstr(message, "preemption:");
-    cleanup_buf struct buf text = {0};
-    for (size_t i = 0; i < ARRAY_LEN(advice); i++) {
-        const char *found = strstr(message, advice[i][0]);
-        if (found && (!preemption || found < preemption))
-            buf_printf(&text, "%s%s", text.len ? " Or: " : "", advice[i][1]);
+    cleanup_json cJSON *all = json_split_commas(fields);
+    const cJSON *field, *container;
+    cJSON_ArrayForEach (field, all) {
+        if (json_path(pod, field->valuestring))
+            fix_template(inquiry, finding, pod, pod, field->valuestring, NULL);
+        cJSON_ArrayForEach (container, json_path(pod, "spec.containers"))
+            if (json_path(container, field->valuestring))
+                fix_template(inquiry, finding, pod, container, field->valuestring, NULL);
     }
-    advise(finding, "%s",
-           text.len ? text.data : "Change the pod or a node so that one of the reasons goes away.");
 }
 
-static void check_cpu_unit(cJSON *finding, const cJSON *pod)
+static void advise_on(struct inquiry *inquiry, cJSON *finding, const cJSON *pod,
+                      const char *message)
+{
+    static const char *const advice[][3] = {
+        {"Insufficient", "make-fit/resources", "resources.requests"},
+        {"Too many pods", "make-fit/pods", NULL},
+        {"free ports", "make-fit/ports", "ports"},
+        {"pod affinity", "make-fit/affinity", "spec.affinity.podAffinity"},
+        {"anti-affinity", "make-fit/anti-affinity", "spec.affinity.podAntiAffinity"},
+        {"topology spread", "make-fit/spread", "spec.topologySpreadConstraints"},
+        {"volume node affinity", "make-fit/volume", NULL},
+        {"PersistentVolume's node affinity", "make-fit/volume", NULL},
+        {"ReadWriteOncePod", "make-fit/one-pod", NULL},
+        {"taint", "make-fit/taint", "spec.tolerations"},
+        {"unschedulable", "make-fit/cordon", NULL},
+        {"affinity/selector", "make-fit/selector", "spec.nodeSelector,spec.affinity.nodeAffinity"},
+        {"no nodes available", "make-fit/no-nodes", NULL},
+    };
+    cleanup_json cJSON *ways = cJSON_CreateArray();
+    for (size_t i = 0; i < ARRAY_LEN(advice); i++) {
+        if (!strstr(message, advice[i][0]))
+            continue;
+        phrase_append(ways, SAY(advice[i][1]));
+        name_fields(inquiry, finding, pod, advice[i][2]);
+    }
+    advise(finding, SAY("make-fit", ARG(ways, ways)));
+}
+
+static void check_cpu_unit(struct inquiry *inquiry, cJSON *finding, const cJSON *pod)
 {
     enum { UNLIKELY_CORES = 100 };
     const cJSON *container;
     cJSON_ArrayForEach (container, json_path(pod, "spec.containers")) {
         long long cores = quantity_text_value(json_str(container, "resources.requests.cpu"));
-        if (cores >= UNLIKELY_CORES)
-            add_detail(finding, "cpu: %lld means whole cores; thousandths are written %lldm.",
-                       cores, cores);
+        if (cores >= UNLIKELY_CORES) {
+            add_detail(finding, SAY("no-node-fits/cpu-unit", ARG(cores, cores)));
+            cleanup_free char *meant = mem_printf("%lldm", cores);
+            json_remove(finding, "fix");
+            fix_template(inquiry, finding, pod, container, "resources.requests.cpu",
+                         cJSON_CreateString(meant));
+        }
     }
 }
 
@@ -80,12 +98,10 @@ static bool check_queued(struct inquiry *inquiry, const cJSON *pod, const char *
                                          json_str_or(owner, "name", ""), NULL)
                            : NULL;
     if (json_int(job, "status.ready", 0))
-        mark_likely(report(inquiry, pod, WORKING, "queued", "scheduler",
-                           "waits for other pods of its Job to finish: %s", message));
+        report(inquiry, pod, WORKING, "scheduler", SAY("queued/job", ARG(message, message)));
     else if (json_int(pod, "spec.priority", 0) < 0 && strstr(message, "Insufficient") &&
              strstr(json_str_or(first_at(pod, "spec.containers"), "image", ""), "pause"))
-        report(inquiry, pod, AS_CONFIGURED, "queued", "scheduler",
-               "is a placeholder that runs only when a node has spare resources.");
+        report(inquiry, pod, AS_CONFIGURED, "scheduler", SAY("queued/placeholder"));
     else
         return false;
     return true;
@@ -95,22 +111,25 @@ static void report_no_fit(struct inquiry *inquiry, const cJSON *pod, const char 
 {
     const char *nominated = json_str(pod, "status.nominatedNodeName");
     if (nominated) {
-        report(inquiry, pod, WORKING, "preempting", "scheduler",
-               "waits for pods of lower priority to leave %s.", nominated);
+        confirm_field(
+            report(inquiry, pod, WORKING, "scheduler", SAY("preempting", ARG(node, nominated))),
+            pod, "status.nominatedNodeName");
         return;
     }
     if (check_queued(inquiry, pod, message))
         return;
-    cJSON *finding =
-        report(inquiry, pod, STUCK, "no-node-fits", "scheduler", "waits for a node: none fits.");
+    cJSON *finding = report(inquiry, pod, STUCK, "scheduler", SAY("no-node-fits"));
+    confirm_part(finding, pod, condition_of(pod, "PodScheduled"));
     if (!finding)
         return;
     const char *preemption = strstr(message, " preemption:");
+    cleanup_free char *reasons =
+        mem_strndup(message, preemption ? (size_t)(preemption - message) : strlen(message));
     add_node_reasons(inquiry, finding, pod, verdicts_of(inquiry, pod));
-    add_detail(finding, "The scheduler says: %.*s",
-               (int)(preemption ? (size_t)(preemption - message) : strlen(message)), message);
-    check_cpu_unit(finding, pod);
-    advise_on(finding, message);
+    add_detail(finding, SAY("no-node-fits/scheduler", ARG(message, reasons)));
+    advise_on(inquiry, finding, pod, reasons);
+    check_cpu_unit(inquiry, finding, pod);
+    add_changes(inquiry, finding, &pod, 1);
     explain_blocked_rollout(inquiry, finding, pod, message);
 }
 
@@ -118,10 +137,11 @@ static void report_other_scheduler(struct inquiry *inquiry, const cJSON *pod, co
                                    int64_t waited)
 {
     bool is_late = waited >= PATIENCE_SECONDS;
-    cJSON *finding = report(
-        inquiry, pod, is_late ? STUCK : WORKING, is_late ? "unknown-scheduler" : "pending", NULL,
-        "waits for a scheduler named %s, and none of that name has looked at it.", name);
-    advise(finding, "Remove or correct spec.schedulerName, or start that scheduler.");
+    cJSON *finding = report(inquiry, pod, is_late ? STUCK : WORKING, NULL,
+                            SAY("unknown-scheduler", ARG(name, name)));
+    set_cause(finding, is_late ? "unknown-scheduler" : "pending");
+    cite_part(finding, pod, json_path(pod, "spec.schedulerName"));
+    fix_template(inquiry, finding, pod, pod, "spec.schedulerName", NULL);
 }
 
 void examine_unscheduled_pod(struct inquiry *inquiry, const cJSON *pod)
@@ -134,13 +154,16 @@ void examine_unscheduled_pod(struct inquiry *inquiry, const cJSON *pod)
         return;
     if (field_is(attempt, "reason", "Unschedulable,SchedulerError")) {
         if (is_default)
-            check_component(inquiry, pod, (struct duty){"scheduler", NULL, "try again"});
+            check_component(inquiry, pod,
+                            (struct duty){"scheduler", NULL, SAY("action/try-again")});
         if (field_is(attempt, "reason", "Unschedulable"))
             report_no_fit(inquiry, pod, json_str_or(attempt, "message", ""));
         else
-            report_refusal(inquiry, pod, "be bound to a node", json_str_or(attempt, "message", ""));
+            report_refusal(inquiry, pod, SAY("action/be-bound-node"),
+                           json_str_or(attempt, "message", ""));
     } else if (is_default) {
-        report_waiting(inquiry, pod, (struct duty){"scheduler", NULL, "choose a node"}, waited);
+        report_waiting(inquiry, pod, (struct duty){"scheduler", NULL, SAY("action/choose-node")},
+                       waited);
     } else {
         report_other_scheduler(inquiry, pod, scheduler, waited);
     }

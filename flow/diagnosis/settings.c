@@ -2,6 +2,17 @@
  * are a cause only beside an error in the log, and otherwise a note. */
 #include "flow/diagnosis/container.h"
 
+void advise_sub_path(const struct container *container, cJSON *finding, const cJSON *mount)
+{
+    cleanup_json cJSON *keys = container_volume_keys(container, container_volume(container, mount));
+    cleanup_buf struct buf names = {0};
+    add_keys(&names, keys);
+    advise(finding, SAY("sub-path/choose", ARG(files, names.data)));
+    cite_part(finding, container->pod, mount);
+    fix_part(container, finding, mount, "subPath",
+             cJSON_GetArraySize(keys) == 1 ? cJSON_CreateString(names.data) : NULL);
+}
+
 static bool explain_sub_path(const struct container *container, cJSON *finding)
 {
     const cJSON *mount;
@@ -11,13 +22,12 @@ static bool explain_sub_path(const struct container *container, cJSON *finding)
             part ? container_volume_keys(container, container_volume(container, mount)) : NULL;
         cleanup_buf struct buf names = {0};
         add_keys(&names, keys);
-        if (!names.len || json_get(keys, part) || strchr(names.data, '/') || *part == '.')
+        if (!names.len || json_get(keys, part) || strchr(names.data, '/') || *part == '.' ||
+            json_bool(volume_source(container_volume(container, mount)), "optional", false))
             continue;
-        explain(finding, LIKELY, "sub-path",
-                "The volume has no file %s, so that subPath puts an empty directory at %s.", part,
-                json_str_or(mount, "mountPath", ""));
-        advise(finding, "Set the mount's subPath to the name of a file in the volume: %s.",
-               names.data);
+        explain(finding,
+                SAY("sub-path", ARG(subPath, part), ARG(path, json_str(mount, "mountPath"))));
+        advise_sub_path(container, finding, mount);
         return true;
     }
     return false;
@@ -25,7 +35,7 @@ static bool explain_sub_path(const struct container *container, cJSON *finding)
 
 /* Describes a ConfigMap, Secret or key that the container refers to and runs without. With `log`,
  * only one that the log seems to be about. Returns NULL if there is none. */
-static char *find_absent_source(const struct container *container, const char *log)
+static cJSON *find_absent_source(const struct container *container, const char *log)
 {
     static const char *const places[][3] = {{"envFrom", "configMapRef", "ConfigMap"},
                                             {"envFrom", "secretRef", "Secret"},
@@ -47,27 +57,26 @@ static char *find_absent_source(const struct container *container, const char *l
                 (log && !(word ? has_word(log, word)
                                : pattern_occurs(log, "not set|unset|required|missing|undefined"))))
                 continue;
-            const char *remark = json_bool(reference, "optional", false)
-                                     ? "optional: true hides that"
-                                     : "a new pod could not start";
+
             bool missing;
             inquiry_get(container->inquiry, kind, namespace_of(container->pod), name, &missing);
-            if (missing)
-                return mem_printf("The %s %s does not exist; %s.", kind, name, remark);
             cleanup_json cJSON *keys = key ? container_source_keys(container, kind, name) : NULL;
-            if (keys && !json_get(keys, key))
-                return mem_printf("The %s %s has no key %s; %s.", kind, name, key, remark);
+            if (missing || (keys && !json_get(keys, key)))
+                return phrase_json(SAY("optional-source", ARG(kind, kind), ARG(name, name),
+                                       ARG(key, missing ? NULL : key),
+                                       ARG(optional, json_get(reference, "optional"))));
         }
     return NULL;
 }
 
 bool explain_settings(const struct container *container, cJSON *finding, const char *log)
 {
-    cleanup_free char *absent = find_absent_source(container, log);
+    cleanup_json cJSON *absent = find_absent_source(container, log);
     if (!absent)
         return explain_sub_path(container, finding);
-    explain(finding, LIKELY, "optional-source", "%s", absent);
-    advise(finding, "Create it, or correct the name in the pod template.");
+    explain(finding, SAY("optional-source/needed", ARG(absent, absent)));
+    fix_reference(container->inquiry, finding, container->pod,
+                  json_str_or(absent, "arguments.key", json_str(absent, "arguments.name")));
     return true;
 }
 
@@ -79,15 +88,14 @@ static void note_overridden_variables(const struct container *container)
         const char *name = json_str_or(item, "name", "");
         if (!strmap_add(&seen, name))
             add_note(container->inquiry,
-                     "Pod %s sets the variable %s twice, and the last value wins.",
-                     name_of(container->pod), name);
+                     SAY("variable/twice", ARG(pod, name_of(container->pod)), ARG(name, name)));
         cJSON_ArrayForEach (source, json_get(container->spec, "envFrom")) {
             const cJSON *map =
                 container_config_map(container, json_str(source, "configMapRef.name"));
             if (json_get(json_get(map, "data"), name) && !json_get(source, "prefix"))
                 add_note(container->inquiry,
-                         "In Pod %s, `env` overrides the variable %s of the ConfigMap %s.",
-                         name_of(container->pod), name, name_of(map));
+                         SAY("variable/overridden", ARG(pod, name_of(container->pod)),
+                             ARG(name, name), ARG(map, name_of(map))));
         }
     }
 }
@@ -105,17 +113,16 @@ static bool is_mounted(const cJSON *containers, const char *volume)
 void note_unused_settings(const struct container *container)
 {
     const cJSON *pod = container->pod, *volume;
-    cleanup_free char *absent = find_absent_source(container, NULL);
+    cleanup_json cJSON *absent = find_absent_source(container, NULL);
     if (absent)
-        add_doubt(container->inquiry, "Pod %s: %s", name_of(pod), absent);
+        add_doubt(container->inquiry,
+                  SAY("optional-source/note", ARG(pod, name_of(pod)), ARG(absent, absent)));
     note_overridden_variables(container);
     cJSON_ArrayForEach (volume, json_path(pod, "spec.volumes")) {
         const char *name = json_str_or(volume, "name", "");
         if (!is_mounted(json_path(pod, "spec.containers"), name) &&
             !is_mounted(json_path(pod, "spec.initContainers"), name))
-            add_doubt(
-                container->inquiry,
-                "The volume %s of Pod %s has no effect, because no container has it in volumeMounts.",
-                name, name_of(pod));
+            add_doubt(container->inquiry,
+                      SAY("volume/unused", ARG(volume, name), ARG(pod, name_of(pod))));
     }
 }

@@ -17,16 +17,14 @@ static bool compare_mounts(const struct container *container, const struct conta
     if (theirs && ours == same && same && json_equal_at(ours, theirs, "subPath"))
         return false;
     if (theirs)
-        explain(
-            finding, LIKELY, "unshared-file",
-            "It looks for %s, but the container %s has that file in the volume %s, which is %s%s.",
-            path, writer->name, volume, same ? "mounted here at " : "not mounted here",
-            json_str_or(same, "mountPath", ""));
+        explain(finding,
+                SAY("unshared-file/other-mount", ARG(path, path), ARG(writer, writer->name),
+                    ARG(volume, volume), ARG(mountPath, json_str_or(same, "mountPath", ""))));
     else
-        explain(finding, LIKELY, "unshared-file",
-                "The container %s has %s outside any volume, and containers share only volumes.",
-                writer->name, written);
-    advise(finding, "Mount the same volume in both containers, at the directories that they use.");
+        explain(finding,
+                SAY("unshared-file/no-volume", ARG(writer, writer->name), ARG(path, written)));
+    advise(finding, SAY("unshared-file/share"));
+    fix_container(theirs ? container : writer, finding, "volumeMounts", NULL);
     return true;
 }
 
@@ -37,12 +35,22 @@ bool explain_unshared(const struct container *container, cJSON *finding, const c
     for (size_t i = 0; i < ARRAY_LEN(lists) && !text_after(path, "/bin/"); i++)
         cJSON_ArrayForEach (spec, json_path(container->pod, lists[i]))
             if (spec != container->spec &&
-                compare_mounts(
-                    container,
-                    &(struct container){.spec = spec, .name = json_str_or(spec, "name", "")},
-                    finding, path))
+                compare_mounts(container,
+                               &(struct container){.inquiry = container->inquiry,
+                                                   .pod = container->pod,
+                                                   .spec = spec,
+                                                   .name = json_str_or(spec, "name", "")},
+                               finding, path))
                 return true;
     return false;
+}
+
+static void fix_single_writer(cJSON *finding, const cJSON *workload)
+{
+    if (!field_is(workload, "kind", "Deployment"))
+        return;
+    fix_set(finding, workload, workload, "spec.replicas", json_create_number(1));
+    fix_set(finding, workload, workload, "spec.strategy", fix_value("{\"type\":\"Recreate\"}"));
 }
 
 bool explain_lock(const struct container *container, cJSON *finding, const char *log)
@@ -59,12 +67,12 @@ bool explain_lock(const struct container *container, cJSON *finding, const char 
             if (!claim || same_text(name_of(pod), name_of(container->pod)) ||
                 !condition_is(pod, "Ready", "True") || !pod_uses_claim(pod, claim))
                 continue;
-            explain(finding, LIKELY, "volume-locked",
-                    "The pod %s uses the same claim %s, and holds the lock on its data.",
-                    name_of(pod), claim);
-            advise(
-                finding,
-                "Run one replica with the strategy Recreate, or give each pod its own claim with a StatefulSet.");
+            explain(finding, SAY("volume-locked", ARG(pod, name_of(pod)), ARG(claim, claim)));
+            const cJSON *workload = top_owner(container->inquiry, container->pod);
+            if (workload == top_owner(container->inquiry, pod))
+                fix_single_writer(finding, workload);
+            else
+                advise(finding, SAY("volume-locked/other"));
             return true;
         }
     }

@@ -4,7 +4,7 @@
 #include "common/api/quantity.h"
 #include "flow/diagnosis/container.h"
 
-enum { LEAST_MEMORY = 1 << 20 };
+enum { LEAST_MEMORY = 1 << 20, LEAST_MEBIBYTES = 16 };
 
 char *plain_error(const char *text)
 {
@@ -27,6 +27,21 @@ char *plain_error(const char *text)
                                                                       : strlen(text));
 }
 
+static void report_memory_unit(struct inquiry *inquiry, const cJSON *pod, const cJSON *container,
+                               const char *limit)
+{
+    cleanup_free char *bytes = mem_printf("%g", (double)quantity_text_milli(limit) / 1000),
+                      *meant = mem_printf("%ldMi", strtol(limit, NULL, 10));
+    cJSON *finding =
+        report(inquiry, pod, STUCK, "kubelet",
+               SAY("memory-unit", ARG(limit, limit), ARG(container, json_str(container, "name")),
+                   ARG(bytes, bytes), ARG(isMilli, strchr(limit, 'm') != NULL), ARG(meant, meant)));
+    confirm_part(finding, pod, json_path(container, "resources.limits.memory"));
+    /* A small number may have been meant as Gi. */
+    fix_template(inquiry, finding, pod, container, "resources.limits.memory",
+                 strtol(limit, NULL, 10) >= LEAST_MEBIBYTES ? cJSON_CreateString(meant) : NULL);
+}
+
 bool check_memory_unit(struct inquiry *inquiry, const cJSON *pod)
 {
     static const char *const lists[] = {"spec.initContainers", "spec.containers"};
@@ -36,13 +51,7 @@ bool check_memory_unit(struct inquiry *inquiry, const cJSON *pod)
             const char *limit = json_str_or(container, "resources.limits.memory", "0");
             if (!quantity_text_value(limit) || quantity_text_value(limit) >= LEAST_MEMORY)
                 continue;
-            advise(report(inquiry, pod, STUCK, "memory-unit", "kubelet",
-                          "cannot start: the memory limit %s of its container %s means %g bytes%s.",
-                          limit, json_str_or(container, "name", ""),
-                          (double)quantity_text_milli(limit) / 1000,
-                          strchr(limit, 'm') ? ", because m is a thousandth" : ""),
-                   "Write resources.limits.memory with the unit Mi or Gi, as in %ldMi.",
-                   strtol(limit, NULL, 10));
+            report_memory_unit(inquiry, pod, container, limit);
             return true;
         }
     return false;
@@ -74,27 +83,25 @@ static bool explain_script(const struct container *container, cJSON *finding, co
     bool is_named = strstr(error, path) != NULL;
     if (is_named && pattern_occurs(error, "permission denied|not permitted") &&
         !(json_int(source, "defaultMode", 0) & 0111) && (interpreter || strstr(error, "exec"))) {
-        explain(finding, VERIFIED, "file-mode",
-                "%s is not executable, as a ConfigMap's files are by default.", path);
-        advise(finding, "Set defaultMode: 0755 in the volume.");
+        explain(finding, SAY("file-mode/script", ARG(path, path)));
+        confirm_part(finding, container->pod, source);
+        fix_part(container, finding, source, "defaultMode", json_create_number(0755));
     } else if (strstr(script, "\r\n") && (interpreter || strstr(path, ".sh"))) {
-        explain(finding, VERIFIED, "line-endings",
-                "The script %s exists, but has Windows line endings (CRLF).", path);
-        advise(finding, "Convert it to LF, and update the ConfigMap %s.",
-               json_str_or(source, "name", ""));
+        explain(finding,
+                SAY("line-endings", ARG(path, path), ARG(map, json_str_or(source, "name", ""))));
     } else if (!interpreter && strcasestr(error, "exec format")) {
-        explain(finding, VERIFIED, "interpreter", "The script %s does not begin with a #! line.",
-                path);
-        advise(finding, "Make #!/bin/sh its first line.");
+        explain(finding, SAY("interpreter/no-line", ARG(path, path)));
     } else if (interpreter && is_named && pattern_occurs(error, "no such file|not found") &&
                !pattern_occurs(error, ": (line )?\\d+: ")) {
-        explain(finding, VERIFIED, "interpreter",
-                "The script %s exists, but the image lacks its interpreter %s.", path, interpreter);
-        advise(finding,
-               "Change its #! line, for example to #!/bin/sh, or use an image that has it.");
+        explain(finding,
+                SAY("interpreter/missing", ARG(path, path), ARG(interpreter, interpreter)));
     } else {
         return false;
     }
+    const cJSON *map = container_config_map(container, json_str(source, "name")), *file;
+    cJSON_ArrayForEach (file, json_get(map, "data"))
+        if (file->valuestring == script && !json_get(finding, "fix"))
+            fix_set(finding, map, file, "", NULL);
     return true;
 }
 
@@ -106,7 +113,8 @@ bool explain_command(const struct container *container, cJSON *finding, const ch
     cJSON_ArrayForEach (path, paths)
         if (explain_script(container, finding, match_group(path, 0), error))
             return true;
-    const char *first = match_group(words ? words : json_get(container->spec, "args"), 0);
+    const cJSON *list = words ? words : json_get(container->spec, "args");
+    const char *first = match_group(list, 0);
     bool is_missing = strstr(error, first) &&
                       pattern_occurs(error, "executable file.*not found|exec: .*no such file");
     int count = cJSON_GetArraySize(words) + cJSON_GetArraySize(json_get(container->spec, "args"));
@@ -115,34 +123,23 @@ bool explain_command(const struct container *container, cJSON *finding, const ch
             ? match_group(words, 2)
             : match_group(json_get(container->spec, "args"), 2 - cJSON_GetArraySize(words));
     if (is_missing && strchr(first, ' ')) {
-        explain(finding, VERIFIED, "command-words",
-                "The whole command line is one item, so it is taken for the name of a program.");
-        advise(finding, "Make each word an item of `command`, or use [sh, -c, 'LINE'].");
+        explain(finding, SAY("command-words/one-item"));
+        fix_part(container, finding, list, "", count == 1 ? shell_command(first) : NULL);
     } else if (is_missing && *first == '-') {
-        explain(
-            finding, VERIFIED, "command-words",
-            "The flag %s is taken for the program, because `%s` replaces the image's own command.",
-            first, words ? "command" : "args");
-        advise(finding, "Put the program into `command`, and its flags into `args`.");
+        explain(finding,
+                SAY("command-words/only-flags", ARG(flag, first), ARG(isCommand, words != NULL)));
+        fix_container(container, finding, "command", NULL);
     } else if (count > 3 && pattern_occurs(command, "\\A\\S*sh -c ") && !strchr(script, ' ')) {
-        explain(finding, VERIFIED, "command-words",
-                "sh -c runs only the next item, \"%s\", without those after it.", script);
-        advise(finding, "Put the whole command line into one item.");
+        explain(finding, SAY("command-words/split", ARG(script, script)));
+        fix_container(container, finding, json_get(container->spec, "args") ? "args" : "command",
+                      NULL);
     } else if (strcasestr(error, "exec format error")) {
-        explain(finding, LIKELY, "architecture",
-                "The program is built for another processor, or is a script without a #! line.");
-        advise(finding, "Build the image for the node's architecture, or add that line.");
+        explain(finding, SAY("architecture"));
     } else if (pattern_occurs(error, "^exec (container process|/\\S+:).*no such file")) {
-        explain(finding, LIKELY, "interpreter",
-                "The file exists, but its interpreter or loader does not.");
-        advise(
-            finding,
-            "Check a script's #! line and line endings (CRLF), or the C library that a binary needs.");
+        explain(finding, SAY("interpreter/loader"));
     } else if (field_is(finding, "cause", "exits") && !*command) {
-        explain(finding, LIKELY, "no-command",
-                "It has no `command`, and the image's own ends at once.");
-        advise(finding,
-               "Set `command` to a program that keeps running. For a task that ends, use a Job.");
+        explain(finding, SAY("no-command"));
+        fix_container(container, finding, "command", NULL);
     } else {
         return false;
     }
@@ -154,23 +151,23 @@ void report_start_error(const struct container *container, const char *message)
     if (check_memory_unit(container->inquiry, container->pod))
         return;
     cleanup_free char *error = plain_error(message);
+    bool needs_user = strstr(message, "runAsNonRoot") != NULL;
     bool is_command = pattern_occurs(
         message, "exec: |executable file|no command specified|exec format|open executable");
-    cJSON *finding = report(container->inquiry, container->pod, STUCK,
-                            is_command ? "bad-command" : "container-config", "kubelet",
-                            is_command ? "cannot start: the command of its %s %s cannot be run."
-                                       : "cannot start: its %s %s cannot be created.",
-                            container->title, container->name);
-    add_detail(finding, "%s", error);
-    advise(finding, "%s",
-           is_command ? "Correct `command`: its first word must be a program that the image has."
-           : strstr(message, "runAsNonRoot")
-               ? "Set securityContext.runAsUser to a number other than 0."
-               : "Correct what the message names.");
+    cJSON *finding =
+        report(container->inquiry, container->pod, STUCK, "kubelet",
+               SAY(is_command ? "bad-command" : "container-config", ARG(role, container->title),
+                   ARG(container, container->name), ARG(needsUser, needs_user)));
+    confirm_part(finding, container->pod, json_get(container->status, "state"));
+    if (is_command || needs_user)
+        fix_container(container, finding, is_command ? "command" : "securityContext.runAsUser",
+                      NULL);
+    add_detail(finding, QUOTE(error));
     /* Not every runtime names the program in its error. */
     cleanup_free char *named = mem_printf(
         "%s: %s", is_command ? match_group(json_get(container->spec, "command"), 0) : "", error);
     if (finding && !explain_command(container, finding, named) &&
         !explain_variables(container, finding, named))
         explain_files(container, finding, named);
+    add_changes(container->inquiry, finding, &container->pod, 1);
 }

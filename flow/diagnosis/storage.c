@@ -26,14 +26,7 @@ static void add_classes(struct inquiry *inquiry, cJSON *finding)
     cJSON_ArrayForEach (class, inquiry_list(inquiry, CLASSES, NULL, NULL))
         buf_printf(&names, "%s%s", names.len ? ", " : "", name_of(class));
     if (names.len)
-        add_detail(finding, "The cluster has these StorageClasses: %s.", names.data);
-}
-
-static const char *why_unusable(const cJSON *volume, const cJSON *claim)
-{
-    if (json_path(volume, "spec.claimRef") && !volume_names_claim(volume, claim))
-        return "it belongs to another claim";
-    return volume_mismatch(volume, claim);
+        add_detail(finding, SAY("unbound-claim/classes", ARG(classes, names.data)));
 }
 
 /* Adds why each volume of the claim's class is of no use. Returns whether one is usable. */
@@ -46,12 +39,40 @@ static bool check_volumes(struct inquiry *inquiry, const cJSON *claim, cJSON *fi
     cJSON_ArrayForEach (volume, inquiry_list(inquiry, "persistentvolumes", NULL, NULL)) {
         if (!same_text(volume_class(volume, &given), class))
             continue;
-        const char *why = why_unusable(volume, claim);
-        usable |= !why;
-        if (why && shown++ < VOLUMES_SHOWN)
-            add_detail(finding, "PersistentVolume %s: %s", name_of(volume), why);
+        const char *mismatch = volume_mismatch(volume, claim);
+        bool fits =
+            !mismatch && (!json_path(volume, "spec.claimRef") || volume_names_claim(volume, claim));
+        usable |= fits;
+        if (!fits && shown++ < VOLUMES_SHOWN)
+            add_detail(finding, SAY("unbound-claim/volume", ARG(volume, name_of(volume)),
+                                    ARG(mismatch, mismatch)));
     }
     return usable;
+}
+
+/* A claim that was deleted and created again has another UID than its old volume remembers. */
+static void explain_released(struct inquiry *inquiry, cJSON *finding, const cJSON *claim)
+{
+    const cJSON *volume, *released = NULL;
+    bool is_own = false;
+    cJSON_ArrayForEach (volume, inquiry_list(inquiry, "persistentvolumes", NULL, NULL))
+        if (!is_own && field_is(volume, "status.phase", "Released") &&
+            field_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain") &&
+            !volume_mismatch(volume, claim) &&
+            (!json_str(claim, "spec.volumeName") ||
+             field_is(claim, "spec.volumeName", name_of(volume)))) {
+            released = volume;
+            is_own = field_is(volume, "spec.claimRef.name", name_of(claim)) &&
+                     field_is(volume, "spec.claimRef.namespace", namespace_of(claim));
+        }
+    if (!released)
+        return;
+    explain(finding, SAY("released-volume", ARG(volume, name_of(released)),
+                         ARG(namespace, json_str(released, "spec.claimRef.namespace")),
+                         ARG(claim, json_str(released, "spec.claimRef.name")), ARG(isOwn, is_own)));
+    confirm_field(finding, released, "spec.claimRef");
+    fix_set(finding, released, released, is_own ? "spec.claimRef.uid" : "spec.claimRef",
+            is_own ? cJSON_CreateNull() : NULL);
 }
 
 static void report_no_volume(struct inquiry *inquiry, const cJSON *claim, const char *class,
@@ -61,17 +82,19 @@ static void report_no_volume(struct inquiry *inquiry, const cJSON *claim, const 
     const cJSON *volume;
     cJSON_ArrayForEach (volume, inquiry_list(inquiry, "persistentvolumes", NULL, NULL))
         missing &= !field_is(volume, "spec.storageClassName", class);
-    cJSON *finding =
-        missing ? report(inquiry, claim, STUCK, "missing-storage-class", "controller-manager",
-                         "is not bound: its StorageClass %s does not exist.", class)
-                : report(inquiry, claim, STUCK, "unbound-claim", "controller-manager",
-                         "is not bound: no PersistentVolume matches it, and %s.",
-                         *class ? "its StorageClass creates none"
-                                : "it has no StorageClass to create one");
+    cJSON *finding = missing ? report(inquiry, claim, STUCK, "controller-manager",
+                                      SAY("missing-storage-class", ARG(class, class)))
+                             : report(inquiry, claim, STUCK, "controller-manager",
+                                      SAY("unbound-claim/no-match", ARG(hasClass, *class)));
     check_volumes(inquiry, claim, finding);
     add_classes(inquiry, finding);
-    advise(finding, "Create %s, or create the claim again with another storageClassName.",
-           missing ? "that StorageClass" : "a PersistentVolume that matches it");
+    advise(finding, SAY("unbound-claim/create", ARG(isMissing, missing)));
+    fix_name(finding, claim, "spec.storageClassName");
+    if (missing)
+        confirm_absent(finding, "StorageClass", NULL, class);
+    else if (inquiry_list(inquiry, "persistentvolumes", NULL, NULL))
+        confirm_field(finding, claim, "spec");
+    explain_released(inquiry, finding, claim);
 }
 
 static bool template_uses_claim(const cJSON *template, const void *claim)
@@ -92,17 +115,14 @@ static void examine_consumers(struct inquiry *inquiry, const cJSON *claim)
     if (!has_consumer)
         examine_workloads(inquiry, namespace_of(claim), template_uses_claim, name_of(claim));
     if (!has_consumer && inquiry->reported == before)
-        advise(
-            report(inquiry, claim, AS_CONFIGURED, "first-consumer", "scheduler",
-                   "gets its volume when a pod uses it, and none does yet."),
-            "Create a pod that mounts it. Its StorageClass has volumeBindingMode: WaitForFirstConsumer.");
+        confirm_field(report(inquiry, claim, AS_CONFIGURED, "scheduler", SAY("first-consumer")),
+                      claim, "status.phase");
 }
 
 /* Is the object at hand examined because of a pod? That pod then speaks for itself. */
 static bool is_below_pod(const struct inquiry *inquiry)
 {
-    const cJSON *above = cJSON_GetArrayItem(inquiry->chain, cJSON_GetArraySize(inquiry->chain) - 2);
-    return above && text_after(above->valuestring, "Pod ");
+    return inquiry->depth >= 2 && field_is(inquiry->chain[inquiry->depth - 2], "kind", "Pod");
 }
 
 static void report_provisioning(struct inquiry *inquiry, const cJSON *claim,
@@ -110,22 +130,19 @@ static void report_provisioning(struct inquiry *inquiry, const cJSON *claim,
 {
     int64_t waited = inquiry_age_of_spec(inquiry, claim);
     if (field_is(event, "type", "Warning")) {
-        cJSON *finding = report(inquiry, claim, STUCK, "unbound-claim", "controller-manager",
-                                "is not bound: no volume can be provided for it.");
-        add_detail(finding, "%s", json_str_or(event, "message", ""));
-        advise(
-            finding,
-            "Correct what the message names. Most of a claim cannot be changed, so create it again.");
+        cJSON *finding =
+            report(inquiry, claim, STUCK, "controller-manager", SAY("unbound-claim/refused"));
+        confirm_event(finding, event);
+        explain_released(inquiry, finding, claim);
+        add_detail(finding, QUOTE(json_str_or(event, "message", "")));
     } else if (!provisioner || same_text(provisioner, LOCAL_PROVISIONER)) {
         report_waiting(inquiry, claim,
-                       (struct duty){"controller-manager", NULL, "bind it to a volume"}, waited);
+                       (struct duty){"controller-manager", NULL, SAY("action/bind-volume")},
+                       waited);
     } else {
-        advise(
-            report(inquiry, claim, waited < PROVISIONER_PATIENCE_SECONDS ? WORKING : STUCK,
-                   "provisioner", NULL,
-                   "is not bound: it waits for the provisioner %s to create a volume.",
-                   provisioner),
-            "Check that this provisioner (a CSI driver) is installed and running, or use another StorageClass.");
+        cite_event(report(inquiry, claim, waited < PROVISIONER_PATIENCE_SECONDS ? WORKING : STUCK,
+                          NULL, SAY("provisioner", ARG(provisioner, provisioner))),
+                   event);
     }
 }
 
@@ -138,10 +155,9 @@ static void examine_pending_claim(struct inquiry *inquiry, const cJSON *claim)
     const cJSON *annotations = json_path(claim, "metadata.annotations");
     inquiry_get(inquiry, "persistentvolumes", NULL, volume, &missing);
     if (missing) {
-        advise(report(inquiry, claim, STUCK, "unbound-claim", "controller-manager",
-                      "is not bound: the PersistentVolume %s that it names does not exist.",
-                      volume),
-               "Create that volume, or create the claim again without spec.volumeName.");
+        confirm_absent(report(inquiry, claim, STUCK, "controller-manager",
+                              SAY("unbound-claim/missing-volume", ARG(volume, volume))),
+                       "PersistentVolume", NULL, volume);
         return;
     }
     const cJSON *class = inquiry_get(inquiry, CLASSES, NULL, name, &missing);
@@ -165,10 +181,10 @@ static void examine_pending_claim(struct inquiry *inquiry, const cJSON *claim)
 void examine_claim(struct inquiry *inquiry, const cJSON *claim)
 {
     if (field_is(claim, "status.phase", "Lost"))
-        advise(report(inquiry, claim, STUCK, "lost-volume", "controller-manager",
-                      "has lost its PersistentVolume %s.",
-                      json_str_or(claim, "spec.volumeName", "")),
-               "Create that volume again, or delete the claim and create a new one.");
+        confirm_field(
+            report(inquiry, claim, STUCK, "controller-manager",
+                   SAY("lost-volume", ARG(volume, json_str_or(claim, "spec.volumeName", "")))),
+            claim, "status.phase");
     else if (!field_is(claim, "status.phase", "Bound"))
         examine_pending_claim(inquiry, claim);
 }
@@ -176,14 +192,13 @@ void examine_claim(struct inquiry *inquiry, const cJSON *claim)
 void examine_volume(struct inquiry *inquiry, const cJSON *volume)
 {
     if (field_is(volume, "status.phase", "Failed"))
-        advise(report(inquiry, volume, STUCK, "volume", "controller-manager",
-                      "cannot be reclaimed: %s",
-                      json_str_or(volume, "status.message", "no reason is given")),
-               "Remove its data yourself, then delete the PersistentVolume.");
+        confirm_field(
+            report(inquiry, volume, STUCK, "controller-manager",
+                   SAY("volume/reclaim",
+                       ARG(message, json_str_or(volume, "status.message", "no reason is given")))),
+            volume, "status");
     else if (field_is(volume, "status.phase", "Released"))
-        add_note(
-            inquiry,
-            "Its claim is deleted. No other claim can bind it until spec.claimRef is removed.");
+        add_note(inquiry, SAY("volume/released"));
 }
 
 bool examine_claims_of_pod(struct inquiry *inquiry, const cJSON *pod)
@@ -202,17 +217,22 @@ bool examine_claims_of_pod(struct inquiry *inquiry, const cJSON *pod)
                                 (struct event_filter){.reasons = "FailedToCreatePVC,FailedBinding"})
                 : NULL;
         if (refusal)
-            report_refusal(inquiry, pod, "get its claim", json_str_or(refusal, "message", ""));
+            report_refusal(inquiry, pod, SAY("action/get-claim"),
+                           json_str_or(refusal, "message", ""));
         else if (missing && ephemeral)
             report_waiting(inquiry, pod,
-                           (struct duty){"controller-manager", NULL, "create its claim"},
+                           (struct duty){"controller-manager", NULL, SAY("action/create-claim")},
                            inquiry_age_of_spec(inquiry, pod));
-        else if (missing || is_being_deleted(claim))
-            advise(report(inquiry, pod, STUCK, "missing-claim", "scheduler",
-                          "waits for the PersistentVolumeClaim %s, which %s.", name,
-                          missing ? "does not exist" : "is being deleted"),
-                   "Create it in the namespace %s, or correct claimName.", namespace_of(pod));
-        else
+        else if (missing || is_being_deleted(claim)) {
+            cJSON *finding = report(inquiry, pod, STUCK, "scheduler",
+                                    SAY("missing-claim", ARG(claim, name), ARG(isMissing, missing),
+                                        ARG(namespace, namespace_of(pod))));
+            confirm_field(finding, claim, "metadata.deletionTimestamp");
+            if (missing)
+                confirm_absent(finding, "PersistentVolumeClaim", namespace_of(pod), name);
+            fix_template(inquiry, finding, pod, json_get(volume, "persistentVolumeClaim"),
+                         "claimName", NULL);
+        } else
             examine(inquiry, claim);
     }
     return inquiry->reported != before;

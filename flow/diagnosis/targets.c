@@ -8,7 +8,7 @@
 enum { TARGETS_MAX = 12 };
 #define HOST "([a-z0-9](?:[\\w.-]{0,250}[a-z0-9])?)"
 #define FAILURE                                                                                    \
-    "^.*(refused|timed? ?out|unreachable|unavailable|no route|bad address|ENOTFOUND|EAI_AGAIN|NXDOMAIN|no such host|resol(ve|ution)|not known|unknown ?host|host not found|translate host|(can.?t|not|failed to|unable to) (connect|reach)|waiting for).*"
+    "^.*(refused|timed? ?out|unreachable|unavailable|no route|bad address|ENOTFOUND|EAI_AGAIN|NXDOMAIN|no such host|resol(ve|ution)|not known|unknown ?host|host not found|translate host|(can.?t|not|failed to|unable to) (connect|reach)|waiting for|no response|fetch failed|^Terminated).*"
 
 /* Each has the groups host and port. */
 static const char *const address_patterns[] = {
@@ -22,32 +22,31 @@ static const char *const address_patterns[] = {
     "(?:://|(?=\\[[\\da-f:]{3,39}\\]:\\d))\\[([\\da-f:]{3,39})\\](?::(\\d{1,5}))?",
 };
 
-static void add_target(cJSON *targets, const char *host, long port, const char *source)
+/* source: NULL if it is not configured. Returns the target, or NULL if it is none. */
+static cJSON *add_target(cJSON *targets, const char *host, long port, const struct phrase *source)
 {
     cJSON *target;
     struct address address;
     if (port < 0 || port > UINT16_MAX || (strchr(host, ':') && !address_parse(host, &address)) ||
         pattern_occurs(host, "^0\\.0\\.0\\.0$|^\\d+$|\\.(go|js|py|java|rb|c|conf)$"))
-        return;
+        return NULL;
     cJSON_ArrayForEach (target, targets)
         if (field_is(target, "host", host) &&
             (!port || !json_int(target, "port", 0) || json_int(target, "port", 0) == port))
             break;
     if (!target && cJSON_GetArraySize(targets) == TARGETS_MAX)
-        return;
+        return NULL;
     if (!target)
         cJSON_AddItemToArray(targets, target = cJSON_CreateObject());
     json_set_str(target, "host", host);
     if (port)
         json_set_int(target, "port", port);
-    if (!source)
-        json_set_bool(target, "fails", true);
-    else if (!json_get(target, "source"))
-        json_set_str(target, "source", source);
+    if (source && !json_get(target, "source"))
+        json_set(target, "source", phrase_json(source));
+    return target;
 }
 
-/* source: NULL for the text of a failure. */
-static void add_addresses(cJSON *targets, const char *text, const char *source)
+static void add_addresses(cJSON *targets, const char *text, const struct phrase *source)
 {
     for (size_t i = 0; i < ARRAY_LEN(address_patterns); i++) {
         cleanup_json cJSON *matches = pattern_matches(text, address_patterns[i]);
@@ -70,7 +69,7 @@ static void add_environment(cJSON *targets, const struct container *container)
             pattern_occurs(variable->string,
                            "pass|secret|token|key|auth$|credential|image|listen|bind|origin"))
             continue;
-        cleanup_free char *source = mem_printf("its variable %s", variable->string);
+        const struct phrase *source = SAY("source/variable", ARG(variable, variable->string));
         cleanup_free char *stem = pattern_find(variable->string, "^(.+)(?:HOST|HOSTNAME|SERVER)$");
         cleanup_free char *port_name = mem_printf("%sPORT", stem ? stem : "");
         const char *port = json_map_str(variables, port_name);
@@ -87,12 +86,12 @@ static void add_files(cJSON *targets, const struct container *container)
     const cJSON *mount;
     int count = 0;
     cJSON_ArrayForEach (mount, json_get(container->spec, "volumeMounts")) {
-        const cJSON *map = container_config_map(
-            container, json_str(container_volume(container, mount), "configMap.name"));
-        cleanup_free char *source = mem_printf("the ConfigMap %s", name_of(map));
+        const cJSON *map = container_mounted_map(container, mount);
+
         for (const cJSON *file = first_at(map, "data"); file && count++ < FILES_MAX;
              file = file->next)
-            add_addresses(targets, cJSON_IsString(file) ? file->valuestring : "", source);
+            add_addresses(targets, cJSON_IsString(file) ? file->valuestring : "",
+                          SAY("source/file", ARG(map, name_of(map)), ARG(file, file->string)));
     }
 }
 
@@ -117,44 +116,67 @@ static bool is_meant(const struct container *container, const cJSON *target, con
     return pattern_occurs(failures, pattern);
 }
 
-cJSON *targets_of(const struct container *container, const char *log, int least_errors)
+bool is_network_error(const char *text)
 {
-    cleanup_buf struct buf failures = {0};
-    cleanup_json cJSON *lines = pattern_matches(log, FAILURE), *found = cJSON_CreateArray();
-    cleanup_json cJSON *observed = observed_failures(container);
+    PATTERN(failure, FAILURE);
+    return pattern_test(&failure, text);
+}
+
+static cJSON *configured_targets(const struct container *container, bool with_files)
+{
+    cJSON *targets = cJSON_CreateArray();
     cleanup_free char *command = container_command(container);
-    cJSON *item, *targets = cJSON_CreateArray();
-    cJSON_ArrayForEach (item, lines)
-        if (cJSON_GetArraySize(lines) >= least_errors)
-            buf_printf(&failures, "%s\n", match_group(item, 0));
-    cJSON_ArrayForEach (item, observed) {
-        cleanup_free char *address =
-            address_join(json_str(item, "host"), (int)json_int(item, "port", 0));
-        buf_printf(&failures, "tcp://%s\n", address);
-    }
-    add_environment(found, container);
-    add_addresses(found, command, "its command");
     cleanup_free char *probe = container_command(
         &(struct container){.spec = json_path(container->spec, "readinessProbe.exec")});
-    if (!json_bool(container->status, "ready", false) &&
-        !pattern_occurs(probe, "localhost|127\\.0")) {
-        add_addresses(found, probe, "its readiness probe");
-    }
+    bool is_ready = json_bool(container->status, "ready", false);
+    const struct phrase *in_command = SAY("source/command");
+    add_environment(targets, container);
+    add_addresses(targets, command, in_command);
+    if (!is_ready && !pattern_occurs(probe, "localhost|127\\.0"))
+        add_addresses(targets, probe, SAY("source/probe"));
     if (strstr(command, "KUBERNETES_SERVICE_HOST"))
-        add_target(found, "kubernetes.default.svc", 443, "its command");
-    if (failures.len || !json_bool(container->status, "ready", false))
-        add_files(found, container);
-    cJSON_ArrayForEach (item, found)
-        if (failures.len && is_meant(container, item, failures.data)) {
-            json_set_bool(item, "fails", true);
-            cJSON_AddItemToArray(targets, json_dup(item));
-        }
-    add_addresses(targets, buf_str(&failures), NULL);
-    cJSON_ArrayForEach (item, found)
-        add_target(targets, json_str(item, "host"), json_int(item, "port", 0),
-                   json_str(item, "source"));
-    cJSON_ArrayForEach (item, observed)
-        add_target(targets, json_str(item, "host"), json_int(item, "port", 0),
-                   json_str(item, "source"));
+        add_target(targets, "kubernetes.default.svc", 443, in_command);
+    if (with_files || !is_ready)
+        add_files(targets, container);
+    cJSON *target;
+    cJSON_ArrayForEach (target, targets)
+        json_set_bool(target, "configured", true);
+    return targets;
+}
+
+/* Adds the target, or completes one with the same address. */
+static void merge(cJSON *targets, const cJSON *from, const char *mark, const cJSON *value)
+{
+    const cJSON *source = json_get(from, "source");
+    cJSON *target = add_target(targets, json_str(from, "host"), json_int(from, "port", 0),
+                               source ? QUOTE(source) : NULL);
+    if (target && json_get(from, "configured"))
+        json_set_bool(target, "configured", true);
+    if (target && mark)
+        json_set(target, mark, value ? json_dup(value) : cJSON_CreateTrue());
+}
+
+cJSON *targets_of(const struct container *container, const char *error)
+{
+    PATTERN(request, ", (client|server|request|host|referrer): [^,]*");
+    cleanup_free char *logged = pattern_replace(&request, is_network_error(error) ? error : "", "");
+    cleanup_json cJSON *observed = observed_failures(container), *named = cJSON_CreateArray();
+    cleanup_json cJSON *configured = configured_targets(container, *logged || observed->child);
+    cJSON *targets = cJSON_CreateArray();
+    const cJSON *item, *failure;
+    cJSON_ArrayForEach (item, configured)
+        if (*logged && is_meant(container, item, logged))
+            merge(targets, item, "logged", NULL);
+    add_addresses(named, logged, NULL);
+    cJSON_ArrayForEach (item, named)
+        merge(targets, item, "logged", NULL);
+    cJSON_ArrayForEach (failure, observed) {
+        cJSON_ArrayForEach (item, configured)
+            if (is_meant(container, item, json_str(failure, "host")))
+                merge(targets, item, "observed", failure);
+        merge(targets, failure, "observed", failure);
+    }
+    cJSON_ArrayForEach (item, configured)
+        merge(targets, item, NULL, NULL);
     return targets;
 }

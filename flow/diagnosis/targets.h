@@ -2,12 +2,14 @@
 #pragma once
 #include "flow/diagnosis/container.h"
 
-/* Returns [{"host": ..., "port": 0 if unknown, "source": "its command", "fails": true}], with those
- * first for which the log or the kubelet shows a failure. Fewer than `least_errors` errors in the
- * log do not count. The caller frees it. */
-cJSON *targets_of(const struct container *container, const char *log, int least_errors);
-/* observed.c: the same, without "fails", for what the kubelet, kube-proxy and DNS saw fail. */
+/* Returns [{"host": ..., "port": 0 if unknown, "source": a phrase, "logged": true, "observed":
+ * ...}]. Those that the error names or that the cluster saw fail come first. The caller frees it.
+ */
+cJSON *targets_of(const struct container *container, const char *error);
+bool is_network_error(const char *text);
+/* observed.c: the same, with only host, port and source, for what the kubelet, kube-proxy and DNS
+ * saw fail. */
 cJSON *observed_failures(const struct container *container);
-/* names.c: says what is wrong with a host that is nearly a Service's name, and sets *advice. The
- * caller frees both. Returns NULL for any other host. */
-char *describe_wrong_name(const struct container *container, const char *host, char **advice);
+/* names.c: says what is wrong with a host that is nearly a Service's name, as a new
+ * phrase with advice. Returns NULL for any other host. */
+cJSON *describe_wrong_name(const struct container *container, const char *host);

@@ -4,39 +4,44 @@
 #include <ctype.h>
 #include "flow/diagnosis/container.h"
 
-/* Does a program that fails use the Service's NAME_PORT, without setting it? */
-static bool uses_link(const struct container *container, const cJSON *service, const char *log)
+/* The Service's NAME_PORT is tcp://ADDRESS:PORT. Does the program seem to expect a number there? */
+static bool misreads_link(const struct container *container, const cJSON *service, const char *name,
+                          const char *log)
 {
-    cleanup_free char *name = mem_printf("%s_PORT", name_of(service));
-    for (char *at = name; *at; at++)
-        *at = (char)(*at == '-' ? '_' : toupper((unsigned char)*at));
-    if (field_is(service, "spec.clusterIP", "None") ||
-        (!container_mentions(container, name) && !has_word(log, name)) ||
-        pattern_occurs(log, "not set|unset"))
-        return false;
-    cleanup_json cJSON *variables = container_environment(container);
-    return !json_get(variables, name);
+    cleanup_free char *command = container_command(container),
+                      *value = mem_printf("tcp://%s:", json_str_or(service, "spec.clusterIP", "")),
+                      *with_default = mem_printf("\\b%s(:-| *\\|\\| *|['\"], *['\"]?)\\d", name);
+    if (strstr(log, value) || has_word(log, name))
+        return pattern_occurs(
+            log, "invalid|pars(e|ing)|\\b(int|integer|number|numeric|NaN|bad)\\b|cast|convert");
+    return pattern_occurs(command, with_default);
 }
 
 static bool explain_service_link(const struct container *container, cJSON *finding, const char *log)
 {
-    cleanup_free char *ip = pattern_find(log, "tcp://([\\d.]+):\\d");
     if (!json_bool(container->pod, "spec.enableServiceLinks", true))
         return false;
     const cJSON *service, *services = inquiry_list(container->inquiry, "services",
                                                    namespace_of(container->pod), NULL);
-    cJSON_ArrayForEach (service, services)
-        if (ip ? field_is(service, "spec.clusterIP", ip)
-               : field_is(finding, "cause", "crash") && uses_link(container, service, log)) {
-            explain(
-                finding, LIKELY, "service-link",
-                "Kubernetes sets a variable NAME_PORT=tcp://... for the Service %s, and the program takes it for a setting of its own.",
-                name_of(service));
-            advise(
-                finding,
-                "Set enableServiceLinks: false in the pod template, or set that variable yourself.");
-            return true;
-        }
+    cJSON_ArrayForEach (service, services) {
+        cleanup_free char *name = mem_printf("%s_PORT", name_of(service));
+        for (char *at = name; *at; at++)
+            *at = (char)(*at == '-' ? '_' : toupper((unsigned char)*at));
+        if (field_is(service, "spec.clusterIP", "None") ||
+            !misreads_link(container, service, name, log) || variable_origin(container, name).entry)
+            continue;
+        explain(finding, SAY("service-link", ARG(variable, name), ARG(service, name_of(service))));
+        /* A server is told where to listen, and a client where to connect. */
+        int64_t port =
+            json_int(first_at(service, "spec.ports"),
+                     is_selected(container->pod, json_path(service, "spec.selector")) ? "targetPort"
+                                                                                      : "port",
+                     0);
+        cleanup_free char *entry =
+            mem_printf("{\"name\":\"%s\",\"value\":\"%lld\"}", name, (long long)port);
+        fix_container(container, finding, "env[]", port ? fix_value(entry) : NULL);
+        return true;
+    }
     return false;
 }
 
@@ -44,8 +49,7 @@ static bool is_in_mounted_file(const struct container *container, const char *wo
 {
     const cJSON *mount, *file;
     cJSON_ArrayForEach (mount, json_get(container->spec, "volumeMounts")) {
-        const cJSON *map = container_config_map(
-            container, json_str(container_volume(container, mount), "configMap.name"));
+        const cJSON *map = container_mounted_map(container, mount);
         cJSON_ArrayForEach (file, json_get(map, "data"))
             if (cJSON_IsString(file) && strstr(file->valuestring, word))
                 return true;
@@ -62,11 +66,7 @@ static bool explain_unexpanded(const struct container *container, cJSON *finding
     if (!word ||
         (!strstr(spec, word) && !strstr(values, word) && !is_in_mounted_file(container, word)))
         return false;
-    explain(finding, LIKELY, "unexpanded-variable", "%s reaches the program as it is written.",
-            word);
-    advise(
-        finding,
-        "Kubernetes replaces only the form $(NAME), and only for variables that are defined earlier in `env`. It replaces nothing in a ConfigMap.");
+    explain(finding, SAY("unexpanded-variable", ARG(reference, word)));
     return true;
 }
 
@@ -79,23 +79,16 @@ static void add_near_misses(const struct container *container, cJSON *finding, c
     cJSON_ArrayForEach (item, maps)
         cJSON_ArrayForEach (file, json_get(item, "data"))
             if (same_text(file->string, name))
-                add_detail(
-                    finding,
-                    "The ConfigMap %s has that key; `envFrom` without a prefix would make it a variable.",
-                    name_of(item));
+                add_detail(finding, SAY("missing-variable/key", ARG(map, name_of(item))));
             else if (cJSON_IsString(file) && pattern_occurs(file->valuestring, line))
-                add_detail(
-                    finding,
-                    "In the ConfigMap %s it is a line of the file %s, but only keys become variables (--from-env-file).",
-                    name_of(item), file->string);
+                add_detail(finding, SAY("missing-variable/file", ARG(map, name_of(item)),
+                                        ARG(file, file->string)));
     cJSON_ArrayForEach (item, json_path(container->pod, "spec.containers"))
         if (item != container->spec && find_named(json_get(item, "env"), name))
-            add_detail(finding, "The container %s has it, but containers do not share variables.",
-                       json_str_or(item, "name", ""));
+            add_detail(finding, SAY("missing-variable/container",
+                                    ARG(container, json_str_or(item, "name", ""))));
     if (strstr(name, "_SERVICE_"))
-        add_detail(
-            finding,
-            "Such variables exist only for Services that were created before the pod, and with enableServiceLinks. Use the Service's DNS name.");
+        add_detail(finding, SAY("missing-variable/service"));
 }
 
 static bool explain_variable(const struct container *container, cJSON *finding, const char *log)
@@ -107,19 +100,18 @@ static bool explain_variable(const struct container *container, cJSON *finding, 
         line
             ? pattern_find(
                   line,
-                  "(?-i)\\b(?!ERR_)[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\\b|\\b[A-Z]{3,}(?=: parameter| is | not set| must)|(?<=variable )[A-Z]{3,}\\b")
+                  "(?-i)\\b(?!ERR_|MODULE_NOT)[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\\b|\\b[A-Z]{3,}(?=: parameter| is | not set| must)|(?<=variable )[A-Z]{3,}\\b")
             : NULL;
     cleanup_json cJSON *variables = name ? container_environment(container) : NULL;
     if (!name || json_get(variables, name))
         return false;
-    explain(finding, LIKELY, "missing-variable",
-            "It needs the variable %s, which its `env` does not set.", name);
+    explain(finding, SAY("missing-variable", ARG(name, name)));
+    fix_container(container, finding, "env", NULL);
     const cJSON *variable;
     cJSON_ArrayForEach (variable, variables)
         if (names_are_similar(variable->string, name))
-            add_detail(finding, "It has a variable named %s.", variable->string);
+            add_detail(finding, SAY("missing-variable/similar", ARG(variable, variable->string)));
     add_near_misses(container, finding, name);
-    advise(finding, "Add %s to the container's `env`.", name);
     return true;
 }
 
@@ -136,13 +128,10 @@ bool explain_variable_order(const struct container *container, cJSON *finding)
             if (strmap_has(&earlier, name) || !find_named(all, name) ||
                 json_get(container->spec, "envFrom"))
                 continue;
-            explain(
-                finding, VERIFIED, "unexpanded-variable",
-                "$(%s) in its variable %s is not replaced, because %s is not defined earlier in `env`.",
-                name, json_str_or(item, "name", ""), name);
-            advise(finding,
-                   "Define %s before it is used. The image's own variables cannot be used there.",
-                   name);
+            explain(finding, SAY("unexpanded-variable/order", ARG(name, name),
+                                 ARG(variable, json_str_or(item, "name", ""))));
+            cite_part(finding, container->pod, item);
+            fix_container(container, finding, "env", NULL);
             return true;
         }
         strmap_add(&earlier, json_str_or(item, "name", ""));
@@ -153,11 +142,11 @@ bool explain_variable_order(const struct container *container, cJSON *finding)
 static bool explain_path(const struct container *container, cJSON *finding, const char *log)
 {
     const char *path = json_str(find_named(json_get(container->spec, "env"), "PATH"), "value");
-    if (!path || pattern_occurs(path, "(^|:)/bin(:|$)") || !strstr(log, "not found"))
+    if (!path || pattern_occurs(path, "(^|:)/bin(:|$)") ||
+        !pattern_occurs(log, "(:|command|executable file.*) not found"))
         return false;
-    explain(finding, LIKELY, "search-path",
-            "Its variable PATH replaces the image's PATH, and cannot refer to it.");
-    advise(finding, "List all directories in PATH, including /usr/bin and /bin.");
+    explain(finding, SAY("search-path"));
+    fix_variable(container, finding, "PATH", NULL);
     return true;
 }
 
@@ -172,10 +161,9 @@ static bool explain_stray_characters(const struct container *container, cJSON *f
         cleanup_free char *core = pattern_find(value, "\\A[\"'](\\S+)[\"']\\z|\\A(\\S+)\\s+\\z");
         if (!core || (!has_word(log, core) && !has_word(log, variable->string)))
             continue;
-        explain(finding, LIKELY, "variable-value", "The value of its variable %s %s.",
-                variable->string,
-                strchr("\"'", *value) ? "includes quotes" : "ends with a newline or space");
-        advise(finding, "Remove that from the value.");
+        explain(finding, SAY("variable-value/stray", ARG(variable, variable->string),
+                             ARG(hasQuotes, strchr("\"'", *value) != NULL)));
+        fix_variable(container, finding, variable->string, core);
         return true;
     }
     return false;
@@ -203,9 +191,8 @@ bool explain_rejected_value(const struct container *container, cJSON *finding, c
         if (!has_word(line, variable->string) &&
             (strlen(value) < SHORTEST_VALUE || !has_word(line, value)))
             continue;
-        explain(finding, LIKELY, "variable-value", "It rejects the value of its variable %s.",
-                variable->string);
-        advise(finding, "Correct it in `env`, or in the ConfigMap or Secret that it comes from.");
+        explain(finding, SAY("variable-value", ARG(variable, variable->string)));
+        fix_variable(container, finding, variable->string, NULL);
         return true;
     }
     return false;

@@ -1,4 +1,5 @@
 #include "flow/diagnosis/verdict.h"
+#include "flow/diagnosis/examine.h"
 
 /* A component that is down comes first, because it may be why the rest is not moving. */
 enum rank { COMPONENT, CAUSE, CONSEQUENCE, PROGRESS, INTENDED, RANKS };
@@ -16,28 +17,78 @@ static enum rank rank_of(const cJSON *finding)
 /* Equal for findings that one change would fix; NULL if that cannot be told. */
 static char *cause_key(const cJSON *finding)
 {
-    const char *message = json_str_or(finding, "message", ""),
-               *namespace = json_str_or(finding, "object.namespace", "");
-    const char *policy = strstr(message, "NetworkPolicy "), *image = strstr(message, "the image ");
     if (field_is(finding, "cause", "component-down,node-not-ready"))
         return mem_printf("%s on %s", json_str_or(finding, "component", ""),
                           json_str_or(finding, "host", ""));
-    if (policy)
-        return mem_printf("%s policy %.*s", namespace, (int)strcspn(strchr(policy, ' ') + 1, " "),
-                          strchr(policy, ' ') + 1);
-    if (image && field_is(finding, "cause", "image-pull") && strstr(image, " of its "))
-        return mem_printf("%s %.*s", namespace, (int)(strstr(image, " of its ") - image), image);
-    if (field_is(
-            finding, "cause",
-            "missing-config-map,missing-secret,missing-claim,missing-storage-class,missing-service,quota"))
-        return mem_printf("%s%s", namespace,
-                          message + strlen(json_str_or(finding, "object.kind", "")) + 1 +
-                              strlen(json_str_or(finding, "object.name", "")));
-    const cJSON *owner = cJSON_GetArrayItem(json_get(finding, "chain"), 1);
-    if (owner && text_after(owner->valuestring, "CronJob "))
-        return mem_printf("%s %s %s", namespace, owner->valuestring,
-                          json_str_or(finding, "cause", ""));
+    if (json_get(finding, "subject"))
+        return json_text(json_get(finding, "subject"));
+    if (json_get(finding, "cronJob"))
+        return mem_printf("%s %s %s", json_str_or(finding, "object.namespace", ""),
+                          json_str(finding, "cronJob"), json_str_or(finding, "cause", ""));
     return NULL;
+}
+
+static cJSON *finish(const cJSON *finding)
+{
+    cJSON *finished = json_dup(finding);
+    json_set_str(finished, "certainty", evidence_certainty(finding));
+    json_set(finished, "message",
+             phrase_json(SAY("finding", ARG(kind, json_str(finding, "object.kind")),
+                             ARG(name, json_str(finding, "object.name")),
+                             ARG(symptom, json_get(finding, "symptom")),
+                             ARG(explanation, json_get(finding, "explanation")))));
+    return finished;
+}
+
+/* Adds the finding's log lines to the set. Returns false if its first one was there already. */
+static bool has_new_lines(const cJSON *finding, struct strmap *shown)
+{
+    const cJSON *evidence;
+    for (evidence = first_at(finding, "evidence"); evidence && !field_is(evidence, "type", "log");)
+        evidence = evidence->next;
+    bool is_new = !strmap_has(shown, json_str(evidence, "value"));
+    for (; evidence; evidence = evidence->next)
+        if (field_is(evidence, "type", "log"))
+            strmap_add(shown, json_str(evidence, "value"));
+    return is_new;
+}
+
+static cJSON *hints_of(const struct inquiry *inquiry)
+{
+    cJSON *hints = cJSON_CreateArray();
+    cleanup_strmap struct strmap shown = {0};
+    const cJSON *finding;
+    cJSON_ArrayForEach (finding, inquiry->findings)
+        has_new_lines(finding, &shown);
+    /* A failed request says more than the log line that it has left. */
+    for (int of_logs = 0; of_logs < 2; of_logs++)
+        cJSON_ArrayForEach (finding, inquiry->hints)
+            if (field_is(finding, "cause", "logged-error") == of_logs &&
+                (has_new_lines(finding, &shown) || !of_logs))
+                cJSON_AddItemToArray(hints, finish(finding));
+    return hints;
+}
+
+static void add_coverage(struct inquiry *inquiry, cJSON *verdict)
+{
+    enum { NAMES_MAX = 13 };
+    cJSON *checked = json_dup(inquiry->checked),
+          *unchecked = json_ensure_array(verdict, "unchecked");
+    json_array_insert(checked, 0, phrase_json(SAY("checked/status")));
+    json_set(verdict, "checked", checked);
+    cleanup_json cJSON *servers = cJSON_CreateArray();
+    STRMAP_EACH (entry, &inquiry->untested)
+        if (cJSON_GetArraySize(servers) < NAMES_MAX)
+            phrase_append(servers, QUOTE(name_of(top_owner(inquiry, entry->value))));
+    if (servers->child)
+        phrase_append(unchecked, SAY("unchecked/servers", ARG(servers, servers)));
+    if (inquiry->has_skipped_logs)
+        phrase_append(unchecked, SAY("unchecked/logs"));
+    if (inquiry->lacks_traffic)
+        phrase_append(unchecked, SAY("unchecked/traffic"));
+    if (inquiry->checked->child)
+        phrase_append(unchecked,
+                      SAY("unchecked/results", ARG(sent, inquiry->requests->child != NULL)));
 }
 
 static void add_finding(cJSON *findings, const cJSON *finding, struct strmap *by_cause)
@@ -51,7 +102,7 @@ static void add_finding(cJSON *findings, const cJSON *finding, struct strmap *by
                              json_dup(json_get(finding, "object")));
         return;
     }
-    cJSON_AddItemToArray(findings, same = json_dup(finding));
+    cJSON_AddItemToArray(findings, same = finish(finding));
     if (key)
         strmap_put(by_cause, key, same);
 }
@@ -66,10 +117,10 @@ static const char *certainty_of_health(struct inquiry *inquiry)
             one_of(entry->key, "pods,logs,services,ingresses,configmaps,secrets,deployments");
     }
     if (matters || (names.len && inquiry->reported))
-        add_note(inquiry, "An administrator may see more; you may not read: %s.", names.data);
-    return inquiry->is_blind || inquiry->api_is_failing ? "unknown"
-           : inquiry->has_doubt || matters              ? "likely"
-                                                        : "verified";
+        add_note(inquiry, SAY("forbidden", ARG(resources, names.data)));
+    return inquiry->is_blind || inquiry->api_is_failing               ? "unknown"
+           : inquiry->has_doubt || matters || inquiry->untested.count ? "likely"
+                                                                      : "verified";
 }
 
 cJSON *verdict_of(struct inquiry *inquiry, bool by_cause)
@@ -88,6 +139,9 @@ cJSON *verdict_of(struct inquiry *inquiry, bool by_cause)
     json_set_str(verdict, "state", json_str_or(first, "state", "ok"));
     json_set_str(verdict, "certainty", first_decides ? json_str(first, "certainty") : health);
     json_set(verdict, "findings", findings);
+    json_set(verdict, "hints", hints_of(inquiry));
+    json_set(verdict, "requests", json_dup(inquiry->requests));
+    add_coverage(inquiry, verdict);
     json_set(verdict, "notes", json_dup(inquiry->notes));
     return verdict;
 }

@@ -6,7 +6,7 @@
 
 enum { RECENT_FAILURE_SECONDS = 300 };
 
-static struct duty controller_duty(const char *action)
+static struct duty controller_duty(const struct phrase *action)
 {
     return (struct duty){"controller-manager", NULL, action};
 }
@@ -16,9 +16,10 @@ static bool check_observed(struct inquiry *inquiry, const cJSON *workload)
     int64_t observed = json_int(workload, "status.observedGeneration", 0);
     if (observed >= json_int(workload, "metadata.generation", 0))
         return false;
-    report_waiting(inquiry, workload,
-                   controller_duty(observed ? "act on its latest change" : "act on it"),
-                   inquiry_age_of_spec(inquiry, workload));
+    report_waiting(
+        inquiry, workload,
+        controller_duty(observed ? SAY("action/act-on-latest-change") : SAY("action/act-on")),
+        inquiry_age_of_spec(inquiry, workload));
     return true;
 }
 
@@ -37,10 +38,10 @@ static const char *creation_failure(struct inquiry *inquiry, const cJSON *worklo
 void report_missing_pods(struct inquiry *inquiry, const cJSON *workload)
 {
     const char *failure = creation_failure(inquiry, workload);
-    struct duty duty = controller_duty("create its pods");
+    struct duty duty = controller_duty(SAY("action/create-pods"));
     if (failure) {
-        report_refusal(inquiry, workload, "create its pods", failure);
-        check_component(inquiry, workload, controller_duty("try again"));
+        report_refusal(inquiry, workload, SAY("action/create-pods"), failure);
+        check_component(inquiry, workload, controller_duty(SAY("action/try-again")));
     } else if (!json_path(workload, "status.observedGeneration") &&
                !json_path(workload, "status.startTime") &&
                !strmap_has(&inquiry->unreadable, "events")) {
@@ -85,18 +86,19 @@ static void report_progress(struct inquiry *inquiry, const cJSON *workload, int6
                             int64_t updated, int64_t available)
 {
     if ((updated >= wanted && available >= wanted) ||
-        check_component(inquiry, workload, controller_duty("go on with it")))
+        check_component(inquiry, workload, controller_duty(SAY("action/go-on"))))
         return;
     const cJSON *progress = condition_of(workload, "Progressing");
     cJSON *finding = report(
-        inquiry, workload, field_is(progress, "status", "False") ? STUCK : WORKING, "rollout",
-        "controller-manager", "has %lld of %lld pods up to date and %lld available.",
-        (long long)updated, (long long)wanted, (long long)available);
+        inquiry, workload, field_is(progress, "status", "False") ? STUCK : WORKING,
+        "controller-manager",
+        SAY("rollout", ARG(updated, updated), ARG(wanted, wanted), ARG(available, available)));
+    cite_part(finding, workload, json_get(workload, "status"));
     if (field_is(progress, "status", "False"))
-        add_detail(finding, "%s", json_str_or(progress, "message", ""));
+        add_detail(finding, QUOTE(json_str_or(progress, "message", "")));
     if (json_int(workload, "spec.minReadySeconds", 0))
-        add_detail(finding, "A pod counts as available after it has been ready for %lld s.",
-                   (long long)json_int(workload, "spec.minReadySeconds", 0));
+        add_detail(finding, SAY("rollout/min-ready",
+                                ARG(seconds, json_int(workload, "spec.minReadySeconds", 0))));
 }
 
 void examine_replica_set(struct inquiry *inquiry, const cJSON *set)
@@ -113,10 +115,10 @@ void examine_replica_set(struct inquiry *inquiry, const cJSON *set)
     if (active < wanted && (creation_failure(inquiry, set) || !check_observed(inquiry, set)))
         report_missing_pods(inquiry, set);
     else if (refusal)
-        report_refusal(inquiry, set, "delete its surplus pods",
+        report_refusal(inquiry, set, SAY("action/delete-surplus-pods"),
                        json_str_or(refusal, "message", ""));
     else if (active > wanted && !check_observed(inquiry, set))
-        report_waiting(inquiry, set, controller_duty("delete its surplus pods"), 0);
+        report_waiting(inquiry, set, controller_duty(SAY("action/delete-surplus-pods")), 0);
     else if (inquiry->reported == before)
         report_progress(inquiry, set, wanted, active, json_int(set, "status.availableReplicas", 0));
 }
@@ -134,14 +136,14 @@ static void check_paused(struct inquiry *inquiry, const cJSON *deployment)
 {
     if (json_int(deployment, "status.updatedReplicas", 0) >=
         json_int(deployment, "spec.replicas", 1)) {
-        add_note(inquiry, "Deployment %s is paused: changes to its template are not rolled out.",
-                 name_of(deployment));
+        add_note(inquiry, SAY("paused/note", ARG(deployment, name_of(deployment))));
         return;
     }
-    cJSON *finding = report(inquiry, deployment, STUCK, "paused", "controller-manager",
-                            "is paused, so its pod template is not rolled out.");
-    advise(finding, "kubectl -n %s rollout resume deployment/%s", namespace_of(deployment),
-           name_of(deployment));
+    cJSON *finding = report(inquiry, deployment, STUCK, "controller-manager",
+                            SAY("paused", ARG(namespace, namespace_of(deployment)),
+                                ARG(deployment, name_of(deployment))));
+    confirm_field(finding, deployment, "spec.paused");
+    fix_name(finding, deployment, "spec.paused");
 }
 
 void examine_deployment(struct inquiry *inquiry, const cJSON *deployment)
@@ -151,7 +153,7 @@ void examine_deployment(struct inquiry *inquiry, const cJSON *deployment)
     const cJSON *pods = pods_of(inquiry, deployment), *set;
     const cJSON *progress = condition_of(deployment, "Progressing");
     if (field_is(progress, "reason", "ReplicaSetCreateError"))
-        report_refusal(inquiry, deployment, "create its ReplicaSet",
+        report_refusal(inquiry, deployment, SAY("action/create-replicaset"),
                        json_str_or(progress, "message", ""));
     else if (!check_observed(inquiry, deployment) && json_bool(deployment, "spec.paused", false))
         check_paused(inquiry, deployment);
@@ -159,14 +161,13 @@ void examine_deployment(struct inquiry *inquiry, const cJSON *deployment)
         if (is_owned_by(set, deployment) &&
             (json_int(set, "spec.replicas", 1) || owns_any(set, pods)))
             examine(inquiry, set);
-    if (field_is(inquiry->last_stuck, "certainty", "likely"))
-        add_rollout_changes(inquiry->last_stuck, deployment, sets);
+
     const cJSON *pod;
     for (pod = !sets && pods ? pods->child : NULL; pod; pod = pod->next)
         examine(inquiry, pod);
     const char *failure = json_str(condition_of(deployment, "ReplicaFailure"), "message");
     if (!sets && failure)
-        report_refusal(inquiry, deployment, "create its pods", failure);
+        report_refusal(inquiry, deployment, SAY("action/create-pods"), failure);
     if (inquiry->reported == before)
         report_progress(inquiry, deployment, json_int(deployment, "spec.replicas", 1),
                         json_int(deployment, "status.updatedReplicas", 0),
@@ -186,12 +187,11 @@ static void check_broken_old_pod(struct inquiry *inquiry, const cJSON *set, cons
             json_int(set, "spec.updateStrategy.rollingUpdate.partition", 0))
             continue;
         cJSON *symptom = strmap_get(&inquiry->causes, json_str(pod, "metadata.uid"));
-        cJSON *finding = report(
-            inquiry, set, symptom ? STUCK : WORKING, "old-pod-blocks-rollout", "controller-manager",
-            "does not roll out its new template until the old pod %s is ready.", name_of(pod));
+        cJSON *finding = report(inquiry, set, symptom ? STUCK : WORKING, "controller-manager",
+                                SAY("old-pod-blocks-rollout", ARG(pod, name_of(pod)),
+                                    ARG(namespace, namespace_of(pod))));
+        cite_part(finding, set, json_path(set, "status.updateRevision"));
         mark_consequence(symptom, finding);
-        advise(finding, "If the new template fixes that pod: kubectl -n %s delete pod %s",
-               namespace_of(pod), name_of(pod));
         return;
     }
 }
@@ -205,11 +205,9 @@ static int64_t check_update_strategy(struct inquiry *inquiry, const cJSON *set, 
     if (updated >= wanted || (!on_delete && (!partition || updated < wanted - partition)))
         return updated;
     cJSON *finding =
-        report(inquiry, set, AS_CONFIGURED, "paused", "controller-manager",
-               "keeps %lld pods on the old template, because its update strategy %s.",
-               (long long)(wanted - updated), on_delete ? "is OnDelete" : "has a partition");
-    advise(finding, on_delete ? "Delete the old pods, or use the strategy RollingUpdate."
-                              : "Lower spec.updateStrategy.rollingUpdate.partition.");
+        report(inquiry, set, AS_CONFIGURED, "controller-manager",
+               SAY("paused/strategy", ARG(count, (wanted - updated)), ARG(onDelete, on_delete)));
+    confirm_field(finding, set, "spec.updateStrategy");
     return wanted;
 }
 
@@ -224,10 +222,8 @@ void examine_stateful_set(struct inquiry *inquiry, const cJSON *set)
     inquiry_get(inquiry, "services", namespace_of(set), json_str_or(set, "spec.serviceName", ""),
                 &missing);
     if (missing)
-        add_doubt(
-            inquiry,
-            "The pods of StatefulSet %s have no DNS names: its serviceName, %s, is not a Service.",
-            name_of(set), json_str_or(set, "spec.serviceName", ""));
+        add_doubt(inquiry, SAY("service-name/missing", ARG(set, name_of(set)),
+                               ARG(serviceName, json_str_or(set, "spec.serviceName", ""))));
     bool in_order = !field_is(set, "spec.podManagementPolicy", "Parallel");
     if (active < 0)
         active = json_int(set, "status.replicas", 0);
@@ -248,9 +244,12 @@ void examine_stateful_set(struct inquiry *inquiry, const cJSON *set)
 
 static void report_no_node(struct inquiry *inquiry, const cJSON *set)
 {
-    cJSON *finding = report(inquiry, set, STUCK, "no-node-fits", "controller-manager",
-                            "has no pods, because no node matches its pod template.");
-    advise(finding, "Correct its nodeSelector, affinity or tolerations, or label a node.");
+    cJSON *finding =
+        report(inquiry, set, STUCK, "controller-manager", SAY("no-node-fits/daemon-set"));
+    confirm_field(finding, set, "status.desiredNumberScheduled");
+    fix_name(finding, set,
+             json_path(set, "spec.template.spec.nodeSelector") ? "spec.template.spec.nodeSelector"
+                                                               : "spec.template.spec");
     add_node_reasons(inquiry, finding, json_path(set, "spec.template"), NULL);
 }
 

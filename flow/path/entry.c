@@ -53,16 +53,21 @@ static bool add_dns(struct trace *t, const cJSON *service)
     cJSON *hop = hop_add(t, "DNS", "Pod", pod);
     if (pods && !pod &&
         (pods->child || (cluster_is_skiff(t->query) && (t->client || t->query->may_connect)))) {
-        hop_break(hop, "dns",
-                  "No pod of the cluster's DNS server is ready, so %s does not resolve.",
-                  t->url.host);
-        hop_advise(hop, "Check the pods with the label k8s-app=kube-dns in kube-system.");
+        hop_break(hop, SAY("dns", ARG(host, t->url.host)));
+        confirm_part(hop, pods->child, condition_of(pods->child, "Ready"));
         return false;
     }
     const char *ip = json_str_or(service, "spec.clusterIP", "None");
-    hop_say(hop, "In a pod, the cluster's DNS server resolves %s to %s.", t->url.host,
-            strcmp(ip, "None") != 0 ? ip : "what the Service leads to");
+    hop_say(hop, SAY("dns/resolves", ARG(host, t->url.host), ARG(ip, ip)));
     return policy_check_dns(t, pod);
+}
+
+static void fix_subdomain(struct trace *t, cJSON *hop, const cJSON *pod, const char *service)
+{
+    const cJSON *set, *sets = trace_list(t, "apps/v1", "statefulsets", namespace_of(pod), NULL);
+    cJSON_ArrayForEach (set, sets)
+        if (is_owned_by(pod, set))
+            fix_set(hop, set, set, "spec.serviceName", cJSON_CreateString(service));
 }
 
 /* The pod behind a name such as web-0.web.default.svc. */
@@ -80,16 +85,18 @@ static void enter_member(struct trace *t, const cJSON *service, const char *host
         }
     }
     cJSON *hop = hop_add(t, "Pods", NULL, NULL);
-    hop_break(hop, "no-pods",
-              "Service %s has no ready pod with the hostname %s, so the name does not resolve.",
-              name_of(service), hostname);
+    hop_break(hop,
+              SAY("no-pods/hostname", ARG(service, name_of(service)), ARG(hostname, hostname)));
+    confirm_field(hop, service, "spec.selector");
     const cJSON *named = find_object(selected, hostname);
-    if (named && !field_is(named, "spec.subdomain", name_of(service)))
-        hop_advise(
-            hop, "Set the StatefulSet's serviceName, or the pod's subdomain, to %s; it is \"%s\".",
-            name_of(service), json_str_or(named, "spec.subdomain", ""));
+    if (named && !field_is(named, "spec.subdomain", name_of(service))) {
+        advise(hop, SAY("no-pods/subdomain", ARG(service, name_of(service)),
+                        ARG(subdomain, json_str_or(named, "spec.subdomain", ""))));
+        confirm_field(hop, named, "spec.subdomain");
+        fix_subdomain(t, hop, named, name_of(service));
+    }
     if (!pods)
-        hop_mark(hop, "unknown", "You may not list the pods of Service %s.", name_of(service));
+        hop_mark(hop, "unknown", SAY("forbidden/pods", ARG(service, name_of(service))));
 }
 
 /* `hostname` is that of one pod, or NULL. */
@@ -189,10 +196,9 @@ static bool enter_address(struct trace *t)
                          has_address(json_path(object, "status.loadBalancer.ingress"), "ip", ip));
         if (!internal && !external)
             continue;
-        hop_say(
-            hop_add(t, "kube-proxy", NULL, NULL),
-            "%s is %s of Service %s. kube-proxy's rules forward the connection to one of its pods.",
-            t->url.host, internal ? "the cluster IP" : "an external address", name_of(object));
+        hop_say(hop_add(t, "kube-proxy", NULL, NULL),
+                SAY("service/address", ARG(host, t->url.host), ARG(isInternal, internal),
+                    ARG(service, name_of(object))));
         t->from_outside = external && !t->client;
         enter_service(t, object, t->url.port, NULL);
         return true;
@@ -232,19 +238,16 @@ static bool enter_node_port(struct trace *t, const cJSON *node)
         return false;
     cJSON *hop = hop_add(t, "Node port", "Node", node);
     if (!port) {
-        hop_break(hop, "no-node-port", "No Service has the node port %d.", t->url.port);
-        hop_advise(hop,
-                   "Use the second port that `kubectl get services` shows for a NodePort Service.");
+        hop_break(hop, SAY("no-node-port", ARG(port, t->url.port)));
+        confirm_absent(hop, "Service", NULL, NULL);
         if (t->partial)
-            hop_mark(hop, "unknown", "No Service that you may see has the node port %d.",
-                     t->url.port);
+            hop_mark(hop, "unknown", SAY("forbidden/node-port", ARG(port, t->url.port)));
         return true;
     }
-    hop_say(hop, "On every node, kube-proxy's rules forward port %d to Service %s.", t->url.port,
-            name_of(service));
+    hop_say(hop, SAY("service/node-port", ARG(port, t->url.port), ARG(service, name_of(service))));
     if (node && !condition_is(node, "Ready", "True")) {
-        hop_break(hop, "node-not-ready", "Node %s is not ready.", name_of(node));
-        hop_advise(hop, "Use the same port on another node.");
+        hop_break(hop, SAY("node-not-ready/node-port", ARG(node, name_of(node))));
+        confirm_part(hop, node, condition_of(node, "Ready"));
     }
     t->from_outside = !t->client;
     enter_service(t, service, (int)json_int(port, "port", 0), node ? name_of(node) : NULL);
@@ -281,9 +284,8 @@ void entry_follow(struct trace *t)
     if (!t->partial && !policy_check_address(t, t->url.host, t->url.port))
         return;
     cJSON *hop = hop_add(t, "Address", NULL, NULL);
-    hop_break(hop, "unknown-host", "No Service, pod or node has the address %s and the port %d.",
-              t->url.host, t->url.port);
-    hop_advise(hop, "`kubectl get services -A` shows the Services' addresses and ports.");
+    hop_break(hop, SAY("unknown-host", ARG(host, t->url.host), ARG(port, t->url.port)));
+    confirm_absent(hop, "IPAddress", NULL, t->url.host);
     if (t->partial)
-        hop_mark(hop, "unknown", "Nothing that you may see has the address %s.", t->url.host);
+        hop_mark(hop, "unknown", SAY("forbidden/address", ARG(host, t->url.host)));
 }

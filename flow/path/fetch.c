@@ -1,9 +1,12 @@
+/* A GET request can do work, so one is sent only if the query allows it, never twice, and each is
+ * listed in the result. It does not pass the ingress controller and has the pod's address as its
+ * Host, so a status below 500 proves no fault. */
 #include "flow/path/fetch.h"
 #include "common/client/kube_client.h"
 
 enum { TIMEOUT_MS = 3000 };
 enum { NOT_TRIED = -3, REFUSED, NOT_HTTP, NO_ANSWER };
-#define TEST_PATH "/.well-known/kubectl-flow"
+#define ANNOTATION(name) "metadata.annotations[nginx.ingress.kubernetes.io/" name "]"
 
 struct request {
     struct api *api;
@@ -30,6 +33,22 @@ static cJSON *send_request(void *context)
     return json_create_number(status);
 }
 
+static void list_request(struct trace *t, const cJSON *pod, const char *url, int status)
+{
+    if (status == NOT_TRIED) {
+        trace_note(t, SAY("forbidden/proxy"));
+        return;
+    }
+    cJSON *request = cJSON_CreateObject();
+    json_set(request, "object", reference_to(pod));
+    json_set_str(request, "url", url);
+    json_set_nonzero(request, "status", status > 0 ? status : 0);
+    json_set(
+        request, "text",
+        phrase_json(SAY("request/sent", ARG(url, url), ARG(status, json_get(request, "status")))));
+    cJSON_AddItemToArray(t->requests, request);
+}
+
 /* Returns the program's HTTP status, or one of the values above. scheme: "" or "https:". */
 static int fetch(struct trace *t, const cJSON *pod, const char *scheme, int port, const char *path)
 {
@@ -43,103 +62,111 @@ static int fetch(struct trace *t, const cJSON *pod, const char *scheme, int port
         buf_addc(&url, '/');
         buf_add_urlencoded(&url, segment);
     }
-    cleanup_json cJSON *status = api_observe(t->query->api, url.data, send_request,
-                                             &(struct request){t->query->api, url.data});
-    if (status && json_number_int(status) != NOT_TRIED)
-        return (int)json_number_int(status);
-    trace_note(t, "You may not get pods/proxy, so no request was sent to the pod.");
-    return NOT_TRIED;
+    const cJSON *status = json_get(t->responses, url.data);
+    if (!status) {
+        cJSON *answer = api_observe(t->query->api, url.data, send_request,
+                                    &(struct request){t->query->api, url.data});
+        status = answer = answer ? answer : json_create_number(NOT_TRIED);
+        json_map_set(t->responses, url.data, answer);
+        cleanup_free char *address = mem_printf(
+            "%s//%s:%d/%s", *scheme ? scheme : "http:", name_of(pod), port, path + (*path == '/'));
+        list_request(t, pod, address, answer->valueint);
+    }
+    return status->valueint;
+}
+
+static bool may_fetch(const struct trace *t)
+{
+    return t->query->may_fetch && t->pod_path && !*t->url.query;
 }
 
 enum listener fetch_test(struct trace *t, const cJSON *pod, int port)
 {
-    int status = fetch(t, pod, "", port, TEST_PATH);
+    int status = may_fetch(t) ? fetch(t, pod, t->pod_gets_tls ? "https:" : "", port, t->pod_path)
+                              : NOT_TRIED;
     return status > 0 ? LISTENER_OPEN : status == REFUSED ? LISTENER_NONE : LISTENER_UNKNOWN;
 }
 
-static bool check_prefix(struct trace *t, const cJSON *pod, int port)
+/* The program speaks the other one of HTTP and HTTPS, if a request in that gets a better answer. */
+static bool check_protocol(struct trace *t, const cJSON *pod, int port, int status)
+{
+    if (status != NOT_HTTP && (t->pod_gets_tls ? status != NO_ANSWER : status != 400))
+        return false;
+    int other = fetch(t, pod, t->pod_gets_tls ? "" : "https:", port, t->pod_path);
+    if (other <= 0 || other == 400)
+        return false;
+    cJSON *hop = hop_add(t, "Program", "Pod", pod);
+    hop_break(hop, SAY("backend-protocol", ARG(getsTLS, t->pod_gets_tls), ARG(port, port),
+                       ARG(isRouted, t->is_routed)));
+    cleanup_json cJSON *answer = json_create_number(other);
+    confirm_observed(hop, "request", answer);
+    fix_set(hop, t->ingress, t->ingress, ANNOTATION("backend-protocol"),
+            cJSON_CreateString(t->pod_gets_tls ? "HTTP" : "HTTPS"));
+    return true;
+}
+
+static bool explain_rewrite(struct trace *t, cJSON *hop, const cJSON *pod, int port, int status)
+{
+    if (same_text(t->pod_path, t->url.path) || (status >= 400 && status != 404))
+        return false;
+    const struct phrase *phrase =
+        SAY("rewrite", ARG(path, t->url.path), ARG(sent, t->pod_path), ARG(status, status));
+    if (status != 404 || (t->query->may_vary && fetch(t, pod, "", port, t->url.path) == 200))
+        hop_break(hop, phrase);
+    else
+        hop_mark(hop, "warning", phrase);
+    fix_name(hop, t->ingress, ANNOTATION("rewrite-target"));
+    return true;
+}
+
+/* An API often has nothing at its prefix and a page at /, so only a path below them can tell. */
+static bool explain_prefix(struct trace *t, cJSON *hop, const cJSON *pod, int port)
 {
     const char *rest = t->prefix ? text_after(t->pod_path, t->prefix) : NULL;
     /* A probe below the prefix shows that the program expects it. */
     const char *probed =
         json_str_or(first_at(pod, "spec.containers"), "readinessProbe.httpGet.path", "");
-    if (!rest || text_after(probed, t->prefix) || fetch(t, pod, "", port, rest) != 200)
+    if (!rest || text_after(probed, t->prefix))
         return false;
-    cJSON *hop = hop_add(t, "Program", "Pod", pod);
-    hop_break(
-        hop, "path-prefix",
-        "The program answers 404 for %s, but serves /%s: the Ingress does not remove the prefix %s.",
-        t->pod_path, rest + (*rest == '/'), t->prefix);
-    hop_advise(
-        hop,
-        "Add the annotation nginx.ingress.kubernetes.io/rewrite-target, or make the program serve %s.",
-        t->prefix);
-    json_set_str(hop, "certainty", "likely");
+    rest += *rest == '/';
+    bool is_served = *rest && t->query->may_vary && fetch(t, pod, "", port, rest) == 200;
+    const struct phrase *phrase = SAY("path-prefix", ARG(path, t->pod_path),
+                                      ARG(served, is_served ? rest : NULL), ARG(prefix, t->prefix));
+    if (is_served)
+        hop_break(hop, phrase);
+    else
+        hop_mark(hop, "warning", phrase);
     return true;
-}
-
-static bool check_rewrite(struct trace *t, const cJSON *pod, int port, int status)
-{
-    const char *name = strrchr(t->url.path, '/');
-    bool loses_file = name && strchr(name, '.') && same_text(t->pod_path, "/");
-    if (same_text(t->pod_path, t->url.path) ||
-        (!loses_file && (status != 404 || fetch(t, pod, "", port, t->url.path) != 200)))
-        return false;
-    cJSON *hop = hop_add(t, "Program", "Pod", pod);
-    hop_break(hop, "rewrite", "The Ingress' rewrite-target turns %s into %s, %s.", t->url.path,
-              t->pod_path,
-              loses_file ? "so the file's name is lost"
-                         : "but the program serves only the original path");
-    hop_advise(hop, "Remove rewrite-target, or keep the rest of the path with a capture group.");
-    json_set_str(hop, "certainty", "likely");
-    return true;
-}
-
-static void check_tls(struct trace *t, const cJSON *pod, int port)
-{
-    if (fetch(t, pod, "https:", port, TEST_PATH) > 0)
-        return;
-    int status = fetch(t, pod, "", port, TEST_PATH);
-    if (status <= 0 || status == 400) {
-        trace_doubt(t, "Whether pod %s answers HTTPS is not known.", name_of(pod));
-        return;
-    }
-    cJSON *hop = hop_add(t, "Program", "Pod", pod);
-    hop_break(hop, "backend-protocol", "The program speaks plain HTTP on port %d, but gets HTTPS.",
-              port);
-    hop_advise(hop, "Remove the annotation nginx.ingress.kubernetes.io/backend-protocol.");
 }
 
 void fetch_check_answer(struct trace *t, const cJSON *pod, int port)
 {
-    if (!t->query->may_fetch || !t->pod_path || *t->url.query)
+    if (!may_fetch(t))
         return;
-    if (t->pod_gets_tls) {
-        check_tls(t, pod, port);
+    int status = fetch(t, pod, t->pod_gets_tls ? "https:" : "", port, t->pod_path);
+    const char *name = strrchr(t->url.path, '/');
+    bool loses_file = name && strchr(name, '.') && same_text(t->pod_path, "/");
+    if (status == NOT_TRIED || check_protocol(t, pod, port, status) ||
+        (status > 0 && status < 400 && !loses_file))
         return;
-    }
-    int status = fetch(t, pod, "", port, t->pod_path);
-    if (check_rewrite(t, pod, port, status))
-        return;
-    if ((status == NOT_HTTP || status == 400) && fetch(t, pod, "https:", port, TEST_PATH) > 0) {
-        cJSON *hop = hop_add(t, "Program", "Pod", pod);
-        hop_break(hop, "backend-protocol",
-                  "The program expects HTTPS on port %d, but gets plain HTTP.", port);
-        hop_advise(hop,
-                   t->is_routed
-                       ? "Add the annotation nginx.ingress.kubernetes.io/backend-protocol: HTTPS."
-                       : "Use https:// in the URL.");
-    } else if (status >= 500) {
-        cJSON *hop = hop_add(t, "Program", "Pod", pod);
-        hop_break(hop, "program-error", "The request arrives, but the program answers %d for %s.",
-                  status, t->pod_path);
-        hop_advise(hop, "Read its log: kubectl -n %s logs %s", namespace_of(pod), name_of(pod));
-        json_set_str(hop, "certainty", "likely");
-    } else if (status >= 400 && !(status == 404 && check_prefix(t, pod, port))) {
-        trace_doubt(t, "The program itself answers %d for %s in pod %s.", status, t->pod_path,
-                    name_of(pod));
-    } else if (status == NO_ANSWER || status == NOT_HTTP || status == REFUSED) {
-        trace_doubt(t, "A test request through the API server got no HTTP answer from pod %s.",
-                    name_of(pod));
+    cJSON *hop = hop_add(t, "Program", "Pod", pod);
+    if (status >= 500)
+        hop_break(hop, SAY("program-error", ARG(status, status), ARG(path, t->pod_path),
+                           ARG(namespace, namespace_of(pod)), ARG(pod, name_of(pod))));
+    else if (status <= 0)
+        hop_mark(hop, "warning", SAY("request/no-answer", ARG(pod, name_of(pod))));
+    else if (!explain_rewrite(t, hop, pod, port, status) &&
+             !(status == 404 && explain_prefix(t, hop, pod, port)))
+        hop_mark(hop, "warning",
+                 SAY("request/refused", ARG(status, status), ARG(path, t->pod_path),
+                     ARG(pod, name_of(pod))));
+    json_set_nonzero(hop, "status", status > 0 ? status : 0);
+    cite_observed(hop, "request", json_get(hop, "status"));
+    if (field_is(hop, "state", "warning")) {
+        t->advising = hop;
+        if (t->doubt)
+            trace_note(t, QUOTE(t->doubt));
+        cJSON_Delete(t->doubt);
+        t->doubt = json_dup(json_get(hop, "text"));
     }
 }

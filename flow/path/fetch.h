@@ -3,7 +3,7 @@
 #include "flow/path/sockets.h"
 #include "flow/path/trace.h"
 
-/* Asks for a path that applications do not serve, to see whether the port is open. */
+/* Asks for the URL's path, if the query allows that, to see whether the port is open. */
 enum listener fetch_test(struct trace *t, const cJSON *pod, int port);
 /* Asks for the URL's own path, if the query allows that. Adds a hop if the answer is an error. */
 void fetch_check_answer(struct trace *t, const cJSON *pod, int port);

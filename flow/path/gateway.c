@@ -76,7 +76,7 @@ void gateways_read(struct gateways *g, const char *controller_name)
     struct gateway_input *in = &g->input;
     const cJSON *classes = trace_list_cluster(t, GATEWAY_V1, "gatewayclasses");
     if (!classes)
-        trace_note(t, "You may not list GatewayClasses, so HTTPRoutes were not searched.");
+        trace_note(t, SAY("forbidden/gateway-classes"));
     if (!cJSON_GetArraySize(classes))
         return;
     copy_objects(classes, &in->classes);
@@ -154,9 +154,10 @@ void gateways_follow(struct gateways *g, const cJSON *match)
         find_by_key(&g->input.routes, cJSON_GetArrayItem(g->outcome.origins, index)->valuestring);
     const cJSON *unresolved = failed_condition(g, route, "ResolvedRefs");
     cJSON *hop = hop_add(g->trace, "HTTPRoute", "HTTPRoute", route);
-    hop_say(hop, "The rule of HTTPRoute %s for %s (%s) %s.", name_of(route),
-            json_str_or(match, "path", ""), json_str_or(match, "type", ""),
-            json_get(rule, "redirect") ? "redirects the client" : "matches");
+    hop_say(hop,
+            SAY("route/rule", ARG(route, name_of(route)), ARG(path, json_str_or(match, "path", "")),
+                ARG(type, json_str_or(match, "type", "")),
+                ARG(redirects, json_get(rule, "redirect") != NULL)));
     if (json_get(rule, "redirect"))
         return;
     int64_t total = json_int(rule, "total", 0);
@@ -168,15 +169,17 @@ void gateways_follow(struct gateways *g, const cJSON *match)
         if (!weight || !*key || json_get(rule, "broken"))
             continue;
         if (weight < total)
-            hop_detail(hop, "%d %% of the requests go to %s.", (int)(100 * weight / total), key);
+            hop_detail(
+                hop, SAY("route/weight", ARG(percent, (100 * weight / total)), ARG(backend, key)));
         if (followed++ < BACKENDS_MAX)
             service_follow_backend(g->trace, key);
     }
     if (fails) {
-        hop_break(hop, "no-service", "HTTPRoute %s answers %s with 500: %s.", name_of(route),
-                  followed ? "some requests" : "requests",
-                  json_str_or(unresolved, "message", "its rule has no backend"));
-        hop_advise(hop, "Correct the rule's backendRefs.");
+        hop_break(hop,
+                  SAY("no-service/route", ARG(route, name_of(route)), ARG(isPartial, followed != 0),
+                      ARG(message, json_str(unresolved, "message"))));
+        confirm_field(hop, route, "spec.rules");
+        fix_name(hop, route, "spec.rules");
     }
 }
 
@@ -216,20 +219,19 @@ bool gateways_explain_no_rule(struct gateways *g, const char *gateway)
     cJSON *hop = hop_add(t, "HTTPRoute", "HTTPRoute", route);
     const cJSON *refused = failed_condition(g, route, "Accepted");
     if (refused) {
-        hop_break(hop, "route-not-accepted", "HTTPRoute %s is not accepted: %s.", name_of(route),
-                  json_str_or(refused, "message", ""));
-        hop_advise(hop,
-                   "Correct the route's parentRefs and hostnames, or the Gateway's listeners.");
+        hop_break(hop, SAY("route-not-accepted", ARG(route, name_of(route)),
+                           ARG(message, json_str_or(refused, "message", ""))));
+        confirm_field(hop, route, "spec.parentRefs");
+        fix_name(hop, route, "spec.parentRefs");
     } else if (route && !has_status(g, route)) {
-        hop_break(hop, "route-not-accepted",
-                  "HTTPRoute %s names no Gateway that the ingress controller serves.",
-                  name_of(route));
-        hop_advise(hop, "Check the route's parentRefs and the Gateway's gatewayClassName.");
+        hop_break(hop, SAY("route-not-accepted/no-gateway", ARG(route, name_of(route))));
+        confirm_field(hop, route, "spec.parentRefs");
+        fix_name(hop, route, "spec.parentRefs");
     } else {
-        hop_break(hop, "no-rule", "No HTTPRoute rule matches a GET request for %s%s on port %d.",
-                  t->url.host, t->url.path, t->url.port);
-        hop_advise(
-            hop, "Check the rules' matches, and the port and protocol of the Gateway's listener.");
+        hop_break(hop, SAY("no-rule/route", ARG(host, t->url.host), ARG(path, t->url.path),
+                           ARG(port, t->url.port)));
+        confirm_field(hop, route, "spec.rules");
+        fix_name(hop, route, "spec.rules");
     }
     return true;
 }

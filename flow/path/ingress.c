@@ -80,22 +80,19 @@ static const cJSON *add_controller(struct trace *t)
     }
     cJSON *hop = hop_add(t, "Ingress controller", "Pod", chosen);
     if (ready) {
-        hop_say(hop, "nginx receives the request and looks for a rule for its host and path.");
+        hop_say(hop, SAY("ingress/controller"));
     } else if (chosen) {
-        hop_break(hop, "no-controller", "No pod of the ingress controller is ready.");
-        hop_advise(hop, "To see why: kubectl flow -n %s pod/%s", namespace_of(chosen),
-                   name_of(chosen));
+        hop_break(hop, SAY("no-controller/not-ready", ARG(namespace, namespace_of(chosen)),
+                           ARG(pod, name_of(chosen))));
+        confirm_part(hop, chosen, condition_of(chosen, "Ready"));
     } else if (t->partial) {
-        hop_mark(hop, "warning",
-                 "You may not see the ingress controller, so it is assumed to run.");
-        trace_doubt(t, "You may not see whether the ingress controller runs.");
+        hop_mark(hop, "warning", SAY("forbidden/controller"));
+        trace_doubt(t, SAY("forbidden/controller-state"));
     } else if (!cluster_is_skiff(t->query)) {
-        hop_mark(
-            hop, "unknown",
-            "The cluster has no ingress-nginx, and the rules of other controllers are not known.");
+        hop_mark(hop, "unknown", SAY("ingress/no-nginx"));
     } else {
-        hop_break(hop, "no-controller", "No pod of the ingress controller exists.");
-        hop_advise(hop, "Enable the ingress add-on, or check the namespace \"ingress-nginx\".");
+        hop_break(hop, SAY("no-controller"));
+        confirm_absent(hop, "Pod", INGRESS_CONTROLLER_NAME, NULL);
     }
     return chosen;
 }
@@ -113,8 +110,7 @@ static bool is_served(const struct routes *r, const cJSON *ingress)
     cleanup_json cJSON *class = cJSON_CreateObject();
     if (strcmp(json_str_or(ingress, "spec.ingressClassName", ""), r->ours.annotation) == 0)
         json_set_str(class, "spec.controller", r->ours.controller);
-    trace_note(r->trace, "You may not list IngressClasses, so only the class \"%s\" was traced.",
-               r->ours.annotation);
+    trace_note(r->trace, SAY("forbidden/ingress-classes", ARG(class, r->ours.annotation)));
     return ingress_classes_include(&r->ours, ingress, class);
 }
 
@@ -195,17 +191,16 @@ static void add_annotation_details(const struct routes *r, const struct route_ma
     if (!r->trace->url.tls && (ingress_setting_flag(settings, "force-ssl-redirect") ||
                                (json_bool(match->server, "tls", false) &&
                                 json_bool(settings->document, "ssl-redirect", true))))
-        hop_detail(hop, "The client is first redirected to HTTPS.");
+        hop_detail(hop, SAY("ingress/https"));
     if (json_str(match->location, "rewrite"))
-        hop_detail(hop, "The path is rewritten to %s.", json_str(match->location, "rewrite"));
+        hop_detail(hop, SAY("ingress/rewrite", ARG(rewrite, json_str(match->location, "rewrite"))));
     for (size_t i = 0; i < ARRAY_LEN(guards); i++) {
         if (json_get(settings->document, guards[i]))
-            hop_detail(hop, "The annotation %s may refuse the client.", guards[i]);
+            hop_detail(hop, SAY("ingress/guard", ARG(annotation, guards[i])));
     }
     const cJSON *canary;
     cJSON_ArrayForEach (canary, json_get(match->location, "canaries"))
-        hop_detail(hop, "The canary Ingress %s may take the request instead.",
-                   owner_of(r, canary)->key);
+        hop_detail(hop, SAY("ingress/canary", ARG(ingress, owner_of(r, canary)->key)));
 }
 
 static void follow_location(const struct routes *r, const struct route_match *match)
@@ -215,24 +210,23 @@ static void follow_location(const struct routes *r, const struct route_match *ma
                *backend = json_str(match->location, "backend");
     cJSON *hop = hop_add(r->trace, "Ingress", "Ingress", ingress->object);
     if (ingress->settings.closed) {
-        hop_break(hop, "invalid-ingress", "Ingress %s answers 503: %s", name,
-                  ingress->settings.closed);
-        hop_advise(hop, "Correct that annotation.");
+        hop_break(hop, SAY("invalid-ingress/closed", ARG(ingress, name),
+                           ARG(message, ingress->settings.closed)));
+        confirm_field(hop, ingress->object, "metadata.annotations");
+        fix_name(hop, ingress->object, "metadata.annotations");
     } else if (redirect && leads_back(r, match, redirect)) {
-        hop_break(hop, "redirect-loop",
-                  "Ingress %s redirects to %s, which it redirects again, in a loop.", name,
-                  redirect);
-        hop_advise(
-            hop,
-            "Redirect to another host or path. For HTTPS, use the annotation force-ssl-redirect.");
+        hop_break(hop, SAY("redirect-loop", ARG(ingress, name), ARG(redirect, redirect)));
+        confirm_field(hop, ingress->object, "metadata.annotations");
+        fix_name(hop, ingress->object, "metadata.annotations");
     } else if (redirect || !backend) {
-        hop_say(hop, "Ingress %s redirects the client to %s.", name,
-                redirect ? redirect : "another URL");
+        hop_say(hop, SAY("ingress/redirect", ARG(ingress, name), ARG(redirect, redirect)));
     } else {
-        const char *service = strchr(backend, '/') + 1, *port = strrchr(backend, '/') + 1;
-        hop_say(hop, "The rule of Ingress %s for %s%s (%s) leads to port %s of Service %.*s.", name,
-                match->server->string, json_str_or(match->location, "path", ""),
-                json_str_or(match->location, "type", ""), port, (int)(port - 1 - service), service);
+        const char *after_namespace = strchr(backend, '/') + 1, *port = strrchr(backend, '/') + 1;
+        cleanup_free char *service = mem_strndup(after_namespace, strcspn(after_namespace, "/"));
+        hop_say(hop, SAY("ingress/rule", ARG(ingress, name), ARG(host, match->server->string),
+                         ARG(path, json_str(match->location, "path")),
+                         ARG(type, json_str(match->location, "type")), ARG(port, port),
+                         ARG(service, service)));
         add_annotation_details(r, match, hop);
         const char *path = json_str_or(match->location, "path", "/"),
                    *protocol = ingress_setting_text(&ingress->settings, "backend-protocol");
@@ -244,6 +238,7 @@ static void follow_location(const struct routes *r, const struct route_match *ma
         t->pod_path =
             !protocol || t->pod_gets_tls || strcasecmp(protocol, "HTTP") == 0 ? sent : NULL;
         t->prefix = strlen(path) > 1 && !rewrite ? path : NULL;
+        t->ingress = ingress->object;
         service_follow_backend(t, backend);
         t->pod_path = NULL;
     }
@@ -260,17 +255,15 @@ static void explain_class(const struct routes *r, const cJSON *ingress)
     const char *other = annotation ? NULL : json_str(class_of(r, ingress), "spec.controller");
     if (other && cJSON_GetArraySize(json_path(ingress, "status.loadBalancer.ingress"))) {
         hop_mark(hop, "unknown",
-                 "Ingress %s belongs to the controller %s, whose rules are not known.",
-                 name_of(ingress), other);
+                 SAY("ingress/other-controller", ARG(ingress, name_of(ingress)),
+                     ARG(controller, other)));
         return;
     }
     if (name)
-        hop_break(hop, "ingress-class",
-                  "Ingress %s has the class \"%s\", which no running controller serves.",
-                  name_of(ingress), name);
+        hop_break(
+            hop, SAY("ingress-class/not-served", ARG(ingress, name_of(ingress)), ARG(class, name)));
     else
-        hop_break(hop, "ingress-class", "Ingress %s has no class, so no controller serves it.",
-                  name_of(ingress));
+        hop_break(hop, SAY("ingress-class/unset", ARG(ingress, name_of(ingress))));
     const char *served = r->ours.annotation;
     const cJSON *class;
     cJSON_ArrayForEach (class, r->classes) {
@@ -278,9 +271,13 @@ static void explain_class(const struct routes *r, const cJSON *ingress)
             strcmp(json_str_or(class, "spec.controller", ""), r->ours.controller) == 0)
             served = name_of(class);
     }
-    hop_advise(hop, "Set %s to \"%s\".",
-               annotation ? "the annotation kubernetes.io/ingress.class" : "spec.ingressClassName",
-               served);
+    advise(hop,
+           SAY("ingress-class/set", ARG(byAnnotation, annotation != NULL), ARG(class, served)));
+    confirm_field(hop, ingress, annotation ? "metadata.annotations" : "spec.ingressClassName");
+    fix_set(hop, ingress, ingress,
+            annotation ? "metadata.annotations[kubernetes.io/ingress.class]"
+                       : "spec.ingressClassName",
+            cJSON_CreateString(served));
 }
 
 /* Returns whether the Ingress is left out, and so has added a hop that says why. */
@@ -296,10 +293,19 @@ static bool explain_left_out(const struct routes *r, const cJSON *object)
     if (!err)
         return false;
     cJSON *hop = hop_add(r->trace, "Ingress", "Ingress", object);
-    hop_break(hop, "invalid-ingress", "The controller rejects Ingress %s: %s", name_of(object),
-              err->message);
-    hop_advise(hop, "Correct the Ingress; none of its rules is served until then.");
+    hop_break(hop,
+              SAY("invalid-ingress", ARG(ingress, name_of(object)), ARG(message, err->message)));
+    confirm_field(hop, object, "metadata.annotations");
     return true;
+}
+
+static const cJSON *object_for_host(const struct routes *r)
+{
+    const cJSON *ingress;
+    cJSON_ArrayForEach (ingress, r->objects)
+        if (rule_for_host(ingress, r->trace->url.host, false))
+            break;
+    return ingress;
 }
 
 static void explain_no_rule(const struct routes *r, const cJSON *server)
@@ -315,39 +321,30 @@ static void explain_no_rule(const struct routes *r, const cJSON *server)
     cJSON *hop = hop_add(t, "Ingress", "Ingress", root ? owner_of(r, root)->object : NULL);
     cleanup_buf struct buf known = {0};
     if (other_host) {
-        hop_say(hop, "The client is redirected to %s.", other_host);
+        hop_say(hop, SAY("ingress/other-host", ARG(host, other_host)));
     } else if (!r->objects) {
-        hop_mark(hop, "unknown",
-                 "You may not list Ingresses, so the rule for this host is not known.");
+        hop_mark(hop, "unknown", SAY("forbidden/ingresses"));
     } else if (t->partial && !(server && *server->string)) {
-        hop_mark(
-            hop, "unknown",
-            "The namespace \"%s\" has no rule for the host %s, and you may not see the others.",
-            t->ns, t->url.host);
-        hop_advise(hop, "Name the application's namespace with -n.");
+        hop_mark(hop, "unknown",
+                 SAY("forbidden/host", ARG(namespace, t->ns), ARG(host, t->url.host)));
     } else if (server && *server->string) {
         cJSON_ArrayForEach (item, json_get(server, "locations"))
             list_add(&known, "%s (%s)", json_str_or(item, "path", ""),
                      json_str_or(item, "type", ""));
-        hop_break(hop, "no-rule",
-                  "No rule for the host %s matches the path %s, so nginx answers 404.", t->url.host,
-                  t->url.path);
-        hop_detail(hop, "The host's paths are: %s", buf_str(&known));
-        hop_advise(hop, "Add a rule for this path, or use the pathType Prefix.");
+        hop_break(hop, SAY("no-rule/path", ARG(host, t->url.host), ARG(path, t->url.path)));
+        const cJSON *ingress = object_for_host(r);
+        confirm_field(hop, ingress, "spec.rules");
+        fix_set(hop, ingress, rule_for_host(ingress, t->url.host, true), "http.paths", NULL);
+        hop_detail(hop, SAY("no-rule/paths", ARG(paths, buf_str(&known))));
         if (t->partial)
-            hop_mark(
-                hop, "unknown",
-                "No rule that you may see matches the path %s. Another namespace may have one.",
-                t->url.path);
+            hop_mark(hop, "unknown", SAY("forbidden/path", ARG(path, t->url.path)));
     } else {
         cJSON_ArrayForEach (item, json_get(r->document, "servers"))
-            list_add(&known, "%s", *item->string ? item->string : "(any host)");
-        hop_break(hop, "no-rule",
-                  "No Ingress or HTTPRoute has a rule for the host %s, so nginx answers 404.",
-                  t->url.host);
+            list_add(&known, "%s", *item->string ? item->string : "*");
+        hop_break(hop, SAY("no-rule/host", ARG(host, t->url.host)));
+        confirm_absent(hop, "Ingress", NULL, NULL);
         if (known.len)
-            hop_detail(hop, "Ingresses have rules for: %s", known.data);
-        hop_advise(hop, "Correct the host, or create an Ingress for it.");
+            hop_detail(hop, SAY("no-rule/hosts", ARG(hosts, known.data)));
     }
 }
 

@@ -34,37 +34,48 @@ static const cJSON *first_in_state(const cJSON *hops, const char *state)
     return NULL;
 }
 
-static char *describe_success(const struct trace *t)
+static cJSON *describe_success(const struct trace *t)
 {
-    const cJSON *hop;
-    const char *text = "";
+    const cJSON *hop, *text = NULL;
     cJSON_ArrayForEach (hop, t->hops) {
-        text = json_str_or(hop, "text", "");
+        text = json_get(hop, "text");
         if (json_get(hop, "pods"))
             break;
     }
-    if (t->doubt)
-        return mem_printf("%s %s", hop ? "No fault was found in the cluster." : text, t->doubt);
-    bool is_internal = !t->is_routed && !t->from_outside;
-    return mem_printf("%s%s", hop ? "Requests reach their pods." : text,
-                      hop && is_internal ? " This address is for clients inside the cluster." : "");
+    return phrase_json(SAY("path/whole", ARG(end, hop ? NULL : text), ARG(doubt, t->doubt),
+                           ARG(isInternal, !t->is_routed && !t->from_outside)));
+}
+
+void path_take_advice(cJSON *to, const cJSON *from)
+{
+    const cJSON *phrase;
+    cJSON_ArrayForEach (phrase, json_get(from, "advice"))
+        advise(to, QUOTE(phrase));
+    json_remove(to, "fix");
+    if (json_get(from, "fix"))
+        json_set(to, "fix", json_dup(json_get(from, "fix")));
 }
 
 static void summarize(cJSON *path, const struct trace *t)
 {
     const cJSON *broken = first_in_state(t->hops, "broken");
     const cJSON *decisive = broken ? broken : first_in_state(t->hops, "unknown");
-    cleanup_free char *success = describe_success(t);
+    cJSON *hop;
+    cJSON_ArrayForEach (hop, t->hops)
+        if (field_is(hop, "state", "broken"))
+            json_set_str(hop, "certainty", evidence_certainty(hop));
     json_set_str(path, "state", json_str_or(decisive, "state", "ok"));
     json_set_str(path, "certainty",
-                 broken     ? json_str_or(broken, "certainty", "verified")
+                 broken     ? evidence_certainty(broken)
                  : decisive ? "unknown"
                  : t->doubt ? "likely"
                             : "verified");
     json_set_str(path, "cause", json_str(broken, "cause"));
-    json_set_str(path, "advice", json_str(decisive, "advice"));
-    json_set_str(path, "summary", json_str_or(decisive, "text", success));
-    json_set_str(path, "doubt", t->doubt);
+    path_take_advice(path, decisive ? decisive : t->advising);
+    json_set(path, "summary",
+             decisive ? json_dup(json_get(decisive, "text")) : describe_success(t));
+    if (t->doubt)
+        json_set(path, "doubt", json_dup(t->doubt));
 }
 
 cJSON *path_trace(const struct path_query *query, struct error **err)
@@ -76,6 +87,7 @@ cJSON *path_trace(const struct path_query *query, struct error **err)
                       .ns = query->ns,
                       .hops = cJSON_AddArrayToObject(path, "hops"),
                       .notes = cJSON_AddArrayToObject(path, "notes"),
+                      .requests = cJSON_AddArrayToObject(path, "requests"),
                       .responses = responses};
     bool valid =
         url_parse(query->url, &t.url, err) && (!query->from || find_client(&t, query->from, err));
@@ -86,7 +98,7 @@ cJSON *path_trace(const struct path_query *query, struct error **err)
         !first_in_state(t.hops, "broken"))
         reach_check(&t);
     summarize(path, &t);
-    free(t.doubt);
+    cJSON_Delete(t.doubt);
     url_clear(&t.url);
     if (!valid || t.failure) {
         if (t.failure)

@@ -20,10 +20,10 @@ bool path_is_url(const char *argument);
  *              "object": {"kind": ..., "namespace": ..., "name": ...}, "text": ...,
  *              "details": [...], "cause": "no-pods", "advice": ...,
  *              "pods": [{"name": ..., "node": ..., "address": ..., "ready": true}]}],
- *    "notes": [...]}
+ *    "notes": [...], "requests": [...]}
  *
- * The hops are in the order in which a request passes them. */
+ * The hops are in the order in which a request passes them. Texts are phrases. */
 cJSON *path_trace(const struct path_query *query, struct error **err);
 
-/* Appends the result as text for a terminal. */
-void path_print(const cJSON *path, struct buf *out);
+/* Gives a path or a finding the advice and the fix of a hop or a finding. */
+void path_take_advice(cJSON *to, const cJSON *from);

@@ -40,8 +40,7 @@ static char *labels_text(const cJSON *labels)
         if (cJSON_IsString(label) && !strstr(label->string, "-hash"))
             list_add(&text, "%s=%s", label->string, label->valuestring);
     }
-    if (!text.len)
-        buf_adds(&text, "none");
+
     return buf_take(&text);
 }
 
@@ -67,56 +66,54 @@ void pods_explain_selector(struct trace *t, const cJSON *service, const cJSON *p
     cleanup_free char *selector = labels_text(json_path(service, "spec.selector"));
     if (deployment) {
         bool scaled_down = json_int(deployment, "spec.replicas", 1) == 0;
-        hop_break(hop, "no-pods", "Service %s selects the pods of Deployment %s, which %s.",
-                  name_of(service), name_of(deployment),
-                  scaled_down ? "is scaled to 0" : "has none");
-        hop_advise(hop,
-                   scaled_down ? "Scale it up: kubectl -n %s scale deployment/%s --replicas=1"
-                               : "To see why: kubectl flow -n %s deployment/%s",
-                   namespace_of(service), name_of(deployment));
+        hop_break(hop, SAY("no-pods", ARG(service, name_of(service)),
+                           ARG(deployment, name_of(deployment)), ARG(scaledDown, scaled_down),
+                           ARG(namespace, namespace_of(service))));
+        confirm_field(hop, deployment, scaled_down ? "spec.replicas" : "status.replicas");
         return;
     }
-    hop_break(hop, "selector",
-              "The selector of Service %s (%s) matches no pod in the namespace \"%s\".",
-              name_of(service), selector, namespace_of(service));
-    hop_advise(hop,
-               "Change the selector or the pods' labels: a pod needs every label of the selector.");
+    hop_break(hop, SAY("selector/path", ARG(service, name_of(service)), ARG(selector, selector),
+                       ARG(namespace, namespace_of(service))));
+    confirm_field(hop, service, "spec.selector");
+    fix_name(hop, service, "spec.selector");
     cleanup_strmap struct strmap seen = {0};
     cJSON_ArrayForEach (pod, pods) {
         cleanup_free char *labels = labels_text(json_path(pod, "metadata.labels"));
         if (!has_ended(pod) && strmap_add(&seen, labels))
-            hop_detail(hop, "Pod %s has the labels: %s", name_of(pod), labels);
+            hop_detail(hop, SAY("selector/labels", ARG(pod, name_of(pod)), ARG(labels, labels)));
     }
 }
 
-/* Returns NULL for a ready pod. */
-static const char *why_not_ready(const cJSON *pod)
+/* Returns a new phrase, or NULL for a ready pod. */
+static cJSON *why_not_ready(const cJSON *pod)
 {
     const cJSON *status;
     if (json_str(pod, "metadata.deletionTimestamp"))
-        return "being deleted";
+        return phrase_json(SAY("not-ready/deleted"));
     if (condition_is(pod, "Ready", "True"))
         return NULL;
     if (!json_str(pod, "spec.nodeName"))
-        return "not scheduled to a node";
+        return phrase_json(SAY("not-ready/unscheduled"));
     if (strcmp(json_str_or(condition_of(pod, "Initialized"), "status", ""), "False") == 0)
-        return "its init containers have not finished";
+        return phrase_json(SAY("not-ready/initializing"));
     cJSON_ArrayForEach (status, json_path(pod, "status.containerStatuses")) {
         if (json_path(status, "state.waiting"))
-            return json_str_or(status, "state.waiting.reason", "waiting");
+            return cJSON_CreateString(json_str_or(status, "state.waiting.reason", "waiting"));
         if (json_path(status, "state.terminated"))
-            return "a container has exited";
+            return phrase_json(SAY("not-ready/exited"));
         if (!json_bool(status, "ready", false))
-            return "its readiness or startup probe has not passed";
+            return phrase_json(SAY("not-ready/probe"));
     }
-    return "not ready";
+    return phrase_json(SAY("not-ready/other"));
 }
 
-static void show_pod(cJSON *hop, const cJSON *pod, const char *address, const char *problem)
+/* Takes the problem, which is NULL for a pod that gets requests. */
+static void show_pod(cJSON *hop, const cJSON *pod, const char *address, cJSON *problem)
 {
     cJSON *shown = json_ensure_array(hop, "pods");
     if (cJSON_GetArraySize(shown) == PODS_SHOWN_MAX) {
         json_set_int(hop, "morePods", json_int(hop, "morePods", 0) + 1);
+        cJSON_Delete(problem);
         return;
     }
     cJSON *entry = cJSON_CreateObject();
@@ -125,7 +122,8 @@ static void show_pod(cJSON *hop, const cJSON *pod, const char *address, const ch
     json_set_str(entry, "node", json_str(pod, "spec.nodeName"));
     json_set_str(entry, "address", address);
     json_set_bool(entry, "ready", !problem);
-    json_set_str(entry, "problem", problem);
+    if (problem)
+        json_set(entry, "problem", problem);
     cJSON_AddItemToArray(shown, entry);
 }
 
@@ -138,22 +136,22 @@ void pods_explain_no_endpoints(struct trace *t, const cJSON *service, const cJSO
     bool any_ready = false, any_has_port = !port_name;
     cJSON_ArrayForEach (pod, selected) {
         show_pod(hop, pod, json_str(pod, "status.podIP"), why_not_ready(pod));
-        any_ready = any_ready || !why_not_ready(pod);
+        any_ready = any_ready || (condition_is(pod, "Ready", "True") && !is_being_deleted(pod));
         any_has_port = any_has_port || port_by_name(pod, port_name);
     }
     if (!any_has_port) {
-        hop_say(hop, "The selector matches %d %s.", cJSON_GetArraySize(selected),
-                first->next ? "pods" : "pod");
+        hop_say(hop, SAY("selector/matches", ARG(count, cJSON_GetArraySize(selected)),
+                         ARG(isPlural, first->next != NULL)));
         port_explain_name(t, service, first, port_name);
     } else if (any_ready) {
-        hop_break(hop, "no-endpoints",
-                  "Service %s has ready pods, but no EndpointSlice lists them.", name_of(service));
-        hop_advise(hop, "If this lasts, check that a controller-manager is running.");
+        hop_break(hop, SAY("no-endpoints/not-listed", ARG(service, name_of(service))));
+        confirm_absent(hop, "EndpointSlice", namespace_of(service), NULL);
     } else {
-        hop_break(hop, "pods-not-ready", "No pod of Service %s is ready (%s: %s).",
-                  name_of(service), name_of(first), why_not_ready(first));
-        hop_advise(hop, "To see why: kubectl flow -n %s pod/%s", namespace_of(first),
-                   name_of(first));
+        cleanup_json cJSON *problem;
+        hop_break(hop,
+                  SAY("pods-not-ready", ARG(service, name_of(service)), ARG(pod, name_of(first)),
+                      ARG(problem, why_not_ready(first)), ARG(namespace, namespace_of(first))));
+        confirm_field(hop, first, "status.conditions");
     }
 }
 
@@ -186,9 +184,9 @@ void pods_follow(struct trace *t, const cJSON *service, const cJSON *endpoints, 
     cJSON_ArrayForEach (pod, pods) {
         endpoint = endpoint_of(pod, &by_address);
         if (!endpoint) {
-            const char *problem = why_not_ready(pod);
+            cJSON *problem = why_not_ready(pod);
             show_pod(hop, pod, json_str(pod, "status.podIP"),
-                     problem ? problem : "not an endpoint");
+                     problem ? problem : phrase_json(SAY("not-ready/no-endpoint")));
             continue;
         }
         show_endpoint(hop, pod, endpoint);
@@ -206,19 +204,18 @@ void pods_follow(struct trace *t, const cJSON *service, const cJSON *endpoints, 
     if (!sample) {
         cJSON_ArrayForEach (endpoint, endpoints)
             show_endpoint(hop, NULL, endpoint);
-        hop_say(hop, "Each request goes to one of the addresses in the EndpointSlices.");
+        hop_say(hop, SAY("pods/addresses"));
         if (!json_path(service, "spec.selector"))
             policy_check_address(t, endpoints->child->string, endpoints->child->valueint);
-        trace_doubt(t, "Whether anything answers at the endpoints of Service %s was not checked.",
-                    name_of(service));
+        trace_doubt(t, SAY("pods/addresses-unchecked", ARG(service, name_of(service))));
         return;
     }
     int count = cJSON_GetArraySize(pods);
-    hop_mark(hop, serving < count ? "warning" : "ok", "%d of %d %s requests.", serving, count,
-             count == 1 ? "pod takes" : "pods take");
+    hop_mark(hop, serving < count ? "warning" : "ok",
+             SAY("pods/serving", ARG(serving, serving), ARG(count, count)));
     if (serving > PODS_CHECKED_MAX) {
         serving = PODS_CHECKED_MAX;
-        trace_doubt(t, "Only %d of the pods were checked.", serving);
+        trace_doubt(t, SAY("pods/too-many", ARG(count, serving)));
     }
     if (policy_check(t, sample, port, t->url.udp))
         port_check(t, service, backends, serving);

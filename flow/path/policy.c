@@ -8,6 +8,7 @@
 #include "common/json/json.h"
 #include "common/base/mem.h"
 #include "common/network/policy.h"
+#include "flow/path/policy_fix.h"
 #include "flow/path/port.h"
 
 /* From worst to best. DEPENDS: the port is open, but only to some clients. */
@@ -122,6 +123,7 @@ struct decision {
     enum verdict verdict;
     enum policy_direction direction;
     const cJSON *policy;
+    const cJSON *second; /* drops the connection in the other direction as well; or NULL */
 };
 
 /* A pod that has ended is judged as it was while it ran. */
@@ -146,6 +148,8 @@ static struct decision decide(struct trace *t, const cJSON *pod, int port, bool 
     in.verdict = judge(&c, POLICY_INGRESS, &in.policy);
     policy_pod_free(c.client);
     policy_pod_free(c.server);
+    out.second = in.verdict < DEPENDS ? in.policy : NULL;
+    in.second = out.verdict < DEPENDS ? out.policy : NULL;
     return out.verdict < in.verdict ? out : in;
 }
 
@@ -160,10 +164,20 @@ static void show_rules(cJSON *hop, const struct decision *d)
     const cJSON *rule, *rules = json_get(json_get(d->policy, "spec"), direction);
     cJSON_ArrayForEach (rule, rules) {
         cleanup_free char *text = json_text(rule);
-        hop_detail(hop, "It allows %s: %s", direction, text);
+        hop_detail(hop, SAY("policy/rule", ARG(direction, direction), ARG(rule, text)));
     }
     if (!cJSON_GetArraySize(rules))
-        hop_detail(hop, "It has no %s rules, so it allows nothing.", direction);
+        hop_detail(hop, SAY("policy/no-rules", ARG(direction, direction)));
+}
+
+static void blame_policy(cJSON *hop, const struct decision *d)
+{
+    confirm_field(hop, d->policy, "spec");
+    json_set(hop, "subject", reference_to(d->policy));
+    if (d->second)
+        add_detail(hop, SAY("policy/both-directions",
+                            ARG(direction, policy_direction_names[d->direction]),
+                            ARG(policy, name_of(d->second))));
 }
 
 bool policy_check(struct trace *t, const cJSON *pod, int port, bool udp)
@@ -173,38 +187,44 @@ bool policy_check(struct trace *t, const cJSON *pod, int port, bool udp)
         return true;
     cJSON *hop = hop_add(t, "NetworkPolicy", "NetworkPolicy", d.policy);
     const char *name = name_of(d.policy);
-    cleanup_free char *client =
-        t->is_routed ? mem_strdup("the ingress controller")
-        : t->client  ? mem_printf("pod %s/%s", namespace_of(t->client), name_of(t->client))
-                     : mem_strdup(t->from_outside ? "outside the cluster" : "any client");
+    const struct phrase *client =
+        SAY("policy/client", ARG(isRouted, t->is_routed), ARG(pod, name_of(t->client)),
+            ARG(namespace, namespace_of(t->client)), ARG(fromOutside, t->from_outside));
     if (d.verdict == ALLOWED) {
-        hop_say(hop, "NetworkPolicy %s allows connections from %s to port %d.", name, client, port);
+        hop_say(hop, SAY("policy/allows", ARG(policy, name), ARG(client, client), ARG(port, port)));
         return true;
     }
     show_rules(hop, &d);
     if (d.verdict == DEPENDS) {
-        hop_mark(hop, "warning", "NetworkPolicy %s opens port %d to some clients only.", name,
-                 port);
-        trace_doubt(t, "NetworkPolicy %s admits only some clients.", name);
+        hop_mark(hop, "warning", SAY("policy/some-clients", ARG(policy, name), ARG(port, port)));
+        trace_doubt(t, SAY("policy/unknown-client", ARG(policy, name)));
         if (!t->client && !t->from_outside)
-            hop_advise(hop, "To check one client, name its pod: --from NAMESPACE/POD.");
+            advise(hop, SAY("policy/name-client"));
         return true;
     }
-    hop_break(hop, "network-policy",
-              "NetworkPolicy %s drops connections from %s to port %d of pod %s, so they time out.",
-              name, client, port, name_of(pod));
+    hop_break(hop, SAY("network-policy", ARG(policy, name), ARG(client, client), ARG(port, port),
+                       ARG(pod, name_of(pod))));
+    blame_policy(hop, &d);
     if (d.verdict == PORT_CLOSED)
-        hop_advise(hop,
-                   "Add an %s rule for port %d. Policies use the pod's port, not the Service's.",
-                   policy_direction_names[d.direction], port);
+        advise(hop, SAY("policy/add-port", ARG(direction, policy_direction_names[d.direction]),
+                        ARG(port, port)));
     else if (d.direction == POLICY_EGRESS)
-        hop_advise(hop, "Add an egress rule that allows this pod of the namespace \"%s\".",
-                   namespace_of(pod));
+        advise(hop, SAY("policy/add-egress", ARG(namespace, namespace_of(pod))));
     else if (t->client || t->is_routed)
-        hop_advise(hop, "Add an ingress rule that allows this client from the namespace \"%s\".",
-                   json_str_or(t->client, "metadata.namespace", "ingress-nginx"));
+        advise(hop,
+               SAY("policy/add-ingress",
+                   ARG(namespace, json_str_or(t->client, "metadata.namespace", "ingress-nginx"))));
     else
-        hop_advise(hop, "Add an ingress rule with an ipBlock for the clients and the nodes.");
+        advise(hop, SAY("policy/add-block"));
+    const cJSON *peer = d.direction == POLICY_EGRESS ? pod : t->client;
+    if (d.verdict == PEER_REFUSED)
+        policy_note_joined_selectors(hop, d.policy, d.direction, peer);
+
+    policy_fix_allow(hop, d.policy, d.direction, peer, port, udp);
+    if (d.second && same_text(json_str_or(d.second, "metadata.uid", ""),
+                              json_str_or(d.policy, "metadata.uid", "")))
+        policy_fix_allow(hop, d.policy, peer == pod ? POLICY_INGRESS : POLICY_EGRESS,
+                         peer == pod ? t->client : pod, port, udp);
     return false;
 }
 
@@ -222,13 +242,11 @@ bool policy_check_dns(struct trace *t, const cJSON *server)
         return true;
     cJSON *hop = hop_add(t, "NetworkPolicy", "NetworkPolicy", d.policy);
     show_rules(hop, &d);
-    hop_break(
-        hop, "network-policy",
-        "NetworkPolicy %s does not allow DNS: it drops UDP to port %d of pods in kube-system, so no name resolves.",
-        name_of(d.policy), port);
-    hop_advise(hop,
-               "Add an %s rule for port %d, UDP and TCP, that covers the DNS pods in kube-system.",
-               policy_direction_names[d.direction], port);
+    hop_break(hop, SAY("network-policy/dns", ARG(policy, name_of(d.policy)), ARG(port, port),
+                       ARG(direction, policy_direction_names[d.direction])));
+    blame_policy(hop, &d);
+    json_set_bool(hop, "blocksDNS", true);
+    policy_fix_dns(hop, d.policy, d.direction, port);
     return false;
 }
 
@@ -245,11 +263,11 @@ bool policy_check_address(struct trace *t, const char *ip, int port)
         return true;
     cJSON *hop = hop_add(t, "NetworkPolicy", "NetworkPolicy", d.policy);
     show_rules(hop, &d);
-    hop_break(hop, "network-policy", "NetworkPolicy %s drops connections to %s port %d.",
-              name_of(d.policy), ip, port);
-    hop_advise(
-        hop,
-        "Add an egress rule with an ipBlock for that address and port; selectors match only pods.");
+    hop_break(hop, SAY("network-policy/address", ARG(policy, name_of(d.policy)), ARG(ip, ip),
+                       ARG(port, port)));
+    blame_policy(hop, &d);
+    assume(hop, "address-is-not-translated");
+    fix_name(hop, d.policy, "spec.egress");
     json_set_str(hop, "certainty", "likely");
     return false;
 }

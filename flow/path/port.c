@@ -48,16 +48,28 @@ static bool describe_ports(const cJSON *pod, int number, struct buf *text)
     return declared;
 }
 
+/* With several ports on either side, the user has to choose. */
+static void fix_target_port(const struct trace *t, cJSON *hop, const cJSON *service,
+                            const cJSON *sockets)
+{
+    cleanup_json cJSON *ports = sockets_describe(sockets);
+    bool is_clear = cJSON_GetArraySize(ports) == 1 &&
+                    cJSON_GetArraySize(json_path(service, "spec.ports")) == 1 &&
+                    sockets_first_port(sockets);
+    fix_set(hop, service, t->service_port, "targetPort",
+            is_clear ? json_create_number(sockets_first_port(sockets)) : NULL);
+}
+
 void port_explain_name(struct trace *t, const cJSON *service, const cJSON *pod, const char *name)
 {
     cleanup_buf struct buf ports = {0};
     describe_ports(pod, 0, &ports);
     cJSON *hop = hop_add(t, "Port", "Pod", pod);
-    hop_break(hop, "target-port",
-              "The targetPort of Service %s is \"%s\", but its pods have no port with that name.",
-              name_of(service), name);
-    hop_detail(hop, "The pod declares these ports: %s", ports.len ? ports.data : "none");
-    hop_advise(hop, "Set targetPort to the name or number of the port on which the pods listen.");
+    hop_break(hop, SAY("target-port/name", ARG(service, name_of(service)), ARG(name, name)));
+    confirm_field(hop, service, "spec.ports");
+    cleanup_json cJSON *sockets = sockets_read(t->query, pod);
+    fix_target_port(t, hop, service, sockets);
+    hop_detail(hop, SAY("port/declared-ones", ARG(ports, ports.data)));
 }
 
 static bool readiness_probe_uses(const cJSON *pod, int number)
@@ -79,7 +91,7 @@ struct survey {
     const struct backend_port *open, *closed, *unknown, *silent; /* one example of each */
     int closed_count;
     enum listener why_closed;
-    const char *evidence; /* that the port is open */
+    const char *evidence; /* the code for how the port was seen to be open */
 };
 
 static void survey_pod(struct trace *t, const struct backend_port *backend, struct survey *survey)
@@ -89,26 +101,25 @@ static void survey_pod(struct trace *t, const struct backend_port *backend, stru
         survey->silent = backend;
         return;
     }
-    cleanup_buf struct buf ports = {0};
     enum listener state = sockets_find(sockets, backend->port, t->url.udp);
-    const char *evidence = "the kubelet sees a program listen there";
+    const char *evidence = "port/seen-by-kubelet";
     /* A service mesh may redirect a port on which nothing listens. */
     if (state != LISTENER_OPEN && !t->url.udp &&
         readiness_probe_uses(backend->pod, backend->port) &&
         condition_is(backend->pod, "Ready", "True")) {
         if (state == LISTENER_UNKNOWN)
-            trace_doubt(t, "The pods were judged by their last reported readiness.");
+            trace_doubt(t, SAY("port/by-readiness"));
         state = LISTENER_OPEN;
-        evidence = "the readiness probe uses it, and passes";
-    } else if (state == LISTENER_UNKNOWN && t->query->may_connect && !t->url.udp &&
-               !survey->unknown &&
-               (t->url.http || !describe_ports(backend->pod, backend->port, &ports))) {
+        evidence = "port/seen-by-probe";
+    } else if (state == LISTENER_UNKNOWN && !survey->unknown && !survey->open) {
         state = fetch_test(t, backend->pod, backend->port);
-        evidence = "a test request was answered";
+        evidence = "port/seen-by-request";
     }
     if (state == LISTENER_OPEN) {
         survey->open = backend;
         survey->evidence = evidence;
+    } else if (state == LISTENER_UNKNOWN && survey->open) {
+        trace_doubt(t, SAY("port/one-pod"));
     } else if (state == LISTENER_UNKNOWN) {
         survey->unknown = backend;
     } else if (!survey->closed_count++) {
@@ -134,15 +145,11 @@ static bool explain_wide_selector(cJSON *hop, const cJSON *service, const struct
                       *bad = workload_of(survey->closed->pod);
     if (same_text(good, bad))
         return false;
-    hop_break(
-        hop, "wide-selector",
-        "The selector of Service %s also matches pod %s, which does not listen on port %d, so %d of %d requests fail.",
-        name_of(service), name_of(survey->closed->pod), survey->closed->port, survey->closed_count,
-        count);
-    hop_advise(
-        hop,
-        "Add a label to spec.selector that only the pods of %s have, or change the labels of %s.",
-        good, bad);
+    hop_break(hop, SAY("wide-selector", ARG(service, name_of(service)),
+                       ARG(pod, name_of(survey->closed->pod)), ARG(port, survey->closed->port),
+                       ARG(failing, survey->closed_count), ARG(count, count), ARG(meant, good),
+                       ARG(other, bad)));
+    fix_name(hop, service, "spec.selector");
     return true;
 }
 
@@ -152,39 +159,27 @@ static void explain_closed(struct trace *t, cJSON *hop, const cJSON *service,
     const cJSON *pod = survey->closed->pod;
     int port = survey->closed->port;
     cleanup_json cJSON *sockets = sockets_read(t->query, pod);
-    cleanup_free char *actual = sockets_describe(sockets);
+    cleanup_json cJSON *ports = sockets_describe(sockets);
     bool is_direct = !service || field_is(service, "spec.clusterIP", "None"),
          is_seen = json_get(sockets, "listening") != NULL;
-    cleanup_free char *start =
-        is_direct ? mem_printf("Requests go straight to port %d", port)
-                  : mem_printf("Service %s sends requests to port %d (its targetPort)",
-                               name_of(service), port);
+    const struct phrase *start = SAY(
+        "target-port/start", ARG(service, is_direct ? NULL : name_of(service)), ARG(port, port));
     if (survey->why_closed == LISTENER_LOOPBACK) {
-        hop_break(
-            hop, "target-port",
-            "%s, but the program listens only on localhost (127.0.0.1), which nothing outside its pod can reach.",
-            start);
-        hop_advise(hop, "Make the program listen on 0.0.0.0:%d.", port);
+        hop_break(hop, SAY("target-port/loopback", ARG(start, start), ARG(port, port)));
     } else if (survey->why_closed == LISTENER_OTHER_PROTOCOL) {
-        hop_break(hop, "target-port", "%s by %s, but the program listens for %s.", start,
-                  t->url.udp ? "UDP" : "TCP", t->url.udp ? "TCP" : "UDP");
-        hop_advise(hop, "Set protocol: %s in the Service's port.", t->url.udp ? "TCP" : "UDP");
+        hop_break(hop, SAY("target-port/protocol", ARG(start, start), ARG(udp, t->url.udp)));
+        fix_set(hop, service, t->service_port, "protocol",
+                cJSON_CreateString(t->url.udp ? "TCP" : "UDP"));
+    } else if (is_seen && !ports->child) {
+        hop_break(hop, SAY("target-port/idle", ARG(start, start), ARG(pod, name_of(pod))));
+        json_set_str(hop, "idleSince", json_str(condition_of(pod, "Ready"), "lastTransitionTime"));
+        assume(hop, "program-has-started");
     } else {
-        hop_break(hop, "target-port", "%s, but nothing listens there: pod %s %s%s.", start,
-                  name_of(pod), is_seen ? "listens on " : "refuses connections",
-                  is_seen ? actual : "");
-        if (is_seen && same_text(actual, "no port")) {
-            hop_advise(
-                hop,
-                "Check that the container's command starts the server. If it only starts slowly, add a readinessProbe.");
-            json_set_str(hop, "idleSince",
-                         json_str(condition_of(pod, "Ready"), "lastTransitionTime"));
-        } else {
-            hop_advise(hop, "%s %s. A containerPort does not change where a program listens.",
-                       is_direct ? "Use" : "Set targetPort to",
-                       is_seen && !strchr(actual, ',') ? actual
-                                                       : "the port on which the program listens");
-        }
+        hop_break(hop,
+                  SAY("target-port", ARG(start, start), ARG(pod, name_of(pod)), ARG(ports, ports),
+                      ARG(isDirect, is_direct), ARG(count, cJSON_GetArraySize(ports))));
+        /* Another targetPort would break the pods that work. */
+        fix_target_port(t, hop, service, survey->open ? NULL : sockets);
     }
 }
 
@@ -192,17 +187,17 @@ static void explain_unknown(struct trace *t, cJSON *hop, const struct backend_po
 {
     cleanup_buf struct buf ports = {0};
     if (describe_ports(backend->pod, backend->port, &ports)) {
-        hop_say(hop, "The pod declares port %d.", backend->port);
-        trace_doubt(t, "Whether a program listens on port %d of pod %s/%s is not known.",
-                    backend->port, namespace_of(backend->pod), name_of(backend->pod));
+        hop_say(hop, SAY("port/declared", ARG(port, backend->port)));
+        trace_doubt(t, SAY("port/unknown", ARG(port, backend->port),
+                           ARG(namespace, namespace_of(backend->pod)),
+                           ARG(pod, name_of(backend->pod))));
         return;
     }
-    hop_mark(
-        hop, "unknown",
-        "Requests go to port %d, which the pod does not declare. Whether a program of %s/%s listens there is not known.",
-        backend->port, namespace_of(backend->pod), name_of(backend->pod));
-    hop_advise(hop, "Check that targetPort is the port on which the program listens.");
-    hop_detail(hop, "The pod declares these ports: %s", ports.len ? ports.data : "none");
+    hop_mark(hop, "unknown",
+             SAY("port/undeclared", ARG(port, backend->port),
+                 ARG(namespace, namespace_of(backend->pod)), ARG(pod, name_of(backend->pod))));
+    hop_detail(hop, SAY("port/declared-ones", ARG(ports, ports.data)));
+    cite_part(hop, backend->pod, json_get(first_at(backend->pod, "spec.containers"), "ports"));
     json_set_str(hop, "suspicion", ports.len ? "target-port" : NULL);
 }
 
@@ -216,19 +211,20 @@ void port_check(struct trace *t, const cJSON *service, const struct backend_port
     if (survey.closed) {
         if (!survey.open || !explain_wide_selector(hop, service, &survey, count))
             explain_closed(t, hop, service, &survey);
+        cleanup_json cJSON *sockets = sockets_read(t->query, survey.closed->pod);
+        confirm_observed(hop, "kubelet", json_get(sockets, "listening"));
+        cite_part(hop, service, t->service_port);
         if (survey.open)
-            hop_detail(hop, "Pod %s does listen there.", name_of(survey.open->pod));
+            hop_detail(hop, SAY("port/open-elsewhere", ARG(pod, name_of(survey.open->pod))));
     } else if (survey.silent) {
         const char *node = json_str_or(survey.silent->pod, "spec.nodeName", "");
         hop_mark(hop, "unknown",
-                 "Node %s does not answer. If it is down, the requests that go to pod %s fail.",
-                 node, name_of(survey.silent->pod));
-        hop_advise(hop, "To see more: kubectl flow node/%s", node);
+                 SAY("port/silent-node", ARG(node, node), ARG(pod, name_of(survey.silent->pod))));
     } else if (survey.unknown) {
         explain_unknown(t, hop, survey.unknown);
     } else {
-        hop_say(hop, "Port %d is open in %d %s: %s.", backends->port, count,
-                count == 1 ? "pod" : "pods", survey.evidence);
+        hop_say(hop, SAY("port/open", ARG(port, backends->port), ARG(count, count),
+                         ARG(evidence, SAY(survey.evidence))));
         fetch_check_answer(t, backends->pod, backends->port);
     }
 }

@@ -21,8 +21,8 @@ struct path_query {
     /* Makes a GET request to the API; a timeout of 0 is the default. The caller owns the result. */
     cJSON *(*get)(void *context, const char *path, int timeout_ms, struct error **err);
     void *context;
-    struct api *api; /* for api_observe() */
-    /* Whether the URL may be tried: by a connection from this computer, and a request to a pod. */
-    bool may_connect;
-    bool may_fetch; /* that request may be for the URL's own path */
+    struct api *api;  /* for api_observe() */
+    bool may_connect; /* from this computer to the URL's host, without sending data */
+    bool may_fetch;   /* a pod may get a GET request for the URL */
+    bool may_vary;    /* also for other paths, to see what the program serves instead */
 };

@@ -46,20 +46,14 @@ static int try_connection(const struct addrinfo *address)
     return failure;
 }
 
-static void explain_unreachable(struct trace *t, const char *ip, int failure)
+static void explain_unreachable(struct trace *t, const char *ip, int failure, const cJSON *result)
 {
     cJSON *hop = hop_add(t, "This computer", NULL, NULL);
     json_array_insert(t->hops, 0, cJSON_DetachItemViaPointer(t->hops, hop));
-    hop_break(hop, "unreachable", "This computer cannot connect to %s port %d (%s)%s.", t->url.host,
-              t->url.port, strerror(failure),
-              is_local(ip)
-                  ? ": that address is not a node's, and nothing forwards the port to the cluster"
-                  : "");
-    hop_advise(
-        hop, "%s, or use `kubectl port-forward`.",
-        !is_local(ip)  ? "Check that the machine is on, and the routes and firewalls on the way"
-        : t->is_routed ? "Use the address and port at which the ingress controller is published"
-                       : "Use a node's address (`kubectl get nodes -o wide`)");
+    hop_break(hop, SAY("unreachable", ARG(host, t->url.host), ARG(port, t->url.port),
+                       ARG(error, strerror(failure)), ARG(isLocal, is_local(ip)),
+                       ARG(isRouted, t->is_routed)));
+    confirm_observed(hop, "connection", result);
 }
 
 /* Returns {"address": ..., "errno": 0, or -1 if no connection was tried}; {} for an unknown name.
@@ -91,14 +85,11 @@ void reach_check(struct trace *t)
     const char *ip = result ? json_str(result, "address") : t->url.host;
     int failure = (int)json_int(result, "errno", -1);
     if (!ip)
-        trace_doubt(t,
-                    "The name %s does not resolve on this computer: add it to DNS or /etc/hosts.",
-                    t->url.host);
+        trace_doubt(t, SAY("unreachable/name", ARG(host, t->url.host)));
     else if (failure > 0)
-        explain_unreachable(t, ip, failure);
+        explain_unreachable(t, ip, failure, result);
     else if (failure)
-        trace_doubt(t, "Whether %s leads from this computer to the cluster was not checked.", ip);
+        trace_doubt(t, SAY("unreachable/unchecked", ARG(ip, ip)));
     else if (is_local(ip))
-        trace_doubt(t, "Port %d of this computer is open, and is assumed to lead there.",
-                    t->url.port);
+        trace_doubt(t, SAY("unreachable/assumed", ARG(port, t->url.port)));
 }

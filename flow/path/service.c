@@ -17,26 +17,25 @@ const cJSON *service_find(struct trace *t, const char *ns, const char *name)
         return service;
     cJSON *hop = hop_add(t, "Service", NULL, NULL);
     if (forbidden) {
-        hop_mark(hop, "unknown", "You may not get Service %s in the namespace \"%s\".", name, ns);
+        hop_mark(hop, "unknown", SAY("forbidden/service", ARG(service, name), ARG(namespace, ns)));
         return NULL;
     }
-    hop_break(hop, "no-service", "There is no Service %s in the namespace \"%s\".", name, ns);
-    hop_advise(hop, "Create the Service, or correct its name.");
+    hop_break(hop, SAY("no-service", ARG(service, name), ARG(namespace, ns)));
+    confirm_absent(hop, "Service", ns, name);
     cleanup_buf struct buf others = {0};
     const cJSON *all = trace_list(t, "v1", "services", NULL, NULL);
     cJSON_ArrayForEach (service, all) {
         if (strcmp(namespace_of(service), ns) == 0)
             list_add(&others, "%s", name_of(service));
         else if (strcmp(name_of(service), name) == 0) {
-            hop_detail(hop, "The namespace \"%s\" has a Service of that name.",
-                       namespace_of(service));
+            hop_detail(hop, SAY("no-service/elsewhere", ARG(namespace, namespace_of(service))));
             if (!t->is_routed)
-                hop_advise(hop, "Create the Service, or name its namespace too, as in %s.%s.", name,
-                           namespace_of(service));
+                advise(hop, SAY("no-service/qualify", ARG(service, name),
+                                ARG(namespace, namespace_of(service))));
         }
     }
     if (others.len)
-        hop_detail(hop, "The Services in \"%s\" are: %s", ns, others.data);
+        hop_detail(hop, SAY("no-service/others", ARG(namespace, ns), ARG(others, others.data)));
     return NULL;
 }
 
@@ -50,9 +49,9 @@ static void explain_missing_port(cJSON *hop, const cJSON *service, const char *w
         if (json_str(port, "name"))
             buf_printf(&ports, " (%s)", json_str(port, "name"));
     }
-    hop_break(hop, "no-service-port", "Service %s has no port %s.", name_of(service), wanted);
-    hop_detail(hop, "Its ports are: %s", ports.len ? ports.data : "none");
-    hop_advise(hop, "Use the Service's port, not the pod's, or add the port to the Service.");
+    hop_break(hop, SAY("no-service-port", ARG(service, name_of(service)), ARG(port, wanted)));
+    confirm_field(hop, service, "spec.ports");
+    hop_detail(hop, SAY("no-service-port/ports", ARG(ports, ports.data)));
 }
 
 /* Returns whether the Service is only a DNS alias, which ends the path. */
@@ -60,8 +59,9 @@ static bool describe_alias(cJSON *hop, const cJSON *service)
 {
     if (strcmp(json_str_or(service, "spec.type", ""), "ExternalName") != 0)
         return false;
-    hop_mark(hop, "unknown", "Service %s is another name for %s. Its path is not traced further.",
-             name_of(service), json_str_or(service, "spec.externalName", ""));
+    hop_mark(hop, "unknown",
+             SAY("service/alias", ARG(service, name_of(service)),
+                 ARG(externalName, json_str_or(service, "spec.externalName", ""))));
     return true;
 }
 
@@ -70,8 +70,8 @@ static void describe_port(cJSON *hop, const cJSON *service, const cJSON *port)
     cleanup_free char *target = json_get(port, "targetPort")
                                     ? json_text(json_get(port, "targetPort"))
                                     : json_text(json_get(port, "port"));
-    hop_say(hop, "Port %d of Service %s leads to port %s of its pods.",
-            (int)json_int(port, "port", 0), name_of(service), target);
+    hop_say(hop, SAY("service/port", ARG(port, json_int(port, "port", 0)),
+                     ARG(service, name_of(service)), ARG(target, target)));
 }
 
 /* Returns false if the user may not list them. */
@@ -86,14 +86,14 @@ static bool read_slices(struct trace *t, const cJSON *service, struct kube_objec
     }
     if (!list)
         hop_mark(hop_add(t, "Pods", NULL, NULL), "unknown",
-                 "You may not list EndpointSlices, which say where Service %s leads.",
-                 name_of(service));
+                 SAY("forbidden/endpoints", ARG(service, name_of(service))));
     return list != NULL;
 }
 
 static void follow_endpoints(struct trace *t, const cJSON *service, const cJSON *port,
                              const cJSON *endpoints)
 {
+    t->service_port = port;
     bool has_selector = cJSON_GetArraySize(json_path(service, "spec.selector")) > 0;
     const cJSON *pods =
         has_selector ? trace_list(t, "v1", "pods", namespace_of(service), NULL) : NULL;
@@ -106,12 +106,11 @@ static void follow_endpoints(struct trace *t, const cJSON *service, const cJSON 
         pods_explain_selector(t, service, pods);
     } else {
         cJSON *hop = hop_add(t, "Pods", NULL, NULL);
-        hop_break(hop, "no-endpoints", "Service %s has no %sready endpoints.", name_of(service),
-                  has_selector ? "" : "selector and no ");
+        hop_break(hop, SAY("no-endpoints", ARG(service, name_of(service)),
+                           ARG(hasSelector, has_selector)));
+        confirm_field(hop, service, "spec.selector");
         if (!has_selector)
-            hop_advise(
-                hop,
-                "Give it a selector, or create an EndpointSlice for it whose port has the same name as the Service's port.");
+            advise(hop, SAY("no-endpoints/create"));
     }
 }
 
@@ -205,8 +204,7 @@ static bool proxy_endpoints(const struct trace *t, const cJSON *service, const c
 /* The name of a headless Service resolves to its pods, so the URL's port is the pod's. */
 static void follow_headless(struct trace *t, cJSON *hop, const cJSON *service, int port)
 {
-    hop_say(hop, "Service %s is headless: its name resolves to the addresses of its ready pods.",
-            name_of(service));
+    hop_say(hop, SAY("service/headless", ARG(service, name_of(service))));
     cleanup_objects struct kube_object_list slices = {0};
     if (!read_slices(t, service, &slices))
         return;
@@ -245,9 +243,10 @@ void service_follow(struct trace *t, const cJSON *service, int number, const cha
         return;
     }
     if (node && t->url.address.family && !has_family(service, t->url.address.family)) {
-        hop_break(hop, "ip-family", "Service %s has no %s address, so its node port has none.",
-                  name_of(service), t->url.address.family == AF_INET ? "IPv4" : "IPv6");
-        hop_advise(hop, "Use the node's other address, or set ipFamilyPolicy: PreferDualStack.");
+        hop_break(hop, SAY("ip-family", ARG(service, name_of(service)),
+                           ARG(isIPv4, t->url.address.family == AF_INET)));
+        confirm_field(hop, service, "spec.ipFamilies");
+        fix_name(hop, service, "spec.ipFamilyPolicy");
         return;
     }
     describe_port(hop, service, port);
@@ -256,12 +255,12 @@ void service_follow(struct trace *t, const cJSON *service, int number, const cha
     if (!read_slices(t, service, &slices))
         return;
     if (proxy_endpoints(t, service, port, &slices, node, endpoints)) {
-        hop_break(
-            hop, "traffic-policy",
-            "The %sTrafficPolicy of Service %s is Local, but node %s has none of its ready pods.",
-            node ? "external" : "internal", name_of(service),
-            node ? node : json_str_or(t->client, "spec.nodeName", ""));
-        hop_advise(hop, "Use a node that has one, or set the policy to Cluster.");
+        hop_break(hop, SAY("traffic-policy", ARG(isExternal, node != NULL),
+                           ARG(service, name_of(service)),
+                           ARG(node, node ? node : json_str(t->client, "spec.nodeName"))));
+        const char *field = node ? "spec.externalTrafficPolicy" : "spec.internalTrafficPolicy";
+        confirm_field(hop, service, field);
+        fix_set(hop, service, service, field, cJSON_CreateString("Cluster"));
         return;
     }
     follow_endpoints(t, service, port, endpoints);

@@ -62,20 +62,17 @@ int sockets_first_port(const cJSON *sockets)
     return 0;
 }
 
-char *sockets_describe(const cJSON *sockets)
+cJSON *sockets_describe(const cJSON *sockets)
 {
-    struct buf text = {0};
-    cleanup_strmap struct strmap seen = {0};
+    enum { PORTS_MAX = 20 };
+    cJSON *ports = cJSON_CreateArray();
     const cJSON *socket;
     cJSON_ArrayForEach (socket, json_get(sockets, "listening")) {
-        int port = (int)json_int(socket, "port", 0);
+        int64_t port = json_int(socket, "port", 0);
         bool udp = field_is(socket, "protocol", "UDP");
-        cleanup_free char *one = mem_printf("%s%d%s", is_loopback(socket) ? "localhost:" : "port ",
-                                            port, udp ? "/UDP" : "");
-        if ((!udp || port < FIRST_EPHEMERAL_PORT) && strmap_add(&seen, one))
-            list_add(&text, "%s", one);
+        if ((!udp || port < FIRST_EPHEMERAL_PORT) && cJSON_GetArraySize(ports) < PORTS_MAX)
+            phrase_append(ports, SAY("port/socket", ARG(isLoopback, is_loopback(socket)),
+                                     ARG(port, port), ARG(udp, udp)));
     }
-    if (!text.len)
-        buf_adds(&text, "no port");
-    return buf_take(&text);
+    return ports;
 }

@@ -19,5 +19,5 @@ cJSON *sockets_read(const struct path_query *query, const cJSON *pod);
 enum listener sockets_find(const cJSON *sockets, int port, bool udp);
 /* The first TCP port that is open to other pods, or 0. */
 int sockets_first_port(const cJSON *sockets);
-/* Such as "port 8080, 127.0.0.1:9000", or "no port". The caller frees it. */
-char *sockets_describe(const cJSON *sockets);
+/* A new list of phrases, one for each open port. */
+cJSON *sockets_describe(const cJSON *sockets);

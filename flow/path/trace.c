@@ -11,22 +11,6 @@
 #define DETAILS_MAX     8
 #define LIST_LENGTH_MAX 240
 
-/* Declares `text`: the function's format and variable arguments, printed. */
-#define FORMAT_TEXT(format)                                                                        \
-    va_list arguments;                                                                             \
-    va_start(arguments, format);                                                                   \
-    cleanup_free char *text = format_text(format, arguments);                                      \
-    va_end(arguments)
-
-static __attribute__((format(printf, 1, 0))) char *format_text(const char *format,
-                                                               va_list arguments)
-{
-    char *text = NULL;
-    if (vasprintf(&text, format, arguments) < 0)
-        abort();
-    return text;
-}
-
 /* Returns the response, or the HTTP status as a number. */
 static const cJSON *read_path(struct trace *t, const char *path)
 {
@@ -72,12 +56,9 @@ const cJSON *trace_list(struct trace *t, const char *api_version, const char *re
         t->partial = true;
         items = read_list(t, api_version, resource, t->ns, label_selector);
     }
-    if (items)
-        trace_note(t, "You may not list %s in all namespaces, so only \"%s\" was searched.",
-                   resource, t->ns);
-    else
-        (same_text(resource, "networkpolicies") ? trace_doubt : trace_note)(
-            t, "You may not list %s in the namespace \"%s\".", resource, ns ? ns : t->ns);
+    const struct phrase *note = SAY("forbidden/list", ARG(resource, resource),
+                                    ARG(isPartial, items != NULL), ARG(namespace, ns ? ns : t->ns));
+    (!items && same_text(resource, "networkpolicies") ? trace_doubt : trace_note)(t, note);
     return items;
 }
 
@@ -96,20 +77,18 @@ const cJSON *trace_get(struct trace *t, const char *resource, const char *ns, co
     return cJSON_IsObject(response) ? response : NULL;
 }
 
-void trace_note(struct trace *t, const char *format, ...)
+void trace_note(struct trace *t, const struct phrase *phrase)
 {
-    FORMAT_TEXT(format);
-    if (!json_has_str(t->notes, text))
-        json_append_str(t->notes, text);
+    phrase_append(t->notes, phrase);
 }
 
-void trace_doubt(struct trace *t, const char *format, ...)
+void trace_doubt(struct trace *t, const struct phrase *phrase)
 {
-    FORMAT_TEXT(format);
-    if (t->doubt && !same_text(t->doubt, text))
-        trace_note(t, "%s", text);
-    else if (!t->doubt)
-        t->doubt = mem_strdup(text);
+    cleanup_json cJSON *doubt = phrase_json(phrase);
+    if (!t->doubt)
+        t->doubt = json_dup(doubt);
+    else if (!json_equal(t->doubt, doubt))
+        trace_note(t, phrase);
 }
 
 cJSON *hop_add(struct trace *t, const char *role, const char *kind, const cJSON *object)
@@ -117,49 +96,35 @@ cJSON *hop_add(struct trace *t, const char *role, const char *kind, const cJSON 
     cJSON *hop = cJSON_CreateObject();
     json_set_str(hop, "role", role);
     json_set_str(hop, "state", "ok");
-    if (object) {
-        json_set_str(hop, "object.kind", kind);
-        json_set_str(hop, "object.namespace", json_str(object, "metadata.namespace"));
-        json_set_str(hop, "object.name", name_of(object));
-    }
+    if (object)
+        json_set(hop, "object", reference_by_name(kind, namespace_of(object), name_of(object)));
     cJSON_AddItemToArray(t->hops, hop);
     return hop;
 }
 
-void hop_say(cJSON *hop, const char *format, ...)
+void hop_say(cJSON *hop, const struct phrase *phrase)
 {
-    FORMAT_TEXT(format);
-    json_set_str(hop, "text", text);
+    json_set(hop, "text", phrase_json(phrase));
+    advise(hop, phrase);
 }
 
-void hop_break(cJSON *hop, const char *cause, const char *format, ...)
+void hop_break(cJSON *hop, const struct phrase *phrase)
 {
-    FORMAT_TEXT(format);
-    json_set_str(hop, "state", "broken");
-    json_set_str(hop, "cause", cause);
-    json_set_str(hop, "text", text);
+    hop_mark(hop, "broken", phrase);
+    phrase_set_cause(hop, "cause", phrase);
 }
 
-void hop_mark(cJSON *hop, const char *state, const char *format, ...)
+void hop_mark(cJSON *hop, const char *state, const struct phrase *phrase)
 {
-    FORMAT_TEXT(format);
     json_set_str(hop, "state", state);
-    json_set_str(hop, "text", text);
+    evidence_demote(hop);
+    hop_say(hop, phrase);
 }
 
-void hop_advise(cJSON *hop, const char *format, ...)
+void hop_detail(cJSON *hop, const struct phrase *phrase)
 {
-    FORMAT_TEXT(format);
-    json_set_str(hop, "advice", text);
-}
-
-void hop_detail(cJSON *hop, const char *format, ...)
-{
-    FORMAT_TEXT(format);
-    cJSON *details = json_ensure_array(hop, "details");
-    int count = cJSON_GetArraySize(details);
-    if (count <= DETAILS_MAX && !json_has_str(details, text))
-        json_append_str(details, count < DETAILS_MAX ? text : "(and more)");
+    bool is_full = cJSON_GetArraySize(json_get(hop, "details")) >= DETAILS_MAX;
+    add_detail(hop, is_full ? SAY("and-more") : phrase);
 }
 
 void list_add(struct buf *list, const char *format, ...)
@@ -169,6 +134,10 @@ void list_add(struct buf *list, const char *format, ...)
             buf_adds(list, ", ...");
         return;
     }
-    FORMAT_TEXT(format);
+    char text[LIST_LENGTH_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
     buf_printf(list, "%s%s", list->len ? ", " : "", text);
 }

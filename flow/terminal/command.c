@@ -7,6 +7,7 @@
 #include "common/base/timefmt.h"
 #include "flow/client/printable.h"
 #include "flow/diagnosis/diagnosis.h"
+#include "flow/messages/result.h"
 #include "flow/path/path.h"
 #include "flow/path/sockets.h"
 #include "flow/terminal/fold.h"
@@ -55,24 +56,31 @@ static void print_member(struct buf *out, const char *name, const cJSON *value)
     print_json(out, document);
 }
 
-static cJSON *diagnose_now(const struct subject *subject, struct error **err)
+static cJSON *ask_question(const struct subject *subject, struct error **err)
 {
     const struct options *options = subject->options;
     const char *namespace = api_namespace(subject->api);
     if (subject->recording)
         recording_restart(subject->recording);
     if (subject->url)
-        return diagnose_url(
-            subject->api, subject->kinds,
-            (struct path_query){
-                .url = subject->url, .ns = namespace, .from = options->from, .may_fetch = true},
-            err);
+        return diagnose_url(subject->api, subject->kinds,
+                            (struct path_query){.url = subject->url,
+                                                .ns = namespace,
+                                                .from = options->from,
+                                                .may_fetch = true,
+                                                .may_vary = options->send_requests},
+                            err);
     if (!subject->kind)
         return diagnose_all(subject->api, subject->kinds,
                             options->all_namespaces ? NULL : namespace, options->send_requests,
                             err);
     return diagnose(subject->api, subject->kinds, subject->kind, namespace, subject->name,
                     options->send_requests, err);
+}
+
+static cJSON *diagnose_now(const struct subject *subject, struct error **err)
+{
+    return result_in_words(ask_question(subject, err));
 }
 
 static bool is_about_to_change(const cJSON *diagnosis)
@@ -198,15 +206,18 @@ static bool show(struct subject *subject, const cJSON *diagnosis, struct error *
     return flush(&out, err);
 }
 
-/* Ages and logs change all the time. A diagnosis is new when its state or a message is. */
+/* Ages and logs change all the time. A diagnosis is new when its state or a cause is. */
 static char *gist_of(const cJSON *diagnosis)
 {
     struct buf gist = {0};
     const cJSON *finding;
     buf_adds(&gist, json_str_or(diagnosis, "state", ""));
     cJSON_ArrayForEach (finding, json_get(diagnosis, "findings"))
-        if (same_text(json_str_or(finding, "state", ""), "stuck"))
-            buf_printf(&gist, "\n%s", json_str_or(finding, "message", ""));
+        if (same_text(json_str_or(finding, "state", ""), "stuck")) {
+            buf_printf(&gist, "\n%s %s ", json_str_or(finding, "object.name", ""),
+                       json_str_or(finding, "explanation.code", ""));
+            json_print(json_get(finding, "symptom"), &gist);
+        }
     return buf_take(&gist);
 }
 
@@ -278,16 +289,12 @@ static bool show_without_history(const struct subject *subject, const cJSON *res
                                  struct error **err)
 {
     cleanup_buf struct buf out = {0};
-    const cJSON *finding;
     if (subject->options->output && subject->url) {
         print_json(&out, result);
     } else if (subject->options->output) {
         print_member(&out, "diagnosis", result);
     } else if (subject->url) {
-        path_print(result, &out);
-        cJSON_ArrayForEach (finding, json_get(result, "findings"))
-            if (!json_equal_at(finding, result, "cause"))
-                print_finding(&out, finding, false);
+        print_path(&out, result);
     } else {
         print_diagnosis(&out, result);
     }
@@ -319,15 +326,20 @@ static bool is_final(const struct subject *subject, const cJSON *result,
 static bool wait_for_health(const struct subject *subject, struct error **err)
 {
     int64_t until_ms = time_monotonic_ms() + subject->options->wait_ms, steady_ms = 0;
-    for (;; time_sleep_ms(WAIT_POLL_MS)) {
+    for (int sent = 0;; time_sleep_ms(WAIT_POLL_MS)) {
         cleanup_error struct error *failure = NULL;
         cleanup_json cJSON *result = diagnose_now(subject, &failure);
         bool healthy = is_healthy(subject, result);
+        if (!sent && first_at(result, "requests"))
+            fputs("Test requests are sent to the application until the wait ends.\n", stderr);
+        sent += cJSON_GetArraySize(json_get(result, "requests"));
         int64_t now_ms = time_monotonic_ms();
         steady_ms = !healthy ? 0 : steady_ms ? steady_ms : now_ms + STEADY_MS;
         if (now_ms < until_ms &&
             (healthy ? now_ms < steady_ms : !is_final(subject, result, failure)))
             continue;
+        if (sent)
+            fprintf(stderr, "Test requests sent: %d\n", sent);
         if (result && subject->recording && subject->kind)
             cJSON_Delete(read_history(subject, NULL));
         if (result && !show_without_history(subject, result, err))

@@ -41,6 +41,45 @@ static void print_affected(struct buf *out, const cJSON *finding, bool with_name
         print_line(out, "  This also affects: ", names.data);
 }
 
+void print_evidence(struct buf *out, const cJSON *finding)
+{
+    print_lines(out, "  ", json_get(finding, "details"));
+    if (json_get(finding, "logs"))
+        buf_adds(out, "  Its last log lines:\n");
+    print_lines(out, "    | ", json_get(finding, "logs"));
+}
+
+void print_advice(struct buf *out, const char *indent, const cJSON *finding)
+{
+    static const char *const lines[][2] = {
+        {"advice", "What to do: "}, {"fix.text", "Field: "}, {"fix.command", "Command: "}};
+    for (size_t i = 0; i < ARRAY_LEN(lines); i++)
+        if (json_str(finding, lines[i][0])) {
+            buf_adds(out, indent);
+            print_line(out, lines[i][1], json_str(finding, lines[i][0]));
+        }
+}
+
+void print_notes(struct buf *out, const cJSON *result, bool separated)
+{
+    const cJSON *request;
+    if (separated && (first_at(result, "requests") || first_at(result, "notes")))
+        buf_addc(out, '\n');
+    cJSON_ArrayForEach (request, json_get(result, "requests"))
+        print_line(out, "", json_str_or(request, "text", ""));
+    print_lines(out, "Note: ", json_get(result, "notes"));
+}
+
+static void print_joined(struct buf *out, const char *prefix, const cJSON *items)
+{
+    cleanup_buf struct buf text = {0};
+    const cJSON *item;
+    cJSON_ArrayForEach (item, items)
+        buf_printf(&text, "%s%s", item->valuestring, item->next ? "; " : ".");
+    if (text.len)
+        print_line(out, prefix, text.data);
+}
+
 void print_finding(struct buf *out, const cJSON *finding, bool with_namespace)
 {
     bool is_stuck = field_is(finding, "state", "stuck");
@@ -50,9 +89,10 @@ void print_finding(struct buf *out, const cJSON *finding, bool with_namespace)
     buf_printf(&headline, "%s%s", json_str_or(finding, "message", ""),
                is_stuck && field_is(finding, "certainty", "likely") ? " [likely]" : "");
     print_line(out,
-               is_stuck                        ? "\nSTUCK: "
-               : json_get(finding, "intended") ? "\nAs configured: "
-                                               : "\nIn progress: ",
+               is_stuck                             ? "\nSTUCK: "
+               : field_is(finding, "state", "hint") ? "\nHint: "
+               : json_get(finding, "intended")      ? "\nAs configured: "
+                                                    : "\nIn progress: ",
                headline.data);
     int64_t others = json_int(finding, "count", 1) - 1;
     if (others > 0) {
@@ -61,13 +101,9 @@ void print_finding(struct buf *out, const cJSON *finding, bool with_namespace)
                        json_str_or(finding, "object.kind", ""), others == 1 ? "" : "s");
         print_line(out, "  ", text);
     }
-    print_lines(out, "  ", json_get(finding, "details"));
+    print_evidence(out, finding);
     print_affected(out, finding, with_namespace);
-    if (json_get(finding, "logs"))
-        buf_adds(out, "  Its last log lines:\n");
-    print_lines(out, "    | ", json_get(finding, "logs"));
-    if (json_str(finding, "advice"))
-        print_line(out, "  What to do: ", json_str(finding, "advice"));
+    print_advice(out, "  ", finding);
     const cJSON *chain = json_get(finding, "chain"), *link;
     cleanup_buf struct buf path = {0};
     cJSON_ArrayForEach (link, chain)
@@ -79,14 +115,10 @@ void print_finding(struct buf *out, const cJSON *finding, bool with_namespace)
 void print_diagnosis(struct buf *out, const cJSON *diagnosis)
 {
     bool is_overview = !json_get(diagnosis, "object");
-    const char *verdict =
-        field_is(diagnosis, "state", "stuck") && !is_overview ? " Something is stuck."
-        : !field_is(diagnosis, "state", "ok,working")         ? ""
-        : field_is(diagnosis, "certainty", "unknown")         ? " Whether it works is not known."
-        : field_is(diagnosis, "state", "ok")                  ? " Nothing is stuck."
-                                                              : "";
-    cleanup_free char *summary = mem_printf("%s.%s [%s]", json_str_or(diagnosis, "summary", ""),
-                                            verdict, json_str_or(diagnosis, "certainty", ""));
+    const char *verdict = json_str_or(diagnosis, "verdict", "");
+    cleanup_free char *summary =
+        mem_printf("%s.%s%s [%s]", json_str_or(diagnosis, "summary", ""), *verdict ? " " : "",
+                   verdict, json_str_or(diagnosis, "certainty", ""));
     print_line(out, "", summary);
     const cJSON *findings = json_get(diagnosis, "findings"), *finding;
     int count = 0;
@@ -96,9 +128,14 @@ void print_diagnosis(struct buf *out, const cJSON *diagnosis)
     if (count > FINDINGS_SHOWN && !is_overview)
         buf_printf(out, "\n%d more findings are in the output of -o json.\n",
                    count - FINDINGS_SHOWN);
-    if (count && cJSON_GetArraySize(json_get(diagnosis, "notes")))
-        buf_addc(out, '\n');
-    print_lines(out, "Note: ", json_get(diagnosis, "notes"));
+    cJSON_ArrayForEach (finding, json_get(diagnosis, "hints"))
+        print_finding(out, finding, is_overview && !json_get(diagnosis, "namespace"));
+    if (field_is(diagnosis, "state", "ok")) {
+        buf_adds(out, first_at(diagnosis, "hints") ? "\n" : "");
+        print_joined(out, "Checked: ", json_get(diagnosis, "checked"));
+        print_joined(out, "Not checked: ", json_get(diagnosis, "unchecked"));
+    }
+    print_notes(out, diagnosis, count > 0);
 }
 
 static void print_words(struct buf *out, const struct line *line, int who_width)

@@ -3,6 +3,11 @@
 #include "flow/terminal/story.h"
 
 void print_finding(struct buf *out, const cJSON *finding, bool with_namespace);
+void print_evidence(struct buf *out, const cJSON *finding);
+void print_advice(struct buf *out, const char *indent, const cJSON *finding);
+/* The requests that were sent and the notes, after an empty line if `separated`. */
+void print_notes(struct buf *out, const cJSON *result, bool separated);
+void print_path(struct buf *out, const cJSON *path);
 void print_diagnosis(struct buf *out, const cJSON *diagnosis);
 /* One tree for each first cause, with times relative to it. Unless `all` is set, only the last few
  * are printed. now: by the collector's clock. */

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "common/base/mem.h"
 #include "flow/diagnosis/diagnosis.h"
+#include "flow/messages/result.h"
 #include "flow/web/logs.h"
 
 /* Short, so that the page soon notices an apiserver that has gone away. */
@@ -99,8 +100,24 @@ static bool answer_diagnosis(const struct question *q, struct error **err)
 {
     const struct kind *kind = resolve_kind(q, err);
     return kind &&
-           answer_with(q, diagnose(q->backend->api, q->backend->kinds, kind, namespace_parameter(q),
-                                   parameter(q, "name", NULL), false, err));
+           answer_with(q, result_in_words(diagnose(q->backend->api, q->backend->kinds, kind,
+                                                   namespace_parameter(q),
+                                                   parameter(q, "name", NULL), false, err)));
+}
+
+/* As `kubectl flow -A`, or for one namespace if the page or the user is limited to that. */
+static bool answer_problems(const struct question *q, struct error **err)
+{
+    const struct backend *backend = q->backend;
+    struct error *failure = NULL;
+    cJSON *all = diagnose_all(backend->api, backend->kinds, backend->namespace, false, &failure);
+    if (failure && failure->code == 403 && !backend->namespace) {
+        error_free(failure);
+        all = diagnose_all(backend->api, backend->kinds, api_namespace(backend->api), false, err);
+    } else if (failure) {
+        error_move(err, failure);
+    }
+    return answer_with(q, result_in_words(all));
 }
 
 static bool answer_path(const struct question *q, struct error **err)
@@ -108,7 +125,8 @@ static bool answer_path(const struct question *q, struct error **err)
     const struct path_query query = {.url = parameter(q, "url", ""),
                                      .ns = namespace_parameter(q),
                                      .from = parameter(q, "from", NULL)};
-    return answer_with(q, diagnose_url(q->backend->api, q->backend->kinds, query, err));
+    return answer_with(
+        q, result_in_words(diagnose_url(q->backend->api, q->backend->kinds, query, err)));
 }
 
 static bool answer_logs(const struct question *q, struct error **err)
@@ -123,10 +141,10 @@ bool backend_answer(const struct backend *backend, const char *name, const cJSON
     static const struct {
         const char *name;
         bool (*answer)(const struct question *q, struct error **err);
-    } routes[] = {
-        {"objects", answer_objects}, {"components", answer_components}, {"steps", answer_steps},
-        {"tree", answer_tree},       {"diagnosis", answer_diagnosis},   {"path", answer_path},
-        {"logs", answer_logs}};
+    } routes[] = {{"objects", answer_objects},     {"components", answer_components},
+                  {"steps", answer_steps},         {"tree", answer_tree},
+                  {"diagnosis", answer_diagnosis}, {"path", answer_path},
+                  {"logs", answer_logs},           {"problems", answer_problems}};
     for (size_t i = 0; i < ARRAY_LEN(routes); i++) {
         if (strcmp(routes[i].name, name) == 0)
             return routes[i].answer(&(struct question){backend, parameters, out}, err);

@@ -1,5 +1,6 @@
 /* Advice names the commands that each kind of cluster has. */
 #include "flow/diagnosis/examine.h"
+#include "flow/messages/result.h"
 #include "tests/unit/flow/reports.h"
 
 #define NODE_AT(address)                                                                           \
@@ -33,6 +34,7 @@ START_TEST(advice_fits_the_hosts)
     cleanup_free char *nodes = mem_printf("{\"items\":[%s]}", clusters[_i].node);
     strmap_put(&inquiry.answers, "/api/v1/nodes?limit=1", json_parse(nodes, strlen(nodes), NULL));
     advise_on_host(&inquiry, finding, "worker-1", "kubelet");
+    result_in_words(finding);
     ASSERT_HAS(json_str_or(finding, "advice", ""), clusters[_i].has);
     ASSERT_LACKS(json_str_or(finding, "advice", ""), clusters[_i].lacks);
     inquiry_clear(&inquiry);

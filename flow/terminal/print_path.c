@@ -1,17 +1,11 @@
+/* The path of a request, as text. */
 #include <string.h>
 #include "common/json/json.h"
 #include "common/base/mem.h"
-#include "flow/client/printable.h"
-#include "flow/path/path.h"
+#include "flow/client/objects.h"
+#include "flow/terminal/print.h"
 
 #define INDENT "                             "
-
-static void print_line(struct buf *out, const char *prefix, const char *text)
-{
-    buf_adds(out, prefix);
-    printable_add(out, text);
-    buf_addc(out, '\n');
-}
 
 static void print_pod(struct buf *out, const cJSON *pod)
 {
@@ -37,22 +31,31 @@ static void print_hop(struct buf *out, const cJSON *hop)
         buf_printf(out, INDENT "  and %d more\n", (int)json_int(hop, "morePods", 0));
     cJSON_ArrayForEach (item, json_get(hop, "details"))
         print_line(out, INDENT "  ", item->valuestring);
-    if (json_str(hop, "advice") && strcmp(state, "warning") == 0)
+    if (json_str(hop, "advice") && same_text(state, "warning") && !field_is(hop, "role", "Program"))
         print_line(out, INDENT "  ", json_str(hop, "advice"));
 }
 
-void path_print(const cJSON *path, struct buf *out)
+void print_path(struct buf *out, const cJSON *path)
 {
     cleanup_free char *verdict =
         mem_printf("%s [%s]", json_str_or(path, "summary", ""), json_str_or(path, "certainty", ""));
     print_line(out, "", verdict);
-    if (json_str(path, "advice"))
-        print_line(out, "What to do: ", json_str(path, "advice"));
+    /* A finding about the hop that fails is printed as a part of the summary. */
+    const cJSON *first = first_at(path, first_at(path, "findings") ? "findings" : "hints");
+    if (json_get(first, "inSummary") ||
+        (json_equal_at(first, path, "cause") &&
+         (json_get(first, "explanation") || json_get(first, "changes"))))
+        print_evidence(out, first);
+    print_advice(out, "", path);
     buf_addc(out, '\n');
     const cJSON *item;
     cJSON_ArrayForEach (item, json_get(path, "hops"))
         print_hop(out, item);
-    cJSON_ArrayForEach (item, json_get(path, "notes"))
-        print_line(
-            out, item == json_get(path, "notes")->child ? "\nNote: " : "Note: ", item->valuestring);
+    cJSON_ArrayForEach (item, json_get(path, "findings"))
+        if (!json_equal_at(item, path, "cause"))
+            print_finding(out, item, false);
+    cJSON_ArrayForEach (item, json_get(path, "hints"))
+        if (!json_get(item, "inSummary"))
+            print_finding(out, item, false);
+    print_notes(out, path, true);
 }

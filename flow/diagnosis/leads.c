@@ -1,0 +1,165 @@
+/* Patterns cannot cover every program, so a finding without a known cause says so, and shows the
+ * error, the settings that it names, the other side's log and the recent changes. The other side
+ * may only pass on the failure of a third, so the search goes one step further. */
+#include "flow/diagnosis/leads.h"
+#include "common/base/timefmt.h"
+#include "flow/path/path.h"
+
+enum { LINE_QUOTED = 400, STEPS_MAX = 2, PODS_MAX = 6 };
+
+struct search {
+    cJSON *finding;
+    const cJSON *pods[PODS_MAX]; /* that are involved */
+    size_t count;
+};
+
+cJSON *quote_error(const struct logged_error *error)
+{
+    cleanup_free char *line = mem_strndup(error->line, strnlen(error->line, LINE_QUOTED));
+    cleanup_free char *detail =
+        error->detail ? mem_strndup(error->detail, strnlen(error->detail, LINE_QUOTED)) : NULL;
+    return phrase_json(SAY("lead/quote", ARG(line, line),
+                           ARG(isCut, strlen(error->line) > LINE_QUOTED), ARG(detail, detail),
+                           ARG(times, error->count > 1 ? error->count : 0)));
+}
+
+static bool is_new(struct search *search, const cJSON *pod)
+{
+    for (size_t i = 0; i < search->count; i++)
+        if (json_equal_at(search->pods[i], pod, "metadata.uid"))
+            return false;
+    if (search->count == PODS_MAX)
+        return false;
+    search->pods[search->count++] = pod;
+    return true;
+}
+
+/* A known cause of the partner's error is the best advice that there is for the client. */
+static void explain_partner(cJSON *finding, const struct partner *partner)
+{
+    cleanup_json cJSON *draft = cJSON_CreateObject();
+    set_cause(draft, "dependency");
+    json_set(draft, "object", json_dup(json_get(finding, "object")));
+    if (!field_is(finding, "state", "stuck") || json_get(finding, "fix") ||
+        !partner->is_simultaneous || partner->error.is_tolerated ||
+        !explain_by_log(&partner->container, draft, &partner->error) ||
+        field_is(draft, "reason", "credentials,http-error,tls"))
+        return;
+    add_detail(finding, SAY("lead/in-pod", ARG(pod, name_of(partner->container.pod)),
+                            ARG(explanation, json_get(draft, "explanation"))));
+    path_take_advice(finding, draft);
+}
+
+/* A server's new pod has another address, and has lost what was not in a claim. */
+static void add_replacement(cJSON *finding, const struct container *client,
+                            const struct container *server)
+{
+    static const char created[] = "metadata.creationTimestamp";
+    int64_t replaced = seconds_at(server->pod, created);
+    if (replaced <= seconds_at(client->pod, created) ||
+        replaced <= seconds_at(top_owner(server->inquiry, server->pod), created) + 1)
+        return;
+    const cJSON *mount;
+    cJSON_ArrayForEach (mount, json_get(server->spec, "volumeMounts"))
+        if (json_get(container_volume(server, mount), "emptyDir"))
+            break;
+    char age[TIME_TEXT_MAX];
+    add_detail(
+        finding,
+        SAY("lead/replaced", ARG(pod, name_of(server->pod)),
+            ARG(age, time_human_duration(inquiry_age(server->inquiry, server->pod, created), age)),
+            ARG(mountPath, json_str(mount, "mountPath"))));
+}
+
+static void follow_partners(struct search *search, const struct container *client,
+                            const struct logged_error *error, int steps)
+{
+    cleanup_free struct partners *partners = mem_alloc(sizeof *partners);
+    find_partners(client, error, partners);
+    for (const struct partner *partner = partners->items;
+         partner < partners->items + partners->count; partner++) {
+        const struct container *server = &partner->container;
+        if (partner->service ? !is_new(search, server->pod) : steps > 1)
+            continue;
+        cleanup_json cJSON *quoted = partner->error.line ? quote_error(&partner->error) : NULL;
+        cleanup_free char *variable = variable_naming(client, partner->service);
+        if (quoted || (partner->service && steps == 1 && container_log(server, false)))
+            add_detail(search->finding,
+                       SAY("lead/partner", ARG(steps, steps),
+                           ARG(service, name_of(partner->service)), ARG(variable, variable),
+                           ARG(pod, name_of(server->pod)), ARG(container, server->name),
+                           ARG(isSimultaneous, partner->is_simultaneous), ARG(error, quoted)));
+        cite_log(search->finding, server->pod, server->name, partner->error.line);
+        add_replacement(search->finding, client, server);
+        if (quoted)
+            explain_partner(search->finding, partner);
+        /* A client often prints the server's answer. */
+        cleanup_free char *text = mem_printf("%s%s", partner->error.passage, error->passage);
+        add_suppliers(server, search->finding, text, true);
+        if (quoted && partner->service && steps < STEPS_MAX)
+            follow_partners(search, server, &partner->error, steps + 1);
+    }
+}
+
+void add_leads(const struct container *container, cJSON *finding, const struct logged_error *error)
+{
+    if (!finding)
+        return;
+    struct search search = {finding, {container->pod}, 1};
+    bool is_settled = evidence_confirms(finding) || json_path(finding, "fix.patch") ||
+                      json_get(finding, "followsFrom");
+    bool is_error = error->kind >= LINE_WARNING, is_waiting = field_is(finding, "state", "working");
+    cleanup_json cJSON *quoted = error->line ? quote_error(error) : NULL;
+    const struct phrase *logged = SAY("lead/error", ARG(isError, is_error),
+                                      ARG(repeats, error->count > 1), ARG(error, quoted));
+    if (!is_settled && !json_get(finding, "explanation") && (is_error || !is_waiting))
+        json_set(finding, "explanation",
+                 phrase_json(SAY("lead/no-cause",
+                                 ARG(isHint, field_is(finding, "state", "hint") && quoted),
+                                 ARG(logged, quoted ? logged : NULL))));
+    else if (is_error && !is_settled && !text_after(error->line, RUNTIME_LOG))
+        add_detail(finding, logged);
+    cite_log(finding, container->pod, container->name, error->line);
+    if (is_waiting && !is_error)
+        return;
+    if (is_error && !is_settled && !json_get(finding, "reason") &&
+        field_is(finding, "state", "stuck"))
+        advise(finding,
+               SAY("crash/read-log", ARG(isCommand, field_is(finding, "cause", "bad-command")),
+                   ARG(namespace, namespace_of(container->pod)), ARG(pod, name_of(container->pod)),
+                   ARG(container, container->name)));
+    if (!is_settled) {
+        if (!json_get(finding, "fix") || field_is(finding, "reason", "config-syntax"))
+            add_suppliers(container, finding, error->passage, false);
+        follow_partners(&search, container, error, 1);
+    }
+    add_changes(container->inquiry, finding, search.pods, search.count);
+}
+
+void explain_failed_request(struct inquiry *inquiry, cJSON *finding, const cJSON *pod)
+{
+    if (!finding || !first_at(pod, "spec.containers"))
+        return;
+    struct container container = {0};
+    struct logged_error error = {0};
+    const cJSON *spec;
+    cJSON_ArrayForEach (spec, json_path(pod, "spec.containers")) {
+        struct container candidate = container_in(inquiry, pod, spec);
+        struct logged_error own = container_error(&candidate);
+        if (!container.pod || own.kind > error.kind) {
+            container = candidate;
+            error = own;
+        }
+    }
+    /* A hint gets no cause, whose advice could break a program that works. */
+    if (field_is(finding, "state", "stuck"))
+        explain_by_log(&container, finding, &error);
+    else if (!error.line)
+        return;
+    add_leads(&container, finding, &error);
+    add_log_lines(finding, container_log(&container, false));
+    if (json_get(finding, "explanation") && !field_is(finding, "object.kind", "Pod"))
+        json_set(finding, "explanation",
+                 phrase_json(SAY("lead/in-pod", ARG(pod, name_of(pod)),
+                                 ARG(explanation, json_get(finding, "explanation")))));
+}

@@ -1,0 +1,121 @@
+/* Collects an inquiry's findings, hints and notes. */
+#include "flow/diagnosis/inquiry.h"
+
+enum { FINDINGS_MAX = 500, NOTES_MAX = 10 };
+
+static cJSON *new_finding(const struct inquiry *inquiry, const cJSON *object, enum urgency urgency,
+                          const struct phrase *symptom)
+{
+    cJSON *finding = cJSON_CreateObject();
+    phrase_set_cause(finding, "cause", symptom);
+    json_set_str(finding, "state",
+                 urgency == STUCK  ? "stuck"
+                 : urgency == HINT ? "hint"
+                                   : "working");
+    if (urgency == AS_CONFIGURED)
+        json_set_bool(finding, "intended", true);
+    json_set(finding, "object", reference_to(object));
+    json_set_int(finding, "count", 1);
+    cJSON *chain = json_ensure_array(finding, "chain");
+    for (int i = 0; i < inquiry->depth; i++) {
+        cleanup_free char *link =
+            mem_printf("%s %s", kind_of(inquiry->chain[i]), name_of(inquiry->chain[i]));
+        json_append_str(chain, link);
+        if (field_is(inquiry->chain[i], "kind", "CronJob"))
+            json_set_str(finding, "cronJob", name_of(inquiry->chain[i]));
+    }
+    json_set(finding, "symptom", phrase_json(symptom));
+    advise(finding, symptom);
+    if (condition_is(object, "Ready", "False"))
+        cite_part(finding, object, condition_of(object, "Ready"));
+    return finding;
+}
+
+cJSON *report(struct inquiry *inquiry, const cJSON *object, enum urgency urgency,
+              const char *component, const struct phrase *symptom)
+{
+    inquiry->reported += urgency != HINT;
+    inquiry->has_doubt |= urgency == HINT;
+    cleanup_json cJSON *data = phrase_json(symptom);
+    cleanup_buf struct buf key = {0};
+    buf_printf(&key, "%d %s %s %s ", urgency == HINT, namespace_of(object), kind_of(object),
+               json_str_or(first_at(object, "metadata.ownerReferences"), "uid", name_of(object)));
+    json_print(data, &key);
+    cJSON *finding = strmap_get(&inquiry->folded, key.data);
+    if (finding) {
+        json_set_int(finding, "count", json_int(finding, "count", 0) + 1);
+        if (urgency == STUCK && !field_is(finding, "reason", "dependency-starting")) {
+            json_set_str(finding, "state", "stuck");
+            inquiry->last_stuck = finding;
+        }
+        return NULL;
+    }
+    if (inquiry->folded.count >= (urgency == STUCK  ? FINDINGS_MAX
+                                  : urgency == HINT ? FINDINGS_MAX / 4
+                                                    : FINDINGS_MAX / 2)) {
+        add_note(inquiry, SAY("too-many-findings"));
+        return NULL;
+    }
+    finding = new_finding(inquiry, object, urgency, symptom);
+    json_set_str(finding, "component", component);
+    cJSON_AddItemToArray(urgency == HINT ? inquiry->hints : inquiry->findings, finding);
+    strmap_put(&inquiry->folded, key.data, finding);
+    if (urgency == STUCK)
+        inquiry->last_stuck = finding;
+    return finding;
+}
+
+void set_cause(cJSON *finding, const char *cause)
+{
+    if (finding)
+        json_set_str(finding, "cause", cause);
+}
+
+void set_subject(cJSON *finding, const char *kind, const char *name)
+{
+    if (finding)
+        json_set(finding, "subject",
+                 reference_by_name(kind, json_str(finding, "object.namespace"), name));
+}
+
+void explain(cJSON *finding, const struct phrase *explanation)
+{
+    if (!finding)
+        return;
+    json_set(finding, "explanation", phrase_json(explanation));
+    phrase_set_cause(finding, "reason", explanation);
+    advise(finding, explanation);
+    evidence_demote(finding);
+    json_remove(finding, "fix");
+}
+
+void mark_consequence(cJSON *finding, cJSON *cause)
+{
+    if (!finding || !cause || finding == cause || json_get(cause, "followsFrom"))
+        return;
+    json_set(finding, "followsFrom", json_dup(json_get(cause, "object")));
+    cJSON_AddItemToArray(json_ensure_array(cause, "affects"),
+                         json_dup(json_get(finding, "object")));
+}
+
+void add_note(struct inquiry *inquiry, const struct phrase *phrase)
+{
+    if (cJSON_GetArraySize(inquiry->notes) < NOTES_MAX)
+        phrase_append(inquiry->notes, phrase);
+}
+
+void add_doubt(struct inquiry *inquiry, const struct phrase *phrase)
+{
+    add_note(inquiry, phrase);
+    inquiry->has_doubt = true;
+}
+
+bool is_first_time(struct inquiry *inquiry, const char *format, ...)
+{
+    char key[1024];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(key, sizeof key, format, arguments);
+    va_end(arguments);
+    return strmap_add(&inquiry->done, key);
+}

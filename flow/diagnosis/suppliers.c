@@ -1,0 +1,243 @@
+/* Where the names in an error come from. The error and each setting are split into words, and the
+ * settings that share the most telling ones are shown. This needs no knowledge of the program:
+ * "too large body" finds client_max_body_size, and a database's name finds the URL that has it. */
+#include <ctype.h>
+#include "flow/client/redact.h"
+#include "flow/diagnosis/leads.h"
+
+enum { SHOWN = 3, WORD_MIN = 3, LINE_SHOWN = 160, LINES_READ = 3000 };
+enum { WEAK = 1, TELLING = 2, EXACT = 6 };
+
+struct lookup {
+    const struct container *container;
+    const char *text;
+    const char *partner; /* the pod's name, if it is not the one that the finding is about */
+    struct strmap words; /* of the text, in lower case */
+    struct {
+        int score;
+        cJSON *phrase;
+    } best[SHOWN];
+};
+
+static bool is_common(const char *word)
+{
+    return one_of(
+        word,
+        "the,and,for,not,with,from,this,that,was,has,are,you,can,cannot,could,does,while,error,fatal,failed,true,false,http,https,tcp,svc,"
+        "cluster,local,default,app,bin,usr,etc,tmp,server,client,request,host,port,name,url,file,line,log,get,set,echo,exit,sleep,done,then,print,console,conf,utc,value,test");
+}
+
+/* Returns the next word in lower case, or NULL. The caller frees it. */
+static char *next_word(const char **at)
+{
+    while (**at) {
+        size_t length = 0;
+        while (isalnum((unsigned char)(*at)[length]))
+            length++;
+        char *word = mem_strndup(*at, length);
+        *at += length ? length : 1;
+        for (size_t i = 0; i < length; i++)
+            word[i] = (char)tolower((unsigned char)word[i]);
+        if (length >= WORD_MIN && !is_common(word)) {
+            word[length - (length > WORD_MIN + 1 && word[length - 1] == 's')] = '\0';
+            return word;
+        }
+        free(word);
+    }
+    return NULL;
+}
+
+/* Settings join words, as in "maxclients", so a long word also counts as a part of another. */
+static bool is_in_text(const struct lookup *lookup, const char *word)
+{
+    enum { PART_MIN = 6 };
+    if (strmap_has(&lookup->words, word))
+        return true;
+    for (size_t i = WORD_MIN; i + PART_MIN <= strlen(word); i++)
+        if (strmap_has(&lookup->words, word + i))
+            return true;
+    return false;
+}
+
+static int count_shared(const struct lookup *lookup, const char *setting)
+{
+    cleanup_strmap struct strmap shared = {0};
+    for (char *word; (word = next_word(&setting)); free(word))
+        if (is_in_text(lookup, word))
+            strmap_add(&shared, word);
+    return (int)shared.count;
+}
+
+static void offer(struct lookup *lookup, int score, const struct phrase *supplier)
+{
+    if (score <= lookup->best[SHOWN - 1].score)
+        return;
+    cJSON_Delete(lookup->best[SHOWN - 1].phrase);
+    int at = SHOWN - 1;
+    for (; at && lookup->best[at - 1].score < score; at--)
+        lookup->best[at] = lookup->best[at - 1];
+    lookup->best[at].score = score;
+    lookup->best[at].phrase =
+        phrase_json(SAY("supplier", ARG(partner, lookup->partner), ARG(supplier, supplier)));
+}
+
+static char *shortened(const char *name, const char *value)
+{
+    cleanup_free char *masked = redact_value(name, value + strspn(value, " \t"));
+    return mem_printf("%.*s%s", LINE_SHOWN, masked, strlen(masked) > LINE_SHOWN ? "..." : "");
+}
+
+static void offer_variables(struct lookup *lookup)
+{
+    cleanup_json cJSON *variables = container_environment(lookup->container);
+    bool is_login =
+        pattern_occurs(lookup->text, "auth|passw|wrongpass|credential|signature|\\b40[13]\\b");
+    const cJSON *variable;
+    cJSON_ArrayForEach (variable, variables) {
+        const char *name = variable->string, *value = cJSON_GetStringValue(variable);
+        bool is_whole = value && strlen(value) > 1 && !is_common(value) &&
+                        (strlen(value) > 2 || !isdigit((unsigned char)*value)) &&
+                        has_word(lookup->text, value);
+        cleanup_free char *shown = value ? shortened(name, value) : NULL;
+        int score = EXACT * (is_whole + has_word(lookup->text, name)) +
+                    TELLING * (shown ? count_shared(lookup, shown) : 0) +
+                    WEAK * count_shared(lookup, name);
+        score +=
+            EXACT * (is_login && (names_credential(name) || (shown && strstr(shown, REDACTED))));
+        score += TELLING * (!lookup->partner && pattern_occurs(name, "^https?_proxy$"));
+        /* An address that is kept in a Secret cannot be compared. */
+        score += WEAK * (!value && pattern_occurs(name, "(url|uri|dsn)$"));
+        struct origin origin =
+            score ? variable_origin(lookup->container, name) : (struct origin){0};
+        offer(lookup, score,
+              SAY("supplier/variable", ARG(name, name), ARG(value, shown), ARG(kind, origin.kind),
+                  ARG(source, origin.name), ARG(key, origin.key)));
+    }
+}
+
+/* The number that the text gives for a line of this file, or 0. */
+static long line_named(const struct lookup *lookup, const char *file)
+{
+    cleanup_free char *pattern =
+        mem_printf("\\Q%s\\E\\W{1,3}(?:line )?(\\d{1,5})\\b%s", file,
+                   has_word(lookup->text, file) || container_mentions(lookup->container, file)
+                       ? "|\\bline (\\d{1,5})\\b"
+                       : "");
+    cleanup_free char *number = lookup->partner && !has_word(lookup->text, file)
+                                    ? NULL
+                                    : pattern_find(lookup->text, pattern);
+    return number ? strtol(number, NULL, 10) : 0;
+}
+
+/* Finds the statement that shares most with the text, but not the one that only prints it. */
+static int best_statement(const struct lookup *lookup, const char *content, long named,
+                          long *number, char **statement)
+{
+    PATTERN(
+        prints,
+        "^\\s*(#|import |from \\S+ import)|\\b(echo|printf?|console\\.\\w+|throw|raise|exit|log\\w*\\.\\w+)[ (]");
+    cleanup_free char *copy = mem_strdup(content);
+    int best = 0;
+    char *lines = copy;
+    for (long at = 1; lines && at <= LINES_READ; at++) {
+        char *line = strsep(&lines, "\n");
+        const char *separators = strlen(line) > LINE_SHOWN ? ";" : "";
+        for (const char *part; (part = strsep(&line, separators));) {
+            int score = (pattern_test(&prints, part) ? 0 : TELLING * count_shared(lookup, part)) +
+                        (at == named ? EXACT : 0);
+            if (score <= best)
+                continue;
+            best = score;
+            *number = at;
+            free(*statement);
+            *statement = shortened("", part);
+        }
+    }
+    return best;
+}
+
+static void offer_mount(struct lookup *lookup, const cJSON *mount)
+{
+    const cJSON *volume = container_volume(lookup->container, mount),
+                *map = container_mounted_map(lookup->container, mount), *file;
+    const cJSON *source = volume_source(volume);
+    const char *path = json_str_or(mount, "mountPath", "");
+    cJSON_ArrayForEach (file, json_get(map, "data")) {
+        if (!cJSON_IsString(file) || !file->string)
+            continue;
+        long number = 0;
+        cleanup_free char *line = NULL;
+        int score = best_statement(lookup, file->valuestring, line_named(lookup, file->string),
+                                   &number, &line);
+        /* A configuration file is worth a look even if no word leads to it. */
+        offer(lookup, score + WEAK * !pattern_occurs(file->string, "\\.(js|py|rb|sh|html)$"),
+              SAY("supplier/file", ARG(number, number), ARG(file, file->string),
+                  ARG(map, name_of(map)), ARG(line, line)));
+    }
+    bool is_key = json_get(volume, "secret") &&
+                  pattern_occurs(lookup->text, "cert|\\bkey\\b|tls|ssl|auth|passw");
+    offer(lookup,
+          has_word(lookup->text, path) ? EXACT - 1
+          : is_key                     ? TELLING
+                                       : 0,
+          SAY("supplier/mount", ARG(volume, json_str(mount, "name")),
+              ARG(type, source ? source->string : NULL),
+              ARG(source, json_str_or(source, "name",
+                                      json_str_or(source, "secretName",
+                                                  json_str_or(source, "claimName",
+                                                              json_str(source, "path"))))),
+              ARG(readOnly, json_get(mount, "readOnly")), ARG(path, path)));
+}
+
+static void offer_restrictions(struct lookup *lookup)
+{
+    const cJSON *pod = lookup->container->pod, *policy;
+    const cJSON *own = json_get(lookup->container->spec, "securityContext"),
+                *shared = json_path(pod, "spec.securityContext");
+    if (!lookup->partner && cJSON_GetArraySize(own) + cJSON_GetArraySize(shared) &&
+        pattern_occurs(
+            lookup->text,
+            "not permitted|permission denied(?! for| to)|\\b(root|uid|user id|owner\\w*)\\b"))
+        offer(lookup, EXACT, SAY("supplier/security", ARG(own, own), ARG(shared, shared)));
+    if (!pattern_occurs(lookup->text, "timed? ?out|unreachable|EAI_AGAIN"))
+        return;
+    cJSON_ArrayForEach (policy, inquiry_list(lookup->container->inquiry, "networkpolicies",
+                                             namespace_of(pod), NULL))
+        if (selects(json_path(policy, "spec.podSelector"), pod) &&
+            json_has_str(json_path(policy, "spec.policyTypes"),
+                         lookup->partner ? "Ingress" : "Egress"))
+            offer(lookup, EXACT, SAY("supplier/policy", ARG(policy, name_of(policy))));
+}
+
+void add_suppliers(const struct container *container, cJSON *finding, const char *text,
+                   bool is_partner)
+{
+    PATTERN(noise, "\\d{4}[-/]\\d\\d[-/]\\d\\d[ T][\\d:.,]+|\\b\\d+(\\.\\d+){3}\\b");
+    if (!*text && is_partner)
+        return;
+    struct lookup lookup = {.container = container,
+                            .text = text,
+                            .partner = is_partner ? name_of(container->pod) : NULL};
+    cleanup_free char *plain = pattern_replace(&noise, text, " "),
+                      *command = container_command(container), *line = NULL;
+    const char *at = plain;
+    for (char *word; (word = next_word(&at)); free(word))
+        strmap_add(&lookup.words, word);
+    offer_variables(&lookup);
+    const cJSON *mount;
+    cJSON_ArrayForEach (mount, json_get(container->spec, "volumeMounts"))
+        offer_mount(&lookup, mount);
+    long number = 0;
+    int score = best_statement(
+        &lookup, text_after(command, "sh -c ") ? text_after(command, "sh -c ") : command, 0,
+        &number, &line);
+    offer(&lookup, score - WEAK, SAY("supplier/command", ARG(line, line)));
+    offer_restrictions(&lookup);
+    for (int i = 0; i < SHOWN; i++) {
+        /* Beside an exact match, a weak one only distracts. */
+        if (lookup.best[i].score > WEAK || lookup.best[0].score < EXACT)
+            add_detail(finding, QUOTE(lookup.best[i].phrase));
+        cJSON_Delete(lookup.best[i].phrase);
+    }
+    strmap_clear(&lookup.words, NULL);
+}

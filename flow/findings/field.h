@@ -1,0 +1,14 @@
+/* The place of a field in an object. The caller frees what these return. */
+#pragma once
+#include "flow/client/objects.h"
+
+/* The keys and indexes that lead from the object to one of its nodes; NULL if it is not in there.
+ */
+cJSON *field_steps(const cJSON *object, const cJSON *part);
+/* As in spec.containers[0].image or data['app.conf']. */
+char *field_path(const cJSON *steps);
+/* As a JSON pointer (RFC 6901). */
+char *field_pointer(const cJSON *steps);
+/* {"kind": ..., "namespace": ..., "name": ...} */
+cJSON *reference_to(const cJSON *object);
+cJSON *reference_by_name(const char *kind, const char *namespace, const char *name);

@@ -1,0 +1,137 @@
+#include "flow/findings/fix.h"
+#include <ctype.h>
+#include "flow/client/patterns.h"
+#include "flow/client/redact.h"
+
+/* The API refuses to change these fields of an object that exists. */
+static bool is_immutable(const cJSON *object, const char *path)
+{
+    static const char *const fields[][2] = {
+        {"Pod", "^spec\\.(?!(init)?containers\\[\\d+\\]\\.image$|tolerations|schedulingGates)"},
+        {"Job", "^spec\\.(?!suspend|parallelism)"},
+        {"StatefulSet", "^spec\\.(serviceName|podManagementPolicy|volumeClaimTemplates|selector)"},
+        {"PersistentVolumeClaim", "^spec"},
+        {"Service", "^spec\\.(clusterIP|loadBalancerClass)"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++)
+        if (field_is(object, "kind", fields[i][0]))
+            return pattern_occurs(path, fields[i][1]);
+    return json_bool(object, "immutable", false);
+}
+
+/* Puts the value inside objects and lists for these keys. */
+static cJSON *wrap(const cJSON *key, const cJSON *value)
+{
+    if (!key)
+        return json_dup(value);
+    cJSON *outer = *key->valuestring ? cJSON_CreateObject() : cJSON_CreateArray();
+    if (*key->valuestring)
+        json_map_set(outer, key->valuestring, wrap(key->next, value));
+    else
+        cJSON_AddItemToArray(outer, wrap(key->next, value));
+    return outer;
+}
+
+/* JSON Patch (RFC 6902) cannot add below a member that is missing, so that is added whole. */
+static cJSON *make_operation(const cJSON *to_parent, const cJSON *node, const cJSON *keys,
+                             const cJSON *value)
+{
+    cleanup_json cJSON *steps = json_dup(to_parent);
+    const cJSON *key = keys->child;
+    for (; key && node; key = key->next) {
+        json_append_str(steps, *key->valuestring ? key->valuestring : "-");
+        node = json_get(node, key->valuestring);
+    }
+    cleanup_free char *pointer = field_pointer(steps);
+    cJSON *operation = cJSON_CreateObject();
+    json_set_str(operation, "op", cJSON_IsNull(value) ? "remove" : node ? "replace" : "add");
+    json_set_str(operation, "path", pointer);
+    if (!cJSON_IsNull(value))
+        json_set(operation, "value", wrap(key, value));
+    return operation;
+}
+
+static void add_shell_word(struct buf *command, const char *word)
+{
+    bool is_plain = pattern_occurs(word, "\\A\\w[\\w./-]*\\z");
+    buf_adds(command, is_plain ? " " : " '");
+    for (; *word; word++)
+        if (*word == '\'')
+            buf_adds(command, "'\\''");
+        else
+            buf_addc(command, *word);
+    buf_adds(command, is_plain ? "" : "'");
+}
+
+static void set_command(cJSON *fix, const cJSON *object)
+{
+    cleanup_buf struct buf command = {0};
+    cleanup_free char *target = mem_printf("%s/%s", kind_of(object), name_of(object)),
+                      *patch = json_text(json_get(fix, "patch"));
+    for (char *at = target; *at != '/'; at++)
+        *at = (char)tolower((unsigned char)*at);
+    buf_adds(&command, "kubectl");
+    if (*namespace_of(object)) {
+        buf_adds(&command, " -n");
+        add_shell_word(&command, namespace_of(object));
+    }
+    buf_adds(&command, " patch");
+    add_shell_word(&command, target);
+    buf_adds(&command, " --type=json -p");
+    add_shell_word(&command, patch);
+    json_set_str(fix, "command", json_get(fix, "immutable") ? NULL : command.data);
+}
+
+static cJSON *split_field(const char *field)
+{
+    cleanup_json cJSON *matches = pattern_matches(field, "(?|\\[(.*)\\]\\z|([^.[]+))");
+    cJSON *keys = cJSON_CreateArray();
+    const cJSON *match;
+    cJSON_ArrayForEach (match, matches)
+        json_append_str(keys, match_group(match, 1));
+    return keys;
+}
+
+/* A command must neither show a credential, nor overwrite one with its mask from a recording. */
+static bool has_credential(const cJSON *value)
+{
+    cleanup_free char *text = json_text(value), *masked = redact_text(text);
+    return strstr(masked, REDACTED) != NULL;
+}
+
+void fix_set(cJSON *finding, const cJSON *object, const cJSON *parent, const char *field,
+             cJSON *value)
+{
+    cleanup_json cJSON *owned = value, *steps = finding ? field_steps(object, parent) : NULL;
+    if (!steps)
+        return;
+    cleanup_json cJSON *keys = split_field(field);
+    cJSON *fix = json_ensure_object(finding, "fix");
+    json_set(fix, "object", reference_to(object));
+    if (owned && !has_credential(owned))
+        cJSON_AddItemToArray(json_ensure_array(fix, "patch"),
+                             make_operation(steps, parent, keys, owned));
+    for (const cJSON *key = keys->child; key && *key->valuestring; key = key->next)
+        json_append_str(steps, key->valuestring);
+    cleanup_free char *path = field_path(steps);
+    if (!json_has_str(json_get(fix, "fields"), path))
+        json_append_str(json_ensure_array(fix, "fields"), path);
+    if (is_immutable(object, path))
+        json_set_bool(fix, "immutable", true);
+    const cJSON *owner = first_at(object, "metadata.ownerReferences");
+    if (json_bool(owner, "controller", false))
+        json_set(fix, "managedBy",
+                 reference_by_name(kind_of(owner), NULL, json_str(owner, "name")));
+    if (json_get(fix, "patch"))
+        set_command(fix, object);
+}
+
+void fix_name(cJSON *finding, const cJSON *object, const char *field)
+{
+    fix_set(finding, object, object, field, NULL);
+}
+
+cJSON *fix_value(const char *json)
+{
+    return json_parse(json, strlen(json), NULL);
+}
