@@ -2,10 +2,10 @@
 import { byId, element, fillIfChanged, list, withData } from './dom.js';
 import { state } from './state.js';
 
-const WORDS = { ok: 'Healthy', working: 'In progress', stuck: 'Stuck', gone: 'Gone' };
+const WORDS = { ok: 'Nothing stuck', working: 'In progress', stuck: 'Stuck', gone: 'Gone' };
 
 /** Longer details, such as a runtime's error, are folded away. */
-const DETAILS_SHOWN = 200;
+const DETAILS_SHOWN = 400;
 
 /**
  * Messages mark commands with backticks.
@@ -13,15 +13,21 @@ const DETAILS_SHOWN = 200;
  */
 const withCode = (text) => text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? element('code', part) : part));
 
-/** @param {string | undefined} advice */
-export const adviceLine = (advice) =>
-  advice && element('p.advice', element('strong', 'What to do: '), ...withCode(advice));
+/** @param {{advice?: string, fix?: Fix}} finding */
+export const adviceLines = ({ advice, fix }) => [
+  advice && element('p.advice', element('strong', 'What to do: '), ...withCode(advice)),
+  fix && element('p.field', element('strong', 'Field: '), fix.text),
+  fix?.command && element('pre.command', fix.command),
+];
 
 /** @param {string[]} details */
-const detailList = (details = []) =>
-  details.some((line) => line.length > DETAILS_SHOWN)
-    ? element('details', element('summary', 'The full message'), list(details))
-    : list(details);
+function detailLists(details = []) {
+  const long = details.filter((line) => line.length > DETAILS_SHOWN);
+  return [
+    list(details.filter((line) => line.length <= DETAILS_SHOWN)),
+    long.length > 0 && element('details', element('summary', 'The full message'), list(long)),
+  ];
+}
 
 /**
  * @param {string} level
@@ -32,13 +38,16 @@ export const verdict = (level, word, text) =>
   element('p.verdict', withData(element('span.badge', word), { state: level }), element('span', text));
 
 /** @param {Finding} finding */
-function findingBlock({ state: level, component, message, details, logs, advice, count = 1 }) {
-  const actor = component && withData(element('span.actor', component), { component });
+export function findingBlock({ state: level, component, message, details, logs, advice, fix, count = 1 }) {
+  const actor =
+    level === 'hint'
+      ? element('span.badge', 'Hint')
+      : component && withData(element('span.actor', component), { component });
   const block = element(
     'div.finding',
     element('p', actor, ' ', message, count > 1 && element('span.muted', ` (and ${count - 1} more like it)`)),
-    adviceLine(advice),
-    detailList(details),
+    ...adviceLines({ advice, fix }),
+    ...detailLists(details),
     logs?.length ? element('pre', logs.join('\n')) : undefined,
   );
   return withData(block, { state: level });
@@ -47,10 +56,20 @@ function findingBlock({ state: level, component, message, details, logs, advice,
 /** @param {Diagnosis} diagnosis */
 function verdictOf({ state: level, certainty, summary, findings }) {
   if (certainty === 'unknown') return verdict('unknown', 'Unknown', summary);
-  const line = verdict(level, findings?.[0]?.intended ? 'As configured' : WORDS[level], summary);
+  const tone = level === 'ok' && certainty !== 'verified' ? 'unknown' : level;
+  const line = verdict(tone, findings?.[0]?.intended ? 'As configured' : WORDS[level], summary);
   line.append(element('span.aside', level === 'stuck' ? `cause ${certainty}` : certainty));
   return line;
 }
+
+/** @param {Diagnosis} diagnosis */
+const coverageOf = ({ state: level, checked, unchecked }) =>
+  level === 'ok' &&
+  element(
+    'p.coverage.muted',
+    `Checked: ${checked.join('; ')}.`,
+    unchecked.length > 0 && ` Not checked: ${unchecked.join('; ')}.`,
+  );
 
 export function drawDiagnosis() {
   const { value, failure } = state.diagnosis;
@@ -64,7 +83,8 @@ export function drawDiagnosis() {
       failure
         ? verdict('unknown', 'Last known', value.summary)
         : verdictOf(value),
-      ...(value.findings ?? []).map(findingBlock),
+      ...[...value.findings, ...value.hints].map(findingBlock),
+      coverageOf(value),
       list(value.notes, 'ul.notes'),
     ];
   });

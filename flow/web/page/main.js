@@ -9,6 +9,7 @@ import { drawMap, startMap } from './map.js';
 import { drawNotices } from './notices.js';
 import { drawPath, startPath } from './path.js';
 import { drawPicker, startPicker } from './picker.js';
+import { drawProblems, startProblems } from './problems.js';
 import { drawReplay, startReplay } from './replay.js';
 import { addViews, change } from './state.js';
 import { drawTimeline, startTimeline } from './timeline.js';
@@ -18,6 +19,7 @@ for (const start of [
   startMap,
   startLights,
   startPicker,
+  startProblems,
   startTimeline,
   startReplay,
   startExplanation,
@@ -28,6 +30,7 @@ for (const start of [
 addViews(
   drawTabs,
   drawNotices,
+  drawProblems,
   drawMap,
   drawPicker,
   drawDiagnosis,

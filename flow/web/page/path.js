@@ -1,6 +1,6 @@
 // Shows the path of a request, and traces it again while its tab is open.
 import { ask, repeat } from './api.js';
-import { adviceLine, verdict } from './diagnosis.js';
+import { adviceLines, findingBlock, verdict } from './diagnosis.js';
 import { byId, element, fillIfChanged, inputById, list, syncChildren, withData } from './dom.js';
 import { keyOf, objectsOf, state } from './state.js';
 
@@ -32,14 +32,14 @@ function hopCard({ role, state: level, object, text, details, advice, pods, more
     element('p', text),
     pods && element('ul.endpoints', ...pods.map(podLine), morePods ? element('li', `and ${morePods} more`) : undefined),
     list(details),
-    level === 'warning' && adviceLine(advice),
+    ...(level === 'warning' ? adviceLines({ advice }) : []),
   );
   return withData(card, { state: level });
 }
 
 /** @param {RequestPath} path */
 function verdictOf({ state: level, certainty, summary, findings }) {
-  if (level === 'ok' && findings[0]?.state === 'stuck') return verdict('warning', 'Problem', summary);
+  if (level === 'ok' && findings[0]?.state === 'stuck') return verdict('stuck', 'Problem', summary);
   return verdict(level, level === 'ok' && certainty === 'likely' ? 'Probably works' : WORDS[level], summary);
 }
 
@@ -49,8 +49,9 @@ function drawResult({ value, failure }) {
     if (!value) return [verdict('unknown', 'Not traced', failure?.message ?? '')];
     return [
       verdictOf(value),
-      adviceLine(value.advice),
+      ...adviceLines(value),
       element('ol.hops', ...value.hops.map(hopCard)),
+      ...[...value.findings.filter((finding) => finding.cause !== value.cause), ...value.hints].map(findingBlock),
       list(value.notes, 'ul.notes'),
     ];
   });

@@ -108,7 +108,16 @@ interface Episode {
 
 type Certainty = 'verified' | 'likely' | 'unknown';
 
+interface Fix {
+  text: string;
+  command?: string;
+}
+
 interface Finding {
+  object: ObjectName;
+  cause: string;
+  certainty: Certainty;
+  fix?: Fix;
   intended?: boolean;
   state: string;
   component?: string;
@@ -125,7 +134,10 @@ interface Diagnosis {
   certainty: Certainty;
   state: 'ok' | 'working' | 'stuck' | 'gone';
   summary: string;
-  findings?: Finding[];
+  findings: Finding[];
+  hints: Finding[];
+  checked: string[];
+  unchecked: string[];
   notes?: string[];
 }
 
@@ -142,6 +154,9 @@ interface Hop {
 }
 
 interface RequestPath {
+  cause?: string;
+  fix?: Fix;
+  hints: Finding[];
   certainty: Certainty;
   findings: Finding[];
   state: string;
@@ -175,6 +190,9 @@ interface State {
   components: Loaded<Components>;
   tree: Loaded<Tree>;
   diagnosis: Loaded<Diagnosis>;
+  /** What is stuck anywhere; absent until it is known. */
+  problems?: Finding[];
+  showsProblems?: boolean;
   /** The object whose timeline, diagnosis and logs are shown. */
   target?: ObjectName;
   /** The target changes to whatever workload a user changes. */

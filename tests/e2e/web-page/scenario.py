@@ -1,6 +1,7 @@
 """The browser's part of tests/e2e/web-page.sh. The checks run in order and build on each other."""
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -46,6 +47,7 @@ def choose(page, key):
 
 
 def assert_in_view_on_a_laptop(page, selector, name):
+    page.run("return import(new URL('state.js', location.href)).then(({change}) => change({showsProblems: false}))")  # other suites' leftovers
     page.emulate(1366, 680)
     try:
         assert wait_for(lambda: page.run("""scrollTo(0, 0); const box = document.querySelector(arguments[0])?.getBoundingClientRect();
@@ -100,7 +102,7 @@ def the_page_follows_the_demo_as_it_is_deployed(page):
     kubectl("apply", "-f", "-", stdin=demo.replace("my-nest-app.local", "page.test"))
     assert wait_for(lambda: page.run("return document.getElementById('target').value") == f"{NS}/Deployment/my-nest-app")
     page.wait_for_count(f'{OWN_PODS}[data-state="ready"]', 3)
-    page.wait_for_text("#diagnosis", "^Healthy")
+    page.wait_for_text("#diagnosis", "^Nothing stuck")
     for actor in "kubectl", "deployment controller", "replicaset controller", "scheduler", "kubelet":
         page.wait_for_text(".row .actor", f"^{actor}$")
     wanted = {"you", "apiserver", "store", "kubelet"}
@@ -195,7 +197,32 @@ def a_wrong_image_is_named_as_the_cause(page):
     assert_in_view_on_a_laptop(page, "#diagnosis .advice", "wrong-image")
     page.press(Keys.ESCAPE)
     kubectl("rollout", "undo", "deployment/my-nest-app")
-    page.wait_for_text("#diagnosis", "^Healthy")
+    page.wait_for_text("#diagnosis", "^Nothing stuck")
+
+
+@check
+def the_page_opens_on_a_server_that_fails_everyone_and_agrees_with_the_terminal(page):
+    program = "http.createServer((_, response) => response.writeHead(502).end()).listen(8080); process.on('SIGTERM', process.exit)"
+    kubectl("run", "gateway", "--image=skiff.local/my-nest-app:1", "--port=8080", "--expose", "--command", "--", "node", "-e", program)
+    kubectl("create", "ingress", "gateway", "--class=nginx", "--rule=gateway.test/*=gateway:8080")
+    address = kubectl("-n", "ingress-nginx", "get", "service/ingress-nginx-controller", "-ojsonpath={.spec.clusterIP}")
+
+    def visit_and_ask():
+        run("deploy/host", "worker-1", "curl", "-sH", "Host: gateway.test", f"[{address}]" if ":" in address else address)
+        findings = json.loads(run("build/bin/flow", "-n", NS, "ingress/gateway", "-ojson"))["diagnosis"]["findings"]
+        return [finding["message"] for finding in findings if "the program answers 502" in finding["message"]]
+
+    try:
+        messages = wait_for(visit_and_ask)
+        assert messages, "the terminal does not see the failed requests"
+        with Browser() as visitor:
+            visitor.driver.get(os.environ["PAGE"])
+            visitor.wait_for_text("#problems:not([hidden]) .problem", re.escape(messages[0]))
+            keep_picture(visitor, "problems")
+            visitor.run("[...document.querySelectorAll('.problem')].find((line) => line.textContent.includes(arguments[0])).click()", messages[0])
+            visitor.wait_for_text("#diagnosis", "^Stuck.*" + re.escape(messages[0]))
+    finally:
+        kubectl("delete", "ingress,service,pod", "gateway")
 
 
 @check

@@ -12,7 +12,7 @@ argparse.ArgumentParser(description=__doc__).parse_args()  # answers --help
 with page_server() as address, Browser() as page:
     page.driver.get(address)
     page.wait_for_count(".host", 5)
-    page.wait_for_text("#diagnosis", "^Healthy")
+    page.wait_for_text("#diagnosis", "^Nothing stuck")
     page.click('.row[data-component="scheduler"]')
     page.screenshot(PICTURE)
 subprocess.run(["pngquant", "--force", "--strip", "--nofs", "--output", PICTURE, "128", PICTURE], check=True)
