@@ -95,7 +95,8 @@ void round_write_gateways(struct round *r)
 {
     struct controller *c = r->c;
     cleanup_object struct kube_object *like = informer_get(c->services, c->options.publish_service);
-    gateway_statuses_write(c->options.client, &r->gateway);
+    if (!gateway_statuses_write(c->options.client, &r->gateway))
+        workqueue_add_after(c->queue, "sync", STATUS_RETRY_MS);
     /* Gateways that have not been listed yet must not lose their Services. */
     bool is_known = r->gateway.wanted || (gateway_api_synced(c->gateway) &&
                                           !gateway_api_follows(c->gateway, "gateways"));

@@ -20,6 +20,9 @@
 
 enum { DOCUMENT_CERTIFICATES, DOCUMENT_GATEWAY, DOCUMENT_ROUTES, DOCUMENTS };
 
+/* The delay before a failed status update is retried. */
+enum { STATUS_RETRY_MS = 5000 };
+
 struct controller {
     struct controller_options options;
     struct informer *ingresses, *classes, *services, *slices, *secrets;

@@ -323,7 +323,7 @@ static void set_times_of_list(cJSON *list, const cJSON *before, const char *iden
     }
 }
 
-static void write_status(struct kube_client *client, const struct gateway_status *s,
+static bool write_status(struct kube_client *client, const struct gateway_status *s,
                          const char *now)
 {
     const cJSON *before = json_get(s->object, "status");
@@ -342,7 +342,7 @@ static void write_status(struct kube_client *client, const struct gateway_status
                             : cJSON_IsArray(field) && cJSON_GetArraySize(field) == 0);
     }
     if (same)
-        return;
+        return true;
     const char *ns = json_str_or(s->object, "metadata.namespace", ""),
                *name = json_str_or(s->object, "metadata.name", "");
     cleanup_free char *path =
@@ -356,15 +356,19 @@ static void write_status(struct kube_client *client, const struct gateway_status
     cleanup_error struct error *err = NULL;
     cleanup_json cJSON *answer = kube_merge_patch(client, path, patch, &err);
     /* After a conflict the newer object comes by the watch, and with it the next try. */
-    if (!answer && !kube_error_is(err, "NotFound") && !kube_error_is(err, "Conflict"))
-        log_warn("Cannot update the status", "resource", s->resource, "name", name, "error",
-                 error_message(err));
+    if (answer || kube_error_is(err, "NotFound") || kube_error_is(err, "Conflict"))
+        return true;
+    log_warn("Cannot update the status", "resource", s->resource, "name", name, "error",
+             error_message(err));
+    return false;
 }
 
-void gateway_statuses_write(struct kube_client *client, const struct gateway_outcome *o)
+bool gateway_statuses_write(struct kube_client *client, const struct gateway_outcome *o)
 {
     char now[TIME_TEXT_MAX];
     time_format(time_now_seconds(), now);
+    bool ok = true;
     for (size_t i = 0; i < o->status_count; i++)
-        write_status(client, &o->statuses[i], now);
+        ok &= write_status(client, &o->statuses[i], now);
+    return ok;
 }

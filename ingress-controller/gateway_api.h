@@ -26,5 +26,5 @@ void gateway_input_clear(struct gateway_input *in);
 void gateway_api_stop(struct gateway_api *g); /* asks its threads to end */
 void gateway_api_free(struct gateway_api *g);
 
-/* Writes the statuses that differ from what the objects have. */
-void gateway_statuses_write(struct kube_client *client, const struct gateway_outcome *o);
+/* Writes the statuses that differ from what the objects have. False if one must be retried. */
+bool gateway_statuses_write(struct kube_client *client, const struct gateway_outcome *o);

@@ -126,8 +126,10 @@ void status_sync(struct controller *c, struct ingress *const *ingresses, size_t 
         json_set(patch, "status.loadBalancer.ingress", json_dup(wanted));
         cleanup_error struct error *err = NULL;
         cleanup_json cJSON *answer = kube_merge_patch(c->options.client, path, patch, &err);
-        if (!answer && !kube_error_is(err, "NotFound"))
-            log_warn("Cannot update the status", "ingress", ingresses[i]->key, "error",
-                     error_message(err));
+        if (answer || kube_error_is(err, "NotFound"))
+            continue;
+        log_warn("Cannot update the status", "ingress", ingresses[i]->key, "error",
+                 error_message(err));
+        workqueue_add_after(c->queue, "sync", STATUS_RETRY_MS);
     }
 }

@@ -82,6 +82,7 @@ check_output "an unknown host" 'default backend - 404' get unknown.test /
 check_output "the status has the controller's address" "$IP" eventually_output 10 "$IP" kn get ingress paths
 check_output "and an event" 'Normal +Sync +.*Scheduled for sync' eventually_output 5 Sync kn describe ingress paths
 check_output "one controller leads" 'ingress-nginx-controller-' k -n $IC_NS get lease ingress-nginx-leader -o jsonpath='{.spec.holderIdentity}'
+. tests/e2e/ingress/status-retry.sh
 
 # Annotations.
 ingress() { # name, host, path, annotations (YAML in one line), pathType
