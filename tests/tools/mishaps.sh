@@ -136,16 +136,21 @@ serves() {
             --cert "$pki/apiserver-etcd-client.crt" --key "$pki/apiserver-etcd-client.key" member list | sed 's|^[^/]*//\([^:]*\).*|\1|' | sorted)"
 }
 
-# recovers DESCRIPTION COMMAND...: a check that waits, and ends the suite with the machines' logs if it fails.
-recovers() {
-    local parent began=$SECONDS
-    check "$1" eventually 40 "${@:2}" && echo "        after $((SECONDS - began)) s" && return
+keep_journals() {
+    local parent
     mkdir -p build/test-logs
     for parent in "$MACHINES"/*.parent; do
         parent=$(basename "$parent" .parent)
         on "$parent" journalctl -b --no-pager >"build/test-logs/journal-$(basename "$0" .sh)-$parent.txt" 2>&1
     done
     echo "the machines' logs are in build/test-logs/journal-*.txt"
+}
+
+# recovers DESCRIPTION COMMAND...: a check that waits, and ends the suite with the machines' logs if it fails.
+recovers() {
+    local began=$SECONDS
+    check "$1" eventually 40 "${@:2}" && echo "        after $((SECONDS - began)) s" && return
+    keep_journals
     finish
     exit 1
 }

@@ -27,7 +27,11 @@ recovers "and works" follows edge far
 cut_power edge
 boot_at edge 192.0.2.12
 recovers "it is told where the control plane is after a power cut" follows edge far
-comes_to "the Ingress has the new address" '192.0.2.12' k get ingress web -o 'jsonpath={.status.loadBalancer.ingress[*].ip}'
+comes_to "the Ingress has the new address" '192.0.2.12' k get ingress web -o 'jsonpath={.status.loadBalancer.ingress[*].ip}' || {
+    k -n ingress-nginx get pods,services,leases -o wide
+    k -n ingress-nginx logs -l app.kubernetes.io/component=controller --prefix --tail=40
+    keep_journals
+}
 swap_addresses edge far
 recovers "the two swap their addresses" follows edge far
 recovers "the store and the API's endpoints have followed" serves edge
