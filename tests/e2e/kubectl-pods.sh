@@ -34,6 +34,16 @@ check "a container has its second life" eventually 30 restarted
 check "and its pod runs" kn wait pod/app --for=condition=Ready --timeout=30s
 eventually_output 20 '^three$' kn logs app -c main >/dev/null
 
+echo "-- wget's timeout in the BusyBox image"
+in_app() { timeout $((10 * PATIENCE)) "$KUBECTL" -n "$NS" exec app -c main -- "$@"; }
+in_app sh -c 'exec >/dev/null 2>&1; nc -ll -p 8081 -e sleep 300 & echo hello >/tmp/index.html; httpd -p 8080 -h /tmp'
+comes_to "wget -T downloads a page" '^hello$' in_app wget -T 5 -qO - 127.0.0.1:8080
+check_fails "and reports the server's error" '^wget: .* 404' in_app wget -qT 30 127.0.0.1:8080/missing
+check_fails "and times out on a silent server" '^wget: download timed out' in_app wget -T 1 127.0.0.1:8081
+for option in '-T 1' -T1 '-qT 1' --timeout=1; do
+    check_fails "so does wget $option in a shell" '^wget: download timed out' in_app sh -c "wget $option 127.0.0.1:8081"
+done
+
 lines() { kn logs "$@" | paste -sd' '; }
 say() { kn exec app -c reader -- sh -c "echo $1 >/proc/1/fd/1"; } # in the log of its main process
 # follow NAME COMMAND...: in the background, what it prints in $WORK/NAME.
