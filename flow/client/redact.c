@@ -3,7 +3,7 @@
 #include "flow/client/patterns.h"
 
 #define CREDENTIAL                                                                                 \
-    "(pass(word|wd|phrase)?|pwd|secret|token|credentials?|(api|access|secret|private)[_-]?key)"
+    "((?<!by|proxy_)pass(word|wd|phrase)?|pwd|secret|token|credentials?|(api|access|secret|private)[_-]?key)"
 
 bool names_credential(const char *name)
 {
@@ -13,11 +13,12 @@ bool names_credential(const char *name)
 
 char *redact_text(const char *text)
 {
-    PATTERN(password, "://[^\\s/:@]{0,200}:\\K[^\\s/$][^\\s/]{0,200}(?=@)"
-                      "|(" CREDENTIAL "(=| = |\": ?(?=\"))|^[ \\w.-]{0,80}" CREDENTIAL
-                      ": (?=\\S+$)|(requirepass|masterauth|bearer) )"
-                      "[\"']?\\K[^\\s\"'&;$][^\\s\"'&;]*"
-                      "|PRIVATE KEY-----\\K[^-]+(?=-----END)");
+    PATTERN(password,
+            "://[^\\s/:@]{0,200}:\\K[^\\s/$][^\\s/]{0,200}(?=@)"
+            "|(" CREDENTIAL "(=| = |\": ?(?=\"))|^[ \\w.-]{0,80}" CREDENTIAL
+            ": (?=\\S+$)|(requirepass|masterauth|bearer|--password|--token) |password (?='))"
+            "[\"']?\\K[^\\s\"'&;$][^\\s\"'&;]*"
+            "|PRIVATE KEY-----\\K[^-]+(?=-----END)");
     return pattern_replace(&password, text, REDACTED);
 }
 

@@ -65,9 +65,17 @@ const struct log *container_log(const struct container *container, bool previous
 struct logged_error container_error(const struct container *container)
 {
     const struct log *log = container_log(container, false);
-    return json_path(container->status, "state.running")
-               ? recurring_error(log, container->inquiry->now, 0)
-               : last_error(log);
+    if (!json_path(container->status, "state.running"))
+        return last_error(log);
+    int64_t now = container->inquiry->now;
+    struct logged_error error = recurring_error(log, now, 0);
+    if (error.line || !log || !log->count)
+        return error;
+    /* A program may have fallen silent after an error, long ago. */
+    error = recurring_error(log, log->lines[log->count - 1].time_ms / 1000, 0);
+    error.seconds_ago = now - error.time_ms / 1000;
+    error.is_ongoing = false;
+    return error.is_last && error.kind == LINE_ERROR ? error : (struct logged_error){0};
 }
 
 bool container_shows_life(const struct container *container)

@@ -5,6 +5,7 @@
  */
 #include "flow/diagnosis/targets.h"
 #include "common/base/address.h"
+#include "flow/diagnosis/leads.h"
 #include "flow/path/sockets.h"
 
 struct need {
@@ -37,8 +38,13 @@ static void fix_address(const struct need *need)
 {
     const cJSON *source = json_path(need->target, "source.arguments"),
                 *map = container_config_map(need->container, json_str(source, "map"));
-    if (json_str(source, "variable"))
-        fix_variable(need->container, need->finding, json_str(source, "variable"), NULL);
+    cleanup_free char *variable =
+        source ? mem_strdup(json_str(source, "variable"))
+               : variable_naming(need->container, field_is(need->finding, "reason", "localhost")
+                                                      ? "localhost"
+                                                      : need->host);
+    if (variable)
+        fix_variable(need->container, need->finding, variable, NULL);
     else if (field_is(need->target, "source.code", "source/command"))
         fix_container(need->container, need->finding,
                       json_get(need->container->spec, "args") ? "args" : "command", NULL);

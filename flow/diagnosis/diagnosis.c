@@ -234,13 +234,13 @@ static void examine_answer(struct inquiry *inquiry, const cJSON *path)
 {
     const cJSON *hop = hop_with(path, "role", "Program"), *pod = object_of_hop(inquiry, hop);
     bool is_broken = field_is(hop, "cause", "program-error");
-    if (!pod || (!is_broken && !field_is(hop, "state", "warning")))
+    if (!pod || !json_get(hop, "status") || (!is_broken && !field_is(hop, "state", "warning")))
         return;
     cJSON *finding = report(inquiry, pod, is_broken ? STUCK : HINT, NULL,
                             SAY("program-error/request", ARG(hop, json_get(hop, "text"))));
     add_hop(finding, hop);
     explain_failed_request(inquiry, finding, pod);
-    inquiry->has_failed_request = true;
+    inquiry->failed_status = json_int(hop, "status", 0);
 }
 
 cJSON *diagnose_url(struct api *api, const struct kinds *kinds, struct path_query query,

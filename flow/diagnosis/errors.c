@@ -76,6 +76,10 @@ static struct logged_error describe(const struct log *log, const struct log_line
             error.detail = next->text + strspn(next->text, " ");
     }
     snprintf(error.passage, sizeof error.passage, "%s", passage.data);
+    /* Python prints the stack above the error, and most others below it. */
+    for (int at = (int)(line - log->lines) - 1, end = at + 2; at <= end; at++)
+        error.has_stack |= at >= 0 && at < log->count && log->lines[at].kind == LINE_FRAME &&
+                           *log->lines[at].text == ' ';
     error.is_tolerated = pattern_test(&tolerance, error.passage);
     if (line > log->lines && line[-1].kind <= LINE_SUCCESS &&
         line->time_ms - line[-1].time_ms <= REORDER_MS)
@@ -152,6 +156,7 @@ static void measure(const struct log *log, const struct log_line *last, int64_t 
     error->is_ongoing = quiet_ms <= 3 * interval_ms / 2 + (has_moved_on ? 0 : PAUSE_MS);
     error->is_constant = error->count >= IN_A_ROW && !has_succeeded;
     error->is_last = !has_moved_on;
+    error->seconds_ago = quiet_ms / 1000;
     error->has_successes &= error->count > 1;
 }
 
@@ -179,9 +184,9 @@ struct logged_error recurring_error(const struct log *log, int64_t now, int64_t 
         measure(log, line, near_ms ? near_ms : now * 1000, &error);
         int weight = weight_of(&error, line);
         /* Of two lines about one failure, the longer says more. */
-        if (weight > best_weight ||
-            (best.line && weight == best_weight && best.time_ms - error.time_ms <= REORDER_MS &&
-             strlen(error.line) > strlen(best.line))) {
+        if (weight > best_weight || (best.line && !best.has_stack && weight == best_weight &&
+                                     best.time_ms - error.time_ms <= SAME_MOMENT_MS &&
+                                     strlen(error.line) > strlen(best.line))) {
             best = error;
             best_weight = weight;
         }

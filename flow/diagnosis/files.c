@@ -185,6 +185,20 @@ static bool explain_relative(const struct container *container, cJSON *finding, 
     return path && explain_misplaced(&(struct file){.container = container, .path = path}, finding);
 }
 
+/* The command, and the mount points that are named like files. */
+static char *likely_files(const struct container *container)
+{
+    cleanup_free char *command = container_command(container);
+    struct buf text = {0};
+    const cJSON *mount;
+    buf_adds(&text, command);
+    cJSON_ArrayForEach (mount, json_get(container->spec, "volumeMounts"))
+        if (!json_get(mount, "subPath") &&
+            pattern_occurs(json_str_or(mount, "mountPath", ""), "\\.\\w{2,}$"))
+            buf_printf(&text, " %s", json_str(mount, "mountPath"));
+    return buf_take(&text);
+}
+
 bool explain_files(const struct container *container, cJSON *finding, const char *log)
 {
     static const struct {
@@ -200,7 +214,7 @@ bool explain_files(const struct container *container, cJSON *finding, const char
         {"^.*(no such file|ENOENT|not found|not exist|nonexistent|missing|cannot find|can't open).*",
          explain_missing},
     };
-    cleanup_free char *command = container_command(container);
+    cleanup_free char *suspects = likely_files(container);
     for (size_t i = 0; i < ARRAY_LEN(errors); i++) {
         cleanup_json cJSON *lines = pattern_matches(log, errors[i].lines);
         for (int line = cJSON_GetArraySize(lines) - 1; line >= 0; line--) {
@@ -208,7 +222,7 @@ bool explain_files(const struct container *container, cJSON *finding, const char
             /* An error of read() names no file. */
             bool is_nameless = errors[i].explain == explain_directory && !strchr(text, '/');
             cleanup_json cJSON *paths =
-                pattern_matches(is_nameless ? command : text, "(?<![\\w:/.])/[\\w./@-]*\\w");
+                pattern_matches(is_nameless ? suspects : text, "(?<![\\w:/.])/[\\w./@-]*\\w");
             for (int at = cJSON_GetArraySize(paths) - 1; at >= 0; at--) {
                 const char *path = match_group(cJSON_GetArrayItem(paths, at), 0);
                 const cJSON *mount = container_mount_at(container, path);

@@ -28,7 +28,7 @@ struct inquiry {
     int depth;
     cJSON *findings, *hints, *notes;
     cJSON *checked;         /* phrases for what has been looked at */
-    struct strmap untested; /* by uid: pods that serve, with nothing to show that they answer */
+    struct strmap untested; /* by uid: pods with nothing to show that they work */
     cJSON *requests;        /* those that were sent to pods */
     size_t reported;        /* counts folded findings too */
     size_t histories_read;
@@ -43,8 +43,8 @@ struct inquiry {
     size_t paths_traced, routes_fetched;
     bool may_fetch; /* see diagnose() */
     bool lacks_traffic, has_skipped_logs;
-    bool has_failed_request; /* a test request shows what the counts of real ones would */
-    bool api_is_failing;     /* after a timeout nothing more is asked */
+    int64_t failed_status; /* of the request to the URL that was asked about */
+    bool api_is_failing;   /* after a timeout nothing more is asked */
 };
 void inquiry_init(struct inquiry *inquiry, struct api *api, const struct kinds *kinds);
 void inquiry_clear(struct inquiry *inquiry);

@@ -18,9 +18,13 @@ cJSON *quote_error(const struct logged_error *error)
     cleanup_free char *line = mem_strndup(error->line, strnlen(error->line, LINE_QUOTED));
     cleanup_free char *detail =
         error->detail ? mem_strndup(error->detail, strnlen(error->detail, LINE_QUOTED)) : NULL;
+    char age[TIME_TEXT_MAX];
     return phrase_json(SAY("lead/quote", ARG(line, line),
                            ARG(isCut, strlen(error->line) > LINE_QUOTED), ARG(detail, detail),
-                           ARG(times, error->count > 1 ? error->count : 0)));
+                           ARG(times, error->count > 1 ? error->count : 0),
+                           ARG(age, !error->is_ongoing && error->seconds_ago > 0
+                                        ? time_human_duration(error->seconds_ago, age)
+                                        : NULL)));
 }
 
 static bool is_new(struct search *search, const cJSON *pod)
@@ -82,7 +86,7 @@ static void follow_partners(struct search *search, const struct container *clien
         if (partner->service ? !is_new(search, server->pod) : steps > 1)
             continue;
         cleanup_json cJSON *quoted = partner->error.line ? quote_error(&partner->error) : NULL;
-        cleanup_free char *variable = variable_naming(client, partner->service);
+        cleanup_free char *variable = variable_naming(client, name_of(partner->service));
         if (quoted || (partner->service && steps == 1 && container_log(server, false)))
             add_detail(search->finding,
                        SAY("lead/partner", ARG(steps, steps),
@@ -109,10 +113,13 @@ void add_leads(const struct container *container, cJSON *finding, const struct l
     bool is_settled = evidence_confirms(finding) || json_path(finding, "fix.patch") ||
                       json_get(finding, "followsFrom");
     bool is_error = error->kind >= LINE_WARNING, is_waiting = field_is(finding, "state", "working");
-    cleanup_json cJSON *quoted = error->line ? quote_error(error) : NULL;
-    const struct phrase *logged = SAY("lead/error", ARG(isError, is_error),
-                                      ARG(repeats, error->count > 1), ARG(error, quoted));
-    if (!is_settled && !json_get(finding, "explanation") && (is_error || !is_waiting))
+    cleanup_json cJSON *quoted =
+        error->line && error->kind != LINE_SUCCESS ? quote_error(error) : NULL;
+    const struct phrase *logged =
+        SAY("lead/error", ARG(isError, is_error),
+            ARG(repeats, error->count > 1 && error->is_ongoing), ARG(error, quoted));
+    if (!is_settled && !json_get(finding, "explanation") &&
+        (is_error || (field_is(finding, "state", "stuck") && !field_is(finding, "cause", "exits"))))
         json_set(finding, "explanation",
                  phrase_json(SAY("lead/no-cause",
                                  ARG(isHint, field_is(finding, "state", "hint") && quoted),
@@ -154,7 +161,7 @@ void explain_failed_request(struct inquiry *inquiry, cJSON *finding, const cJSON
     /* A hint gets no cause, whose advice could break a program that works. */
     if (field_is(finding, "state", "stuck"))
         explain_by_log(&container, finding, &error);
-    else if (!error.line)
+    else if (!error.line && !has_failing_partner(&container))
         return;
     add_leads(&container, finding, &error);
     add_log_lines(finding, container_log(&container, false));

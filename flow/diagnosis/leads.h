@@ -32,5 +32,8 @@ void find_partners(const struct container *client, const struct logged_error *er
 /* Do its variables, command or files name the Service? */
 bool is_set_up_for(const struct container *client, const cJSON *service);
 
-/* The name of a variable that does, or NULL. The caller frees it. */
-char *variable_naming(const struct container *client, const cJSON *service);
+/* The name of a variable that has this host, or NULL. The caller frees it. */
+char *variable_naming(const struct container *client, const char *host);
+
+/* A client that discards its errors, or hangs, leaves a trace only in the server's log. */
+bool has_failing_partner(const struct container *client);

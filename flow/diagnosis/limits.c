@@ -1,4 +1,5 @@
 /* A container that runs out of memory or space, and the setting that limits it. */
+#include <signal.h>
 #include "common/api/quantity.h"
 #include "flow/diagnosis/container.h"
 
@@ -55,6 +56,9 @@ static bool explain_space(const struct container *container, cJSON *finding, con
 bool explain_limits(const struct container *container, cJSON *finding, const char *log)
 {
     const char *limit = json_str(container->spec, "resources.limits.memory");
+    /* A write to a mapped file on a full tmpfs raises SIGBUS. */
+    if (json_int(finding, "symptom.arguments.code", 0) == 128 + SIGBUS)
+        return explain_space(container, finding, "/dev/shm");
     if (pattern_occurs(log, "no space left|ENOSPC"))
         return explain_space(container, finding, log);
     if (pattern_occurs(log, "heap out of memory|java heap space")) {

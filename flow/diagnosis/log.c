@@ -32,9 +32,9 @@ PATTERN(
     "|unknown|unrecognized|unsupported|unexpected|unavailable|unreachable|missing|mismatch|expired|exceed(s|ed)|corrupt(ed)?"
     "|incompatible|bad|wrong|killed|segmentation|locked|read-only|required|must|out of (memory|range)|already (exists|in use)"
     "|too (many|large|long|big|small|old|open)|no (such|space|route|response)|is a directory|(does|did) not|reset by peer"
-    "|not (found|set|permitted|allowed|empty|a|valid|known|supported|defined|specified))\\b(?!\"?[=:] ?(0\\b|null|false|none|\"\")|[./-]\\w)"
+    "|still waiting|deadlock|is down|not (found|set|empty|a|valid|known|enough|available|writable|(?!changed|modified|needed|used)\\w+ed))\\b(?!\"?[=:] ?(0\\b|null|false|none|\"\")|[./-]\\w)"
     "|\\b(i/o|connect(ion)?|read|request) timeout|(?-i:\\bE(CONN\\w+|NOENT|ACCES|NOTFOUND|AI_AGAIN|TIMEDOUT)\\b|\\bNXDOMAIN|^E\\d{4} )"
-    "|\\b(status|code|HTTP\\S*|answered|returned|got)[ :=]+[45]\\d\\d\\b|(?-i:^-[A-Z]{3,} |\\b(NO|WRONG)(AUTH|PERM|TYPE|PASS|REPLICAS)\\b)");
+    "|\\b(status|code|HTTP\\S*|answered|returned|got)[ :=]+[45]\\d\\d\\b|(?-i:^-[A-Z]{3,} |^[A-Z]+DOWN |\\b(NO|WRONG)(AUTH|PERM|TYPE|PASS|REPLICAS)\\b)");
 PATTERN(
     success,
     "(?<!not |not yet |be |until )\\b(listening|serving|started|connected|ready|succe(ss\\w*|eded)|ok|done|completed?"

@@ -38,7 +38,9 @@ struct logged_error {
     char passage[PASSAGE_MAX]; /* the line and those that belong to it */
     enum line_kind kind;
     int count;
-    int64_t time_ms;    /* of its last occurrence */
+    int64_t time_ms;     /* of its last occurrence */
+    int64_t seconds_ago; /* the same; 0 from last_error() */
+    bool has_stack;
     bool is_tolerated;  /* the program says that it does without */
     bool is_ongoing;    /* its next occurrence is not overdue */
     bool has_successes; /* between its last two occurrences */

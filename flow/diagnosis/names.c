@@ -13,19 +13,19 @@ static const cJSON *find_service(const struct container *container, const char *
                                NULL);
 }
 
-static bool is_aliased(const cJSON *pod, const char *host)
+const char *alias_address(const cJSON *pod, const char *host)
 {
     const cJSON *alias;
     cJSON_ArrayForEach (alias, json_path(pod, "spec.hostAliases"))
         if (json_has_str(json_get(alias, "hostnames"), host))
-            return true;
-    return false;
+            return json_str(alias, "ip");
+    return NULL;
 }
 
 cJSON *describe_wrong_name(const struct container *container, const char *host)
 {
     const cJSON *service = find_service(container, host);
-    if (service && is_aliased(container->pod, host))
+    if (service && alias_address(container->pod, host))
         return phrase_json(SAY("host-name/alias", ARG(service, name_of(service))));
     /* api.example.com has nothing to do with a Service named api. */
     bool is_internal = pattern_occurs(host, "\\.(svc|cluster|local)\\b|\\A[^.]+\\.[^.]{4,}\\z");

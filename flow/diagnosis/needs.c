@@ -52,17 +52,6 @@ static void report_draft(const struct container *container, const cJSON *draft,
     }
 }
 
-/* A client that discards its errors leaves them only in the server's log. */
-static bool has_failing_partner(const struct container *container)
-{
-    cleanup_free struct partners *partners = mem_alloc(sizeof *partners);
-    find_partners(container, &(struct logged_error){0}, partners);
-    for (const struct partner *at = partners->items; at < partners->items + partners->count; at++)
-        if (at->service && at->error.count > 1 && at->error.is_ongoing && !at->error.is_tolerated)
-            return true;
-    return false;
-}
-
 static void note_coverage(const struct container *container)
 {
     struct inquiry *inquiry = container->inquiry;
@@ -72,9 +61,19 @@ static void note_coverage(const struct container *container)
     cJSON_ArrayForEach (spec, json_path(container->pod, "spec.containers"))
         if (json_path(spec, "readinessProbe.httpGet") || json_path(spec, "readinessProbe.grpc"))
             return;
-    if (container_shows_life(container))
-        strmap_put(&inquiry->untested, json_str_or(container->pod, "metadata.uid", ""),
-                   container->pod);
+    strmap_put(&inquiry->untested, json_str_or(container->pod, "metadata.uid", ""), container->pod);
+}
+
+/* Nothing else shows what such a program does, and it may fail in words that are not known. */
+static void note_last_line(const struct container *container)
+{
+    struct logged_error last = last_error(container_log(container, false));
+    const cJSON *asked = container->inquiry->chain[0];
+    if (!last.line || container_shows_life(container) || field_is(asked, "kind", "Namespace"))
+        return;
+    cleanup_json cJSON *quoted = quote_error(&last);
+    add_note(container->inquiry,
+             SAY("logged-error/last-line", ARG(pod, name_of(container->pod)), ARG(line, quoted)));
 }
 
 static bool check_log(const struct container *container)
@@ -96,7 +95,8 @@ static bool check_log(const struct container *container)
         report_draft(container, draft, &error, STUCK);
         return true;
     }
-    if (error.line && !is_tolerated && (repeats || (error.is_last && error.kind != LINE_WARNING))) {
+    if (error.line && !is_tolerated &&
+        (repeats || ((error.is_last || error.has_stack) && error.kind != LINE_WARNING))) {
         explain_by_spec(container, draft, &error);
         bool is_alarm = is_witnessed(container, draft, &error);
         report_draft(container, draft, &error, is_alarm ? STUCK : HINT);
@@ -104,7 +104,9 @@ static bool check_log(const struct container *container)
     }
     if (has_failing_partner(container))
         report_draft(container, draft, &(struct logged_error){0}, HINT);
-    if (error.line && (repeats || error.is_last || error.count > 2)) {
+    if (!error.line)
+        note_last_line(container);
+    else if (repeats || error.is_last || error.kind != LINE_WARNING) {
         cleanup_json cJSON *quoted = quote_error(&error);
         add_doubt(container->inquiry, SAY("logged-error/note", ARG(pod, name_of(container->pod)),
                                           ARG(isTolerated, is_tolerated), ARG(error, quoted)));

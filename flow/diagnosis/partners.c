@@ -41,12 +41,12 @@ bool is_set_up_for(const struct container *client, const cJSON *service)
     return names_host(settings, name_of(service));
 }
 
-char *variable_naming(const struct container *client, const cJSON *service)
+char *variable_naming(const struct container *client, const char *host)
 {
     cleanup_json cJSON *variables = container_environment(client);
     const cJSON *variable;
     cJSON_ArrayForEach (variable, variables)
-        if (cJSON_IsString(variable) && names_host(variable->valuestring, name_of(service)) &&
+        if (cJSON_IsString(variable) && names_host(variable->valuestring, host) &&
             !pattern_occurs(variable->string, "user|pass|(db|database)(_name)?$"))
             return mem_strdup(variable->string);
     return NULL;
@@ -143,4 +143,18 @@ void find_partners(const struct container *client, const struct logged_error *er
     cJSON_ArrayForEach (peer, json_get(sockets, "connected"))
         buf_printf(&text, "\n%s", json_str_or(peer, "address", ""));
     add_named(client, buf_str(&text), error, out);
+}
+
+bool has_failing_partner(const struct container *client)
+{
+    cleanup_free struct partners *partners = mem_alloc(sizeof *partners);
+    find_partners(client, &(struct logged_error){0}, partners);
+    int64_t started_ms = 1000 * seconds_at(client->status, "state.running.startedAt");
+    for (const struct partner *at = partners->items; at < partners->items + partners->count; at++)
+        if (at->service && at->error.line && !at->error.is_tolerated &&
+            at->error.time_ms >= started_ms &&
+            ((at->error.count > 1 && at->error.is_ongoing) ||
+             (at->error.is_last && !container_shows_life(client))))
+            return true;
+    return false;
 }

@@ -88,6 +88,9 @@ static bool check_setup(struct inquiry *inquiry, const cJSON *pod)
             return true;
         cJSON *finding = report(inquiry, pod, STUCK, "kubelet", SAY(stages[i].cause));
         confirm_event(finding, event);
+        cleanup_free char *volume = pattern_find(message, "for volume \"([^\"]+)");
+        fix_template(inquiry, finding, pod,
+                     volume ? find_named(json_path(pod, "spec.volumes"), volume) : NULL, "", NULL);
         cleanup_free char *error = plain_error(message);
         add_detail(finding, QUOTE(error));
         explain_blocked_rollout(inquiry, finding, pod, message);

@@ -86,7 +86,8 @@ static bool explain_probe_port(const struct container *container, cJSON *finding
     } else if (state == LISTENER_LOOPBACK) {
         explain(finding, SAY("loopback", ARG(port, port)));
         confirm_observed(finding, "kubelet", json_get(sockets, "listening"));
-    } else if (state != LISTENER_OPEN && (actual || meant) && !opens_later(container, port)) {
+    } else if (state != LISTENER_OPEN && (actual || meant) && !opens_later(container, port) &&
+               !port_has_other_purpose(container->pod, port, actual)) {
         cleanup_json cJSON *ports = sockets_describe(sockets);
         int right = actual && sockets_find(sockets, meant, false) != LISTENER_OPEN ? actual : meant;
         explain(finding,
@@ -98,8 +99,9 @@ static bool explain_probe_port(const struct container *container, cJSON *finding
             assume(finding, "port-does-not-open-later");
         fix_probes(container, finding, probe, "port", json_create_number(right));
     } else {
+        cleanup_json cJSON *ports = sockets_describe(sockets);
         if (state == LISTENER_NONE && json_path(container->status, "state.running"))
-            add_detail(finding, SAY("probe-port/none"));
+            add_detail(finding, SAY("probe-port/none", ARG(ports, ports)));
         return false;
     }
     return true;

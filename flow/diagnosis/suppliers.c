@@ -174,6 +174,13 @@ static void offer_mount(struct lookup *lookup, const cJSON *mount)
               SAY("supplier/file", ARG(number, number), ARG(file, file->string),
                   ARG(map, name_of(map)), ARG(line, line)));
     }
+    const cJSON *projection;
+    cJSON_ArrayForEach (projection, json_path(volume, "projected.sources"))
+        if (json_str(projection, "serviceAccountToken.audience") &&
+            pattern_occurs(lookup->text, "auth|token|401"))
+            offer(lookup, EXACT,
+                  SAY("supplier/token", ARG(path, path),
+                      ARG(audience, json_str(projection, "serviceAccountToken.audience"))));
     bool is_key = json_get(volume, "secret") &&
                   pattern_occurs(lookup->text, "cert|\\bkey\\b|tls|ssl|auth|passw");
     offer(lookup,
@@ -199,6 +206,10 @@ static void offer_restrictions(struct lookup *lookup)
             lookup->text,
             "not permitted|permission denied(?! for| to)|\\b(root|uid|user id|owner\\w*)\\b"))
         offer(lookup, EXACT, SAY("supplier/security", ARG(own, own), ARG(shared, shared)));
+    if (json_path(pod, "spec.dnsConfig") && !lookup->partner &&
+        pattern_occurs(lookup->text,
+                       "bad address|resol|ENOTFOUND|EAI_AGAIN|no such host|not known"))
+        offer(lookup, TELLING, SAY("supplier/dns", ARG(config, json_path(pod, "spec.dnsConfig"))));
     if (!pattern_occurs(lookup->text, "timed? ?out|unreachable|EAI_AGAIN"))
         return;
     cJSON_ArrayForEach (policy, inquiry_list(lookup->container->inquiry, "networkpolicies",
@@ -207,6 +218,17 @@ static void offer_restrictions(struct lookup *lookup)
             json_has_str(json_path(policy, "spec.policyTypes"),
                          lookup->partner ? "Ingress" : "Egress"))
             offer(lookup, EXACT, SAY("supplier/policy", ARG(policy, name_of(policy))));
+}
+
+/* When no word leads anywhere, the little that the container is given is the place to start. */
+static void offer_overview(struct lookup *lookup, const char *command)
+{
+    cleanup_json cJSON *variables = container_environment(lookup->container);
+    cleanup_free char *line = shortened("", command);
+    cleanup_buf struct buf names = {0};
+    add_keys(&names, variables);
+    offer(lookup, WEAK * (*line != '\0'), SAY("supplier/command", ARG(line, line)));
+    offer(lookup, WEAK * (names.len != 0), SAY("supplier/variables", ARG(names, names.data)));
 }
 
 void add_suppliers(const struct container *container, cJSON *finding, const char *text,
@@ -233,6 +255,8 @@ void add_suppliers(const struct container *container, cJSON *finding, const char
         &number, &line);
     offer(&lookup, score - WEAK, SAY("supplier/command", ARG(line, line)));
     offer_restrictions(&lookup);
+    if (!lookup.best[0].score && !is_partner && field_is(finding, "state", "stuck"))
+        offer_overview(&lookup, command);
     for (int i = 0; i < SHOWN; i++) {
         /* Beside an exact match, a weak one only distracts. */
         if (lookup.best[i].score > WEAK || lookup.best[0].score < EXACT)

@@ -113,7 +113,8 @@ static bool is_meant(const struct container *container, const cJSON *target, con
         if (json_str(pod, "status.podIP") && strstr(failures, json_str(pod, "status.podIP")) &&
             is_selected(pod, json_path(service, "spec.selector")))
             return true;
-    return pattern_occurs(failures, pattern);
+    const char *alias = alias_address(container->pod, host);
+    return (alias && has_word(failures, alias)) || pattern_occurs(failures, pattern);
 }
 
 bool is_network_error(const char *text)

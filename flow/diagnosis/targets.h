@@ -13,3 +13,6 @@ cJSON *observed_failures(const struct container *container);
 /* names.c: says what is wrong with a host that is nearly a Service's name, as a new
  * phrase with advice. Returns NULL for any other host. */
 cJSON *describe_wrong_name(const struct container *container, const char *host);
+
+/* The address that the pod's hostAliases give to a name, or NULL. */
+const char *alias_address(const cJSON *pod, const char *host);

@@ -103,13 +103,14 @@ static void report_traffic(struct inquiry *inquiry, const cJSON *route, const cJ
 {
     bool is_refused = json_bool(traffic->worst, "refused", false),
          is_unanswered = json_bool(traffic->worst, "unanswered", false);
+    int64_t status = json_int(traffic->worst, "status", 0);
     const cJSON *pod = pod_of_service(inquiry, service);
-    cJSON *finding = report(
-        inquiry, route, urgency, NULL,
-        SAY("program-error/traffic", ARG(isAll, urgency == STUCK || !traffic->good),
-            ARG(service, name_of(service)), ARG(isRefused, is_refused),
-            ARG(isUnanswered, is_unanswered), ARG(status, json_int(traffic->worst, "status", 0)),
-            ARG(namespace, namespace_of(service)), ARG(pod, name_of(pod))));
+    cJSON *finding =
+        report(inquiry, route, urgency, NULL,
+               SAY("program-error/traffic", ARG(isAll, urgency == STUCK || !traffic->good),
+                   ARG(service, name_of(service)), ARG(isRefused, is_refused),
+                   ARG(isUnanswered, is_unanswered), ARG(status, status),
+                   ARG(namespace, namespace_of(service)), ARG(pod, name_of(pod))));
     add_detail(finding,
                SAY("program-error/counts",
                    ARG(failed, traffic->failed ? traffic->failed : traffic->total - traffic->good),
@@ -123,13 +124,19 @@ static void report_traffic(struct inquiry *inquiry, const cJSON *route, const cJ
                                     ARG(value, annotation)));
     if (!is_refused)
         explain_failed_request(inquiry, finding, pod);
+    const char *setting = !field_is(route, "kind", "Ingress") ? NULL
+                          : is_refused && status == 413 ? INGRESS_ANNOTATION("proxy-body-size")
+                          : is_unanswered && status == 504
+                              ? INGRESS_ANNOTATION("proxy-read-timeout")
+                              : NULL;
+    if (setting && !json_get(finding, "reason"))
+        fix_name(finding, route, setting);
     add_own_changes(inquiry, finding, route);
 }
 
 void check_traffic(struct inquiry *inquiry, const cJSON *route, const cJSON *service)
 {
-    if (inquiry->has_failed_request ||
-        !is_first_time(inquiry, "traffic %s %s", namespace_of(service), name_of(service)))
+    if (!is_first_time(inquiry, "traffic %s %s", namespace_of(service), name_of(service)))
         return;
     const cJSON *selector = json_path(service, "spec.selector"), *pod,
                 *pods =
@@ -147,6 +154,8 @@ void check_traffic(struct inquiry *inquiry, const cJSON *route, const cJSON *ser
     cJSON_ArrayForEach (pod, pods)
         if (traffic.good && is_selected(pod, selector))
             strmap_remove(&inquiry->untested, json_str_or(pod, "metadata.uid", ""));
+    if (inquiry->failed_status == json_int(traffic.worst, "status", 0))
+        return;
     /* Something that the program needs may have been repaired since the last request. */
     if (is_down(&traffic) && ready_for(inquiry, pods, NULL, INT64_MAX) >= traffic.failure_age)
         report_traffic(inquiry, route, service, &traffic, STUCK);

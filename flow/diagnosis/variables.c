@@ -67,6 +67,14 @@ static bool explain_unexpanded(const struct container *container, cJSON *finding
         (!strstr(spec, word) && !strstr(values, word) && !is_in_mounted_file(container, word)))
         return false;
     explain(finding, SAY("unexpanded-variable", ARG(reference, word)));
+    const cJSON *variable;
+    cJSON_ArrayForEach (variable, variables)
+        if (cJSON_IsString(variable) && strstr(variable->valuestring, word) &&
+            !json_get(finding, "fix"))
+            fix_variable(container, finding, variable->string, NULL);
+    if (!json_get(finding, "fix") && strstr(spec, word))
+        fix_container(container, finding, json_get(container->spec, "args") ? "args" : "command",
+                      NULL);
     return true;
 }
 

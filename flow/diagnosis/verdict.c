@@ -53,18 +53,18 @@ static bool has_new_lines(const cJSON *finding, struct strmap *shown)
     return is_new;
 }
 
-static cJSON *hints_of(const struct inquiry *inquiry)
+static cJSON *hints_of(const struct inquiry *inquiry, struct strmap *shown)
 {
     cJSON *hints = cJSON_CreateArray();
-    cleanup_strmap struct strmap shown = {0};
+
     const cJSON *finding;
     cJSON_ArrayForEach (finding, inquiry->findings)
-        has_new_lines(finding, &shown);
+        has_new_lines(finding, shown);
     /* A failed request says more than the log line that it has left. */
     for (int of_logs = 0; of_logs < 2; of_logs++)
         cJSON_ArrayForEach (finding, inquiry->hints)
             if (field_is(finding, "cause", "logged-error") == of_logs &&
-                (has_new_lines(finding, &shown) || !of_logs))
+                (has_new_lines(finding, shown) || !of_logs))
                 cJSON_AddItemToArray(hints, finish(finding));
     return hints;
 }
@@ -81,7 +81,8 @@ static void add_coverage(struct inquiry *inquiry, cJSON *verdict)
         if (cJSON_GetArraySize(servers) < NAMES_MAX)
             phrase_append(servers, QUOTE(name_of(top_owner(inquiry, entry->value))));
     if (servers->child)
-        phrase_append(unchecked, SAY("unchecked/servers", ARG(servers, servers)));
+        phrase_append(unchecked, SAY("unchecked/servers", ARG(names, servers),
+                                     ARG(count, cJSON_GetArraySize(servers))));
     if (inquiry->has_skipped_logs)
         phrase_append(unchecked, SAY("unchecked/logs"));
     if (inquiry->lacks_traffic)
@@ -139,9 +140,14 @@ cJSON *verdict_of(struct inquiry *inquiry, bool by_cause)
     json_set_str(verdict, "state", json_str_or(first, "state", "ok"));
     json_set_str(verdict, "certainty", first_decides ? json_str(first, "certainty") : health);
     json_set(verdict, "findings", findings);
-    json_set(verdict, "hints", hints_of(inquiry));
+    cleanup_strmap struct strmap shown = {0}; /* log lines */
+    json_set(verdict, "hints", hints_of(inquiry, &shown));
     json_set(verdict, "requests", json_dup(inquiry->requests));
     add_coverage(inquiry, verdict);
-    json_set(verdict, "notes", json_dup(inquiry->notes));
+    cJSON *notes = json_ensure_array(verdict, "notes");
+    const cJSON *note;
+    cJSON_ArrayForEach (note, inquiry->notes)
+        if (!strmap_has(&shown, json_str(note, "arguments.error.arguments.line")))
+            cJSON_AddItemToArray(notes, json_dup(note));
     return verdict;
 }

@@ -111,7 +111,7 @@ const struct message messages_for_containers[] = {
     {"probe-port",
      "The probe uses port {port}, but the {listens?pod listens on {ports}|container is set up for port {right}}.",
      "Set {probe}.{handler}.port to {right}."},
-    {"probe-port/none", "The program listens on no port so far.", NULL},
+    {"probe-port/none", "The program listens on {ports?{ports}|no port} so far.", NULL},
     {"slow-start",
      "The program is killed before it listens on that port and is ready: the probe gives it only about {seconds} s.",
      "{hasStartupProbe?Raise startupProbe.failureThreshold|Add a startupProbe that allows for the whole start}. If the program does start in time, correct the probe's port."},
@@ -173,5 +173,6 @@ const struct message messages_for_containers[] = {
     {"probe/patience",
      "It has run for {uptime} s. A program gets {allowed} s to start, or more while it logs its progress.",
      NULL},
+    {"logged-error/last-line", "The log of Pod {pod} ends with: {line}", NULL},
     {0},
 };

@@ -3,10 +3,10 @@
  * Host, so a status below 500 proves no fault. */
 #include "flow/path/fetch.h"
 #include "common/client/kube_client.h"
+#include "flow/path/ingress.h"
 
 enum { TIMEOUT_MS = 3000 };
 enum { NOT_TRIED = -3, REFUSED, NOT_HTTP, NO_ANSWER };
-#define ANNOTATION(name) "metadata.annotations[nginx.ingress.kubernetes.io/" name "]"
 
 struct request {
     struct api *api;
@@ -100,7 +100,7 @@ static bool check_protocol(struct trace *t, const cJSON *pod, int port, int stat
                        ARG(isRouted, t->is_routed)));
     cleanup_json cJSON *answer = json_create_number(other);
     confirm_observed(hop, "request", answer);
-    fix_set(hop, t->ingress, t->ingress, ANNOTATION("backend-protocol"),
+    fix_set(hop, t->ingress, t->ingress, INGRESS_ANNOTATION("backend-protocol"),
             cJSON_CreateString(t->pod_gets_tls ? "HTTP" : "HTTPS"));
     return true;
 }
@@ -115,7 +115,7 @@ static bool explain_rewrite(struct trace *t, cJSON *hop, const cJSON *pod, int p
         hop_break(hop, phrase);
     else
         hop_mark(hop, "warning", phrase);
-    fix_name(hop, t->ingress, ANNOTATION("rewrite-target"));
+    fix_name(hop, t->ingress, INGRESS_ANNOTATION("rewrite-target"));
     return true;
 }
 

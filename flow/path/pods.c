@@ -147,10 +147,10 @@ void pods_explain_no_endpoints(struct trace *t, const cJSON *service, const cJSO
         hop_break(hop, SAY("no-endpoints/not-listed", ARG(service, name_of(service))));
         confirm_absent(hop, "EndpointSlice", namespace_of(service), NULL);
     } else {
-        cleanup_json cJSON *problem;
+        cleanup_json cJSON *problem = why_not_ready(first);
         hop_break(hop,
                   SAY("pods-not-ready", ARG(service, name_of(service)), ARG(pod, name_of(first)),
-                      ARG(problem, why_not_ready(first)), ARG(namespace, namespace_of(first))));
+                      ARG(problem, problem), ARG(namespace, namespace_of(first))));
         confirm_field(hop, first, "status.conditions");
     }
 }

@@ -153,6 +153,12 @@ static bool explain_wide_selector(cJSON *hop, const cJSON *service, const struct
     return true;
 }
 
+bool port_has_other_purpose(const cJSON *pod, int closed, int open)
+{
+    cleanup_buf struct buf unused = {0};
+    return describe_ports(pod, closed, &unused) && describe_ports(pod, open, &unused);
+}
+
 static void explain_closed(struct trace *t, cJSON *hop, const cJSON *service,
                            const struct survey *survey)
 {
@@ -170,8 +176,10 @@ static void explain_closed(struct trace *t, cJSON *hop, const cJSON *service,
         hop_break(hop, SAY("target-port/protocol", ARG(start, start), ARG(udp, t->url.udp)));
         fix_set(hop, service, t->service_port, "protocol",
                 cJSON_CreateString(t->url.udp ? "TCP" : "UDP"));
-    } else if (is_seen && !ports->child) {
-        hop_break(hop, SAY("target-port/idle", ARG(start, start), ARG(pod, name_of(pod))));
+    } else if (is_seen &&
+               (!ports->child || port_has_other_purpose(pod, port, sockets_first_port(sockets)))) {
+        hop_break(hop, SAY("target-port/idle", ARG(start, start), ARG(pod, name_of(pod)),
+                           ARG(ports, ports)));
         json_set_str(hop, "idleSince", json_str(condition_of(pod, "Ready"), "lastTransitionTime"));
         assume(hop, "program-has-started");
     } else {

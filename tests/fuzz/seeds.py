@@ -2,6 +2,7 @@
 import ast
 import contextlib
 import functools
+import gzip
 import json
 import pathlib
 import re
@@ -124,6 +125,10 @@ def broken_pods() -> Iterator[bytes]:
     for container in status["containerStatuses"]:
         status["containerStatuses"] = [container]
         yield from (json.dumps(answers | {"log": [line] * 3}).encode() for line in answers["log"])
+
+
+def flow_recordings() -> Iterator[bytes]:
+    return (gzip.decompress(file.read_bytes()) for file in sorted(pathlib.Path("tests/flow/recordings").glob("*/*.json.gz")))
 
 
 def dns_messages(texts: list[bytes]) -> Iterator[bytes]:

@@ -1,0 +1,27 @@
+"""Scheduling, resources and rollouts."""
+from manifests import *
+
+case("memory-unit", "128m is not 128Mi", "0.128 bytes.*128Mi", workload(SERVE, "resources: {limits: {memory: 128m}}"))
+case("rollout-affinity", "the old pods fill both nodes", "blocks itself.*maxUnavailable",
+     workload(pod="""affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution:
+         [{labelSelector: {matchLabels: {app: web}}, topologyKey: kubernetes.io/hostname}]}}""", spec="replicas: 2"),
+     then=[ROLLED_OUT, "rollout restart deployment/web"])
+case("rollout-quota", "the quota leaves no room for a surge", "blocks itself", workload(),
+     then=[ROLLED_OUT, "create quota one --hard=pods=1", "wait quota/one --for=jsonpath={.status.used.pods}=1", "rollout restart deployment/web"])
+case("hpa-requests", "the autoscaler needs a CPU request", "resources.requests.cpu", workload(), then=["autoscale deployment/web --max=3"], ask="hpa/web")
+case("cpu-unit", "500 cores were not meant", "500m", workload(SERVE, "resources: {requests: {cpu: 500}}"))
+case("dumped-node", "nodeName was copied from another cluster", "node old-node, which does not exist", workload(pod="nodeName: old-node"))
+case("raised-memory", "the new request fits nowhere", r"\A(?!.*blocks itself).*too little memory", workload(), then=[ROLLED_OUT, "set resources deployment/web --limits=memory=900Gi"])
+case("no-zones", "the nodes have no zone", "no label topology.kubernetes.io/zone",
+     workload(pod="topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule, labelSelector: {}}]"))
+
+case("canary", "a partition holds the rollout", HEALTHY, service(spec="clusterIP: None"),
+     workload(kind="StatefulSet", spec="serviceName: web, replicas: 2, updateStrategy: {rollingUpdate: {partition: 1}}"),
+     then=["wait sts/web --for=jsonpath={.status.readyReplicas}=2 --timeout=240s", "set env sts/web A=b"], ask="sts/web")
+case("at-rest", "all of it is switched off on purpose", HEALTHY, workload(spec="replicas: 0"), service(), claim(), cron_job("true", "suspend: true"), ask=",deployment/web")
+case("draining", "the old pod has a long preStop hook", HEALTHY, service(), workload(SERVE, "lifecycle: {preStop: {sleep: {seconds: 100}}}", "terminationGracePeriodSeconds: 110"),
+     then=[ROLLED_OUT, "rollout restart deployment/web"])
+case("min-ready", "the rollout waits for minReadySeconds", HEALTHY, workload(spec="minReadySeconds: 400"), service())
+case("fixed-template", "the broken pod is replaced after the fix", HEALTHY, workload(SERVE, "image: 'skiff.local/busybox:2'", kind="StatefulSet"),
+     then=["wait pod/web-0 --for=create", f"set image sts/web app={BUSYBOX}"], ask="sts/web")
+case("strict-budget", "nobody wants to evict it", HEALTHY, *backend("web"), thing("policy/v1", "PodDisruptionBudget", "web", "spec: {minAvailable: 1, selector: {}}"), ask="deployment/web,")

@@ -1,0 +1,94 @@
+/* Certainty, fixes, wording and the masking of credentials. */
+#include "flow/client/redact.h"
+#include "flow/findings/evidence.h"
+#include "flow/findings/fix.h"
+#include "flow/messages/catalog.h"
+#include "tests/unit/flow/reports.h"
+
+#define OBJECT(kind)                                                                               \
+    "{\"kind\":\"" kind "\",\"metadata\":{\"name\":\"web\"},\"spec\":{\"list\":[1]}}"
+
+START_TEST(only_what_was_read_verifies)
+{
+    cleanup_json cJSON *pod = fix_value(OBJECT("Pod")), *finding = cJSON_CreateObject();
+    confirm_part(finding, pod, json_path(pod, "spec.readOnly"));
+    confirm_event(finding, NULL);
+    cite_part(finding, pod, json_get(pod, "spec"));
+    ck_assert_str_eq(evidence_certainty(finding), "likely");
+    confirm_field(finding, pod, "spec.list");
+    cite_log(finding, pod, "app", "error");
+    ck_assert_str_eq(evidence_certainty(finding), "verified");
+    infer_from_log(finding, pod, "app", "error");
+    ck_assert_str_eq(evidence_certainty(finding), "likely");
+}
+END_TEST
+
+static const char *const fixes[][4] = {
+    {OBJECT("Service"), "spec.list[]", "2", "\"path\":\"/spec/list/-\",\"value\":2"},
+    {OBJECT("Service"), "spec.a.b[]", "2", "\"path\":\"/spec/a\",\"value\":{\"b\":[2]}"},
+    {OBJECT("Service"), "spec[a.b/c]", "2", "\"path\":\"/spec/a.b~1c\""},
+    {OBJECT("Service"), "spec.list", "null", "\"op\":\"remove\""},
+    {OBJECT("Service"), "spec.a", "\"it's\"", "\"it'\\''s\"}]'"},
+    {OBJECT("Service"), "spec.a", "\"db://me:secret@db\"", "no command"},
+    {OBJECT("Pod"), "spec.dnsPolicy", "\"None\"", "no command"},
+    {OBJECT("Job"), "spec.template.a", "1", "no command"},
+    {OBJECT("StatefulSet"), "spec.serviceName", "\"db\"", "no command"},
+};
+
+START_TEST(a_fix_has_a_command_if_that_can_work)
+{
+    cleanup_json cJSON *object = fix_value(fixes[_i][0]), *finding = cJSON_CreateObject();
+    fix_set(finding, object, object, fixes[_i][1], fix_value(fixes[_i][2]));
+    ASSERT_HAS(json_str_or(finding, "fix.command", "no command"), fixes[_i][3]);
+    ck_assert_ptr_nonnull(first_at(finding, "fix.fields"));
+}
+END_TEST
+
+START_TEST(arguments_are_not_templates)
+{
+    cleanup_json cJSON *phrase =
+        phrase_json(SAY("cannot-read", ARG(resource, "pods"), ARG(message, "{resource?%s|}")));
+    cleanup_buf struct buf text = {0};
+    catalog_add_text(&text, phrase);
+    ASSERT_HAS(buf_str(&text), "{resource?%s|}");
+}
+END_TEST
+
+static const char *const answers[][2] = {
+    {"/api/v1/namespaces/a/secrets/kept",
+     "{\"metadata\":{\"name\":\"kept\",\"annotations\":{\"a\":\"hidden\"}},\"data\":{\"a\":\"hidden\"}}"},
+    {"/api/v1/secrets?limit=1",
+     "{\"items\":[{\"metadata\":{\"name\":\"kept\"},\"data\":{\"a\":\"hidden\"}}]}"},
+    {"",
+     "[{\"name\":\"PGPASSWORD\",\"value\":\"hidden\"},{\"name\":\"PASSWORD_FILE\",\"value\":\"kept\"}]"},
+    {"", "{\"args\":[\"--token\",\"hidden\",\"--password=hidden\",\"db://me:hidden@kept\"]}"},
+    {"",
+     "{\"data\":{\"API_KEY\":\"hidden\",\"app.yaml\":\"db:\\n  password: hidden\\n  host: kept\"}}"},
+    {"",
+     "{\"steps\":[{\"text\":\"hidden\",\"changes\":[{\"path\":\"kept.env[TOKEN].value\",\"old\":\"hidden\"}]}]}"},
+    {"", "{\"message\":\"password authentication failed for kept\"}"},
+    {"", "{\"data\":{\"BYPASS\":\"kept\"}}"},
+};
+
+START_TEST(credentials_are_masked)
+{
+    cleanup_json cJSON *answer = fix_value(answers[_i][1]);
+    redact_answer(answers[_i][0], answer);
+    cleanup_free char *text = json_text(answer);
+    ASSERT_HAS(text, "kept");
+    ASSERT_LACKS(text, "hidden");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("findings");
+    TCase *all = tcase_create("all");
+    tcase_set_timeout(all, 120);
+    tcase_add_test(all, only_what_was_read_verifies);
+    tcase_add_loop_test(all, a_fix_has_a_command_if_that_can_work, 0, ARRAY_LEN(fixes));
+    tcase_add_test(all, arguments_are_not_templates);
+    tcase_add_loop_test(all, credentials_are_masked, 0, ARRAY_LEN(answers));
+    suite_add_tcase(suite, all);
+    return suite_run(suite);
+}
