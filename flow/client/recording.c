@@ -42,6 +42,21 @@ void recording_restart(struct recording *recording)
 
 /* --- the file --- */
 
+/* The API guarantees that these are maps, but an edited file does not. A custom resource may have a
+ * list of such a name, which no diagnosis reads. */
+static void drop_lists_for_maps(cJSON *node)
+{
+    for (cJSON *child = node->child, *next; child; child = next) {
+        next = child->next;
+        if (cJSON_IsArray(child) && child->string &&
+            one_of(child->string,
+                   "labels,annotations,selector,matchLabels,nodeSelector,data,requests,rejections"))
+            cJSON_Delete(cJSON_DetachItemViaPointer(node, child));
+        else
+            drop_lists_for_maps(child);
+    }
+}
+
 struct recording *recording_parse(const char *text, size_t length, struct error **err)
 {
     if (json_count_values(text, length) > VALUES_MAX) {
@@ -64,6 +79,7 @@ struct recording *recording_parse(const char *text, size_t length, struct error 
         return NULL;
     }
     struct recording *recording = mem_alloc(sizeof *recording);
+    drop_lists_for_maps(answers);
     for (cJSON *answer; (answer = cJSON_DetachItemFromArray(answers, 0));)
         cJSON_Delete(strmap_put(&recording->answers, json_str_or(answer, "request", ""), answer));
     json_remove(document, "answers");

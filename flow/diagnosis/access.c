@@ -132,7 +132,8 @@ bool explain_access(const struct container *container, cJSON *finding, const cha
     bool runs_well = field_is(finding, "cause", "dependency"),
          is_logged = pattern_occurs(log, "\\b403\\b|forbidden");
     /* A program may have tried whether it has an optional right, and fail for another reason. */
-    if (!is_logged && (*log || (runs_well && (recorded < 2 || container_shows_life(container)))))
+    if (!is_logged && ((*log && !is_vague_error(log)) ||
+                       (runs_well && (recorded < 2 || container_shows_life(container)))))
         buf_clear(&text);
     cleanup_free char *user = mem_printf("system:serviceaccount:%s:%s",
                                          namespace_of(container->pod), account_of(container->pod));

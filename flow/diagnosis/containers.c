@@ -87,6 +87,8 @@ static void add_probe(cJSON *finding, const cJSON *probe)
     if (http)
         add_detail(finding,
                    SAY("probe/http", ARG(path, json_str_or(http, "path", "/")), ARG(port, number)));
+    else if (json_get(probe, "grpc"))
+        add_detail(finding, SAY("probe/grpc", ARG(port, json_int(probe, "grpc.port", 0))));
     else if (port)
         add_detail(finding, SAY("probe/tcp", ARG(port, number)));
     else if (command.len)

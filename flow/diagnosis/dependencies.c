@@ -234,8 +234,13 @@ static void advise_on_peer(const struct need *need)
         fix_name(need->finding, set, "spec.replicas");
     } else if (ordinal && !condition_is(pod, "Ready", "True")) {
         advise(need->finding, SAY("peer/in-order"));
+        const cJSON *service = inquiry_get(inquiry, "services", namespace_of(set),
+                                           json_str_or(set, "spec.serviceName", ""), NULL);
         if (!field_is(set, "spec.podManagementPolicy", "Parallel"))
             fix_name(need->finding, set, "spec.podManagementPolicy");
+        else if (!json_bool(service, "spec.publishNotReadyAddresses", false))
+            fix_set(need->finding, service, service, "spec.publishNotReadyAddresses",
+                    cJSON_CreateTrue());
     } else if (examine(inquiry, peer)) {
         cJSON *cause = strmap_get(&inquiry->causes, json_str(peer, "metadata.uid"));
         mark_consequence(need->finding, cause);

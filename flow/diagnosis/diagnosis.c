@@ -240,6 +240,8 @@ static void examine_answer(struct inquiry *inquiry, const cJSON *path)
                             SAY("program-error/request", ARG(hop, json_get(hop, "text"))));
     add_hop(finding, hop);
     explain_failed_request(inquiry, finding, pod);
+    add_other_ports(finding, object_of_hop(inquiry, hop_with(path, "role", "Service")),
+                    json_get(hop_with(path, "role", "Service"), "port"));
     inquiry->failed_status = json_int(hop, "status", 0);
 }
 
@@ -269,6 +271,10 @@ cJSON *diagnose_url(struct api *api, const struct kinds *kinds, struct path_quer
             evidence_confirms(finding))
             cJSON_AddItemToArray(findings, json_dup(finding));
     json_set(path, "hints", json_dup(json_get(verdict, "hints")));
-    add_to_summary(path, findings->child ? findings->child : json_get(path, "hints")->child);
+    /* A certificate is not why a program fails a request. */
+    cJSON *first = findings->child, *hint = json_get(path, "hints")->child;
+    while (inquiry.failed_status && field_is(first, "cause", "certificate,missing-secret"))
+        first = first->next;
+    add_to_summary(path, first ? first : hint);
     return path;
 }

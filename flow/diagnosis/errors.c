@@ -68,6 +68,10 @@ static struct logged_error describe(const struct log *log, const struct log_line
         if (next->time_ms - line->time_ms > SAME_MOMENT_MS || next->shape == line->shape ||
             others == LINES_AFTER_ERROR / 2)
             break;
+        /* Another error is another matter, unless one of the two only sums up the other. */
+        if (next->kind >= LINE_WARNING && !is_summary(next) && !is_summary(line) &&
+            !pattern_occurs(next->text, "^caused by") && !pattern_test(&tolerance, next->text))
+            break;
         others += !is_filler(next);
         if (next->kind != LINE_FRAME)
             buf_printf(&passage, "%s\n", next->text);
@@ -97,6 +101,31 @@ static int end_before_usage(const struct log *log)
     return log->count;
 }
 
+/* Of the errors in a program's last moment, an exception is what has ended it. The others may be
+ * earlier lines from a buffer. */
+static struct logged_error describe_fatal(const struct log *log, const struct log_line *last)
+{
+    struct logged_error error = describe(log, skip_summaries(log, last));
+    for (const struct log_line *line = last;
+         line > log->lines && last->time_ms - line[-1].time_ms <= FLUSH_MS;) {
+        if ((--line)->kind != LINE_ERROR)
+            continue;
+        struct logged_error earlier = describe(log, line);
+        if (text_after(error.line, "Caused by")) {
+            /* Java's innermost cause often lacks the context. */
+            size_t length = strlen(error.passage);
+            snprintf(error.passage + length, sizeof error.passage - length, "%s\n", line->text);
+            error.detail = line->text;
+            break;
+        }
+        if (!error.has_stack && earlier.has_stack && !earlier.is_tolerated) {
+            earlier.detail = error.line;
+            return earlier;
+        }
+    }
+    return error;
+}
+
 struct logged_error last_error(const struct log *log)
 {
     const struct log_line *last = NULL;
@@ -112,7 +141,7 @@ struct logged_error last_error(const struct log *log)
             (last->time_ms - line->time_ms > allowed_ms || pattern_test(&tolerance, line->text)))
             break;
         if (line->kind == LINE_ERROR) {
-            struct logged_error error = describe(log, skip_summaries(log, line));
+            struct logged_error error = describe_fatal(log, line);
             error.kind = LINE_ERROR;
             return error;
         }
@@ -163,7 +192,8 @@ static void measure(const struct log *log, const struct log_line *last, int64_t 
 static int weight_of(const struct logged_error *error, const struct log_line *line)
 {
     enum { MANY = 5 };
-    int weight = error->is_ongoing || error->is_last;
+    int weight = error->count > 1 ? error->is_ongoing || error->is_last : error->is_ongoing;
+    weight = 2 * weight + (error->is_ongoing || error->is_last);
     weight = 2 * weight + !error->is_tolerated;
     weight = 3 * weight + (error->kind == LINE_ERROR ? 2 : error->kind == LINE_WARNING);
     weight = 2 * weight + !is_summary(line);

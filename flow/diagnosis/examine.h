@@ -130,6 +130,8 @@ void examine_ingress(struct inquiry *inquiry, const cJSON *ingress);
 void examine_route(struct inquiry *inquiry, const cJSON *route);
 /* selector: a Service's. pod: may be a template. */
 bool is_selected(const cJSON *pod, const void *selector);
+/* Requests that fail may go to the wrong one of several ports. used: a number or a name. */
+void add_other_ports(cJSON *finding, const cJSON *service, const cJSON *used);
 /* A running pod behind the Service, or NULL. */
 const cJSON *pod_of_service(struct inquiry *inquiry, const cJSON *service);
 /* Examines the Ingresses and HTTPRoutes that lead to a Service. */

@@ -126,6 +126,27 @@ static bool explain_misplaced(const struct file *file, cJSON *finding)
     return false;
 }
 
+static bool explain_unlisted(const struct file *file, cJSON *finding)
+{
+    const cJSON *source = volume_source(file->volume);
+    const char *key = strrchr(file->path, '/') + 1, *secret = json_str(source, "secretName");
+    cleanup_json cJSON *keys =
+        json_get(source, "items")
+            ? container_source_keys(file->container, secret ? "secrets" : "configmaps",
+                                    json_str_or(source, "name", secret))
+            : NULL;
+    if (!json_get(keys, key))
+        return false;
+    explain(finding, SAY("hidden-file/items", ARG(volume, json_str(file->mount, "name")),
+                         ARG(key, key), ARG(path, file->path)));
+    cJSON *item = cJSON_CreateObject();
+    const char *below = text_after(file->path, json_str_or(file->mount, "mountPath", ""));
+    json_set_str(item, "key", key);
+    json_set_str(item, "path", below ? below + (*below == '/') : key);
+    fix_part(file->container, finding, source, "items[]", item);
+    return true;
+}
+
 static bool explain_missing(const struct file *file, cJSON *finding)
 {
     if (explain_unshared(file->container, finding, file->path))
@@ -144,6 +165,8 @@ static bool explain_missing(const struct file *file, cJSON *finding)
         return false;
     if (has_key(file->container, file->volume, strrchr(file->path, '/') + 1))
         return explain_misplaced(file, finding);
+    if (explain_unlisted(file, finding))
+        return true;
     cleanup_buf struct buf keys = {0};
     add_volume_keys(&keys, file);
     explain(finding,

@@ -86,8 +86,10 @@ void check_ingress_tls(struct inquiry *inquiry, const cJSON *ingress)
     const cJSON *tls, *all = json_path(ingress, "spec.tls");
     bool is_used = !cJSON_GetArraySize(all);
     cJSON_ArrayForEach (tls, all) {
+        if (!has_rule_for(ingress, json_get(tls, "hosts")))
+            continue;
         check_certificate(inquiry, ingress, tls);
-        is_used |= has_rule_for(ingress, json_get(tls, "hosts"));
+        is_used = true;
     }
     if (is_used)
         return;

@@ -104,6 +104,8 @@ void set_cause(cJSON *finding, const char *cause); /* instead of the one in its 
 void set_subject(cJSON *finding, const char *kind, const char *name);
 /* Names the cause behind a symptom. Its evidence and its fix are added afterwards. */
 void explain(cJSON *finding, const struct phrase *explanation);
+/* For a hint: following advice could break a program that works. */
+void drop_advice(cJSON *finding);
 /* Records that the finding only follows from another; either may be NULL. */
 void mark_consequence(cJSON *finding, cJSON *cause);
 

@@ -3,6 +3,7 @@
  * may only pass on the failure of a third, so the search goes one step further. */
 #include "flow/diagnosis/leads.h"
 #include "common/base/timefmt.h"
+#include "flow/diagnosis/targets.h"
 #include "flow/path/path.h"
 
 enum { LINE_QUOTED = 400, STEPS_MAX = 2, PODS_MAX = 6 };
@@ -99,10 +100,53 @@ static void follow_partners(struct search *search, const struct container *clien
             explain_partner(search->finding, partner);
         /* A client often prints the server's answer. */
         cleanup_free char *text = mem_printf("%s%s", partner->error.passage, error->passage);
-        add_suppliers(server, search->finding, text, true);
-        if (quoted && partner->service && steps < STEPS_MAX)
-            follow_partners(search, server, &partner->error, steps + 1);
+        if (quoted || steps == 1)
+            add_suppliers(server, search->finding, text, true);
+        /* A proxy passes a refusal on without logging an error. */
+        if (partner->service && steps < STEPS_MAX)
+            follow_partners(
+                search, server,
+                quoted ? &partner->error
+                       : &(struct logged_error){.line = error->line, .time_ms = error->time_ms},
+                steps + 1);
     }
+}
+
+/* Without a known cause, the error takes its place in the message. */
+static void add_error(const struct container *container, cJSON *finding,
+                      const struct logged_error *error)
+{
+    bool is_error = error->kind >= LINE_WARNING, is_stuck = field_is(finding, "state", "stuck");
+    cleanup_json cJSON *quoted =
+        error->line && error->kind != LINE_SUCCESS ? quote_error(error) : NULL;
+    const struct phrase *logged =
+        SAY("lead/error", ARG(isError, is_error),
+            ARG(repeats, error->count > 1 && error->is_ongoing), ARG(error, quoted));
+    if (json_get(finding, "explanation")) {
+        if (is_error && !text_after(error->passage, RUNTIME_LOG))
+            add_detail(finding, logged);
+        return;
+    }
+    if (is_error || (is_stuck && !field_is(finding, "cause", "exits")))
+        json_set(finding, "explanation",
+                 phrase_json(SAY("lead/no-cause", ARG(isHint, field_is(finding, "state", "hint")),
+                                 ARG(logged, quoted ? logged : NULL))));
+    if (is_error && is_stuck)
+        advise(finding,
+               SAY("crash/read-log", ARG(isCommand, field_is(finding, "cause", "bad-command")),
+                   ARG(namespace, namespace_of(container->pod)), ARG(pod, name_of(container->pod)),
+                   ARG(container, container->name)));
+}
+
+/* The error does not name these, so they may be its cause, or be optional. */
+static void add_observed(const struct container *container, cJSON *finding)
+{
+    cleanup_json cJSON *failures = observed_failures(container);
+    const cJSON *failure = failures->child;
+    for (int i = 0; failure && i < PARTNERS_MAX; i++, failure = failure->next)
+        add_detail(finding, SAY("lead/observed", ARG(source, json_get(failure, "source")),
+                                ARG(host, json_str(failure, "host")),
+                                ARG(port, json_int(failure, "port", 0))));
 }
 
 void add_leads(const struct container *container, cJSON *finding, const struct logged_error *error)
@@ -112,34 +156,19 @@ void add_leads(const struct container *container, cJSON *finding, const struct l
     struct search search = {finding, {container->pod}, 1};
     bool is_settled = evidence_confirms(finding) || json_path(finding, "fix.patch") ||
                       json_get(finding, "followsFrom");
-    bool is_error = error->kind >= LINE_WARNING, is_waiting = field_is(finding, "state", "working");
-    cleanup_json cJSON *quoted =
-        error->line && error->kind != LINE_SUCCESS ? quote_error(error) : NULL;
-    const struct phrase *logged =
-        SAY("lead/error", ARG(isError, is_error),
-            ARG(repeats, error->count > 1 && error->is_ongoing), ARG(error, quoted));
-    if (!is_settled && !json_get(finding, "explanation") &&
-        (is_error || (field_is(finding, "state", "stuck") && !field_is(finding, "cause", "exits"))))
-        json_set(finding, "explanation",
-                 phrase_json(SAY("lead/no-cause",
-                                 ARG(isHint, field_is(finding, "state", "hint") && quoted),
-                                 ARG(logged, quoted ? logged : NULL))));
-    else if (is_error && !is_settled && !text_after(error->line, RUNTIME_LOG))
-        add_detail(finding, logged);
+    bool lacks_field = !json_get(finding, "fix") &&
+                       (!is_settled || field_is(finding, "reason", "no-service,no-service-port"));
     cite_log(finding, container->pod, container->name, error->line);
-    if (is_waiting && !is_error)
+    if (field_is(finding, "state", "working") && error->kind < LINE_WARNING)
         return;
-    if (is_error && !is_settled && !json_get(finding, "reason") &&
-        field_is(finding, "state", "stuck"))
-        advise(finding,
-               SAY("crash/read-log", ARG(isCommand, field_is(finding, "cause", "bad-command")),
-                   ARG(namespace, namespace_of(container->pod)), ARG(pod, name_of(container->pod)),
-                   ARG(container, container->name)));
-    if (!is_settled) {
-        if (!json_get(finding, "fix") || field_is(finding, "reason", "config-syntax"))
-            add_suppliers(container, finding, error->passage, false);
+    if (!is_settled)
+        add_error(container, finding, error);
+    if (!is_settled && !json_get(finding, "reason"))
+        add_observed(container, finding);
+    if (lacks_field || field_is(finding, "reason", "config-syntax"))
+        add_suppliers(container, finding, error->passage, false);
+    if (!is_settled)
         follow_partners(&search, container, error, 1);
-    }
     add_changes(container->inquiry, finding, search.pods, search.count);
 }
 

@@ -10,9 +10,10 @@ enum { LINE_READ = 1000, LINE_SHOWN = 300, LINES_SHOWN = 8 };
 
 PATTERN(
     frame,
-    "^\\s+(at |File \"|from \\S+:\\d|\\.\\.\\. \\d+ (more|lines)|/\\S+\\.go:\\d)|^\\W*$|^\\s*\\d+: 0x|^-+ Native stack|\" [23]\\d\\d .*kube-probe/"
+    "^\\s+(at |File \"|from \\S+:\\d|\\.\\.\\. \\d+ (more|lines|common)|/\\S+\\.go:\\d)|^\\W*$|^\\s*\\d+: 0x|^-+ Native stack|\" [23]\\d\\d .*kube-probe/"
     "|^(Traceback|During handling|The above exception|Node\\.js v|goroutine \\d|Emitted '|Require stack)"
     "|^(exit status \\d|npm (ERR|error|notice)|node:\\S+$|\\S+\\.js:\\d+$|\\[eval\\]|[\\w./*()-]+\\(.*\\)$|created by )");
+PATTERN(exception, "^[a-z_][\\w.]*(: |$)");
 PATTERN(detail, "^\\s|(?-i)\\b(DETAIL|HINT|STATEMENT|CONTEXT|LINE \\d+): |^>>> ");
 #define REQUEST                                                                                    \
     "^(?!.*\\[(error|crit|warn)\\]).*\\b(GET|POST|PUT|PATCH|DELETE|HEAD) (https?:)?/\\S*( HTTP/[\\d.]+)?\"? (-> )?"
@@ -30,9 +31,9 @@ PATTERN(
     "(?<![\\w/=-]|\\b0 |no )(?:\\w*(error|exception)|err|fatal|panic|emerg|crit(ical)?|alert|fail(s|ed|ure)?"
     "|denied|refus(ed|ing)|reject(ed|ing)|forbidden|unauthorized|timed out|can't|cannot|could ?n[o']t|unable|invalid|illegal"
     "|unknown|unrecognized|unsupported|unexpected|unavailable|unreachable|missing|mismatch|expired|exceed(s|ed)|corrupt(ed)?"
-    "|incompatible|bad|wrong|killed|segmentation|locked|read-only|required|must|out of (memory|range)|already (exists|in use)"
+    "|incompatible|bad|wrong|killed|segmentation|locked|read-only|required|must (be|not|have|specify|set)|out of (memory|range)|already (exists|in use)"
     "|too (many|large|long|big|small|old|open)|no (such|space|route|response)|is a directory|(does|did) not|reset by peer"
-    "|still waiting|deadlock|is down|not (found|set|empty|a|valid|known|enough|available|writable|(?!changed|modified|needed|used)\\w+ed))\\b(?!\"?[=:] ?(0\\b|null|false|none|\"\")|[./-]\\w)"
+    "|still waiting|waiting for [\\w ]*lock|deadlock|is down|not (found|set|empty|a|valid|known|enough|available|writable|(?!changed|modified|needed|used)\\w+ed))\\b(?!\"?[=:] ?(0\\b|null|false|none|\"\")|[./-]\\w)"
     "|\\b(i/o|connect(ion)?|read|request) timeout|(?-i:\\bE(CONN\\w+|NOENT|ACCES|NOTFOUND|AI_AGAIN|TIMEDOUT)\\b|\\bNXDOMAIN|^E\\d{4} )"
     "|\\b(status|code|HTTP\\S*|answered|returned|got)[ :=]+[45]\\d\\d\\b|(?-i:^-[A-Z]{3,} |^[A-Z]+DOWN |\\b(NO|WRONG)(AUTH|PERM|TYPE|PASS|REPLICAS)\\b)");
 PATTERN(
@@ -93,12 +94,16 @@ struct log *log_parse(const char *text)
     }
     struct log *log = mem_alloc(sizeof *log + texts.len);
     const char *at = memcpy(log->text, buf_str(&texts), texts.len);
-    for (; log->count < count; log->count++, at += strlen(at) + 1) {
+    for (bool is_traceback = false; log->count < count; log->count++, at += strlen(at) + 1) {
         struct log_line *line = &log->lines[log->count];
         *line = (struct log_line){micros[log->count] / 1000, at, classify(at), shape_of(at)};
-        /* Python prints the source of each frame below it. */
-        if (log->count && line->kind == LINE_DETAIL && text_after(line[-1].text, "  File \""))
-            line->kind = LINE_FRAME;
+        /* Python prints the source below each frame, and the exception, of any name, below them
+         * all. */
+        if (is_traceback && *at)
+            line->kind = *at == ' '                     ? LINE_FRAME
+                         : pattern_test(&exception, at) ? LINE_ERROR
+                                                        : line->kind;
+        is_traceback = *at == ' ' && (is_traceback || text_after(at, "  File \""));
     }
     return log;
 }

@@ -43,13 +43,10 @@ static void report_draft(const struct container *container, const cJSON *draft,
         if (!same_text(member->string, "cause"))
             json_map_set(finding, member->string, json_dup(member));
     add_leads(container, finding, error);
-    if (urgency != HINT) {
+    if (urgency == HINT)
+        drop_advice(finding);
+    else
         add_log_lines(finding, container_log(container, false));
-    } else if (finding) {
-        /* Following advice could break a program that works. */
-        json_remove(finding, "advice");
-        json_remove(finding, "fix");
-    }
 }
 
 static void note_coverage(const struct container *container)
@@ -82,12 +79,11 @@ static bool check_log(const struct container *container)
     bool is_tolerated =
         error.line ? error.is_tolerated : log_ends_tolerant(container_log(container, false));
     bool repeats = error.count > 1 && error.is_ongoing;
-    bool is_current = error.kind != LINE_WARNING &&
-                      (repeats || (error.is_last && !container_shows_life(container)));
+
     cleanup_json cJSON *draft = cJSON_CreateObject();
     set_cause(draft, "dependency");
     json_set(draft, "object", reference_to(container->pod));
-    const char *passage = is_current ? error.passage : "";
+    const char *passage = repeats && error.kind != LINE_WARNING ? error.passage : "";
     if (explain_variable_order(container, draft) || explain_settings(container, draft, "") ||
         (!is_tolerated && !error.has_successes &&
          (explain_access(container, draft, passage) ||

@@ -29,6 +29,19 @@ const cJSON *pod_of_service(struct inquiry *inquiry, const cJSON *service)
     return found;
 }
 
+void add_other_ports(cJSON *finding, const cJSON *service, const cJSON *used)
+{
+    cleanup_json cJSON *ports = cJSON_CreateArray();
+    const cJSON *port;
+    cJSON_ArrayForEach (port, json_path(service, "spec.ports"))
+        phrase_append(ports, SAY("supplier/port", ARG(port, json_int(port, "port", 0)),
+                                 ARG(name, json_str(port, "name")),
+                                 ARG(target, json_get(port, "targetPort"))));
+    if (cJSON_GetArraySize(ports) > 1)
+        add_detail(finding, SAY("supplier/ports", ARG(used, used), ARG(service, name_of(service)),
+                                ARG(ports, ports)));
+}
+
 static int shared_keys(const cJSON *pod, const cJSON *selector)
 {
     int score = 0;

@@ -1,5 +1,6 @@
 /* Whom a container talks to. An address may be in a Secret or in the image, so besides its settings
- * this uses its error and the connections that the kubelet sees. */
+ * this uses its error and the connections that the kubelet sees. Of each Service one pod is read,
+ * and its error from the moment of the client's error is preferred. */
 #include <ctype.h>
 #include "flow/diagnosis/leads.h"
 #include "flow/path/sockets.h"

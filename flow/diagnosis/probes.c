@@ -165,7 +165,7 @@ static bool explain_exec_probe(const struct container *container, cJSON *finding
         pattern_find(command, "(?:localhost|127\\.0\\.0\\.1)[: ](\\d{2,5})\\b");
     cleanup_json cJSON *sockets = sockets_read(&container->inquiry->reader, container->pod);
     if (!pattern_occurs(command, "\\A\\S*(sh|node|python3?) -") &&
-        pattern_occurs(command, "\\$[{A-Z]| (\\|\\|?|&&) ")) {
+        pattern_occurs(command, "\\$[{A-Z]|/\\S*\\*| (\\|\\|?|&&) ")) {
         explain(finding, SAY("probe-command/no-shell", ARG(probe, probe->string)));
         fix_part(container, finding, probe, "exec.command", shell_command(command));
     } else if (port && sockets_first_port(sockets) &&
@@ -229,6 +229,7 @@ bool explain_probe(const struct container *container, cJSON *finding, const char
         {"httpGet", "malformed HTTP|EOF|reset by peer|statuscode: 400", "probe-scheme", "httpGet",
          NULL},
         {"exec", "executable file.*not found|: not found", "probe-command", "exec.command", NULL},
+        {"grpc", "deadline|timeout|unimplemented", "probe-scheme/grpc", "grpc", NULL},
         {NULL, "deadline exceeded|timed out|timeout", "probe-timeout", "timeoutSeconds", NULL},
     };
     cleanup_free char *field = mem_printf("%sProbe", kind);

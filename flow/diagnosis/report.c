@@ -89,6 +89,14 @@ void explain(cJSON *finding, const struct phrase *explanation)
     json_remove(finding, "fix");
 }
 
+void drop_advice(cJSON *finding)
+{
+    if (!finding)
+        return;
+    json_remove(finding, "advice");
+    json_remove(finding, "fix");
+}
+
 void mark_consequence(cJSON *finding, cJSON *cause)
 {
     if (!finding || !cause || finding == cause || json_get(cause, "followsFrom"))

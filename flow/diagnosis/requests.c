@@ -86,6 +86,10 @@ void check_requests(struct inquiry *inquiry, const cJSON *object, const char *ur
                                 ARG(hop, json_get(hop, "text"))));
     set_cause(finding, cause);
     add_hop(finding, hop);
+    if (urgency == HINT) {
+        drop_advice(finding);
+        return;
+    }
     const cJSON *at = object_of_hop(inquiry, hop);
     if (is_idle || same_text(cause, "program-error"))
         explain_failed_request(inquiry, finding, at);

@@ -18,6 +18,13 @@ static bool explain_sub_path(const struct container *container, cJSON *finding)
     const cJSON *mount;
     cJSON_ArrayForEach (mount, json_get(container->spec, "volumeMounts")) {
         const char *part = json_str(mount, "subPath");
+        if (part && strstr(part, "$(")) {
+            explain(finding, SAY("sub-path/variable", ARG(subPath, part)));
+            cite_part(finding, container->pod, mount);
+            fix_part(container, finding, mount, "subPath", cJSON_CreateNull());
+            fix_part(container, finding, mount, "subPathExpr", cJSON_CreateString(part));
+            return true;
+        }
         cleanup_json cJSON *keys =
             part ? container_volume_keys(container, container_volume(container, mount)) : NULL;
         cleanup_buf struct buf names = {0};

@@ -23,6 +23,9 @@ static bool compare_mounts(const struct container *container, const struct conta
     else
         explain(finding,
                 SAY("unshared-file/no-volume", ARG(writer, writer->name), ARG(path, written)));
+    if (same && !json_equal_at(same, theirs, "subPath"))
+        add_detail(finding, SAY("unshared-file/sub-path", ARG(ours, json_str(same, "subPath")),
+                                ARG(theirs, json_str(theirs, "subPath"))));
     advise(finding, SAY("unshared-file/share"));
     fix_container(theirs ? container : writer, finding, "volumeMounts", NULL);
     return true;

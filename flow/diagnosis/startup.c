@@ -163,9 +163,14 @@ void report_start_error(const struct container *container, const char *message)
         fix_container(container, finding, is_command ? "command" : "securityContext.runAsUser",
                       NULL);
     add_detail(finding, QUOTE(error));
-    /* Not every runtime names the program in its error. */
-    cleanup_free char *named = mem_printf(
-        "%s: %s", is_command ? match_group(json_get(container->spec, "command"), 0) : "", error);
+    /* Not every runtime names the program, or a mount's whole path, in its error. */
+    cleanup_free char *mount = pattern_find(error, "^mount .* to `/?([^`]+)");
+    cleanup_free char *named =
+        mem_printf("%s%s: %s", mount ? "/" : "",
+                   mount        ? mount
+                   : is_command ? match_group(json_get(container->spec, "command"), 0)
+                                : "",
+                   error);
     if (finding && !explain_command(container, finding, named) &&
         !explain_variables(container, finding, named))
         explain_files(container, finding, named);

@@ -50,6 +50,24 @@ static bool check_volumes(struct inquiry *inquiry, const cJSON *claim, cJSON *fi
     return usable;
 }
 
+/* A StatefulSet would create its claim again as it was. field: below the claim. */
+static void fix_claim(struct inquiry *inquiry, cJSON *finding, const cJSON *claim,
+                      const char *field)
+{
+    const cJSON *set, *template;
+    cJSON_ArrayForEach (set, inquiry_list(inquiry, "statefulsets.apps", namespace_of(claim), NULL))
+        cJSON_ArrayForEach (template, json_path(set, "spec.volumeClaimTemplates")) {
+            cleanup_free char *prefix = mem_printf("%s-%s-", name_of(template), name_of(set));
+            const char *ordinal = text_after(name_of(claim), prefix);
+            if (!ordinal || ordinal[strspn(ordinal, "0123456789")])
+                continue;
+            add_detail(finding, SAY("unbound-claim/template", ARG(set, name_of(set))));
+            fix_set(finding, set, template, field, NULL);
+            return;
+        }
+    fix_name(finding, claim, field);
+}
+
 /* A claim that was deleted and created again has another UID than its old volume remembers. */
 static void explain_released(struct inquiry *inquiry, cJSON *finding, const cJSON *claim)
 {
@@ -89,7 +107,7 @@ static void report_no_volume(struct inquiry *inquiry, const cJSON *claim, const 
     check_volumes(inquiry, claim, finding);
     add_classes(inquiry, finding);
     advise(finding, SAY("unbound-claim/create", ARG(isMissing, missing)));
-    fix_name(finding, claim, "spec.storageClassName");
+    fix_claim(inquiry, finding, claim, "spec.storageClassName");
     if (missing)
         confirm_absent(finding, "StorageClass", NULL, class);
     else if (inquiry_list(inquiry, "persistentvolumes", NULL, NULL))
@@ -133,6 +151,7 @@ static void report_provisioning(struct inquiry *inquiry, const cJSON *claim,
         cJSON *finding =
             report(inquiry, claim, STUCK, "controller-manager", SAY("unbound-claim/refused"));
         confirm_event(finding, event);
+        fix_claim(inquiry, finding, claim, "spec");
         explain_released(inquiry, finding, claim);
         add_detail(finding, QUOTE(json_str_or(event, "message", "")));
     } else if (!provisioner || same_text(provisioner, LOCAL_PROVISIONER)) {

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include "flow/client/redact.h"
 #include "flow/diagnosis/leads.h"
+#include "flow/path/trace.h"
 
 enum { SHOWN = 3, WORD_MIN = 3, LINE_SHOWN = 160, LINES_READ = 3000 };
 enum { WEAK = 1, TELLING = 2, EXACT = 6 };
@@ -111,7 +112,8 @@ static void offer_variables(struct lookup *lookup)
             score ? variable_origin(lookup->container, name) : (struct origin){0};
         offer(lookup, score,
               SAY("supplier/variable", ARG(name, name), ARG(value, shown), ARG(kind, origin.kind),
-                  ARG(source, origin.name), ARG(key, origin.key)));
+                  ARG(source, origin.name), ARG(key, origin.key),
+                  ARG(field, json_str(origin.entry, "valueFrom.fieldRef.fieldPath"))));
     }
 }
 
@@ -226,7 +228,12 @@ static void offer_overview(struct lookup *lookup, const char *command)
     cleanup_json cJSON *variables = container_environment(lookup->container);
     cleanup_free char *line = shortened("", command);
     cleanup_buf struct buf names = {0};
-    add_keys(&names, variables);
+    const cJSON *variable;
+    cJSON_ArrayForEach (variable, variables) {
+        cleanup_free char *value =
+            cJSON_IsString(variable) ? shortened(variable->string, variable->valuestring) : NULL;
+        list_add(&names, "%s%s%.60s", variable->string, value ? "=" : "", value ? value : "");
+    }
     offer(lookup, WEAK * (*line != '\0'), SAY("supplier/command", ARG(line, line)));
     offer(lookup, WEAK * (names.len != 0), SAY("supplier/variables", ARG(names, names.data)));
 }
@@ -255,8 +262,8 @@ void add_suppliers(const struct container *container, cJSON *finding, const char
         &number, &line);
     offer(&lookup, score - WEAK, SAY("supplier/command", ARG(line, line)));
     offer_restrictions(&lookup);
-    if (!lookup.best[0].score && !is_partner && field_is(finding, "state", "stuck"))
-        offer_overview(&lookup, command);
+    if (lookup.best[0].score <= WEAK && !is_partner && field_is(finding, "state", "stuck"))
+        offer_overview(&lookup, score ? "" : command);
     for (int i = 0; i < SHOWN; i++) {
         /* Beside an exact match, a weak one only distracts. */
         if (lookup.best[i].score > WEAK || lookup.best[0].score < EXACT)

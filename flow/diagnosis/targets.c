@@ -28,7 +28,9 @@ static cJSON *add_target(cJSON *targets, const char *host, long port, const stru
     cJSON *target;
     struct address address;
     if (port < 0 || port > UINT16_MAX || (strchr(host, ':') && !address_parse(host, &address)) ||
-        pattern_occurs(host, "^0\\.0\\.0\\.0$|^\\d+$|\\.(go|js|py|java|rb|c|conf)$"))
+        pattern_occurs(
+            host,
+            "^0\\.0\\.0\\.0$|^(\\d+|on|with|to|at|the|using|for)$|\\.(go|js|py|java|rb|c|conf)$"))
         return NULL;
     cJSON_ArrayForEach (target, targets)
         if (field_is(target, "host", host) &&

@@ -117,6 +117,7 @@ static void report_traffic(struct inquiry *inquiry, const cJSON *route, const cJ
                    ARG(total, traffic->total),
                    ARG(secondsAgo, json_int(traffic->worst, "secondsAgo", 0))));
     cite_observed(finding, "ingress-controller", traffic->backend);
+    add_other_ports(finding, service, json_get(traffic->backend, "port"));
     const cJSON *annotation;
     cJSON_ArrayForEach (annotation, json_path(route, "metadata.annotations"))
         if (annotation->string && text_after(annotation->string, "nginx."))

@@ -187,9 +187,10 @@ static void check_broken_old_pod(struct inquiry *inquiry, const cJSON *set, cons
             json_int(set, "spec.updateStrategy.rollingUpdate.partition", 0))
             continue;
         cJSON *symptom = strmap_get(&inquiry->causes, json_str(pod, "metadata.uid"));
-        cJSON *finding = report(inquiry, set, symptom ? STUCK : WORKING, "controller-manager",
-                                SAY("old-pod-blocks-rollout", ARG(pod, name_of(pod)),
-                                    ARG(namespace, namespace_of(pod))));
+        cJSON *finding = report(
+            inquiry, set, symptom ? STUCK : WORKING, "controller-manager",
+            SAY("old-pod-blocks-rollout", ARG(pod, name_of(pod)), ARG(namespace, namespace_of(pod)),
+                ARG(onDelete, field_is(set, "spec.updateStrategy.type", "OnDelete"))));
         cite_part(finding, set, json_path(set, "status.updateRevision"));
         mark_consequence(symptom, finding);
         return;

@@ -1,3 +1,6 @@
+/* Evidence is a list in the finding, and appears in the JSON output as it is. Each item has a type,
+ * a source and a value, in which credentials are masked. A cause is only as certain as the weakest
+ * item that it rests on; the others are context. */
 #include "flow/findings/evidence.h"
 #include "flow/client/redact.h"
 

@@ -189,5 +189,8 @@ const struct message messages_for_cluster[] = {
     {"missing-claim",
      "waits for the PersistentVolumeClaim {claim}, which {isMissing?does not exist|is being deleted}.",
      "Create it in the namespace {namespace}, or correct claimName."},
+    {"unbound-claim/template",
+     "The claim comes from StatefulSet {set}. After a change of its template, delete this claim too; it has no data yet.",
+     NULL},
     {0},
 };

@@ -116,7 +116,7 @@ const struct message messages_for_containers[] = {
      "The program is killed before it listens on that port and is ready: the probe gives it only about {seconds} s.",
      "{hasStartupProbe?Raise startupProbe.failureThreshold|Add a startupProbe that allows for the whole start}. If the program does start in time, correct the probe's port."},
     {"probe-command/no-shell",
-     "No shell runs the probe's command, so variables, | and && are passed on as they are written.",
+     "No shell runs the probe's command, so variables, *, | and && are passed on as they are written.",
      "Set {probe}.exec.command to [sh, -c, 'LINE']."},
     {"probe-port/exec", "The probe uses port {port}, but the pod listens on port {actual}.",
      "Correct the port in {probe}.exec.command."},
@@ -174,5 +174,8 @@ const struct message messages_for_containers[] = {
      "It has run for {uptime} s. A program gets {allowed} s to start, or more while it logs its progress.",
      NULL},
     {"logged-error/last-line", "The log of Pod {pod} ends with: {line}", NULL},
+    {"probe/grpc", "The probe calls the gRPC health service on port {port}.", NULL},
+    {"probe-scheme/grpc", "The program gives no answer to a gRPC health check in time.",
+     "If it has no gRPC health service without TLS, use httpGet or tcpSocket. Otherwise set {probe}.timeoutSeconds higher."},
     {0},
 };

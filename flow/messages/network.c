@@ -142,5 +142,8 @@ const struct message messages_for_network[] = {
      "{failed} of {total} recent requests have failed, the last one {secondsAgo} s ago.", NULL},
     {"supplier/annotation", "Related: the annotation {name}: {value}", NULL},
     {"checked/traffic", "the statuses of recent requests through the ingress controller", NULL},
+    {"supplier/port", "{port}{name? ({name})} to {target}", NULL},
+    {"supplier/ports", "Related: it uses port {used} of Service {service}, which forwards {ports}.",
+     NULL},
     {0},
 };

@@ -250,5 +250,8 @@ const struct message messages_for_paths[] = {
      "You may not list {resource} in {isPartial?all namespaces, so only \"{namespace}\" was searched|the namespace \"{namespace}\"}.",
      NULL},
     {"and-more", "(and more)", NULL},
+    {"no-rule/unused",
+     "Ingress {ingress} names the host {host}, but {canary=true?it is a canary, and there is no main Ingress whose requests it could share|gives it no route}, so nginx answers 404.",
+     "{canary=true?Create the main Ingress, or remove the annotation canary.|Give its rule a path and a backend.}"},
     {0},
 };

@@ -44,7 +44,7 @@ const struct message messages_for_summaries[] = {
     {"too-many-findings", "There are more findings than are shown.", NULL},
     {"supplier", "Related{partner?, in Pod {partner}}: {supplier}", NULL},
     {"supplier/variable",
-     "the variable {name}{value?={value}}, from {source?the key {key} of the {kind} {source}|`env`}",
+     "the variable {name}{value?={value}}, from {source?the key {key} of the {kind} {source}|{field?the pod's own {field}|`env`}}",
      NULL},
     {"supplier/file",
      "{line?line {number} of|the file} {file} in the ConfigMap {map}{line?: {line}}", NULL},
@@ -78,5 +78,6 @@ const struct message messages_for_summaries[] = {
      NULL},
     {"supplier/dns", "its dnsConfig {config}", NULL},
     {"supplier/variables", "its variables {names}", NULL},
+    {"lead/observed", "The cluster has also seen {source}: {host}{port? port {port}}.", NULL},
     {0},
 };

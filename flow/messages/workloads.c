@@ -96,7 +96,7 @@ const struct message messages_for_workloads[] = {
      "kubectl -n {namespace} rollout resume deployment/{deployment}"},
     {"action/create-replicaset", "create its ReplicaSet", NULL},
     {"old-pod-blocks-rollout",
-     "does not roll out its new template until the old pod {pod} is ready.",
+     "does not roll out its new template until the old pod {pod} is {onDelete?deleted (its update strategy is OnDelete)|ready}.",
      "If the new template fixes that pod: kubectl -n {namespace} delete pod {pod}"},
     {"paused/strategy",
      "keeps {count} pods on the old template, because its update strategy {onDelete?is OnDelete|has a partition}.",

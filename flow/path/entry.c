@@ -68,6 +68,12 @@ static void fix_subdomain(struct trace *t, cJSON *hop, const cJSON *pod, const c
     cJSON_ArrayForEach (set, sets)
         if (is_owned_by(pod, set))
             fix_set(hop, set, set, "spec.serviceName", cJSON_CreateString(service));
+    const cJSON *job, *jobs = json_get(hop, "fix")
+                                  ? NULL
+                                  : trace_list(t, "batch/v1", "jobs", namespace_of(pod), NULL);
+    cJSON_ArrayForEach (job, jobs)
+        if (is_owned_by(pod, job))
+            fix_set(hop, job, job, "spec.template.spec.subdomain", cJSON_CreateString(service));
 }
 
 /* The pod behind a name such as web-0.web.default.svc. */
@@ -89,6 +95,9 @@ static void enter_member(struct trace *t, const cJSON *service, const char *host
               SAY("no-pods/hostname", ARG(service, name_of(service)), ARG(hostname, hostname)));
     confirm_field(hop, service, "spec.selector");
     const cJSON *named = find_object(selected, hostname);
+    cJSON_ArrayForEach (pod, selected)
+        if (field_is(pod, "spec.hostname", hostname))
+            named = pod;
     if (named && !field_is(named, "spec.subdomain", name_of(service))) {
         advise(hop, SAY("no-pods/subdomain", ARG(service, name_of(service)),
                         ARG(subdomain, json_str_or(named, "spec.subdomain", ""))));

@@ -3,7 +3,6 @@
  * Host, so a status below 500 proves no fault. */
 #include "flow/path/fetch.h"
 #include "common/client/kube_client.h"
-#include "flow/path/ingress.h"
 
 enum { TIMEOUT_MS = 3000 };
 enum { NOT_TRIED = -3, REFUSED, NOT_HTTP, NO_ANSWER };

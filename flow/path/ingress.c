@@ -308,6 +308,22 @@ static const cJSON *object_for_host(const struct routes *r)
     return ingress;
 }
 
+/* An Ingress names the host, although the controller has no route for it. */
+static bool explain_unused(const struct routes *r)
+{
+    const cJSON *ingress = object_for_host(r);
+    if (!ingress || r->trace->partial)
+        return false;
+    const cJSON *canary =
+        json_get(json_path(ingress, "metadata.annotations"), "nginx.ingress.kubernetes.io/canary");
+    cJSON *hop = hop_add(r->trace, "Ingress", "Ingress", ingress);
+    hop_break(hop, SAY("no-rule/unused", ARG(ingress, name_of(ingress)),
+                       ARG(host, r->trace->url.host), ARG(canary, canary)));
+    confirm_part(hop, ingress, canary);
+    fix_set(hop, ingress, canary ? canary : json_path(ingress, "spec.rules"), "", NULL);
+    return true;
+}
+
 static void explain_no_rule(const struct routes *r, const cJSON *server)
 {
     struct trace *t = r->trace;
@@ -316,6 +332,8 @@ static void explain_no_rule(const struct routes *r, const cJSON *server)
         if (rule_for_host(item, t->url.host, true) && explain_left_out(r, item))
             return;
     }
+    if (!(server && *server->string) && explain_unused(r))
+        return;
     const cJSON *root = server && *server->string ? json_get(server, "root") : NULL;
     const char *other_host = json_map_str(json_get(r->document, "redirects"), t->url.host);
     cJSON *hop = hop_add(t, "Ingress", "Ingress", root ? owner_of(r, root)->object : NULL);

@@ -4,8 +4,6 @@
 
 #define INGRESS_CONTROLLER_LABEL "app.kubernetes.io/name"
 #define INGRESS_CONTROLLER_NAME  "ingress-nginx"
-/* As a field for fix_set(). */
-#define INGRESS_ANNOTATION(name) "metadata.annotations[nginx.ingress.kubernetes.io/" name "]"
 
 /* Whether an Ingress or HTTPRoute names the URL's host exactly. */
 bool ingress_names_host(struct trace *t);

@@ -183,9 +183,11 @@ static void explain_closed(struct trace *t, cJSON *hop, const cJSON *service,
         json_set_str(hop, "idleSince", json_str(condition_of(pod, "Ready"), "lastTransitionTime"));
         assume(hop, "program-has-started");
     } else {
-        hop_break(hop,
-                  SAY("target-port", ARG(start, start), ARG(pod, name_of(pod)), ARG(ports, ports),
-                      ARG(isDirect, is_direct), ARG(count, cJSON_GetArraySize(ports))));
+        hop_break(hop, SAY("target-port", ARG(start, start), ARG(pod, name_of(pod)),
+                           ARG(ports, ports), ARG(isDirect, is_direct),
+                           ARG(count, cJSON_GetArraySize(json_path(service, "spec.ports")) > 1
+                                          ? 0
+                                          : cJSON_GetArraySize(ports))));
         /* Another targetPort would break the pods that work. */
         fix_target_port(t, hop, service, survey->open ? NULL : sockets);
     }

@@ -67,6 +67,7 @@ static bool describe_alias(cJSON *hop, const cJSON *service)
 
 static void describe_port(cJSON *hop, const cJSON *service, const cJSON *port)
 {
+    json_set_int(hop, "port", json_int(port, "port", 0));
     cleanup_free char *target = json_get(port, "targetPort")
                                     ? json_text(json_get(port, "targetPort"))
                                     : json_text(json_get(port, "port"));

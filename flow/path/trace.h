@@ -7,6 +7,9 @@
 #include "flow/path/query.h"
 #include "flow/client/url.h"
 
+/* As a field for fix_set(). */
+#define INGRESS_ANNOTATION(name) "metadata.annotations[nginx.ingress.kubernetes.io/" name "]"
+
 struct trace {
     const struct path_query *query;
     struct url url;

@@ -41,7 +41,8 @@ void print_path(struct buf *out, const cJSON *path)
         mem_printf("%s [%s]", json_str_or(path, "summary", ""), json_str_or(path, "certainty", ""));
     print_line(out, "", verdict);
     /* A finding about the hop that fails is printed as a part of the summary. */
-    const cJSON *first = first_at(path, first_at(path, "findings") ? "findings" : "hints");
+    const cJSON *first =
+        first_at(path, json_get(first_at(path, "hints"), "inSummary") ? "hints" : "findings");
     if (json_get(first, "inSummary") ||
         (json_equal_at(first, path, "cause") &&
          (json_get(first, "explanation") || json_get(first, "changes"))))

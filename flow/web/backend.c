@@ -1,3 +1,6 @@
+/* The questions that the page may ask. Diagnoses and paths come from the same functions as in the
+ * terminal, and in the same words. The page repeats its questions, so none of them sends a request
+ * to an application. */
 #include "flow/web/backend.h"
 #include <string.h>
 #include "common/base/mem.h"
