@@ -12,7 +12,8 @@ FLOW = os.environ.get("FLOW", "build/bin/flow")
 
 
 def select(names):
-    """names: subjects or cases. Without any, returns all."""
+    """names: subjects or cases. Without any, or with "all", returns all."""
+    names = [] if "all" in names else names
     for file in sorted(HERE.glob("applications/*.py")):
         known = len(CASES)
         importlib.import_module(f"applications.{file.stem}")

@@ -14,7 +14,7 @@ from cases import Results, ask, is_right, select
 from manifests import HEALTHY
 from record import record
 
-AT_ONCE = 40
+AT_ONCE = 30
 SETTLE_SECONDS = 25
 RECORD_SECONDS = 60
 

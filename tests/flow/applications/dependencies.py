@@ -1,5 +1,5 @@
 """What a program connects to, and cannot reach."""
-from manifests import *
+from programs import *
 
 case("silent-name", "only the DNS server knows the name", "DNS server could not resolve.*no Service orders",
      secret(URL="http://orders/"), workload(polls("$URL 2>/dev/null"), FROM_SECRET, QUICK_DNS))
@@ -35,6 +35,14 @@ case("renamed-service", "the image has the Service's old name", "no Service redi
 case("node-port-inside", "a pod uses the node port with the Service's name", "Service api has no port 31582", workload(name="api"),
      service("api", "port: 80, targetPort: 8080, nodePort: 31582", "type: NodePort"), workload(polls("http://api:31582/")))
 case("docker-host", "host.docker.internal does not exist here", "host.docker.internal.*not the name of a Service", workload(polls("$API"), env(API="http://host.docker.internal:5000/"), QUICK_DNS))
+case("leftover-host-alias", "hostAliases overrides the Service's name", "hostAliases|/etc/hosts", *backend(),
+     workload(polls("http://api/"), pod="hostAliases: [{ip: 127.0.0.1, hostnames: [api]}]"))
+case("peers-unpublished", "the peers need each other's names to get ready, and the headless Service publishes only ready pods", "publishNotReady|only (for )?ready",
+     service(port="port: 7000", spec="clusterIP: None"),
+     workload("httpd -p 7000; for i in 0 1; do until nc -w 2 web-$i.web.NAMESPACE.svc.cluster.local. 7000 -e true; do sleep 4; done; done; " + SERVE, READY,
+              spec="replicas: 2, serviceName: web, podManagementPolicy: Parallel", kind="StatefulSet"), ask="sts/web")
+case("own-nameserver-absent", "dnsPolicy None names a local DNS cache that the pod does not have", "dnsPolicy|dnsConfig|name ?server(?!-)", *backend(),
+     *calls(pod="dnsPolicy: None, dnsConfig: {nameservers: [127.0.0.1], searches: [NAMESPACE.svc.cluster.local]}"), then=BOTH)
 
 case("late-backend", "it failed until its backend was up", HEALTHY, workload("sleep 8; " + SERVE, READY, name="api"), service("api"),
      workload("until wget -qO- http://api/; do sleep 2; done; " + SERVE))

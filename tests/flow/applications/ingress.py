@@ -1,5 +1,5 @@
 """Ingresses, and the real requests through them."""
-from manifests import *
+from programs import *
 
 case("kept-prefix", "the program serves the page without the prefix", "serves /index.html.*rewrite-target", *backend("web"), ingress("/shop"),
      ask="http://NAMESPACE.test/shop/index.html --send-requests")
@@ -21,8 +21,25 @@ case("own-resolver", "nginx's resolver ignores the search list", r"api.NAMESPACE
 case("silent-502", "only the ingress controller sees that every request fails", "real requests.*answers 502",
      workload("js:http.createServer((_, response) => response.writeHead(502).end()).listen(8080)", probe("tcpSocket: {port: 8080}")), service(), ingress(),
      then=[ROLLED_OUT, "visit /"], ask="deployment/web,ingress/web,")
+case("ingress-office-only", "the allow list has only another network", "source-range|192\\.0\\.2\\.0", *backend("web"),
+     ingress(annotations=f"{NGINX}whitelist-source-range: 192.0.2.0/24"), then=[*up("web"), "sleep 4", "visit /"], ask=URL + "/", hint=True)
+case("ingress-impatient", "the Ingress waits less long than the page takes", "proxy-read-timeout|timed out|\\b504\\b", *server("setTimeout(() => res.end('ok'), 4000)"),
+     ingress(annotations=f"{NGINX}proxy-read-timeout: '1'"), then=[*up("web"), "sleep 4", "visit /"], ask=URL + "/")
+case("exact-path-only", "pathType Exact matches only /shop itself", "pathType Prefix", *server(), edit(ingress("/shop"), "spec.rules.0.http.paths.0.pathType", "Exact"),
+     then=[*up("web"), "sleep 5", "visit /shop", "visit /shop/cart"], ask=URL + "/shop/cart")
+case("ingress-to-metrics", "the Ingress names the Service's metrics port; the missing TLS Secret is harmless", "9090|(?<!-)metrics",
+     *server(before="http.createServer((q, r) => { r.statusCode = q.url == '/metrics' ? 200 : 404; r.end() }).listen(9090)")[:2],
+     service(port="name: http, port: 80, targetPort: 8080}, {name: metrics, port: 9090"),
+     ingress(port=9090, spec="tls: [{hosts: [old.NAMESPACE.test], secretName: old-tls}]"), then=VISIT, ask=URL + "/")
+case("wildcard-misses-apex", "the wildcard host does not cover the bare domain", "\\*\\.|wildcard(?!-)|[Nn]o Ingress.*host", *server(), edit(ingress(), "spec.rules.0.host", "*.NAMESPACE.test"), then=VISIT, ask=URL + "/")
+case("canary-without-main", "the only Ingress is marked as a canary", "(?<!-)canary(?!-without)", *server(),
+     ingress(annotations=f"{NGINX}canary: 'true', {NGINX}canary-weight: '100'"), then=VISIT, ask=URL + "/")
 
 case("redirect-only", "a redirect needs no backend", HEALTHY, ingress(to="unused", annotations=NGINX + "permanent-redirect: 'http://elsewhere.test/'"), ask="ingress/web")
 case("api-only", "the API has no page at its root", HEALTHY, workload("httpd -f -p 8080"), service(), ingress(), ask="ingress/web")
 case("api-prefix", "it serves /api/users and /, but nothing at /api/", HEALTHY, workload("mkdir /tmp/api; echo users >/tmp/api/users; " + SERVE), service(), ingress("/api/"),
      ask="ingress/web,ingress/web --send-requests")
+case("api-needs-token", "anonymous visitors get 401, and the real client is served", HEALTHY, secret(TOKEN="example"), ingress(),
+     *server("res.statusCode = req.headers.authorization == env.TOKEN ? 200 : 401; console.log(req.url, res.statusCode, http.STATUS_CODES[res.statusCode]); res.end()",
+             FROM_SECRET), workload(polls('--header "Authorization: $TOKEN" http://web/'), FROM_SECRET, name="client"),
+     then=[*up("web"), "sleep 4", "visit /"], ask="ingress/web,")

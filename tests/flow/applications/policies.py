@@ -1,5 +1,5 @@
 """NetworkPolicies."""
-from manifests import *
+from programs import *
 
 case("ingress-policy", "a policy keeps the ingress controller out", "NetworkPolicy fence drops",
      *backend("web"), ingress(), policy("podSelector: {}, ingress: [{from: [{podSelector: {}}]}]"), ask=EVERY_WAY)
@@ -21,6 +21,14 @@ case("dns-label", "the DNS rule names a label that kube-system lacks", "does not
 case("policy-service-port", "the policy names the Service's port", "Policies use the pod's port", *backend("web"), policy("podSelector: {}, ingress: [{ports: [{port: 80}]}]"), ask="service/web")
 case("joined-selectors", "a missing dash joins two selectors", "both must match", *backend(), workload(polls("http://api/")),
      policy("podSelector: {matchLabels: {app: api}}, ingress: [{from: [{namespaceSelector: {matchLabels: {team: edge}}, podSelector: {matchLabels: {app: web}}}]}]"))
+case("egress-service-range", "the egress rule allows the Services' range, but policies see the pod's address", "ipBlock|NetworkPolicy fence|10\\.96\\.0\\.0", *backend(), *calls(),
+     policy("podSelector: {matchLabels: {app: web}}, policyTypes: [Egress], egress: [{ports: [{port: 53, protocol: UDP}]}, {to: [{ipBlock: {cidr: 10.96.0.0/16}}]}]"), then=BOTH)
+case("monitoring-policy-isolates", "a policy meant to open the metrics port closes all others; the client's egress policy is harmless", "allow-metrics", *backend(), *calls(),
+     policy("podSelector: {matchLabels: {app: api}}, ingress: [{ports: [{port: 9090}]}]", "allow-metrics"),
+     policy("podSelector: {matchLabels: {app: web}}, policyTypes: [Egress], egress: [{to: [{podSelector: {}}]}, {ports: [{port: 53, protocol: UDP}]}]", "restrict-egress"), then=BOTH)
 
 case("tight-policies", "the policies allow what is needed", HEALTHY, *backend(), workload(polls("http://api/")), policy("podSelector: {}, policyTypes: [Ingress, Egress]"),
      policy("podSelector: {}, ingress: [{from: [{podSelector: {}}]}], egress: [{to: [{podSelector: {}}]}, {ports: [{port: 53, protocol: UDP}]}]", "allow"), ask="")
+case("policy-lifted", "a policy blocked a client for a while, which is silent when it succeeds", HEALTHY, *backend(), policy("podSelector: {matchLabels: {app: api}}"),
+     *node(ticks("await (await fetch(env.API, {signal: AbortSignal.timeout(3000)})).text()"), env(API="http://api/")),
+     then=[*up("api", "web"), "sleep 15", patch("networkpolicy/fence", "spec: {ingress: [{from: [{podSelector: {}}]}]}")], ask="deployment/web,")

@@ -1,5 +1,5 @@
 """Probes and slow starts."""
-from manifests import *
+from programs import *
 
 case("probe-port", "the probe asks the wrong port", "uses port 80, but the pod listens on port 8080",
      workload(SERVE, "readinessProbe: {httpGet: {port: 80}, periodSeconds: 2}"))
@@ -14,6 +14,22 @@ case("liveness-backend", "the liveness probe depends on a backend that is off", 
 case("probe-login", "the probe's path needs a password", "requires authentication", workload("echo /:a:b >/etc/httpd.conf; " + SERVE, READY))
 case("allowed-hosts", "Django refuses the pod's address as the probe's Host", "Host header.*httpHeaders",
      workload("", "image: 'django:1', " + env(ALLOWED_HOSTS="shop.example") + ", " + probe("httpGet: {port: 8000}")))
+case("foreign-readiness-gate", "no controller sets the readiness gate", "readiness ?[Gg]ate|target-health", service(),
+     workload(SERVE, READY, "readinessGates: [{conditionType: target-health.elbv2.k8s.aws/web}]"), ask="service/web")
+case("probe-default-timeout", "the health page takes 3 s, and the probe waits 1 s", "timeoutSeconds|deadline exceeded|[Tt]imeout|timed out|times out",
+     *server("setTimeout(() => res.end('ok'), 3000)", ready="readinessProbe: {httpGet: {port: 8080, path: /health}, periodSeconds: 5}"))
+case("probe-pipe-pong", "the probe does not log in to Redis, and hides the answer", "NOAUTH|requirepass|grep -q PONG", service("web", "port: 6379"),
+     workload("exec /app/redis-server --requirepass example", REDIS + ", " + probe("exec: {command: [sh, -c, '/app/redis-cli ping | grep -q PONG']}"),
+              kind="StatefulSet"),
+     ask="sts/web")
+case("grpc-probe-on-http", "a gRPC probe asks an HTTP/1 server", "(?i:grpc)(?!-probe)", *server(ready=probe("grpc: {port: 8080}")))
+case("probe-glob", "the exec probe has no shell, so the * in its path is not expanded", "\\*\\.pid",
+     *program(say(f"{GO} [warn] open /etc/worker/overrides.yaml: no such file or directory", f"{GO} [info] worker started") + "echo $$ >/tmp/worker-1.pid; " + IDLE,
+              probe("exec: {command: [ls, '/tmp/worker-*.pid']}")))
+case("probe-port-unnamed", "the probe names the port http, and the container calls it web", 'port (named )?.?http\\b|"http"|named http|find port of httpGet',
+     workload(text="ports: [{name: web, containerPort: 8080}], " + probe("httpGet: {port: http}")))
+case("probe-accept-header", "the probe's Accept header asks for a type that the server lacks", "\\b406\\b|Accept",
+     *server("if (!/json|\\*/.test(req.headers.accept)) res.statusCode = 406; res.end('{}')", ready=probe("httpGet: {port: 8080, path: /health, httpHeaders: [{name: Accept, value: text/plain}]}")))
 
 case("slow", "a slow start within its startup probe", HEALTHY,
      workload(IDLE, "startupProbe: {httpGet: {port: 8080}, periodSeconds: 2, failureThreshold: 900}"))

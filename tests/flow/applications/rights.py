@@ -1,5 +1,5 @@
 """RBAC, users and capabilities."""
-from manifests import *
+from programs import *
 
 case("rbac", "it may not list pods, and logs nothing", "ServiceAccount default has no Role that lets it list pods",
      workload(api_client("/api/v1/namespaces/NAMESPACE/pods", "")))
@@ -28,3 +28,18 @@ case("nginx-capabilities", "nginx starts as root without capabilities", "capabil
 case("token-needed", "the token is turned off", "automountServiceAccountToken",
      workload("test -s /var/run/secrets/kubernetes.io/serviceaccount/token || exec cat /var/run/secrets/kubernetes.io/serviceaccount/token; " + IDLE, "",
               "automountServiceAccountToken: false"))
+case("token-audience", "the projected token is for another audience than the API", "audience|Unauthorized|\\b401\\b",
+     *grant("apiGroups: [''], resources: [pods], verbs: [list]"),
+     workload(api_client("/api/v1/namespaces/NAMESPACE/pods"), mount("/var/run/secrets/kubernetes.io/serviceaccount"),
+              volume("projected: {sources: [{serviceAccountToken: {path: token, audience: vault}}, {configMap: {name: kube-root-ca.crt}}]}")))
+case("role-lacks-subresource", "the Role covers deployments, but not deployments/scale", "deployments.apps/scale", *grant("apiGroups: [apps], resources: [deployments], verbs: ['*']"),
+     *kube("const r = await api('/apis/apps/v1/namespaces/NAMESPACE/deployments/web/scale'); console.log(r.ok ? 'scale checked' : JSON.stringify({level: 'error', msg: 'reconcile', err: (await r.json()).message}))"), then=up("web"))
+case("seccomp-profile-absent", "the Localhost seccomp profile is not on the node", "seccomp(?!-)|audit\\.json",
+     workload(pod="securityContext: {seccompProfile: {type: Localhost, localhostProfile: profiles/audit.json}}"))
+case("lease-name-not-granted", "resourceNames lists another Lease; the kubeconfig warning is harmless", "resourceNames|leases|shop-leader", thing("coordination.k8s.io/v1", "Lease", "shop-leader"),
+     *grant("apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [controller-leader], verbs: [get, update]"),
+     *kube("if (!global.told) console.error(global.told = 'W1231 10:00:00.000112       1 client_config.go:618] Neither --kubeconfig nor --master was specified.  Using the inClusterConfig.  This might not work.'); "
+           "const r = await api('/apis/coordination.k8s.io/v1/namespaces/NAMESPACE/leases/shop-leader'), b = await r.json(); "
+           "if (!r.ok) console.error(`E1231 ${new Date().toISOString().slice(11, 23)}000       1 leaderelection.go:332] error retrieving resource lock NAMESPACE/shop-leader: ${b.message}`)"), then=up("web"))
+case("sysctl-not-allowed", "the kubelet does not allow the unsafe sysctl", "somaxconn|SysctlForbidden",
+     job("echo done", pod="securityContext: {sysctls: [{name: net.core.somaxconn, value: '4096'}]}", spec="backoffLimit: 1"), ask="job/task")

@@ -1,5 +1,5 @@
 """Variables, ConfigMaps and Secrets."""
-from manifests import *
+from programs import *
 
 case("stale-config", "the ConfigMap changed after the start", "ConfigMap settings was changed.*rollout restart",
      settings({"COLOR": "red"}), workload(SERVE, "envFrom: [{configMapRef: {name: settings}}]"),
@@ -19,8 +19,19 @@ case("secret-newline", "the password ends with a newline", "newline", thing("v1"
 case("stale-sub-path", "a subPath mount is never updated", "subPath", settings({"a": "b"}), workload(SERVE, mount("/opt/a", "subPath: a"), volume()),
      then=[ROLLED_OUT, """patch configmap settings -p '{"data":{"a":"c"}}'"""])
 case("silent-link", "KMS_PORT is set by the Service, and it logs nothing", "enableServiceLinks", service("kms", app="web"), workload("echo starting; httpd -f -p ${KMS_PORT:-8080} 2>&-"))
+case("env-beats-env-from", "a leftover env entry overrides the ConfigMap's right value; the absent optional Secret is harmless", "overrid|6380", settings({"CACHE_PORT": "6379"}), *redis(),
+     workload(every(f"timeout 3 {CLI} -p $CACHE_PORT ping || echo 'cache unreachable'"),
+              f"{REDIS}, {env(CACHE_PORT='6380')}, envFrom: [{{configMapRef: {{name: settings}}}}, {{secretRef: {{name: extra, optional: true}}}}]"), then=CACHE)
+case("annotation-on-owner", "the downward API reads an annotation that is on the Deployment, not on its pods; .env is optional", "annotation(?!-)|SHARD",
+     *(lambda code, owner: (code, edit(owner, "metadata.annotations", {"shard": "3"})))(*program(
+         'cat /app/.env; : "${SHARD:?must not be empty}"; ' + SERVE, "env: [{name: SHARD, valueFrom: {fieldRef: {fieldPath: \"metadata.annotations['shard']\"}}}]")))
+case("env-prefix-doubled", "envFrom adds a prefix that the keys already have; the optional volume is harmless", "prefix(?!-)|APP_TOKEN", secret(APP_TOKEN="example"),
+     *python("import os, time\nprint('cannot read /overrides/local.ini: No such file or directory')\nos.environ['APP_TOKEN']\ntime.sleep(9999)",
+             "envFrom: [{prefix: APP_, secretRef: {name: private}}], " + mount("/overrides"), pod=volume("configMap: {name: overrides, optional: true}")))
 
 case("labelled-config", "only the ConfigMap's label changed", HEALTHY, settings({"A": "b"}), workload(SERVE, "envFrom: [{configMapRef: {name: settings}}]"),
      then=[ROLLED_OUT, "label configmap settings team=shop"])
 case("live-config", "a mounted ConfigMap is updated in place", HEALTHY, settings({"a": "b"}), workload(SERVE, mount("/c"), volume()),
      then=[ROLLED_OUT, """patch configmap settings -p '{"data":{"a":"c"}}'"""])
+case("secret-came-late", "the Secret was made after the pod, which now runs", HEALTHY, workload(text=f"{READY}, {mount('/keys')}", pod=volume("secret: {secretName: private}")),
+     then=["sleep 12", "create secret generic private --from-literal=a=b", *up("web")])

@@ -1,5 +1,5 @@
 """Mounts, files and claims."""
-from manifests import *
+from programs import *
 
 case("keeps-failing", "it runs, but cannot write", "readOnlyRootFilesystem", workload("while sleep 3; do touch /x; done", "securityContext: {readOnlyRootFilesystem: true}"))
 case("full-volume", "the volume is too small", "sizeLimit is 1Mi", workload("dd if=/dev/zero of=/d/x bs=1M count=2", mount("/d"), volume("emptyDir: {medium: Memory, sizeLimit: 1Mi}")))
@@ -32,5 +32,25 @@ case("released-volume", "the volume still names a deleted claim", "Released.*cla
 case("read-only-tmp", "/tmp is part of the read-only root", "emptyDir volume at /tmp", workload("touch /tmp/x && " + IDLE, "securityContext: {readOnlyRootFilesystem: true}"))
 case("read-only-mount", "the mount is readOnly", "mounted readOnly", workload("touch /d/x && " + IDLE, mount("/d", "readOnly: true"), SCRATCH))
 case("small-shm", "/dev/shm is too small", "64 MiB", workload("dd if=/dev/zero of=/dev/shm/x bs=1M count=70 && " + IDLE))
+case("sts-storage-quota", "the quota has no room for the second replica's claim", "requests\\.storage|exceeded quota|ResourceQuota",
+     thing("v1", "ResourceQuota", "disks", "spec: {hard: {requests.storage: 3Gi}}"),
+     workload(SERVE, mount("/data"), kind="StatefulSet",
+              spec="volumeClaimTemplates: [{metadata: {name: v}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}}]"),
+     then=[*up("sts/web"), "scale sts/web --replicas=2"], ask="sts/web")
+case("small-shared-memory", "/dev/shm has only 64 MB", "/dev/shm|shared memory|SIGBUS|Bus error",
+     job("python3 -uc \"from multiprocessing.shared_memory import SharedMemory as M; print('loading'); n = 80 << 20; m = M(None, True, n); m.buf[:] = bytes(n)\"",
+         PYTHON, spec="backoffLimit: 0"), ask="job/task")
+case("items-omit-key", "the volume's items list leaves out a key that the program reads", "items(?!-)|routes\\.json", settings({"app.json": "{}", "routes.json": "[]"}),
+     *mounted(server(before="for (const f of ['app', 'routes']) fs.readFileSync(`/config/${f}.json`)"), "/config", "configMap: {name: settings, items: [{key: app.json, path: app.json}]}"))
+case("sub-path-not-expanded", "subPath is used where subPathExpr was meant, so an empty directory is mounted", "subPath|\\$\\(TENANT\\)",
+     workload("cat /site/index.html && exec httpd -f -p 8080 -h /site", env(TENANT="acme") + ", " + mount("/site", "subPath: '$(TENANT)'"), SCRATCH,
+              init=[container("mkdir -p /all/acme; echo hi >/all/acme/index.html", mount("/all"), "fetch")]))
+case("file-over-directory", "a subPath file is mounted on a directory", "[Nn]ot a directory|subPath", settings({"default.conf": "server { listen 8080; root /app/html; }"}),
+     workload("", "image: 'nginx:1', " + mount("/app/conf.d", "subPath: default.conf"), volume()))
+case("claim-block-mode", "the claim template asks for a block device, which is mounted as a directory", "Block|volumeMode|block(?!-)",
+     workload(text=mount("/data"), kind="StatefulSet",
+              spec="volumeClaimTemplates: [{metadata: {name: v}, spec: {volumeMode: Block, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]"), ask="sts/web")
 
 case("shared-claim", "a local volume may be ReadWriteMany", HEALTHY, claim(mode="ReadWriteMany"), workload(SERVE, mount("/d"), CLAIMED))
+case("claim-awaits-cron", "the claim is Pending until the CronJob first runs", HEALTHY, claim(),
+     edit(cron_job(":"), "spec.jobTemplate.spec", job("date >/data/last", mount("/data"), CLAIMED)["spec"]), ask="cronjob/task,")

@@ -51,7 +51,7 @@ START_TEST(finds_parameters)
     struct url url;
     ck_assert(url_parse("http://a/?flag&a%20b=c+d&a+b=second#x=y", &url, NULL));
     cleanup_free char *flag = url_parameter(url.query, "flag"),
-                      *spaced = url_parameter(&url, "a b");
+                      *spaced = url_parameter(url.query, "a b");
     ck_assert_str_eq(flag, "");
     ck_assert_str_eq(spaced, "c d");
     ck_assert_ptr_null(url_parameter(url.query, "x"));
