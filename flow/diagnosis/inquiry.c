@@ -73,6 +73,7 @@ void inquiry_clear(struct inquiry *inquiry)
     strmap_clear(&inquiry->missing, NULL);
     strmap_clear(&inquiry->unreadable, NULL);
     strmap_clear(&inquiry->examined, NULL);
+    strmap_clear(&inquiry->backends, NULL);
     strmap_clear(&inquiry->folded, NULL);
     strmap_clear(&inquiry->untested, NULL);
     cJSON_Delete(inquiry->hints);

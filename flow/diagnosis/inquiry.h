@@ -23,6 +23,7 @@ struct inquiry {
     struct strmap unreadable;      /* the resources that the user may not read */
     struct strmap events;          /* by the uid of their object: arrays of references */
     struct strmap examined;        /* by uid: whether something was found */
+    struct strmap backends;        /* by uid: see pod_of_service() */
     struct strmap folded;          /* the findings, by what makes them equal */
     const cJSON *chain[CHAIN_MAX]; /* from the object that was asked about to the one at hand */
     int depth;
@@ -31,7 +32,7 @@ struct inquiry {
     struct strmap untested; /* by uid: pods with nothing to show that they work */
     cJSON *requests;        /* those that were sent to pods */
     size_t reported;        /* counts folded findings too */
-    size_t histories_read;
+    size_t histories_read, job_logs_read;
     struct path_query reader; /* for path/: reads once, through `responses` */
     struct strmap responses;  /* by path, or by the name of a silent node */
     struct strmap done;       /* checks that need not be repeated */
@@ -41,7 +42,8 @@ struct inquiry {
     bool has_doubt;           /* health is not verified; a note says why */
     bool is_blind;            /* the doubt is so great that health is unknown */
     size_t paths_traced, routes_fetched;
-    bool may_fetch; /* see diagnose() */
+    bool may_fetch;      /* see diagnose() */
+    bool has_idle_route; /* no recent request through it has succeeded */
     bool lacks_traffic, has_skipped_logs;
     int64_t failed_status; /* of the request to the URL that was asked about */
     bool api_is_failing;   /* after a timeout nothing more is asked */

@@ -65,8 +65,8 @@ static void note_coverage(const struct container *container)
 static void note_last_line(const struct container *container)
 {
     struct logged_error last = last_error(container_log(container, false));
-    const cJSON *asked = container->inquiry->chain[0];
-    if (!last.line || container_shows_life(container) || field_is(asked, "kind", "Namespace"))
+
+    if (!last.line || container_shows_life(container))
         return;
     cleanup_json cJSON *quoted = quote_error(&last);
     add_note(container->inquiry,
@@ -98,11 +98,13 @@ static bool check_log(const struct container *container)
         report_draft(container, draft, &error, is_alarm ? STUCK : HINT);
         return is_alarm;
     }
-    if (has_failing_partner(container))
+    /* In an overview, every pod speaks for itself, and only about errors. */
+    bool is_overview = field_is(container->inquiry->chain[0], "kind", "Namespace");
+    if (!is_overview && has_failing_partner(container))
         report_draft(container, draft, &(struct logged_error){0}, HINT);
-    if (!error.line)
+    if (!is_overview && !error.line)
         note_last_line(container);
-    else if (repeats || error.is_last || error.kind != LINE_WARNING) {
+    if (error.line && (repeats || error.is_last || error.kind != LINE_WARNING)) {
         cleanup_json cJSON *quoted = quote_error(&error);
         add_doubt(container->inquiry, SAY("logged-error/note", ARG(pod, name_of(container->pod)),
                                           ARG(isTolerated, is_tolerated), ARG(error, quoted)));

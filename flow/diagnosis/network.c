@@ -18,6 +18,9 @@ bool is_selected(const cJSON *pod, const void *selector)
 
 const cJSON *pod_of_service(struct inquiry *inquiry, const cJSON *service)
 {
+    const char *uid = json_str_or(service, "metadata.uid", "");
+    if (strmap_has(&inquiry->backends, uid))
+        return strmap_get(&inquiry->backends, uid);
     const cJSON *selector = json_path(service, "spec.selector"), *pod,
                 *pods =
                     selector ? inquiry_list(inquiry, "pods", namespace_of(service), NULL) : NULL,
@@ -26,6 +29,7 @@ const cJSON *pod_of_service(struct inquiry *inquiry, const cJSON *service)
         if (!condition_is(found, "Ready", "True") && field_is(pod, "status.phase", "Running") &&
             !is_being_deleted(pod) && is_selected(pod, selector))
             found = pod;
+    strmap_put(&inquiry->backends, uid, found);
     return found;
 }
 

@@ -6,7 +6,7 @@
 #include "flow/diagnosis/leads.h"
 #include "flow/path/trace.h"
 
-enum { SHOWN = 3, WORD_MIN = 3, LINE_SHOWN = 160, LINES_READ = 3000 };
+enum { SHOWN = 3, WORD_MIN = 3, WORD_MAX = 64, LINE_SHOWN = 160, LINES_READ = 3000 };
 enum { WEAK = 1, TELLING = 2, EXACT = 6 };
 
 struct lookup {
@@ -39,7 +39,7 @@ static char *next_word(const char **at)
         *at += length ? length : 1;
         for (size_t i = 0; i < length; i++)
             word[i] = (char)tolower((unsigned char)word[i]);
-        if (length >= WORD_MIN && !is_common(word)) {
+        if (length >= WORD_MIN && length <= WORD_MAX && !is_common(word)) {
             word[length - (length > WORD_MIN + 1 && word[length - 1] == 's')] = '\0';
             return word;
         }

@@ -14,7 +14,7 @@ static bool misreads_link(const struct container *container, const cJSON *servic
     if (strstr(log, value) || has_word(log, name))
         return pattern_occurs(
             log, "invalid|pars(e|ing)|\\b(int|integer|number|numeric|NaN|bad)\\b|cast|convert");
-    return pattern_occurs(command, with_default);
+    return has_word(command, name) && pattern_occurs(command, with_default);
 }
 
 static bool explain_service_link(const struct container *container, cJSON *finding, const char *log)
