@@ -1,7 +1,7 @@
 /* Jobs and CronJobs. A Job is judged by its running pods and by the last one that failed, unless
  * a later attempt has come further. A CronJob is judged by its unfinished Jobs and its latest
  * one, so an old failure is no finding. */
-#include "flow/diagnosis/container.h"
+#include "flow/diagnosis/leads.h"
 #include "flow/path/sockets.h"
 
 enum { SIDECAR_SECONDS = 10, RETRY_SECONDS = 10, ENDLESS_SECONDS = 20, USUAL_RETRIES = 2 };
@@ -122,9 +122,32 @@ static bool is_overcome(struct inquiry *inquiry, const cJSON *failed, const cJSO
     return false;
 }
 
+/* A script exits with the code of its last command, so a Job can complete although its work failed.
+ */
+static void check_completed(struct inquiry *inquiry, const cJSON *job)
+{
+    enum { LOGS_MAX = 10 };
+    if (inquiry->job_logs_read++ >= LOGS_MAX)
+        return;
+    const cJSON *pod, *last = NULL;
+    cJSON_ArrayForEach (pod,
+                        inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector")))
+        if (field_is(pod, "status.phase", "Succeeded"))
+            last = newer(last, pod);
+    struct container container = container_in(inquiry, last, first_at(last, "spec.containers"));
+    struct logged_error error = last_error(last ? container_log(&container, false) : NULL);
+    if (error.kind == LINE_ERROR && !error.is_tolerated)
+        add_leads(&container, report(inquiry, last, HINT, NULL, SAY("logged-error/completed")),
+                  &error);
+}
+
 void examine_job(struct inquiry *inquiry, const cJSON *job)
 {
-    if (condition_is(job, "Complete", "True") || check_suspended(inquiry, job, "job"))
+    if (condition_is(job, "Complete", "True")) {
+        check_completed(inquiry, job);
+        return;
+    }
+    if (check_suspended(inquiry, job, "job"))
         return;
     size_t before = inquiry->reported;
     const cJSON *pods = inquiry_pods(inquiry, namespace_of(job), json_path(job, "spec.selector"));
@@ -204,10 +227,12 @@ void examine_cron_job(struct inquiry *inquiry, const cJSON *cron_job)
         if (!is_owned_by(job, cron_job))
             continue;
         latest = newer(latest, job);
-        if (!condition_is(job, "Failed", "True"))
+        if (!condition_is(job, "Failed", "True") && !condition_is(job, "Complete", "True"))
             examine(inquiry, job);
     }
     examine(inquiry, latest);
+    if (!latest)
+        add_doubt(inquiry, SAY("schedule/no-job", ARG(cronJob, name_of(cron_job))));
     check_replaced(inquiry, cron_job);
     check_overrun(inquiry, cron_job, latest);
     const cJSON *warning = inquiry_event(

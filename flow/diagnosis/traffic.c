@@ -150,6 +150,7 @@ void check_traffic(struct inquiry *inquiry, const cJSON *route, const cJSON *ser
             ready_for(inquiry, pods, selector, of_route < of_service ? of_route : of_service),
             &traffic))
         inquiry->lacks_traffic = true;
+    inquiry->has_idle_route |= !traffic.good && !inquiry->may_fetch;
     if (traffic.total)
         phrase_append(inquiry->checked, SAY("checked/traffic"));
     cJSON_ArrayForEach (pod, pods)

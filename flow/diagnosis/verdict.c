@@ -90,6 +90,8 @@ static void add_coverage(struct inquiry *inquiry, cJSON *verdict)
         phrase_append(unchecked, SAY("unchecked/logs"));
     if (inquiry->lacks_traffic)
         phrase_append(unchecked, SAY("unchecked/traffic"));
+    else if (inquiry->has_idle_route)
+        phrase_append(unchecked, SAY("unchecked/route"));
     if (inquiry->checked->child)
         phrase_append(unchecked,
                       SAY("unchecked/results", ARG(sent, inquiry->requests->child != NULL)));
@@ -122,9 +124,10 @@ static const char *certainty_of_health(struct inquiry *inquiry)
     }
     if (matters || (names.len && inquiry->reported))
         add_note(inquiry, SAY("forbidden", ARG(resources, names.data)));
-    return inquiry->is_blind || inquiry->api_is_failing               ? "unknown"
-           : inquiry->has_doubt || matters || inquiry->untested.count ? "likely"
-                                                                      : "verified";
+    return inquiry->is_blind || inquiry->api_is_failing ? "unknown"
+           : inquiry->has_doubt || matters || inquiry->untested.count || inquiry->has_idle_route
+               ? "likely"
+               : "verified";
 }
 
 cJSON *verdict_of(struct inquiry *inquiry, bool by_cause)

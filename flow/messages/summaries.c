@@ -79,5 +79,8 @@ const struct message messages_for_summaries[] = {
     {"supplier/dns", "its dnsConfig {config}", NULL},
     {"supplier/variables", "its variables {names}", NULL},
     {"lead/observed", "The cluster has also seen {source}: {host}{port? port {port}}.", NULL},
+    {"unchecked/route",
+     "whether requests through the ingress controller succeed (none has lately; name a URL to send one)",
+     NULL},
     {0},
 };

@@ -109,5 +109,9 @@ const struct message messages_for_workloads[] = {
     {"schedule/overrun",
      "skips runs, because Job {job} has not finished (concurrencyPolicy: Forbid).",
      "If that Job hangs, delete it, and limit later ones with activeDeadlineSeconds."},
+    {"logged-error/completed", "has exited with code 0, but after an error, which may be harmless.",
+     NULL},
+    {"schedule/no-job", "CronJob {cronJob} has no Job, so whether its pods work was not checked.",
+     NULL},
     {0},
 };

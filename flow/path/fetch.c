@@ -2,9 +2,10 @@
  * listed in the result. It does not pass the ingress controller and has the pod's address as its
  * Host, so a status below 500 proves no fault. */
 #include "flow/path/fetch.h"
+#include "common/base/timefmt.h"
 #include "common/client/kube_client.h"
 
-enum { TIMEOUT_MS = 3000 };
+enum { TIMEOUT_MS = 3000, LOG_DELAY_MS = 250 };
 enum { NOT_TRIED = -3, REFUSED, NOT_HTTP, NO_ANSWER };
 
 struct request {
@@ -29,6 +30,8 @@ static cJSON *send_request(void *context)
         status = strcasestr(err->message, "connection refused") ? REFUSED : NOT_HTTP;
     else if (status == 403 && strstr(error_message(err), "pods/proxy"))
         status = NOT_TRIED;
+    if (status >= 400) /* the pod's log is read next */
+        time_sleep_ms(LOG_DELAY_MS);
     return json_create_number(status);
 }
 

@@ -18,6 +18,7 @@ case("indexed-no-subdomain", "the Job's pods lack subdomain, so they have no DNS
      job("httpd -p 7000; until nc -w 2 task-0.task.NAMESPACE.svc.cluster.local. 7000 -e true; do sleep 4; done; sleep 40", spec="completionMode: Indexed, completions: 2, parallelism: 2"), ask="job/task")
 case("job-parallelism-zero", "the Job that the pod waits for has parallelism 0", "parallelism(?!-)", *redis(), job(f"{CLI} set seeded yes", REDIS, spec="parallelism: 0"),
      workload(init=[container(f"until {CLI} get seeded | grep yes; do echo 'waiting for job task'; sleep 4; done", REDIS, "wait")]), then=up("redis"), ask="")
+case("lost-exit-code", "a pipe hides that the dump has failed", "code 0, but.*can't open", job("cat /data/orders | gzip >/tmp/backup.gz; echo done"), ask="job/task", hint=True)
 
 case("taking-turns", "a Job's pods wait for a host port", HEALTHY, job("sleep 900", "ports: [{containerPort: 1, hostPort: 31871}]", spec="parallelism: 3"), ask="job/task")
 case("long-migration", "an init container is at work", HEALTHY, workload(init=[container("echo migrating; sleep 500", name="migrate")]))
