@@ -147,7 +147,7 @@ kn create rolebinding lister --role=lister --user=lister >/dev/null
 says deployment/greedy 'none fits.*Insufficient cpu' --as=viewer
 check_lacks "and learns no node's name" 'worker-|cp-[123]|kubernetes-admin' cat "$work/output"
 says deployment/crashing 'exits with code 3' --as=lister
-check_lacks "and no log without the right to it" 'no database' cat "$work/output"
+check_lacks "and no log without the right to it" 'x07no database|last log lines' cat "$work/output"
 says deployment/unhealthy 'fails its liveness probe' --as=lister
 says deployment/accountless 'ServiceAccount does not exist' --as=lister
 

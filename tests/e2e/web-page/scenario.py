@@ -201,31 +201,6 @@ def a_wrong_image_is_named_as_the_cause(page):
 
 
 @check
-def the_page_opens_on_a_server_that_fails_everyone_and_agrees_with_the_terminal(page):
-    program = "http.createServer((_, response) => response.writeHead(502).end()).listen(8080); process.on('SIGTERM', process.exit)"
-    kubectl("run", "gateway", "--image=skiff.local/my-nest-app:1", "--port=8080", "--expose", "--command", "--", "node", "-e", program)
-    kubectl("create", "ingress", "gateway", "--class=nginx", "--rule=gateway.test/*=gateway:8080")
-    address = kubectl("-n", "ingress-nginx", "get", "service/ingress-nginx-controller", "-ojsonpath={.spec.clusterIP}")
-
-    def visit_and_ask():
-        run("deploy/host", "worker-1", "curl", "-sH", "Host: gateway.test", f"[{address}]" if ":" in address else address)
-        findings = json.loads(run("build/bin/flow", "-n", NS, "ingress/gateway", "-ojson"))["diagnosis"]["findings"]
-        return [finding["message"] for finding in findings if "the program answers 502" in finding["message"]]
-
-    try:
-        messages = wait_for(visit_and_ask)
-        assert messages, "the terminal does not see the failed requests"
-        with Browser() as visitor:
-            visitor.driver.get(os.environ["PAGE"])
-            visitor.wait_for_text("#problems:not([hidden]) .problem", re.escape(messages[0]))
-            keep_picture(visitor, "problems")
-            visitor.run("[...document.querySelectorAll('.problem')].find((line) => line.textContent.includes(arguments[0])).click()", messages[0])
-            visitor.wait_for_text("#diagnosis", "^Stuck.*" + re.escape(messages[0]))
-    finally:
-        kubectl("delete", "ingress,service,pod", "gateway")
-
-
-@check
 def without_a_scheduler_a_new_pod_waits(page):
     on_control_planes("sv", "down", "scheduler")
     page.wait_for_text("#notices", "No scheduler is running")
@@ -388,6 +363,34 @@ def the_lost_node_becomes_not_ready_and_comes_back(page):
     keep_picture(page, "lost-node")
     run("deploy/host-start", "worker-2")
     page.wait_for_text('.host[data-status="up"] header', "^worker-2Ready$")
+
+
+@check
+def the_page_opens_on_a_server_that_fails_everyone_and_agrees_with_the_terminal(page):
+    program = "http.createServer((_, response) => response.writeHead(502).end()).listen(8080); process.on('SIGTERM', process.exit)"
+    own = "-n", f"{NS}-502"
+    kubectl("create", "namespace", own[1])
+    kubectl(*own, "create", "deployment", "gateway", "--image=skiff.local/my-nest-app:1", "--port=8080", "--", "node", "-e", program)
+    kubectl(*own, "expose", "deployment/gateway")
+    kubectl(*own, "create", "ingress", "gateway", "--class=nginx", "--rule=gateway.test/*=gateway:8080")
+    address = kubectl("-n", "ingress-nginx", "get", "service/ingress-nginx-controller", "-ojsonpath={.spec.clusterIP}")
+
+    def visit_and_ask():
+        subprocess.run(["deploy/host", "worker-1", "curl", "-sm5", "-HHost: gateway.test", f"[{address}]" if ":" in address else address], capture_output=True)
+        findings = json.loads(run("build/bin/flow", *own, "ingress/gateway", "-ojson"))["diagnosis"]["findings"]
+        return [finding["message"] for finding in findings if "the program answers 502" in finding["message"]]
+
+    try:
+        messages = wait_for(visit_and_ask, 40)
+        assert messages, "the terminal does not see the failed requests"
+        with Browser() as visitor:
+            visitor.driver.get(os.environ["PAGE"])
+            visitor.wait_for_text("#problems:not([hidden]) .problem", re.escape(messages[0]))
+            keep_picture(visitor, "problems")
+            visitor.run("[...document.querySelectorAll('.problem')].find((line) => line.textContent.includes(arguments[0])).click()", messages[0])
+            visitor.wait_for_text("#diagnosis", "^Stuck.*" + re.escape(messages[0]))
+    finally:
+        kubectl("delete", "namespace", own[1])
 
 
 @check
