@@ -34,8 +34,7 @@ static bool explain_shell(const struct container *container, cJSON *finding, con
         fix_container(container, finding, "command", NULL);
     } else if (exits && pattern_occurs(command, "[^&>]&(?![&>])")) {
         explain(finding, SAY("background"));
-        fix_container(container, finding, json_get(container->spec, "args") ? "args" : "command",
-                      NULL);
+        fix_command_line(container, finding);
     } else {
         return false;
     }

@@ -57,6 +57,8 @@ void fix_part(const struct container *container, cJSON *finding, const cJSON *pa
 void fix_container(const struct container *container, cJSON *finding, const char *field,
                    cJSON *value);
 void fix_pod(const struct container *container, cJSON *finding, const char *field, cJSON *value);
+/* Names `args`, or `command` if there are none. */
+void fix_command_line(const struct container *container, cJSON *finding);
 /* Changes the variable where it is defined. value may be NULL. */
 void fix_variable(const struct container *container, cJSON *finding, const char *name,
                   const char *value);

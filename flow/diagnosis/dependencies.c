@@ -46,8 +46,7 @@ static void fix_address(const struct need *need)
     if (variable)
         fix_variable(need->container, need->finding, variable, NULL);
     else if (field_is(need->target, "source.code", "source/command"))
-        fix_container(need->container, need->finding,
-                      json_get(need->container->spec, "args") ? "args" : "command", NULL);
+        fix_command_line(need->container, need->finding);
     else
         fix_set(need->finding, map,
                 json_get(json_get(map, "data"), json_str_or(source, "file", "")), "", NULL);

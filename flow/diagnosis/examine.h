@@ -35,9 +35,9 @@ cJSON *trace_url(struct inquiry *inquiry, const char *namespace, const char *url
 const cJSON *hop_with(const cJSON *path, const char *field, const char *values);
 const cJSON *object_of_hop(struct inquiry *inquiry, const cJSON *hop);
 void add_hop(cJSON *finding, const cJSON *hop); /* its details, evidence and advice */
-/* Reports if the URL's path breaks for one of these causes. */
+/* Reports if the URL's path breaks for one of these causes. Those in `hints` are no alarm. */
 void check_requests(struct inquiry *inquiry, const cJSON *object, const char *url,
-                    const char *causes, enum urgency urgency);
+                    const char *causes, const char *hints);
 /* Returns false, and makes health unknown, if the pod's kubelet does not answer. */
 bool check_node_answers(struct inquiry *inquiry, const cJSON *pod);
 

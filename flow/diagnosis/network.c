@@ -110,21 +110,17 @@ static void check_ports(struct inquiry *inquiry, const cJSON *service)
         cleanup_free char *url =
             mem_printf("%s://%s.%s.svc:%d", field_is(port, "protocol", "UDP") ? "udp" : "tcp",
                        name_of(service), namespace_of(service), (int)json_int(port, "port", 0));
-        /* One of several ports may be closed on purpose. A client that needs it is reported itself.
-         */
-        bool is_extra = port != first_at(service, "spec.ports");
-        const char *causes = !json_path(service, "spec.selector") ? "no-endpoints"
-                             : is_extra                           ? "target-port,wide-selector"
-                                        : "target-port,wide-selector,network-policy";
-        if (field_is(port, "protocol", "SCTP"))
-            continue;
-        check_requests(
-            inquiry, service, url, causes,
-            is_extra && pattern_occurs(json_str_or(port, "name", ""), "metric|prom|debug|admin")
-                ? HINT
-                : STUCK);
-        if (is_extra)
-            check_requests(inquiry, service, url, "network-policy", HINT);
+        const char *causes = json_path(service, "spec.selector")
+                                 ? "target-port,wide-selector,network-policy"
+                                 : "no-endpoints";
+        /* A further port may be closed on purpose. A client that needs it is reported itself. */
+        const char *hints = "";
+        if (port != first_at(service, "spec.ports"))
+            hints = pattern_occurs(json_str_or(port, "name", ""), "metric|prom|debug|admin")
+                        ? causes
+                        : "network-policy";
+        if (!field_is(port, "protocol", "SCTP"))
+            check_requests(inquiry, service, url, causes, hints);
     }
 }
 
@@ -227,7 +223,7 @@ static void check_alias(struct inquiry *inquiry, const cJSON *service)
         confirm_field(finding, service, "spec.externalName");
         fix_name(finding, service, "spec.externalName");
     } else if (strstr(name, ".svc."))
-        check_requests(inquiry, service, url, "no-service", STUCK);
+        check_requests(inquiry, service, url, "no-service", "");
     else
         add_doubt(inquiry, SAY("external-name/unchecked", ARG(name, name)));
 }

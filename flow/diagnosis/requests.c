@@ -59,7 +59,7 @@ void add_hop(cJSON *finding, const cJSON *hop)
 }
 
 void check_requests(struct inquiry *inquiry, const cJSON *object, const char *url,
-                    const char *causes, enum urgency urgency)
+                    const char *causes, const char *hints)
 {
     cleanup_json cJSON *path = trace_url(inquiry, namespace_of(object), url, NULL);
     const cJSON *hop = hop_with(path, "cause", causes),
@@ -72,6 +72,7 @@ void check_requests(struct inquiry *inquiry, const cJSON *object, const char *ur
     }
     hop = hop ? hop : suspect;
     const char *cause = json_str_or(hop, "cause", json_str(hop, "suspicion"));
+    enum urgency urgency = one_of(cause, hints) ? HINT : STUCK;
     if (urgency == STUCK && same_text(cause, "network-policy") &&
         !is_first_time(inquiry, "policy %s/%s %s", namespace_of(object),
                        json_str_or(hop, "object.name", ""),

@@ -37,7 +37,7 @@ static void check_rule(struct inquiry *inquiry, const cJSON *route, const char *
                                ARG(isRestricted, inquiry->routes_fetched <= FETCHES_MAX)));
     check_requests(
         inquiry, route, url,
-        "network-policy,path-prefix,rewrite,redirect-loop,backend-protocol,program-error", STUCK);
+        "network-policy,path-prefix,rewrite,redirect-loop,backend-protocol,program-error", "");
     inquiry->reader.may_fetch = false;
 }
 

@@ -131,8 +131,7 @@ bool explain_command(const struct container *container, cJSON *finding, const ch
         fix_container(container, finding, "command", NULL);
     } else if (count > 3 && pattern_occurs(command, "\\A\\S*sh -c ") && !strchr(script, ' ')) {
         explain(finding, SAY("command-words/split", ARG(script, script)));
-        fix_container(container, finding, json_get(container->spec, "args") ? "args" : "command",
-                      NULL);
+        fix_command_line(container, finding);
     } else if (strcasestr(error, "exec format error")) {
         explain(finding, SAY("architecture"));
     } else if (pattern_occurs(error, "^exec (container process|/\\S+:).*no such file")) {

@@ -52,6 +52,11 @@ void fix_container(const struct container *container, cJSON *finding, const char
     fix_part(container, finding, container->spec, field, value);
 }
 
+void fix_command_line(const struct container *container, cJSON *finding)
+{
+    fix_container(container, finding, json_get(container->spec, "args") ? "args" : "command", NULL);
+}
+
 void fix_pod(const struct container *container, cJSON *finding, const char *field, cJSON *value)
 {
     fix_part(container, finding, json_get(container->pod, "spec"), field, value);

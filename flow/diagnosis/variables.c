@@ -73,8 +73,7 @@ static bool explain_unexpanded(const struct container *container, cJSON *finding
             !json_get(finding, "fix"))
             fix_variable(container, finding, variable->string, NULL);
     if (!json_get(finding, "fix") && strstr(spec, word))
-        fix_container(container, finding, json_get(container->spec, "args") ? "args" : "command",
-                      NULL);
+        fix_command_line(container, finding);
     return true;
 }
 

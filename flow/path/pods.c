@@ -15,17 +15,13 @@
 #define PODS_SHOWN_MAX   12
 #define PODS_CHECKED_MAX 100
 
-static bool has_ended(const cJSON *pod)
-{
-    return one_of(json_str_or(pod, "status.phase", ""), "Succeeded,Failed");
-}
-
 cJSON *pods_selected(const cJSON *service, const cJSON *pods)
 {
     struct label_selector *selector = label_selector_from_map(json_path(service, "spec.selector"));
     cJSON *selected = cJSON_CreateArray(), *pod;
     cJSON_ArrayForEach (pod, pods) {
-        if (!has_ended(pod) && label_selector_matches(selector, json_path(pod, "metadata.labels")))
+        if (!pod_has_ended(pod) &&
+            label_selector_matches(selector, json_path(pod, "metadata.labels")))
             cJSON_AddItemReferenceToArray(selected, pod);
     }
     label_selector_free(selector);
@@ -79,7 +75,7 @@ void pods_explain_selector(struct trace *t, const cJSON *service, const cJSON *p
     cleanup_strmap struct strmap seen = {0};
     cJSON_ArrayForEach (pod, pods) {
         cleanup_free char *labels = labels_text(json_path(pod, "metadata.labels"));
-        if (!has_ended(pod) && strmap_add(&seen, labels))
+        if (!pod_has_ended(pod) && strmap_add(&seen, labels))
             hop_detail(hop, SAY("selector/labels", ARG(pod, name_of(pod)), ARG(labels, labels)));
     }
 }

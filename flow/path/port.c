@@ -160,11 +160,10 @@ bool port_has_other_purpose(const cJSON *pod, int closed, int open)
 }
 
 static void explain_closed(struct trace *t, cJSON *hop, const cJSON *service,
-                           const struct survey *survey)
+                           const struct survey *survey, const cJSON *sockets)
 {
     const cJSON *pod = survey->closed->pod;
     int port = survey->closed->port;
-    cleanup_json cJSON *sockets = sockets_read(t->query, pod);
     cleanup_json cJSON *ports = sockets_describe(sockets);
     bool is_direct = !service || field_is(service, "spec.clusterIP", "None"),
          is_seen = json_get(sockets, "listening") != NULL;
@@ -219,9 +218,9 @@ void port_check(struct trace *t, const cJSON *service, const struct backend_port
         survey_pod(t, &backends[i], &survey);
     cJSON *hop = hop_add(t, "Port", "Pod", (survey.closed ? survey.closed : backends)->pod);
     if (survey.closed) {
-        if (!survey.open || !explain_wide_selector(hop, service, &survey, count))
-            explain_closed(t, hop, service, &survey);
         cleanup_json cJSON *sockets = sockets_read(t->query, survey.closed->pod);
+        if (!survey.open || !explain_wide_selector(hop, service, &survey, count))
+            explain_closed(t, hop, service, &survey, sockets);
         confirm_observed(hop, "kubelet", json_get(sockets, "listening"));
         cite_part(hop, service, t->service_port);
         if (survey.open)
