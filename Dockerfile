@@ -1,4 +1,4 @@
-# Builds the node image for kind and Docker on any computer that has Docker: docker build --tag skiff/node .
+# Builds the node image for kind and Docker on any computer that has Docker: docker build --tag skiff.invalid/node .
 ARG BASE=debian:12
 FROM ${BASE} AS build
 WORKDIR /skiff

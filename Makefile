@@ -1,7 +1,7 @@
 # Skiff: one binary a component. `make` builds all of them into build/bin/.
 #   make up / down      start / remove a cluster of five hosts on this machine
 #   make package        three Debian packages in build/ (ARCH=arm64 cross-compiles); make archive: a tar archive for other distributions
-#   make node-image     the image skiff/node for kind and Docker (ARCH=arm64 cross-compiles); make test-kind tests it at length
+#   make node-image     the image skiff.invalid/node for kind and Docker (ARCH=arm64 cross-compiles); make test-kind tests it at length
 #   make envtest        build/envtest for controller-runtime's KUBEBUILDER_ASSETS, and an archive of it
 #   make release        all of these for amd64 and arm64 in build/release, with checksums and an SBOM; make test-release builds it twice
 #   make install        the packages' files without a package manager (DESTDIR=... PREFIX=/usr)

@@ -1,7 +1,7 @@
 # A cluster of three machines. `docker compose up --detach` starts it, and
 # `docker compose exec -T control-plane kubeconfig >skiff.kubeconfig` waits for it.
 x-node: &node
-  image: skiff/node
+  image: skiff.invalid/node
   privileged: true
   restart: unless-stopped
 

@@ -13,7 +13,7 @@ fi
 . tests/bench/cgroups.sh
 set -o pipefail
 prepare_engine >/dev/null || exit 1
-images=(skiff/node)
+images=(skiff.invalid/node)
 [ -z "${PEER:-}" ] || images+=("$(docker load --quiet --input "$PEER" | awk 'END {print $NF}')")
 
 # Prints the median of three runs. The last cluster stays.
@@ -46,7 +46,7 @@ install_demo() {
     create bench "$with_port" --quiet && kind load docker-image --quiet --name bench my-nest-app:1.0.0 &&
         docker exec bench-control-plane enable-ingress && "$helm" install my-nest-app deploy/demo/chart
 }
-copy_demo() { create bench "$with_port" --quiet --image skiff.local/prepared; }
+copy_demo() { create bench "$with_port" --quiet --image skiff.invalid/prepared; }
 demo_answers() { curl --fail --silent --max-time 1 --output /dev/null --header 'Host: my-nest-app.local' http://127.0.0.1:8080/; }
 
 # Prints the median of three runs: until the demo answers, and until the commands have returned too.
@@ -64,4 +64,4 @@ time_demo() { # title, function
 
 printf '\n%-30s %12s %14s\n' "the demo (goal: 8 s)" "answers, s" "all done, s"
 time_demo "creating and installing" install_demo || exit 1
-docker exec bench-control-plane skiff backup --image skiff.local/prepared | docker load --quiet >/dev/null && time_demo "from a prepared image" copy_demo
+docker exec bench-control-plane skiff backup --image skiff.invalid/prepared | docker load --quiet >/dev/null && time_demo "from a prepared image" copy_demo

@@ -47,7 +47,7 @@ write_to_claim() {
 }
 
 internal_kubectl() {
-    kind get kubeconfig --internal | docker run --rm --interactive --network kind --entrypoint bash skiff/node \
+    kind get kubeconfig --internal | docker run --rm --interactive --network kind --entrypoint bash skiff.invalid/node \
         -c 'cat >/kubeconfig && kubectl --kubeconfig /kubeconfig --request-timeout 20s "$@"' kubectl "$@"
 }
 

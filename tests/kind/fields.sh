@@ -17,7 +17,7 @@ nodes:
   - role: control-plane
     kubeadmConfigPatches: ['{kind: KubeletConfiguration, maxPods: 66, clusterDNS: [10.0.0.10, 10.0.0.11], topologyManagerPolicy: restricted}']
   - role: worker
-    image: skiff/node:latest
+    image: skiff.invalid/node:latest
     extraMounts: [{hostPath: $WORK/data, containerPath: /data, readOnly: true, propagation: HostToContainer}]
     extraPortMappings: [{containerPort: 5353, hostPort: 15353, protocol: UDP, listenAddress: 127.0.0.1}]
     kubeadmConfigPatches: ['{kind: JoinConfiguration, patches: {directory: /data/patches}, nodeRegistration: {taints: [{key: a, value: b, effect: PreferNoSchedule}]}}']" --wait 2m || return
@@ -70,7 +70,7 @@ check_proxy_mode() { # mode
 
 # A container on kind's network sends packets for 127.0.0.1 to the node, whose kubelet listens there.
 reach_localhost_from_neighbour() {
-    docker run --rm --privileged --network kind --entrypoint sh skiff/node -c "sysctl -qw net.ipv4.conf.all.route_localnet=1 &&
+    docker run --rm --privileged --network kind --entrypoint sh skiff.invalid/node -c "sysctl -qw net.ipv4.conf.all.route_localnet=1 &&
         ip address flush dev lo && ip route add 127.0.0.1 via $(address_of "$NODE") && curl -sS --max-time 2 http://127.0.0.1:10248/healthz"
 }
 

@@ -40,7 +40,7 @@ prepare_engine() {
 # create NAME CONFIG [OPTION...]: CONFIG is YAML without kind and apiVersion.
 create() {
     printf 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n%s\n' "$2" >"$WORK/$1.yaml"
-    kind create cluster --image skiff/node --name "$1" --config "$WORK/$1.yaml" ${DEBUG:+--retain} "${@:3}"
+    kind create cluster --image skiff.invalid/node --name "$1" --config "$WORK/$1.yaml" ${DEBUG:+--retain} "${@:3}"
 }
 delete() { [[ -n ${DEBUG:-} && $FAILED -gt 0 ]] || check "kind delete cluster --name $1" kind delete cluster --name "$1"; }
 ready_nodes() { kubectl --request-timeout=20s get nodes --no-headers | awk '$2 == "Ready"' | wc -l; }

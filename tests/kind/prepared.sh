@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Images that hold a prepared cluster. Sourced after steps.sh.
-PREPARED=skiff.local/prepared
+PREPARED=skiff.invalid/prepared
 
 # A database with a claim, a pod that only this node can run, and a webhook that would refuse to create either again.
 prepare_cluster() { # container, node
@@ -76,7 +76,7 @@ run_alone() { # name, image, port
 }
 
 step_prepared-docker() {
-    check "a cluster of docker run" run_alone first skiff/node 6443 && check "is prepared" prepare_cluster first skiff || return
+    check "a cluster of docker run" run_alone first skiff.invalid/node 6443 && check "is prepared" prepare_cluster first skiff || return
     check "one command makes an image" save_image first && check "docker run starts a copy" run_alone second $PREPARED 6444 || return
     check_copy second first
     check "  neither takes the other for a problem" eventually 30 sh -c 'docker exec first skiff status && docker exec second skiff status'

@@ -101,13 +101,14 @@ step_restart() {
 run_node() {
     docker rm --force skiff >/dev/null 2>&1
     docker run --detach --name skiff --privileged --env HTTPS_PROXY=http://192.0.2.1:3128 --publish 127.0.0.1:6443:6443 --volume skiff:/var \
-        skiff/node init "$@" && save_kubeconfig skiff
+        skiff.invalid/node init "$@" && save_kubeconfig skiff
 }
 save_kubeconfig() { docker exec "$1" kubeconfig >"$KUBECONFIG" || { docker logs "$1" && return 1; }; }
 
 step_docker() {
-    check_output "the image reports its version" "Skiff v$(<VERSION)" docker run --rm skiff/node version
-    check_fails "without --privileged, the container says what it needs" 'docker run --privileged' docker run --rm skiff/node init
+    check_output "the image reports its version" "Skiff v$(<VERSION)" docker run --rm skiff.invalid/node version
+    check_output "and also has the name of earlier releases" "Skiff v$(<VERSION)" docker run --rm --pull never skiff/node version
+    check_fails "without --privileged, the container says what it needs" 'docker run --privileged' docker run --rm skiff.invalid/node init
     check "one docker run gives a cluster and its kubeconfig" run_node || return
     check_output "with one node" '^skiff +Ready' kubectl get nodes
     docker exec -i skiff ctr --namespace k8s.io images import - <build/images/busybox.tar >/dev/null

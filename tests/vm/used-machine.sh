@@ -73,7 +73,7 @@ step_kind() {
     cp build/skiff-node_amd64.tar build/kind/trixie/usr/bin/kind "$WORK/served/"
     check "Docker loads the node image" as_root "curl -sSf http://192.0.2.1:8001/skiff-node_amd64.tar | docker load &&
         curl -sSf http://192.0.2.1:8001/kind | install /dev/stdin /usr/local/bin/kind && ln -f $CHECKOUT/build/tools/kubectl /usr/local/bin/" || return
-    check_output "kind creates a cluster" 'Ready after' as_root 'kind create cluster --image skiff/node --wait 10m --retain' || return
+    check_output "kind creates a cluster" 'Ready after' as_root 'kind create cluster --image skiff.invalid/node --wait 10m --retain' || return
     check "and loads an image" as_root 'docker tag shop shop:1 && kind load docker-image shop:1'
     check "a pod with a memory limit" as_root "kubectl create deployment shop --image=shop:1 -- sleep 3600 &&
         kubectl set resources deployment shop --limits=memory=64Mi && kubectl rollout status deployment/shop --timeout=10m"
